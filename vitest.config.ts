@@ -13,6 +13,7 @@ const selfContained = [
   'test/chaos/{history,pauses,plan}.test.ts',
   'test/clients/{campaigns,chain/chain,groups/checks}.test.ts',
   'test/follow/received-records.test.ts',
+  'test/{load,upgrade}/*.test.ts',
   'test/crash/{check-files,check-history,kafkas-producer}.test.ts',
   'test/{settings,metrics-in-deploy,published-ports,golden/messages,protocol-check/compare}.test.ts',
 ];

@@ -51,7 +51,8 @@ export class MixedLoad {
   readonly #reader: GroupReader;
   #hasShareGroup = false;
 
-  constructor(clients: LoadClients, seed: number) {
+  /** @param shareCluster the cluster for the requests of the share group */
+  constructor(clients: LoadClients, seed: number, shareCluster: Cluster = clients.cluster) {
     const random = new SeededRandom(seed);
     const { cluster } = clients;
     this.#cluster = cluster;
@@ -69,7 +70,8 @@ export class MixedLoad {
       const settings = { topic: topics.transfers, partitions, transactionalId, timeoutMs: transactionTimeoutMs, createPartitioner };
       return new TransactionWriter({ kafka: clients.createKafkaJs(), ...settings });
     });
-    this.#workers = new ShareWorkers({ cluster, random: random.fork('share'), topic: topics.jobs, groupId: 'load-workers', workers: 2 });
+    const share = { topic: topics.jobs, groupId: 'load-workers', workers: 2 };
+    this.#workers = new ShareWorkers({ cluster: shareCluster, random: random.fork('share'), ...share });
     this.#reader = new GroupReader({ cluster, random: random.fork('group'), topic: topics.ledger, partitions, groupId: 'load-readers' });
   }
 

@@ -23,14 +23,6 @@ const expectedErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'UNKNOWN_MEMBER_ID',
 ]);
 
-/**
- * Whether a worker can continue after an error. Old versions respond with UNKNOWN_SERVER_ERROR if they cannot reach the share coordinator,
- * which happens during an upgrade.
- */
-function isExpectedError({ errorName, message }: KafkaError): boolean {
-  return expectedErrors.has(errorName) || (errorName === 'UNKNOWN_SERVER_ERROR' && message.includes('WriteShareGroupState'));
-}
-
 export interface ShareWorkersOptions {
   readonly cluster: Cluster;
   readonly random: Random;
@@ -97,7 +89,7 @@ export class ShareWorkers {
         const { topics } = await readMetadata(cluster, [topic]);
         await this.#claimOnce(topics.get(topic)!);
       } catch (error) {
-        const isExpected = isRetriableFailure(error) || (error instanceof KafkaError && isExpectedError(error));
+        const isExpected = isRetriableFailure(error) || (error instanceof KafkaError && expectedErrors.has(error.errorName));
         if (!isExpected) this.problems.push(`${topic}: a share group member failed: ${(error as Error).stack}`);
         await sleep(retryPauseMs);
       }

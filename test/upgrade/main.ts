@@ -32,7 +32,7 @@ if (values.help) {
 const seed = Number(values.seed ?? Math.floor(Math.random() * 1_000_000));
 const loadMs = Number(values['load-ms'] ?? 2_000);
 const mostMs = Number(values.most ?? 1_000);
-const currentVersion = { name: 'this checkout', program: join(import.meta.dirname, '..', '..', 'src', 'main.ts') };
+const currentVersion = { name: 'this checkout', program: join(import.meta.dirname, '..', '..', 'src', 'main.ts'), isEarlier: false };
 const pauses: number[] = [];
 for (const names of values.from === undefined ? [[oldest], [withShareGroups]] : [values.from.split(',')]) await upgradeFrom(names);
 
@@ -50,7 +50,7 @@ async function upgradeFrom(names: readonly string[]): Promise<void> {
       console.log(`skipped: this clone does not have commit ${name}. Run git fetch --unshallow to test upgrades.`);
       process.exit(0);
     }
-    earlierVersions.push({ name, program: await packagedVersion(commit) });
+    earlierVersions.push({ name, program: await packagedVersion(commit), isEarlier: true });
   }
   const [first, ...rest] = earlierVersions as [Version, ...Version[]];
   const versions: [Version, ...Version[]] = [first, ...rest, currentVersion, ...[...rest].reverse(), first];

@@ -4,6 +4,7 @@ import { LoadClients } from '../load/clients.ts';
 import { MixedLoad } from '../load/mixed-load.ts';
 import { BrokerProcesses } from '../support/broker-processes.ts';
 import type { KafkaClient } from '../support/kafka-client.ts';
+import { retryEarlierErrors } from './earlier-errors.ts';
 
 const brokers = 3;
 const group = 'readers';
@@ -17,6 +18,8 @@ export interface Version {
   readonly name: string;
   /** The script that Node runs. */
   readonly program: string;
+  /** False for this checkout. */
+  readonly isEarlier: boolean;
 }
 
 export interface UpgradeOptions {
@@ -43,11 +46,12 @@ export interface UpgradeReport {
  */
 export async function runUpgrade(options: UpgradeOptions): Promise<UpgradeReport> {
   const [first, ...next] = options.versions;
-  const programs = new Map<number, string>();
+  const upgraded = new Map<number, Version>();
+  const versionOf = (id: number) => upgraded.get(id) ?? first;
   const cluster = await BrokerProcesses.prepare(brokers, {
     args: settings,
     logsToFiles: true,
-    program: (id) => programs.get(id) ?? first.program,
+    program: (id) => versionOf(id).program,
   });
   const problems: string[] = [];
   const pauses: number[] = [];
@@ -58,7 +62,8 @@ export async function runUpgrade(options: UpgradeOptions): Promise<UpgradeReport
     await cluster.waitUntilReady(cluster.ids, startTimeoutMs);
     clients = await LoadClients.connect(cluster.bootstrap, undefined);
     client = clients.createKafkaClient();
-    const load = new MixedLoad(clients, options.seed);
+    const shareCluster = retryEarlierErrors(clients.cluster, (id) => versionOf(id).isEarlier);
+    const load = new MixedLoad(clients, options.seed, shareCluster);
     const marks = new VersionMarks(clients.cluster);
     const check = async (version: string) => {
       const found = [...(await load.check()), ...(await marks.check())];
@@ -67,7 +72,8 @@ export async function runUpgrade(options: UpgradeOptions): Promise<UpgradeReport
     await load.start();
     await pause(options.loadMs);
     await check(first.name);
-    for (const { name, program } of next) {
+    for (const version of next) {
+      const { name } = version;
       if (problems.length > 0) break;
       await load.resume();
       for (const id of cluster.ids) {
@@ -76,7 +82,7 @@ export async function runUpgrade(options: UpgradeOptions): Promise<UpgradeReport
         const startedAt = performance.now();
         const code = await cluster.kill(id, 'SIGTERM');
         if (code !== 0) problems.push(`broker ${id} exited with ${code} before the change to ${name}:\n${cluster.stderr(id).slice(-2000)}`);
-        programs.set(id, program);
+        upgraded.set(id, version);
         cluster.startBroker(id);
         await cluster.waitUntilReady([id], startTimeoutMs);
         await untilInSync(client);
