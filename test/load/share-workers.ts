@@ -11,10 +11,13 @@ import {
 } from '#client';
 import { NetworkError, type Random } from '#platform';
 import { type ErrorName, KafkaError } from '#protocol';
+import { ShareProgress, secondsSince } from './share-progress.ts';
+import { onShareErrors } from './share-responses.ts';
 
 const limits = { records: 50, bytes: 1024 * 1024 };
 const waitMs = 500;
 const retryPauseMs = 100;
+const maxRecentErrors = 10;
 /** Errors after which a worker claims records again, in addition to those of all clients. */
 const expectedErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'INVALID_RECORD_STATE',
@@ -34,18 +37,23 @@ export interface ShareWorkersOptions {
 /** Members of a share group. They accept most records, and release some, which are then delivered again. */
 export class ShareWorkers {
   readonly #options: ShareWorkersOptions;
-  /** The records that were accepted, as `partition/offset`. If the response was lost, they may be delivered again. */
-  readonly #accepted = new Map<string, 'confirmed' | 'unknown'>();
+  readonly #partitions = new Map<number, ShareProgress>();
+  /** The last errors, including those that `claimRecords` has retried. */
+  readonly #recentErrors: { readonly at: number; readonly text: string }[] = [];
   #running: Promise<unknown> = Promise.resolve();
   #isStopped = false;
   readonly problems: string[] = [];
 
   constructor(options: ShareWorkersOptions) {
-    this.#options = options;
+    const cluster = onShareErrors(options.cluster, ({ errorCode, errorMessage, partitionIndex }, broker, api) => {
+      const request = partitionIndex === undefined ? api.name : `${api.name} for partition ${partitionIndex}`;
+      this.#rememberError(`broker ${broker}: ${request}: ${errorCode}: ${errorMessage}`);
+    });
+    this.#options = { ...options, cluster };
   }
 
   get accepted(): number {
-    return this.#accepted.size;
+    return [...this.#partitions.values()].reduce((sum, { accepted }) => sum + accepted.size, 0);
   }
 
   /** Creates the group, and starts the workers. */
@@ -64,17 +72,18 @@ export class ShareWorkers {
    */
   async check(ends: readonly bigint[], timeoutMs: number): Promise<string[]> {
     const deadline = performance.now() + timeoutMs;
-    const missing = () =>
-      ends.flatMap((end, partition) =>
-        Array.from({ length: Number(end) }, (_, offset) => nameOf(partition, BigInt(offset))).filter(
-          (record) => !this.#accepted.has(record),
-        ),
-      );
-    while (missing().length > 0 && performance.now() < deadline && this.problems.length === 0) await sleep(200);
+    const isBehind = () => ends.some((end, partition) => this.#progressOf(partition).accepted.size < end);
+    while (isBehind() && performance.now() < deadline && this.problems.length === 0) await sleep(200);
     const { topic } = this.#options;
-    const lost = missing();
-    if (lost.length > 0) this.problems.push(`${topic}: ${lost.length} records were never accepted, such as ${lost.slice(0, 5).join(', ')}`);
-    return this.problems;
+    const missing = ends.flatMap((end, partition) => {
+      const description = this.#progressOf(partition).describeMissing(end);
+      return description === undefined ? [] : [`${topic}-${partition}: ${description}`];
+    });
+    const hasFailed = this.problems.length > 0;
+    if (missing.length === 0 && !hasFailed) return [];
+    const outcome = hasFailed ? 'stopped after this problem' : `did not accept all records within ${timeoutMs} ms`;
+    const errors = this.#recentErrors.map(({ at, text }) => `error ${secondsSince(at)} s ago: ${text}`);
+    return [...this.problems, [`${topic}: the workers ${outcome}`, ...missing, ...errors].join('\n  ')];
   }
 
   async stop(): Promise<void> {
@@ -87,10 +96,13 @@ export class ShareWorkers {
     while (!this.#isStopped && this.problems.length === 0) {
       try {
         const { topics } = await readMetadata(cluster, [topic]);
-        await this.#claimOnce(topics.get(topic)!);
+        const known = topics.get(topic);
+        if (known === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `the broker does not know topic ${topic} yet`);
+        await this.#claimOnce(known);
       } catch (error) {
         const isExpected = isRetriableFailure(error) || (error instanceof KafkaError && expectedErrors.has(error.errorName));
-        if (!isExpected) this.problems.push(`${topic}: a share group member failed: ${(error as Error).stack}`);
+        if (isExpected) this.#rememberError(`a claim failed: ${describeError(error)}`);
+        else this.problems.push(`${topic}: a share group member failed: ${describeError(error)}`);
         await sleep(retryPauseMs);
       }
     }
@@ -104,10 +116,13 @@ export class ShareWorkers {
     const released = new Set<string>();
     for (const { partition, record, deliveryCount } of claimed.records) {
       const name = nameOf(partition, record.offset);
-      if (this.#accepted.get(name) === 'confirmed') this.problems.push(`${topic.name}: ${name} was accepted, but is delivered again`);
+      const progress = this.#progressOf(partition);
+      progress.deliveredAt = performance.now();
+      const state = progress.accepted.get(record.offset);
+      if (state === 'confirmed') this.problems.push(`${topic.name}: ${name} was accepted, but is delivered again`);
       // Release a record only once, so that it never reaches the maximum number of deliveries.
       if (deliveryCount === 1 && random.below(10) === 0) released.add(name);
-      else if (!this.#accepted.has(name)) this.#accepted.set(name, 'unknown');
+      else if (state === undefined) progress.accepted.set(record.offset, 'unknown');
     }
     try {
       const typeOf = ({ partition }: { partition: number }, offset: bigint) =>
@@ -115,14 +130,28 @@ export class ShareWorkers {
       await acknowledgeClaim(cluster, groupId, claimed.claim, typeOf);
     } catch (error) {
       const wasNeverSent = error instanceof NetworkError && error.code === 'ECONNREFUSED';
-      if (wasNeverSent) for (const { partition, record } of claimed.records) this.#accepted.delete(nameOf(partition, record.offset));
+      if (wasNeverSent) for (const { partition, record } of claimed.records) this.#progressOf(partition).accepted.delete(record.offset);
       throw error;
     }
-    for (const { partition, record } of claimed.records) {
-      const name = nameOf(partition, record.offset);
-      if (!released.has(name)) this.#accepted.set(name, 'confirmed');
-    }
+    for (const { partition, record } of claimed.records)
+      if (!released.has(nameOf(partition, record.offset))) this.#progressOf(partition).accepted.set(record.offset, 'confirmed');
   }
+
+  #progressOf(partition: number): ShareProgress {
+    let progress = this.#partitions.get(partition);
+    if (progress === undefined) this.#partitions.set(partition, (progress = new ShareProgress()));
+    return progress;
+  }
+
+  #rememberError(text: string): void {
+    this.#recentErrors.push({ at: performance.now(), text });
+    if (this.#recentErrors.length > maxRecentErrors) this.#recentErrors.shift();
+  }
+}
+
+function describeError(error: unknown): string {
+  if (error instanceof KafkaError) return `${error.errorName}: ${error.message}`;
+  return error instanceof NetworkError ? `${error.code}: ${error.message}` : String((error as Error).stack);
 }
 
 function nameOf(partition: number, offset: bigint): string {

@@ -61,7 +61,9 @@ async function upgradeFrom(names: readonly string[]): Promise<void> {
   await cluster.stop({ keep: problems.length > 0 });
   for (const problem of problems.slice(0, 100)) console.error(problem);
   if (problems.length > 0) {
-    console.error(`${problems.length} problems. The data is in ${cluster.directory}`);
+    // Repeat the first problem at the end, because it often causes the others.
+    console.error(`FAILED with ${problems.length} problems. The first one: ${problems[0]!.split('\n')[0]}`);
+    console.error(`The data and the logs of the brokers are in ${cluster.directory}`);
     process.exit(1);
   }
   console.log(`${acknowledged} records acknowledged; none is lost, duplicated or left out, and every version read all of them`);

@@ -65,14 +65,14 @@ export async function runUpgrade(options: UpgradeOptions): Promise<UpgradeReport
     const shareCluster = retryEarlierErrors(clients.cluster, (id) => versionOf(id).isEarlier);
     const load = new MixedLoad(clients, options.seed, shareCluster);
     const marks = new VersionMarks(clients.cluster);
-    const check = async (version: string) => {
+    const check = async (phase: string) => {
       const found = [...(await load.check()), ...(await marks.check())];
-      problems.push(...found.map((problem) => `${version}: ${problem}`));
+      problems.push(...found.map((problem) => `${phase}: ${problem}`));
     };
     await load.start();
     await pause(options.loadMs);
-    await check(first.name);
-    for (const version of next) {
+    await check(`at the start with ${first.name}`);
+    for (const [index, version] of next.entries()) {
       const { name } = version;
       if (problems.length > 0) break;
       await load.resume();
@@ -91,7 +91,7 @@ export async function runUpgrade(options: UpgradeOptions): Promise<UpgradeReport
         pauses.push(...longest);
         options.progress(`broker ${id} runs ${name}; longest pause of a producer ${Math.round(Math.max(...longest))} ms; ${load.summary}`);
       }
-      await check(name);
+      await check(`after the change from ${options.versions[index]!.name} to ${name}`);
     }
     await load.close();
     return { acknowledged: load.acknowledged, pauses, problems, cluster };
