@@ -3,12 +3,15 @@ import type { BufferedFile } from './buffered-file.ts';
 
 /** A file with this many appended bytes in memory is written without delay. Larger writes would save almost no CPU time. */
 const chunkBytes = 256 * 1024;
-/** Maximum time before a write of appended bytes starts. */
-const maxDelayMs = 100;
+/**
+ * Maximum time before appended bytes are written, and before a failed write is retried. With hundreds of partitions, a shorter time would
+ * cause many small writes.
+ */
+export const maxWriteDelayMs = 500;
+/** Share of `maxBytes` above which files are written early, oldest first. The rest is for records that arrive during these writes. */
+const earlyWriteShare = 3 / 4;
 /** Minimum size of a background write. Smaller writes are synchronous, because a switch to another thread would take longer. */
 const minBackgroundBytes = 32 * 1024;
-/** Wait time before a failed write is retried. */
-const retryMs = 500;
 
 export interface BackgroundWritesOptions {
   readonly clock: Clock;
@@ -27,10 +30,12 @@ export class BackgroundWrites {
   readonly #options: BackgroundWritesOptions;
   /** Number of appended bytes in memory, of all files. */
   #bytes = 0;
-  /** Files with few appended bytes, which are written when {@link #timer} fires. */
+  /** Files with few appended bytes, oldest first. They are written when {@link #timer} fires, or when too many bytes are in memory. */
   readonly #waiting = new Set<BufferedFile>();
   /** Files that are written next. */
   readonly #due = new Set<BufferedFile>();
+  /** Files whose last write has failed. They are never written early, because retries without a pause would block the event loop. */
+  readonly #failed = new Set<BufferedFile>();
   #timer: Timer | undefined;
   #running: Promise<void> | undefined;
   #isStarted = false;
@@ -59,7 +64,8 @@ export class BackgroundWrites {
       this.#start();
     } else if (!this.#due.has(file)) {
       this.#waiting.add(file);
-      this.#startTimer(maxDelayMs);
+      this.#startTimer();
+      if (this.#isNearlyFull) this.#start();
     }
   }
 
@@ -69,6 +75,7 @@ export class BackgroundWrites {
     if (file.unwrittenBytes > 0) return;
     this.#waiting.delete(file);
     this.#due.delete(file);
+    this.#failed.delete(file);
   }
 
   /** Waits for the running write. No further writes start. */
@@ -78,11 +85,12 @@ export class BackgroundWrites {
     await this.#running;
   }
 
-  #startTimer(delayMs: number): void {
+  #startTimer(): void {
     if (this.#isStopped) return;
-    this.#timer ??= this.#options.clock.after(delayMs, () => {
+    this.#timer ??= this.#options.clock.after(maxWriteDelayMs, () => {
       this.#timer = undefined;
-      for (const file of this.#waiting) this.#due.add(file);
+      for (const file of [...this.#failed, ...this.#waiting]) this.#due.add(file);
+      this.#failed.clear();
       this.#waiting.clear();
       this.#start();
     });
@@ -91,18 +99,15 @@ export class BackgroundWrites {
   #start(): void {
     this.#running ??= this.#writeDueFiles().finally(() => {
       this.#running = undefined;
-      if (this.#due.size > 0 && !this.#isStopped) this.#start();
+      if (this.#filesToWrite.size > 0 && !this.#isStopped) this.#start();
     });
   }
 
   async #writeDueFiles(): Promise<void> {
     const slice = new TimeSlice(this.#options.clock);
-    for (const file of this.#due) {
-      if (this.#isStopped) return;
-      this.#due.delete(file);
+    for (let file = this.#takeNext(); file !== undefined; file = this.#takeNext()) {
       if (!this.#options.hasSpaceFor(file.unwrittenBytes)) {
-        this.#waiting.add(file);
-        this.#startTimer(retryMs);
+        this.#retryLater(file);
         continue;
       }
       try {
@@ -110,11 +115,34 @@ export class BackgroundWrites {
         else await file.settle();
       } catch (error) {
         this.#options.failed(error);
-        if (file.unwrittenBytes > 0) this.#waiting.add(file);
-        this.#startTimer(retryMs);
+        this.#retryLater(file);
         continue;
       }
       await slice.pause();
     }
+  }
+
+  /** Removes and returns the file to write next; undefined if all files can wait. */
+  #takeNext(): BufferedFile | undefined {
+    if (this.#isStopped) return undefined;
+    const files = this.#filesToWrite;
+    const [file] = files;
+    if (file !== undefined) files.delete(file);
+    return file;
+  }
+
+  get #filesToWrite(): Set<BufferedFile> {
+    return this.#due.size === 0 && this.#isNearlyFull ? this.#waiting : this.#due;
+  }
+
+  get #isNearlyFull(): boolean {
+    return this.#bytes > earlyWriteShare * this.#options.maxBytes;
+  }
+
+  #retryLater(file: BufferedFile): void {
+    if (file.unwrittenBytes === 0) return;
+    this.#waiting.delete(file);
+    this.#failed.add(file);
+    this.#startTimer();
   }
 }

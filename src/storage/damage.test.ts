@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { silentLogger } from '#platform';
 import { batchesIn } from '#protocol';
+import { maxWriteDelayMs } from './background-writes.ts';
 import { CorruptLogError, LogDirectory, NoSpaceError } from './index.ts';
 import { produce, producer } from './journal/testing.ts';
 import { batchOf, contentOf, createLog, openDirectory, startWorld, type World } from './testing.ts';
@@ -20,7 +21,7 @@ async function logOfKilledProcess({ batches = 8, checkpoint = false, segmentByte
     await directory.checkpoint();
   }
   // The records are in the journal at first, and reach the log file a little later.
-  await world.clock.advance(100);
+  await world.clock.advance(maxWriteDelayMs);
   world.disk = world.disk.restart();
   return world;
 }
@@ -261,7 +262,7 @@ describe('failed disk operations', () => {
     const append = (text: string) => log.append(batchOf([text]), { leaderEpoch: 0, origin: 'client' });
     append('a');
     await log.flush();
-    await world.clock.advance(100);
+    await world.clock.advance(maxWriteDelayMs);
     world.disk.setFreeBytes(100);
     directory.monitor.check();
 
@@ -304,7 +305,7 @@ describe('failed disk operations', () => {
     directory.monitor.check();
     world.disk.failNext('write', 'ENOSPC', { path: '.log' });
 
-    await world.clock.advance(100);
+    await world.clock.advance(maxWriteDelayMs);
 
     expect(() => log.append(batchOf(['c']), producer)).toThrow(NoSpaceError);
     expect(await contentOf(log)).toEqual(['0:a', '1:b']);

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { maxWriteDelayMs } from './background-writes.ts';
 import type { LogDirectoryOptions, PartitionLog } from './index.ts';
 import { produce, producer } from './journal/testing.ts';
 import { batchOf, contentOf, createLog, openDirectory, startWorld, topicId, type World, waitForDisk } from './testing.ts';
@@ -259,7 +260,7 @@ test('a start writes only records again that may not be on disk', async () => {
   await log.syncFiles();
   await directory.checkpoint();
   await produce(log, 'new');
-  await world.clock.advance(100);
+  await world.clock.advance(maxWriteDelayMs);
   await waitForDisk();
   const { length } = batchOf(['new']);
 
@@ -282,7 +283,7 @@ test('after a disk error, the next start writes the records that may not be on d
   }
   await directory.checkpoint();
   await produce(log, 'new');
-  await world.clock.advance(100);
+  await world.clock.advance(maxWriteDelayMs);
   await restartAfterFailedFsync(world, log);
 
   expect(await bytesWrittenByStart(world)).toBe(batchOf(['old']).length + batchOf(['new']).length);

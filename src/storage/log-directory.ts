@@ -155,7 +155,7 @@ export class LogDirectory {
       this.#journal = new Journal({ ...journalOptions, track: (sync) => this.monitor.trackSync(sync), handleError });
     this.#writes = new BackgroundWrites({
       clock,
-      maxBytes: cacheBytes / 4,
+      maxBytes: cacheBytes / 2,
       hasSpace: () => this.monitor.hasAmpleSpace,
       hasSpaceFor: (bytes) => this.monitor.hasSpaceFor(bytes),
       failed: (error) => void this.#health.handleDiskError(error, this.path),

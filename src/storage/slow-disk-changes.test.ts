@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { batchesIn, buildRecordBatch } from '#protocol';
+import { maxWriteDelayMs } from './background-writes.ts';
 import { type LogDirectory, NoSpaceError, type PartitionLog } from './index.ts';
 import { defaultLogConfig, type LogConfig } from './log-config.ts';
 import { openDirectory, startSlowWorld, type World } from './testing.ts';
@@ -58,7 +59,7 @@ class ChangesRun {
     else if (draw < 80) await this.#overlap(this.#directory.clean());
     else if (draw < 82) await this.#replace(model);
     else if (draw < 85) this.#changeFreeSpace(!this.#isFull);
-    else if (draw < 95) await clock.advance(100);
+    else if (draw < 95) await clock.advance(maxWriteDelayMs);
     else await this.#restart(draw < 98 ? 'kill' : 'power failure');
   }
 

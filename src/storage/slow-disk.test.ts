@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { SeededRandom } from '#platform';
+import { maxWriteDelayMs } from './background-writes.ts';
 import type { LogDirectory, PartitionLog } from './index.ts';
 import { defaultLogConfig, type LogConfig } from './log-config.ts';
 import { batchOf, contentOf, openDirectory, startSlowWorld, topicId, type World } from './testing.ts';
@@ -52,7 +53,7 @@ class SlowDiskRun {
     else if (draw < 79) model.log.roll();
     else if (draw < 82) this.#changeFlush(model);
     else if (draw < 84) void this.#directory.saveIdleLogs().catch(() => {});
-    else if (draw < 92) await this.#world.clock.advance(100);
+    else if (draw < 92) await this.#world.clock.advance(maxWriteDelayMs);
     else if (draw < 94) await this.#restart('close');
     else await this.#restart(draw < 97 ? 'kill' : 'power failure');
   }

@@ -203,8 +203,8 @@ const logConfigs: readonly ConfigDefinition[] = [
   defineConfig(
     'log.journal.file.bytes',
     'int',
-    64 * 1024 * 1024,
-    'Size of each of the two journal files, at most 1/64 of the volume. The journal makes new records of all partitions durable with a single fsync. 0 disables it, so that each partition fsyncs its own files.',
+    256 * 1024 * 1024,
+    'Maximum size of each of the two journal files, at most 1/64 of the volume. With few active partitions, the files reach only a quarter of this size. The journal makes new records of all partitions durable with a single fsync. 0 disables it, so that each partition fsyncs its own files.',
     { rule: between(0, 1024 * 1024 * 1024) },
   ),
   defineConfig(

@@ -6,7 +6,8 @@ import type { JournaledLog } from './journal.ts';
 /** Number of fsyncs of a journal file that can run at the same time. */
 export const maxParallelSyncs = 3;
 
-const minGrowthBytes = 64 * 1024;
+/** Smallest step by which a journal file grows, and so its smallest size on disk. */
+export const minGrowthBytes = 64 * 1024;
 const maxGrowthBytes = 1024 * 1024;
 const zeros = Buffer.alloc(maxGrowthBytes);
 

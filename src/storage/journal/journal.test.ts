@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { CorruptLogError } from '../index.ts';
 import { batchOf, createLog, openDirectory, startWorld, topicId, waitForDisk } from '../testing.ts';
+import { blockBytes } from './frame.ts';
 import { contentAfterPowerFailure, delaySyncs, journaledLog, produce, producer } from './testing.ts';
 
 const journalFiles = ['/data/journal.0', '/data/journal.1'];
@@ -211,4 +212,37 @@ test('a log with many new records is fsynced before the journal changes its file
   await waitForDisk();
 
   expect(log.recoveryPoint).toBeGreaterThan(1n);
+});
+
+test.each([
+  { partitions: 2, expectedBytes: 1024 * 1024 },
+  { partitions: 128, expectedBytes: 2048 * 1024 },
+  { partitions: 300, expectedBytes: 4096 * 1024 },
+])('with $partitions active partitions, the journal switches files after $expectedBytes of 4 MiB', async ({
+  partitions,
+  expectedBytes,
+}) => {
+  const world = startWorld();
+  const directory = await openDirectory(world, { journalFileBytes: 4096 * 1024 });
+  const logs = await Promise.all(Array.from({ length: partitions }, (_, index) => directory.createPartition('orders', index, topicId)));
+  await Promise.all(logs.map((log) => produce(log, 'first')));
+
+  let frames = 0;
+  while (world.disk.stat('/data/journal.1') === undefined) await produce(logs[frames++ % partitions]!, 'record');
+
+  expect((frames - 1) * blockBytes).toBe(expectedBytes);
+});
+
+test('while the logs of the full journal file are being fsynced, the active file grows to its maximum size', async () => {
+  const world = startWorld();
+  let hangs = false;
+  delaySyncs(world, '.log', async () => (hangs ? new Promise(() => {}) : undefined));
+  const { log } = await createLog(world, {}, { journalFileBytes: 64 * blockBytes });
+  await produce(log, 'first');
+  hangs = true;
+
+  // The first file takes 16 frames. A record that does not fit into the journal would wait for the log file forever.
+  for (let frames = 0; frames < 16 + 64; frames++) await produce(log, 'record');
+
+  expect(await contentAfterPowerFailure(world)).toHaveLength(1 + 16 + 64);
 });

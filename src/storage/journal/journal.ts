@@ -2,7 +2,7 @@ import { type Clock, type Disk, type DurationHistogram, forEachInTimeSlices, Sin
 import type { KafkaError } from '#protocol';
 import type { NoSpaceError } from '../errors.ts';
 import { entriesOf, FrameBuilder } from './frame.ts';
-import { JournalFile, maxParallelSyncs } from './journal-file.ts';
+import { JournalFile, maxParallelSyncs, minGrowthBytes } from './journal-file.ts';
 import type { JournaledPartition } from './kept-entries.ts';
 import { journalFileNames, removeJournal } from './read-journal.ts';
 import type { UnfinishedRestoration } from './restore.ts';
@@ -18,6 +18,13 @@ const retryMs = 500;
 const maxRecordsBytes = 4 * 1024 * 1024;
 /** A frame of this size is written immediately, without waiting for the next commit. */
 const maxFrameBytes = 1024 * 1024;
+/** Share of the maximum file size that the journal always uses before it switches to its other file: 64 MiB by default. */
+const minFileShare = 1 / 4;
+/**
+ * Share of the maximum file size that the journal uses for each log in the file: 1 MiB by default. A switch costs one fsync per log, so a
+ * file with many logs must last longer.
+ */
+const fileSharePerLog = 1 / 256;
 
 /** A log whose records are written to the journal. */
 export interface JournaledLog {
@@ -38,7 +45,7 @@ export interface JournalOptions {
   readonly clock: Clock;
   /** Path of the data directory. */
   readonly directory: string;
-  /** Size at which the journal switches to its other file. 0 if it only keeps the records of the last run. */
+  /** Maximum size of each file. 0 if the journal only keeps the records of the last run. */
   readonly fileBytes: number;
   /** Runs an fsync, and detects if the disk hangs. */
   readonly track: (sync: () => Promise<void>) => Promise<void>;
@@ -68,8 +75,9 @@ interface Commit {
  * Makes the records of all logs in a data directory durable with a single fsync. Each frame contains everything that was appended since the
  * previous one. The records are also written to the log files, which are fsynced before the journal overwrites its copy.
  *
- * The journal has two files. When one is full, the journal continues in the other, and fsyncs all logs with records in the full one. If the
- * logs are not fsynced in time, {@link add} returns false, and the log must fsync its own files.
+ * The journal has two files. When one is full, the journal continues in the other, and fsyncs all logs with records in the full one. While
+ * these fsyncs are running, the active file can grow to its maximum size. After that, {@link add} returns false, and each log must fsync its
+ * own files.
  */
 export class Journal {
   readonly #options: JournalOptions;
@@ -294,7 +302,7 @@ export class Journal {
   /** Writes everything that was added since the last call. Continues in the other file if the active one is full. */
   async #writeFrame(logs: ReadonlyMap<JournaledLog, bigint>, previous: Commit | undefined): Promise<void> {
     if (this.#frame.isEmpty) return;
-    if (this.#fitsIntoActive(0) || !this.#other.isUnused) {
+    if (!this.#isActiveFull || !this.#other.isUnused) {
       this.#write(this.#frame.finish(this.#sequence), logs);
       return;
     }
@@ -382,6 +390,13 @@ export class Journal {
     } catch {
       // The failed write has already called notJournaled() of these logs.
     }
+  }
+
+  /** Whether the current frame should go into the other file. Smaller files use less disk space, and recovery reads them faster. */
+  get #isActiveFull(): boolean {
+    const { position, logs } = this.#active;
+    const share = Math.max(minFileShare, logs.size * fileSharePerLog);
+    return position >= Math.max(share * this.#options.fileBytes, minGrowthBytes) || !this.#fitsIntoActive(0);
   }
 
   #hasSpaceFor(recordsBytes: number): boolean {

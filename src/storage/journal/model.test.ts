@@ -7,6 +7,8 @@ import { batchOf, contentOf, openDirectory, startWorld, topicId, type World } fr
 const config = { ...defaultLogConfig, segmentBytes: 12_000, indexIntervalBytes: 200 };
 const partitions = [0, 1, 2];
 const steps = 150;
+/** Values of log.journal.file.bytes after a restart. A journal of the largest size switches files before they reach this size. */
+const journalSizes = [0, 32 * 1024, 32 * 1024, 32 * 1024, 128 * 1024];
 
 /** One log with the records that it must contain. */
 interface ModelLog {
@@ -120,8 +122,8 @@ class JournalRun {
   async #reopen(): Promise<void> {
     while (this.#random.chance(0.2)) await this.#startWithUnreadablePartition();
     if (this.#random.chance(0.3)) this.#world.disk.setFreeBytes(this.#random.below(5000));
-    // The broker may start with log.journal.file.bytes=0.
-    this.#directory = await openDirectory(this.#world, { config, ...(this.#random.chance(0.2) && { journalFileBytes: 0 }) });
+    const journalFileBytes = journalSizes[this.#random.below(journalSizes.length)]!;
+    this.#directory = await openDirectory(this.#world, { config, journalFileBytes });
     expect(this.#directory.failedPartitions()).toEqual([]);
     for (const [partition, model] of this.#logs.entries()) {
       // A power failure may remove a partition whose records were never flushed.
