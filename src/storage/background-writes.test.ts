@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { SeededRandom, SimulatedDisk } from '#platform';
 import { BackgroundWrites, maxWriteDelayMs } from './background-writes.ts';
+import { BlockMemory } from './block-memory.ts';
 import { BufferedFile } from './buffered-file.ts';
 import { ManualClock, waitForDisk } from './testing.ts';
 import { VerifiedParts } from './verified-parts.ts';
@@ -25,7 +26,7 @@ function startFiles(hasSpaceFor = () => true) {
     errors,
     /** Appends 1,000 bytes to each of these files. */
     async append(...indexes: number[]) {
-      for (const index of indexes) files[index]!.append(Buffer.alloc(1000), { pendingWrites: 0 }, writes);
+      for (const index of indexes) files[index]!.append(Buffer.alloc(1000), new BlockMemory(0), writes);
       await waitForDisk();
     },
     writtenFiles: () => files.flatMap(({ path }, index) => (disk.stat(path)!.size > 0 ? [index] : [])),

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { type PlatformFile, SeededRandom, SimulatedDisk } from '#platform';
 import { BackgroundWrites } from './background-writes.ts';
+import { BlockMemory } from './block-memory.ts';
 import { BufferedFile } from './buffered-file.ts';
 import { ManualClock, waitForDisk } from './testing.ts';
 import { VerifiedParts } from './verified-parts.ts';
@@ -30,8 +31,8 @@ function startFile() {
     failed: () => {},
   });
   const file = new BufferedFile(slow, new VerifiedParts());
-  const append = (bytes: number) => file.append(Buffer.alloc(bytes, 'a'), { pendingWrites: 0 }, writes);
-  return { disk, file, pending, append };
+  const append = (bytes: number) => file.append(Buffer.alloc(bytes, 'a'), new BlockMemory(0), writes);
+  return { disk, file, pending, append, writes };
 }
 
 test('two callers that wait for the same appended bytes share one background write', async () => {
@@ -81,4 +82,21 @@ test('a write that fails on a full disk gives back the space that it has used, a
   disk.setFreeBytes(undefined);
   file.writeNow();
   expect(disk.readFile('/data/log')).toEqual(Buffer.alloc(1000, 'a'));
+});
+
+test('the memory of an evicted block is freed when its background write has completed, and not before', async () => {
+  const { disk, file, pending, writes } = startFile();
+  const memory = new BlockMemory(100);
+  file.append(memory.buffer.fill('a'), memory, writes);
+  const settled = file.settle();
+
+  memory.release();
+  file.writeNow();
+  expect(memory.buffer.length).toBe(100);
+  pending.shift()!();
+  await settled;
+
+  expect(memory.buffer.length).toBe(0);
+  expect(file.unwrittenBytes).toBe(0);
+  expect(disk.readFile('/data/log').toString()).toBe('a'.repeat(100));
 });

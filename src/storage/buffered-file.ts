@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { DiskFile, PlatformFile } from '#platform';
 import type { BackgroundWrites } from './background-writes.ts';
+import type { BlockMemory } from './block-memory.ts';
 import type { VerifiedParts } from './verified-parts.ts';
 
 /** Linux reads up to 512 KiB more than requested (`read_ahead_kb`), and some file systems several megabytes. */
@@ -10,15 +11,10 @@ const lookedUpBytes = 16 * 1024 * 1024;
 /** Maximum size of a page of the page cache. */
 const maxPageBytes = 64 * 1024;
 
-/** A buffer of the TailCache. It must not be freed while writes to the log file still use it. */
-export interface UsedMemory {
-  pendingWrites: number;
-}
-
 /** Appended bytes that are not in the page cache yet. */
 interface Unwritten {
   readonly bytes: Buffer;
-  readonly memory: UsedMemory;
+  readonly memory: BlockMemory;
   /** File position after these bytes. */
   readonly end: number;
 }
@@ -60,11 +56,11 @@ export class BufferedFile implements DiskFile {
     return this.#size - this.#writtenTo;
   }
 
-  /** Appends bytes, which must not change until they are written. @param memory is marked as used until then */
-  append(bytes: Buffer, memory: UsedMemory, writes: BackgroundWrites): void {
+  /** Appends bytes, which must not change until they are written. @param memory contains the bytes, and is retained until then */
+  append(bytes: Buffer, memory: BlockMemory, writes: BackgroundWrites): void {
     this.#writes = writes;
     this.#size += bytes.length;
-    memory.pendingWrites++;
+    memory.retain();
     this.#unwritten.push({ bytes, memory, end: this.#size });
     writes.added(this, bytes.length);
   }
@@ -171,7 +167,7 @@ export class BufferedFile implements DiskFile {
   #writeInBackground(): Promise<void> {
     const written = [...this.#unwritten];
     const from = this.#writtenTo;
-    for (const { memory } of written) memory.pendingWrites++;
+    for (const { memory } of written) memory.retain();
     const done = this.#file
       .writeInBackground(mergeNeighbors(written), from)
       .then(
@@ -183,7 +179,7 @@ export class BufferedFile implements DiskFile {
       )
       .finally(() => {
         this.#running = undefined;
-        for (const { memory } of written) memory.pendingWrites--;
+        for (const { memory } of written) memory.release();
       });
     this.#running = { done, from };
     return done;
@@ -206,8 +202,8 @@ export class BufferedFile implements DiskFile {
     let bytes = 0;
     for (const unwritten of this.#unwritten) {
       if (unwritten.end > upTo) break;
-      unwritten.memory.pendingWrites--;
       bytes += unwritten.bytes.length;
+      unwritten.memory.release();
       count++;
     }
     if (count === 0) return;

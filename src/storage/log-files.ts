@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { DiskError, type DiskFile } from '#platform';
 import type { KafkaError, RecordBatch } from '#protocol';
-import type { BufferedFile, UsedMemory } from './buffered-file.ts';
+import type { BlockMemory } from './block-memory.ts';
+import type { BufferedFile } from './buffered-file.ts';
 import { createFirstFiles } from './empty-log.ts';
 import { NoSpaceError } from './errors.ts';
 import { deletedSuffix, freshSuffix, segmentFileName, swapSuffix, truncatedSuffix } from './file-names.ts';
@@ -132,7 +133,7 @@ export class LogFiles {
    */
   append(
     bytes: Buffer,
-    memory: UsedMemory,
+    memory: BlockMemory,
     batches: readonly RecordBatch[],
     now: number,
     logEndOffset: bigint,

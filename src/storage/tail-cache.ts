@@ -1,12 +1,12 @@
 import type { RecordBatch } from '#protocol';
-import type { UsedMemory } from './buffered-file.ts';
+import { BlockMemory } from './block-memory.ts';
 
 const minBlockBytes = 4 * 1024;
 const maxBlockBytes = 1024 * 1024;
 
 /** A buffer with consecutive batches. Bytes that a read has returned are never overwritten. */
-interface Block extends UsedMemory {
-  buffer: Buffer<ArrayBuffer>;
+interface Block {
+  readonly memory: BlockMemory;
   used: number;
   firstOffset: bigint;
   /** Offset after the last record in the block. */
@@ -14,9 +14,6 @@ interface Block extends UsedMemory {
   /** Last offset of each batch, minus `firstOffset`. */
   lastOffsets: number[];
   positions: number[];
-  /** Whether a read has returned a part of the buffer, which may still be in use. */
-  isShared: boolean;
-  pendingWrites: number;
 }
 
 /**
@@ -88,16 +85,16 @@ export class PartitionTail {
    */
   stage(bytes: Buffer): Buffer {
     let block = this.#sealed ? undefined : this.#blocks.at(-1);
-    if (!block || block.used + bytes.length > block.buffer.length) block = this.#addBlock(bytes.length);
+    if (!block || block.used + bytes.length > block.memory.buffer.length) block = this.#addBlock(bytes.length);
     this.#budget.markAsUsed(this);
-    const copy = block.buffer.subarray(block.used, block.used + bytes.length);
+    const copy = block.memory.buffer.subarray(block.used, block.used + bytes.length);
     bytes.copy(copy);
     return copy;
   }
 
-  /** The memory of the staged batches. While it has pending writes, it is not freed. */
-  get stagedMemory(): UsedMemory {
-    return this.#blocks.at(-1)!;
+  /** The memory of the staged batches. A write that completes later must retain it. */
+  get stagedMemory(): BlockMemory {
+    return this.#blocks.at(-1)!.memory;
   }
 
   /** Makes the staged batches readable, after they were appended to the log. */
@@ -129,7 +126,7 @@ export class PartitionTail {
   read(fetchOffset: bigint, maxBytes: number, upTo: bigint, atLeastOne: boolean): Buffer | undefined {
     const block = this.#findBlock(fetchOffset);
     if (!block) return undefined;
-    block.isShared = true;
+    block.memory.share();
     this.#budget.markAsUsed(this);
     const first = firstAtLeast(block.lastOffsets, Number(fetchOffset - block.firstOffset));
     const start = block.positions[first]!;
@@ -139,7 +136,7 @@ export class PartitionTail {
       const beyond = firstAtLeast(block.positions, start + maxBytes + 1) - 1;
       stop = beyond > first ? block.positions[beyond]! : atLeastOne && end > first ? (block.positions[first + 1] ?? block.used) : start;
     }
-    return block.buffer.subarray(start, Math.max(start, stop));
+    return block.memory.buffer.subarray(start, Math.max(start, stop));
   }
 
   /**
@@ -189,17 +186,7 @@ export class PartitionTail {
   #addBlock(atLeastBytes: number): Block {
     const size = Math.max(Math.min(this.#nextBlockBytes, this.#budget.maxBlockBytes), atLeastBytes);
     this.#nextBlockBytes = Math.min(this.#nextBlockBytes * 2, maxBlockBytes);
-    const buffer = Buffer.allocUnsafeSlow(size);
-    const block: Block = {
-      buffer,
-      used: 0,
-      firstOffset: 0n,
-      nextOffset: 0n,
-      lastOffsets: [],
-      positions: [],
-      isShared: false,
-      pendingWrites: 0,
-    };
+    const block: Block = { memory: new BlockMemory(size), used: 0, firstOffset: 0n, nextOffset: 0n, lastOffsets: [], positions: [] };
     this.#blocks.push(block);
     this.#sealed = false;
     this.#budget.sizeChanged(this, size);
@@ -207,10 +194,8 @@ export class PartitionTail {
   }
 
   #drop(block: Block): void {
-    this.#budget.sizeChanged(this, -block.buffer.length);
-    // Free the memory immediately if no read has returned a part of the buffer, and all writes are done. This avoids slow garbage collection under load.
-    // If other code still uses the buffer by mistake, it sees an empty buffer and never other data.
-    if (!block.isShared && block.pendingWrites === 0) block.buffer.buffer.transfer(0);
+    this.#budget.sizeChanged(this, -block.memory.buffer.length);
+    block.memory.release();
   }
 
   #findBlock(offset: bigint): Block | undefined {

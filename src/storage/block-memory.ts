@@ -1,0 +1,30 @@
+/**
+ * The memory of one block of the TailCache. It is freed as soon as the block is evicted and its records are in the log file. The garbage
+ * collector would need hundreds of megabytes of evicted blocks before it frees them.
+ *
+ * Code that uses freed memory by mistake sees an empty buffer, and never other records.
+ */
+export class BlockMemory {
+  readonly buffer: Buffer<ArrayBuffer>;
+  /** The cache is the first user. Each pending write to the log file is another. */
+  #users = 1;
+  #isShared = false;
+
+  constructor(bytes: number) {
+    this.buffer = Buffer.allocUnsafeSlow(bytes);
+  }
+
+  /** Keeps the memory until the matching call of {@link release}. */
+  retain(): void {
+    this.#users++;
+  }
+
+  release(): void {
+    if (--this.#users === 0 && !this.#isShared) this.buffer.buffer.transfer(0);
+  }
+
+  /** Leaves the memory to the garbage collector, because a read has returned a part of it. Readers do not report when they are done. */
+  share(): void {
+    this.#isShared = true;
+  }
+}
