@@ -107,6 +107,28 @@ export function describeHttpApi(name: string, start: () => Promise<HttpTarget>):
       expect([...finished, ...rest].sort((a, b) => a! - b!)).toEqual(Array.from({ length: 12 }, (_, n) => n));
     });
 
+    test('workers get records from all partitions of all topics while each partition has a backlog', async () => {
+      const topics = [await createTopic(4), await createTopic(2)];
+      const group = `/v1/groups/workers-of-${topics[0]}`;
+      await send('PATCH', `${group}/settings`, { 'share.auto.offset.reset': 'earliest' });
+      const waiting = new Set<string>();
+      const backlog = 200;
+      for (const [index, topic] of topics.entries())
+        for (let partition = 0; partition < (index === 0 ? 4 : 2); partition++) {
+          await post(`/v1/topics/${topic}/records`, Array(backlog).fill({ partition, value: 'job' }));
+          waiting.add(`${topic}-${partition}`);
+        }
+
+      // The claims are too few to empty a partition. A random choice misses a partition with a probability below 1e-14.
+      for (let claims = 0; claims < backlog && waiting.size > 0; claims++) {
+        const { body } = await send('POST', `${group}/claims?topic=${topics[0]}&topic=${topics[1]}&limit=1&wait=10`);
+        waiting.delete(`${body.records[0].topic}-${body.records[0].partition}`);
+        await post(`${group}/claims/acknowledge`, { claim: body.claim, type: 'accept' });
+      }
+
+      expect([...waiting]).toEqual([]);
+    });
+
     test('messages of concurrent requests get consecutive offsets', async () => {
       const topic = await createTopic(1);
 

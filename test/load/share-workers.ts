@@ -110,7 +110,7 @@ export class ShareWorkers {
 
   async #claimOnce(topic: KnownTopic): Promise<void> {
     const { cluster, groupId, random } = this.#options;
-    const options = { groupId, memberId: random.uuid(), topics: [topic], limits, waitMs, isCancelled: () => this.#isStopped };
+    const options = { groupId, memberId: random.uuid(), topics: [topic], limits, waitMs, random, isCancelled: () => this.#isStopped };
     const claimed = await claimRecords(cluster, options);
     if (claimed === undefined) return;
     const released = new Set<string>();

@@ -1,4 +1,4 @@
-import { sleep } from '#platform';
+import { type Random, sleep } from '#platform';
 import { batchesIn, errorSentence, KafkaError, type LogRecord } from '#protocol';
 import { shareAcknowledge } from '#protocol/apis/share-acknowledge.ts';
 import type { ShareFetchResponse } from '#protocol/apis/share-fetch.ts';
@@ -6,7 +6,7 @@ import type { Cluster } from '../cluster.ts';
 import { committedRecords } from '../committed-records.ts';
 import { type KnownTopic, partitionOf, readMetadata } from '../metadata.ts';
 import { isRetriableFailure } from '../retry.ts';
-import { partitionsByLeader, type ShareFetchLimits, ShareSession } from './share-session.ts';
+import { type ShareFetchLimits, ShareSession } from './share-session.ts';
 
 const minPauseMs = 50;
 const maxPauseMs = 500;
@@ -53,6 +53,8 @@ export interface ClaimOptions {
   readonly limits: ShareFetchLimits;
   /** How long to wait for records. */
   readonly waitMs: number;
+  /** Chooses the order in which brokers and partitions are asked for records. */
+  readonly random: Random;
   /** Whether the client has disconnected. If so, no more records are locked for it. */
   isCancelled(): boolean;
 }
@@ -174,13 +176,20 @@ function isSessionLost(error: unknown): boolean {
   return error instanceof KafkaError && error.errorName === 'SHARE_SESSION_NOT_FOUND';
 }
 
-/** Creates a session for each leader. Starts with a different one each time, so that a busy broker does not hide the records of others. */
-function openSessions(cluster: Cluster, { groupId, memberId }: ClaimOptions, topics: readonly KnownTopic[]): ShareSession[] {
-  const sessions = [...partitionsByLeader(topics)].map(
+/**
+ * Creates a session for each leader, with brokers and partitions in random order. A broker serves a new session from its first partition
+ * on, and each claim has new sessions. With a fixed order, a backlog in the first partition would starve the others.
+ */
+function openSessions(cluster: Cluster, { groupId, memberId, random }: ClaimOptions, topics: readonly KnownTopic[]): ShareSession[] {
+  const shuffled = topics
+    .flatMap(({ id, partitions }) =>
+      partitions.map(({ partition, leader }) => ({ topicId: id, partition, leader, rank: random.fraction() })),
+    )
+    .filter(({ leader }) => leader >= 0)
+    .sort((a, b) => a.rank - b.rank);
+  return [...Map.groupBy(shuffled, ({ leader }) => leader)].map(
     ([leader, partitions]) => new ShareSession(cluster, leader, { groupId, memberId }, partitions),
   );
-  const first = memberId.charCodeAt(0) % Math.max(1, sessions.length);
-  return [...sessions.slice(first), ...sessions.slice(0, first)];
 }
 
 async function endAll(sessions: readonly ShareSession[]): Promise<void> {

@@ -1,7 +1,6 @@
 import { errorSentence, KafkaError } from '#protocol';
 import { type ShareFetchResponse, shareFetch } from '#protocol/apis/share-fetch.ts';
 import type { Cluster } from '../cluster.ts';
-import type { KnownTopic } from '../metadata.ts';
 
 /** In this mode, a response never contains more than the maximum number of records (KIP-1206). */
 const strictMode = 1;
@@ -12,23 +11,23 @@ export interface ShareFetchLimits {
   readonly bytes: number;
 }
 
-type Topics = readonly { readonly topicId: string; readonly partitions: readonly number[] }[];
+type Partitions = readonly { readonly topicId: string; readonly partition: number }[];
 
 /** A member of a share group that fetches from one broker (KIP-932). */
 export class ShareSession {
   readonly leader: number;
   readonly #cluster: Cluster;
   readonly #member: { readonly groupId: string; readonly memberId: string };
-  readonly #topics: Topics;
+  readonly #partitions: Partitions;
   /** Epoch of the next request. */
   epoch = 0;
 
   /** @param leader id of the broker that leads the partitions */
-  constructor(cluster: Cluster, leader: number, member: { readonly groupId: string; readonly memberId: string }, topics: Topics) {
+  constructor(cluster: Cluster, leader: number, member: { readonly groupId: string; readonly memberId: string }, partitions: Partitions) {
     this.#cluster = cluster;
     this.leader = leader;
     this.#member = member;
-    this.#topics = topics;
+    this.#partitions = partitions;
   }
 
   get memberId(): string {
@@ -37,7 +36,7 @@ export class ShareSession {
 
   /** Locks and returns records, without waiting for new ones. @throws KafkaError, NetworkError */
   async fetch({ records, bytes }: ShareFetchLimits): Promise<ShareFetchResponse> {
-    const topics = this.epoch > 0 ? [] : this.#topics;
+    const topics = this.epoch > 0 ? [] : [...Map.groupBy(this.#partitions, ({ topicId }) => topicId)];
     const response = await this.#cluster.send(this.leader, shareFetch, {
       ...this.#member,
       shareSessionEpoch: this.epoch,
@@ -47,9 +46,9 @@ export class ShareSession {
       maxRecords: records,
       batchSize: records,
       shareAcquireMode: strictMode,
-      topics: topics.map(({ topicId, partitions }) => ({
+      topics: topics.map(([topicId, partitions]) => ({
         topicId,
-        partitions: partitions.map((partitionIndex) => ({ partitionIndex, acknowledgementBatches: [] })),
+        partitions: partitions.map(({ partition }) => ({ partitionIndex: partition, acknowledgementBatches: [] })),
       })),
       forgottenTopicsData: [],
     });
@@ -65,18 +64,4 @@ export class ShareSession {
     // After an error, the locks time out.
     await this.#cluster.send(this.leader, shareFetch, { ...request, topics: [], forgottenTopicsData: [] }).catch(() => {});
   }
-}
-
-/** Groups the partitions of topics by their leader. Partitions without a leader are missing. */
-export function partitionsByLeader(topics: Iterable<KnownTopic>): Map<number, { topicId: string; partitions: number[] }[]> {
-  const leaders = new Map<number, { topicId: string; partitions: number[] }[]>();
-  for (const { id, partitions } of topics)
-    for (const { partition, leader } of partitions) {
-      if (leader < 0) continue;
-      let led = leaders.get(leader);
-      if (led === undefined) leaders.set(leader, (led = []));
-      if (led.at(-1)?.topicId === id) led.at(-1)!.partitions.push(partition);
-      else led.push({ topicId: id, partitions: [partition] });
-    }
-  return leaders;
 }

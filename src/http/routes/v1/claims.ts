@@ -87,6 +87,7 @@ export const claimRoutes: readonly Route[] = [
         topics,
         limits: { records: limit, bytes: maxFetchBytes },
         waitMs: wait * 1_000,
+        random,
         isCancelled: () => request.raw.destroyed || context.closing.aborted,
       });
       reply.header('content-type', jsonContentType).header('cache-control', 'no-store');
