@@ -35,6 +35,10 @@ const reducedFiles: Readonly<Record<string, string>> = {
   // Routes check their input themselves.
   '@fastify/ajv-compiler/index.js': unusedSchemas,
   '@fastify/fast-json-stringify-compiler/index.js': unusedSchemas,
+  // Only tests send requests with inject().
+  'light-my-request/index.js': `module.exports = () => { throw new Error('the bundle does not support inject() of Fastify'); };`,
+  // Fastify needs it only for plugins that require a certain version of Fastify.
+  'semver/index.js': 'module.exports = {};',
   // prom-client needs it only for exemplars.
   '@opentelemetry/api/dist/index.cjs': 'module.exports = {};',
 };

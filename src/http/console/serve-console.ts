@@ -5,7 +5,7 @@ import { type BrokerAddress, brokerAddresses } from '../broker-addresses.ts';
 import { HttpProblem } from '../problem.ts';
 import { callerOf } from '../request-caller.ts';
 import type { ContextFactory } from '../routes/context.ts';
-import { type ConsoleFile, loadConsoleFiles } from './files.ts';
+import type { ConsoleFile } from './files.ts';
 
 /** Address of the console. Each view has an address below it. */
 export const consolePath = '/console/';
@@ -44,7 +44,8 @@ interface ServedFile extends ConsoleFile {
 export function serveConsole(application: FastifyInstance, contextOf: ContextFactory): void {
   let files: Promise<ReadonlyMap<string, ServedFile>> | undefined;
   const load = () => {
-    files ??= loadConsoleFiles().then((loaded) => new Map(Object.entries(loaded)));
+    // In the bundle, this module contains all files. Clients of the API do not need it.
+    files ??= import('./files.ts').then(({ loadConsoleFiles }) => loadConsoleFiles()).then((loaded) => new Map(Object.entries(loaded)));
     return files;
   };
   const serve = async (request: FastifyRequest, reply: FastifyReply) => {
