@@ -9,6 +9,7 @@ import type { HttpAccess } from './access.ts';
 import type { HttpLogins } from './authentication.ts';
 import type { ClusterControls } from './cluster-controls.ts';
 import type { HttpLimits } from './http-limits.ts';
+import { loadInTurns } from './load-in-turns.ts';
 import type { LoadedServer } from './loaded-server.ts';
 import type { RetryTimeouts } from './retry-timeouts.ts';
 
@@ -127,7 +128,9 @@ class LazyHttpListener implements HttpListener {
   }
 
   async #build(): Promise<LoadedServer> {
-    const { loadServer } = await import('./loaded-server.ts');
+    // Importing node:http as an ES module would also load Node's WebSocket client, which takes 40 ms.
+    const parts = [() => process.getBuiltinModule('node:http')];
+    const { loadServer } = await loadInTurns(this.#options.clock, parts, () => import('./loaded-server.ts'));
     this.#running = await loadServer(this.#options, this.#closing.signal);
     return this.#running;
   }

@@ -9,6 +9,7 @@ import { CrossSiteGuard } from './guard.ts';
 import { HttpLatencies } from './http-latencies.ts';
 import { defaultHttpLimits } from './http-limits.ts';
 import type { HttpListenerOptions } from './listener.ts';
+import { loadInTurns } from './load-in-turns.ts';
 import { MessageProducer } from './message-producer.ts';
 import { MessageReader } from './message-reader.ts';
 import { TopicTails } from './records/topic-tail.ts';
@@ -25,6 +26,22 @@ import { isV1Path } from './v1/paths.ts';
 /** Memory budget of a process that runs no broker. */
 const defaultMemoryBytes = 256 * 1024 * 1024;
 
+/** Fastify, and the slowest modules of Node that it needs. */
+const applicationParts = [
+  () => process.getBuiltinModule('node:https'),
+  () => process.getBuiltinModule('node:http2'),
+  () => import('fastify'),
+];
+
+/** The largest parts of the API v1: TypeBox, Ajv, the two largest groups of routes, and the other routes. */
+const v1Parts = [
+  () => import('./v1/schemas.ts'),
+  () => import('./v1/validate.ts'),
+  () => import('./routes/v1/read-records.ts'),
+  () => import('./routes/v1/streams.ts'),
+  () => import('./v1/routes.ts'),
+];
+
 /** The HTTP server of a listener, with its routes. */
 export interface LoadedServer {
   readonly server: Server;
@@ -39,8 +56,7 @@ export interface LoadedServer {
 /** Creates the HTTP server of a listener. @param closing aborted when the listener closes */
 export async function loadServer(listenerOptions: HttpListenerOptions, closing: AbortSignal): Promise<LoadedServer> {
   const { router, clock, log, access = { hosts: [], origins: [] }, gate } = listenerOptions;
-  // Loading Fastify takes tens of milliseconds. A dynamic import lets other requests run before it.
-  const { buildApplication } = await import('./application.ts');
+  const { buildApplication } = await loadInTurns(clock, applicationParts, () => import('./application.ts'));
   const times = new HttpLatencies();
   const options: ApplicationOptions = {
     limits: { ...defaultHttpLimits, ...listenerOptions.limits },
@@ -63,7 +79,9 @@ export async function loadServer(listenerOptions: HttpListenerOptions, closing: 
   const application = await buildApplication(contextOf, options);
   let v1: Promise<FastifyInstance> | undefined;
   const loadV1 = () => {
-    v1 ??= import('./v1/application.ts').then(({ buildV1Application }) => buildV1Application(contextOf, options));
+    v1 ??= loadInTurns(clock, v1Parts, () => import('./v1/application.ts')).then(({ buildV1Application }) =>
+      buildV1Application(contextOf, options),
+    );
     return v1;
   };
   const handle: RequestListener = (request, response) => {

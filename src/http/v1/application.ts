@@ -36,8 +36,6 @@ const style: ApplicationStyle = {
 /** Builds the application of the HTTP API v1 from its route table. */
 export async function buildV1Application(contextOf: ContextFactory, options: ApplicationOptions): Promise<FastifyInstance> {
   const { limits, log, memory, tickets, schemas, logins, controls } = options;
-  // Loading the modules has already blocked the event loop for a while, so let other requests continue first. Then build in time slices.
-  await options.clock.nextTurn();
   const slice = new TimeSlice(options.clock);
   const application = fastify({
     // On a busy machine, loading may take longer than the default of 10 s.
@@ -93,6 +91,8 @@ export async function buildV1Application(contextOf: ContextFactory, options: App
     sendProblem(reply, unknownRouteError(served, request.method, request.url), problemDetails),
   );
   await application.ready();
+  // The first request is slow too, so it gets its own turn.
+  await options.clock.nextTurn();
   return application;
 }
 
