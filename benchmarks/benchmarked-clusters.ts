@@ -23,7 +23,7 @@ export interface BenchmarkedCluster {
   /** Credentials of a client that may create topics; undefined without TLS. */
   readonly credentials?: ClientSecurity;
   /** Controls individual brokers, to restart or kill them. */
-  readonly processes: Pick<BrokerProcesses | KafkaProcesses, 'bootstrap' | 'ids' | 'isRunning' | 'kill' | 'startBroker'>;
+  readonly processes: Pick<BrokerProcesses | KafkaProcesses, 'bootstrap' | 'directory' | 'ids' | 'isRunning' | 'kill' | 'startBroker'>;
   stop(): Promise<void>;
 }
 

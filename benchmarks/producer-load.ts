@@ -1,5 +1,6 @@
 import { runSuccessfully } from '../test/support/processes.ts';
 import { type BenchmarkedCluster, kafkaTool } from './benchmarked-clusters.ts';
+import { flushPageCache } from './page-cache.ts';
 import { readProcessUsage } from './usage.ts';
 
 export interface ProducerLoad {
@@ -37,14 +38,6 @@ export async function runProducerLoad(cluster: BenchmarkedCluster, load: Produce
   const printed = await runSuccessfully(command, args, { timeoutMs: 600_000, ...(signal && { signal }) });
   const cpuSeconds = readProcessUsage(cluster.pids).cpuSeconds - before;
   return { ...parseSummary(printed), cpuPerGb: cpuSeconds / ((records * recordBytes) / 1e9) };
-}
-
-/**
- * Writes the data of earlier runs from the page cache to the disk. Apache Kafka does not fsync its records. The operating system would
- * write them during the next run, and slow down the other program.
- */
-async function flushPageCache(): Promise<void> {
-  if (process.platform !== 'win32') await runSuccessfully('sync', [], { timeoutMs: 600_000 });
 }
 
 /** Parses the last line of producer-perf. It excludes the warm-up, if there was one. */

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runSuccessfully } from '../../test/support/processes.ts';
+import { flushPageCache } from '../page-cache.ts';
 import { findRegressions } from './compare.ts';
 import { produceBesideConnections } from './connections.ts';
 import { describeEnvironment } from './environment.ts';
@@ -49,8 +50,6 @@ export async function writeReport({ minutes, compareWith }: { minutes: number; c
   if (earlier.length > 0) console.log(`Continuing an interrupted run with ${earlier.length} results.`);
   const interrupt = new AbortController();
   process.once('SIGINT', () => interrupt.abort());
-  // Otherwise, the disk would still write the data of one program while the other is measured.
-  const prepare = async () => void (await runSuccessfully('sync', [], { timeoutMs: 300_000 }));
   const write = (cases: readonly CaseResult[]) => {
     const results: Results = { date: new Date().toISOString().slice(0, 10), ...about, cases };
     writeFileSync(unfinishedFile, `${JSON.stringify(results, undefined, 2)}\n`);
@@ -58,7 +57,7 @@ export async function writeReport({ minutes, compareWith }: { minutes: number; c
   };
   let results: Results;
   try {
-    const options = { cases: earlier, minutes, interrupt: interrupt.signal, prepare, save: write, log: console.log };
+    const options = { cases: earlier, minutes, interrupt: interrupt.signal, prepare: flushPageCache, save: write, log: console.log };
     results = write(await runMeasurements(measurements(minutes), options));
   } catch (error) {
     if (!interrupt.signal.aborted) throw error;

@@ -1,4 +1,5 @@
 import { type ConsumedTopic, readAllRecords } from '../consumer-load.ts';
+import { evictLogFiles } from '../page-cache.ts';
 import { runProducerLoad } from '../producer-load.ts';
 import { measureIdle, restart } from './idle.ts';
 import { LoadedCluster } from './loaded-cluster.ts';
@@ -6,13 +7,14 @@ import type { MeasuredCase, Measurement, Scale, Subject } from './measurement.ts
 
 const recordBytes = 1000;
 const partitions = 3;
+/** Where old records are before a consumer reads them. */
+const sources = ['page cache', 'disk'] as const;
 const recordsPerMegabyte = 1_000_000 / recordBytes;
 
 /** One broker, with a topic that grows in each case. */
 class StoredRecords implements Subject {
   readonly loaded: LoadedCluster;
   #topic: ConsumedTopic | undefined;
-  #isReadBefore = false;
 
   constructor(loaded: LoadedCluster) {
     this.loaded = loaded;
@@ -27,11 +29,13 @@ class StoredRecords implements Subject {
     return (this.#topic = { ...topic, records: topic.records + missing });
   }
 
-  /** Fills the topic, and reads it once, so that the code is compiled and the data is in the page cache. */
+  /**
+   * Fills the topic and reads it, so that the code is compiled and the data is in the page cache. Call this before each round, because some
+   * virtual machines evict unused pages within seconds.
+   */
   async fillAndRead(megabytes: number, signal: AbortSignal): Promise<ConsumedTopic> {
     const topic = await this.fill(megabytes, signal);
-    if (!this.#isReadBefore) await readAllRecords(this.loaded.cluster, topic, signal);
-    this.#isReadBefore = true;
+    await readAllRecords(this.loaded.cluster, topic, signal);
     return topic;
   }
 
@@ -61,15 +65,25 @@ export function storeRecords(scale: Scale): Measurement<StoredRecords> {
           },
         }),
       ),
-      {
-        measurement: 'old data',
-        parameters: { megabytes: largest },
-        rounds: scale.rounds(3),
-        expectedSeconds: 2 + largest / 200,
-        measure: async (stored, signal) => readAllRecords(stored.loaded.cluster, await stored.fillAndRead(largest, signal), signal),
-      },
+      ...sources.map((source) => measureOldData(source, largest, scale)),
       ...['nothing', 'old data'].map((read) => measureLatency(read, largest, scale)),
     ],
+  };
+}
+
+function measureOldData(source: (typeof sources)[number], megabytes: number, scale: Scale): MeasuredCase<StoredRecords> {
+  return {
+    measurement: 'old data',
+    parameters: { megabytes, source },
+    rounds: scale.rounds(3),
+    isEssential: true,
+    expectedSeconds: 2 + megabytes / 200,
+    measure: async (stored, signal) => {
+      const { cluster } = stored.loaded;
+      const topic = await (source === 'disk' ? stored.fill(megabytes, signal) : stored.fillAndRead(megabytes, signal));
+      if (source === 'disk') await evictLogFiles(cluster.processes.directory);
+      return readAllRecords(cluster, topic, signal);
+    },
   };
 }
 

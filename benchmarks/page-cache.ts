@@ -1,0 +1,15 @@
+import { runSuccessfully } from '../test/support/processes.ts';
+
+/**
+ * Writes the data of earlier runs from the page cache to the disk. Apache Kafka does not fsync its records. The operating system would
+ * write them during the next run, and slow down the other program.
+ */
+export async function flushPageCache(): Promise<void> {
+  if (process.platform !== 'win32') await runSuccessfully('sync', [], { timeoutMs: 600_000 });
+}
+
+/** Evicts the log files below a directory from the page cache, so that the next reads go to the disk. Needs GNU dd. */
+export async function evictLogFiles(directory: string): Promise<void> {
+  await flushPageCache();
+  await runSuccessfully('find', [directory, '-name', '*.log', '-exec', 'dd', 'if={}', 'iflag=nocache', 'count=0', 'status=none', ';']);
+}
