@@ -104,6 +104,8 @@ export interface PlatformFile extends DiskFile, Partial<SendableFile> {
 
 /** A file that the operating system can copy to a socket without a copy in this process, which takes a quarter of the CPU time. */
 export interface SendableFile {
+  /** False if the platform cannot do this. No part of the file then counts as being in the page cache. */
+  readonly isSendable: boolean;
   /** Whether this part of the file is in the page cache, so that {@link sendTo} does not wait for the disk. */
   isInPageCache(position: number, length: number): boolean;
   /**

@@ -56,6 +56,11 @@ export class BufferedFile implements DiskFile {
     return this.#size - this.#writtenTo;
   }
 
+  /** Whether the platform can send this file from the page cache. */
+  get isSendable(): boolean {
+    return this.#file.isSendable ?? false;
+  }
+
   /** Appends bytes, which must not change until they are written. @param memory contains the bytes, and is retained until then */
   append(bytes: Buffer, memory: BlockMemory, writes: BackgroundWrites): void {
     this.#writes = writes;

@@ -75,11 +75,10 @@ export function findFileBatches(
   owner: FileBatchesOwner,
 ): FileBatches | undefined {
   if (maxBytes < minFileBatchesBytes) return undefined;
-  const next = firstIndexWhere(segments.length, (index) => segments[index]!.baseOffset > fetchOffset);
-  const segment = segments[next - 1];
-  if (segment === undefined || !segment.indexesVerified) return undefined;
-  const { position } = segment.offsetIndex.lookup(segment.relative(fetchOffset));
-  const end = findEnd(segment, segments[next]?.baseOffset, { upTo, maxPosition: position + maxBytes });
+  const start = findStart(segments, fetchOffset);
+  if (start === undefined) return undefined;
+  const { segment, position, nextBaseOffset } = start;
+  const end = findEnd(segment, nextBaseOffset, { upTo, maxPosition: position + maxBytes });
   if (end.position - position < minFileBatchesBytes) return undefined;
   const file = segment.open();
   try {
@@ -90,6 +89,18 @@ export function findFileBatches(
   } finally {
     segment.release();
   }
+}
+
+/** Finds the last position in an offset index before the batch with `fetchOffset`; undefined if there is no index that can be trusted. */
+export function findStart(
+  segments: readonly Segment[],
+  fetchOffset: bigint,
+): { segment: Segment; position: number; nextBaseOffset: bigint | undefined } | undefined {
+  const next = firstIndexWhere(segments.length, (index) => segments[index]!.baseOffset > fetchOffset);
+  const segment = segments[next - 1];
+  if (segment === undefined || !segment.indexesVerified) return undefined;
+  const { position } = segment.offsetIndex.lookup(segment.relative(fetchOffset));
+  return { segment, position, nextBaseOffset: segments[next]?.baseOffset };
 }
 
 /** Finds the last start of a batch at or before `maxPosition` that the index contains, so that all batches before it end before `upTo`. */

@@ -49,6 +49,7 @@ import type { RecoveredLog } from './recovery.ts';
 import { RetentionClock } from './retention-clock.ts';
 import { SegmentCheck } from './segment-check.ts';
 import { TailCache } from './tail-cache.ts';
+import { VerificationQueue } from './verification-queue.ts';
 
 const diskCheckMs = 250;
 /** Interval between two runs of retention while the disk is full. Otherwise the interval is log.retention.check.interval.ms. */
@@ -172,6 +173,7 @@ export class LogDirectory {
       writes: this.#writes,
       cache: new TailCache(cacheBytes - readAheadBytes),
       readAhead: new ReadAhead(clock, readAheadBytes),
+      verifications: new VerificationQueue(),
       monitor: this.monitor,
       savesRecentBatches: options.savesRecentBatches ?? false,
       assertOnline: () => this.#health.assertOnline(),

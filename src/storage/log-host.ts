@@ -8,6 +8,7 @@ import type { PartitionLog } from './partition-log.ts';
 import type { ReadAhead } from './read-ahead.ts';
 import type { RetentionClock } from './retention-clock.ts';
 import type { TailCache } from './tail-cache.ts';
+import type { VerificationQueue } from './verification-queue.ts';
 
 /** The functions and shared objects of a data directory that its logs use. */
 export interface LogHost {
@@ -25,6 +26,7 @@ export interface LogHost {
   readonly writes: BackgroundWrites;
   readonly cache: TailCache;
   readonly readAhead: ReadAhead;
+  readonly verifications: VerificationQueue;
   readonly monitor: DiskMonitor;
   /**
    * Whether the last producer snapshot of a log ends before the recent batches of its producers. Apache Kafka can then detect duplicates of

@@ -100,6 +100,7 @@ export function createLogParts(log: PartitionLog, recovered: RecoveredLog, optio
     corrupted: (error) => log.markCorrupt(error),
     gaps: () => compaction.hasGaps,
     readAhead: host.readAhead,
+    verifications: host.verifications,
     cachedFrom: () => tail.firstOffset ?? log.logEndOffset,
     rebuildIndexes: (segment, assertCurrent) => indexRepair.rebuild(segment, assertCurrent),
   });

@@ -1,11 +1,13 @@
 import { DiskError, type TimeSlice } from '#platform';
 import { KafkaError, RecordBatch, recordBatchHeaderSize } from '#protocol';
 import { batchSizeAt, describeInvalidBatch, describeInvalidHeader, scanBatches } from './batch-scan.ts';
+import { ChunkVerifier } from './chunk-verifier.ts';
 import { CorruptLogError } from './errors.ts';
-import { type FileBatches, type FileBatchesOwner, findFileBatches, minFileBatchesBytes } from './file-batches.ts';
+import { type FileBatches, type FileBatchesOwner, findFileBatches, findStart, minFileBatchesBytes } from './file-batches.ts';
 import type { IndexedPosition } from './offset-index.ts';
 import type { FileRead, ReadAhead } from './read-ahead.ts';
 import type { Segment } from './segment.ts';
+import type { VerificationQueue } from './verification-queue.ts';
 
 /** A batch usually starts at most this far after its index entry (`index.interval.bytes`). */
 const minSkippedBytes = 4096;
@@ -28,6 +30,7 @@ export interface ReaderOptions {
   /** Whether offsets may be missing between batches, as in a compacted log. */
   gaps(): boolean;
   readonly readAhead: ReadAhead;
+  readonly verifications: VerificationQueue;
   /** Records from this offset on are read from memory. */
   cachedFrom(): bigint;
   /** Rebuilds the indexes of a segment; see IndexRepair.rebuild. */
@@ -53,12 +56,14 @@ class TruncatedDuringRebuildError extends Error {}
 /** Reads batches from the segment files of one log. Verifies the CRC, offsets and leader epoch of each batch. */
 export class LogReader implements FileBatchesOwner {
   readonly #options: ReaderOptions;
+  readonly #chunks: ChunkVerifier;
   /** Counts truncations and replacements of segments with their compacted copy. A read during such a change is repeated. */
   #generation = 0;
   #isClosed = false;
 
   constructor(options: ReaderOptions) {
     this.#options = options;
+    this.#chunks = new ChunkVerifier(options.verifications, this);
   }
 
   get isClosed(): boolean {
@@ -85,10 +90,24 @@ export class LogReader implements FileBatchesOwner {
 
   /** Finds batches that can be sent from the page cache; see {@link findFileBatches}. Returns undefined if {@link read} must read them. */
   findInPageCache(what: Omit<FileRead, 'atLeastOne'>): FileBatches | undefined {
-    const { cachedFrom, readAhead, segments, gaps } = this.#options;
-    if (what.fetchOffset >= cachedFrom() || readAhead.includes(this, what.fetchOffset)) return undefined;
+    const { segments, gaps } = this.#options;
+    return this.#ifOnlyInFile(what.fetchOffset, () => findFileBatches(segments(), { ...what, hasGaps: gaps() }, this));
+  }
+
+  /** Prepares batches for {@link findInPageCache}; see {@link ChunkVerifier.verify}. */
+  loadIntoPageCache(fetchOffset: bigint, maxBytes: number): Promise<unknown> | undefined {
+    return this.#ifOnlyInFile(fetchOffset, () => {
+      const start = findStart(this.#options.segments(), fetchOffset);
+      return start && this.#chunks.verify(start.segment, start.position, maxBytes);
+    });
+  }
+
+  /** Calls `act` unless the batch with this offset is in memory or the log is closed. Returns undefined after a disk error. */
+  #ifOnlyInFile<Result>(offset: bigint, act: () => Result | undefined): Result | undefined {
+    const { cachedFrom, readAhead } = this.#options;
+    if (this.#isClosed || offset >= cachedFrom() || readAhead.includes(this, offset)) return undefined;
     try {
-      return findFileBatches(segments(), { ...what, hasGaps: gaps() }, this);
+      return act();
     } catch (error) {
       // The normal read handles the error, for example by waiting for a free file descriptor.
       if (error instanceof DiskError) return undefined;

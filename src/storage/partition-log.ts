@@ -312,6 +312,14 @@ export class PartitionLog {
     return this.failure ? undefined : this.#createdParts?.reader.findInPageCache({ fetchOffset, maxBytes, upTo });
   }
 
+  /**
+   * Reads and verifies old batches, so that {@link findInPageCache} finds them. Errors are left to the next {@link read}.
+   * @returns undefined if there is nothing to wait for
+   */
+  loadIntoPageCache(fetchOffset: bigint, maxBytes: number): Promise<unknown> | undefined {
+    return this.failure ? undefined : this.#createdParts?.reader.loadIntoPageCache(fetchOffset, maxBytes);
+  }
+
   /** Marks records that the page cache has evicted as unverified, so that {@link findInPageCache} does not return them. */
   async forgetEvicted(slice: TimeSlice): Promise<void> {
     await this.#createdParts?.reader.forgetEvicted(slice);

@@ -340,7 +340,11 @@ async function readPartition(
       atLeastOne: isFirst,
     };
     const isolationLevel = reader.type === 'follower' ? 'all' : reader.isolationLevel;
-    const cached = context.caller.connection?.sendsFiles ? partition.findInPageCache({ ...range, isolationLevel }) : undefined;
+    const sendsFiles = context.caller.connection?.sendsFiles === true;
+    // Followers must not wait here: they read uncommitted records, and this broker could lose its leadership in the meantime.
+    const loading = sendsFiles && reader.type !== 'follower' ? found.log.loadIntoPageCache(range.fetchOffset, range.maxBytes) : undefined;
+    if (loading !== undefined) await loading;
+    const cached = sendsFiles ? partition.findInPageCache({ ...range, isolationLevel }) : undefined;
     // A fetch of a follower never waits for memory, because producers with acks=all wait for the follower.
     // The memory stays limited, because a follower sends only one fetch at a time.
     const { isLimited, ...read } =

@@ -113,6 +113,10 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
     });
   }
 
+  get isSendable(): boolean {
+    return loadLibc()?.isSupported ?? false;
+  }
+
   isInPageCache(position: number, length: number): boolean {
     this.#assertOpen();
     return loadLibc()?.isInPageCache(this.#useDescriptor(), position, length) ?? false;

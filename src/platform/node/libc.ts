@@ -3,6 +3,8 @@ import { getSystemErrorName } from 'node:util';
 
 /** Functions of the C library that Node does not offer. */
 export interface Libc {
+  /** False after the operating system has refused {@link sendfile}. */
+  readonly isSupported: boolean;
   /**
    * Copies bytes from the page cache to a socket, without a copy in this process.
    * @returns the number of copied bytes, which may be lower than `length`; 0 at the end of the file; undefined if the send buffer of the
@@ -62,6 +64,9 @@ function bindLibc(): Libc | undefined {
   let hasCachestat = true;
   let isSupported = true;
   return {
+    get isSupported() {
+      return isSupported;
+    },
     sendfile: (socket, file, position, length) => {
       fileOffset[0] = BigInt(position);
       const sent = isSupported ? sendfile(socket, file, fileOffset, length) : undefined;

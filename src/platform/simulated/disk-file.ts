@@ -71,10 +71,15 @@ export class SimulatedDiskFile implements PlatformFile {
     });
   }
 
-  /** Whether the page cache contains a part of the file. False for a memory disk, because its process has no kernel. */
+  /** False for a memory disk, because its process has no kernel. */
+  get isSendable(): boolean {
+    return this.#state.image.crashable;
+  }
+
+  /** Whether the page cache contains a part of the file. */
   isInPageCache(position: number, length: number): boolean {
     this.#assertUsable('read');
-    return this.#state.image.crashable && this.#image.isInPageCache(position, length);
+    return this.isSendable && this.#image.isInPageCache(position, length);
   }
 
   truncate(size: number): void {

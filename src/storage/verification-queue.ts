@@ -1,0 +1,47 @@
+import type { Segment } from './segment.ts';
+
+/** Number of chunks that are read at the same time. Node's thread pool has four threads, and fsyncs need some of them. */
+const maxRunning = 2;
+/** Above this number of waiting chunks, the disk is too busy for chunks that no consumer has requested yet. */
+const maxWaitingAhead = 32;
+
+/**
+ * Runs the verifications of all logs in a data directory, a few at a time, in the order of the requests; see chunk-verifier.ts. This limits
+ * their memory, however many consumers there are.
+ */
+export class VerificationQueue {
+  /** The chunks that are waiting or running, by segment and file position. */
+  readonly #pending = new Map<Segment, Map<number, Promise<void>>>();
+  readonly #waiting: (() => void)[] = [];
+  #running = 0;
+
+  /** Whether chunks should be added that no consumer is waiting for. */
+  get acceptsReadAhead(): boolean {
+    return this.#waiting.length < maxWaitingAhead;
+  }
+
+  /** Calls `verify` when it is this chunk's turn. If the chunk is already in the queue, returns the earlier promise instead. */
+  add(segment: Segment, position: number, verify: () => Promise<void>): Promise<void> {
+    const chunks = this.#pending.get(segment) ?? new Map<number, Promise<void>>();
+    let done = chunks.get(position);
+    if (done !== undefined) return done;
+    done = this.#run(verify).finally(() => {
+      chunks.delete(position);
+      if (chunks.size === 0) this.#pending.delete(segment);
+    });
+    this.#pending.set(segment, chunks.set(position, done));
+    return done;
+  }
+
+  async #run(verify: () => Promise<void>): Promise<void> {
+    if (this.#running === maxRunning) await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    else this.#running++;
+    try {
+      await verify();
+    } finally {
+      const next = this.#waiting.shift();
+      if (next) next();
+      else this.#running--;
+    }
+  }
+}
