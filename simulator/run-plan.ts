@@ -3,6 +3,7 @@ import { describePlan } from './plan/describe-plan.ts';
 import { drawPlan } from './plan/draw-plan.ts';
 import type { Plan, WorkloadKind } from './plan/plan.ts';
 import { PlanRun } from './plan-run.ts';
+import { preloadHttpServer } from './preload-http-server.ts';
 import { timelineLogger } from './simulated-cluster.ts';
 import { Timeline } from './timeline.ts';
 
@@ -34,9 +35,7 @@ export function runSeed(seed: number, options: RunOptions & { readonly workload?
  * with all acknowledged records. Finally all brokers restart at once, and everything is checked again.
  */
 export async function runPlan(plan: Plan, options: RunOptions = {}): Promise<RunResult> {
-  // Import the HTTP server before the run, because Node loads modules in real time.
-  // An import during the run would make the simulation depend on the speed of this machine.
-  await import('../src/http/application.ts');
+  await preloadHttpServer();
   let timeline: Timeline | undefined;
   const world = new SimulatedWorld({
     seed: plan.seed,

@@ -14,6 +14,7 @@ import { type HttpResponse, sendHttpRequest } from '../clients/http-exchange.ts'
 import { RandomReader } from '../clients/random-reader.ts';
 import { SimulatedClient } from '../clients/simulated-client.ts';
 import { createTopicWithRetries } from '../clients/topic-requests.ts';
+import { preloadHttpServer } from '../preload-http-server.ts';
 import { brokerPort, SimulatedCluster, timelineLogger } from '../simulated-cluster.ts';
 import { Timeline } from '../timeline.ts';
 
@@ -75,9 +76,7 @@ export class ScenarioCluster {
   }
 
   async startAllBrokers(): Promise<void> {
-    // Import the HTTP server before the run, because Node loads modules in real time.
-    // An import during the run would make the simulation depend on the speed of this machine.
-    await import('../../src/http/application.ts');
+    await preloadHttpServer();
     for (const name of this.names) this.cluster.start(name);
     await this.waitUntilReady();
   }

@@ -1,0 +1,8 @@
+/**
+ * Imports the modules that a broker loads on its first HTTP request. Call this before a run, because modules load in real time. An import
+ * during the run would make the simulation depend on the speed of this machine, and on earlier runs of this process.
+ */
+export async function preloadHttpServer(): Promise<void> {
+  await import('../src/http/loaded-server.ts');
+  await import('../src/http/application.ts');
+}
