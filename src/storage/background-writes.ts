@@ -78,6 +78,14 @@ export class BackgroundWrites {
     this.#failed.delete(file);
   }
 
+  /**
+   * Waits for the running writes if more than `maxBytes` are in memory. Call this between appends that ignore {@link accepts}. On a full disk,
+   * the bytes stay in memory.
+   */
+  async catchUp(): Promise<void> {
+    if (this.#bytes > this.#options.maxBytes) await this.#running;
+  }
+
   /** Waits for the running write. No further writes start. */
   async stop(): Promise<void> {
     this.#isStopped = true;

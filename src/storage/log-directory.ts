@@ -517,7 +517,7 @@ export class LogDirectory {
     const logs = this.partitions();
     this.monitor.measureFreeSpace();
     const restoration = { disk, clock, logger: this.#logger, directory: this.path, clean, logs, failed: this.failedPartitions() };
-    const unfinished = await restoreFromJournal({ ...restoration, isOpen: () => this.state === 'online' });
+    const unfinished = await restoreFromJournal({ ...restoration, writes: this.#writes, isOpen: () => this.state === 'online' });
     if (unfinished && !this.#journal) {
       const message = `The disk of ${this.path} is full, so acknowledged records cannot be restored from the journal. Free some space and try again.`;
       throw new LogDirectoryError(this.path, message);

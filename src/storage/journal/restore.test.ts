@@ -1,4 +1,6 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { BackgroundWrites } from '../background-writes.ts';
+import type { BufferedFile } from '../buffered-file.ts';
 import { type LogDirectory, LogDirectoryError } from '../index.ts';
 import { batchOf, contentOf, openDirectory, startWorld, topicId, type World, waitForDisk } from '../testing.ts';
 import { contentAfterPowerFailure, delaySyncs, journaledLog, produce, producer } from './testing.ts';
@@ -358,4 +360,33 @@ test('after a start on a full disk, a failed fsync keeps the old journal, even i
 
     expect(await contentAfterPowerFailure(world)).toEqual(['0:first', '1:b', '2:c']);
   }
+});
+
+test('recovery keeps only a part of a large journal in memory if writes to the log files are slow', async () => {
+  const world = startWorld();
+  const options = { journalFileBytes: 8 * 1024 * 1024, tailCacheBytes: 256 * 1024 };
+  const log = await (await openDirectory(world, options)).createPartition('orders', 0, topicId);
+  for (let offset = 0; offset < 25; offset++) await produce(log, 'x'.repeat(40_000));
+  world.disk = world.disk.crash('strict');
+  const { open } = world.disk;
+  world.disk.open = (path, mode) => {
+    const file = open.call(world.disk, path, mode);
+    const write = file.writeInBackground.bind(file);
+    file.writeInBackground = (buffers, position) => new Promise(setImmediate).then(() => write(buffers, position));
+    return file;
+  };
+  let maxUnwrittenBytes = 0;
+  const { added } = BackgroundWrites.prototype;
+  const spy = vi.spyOn(BackgroundWrites.prototype, 'added');
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementation(function (this: BackgroundWrites, file: BufferedFile, bytes: number) {
+    maxUnwrittenBytes = Math.max(maxUnwrittenBytes, file.unwrittenBytes);
+    added.call(this, file, bytes);
+  });
+
+  const restarted = await openDirectory(world, options);
+
+  expect(await contentOf(restarted.partition('orders', 0)!)).toHaveLength(25);
+  expect(maxUnwrittenBytes).toBeGreaterThan(0);
+  expect(maxUnwrittenBytes).toBeLessThan(options.tailCacheBytes);
 });

@@ -1,5 +1,6 @@
 import { type Clock, type Disk, DiskError, forEachInTimeSlices, type Logger, TimeSlice } from '#platform';
 import { batchesIn } from '#protocol';
+import type { BackgroundWrites } from '../background-writes.ts';
 import { LogDirectoryError, NoSpaceError } from '../errors.ts';
 import type { JournalEntry } from './frame.ts';
 import { type FailedLog, hasKeptEntries, type JournaledPartition, keepEntriesOf, readKeptEntries } from './kept-entries.ts';
@@ -43,6 +44,8 @@ export interface RestoreOptions {
   readonly logs: readonly RestorableLog[];
   /** Logs that could not be read, for example because their directory is not accessible. Their entries are kept for a later start. */
   readonly failed: readonly FailedLog[];
+  /** Writes the restored records to the log files. */
+  readonly writes: Pick<BackgroundWrites, 'catchUp'>;
   /** Whether the data directory is still open and online. After a failed fsync, the journal must not be deleted. */
   readonly isOpen: () => boolean;
 }
@@ -157,12 +160,14 @@ async function findTruncations(options: RestoreOptions): Promise<{ restorations:
 
 /** Second pass over the journal: appends the missing records to the logs. */
 async function restoreRecords(options: RestoreOptions, restorations: ReadonlyMap<string, Restoration>): Promise<void> {
-  const { directory, logger } = options;
+  const { directory, logger, writes } = options;
   for await (const entry of readEntries(options)) {
     const restoration = restorations.get(keyOf(entry));
     if (!restoration) continue;
     if (entry.records.length === 0) restoration.truncatedTo.shift();
     else restoreEntry(restoration, entry, { directory, logger });
+    // Otherwise, most of the journal would be in memory if reads are faster than writes.
+    await writes.catchUp();
   }
   for (const { log, start } of restorations.values()) {
     if (log.logEndOffset === start) continue;
