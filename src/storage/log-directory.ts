@@ -148,8 +148,9 @@ export class LogDirectory {
     const cacheBytes = options.tailCacheBytes ?? 64 * 1024 * 1024;
     const readAheadBytes = cacheBytes / 8;
     const volumeBytes = disk.totalBytes(this.path) ?? Number.POSITIVE_INFINITY;
-    const fileBytes = Math.min(options.journalFileBytes ?? 0, Math.floor(volumeBytes / 64));
-    const journalOptions = { disk, clock, directory: this.path, fileBytes, syncTimes: this.flusher.syncTimes };
+    const configuredBytes = options.journalFileBytes ?? 0;
+    const fileBytes = Math.min(configuredBytes, Math.floor(volumeBytes / 64));
+    const journalOptions = { disk, clock, directory: this.path, fileBytes, configuredBytes, syncTimes: this.flusher.syncTimes };
     const handleError = (error: unknown) => this.#health.handleDiskError(error, this.path);
     // A journal without space for new records keeps those of the last run, if the disk is too full to write them to the log files.
     if (fileBytes > 0 || (options.journalFileBytes !== undefined && hasJournal(disk, this.path)))

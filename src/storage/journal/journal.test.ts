@@ -246,3 +246,15 @@ test('while the logs of the full journal file are being fsynced, the active file
 
   expect(await contentAfterPowerFailure(world)).toHaveLength(1 + 16 + 64);
 });
+
+test('on a small volume, the journal uses all of its 1/64 of the volume before it switches files', async () => {
+  const world = startWorld();
+  world.disk.setCapacity(64 * 100 * blockBytes);
+  const { log } = await createLog(world, {}, { journalFileBytes: 256 * 1024 * 1024 });
+  await produce(log, 'first');
+
+  let frames = 0;
+  for (; world.disk.stat('/data/journal.1') === undefined; frames++) await produce(log, 'record');
+
+  expect(frames - 1).toBe(100);
+});

@@ -18,10 +18,10 @@ const retryMs = 500;
 const maxRecordsBytes = 4 * 1024 * 1024;
 /** A frame of this size is written immediately, without waiting for the next commit. */
 const maxFrameBytes = 1024 * 1024;
-/** Share of the maximum file size that the journal always uses before it switches to its other file: 64 MiB by default. */
+/** Share of `log.journal.file.bytes` that the journal always uses before it switches to its other file: 64 MiB by default. */
 const minFileShare = 1 / 4;
 /**
- * Share of the maximum file size that the journal uses for each log in the file: 1 MiB by default. A switch costs one fsync per log, so a
+ * Share of `log.journal.file.bytes` that the journal uses for each log in the file: 1 MiB by default. A switch costs one fsync per log, so a
  * file with many logs must last longer.
  */
 const fileSharePerLog = 1 / 256;
@@ -47,6 +47,8 @@ export interface JournalOptions {
   readonly directory: string;
   /** Maximum size of each file. 0 if the journal only keeps the records of the last run. */
   readonly fileBytes: number;
+  /** The value of `log.journal.file.bytes`. On a small volume, it is higher than `fileBytes`. */
+  readonly configuredBytes: number;
   /** Runs an fsync, and detects if the disk hangs. */
   readonly track: (sync: () => Promise<void>) => Promise<void>;
   /** Receives the duration of each fsync. */
@@ -396,7 +398,7 @@ export class Journal {
   get #isActiveFull(): boolean {
     const { position, logs } = this.#active;
     const share = Math.max(minFileShare, logs.size * fileSharePerLog);
-    return position >= Math.max(share * this.#options.fileBytes, minGrowthBytes) || !this.#fitsIntoActive(0);
+    return position >= Math.max(share * this.#options.configuredBytes, minGrowthBytes) || !this.#fitsIntoActive(0);
   }
 
   #hasSpaceFor(recordsBytes: number): boolean {
