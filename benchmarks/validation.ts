@@ -7,6 +7,7 @@ import { NodeClock } from '#platform';
 import { buildRecordBatch, type Codec, RecordBatch } from '#protocol';
 import { defaultLogConfig } from '#storage';
 import { BatchValidator } from '../src/storage/batch-validator.ts';
+import { jsonRecord } from './json-record.ts';
 
 const codecs: readonly Codec[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 
@@ -26,7 +27,7 @@ for (const codec of codecs) {
   const batch = buildRecordBatch({
     compression: codec,
     timestamp: Date.now(),
-    records: Array.from({ length: recordCount }, (_, i) => ({ value: jsonRecord(i) })),
+    records: Array.from({ length: recordCount }, (_, i) => ({ value: jsonRecord(i, recordBytes) })),
   });
   measure(batch, Number(values.seconds) / 4);
   const { cpuMs, batches } = measure(batch, Number(values.seconds));
@@ -44,17 +45,4 @@ function measure(batch: Buffer, seconds: number): { cpuMs: number; batches: numb
   for (; performance.now() < end; batches++) validator.validate(new RecordBatch(batch), defaultLogConfig);
   const { user, system } = process.cpuUsage(before);
   return { cpuMs: (user + system) / 1000, batches };
-}
-
-/** A JSON record with words and numbers, which compresses about as well as the events of real services. */
-function jsonRecord(seed: number): string {
-  const words = ['order', 'customer', 'amount', 'paid', 'shipped', 'Berlin', 'Paris', 'blue', 'red', 'large'];
-  let state = seed + 1;
-  const next = (below: number) => {
-    state = (state * 48_271) % 2_147_483_647;
-    return state % below;
-  };
-  let text = '{';
-  while (text.length < recordBytes - 40) text += `"${words[next(10)]}":"${words[next(10)]} ${next(100_000)}",`;
-  return `${text}"end":0}`.padEnd(recordBytes);
 }

@@ -50,6 +50,12 @@ const shortenedBenchmarks: readonly {
     expectedOutput: /^zstd +[\d.]+ s\/GB, +\d+ us per batch/m,
   },
   {
+    program: 'node benchmarks/worker-threads.ts',
+    shorter: [],
+    more: '--seconds 0.1',
+    expectedOutput: /^validate gzip: [\d.]+ without a worker; with one, [\d.]+ on the event loop/m,
+  },
+  {
     program: 'node benchmarks/many-partitions.ts',
     shorter: [],
     more: '--partitions 10 --records 1000 --idle-seconds 0.1',
