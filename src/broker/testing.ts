@@ -84,7 +84,7 @@ export class FakeClient implements ClientConnection {
   principal: Principal = anonymous;
   trusted = false;
   closed = false;
-  readonly sendsFiles = false;
+  sendsFiles = false;
   clientSoftware?: { name: string; version: string };
   requests?: RequestCounts;
   readonly closeCallbacks: (() => void)[] = [];
@@ -131,6 +131,8 @@ export interface TestBrokerOptions {
   readonly peers?: Partial<ReplicationPeers>;
   /** Limits the state of share groups. */
   readonly memory?: StateMemory;
+  /** Size of the tail cache. Older records are read from the log files. */
+  readonly tailCacheBytes?: number;
 }
 
 export class TestBroker {
@@ -328,7 +330,9 @@ export class TestBroker {
   static async start(options: TestBrokerOptions = {}): Promise<TestBroker> {
     const world = new SimulatedWorld({ seed: 1, wallStartMs: startTimeMs });
     const { platform } = world.node('broker');
-    const broker = new TestBroker(options, world, await world.finish(LogDirectory.open({ platform, path: '/data' })));
+    const { tailCacheBytes } = options;
+    const opening = LogDirectory.open({ platform, path: '/data', ...(tailCacheBytes === undefined ? {} : { tailCacheBytes }) });
+    const broker = new TestBroker(options, world, await world.finish(opening));
     broker.commitMetadata(
       registerBrokerRecord(1),
       registerBrokerRecord(2, { rack: 'b' }),

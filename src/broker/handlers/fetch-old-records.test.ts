@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest';
+import { fetch } from '#protocol/apis/fetch.ts';
+import { buildBatch, ordersId, TestBroker } from '../testing.ts';
+
+const path = '/data/orders-0/00000000000000000000.log';
+const megabyte = 1024 * 1024;
+
+/** Starts a broker with 4 MB of records. The first records are neither in the tail cache nor in the page cache. */
+async function startWithEvictedRecords(firstBatch = buildBatch(['first'])): Promise<TestBroker> {
+  const broker = await TestBroker.start({ tailCacheBytes: megabyte });
+  await broker.createTopic('orders', ordersId);
+  await broker.appendCommitted(firstBatch, ...Array.from({ length: 40 }, () => buildBatch(['x'.repeat(100_000)])));
+  await broker.pass(1000);
+  // Flipping a bit twice only evicts its page.
+  broker.disk.flipBit(path, 500_000);
+  broker.disk.flipBit(path, 500_000);
+  broker.client.sendsFiles = true;
+  return broker;
+}
+
+function startFetch(broker: TestBroker, { isolationLevel = 0 } = {}) {
+  const partitions = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: megabyte }];
+  const request = { maxWaitMs: 0, minBytes: 1, maxBytes: megabyte, isolationLevel, topics: [{ topicId: ordersId, partitions }] };
+  return Promise.resolve(broker.dispatch(fetch, 13, request));
+}
+
+test('a consumer gets evicted records as a file range, because the broker loads them into the page cache first', async () => {
+  const broker = await startWithEvictedRecords();
+
+  const parts = await broker.done(startFetch(broker));
+
+  expect(parts).toContainEqual(expect.objectContaining({ endOffset: 11n }));
+});
