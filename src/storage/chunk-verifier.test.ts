@@ -6,11 +6,12 @@ const megabyte = 1024 * 1024;
 const recordBytes = 20_000;
 
 /** Creates a log of 8 MB and restarts it, so that no batch is verified. Counts the reads of its file. */
-async function restartedLog({ sizes = Array<number>(400).fill(recordBytes), isSendable = true } = {}) {
+async function restartedLog({ sizes = Array<number>(400).fill(recordBytes), isSendable = true, recordsPerBatch = 1 } = {}) {
   const world = startWorld();
   const config = { maxMessageBytes: 10 * megabyte };
   const { directory: first, log: written } = await createLog(world, config);
-  for (const size of sizes) written.append(batchOf(['x'.repeat(size)]), { leaderEpoch: 0, origin: 'client' });
+  for (const size of sizes)
+    written.append(batchOf(Array<string>(recordsPerBatch).fill('x'.repeat(size / recordsPerBatch))), { leaderEpoch: 0, origin: 'client' });
   await first.close();
   const reads = { count: 0, running: 0, maxRunning: 0 };
   const { open } = world.disk;
@@ -110,4 +111,15 @@ test('nothing is read if the platform cannot send files', async () => {
 
   expect(log.loadIntoPageCache(0n, megabyte)).toBeUndefined();
   expect(reads.count).toBe(0);
+});
+
+test('a batch with a corrupt base offset is not sent from the page cache if it fills a whole chunk', async () => {
+  const { world, log } = await restartedLog({ sizes: Array<number>(6).fill(1_100_000), recordsPerBatch: 10 });
+  const secondBatch = world.disk.contentOf(path).length / 6;
+  world.disk.flipBit(path, secondBatch + 7); // the base offset changes from 10 to 11
+
+  await log.loadIntoPageCache(0n, 4 * megabyte);
+
+  expect(log.findInPageCache(0n, 4 * megabyte, log.logEndOffset)).toBeUndefined();
+  await expect(async () => log.read(0n, 4 * megabyte, log.logEndOffset)).rejects.toThrow('is corrupt');
 });

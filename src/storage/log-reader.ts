@@ -421,7 +421,10 @@ export class LogReader implements FileBatchesOwner {
       expected = batch.lastOffset + 1n;
       end += size;
     }
-    segment.verifiedParts.add(position + start, position + end);
+    // The CRC does not cover the base offset. A single batch has no neighbor that confirms it, so compare it with the index.
+    const isSingle = end - start === batchSizeAt(bytes, start);
+    if (!isSingle || !differsFromIndex(segment, position + start, expected - 1n))
+      segment.verifiedParts.add(position + start, position + end);
     return bytes.subarray(start, end);
   }
 
@@ -480,4 +483,10 @@ export class LogReader implements FileBatchesOwner {
 /** Whether the index entry can belong to this batch. */
 function matchesEntry(segment: Segment, { lastOffset }: IndexedPosition, batch: RecordBatch): boolean {
   return batch.baseOffset <= segment.baseOffset + BigInt(lastOffset);
+}
+
+/** Whether the index has an entry with another last offset for the batch at `position`. This is normal in indexes that Kafka wrote. */
+function differsFromIndex(segment: Segment, position: number, lastOffset: bigint): boolean {
+  const entry = segment.offsetIndex.entryAt(position);
+  return position > 0 && entry.position === position && segment.baseOffset + BigInt(entry.lastOffset) !== lastOffset;
 }
