@@ -123,3 +123,16 @@ test('a batch with a corrupt base offset is not sent from the page cache if it f
   expect(log.findInPageCache(0n, 4 * megabyte, log.logEndOffset)).toBeUndefined();
   await expect(async () => log.read(0n, 4 * megabyte, log.logEndOffset)).rejects.toThrow('is corrupt');
 });
+
+test.each([26n, 30n])('a corrupt batch below the log start offset %i does not make the log corrupt', async (logStartOffset) => {
+  const { world, log } = await restartedLog();
+  world.disk.flipBit(path, 510_000); // in the batch with offset 25
+  log.highWatermark = log.logEndOffset;
+  await log.incrementLogStartOffset(logStartOffset);
+
+  await log.loadIntoPageCache(0n, megabyte);
+  await log.loadIntoPageCache(logStartOffset, megabyte);
+
+  expect(log.failure).toBeUndefined();
+  expect(log.findInPageCache(logStartOffset, megabyte, log.logEndOffset)).toBeDefined();
+});

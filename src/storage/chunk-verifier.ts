@@ -33,16 +33,21 @@ export class ChunkVerifier {
 
   /**
    * Verifies `maxBytes` from a file position on. Also starts to verify the next bytes, which a sequential consumer will request next.
+   * @param logStartOffset earlier batches are skipped, because an operator may have deleted them to get rid of a corrupt batch
    * @returns undefined if there is nothing to wait for. The promise also resolves after an error, which the next read will report
    * @throws DiskError if the log file cannot be opened
    */
-  verify(segment: Segment, position: number, maxBytes: number): Promise<unknown> | undefined {
+  verify(segment: Segment, position: number, maxBytes: number, logStartOffset: bigint): Promise<unknown> | undefined {
     const file = segment.open();
     try {
       const writtenTo = segment.size - file.unwrittenBytes;
       const end = Math.min(position + maxBytes, writtenTo);
       if (!file.isSendable || end - position < minFileBatchesBytes) return undefined;
-      const chunksIn = (from: number, to: number) => listChunks(segment, from, to).filter((chunk) => chunk.to <= writtenTo);
+      const retainedFrom = firstIndexedPositionFrom(segment, logStartOffset);
+      const chunksIn = (from: number, to: number) =>
+        listChunks(segment, from, to)
+          .map((chunk) => ({ from: Math.max(chunk.from, retainedFrom), to: chunk.to }))
+          .filter((chunk) => chunk.from < chunk.to && chunk.to <= writtenTo);
       const requested = file.isVerifiedInPageCache(position, end - position)
         ? []
         : chunksIn(position, end).filter((chunk) => !isReady(file, chunk));
@@ -68,6 +73,12 @@ export class ChunkVerifier {
       }
     });
   }
+}
+
+/** File position of the first batch in the offset index that ends at or after `offset`. */
+function firstIndexedPositionFrom(segment: Segment, offset: bigint): number {
+  if (offset <= segment.baseOffset) return 0;
+  return segment.offsetIndex.lookup(segment.relative(offset - 1n)).nextPosition ?? segment.size;
 }
 
 function isReady(file: BufferedFile, { from, to }: Chunk): boolean {

@@ -95,10 +95,10 @@ export class LogReader implements FileBatchesOwner {
   }
 
   /** Prepares batches for {@link findInPageCache}; see {@link ChunkVerifier.verify}. */
-  loadIntoPageCache(fetchOffset: bigint, maxBytes: number): Promise<unknown> | undefined {
+  loadIntoPageCache(fetchOffset: bigint, maxBytes: number, logStartOffset: bigint): Promise<unknown> | undefined {
     return this.#ifOnlyInFile(fetchOffset, () => {
       const start = findStart(this.#options.segments(), fetchOffset);
-      return start && this.#chunks.verify(start.segment, start.position, maxBytes);
+      return start && this.#chunks.verify(start.segment, start.position, maxBytes, logStartOffset);
     });
   }
 

@@ -317,7 +317,8 @@ export class PartitionLog {
    * @returns undefined if there is nothing to wait for
    */
   loadIntoPageCache(fetchOffset: bigint, maxBytes: number): Promise<unknown> | undefined {
-    return this.failure ? undefined : this.#createdParts?.reader.loadIntoPageCache(fetchOffset, maxBytes);
+    if (this.failure || fetchOffset < this.logStartOffset) return undefined;
+    return this.#createdParts?.reader.loadIntoPageCache(fetchOffset, maxBytes, this.logStartOffset);
   }
 
   /** Marks records that the page cache has evicted as unverified, so that {@link findInPageCache} does not return them. */
