@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { newLeaderRecord } from '#metadata/testing.ts';
 import { fetch } from '#protocol/apis/fetch.ts';
-import { buildBatch, ordersId, TestBroker } from '../testing.ts';
+import { buildBatch, decodeFrame, ordersId, TestBroker } from '../testing.ts';
 
 const path = '/data/orders-0/00000000000000000000.log';
 const megabyte = 1024 * 1024;
@@ -30,4 +31,16 @@ test('a consumer gets evicted records as a file range, because the broker loads 
   const parts = await broker.done(startFetch(broker));
 
   expect(parts).toContainEqual(expect.objectContaining({ endOffset: 11n }));
+});
+
+test('a fetch gets NOT_LEADER_OR_FOLLOWER if the broker loses the leadership while it loads the records', async () => {
+  const broker = await startWithEvictedRecords();
+  broker.disk.stallNext('read', 5000);
+  const response = startFetch(broker);
+  await broker.pass(100);
+
+  broker.commitMetadata(newLeaderRecord(ordersId, 0, 2));
+
+  const [partition] = decodeFrame(fetch, 13, await broker.done(response)).responses[0]!.partitions;
+  expect(partition!.errorCode).toBe('NOT_LEADER_OR_FOLLOWER');
 });

@@ -343,7 +343,11 @@ async function readPartition(
     const sendsFiles = context.caller.connection?.sendsFiles === true;
     // Followers must not wait here: they read uncommitted records, and this broker could lose its leadership in the meantime.
     const loading = sendsFiles && reader.type !== 'follower' ? found.log.loadIntoPageCache(range.fetchOffset, range.maxBytes) : undefined;
-    if (loading !== undefined) await loading;
+    if (loading !== undefined) {
+      await loading;
+      // The leader epoch or the ACLs may have changed during the wait. Throw the same error as for a new fetch.
+      findPartition(requested, context, which);
+    }
     const cached = sendsFiles ? partition.findInPageCache({ ...range, isolationLevel }) : undefined;
     // A fetch of a follower never waits for memory, because producers with acks=all wait for the follower.
     // The memory stays limited, because a follower sends only one fetch at a time.
