@@ -7,7 +7,7 @@ import type { CommittedIsr, IsrProposal } from './isr-state.ts';
 import { type FollowerFetch, Leader, type LeaderContext, type Leadership } from './leader.ts';
 import { LogChanges } from './log-changes.ts';
 import { PendingWrites } from './pending-writes.ts';
-import { findInPageCache, type ReadOptions, type ReadResult, readLog } from './read-log.ts';
+import { findInPageCache, loadIntoPageCache, type ReadOptions, type ReadResult, readLog } from './read-log.ts';
 import type { TopicTraffic } from './topic-traffic.ts';
 import type { TransactionalProducer, TransactionVerification } from './transactional-appends.ts';
 import { findDivergingEpoch } from './truncation.ts';
@@ -312,6 +312,11 @@ export class Partition {
   /** Like {@link read}, for records that a connection can send directly from the page cache; see {@link findInPageCache}. */
   findInPageCache(options: ReadOptions): ReadResult<FileBatches> | undefined {
     return findInPageCache(this.log, options);
+  }
+
+  /** Prepares old records for {@link findInPageCache}; see {@link loadIntoPageCache}. */
+  loadIntoPageCache(options: ReadOptions): Promise<unknown> | undefined {
+    return loadIntoPageCache(this.log, options);
   }
 
   /**

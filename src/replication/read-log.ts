@@ -70,6 +70,11 @@ export function findInPageCache(log: PartitionLog, options: ReadOptions): ReadRe
   return { records, highWatermark, lastStableOffset, logStartOffset, abortedTransactions, isLimited: true };
 }
 
+/** Prepares old records for {@link findInPageCache}. Returns undefined if there is nothing to wait for. */
+export function loadIntoPageCache(log: PartitionLog, { fetchOffset, maxBytes, isolationLevel }: ReadOptions): Promise<unknown> | undefined {
+  return log.loadIntoPageCache(fetchOffset, maxBytes, readableUpTo(log, isolationLevel));
+}
+
 /** Returns the offset up to which a reader may read. */
 function readableUpTo(
   { logEndOffset, lastStableOffset, highWatermark }: PartitionLog,

@@ -136,3 +136,12 @@ test.each([26n, 30n])('a corrupt batch below the log start offset %i does not ma
   expect(log.failure).toBeUndefined();
   expect(log.findInPageCache(logStartOffset, megabyte, log.logEndOffset)).toBeDefined();
 });
+
+test('records that the consumer may not read yet do not count as requested', async () => {
+  const { log, reads } = await restartedLog();
+
+  await log.loadIntoPageCache(0n, 8 * megabyte, 10n);
+  await waitForDisk();
+
+  expect(reads.count).toBe(1);
+});

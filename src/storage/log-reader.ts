@@ -95,10 +95,13 @@ export class LogReader implements FileBatchesOwner {
   }
 
   /** Prepares batches for {@link findInPageCache}; see {@link ChunkVerifier.verify}. */
-  loadIntoPageCache(fetchOffset: bigint, maxBytes: number, logStartOffset: bigint): Promise<unknown> | undefined {
+  loadIntoPageCache({ fetchOffset, maxBytes, upTo }: Omit<FileRead, 'atLeastOne'>, logStartOffset: bigint): Promise<unknown> | undefined {
     return this.#ifOnlyInFile(fetchOffset, () => {
       const start = findStart(this.#options.segments(), fetchOffset);
-      return start && this.#chunks.verify(start.segment, start.position, maxBytes, logStartOffset);
+      if (start === undefined) return undefined;
+      const { segment, position, nextBaseOffset } = start;
+      const end = nextBaseOffset !== undefined && nextBaseOffset <= upTo ? segment.size : segment.positionBefore(upTo);
+      return this.#chunks.verify(segment, position, Math.min(maxBytes, end - position), logStartOffset);
     });
   }
 

@@ -314,11 +314,12 @@ export class PartitionLog {
 
   /**
    * Reads and verifies old batches, so that {@link findInPageCache} finds them. Errors are left to the next {@link read}.
+   * @param upTo the last stable offset or high watermark, as for {@link read}
    * @returns undefined if there is nothing to wait for
    */
-  loadIntoPageCache(fetchOffset: bigint, maxBytes: number): Promise<unknown> | undefined {
-    if (this.failure || fetchOffset < this.logStartOffset) return undefined;
-    return this.#createdParts?.reader.loadIntoPageCache(fetchOffset, maxBytes, this.logStartOffset);
+  loadIntoPageCache(fetchOffset: bigint, maxBytes: number, upTo = this.logEndOffset): Promise<unknown> | undefined {
+    if (this.failure || fetchOffset < this.logStartOffset || fetchOffset >= upTo) return undefined;
+    return this.#createdParts?.reader.loadIntoPageCache({ fetchOffset, maxBytes, upTo }, this.logStartOffset);
   }
 
   /** Marks records that the page cache has evicted as unverified, so that {@link findInPageCache} does not return them. */

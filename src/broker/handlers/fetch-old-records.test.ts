@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { newLeaderRecord } from '#metadata/testing.ts';
 import { fetch } from '#protocol/apis/fetch.ts';
 import { buildBatch, decodeFrame, ordersId, TestBroker } from '../testing.ts';
@@ -7,10 +7,10 @@ const path = '/data/orders-0/00000000000000000000.log';
 const megabyte = 1024 * 1024;
 
 /** Starts a broker with 4 MB of records. The first records are neither in the tail cache nor in the page cache. */
-async function startWithEvictedRecords(firstBatch = buildBatch(['first'])): Promise<TestBroker> {
+async function startWithEvictedRecords(): Promise<TestBroker> {
   const broker = await TestBroker.start({ tailCacheBytes: megabyte });
   await broker.createTopic('orders', ordersId);
-  await broker.appendCommitted(firstBatch, ...Array.from({ length: 40 }, () => buildBatch(['x'.repeat(100_000)])));
+  await broker.appendCommitted(buildBatch(['first']), ...Array.from({ length: 40 }, () => buildBatch(['x'.repeat(100_000)])));
   await broker.pass(1000);
   // Flipping a bit twice only evicts its page.
   broker.disk.flipBit(path, 500_000);
@@ -43,4 +43,14 @@ test('a fetch gets NOT_LEADER_OR_FOLLOWER if the broker loses the leadership whi
 
   const [partition] = decodeFrame(fetch, 13, await broker.done(response)).responses[0]!.partitions;
   expect(partition!.errorCode).toBe('NOT_LEADER_OR_FOLLOWER');
+});
+
+test('a read_committed fetch loads no records of an open transaction', async () => {
+  const broker = await startWithEvictedRecords();
+  const { log } = broker.leader();
+  vi.spyOn(log, 'lastStableOffset', 'get').mockReturnValue(0n);
+
+  await broker.done(startFetch(broker, { isolationLevel: 1 }));
+
+  expect(log.findInPageCache(0n, megabyte, log.logEndOffset)).toBeUndefined();
 });

@@ -342,7 +342,7 @@ async function readPartition(
     const isolationLevel = reader.type === 'follower' ? 'all' : reader.isolationLevel;
     const sendsFiles = context.caller.connection?.sendsFiles === true;
     // Followers must not wait here: they read uncommitted records, and this broker could lose its leadership in the meantime.
-    const loading = sendsFiles && reader.type !== 'follower' ? found.log.loadIntoPageCache(range.fetchOffset, range.maxBytes) : undefined;
+    const loading = sendsFiles && reader.type !== 'follower' ? found.loadIntoPageCache({ ...range, isolationLevel }) : undefined;
     if (loading !== undefined) {
       await loading;
       // The leader epoch or the ACLs may have changed during the wait. Throw the same error as for a new fetch.
