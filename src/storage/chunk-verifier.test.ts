@@ -145,3 +145,15 @@ test('records that the consumer may not read yet do not count as requested', asy
 
   expect(reads.count).toBe(1);
 });
+
+test('a fetch is left to a normal read if its chunks would make the queue too long', async () => {
+  const { log } = await restartedLog({ sizes: Array<number>(80).fill(megabyte) });
+
+  const first = log.loadIntoPageCache(0n, 50 * megabyte);
+  const second = log.loadIntoPageCache(55n, 24 * megabyte);
+
+  expect(first).toBeDefined();
+  expect(second).toBeUndefined();
+  await first;
+  expect(log.loadIntoPageCache(55n, 24 * megabyte)).toBeDefined();
+});

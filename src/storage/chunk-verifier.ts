@@ -51,6 +51,9 @@ export class ChunkVerifier {
       const requested = file.isVerifiedInPageCache(position, end - position)
         ? []
         : chunksIn(position, end).filter((chunk) => !isReady(file, chunk));
+      const positions = requested.map((chunk) => chunk.from);
+      // Use a normal read instead, which counts against the broker's memory limit and does not delay this queue.
+      if (!this.#queue.hasRoomFor(segment, positions)) return undefined;
       const verified = requested.map((chunk) => this.#add(segment, chunk));
       // Look only at the verified parts, which needs no system call. If a chunk was evicted, reading it also removes the later parts.
       for (const chunk of chunksIn(end, Math.min(end + Math.min(2 * maxBytes, maxAheadBytes), writtenTo)))

@@ -4,6 +4,8 @@ import type { Segment } from './segment.ts';
 const maxRunning = 2;
 /** Above this number of waiting chunks, the disk is too busy for chunks that no consumer has requested yet. */
 const maxWaitingAhead = 32;
+/** Maximum number of waiting chunks. This limits how long one client can delay the others. A fetch of 55 MiB (`fetch.max.bytes`) fits. */
+const maxWaiting = 64;
 
 /**
  * Runs the verifications of all logs in a data directory, a few at a time, in the order of the requests; see chunk-verifier.ts. This limits
@@ -18,6 +20,12 @@ export class VerificationQueue {
   /** Whether chunks should be added that no consumer is waiting for. */
   get acceptsReadAhead(): boolean {
     return this.#waiting.length < maxWaitingAhead;
+  }
+
+  /** Whether the chunks at these file positions may be added. Chunks that are already in the queue need no room. */
+  hasRoomFor(segment: Segment, positions: readonly number[]): boolean {
+    const pending = this.#pending.get(segment);
+    return this.#waiting.length + positions.filter((position) => !pending?.has(position)).length <= maxWaiting;
   }
 
   /** Calls `verify` when it is this chunk's turn. If the chunk is already in the queue, returns the earlier promise instead. */
