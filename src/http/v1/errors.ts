@@ -95,7 +95,8 @@ const kafkaHints: Partial<Record<ErrorName, string>> = {
   UNKNOWN_SERVER_ERROR: "Look for the error in the broker's log.",
   OFFSET_OUT_OF_RANGE: 'Read from "earliest", or from an offset between the start and the end of the partition.',
   CORRUPT_MESSAGE: 'Send the records again.',
-  UNKNOWN_TOPIC_OR_PARTITION: 'GET /v1/topics lists the topics. POST /v1/topics creates one.',
+  UNKNOWN_TOPIC_OR_PARTITION:
+    'GET /v1/topics lists the topics, and GET /v1/topics/{topic} the partitions. POST /v1/topics creates a topic.',
   UNKNOWN_TOPIC_ID: 'GET /v1/topics lists the topics. POST /v1/topics creates one.',
   TOPIC_ALREADY_EXISTS: 'Use the existing topic, or choose another name.',
   INVALID_TOPIC_EXCEPTION: 'Use 1 to 249 letters, digits, dots, underscores and hyphens.',

@@ -25,6 +25,7 @@ describe('checking a request', () => {
     [{ name: 'a', partitions: 0 }, '"partitions" must be at least 1, not 0.'],
     [{ name: 'a', partitions: '3' }, '"partitions" must be an integer, not "3".'],
     [{ name: 'a', partition: 3 }, '"partition" is unknown; supported: name, partitions, order, replicas, value, configs.'],
+    [{ name: 'a', dryRun: true }, '"dryRun" is not allowed in the body. Use ?dryRun=true'],
     [{ name: 'a', order: 'up' }, '"order" must be "asc" or "desc", not "up".'],
     [{ name: 'a', replicas: [{ broker: 1 }, { id: 2 }] }, '"replicas.1.broker" is missing.'],
     [{ name: 'a', value: 5 }, '"value" must be a string or null or an object, not 5.'],

@@ -84,7 +84,11 @@ function describeInputError(errors: readonly ErrorObject[], where: Where): strin
     case 'additionalProperties': {
       const known = Object.keys((parentSchema as JsonSchema).properties ?? {});
       const list = known.length === 0 ? 'none is supported here' : `supported: ${known.join(', ')}`;
-      return toSentence(`${nameOf(String(params['additionalProperty']))} is unknown; ${list}`);
+      const key = String(params['additionalProperty']);
+      // The routes outside /v1 read dryRun from the body. A user who just removes it would make a real change.
+      if (key === 'dryRun' && where === 'body' && path === '')
+        return '"dryRun" is not allowed in the body. Use ?dryRun=true where the route supports it. Otherwise, the change takes effect.';
+      return toSentence(`${nameOf(key)} is unknown; ${list}`);
     }
     case 'type':
     case 'enum':

@@ -114,7 +114,7 @@ function planTopic(state: ControllerState, requested: RequestedTopic, budget: Bu
   if (partitions > budget.left) {
     throw new KafkaError(
       'POLICY_VIOLATION',
-      `a request can create at most ${state.settings.maxPartitionsPerRequest} partitions; split it into several requests`,
+      `a request can create at most ${state.settings.maxPartitionsPerRequest} partitions; create fewer topics at once, or add partitions later`,
     );
   }
   const replicas = assignments ?? placeNewPartitions(state, 0, partitions, replicationFactor, leaders);
