@@ -145,7 +145,7 @@ const scriptsRunBy: Readonly<Record<string, readonly string[]>> = {
     'benchmark:partitions',
     'benchmark:http',
     'benchmark:follow',
-    'benchmark:validation',
+    'benchmark:workers',
     'test:clients:install',
   ],
   'test/clients/campaigns.test.ts': ['chaos:pause', 'crash-points', 'test:copy'],
