@@ -1,6 +1,6 @@
 /**
  * The memory of one block of the TailCache. It is freed as soon as the block is evicted and its records are in the log file. The garbage
- * collector would need hundreds of megabytes of evicted blocks before it frees them.
+ * collector would let hundreds of megabytes of evicted blocks accumulate before freeing them.
  *
  * Code that uses freed memory by mistake sees an empty buffer, and never other records.
  */

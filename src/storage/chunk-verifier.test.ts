@@ -113,7 +113,7 @@ test('nothing is read if the platform cannot send files', async () => {
   expect(reads.count).toBe(0);
 });
 
-test('a batch with a corrupt base offset is not sent from the page cache if it fills a whole chunk', async () => {
+test('a batch with a corrupt base offset is not sent from the page cache, even if it is the only batch in its chunk', async () => {
   const { world, log } = await restartedLog({ sizes: Array<number>(6).fill(1_100_000), recordsPerBatch: 10 });
   const secondBatch = world.disk.contentOf(path).length / 6;
   world.disk.flipBit(path, secondBatch + 7); // the base offset changes from 10 to 11

@@ -55,7 +55,7 @@ export class ChunkVerifier {
       // Use a normal read instead, which counts against the broker's memory limit and does not delay this queue.
       if (!this.#queue.hasRoomFor(segment, positions)) return undefined;
       const verified = requested.map((chunk) => this.#add(segment, chunk));
-      // Look only at the verified parts, which needs no system call. If a chunk was evicted, reading it also removes the later parts.
+      // Check only verifiedParts, to avoid a system call. Reading an evicted chunk also marks the following chunks as unverified.
       for (const chunk of chunksIn(end, Math.min(end + Math.min(2 * maxBytes, maxAheadBytes), writtenTo)))
         if (this.#queue.acceptsReadAhead && !segment.verifiedParts.includes(chunk.from, chunk.to)) void this.#add(segment, chunk);
       return verified.length === 0 ? undefined : Promise.all(verified);

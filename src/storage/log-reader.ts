@@ -488,7 +488,7 @@ function matchesEntry(segment: Segment, { lastOffset }: IndexedPosition, batch: 
   return batch.baseOffset <= segment.baseOffset + BigInt(lastOffset);
 }
 
-/** Whether the index has an entry with another last offset for the batch at `position`. This is normal in indexes that Kafka wrote. */
+/** Whether the index entry for the batch at `position` has a different last offset. A mismatch is normal in indexes that Kafka wrote. */
 function differsFromIndex(segment: Segment, position: number, lastOffset: bigint): boolean {
   const entry = segment.offsetIndex.entryAt(position);
   return position > 0 && entry.position === position && segment.baseOffset + BigInt(entry.lastOffset) !== lastOffset;

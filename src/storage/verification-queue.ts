@@ -17,7 +17,7 @@ export class VerificationQueue {
   readonly #waiting: (() => void)[] = [];
   #running = 0;
 
-  /** Whether chunks should be added that no consumer is waiting for. */
+  /** Whether the queue has room for read-ahead chunks, which no consumer has requested yet. */
   get acceptsReadAhead(): boolean {
     return this.#waiting.length < maxWaitingAhead;
   }

@@ -119,7 +119,7 @@ export function describeHttpApi(name: string, start: () => Promise<HttpTarget>):
           waiting.add(`${topic}-${partition}`);
         }
 
-      // The claims are too few to empty a partition. A random choice misses a partition with a probability below 1e-14.
+      // The test makes too few claims to drain a partition. The chance that no claim picks a given partition is below 1e-14.
       for (let claims = 0; claims < backlog && waiting.size > 0; claims++) {
         const { body } = await send('POST', `${group}/claims?topic=${topics[0]}&topic=${topics[1]}&limit=1&wait=10`);
         waiting.delete(`${body.records[0].topic}-${body.records[0].partition}`);

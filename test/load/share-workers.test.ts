@@ -35,7 +35,7 @@ test('a stalled partition is reported with its progress and the errors that the 
   ]);
 });
 
-test('workers continue after a broker does not know the topic yet', async () => {
+test('workers retry if a broker does not know the topic yet', async () => {
   const queue = new FakeQueue();
   const partitions = queue.cluster.topics.get('jobs')!;
   queue.cluster.topics.clear();

@@ -87,7 +87,7 @@ function describeInputError(errors: readonly ErrorObject[], where: Where): strin
       const key = String(params['additionalProperty']);
       // The routes outside /v1 read dryRun from the body. A user who just removes it would make a real change.
       if (key === 'dryRun' && where === 'body' && path === '')
-        return '"dryRun" is not allowed in the body. Use ?dryRun=true where the route supports it. Otherwise, the change takes effect.';
+        return '"dryRun" is not allowed in the body. Use ?dryRun=true if the route supports it. A request without it applies the change.';
       return toSentence(`${nameOf(key)} is unknown; ${list}`);
     }
     case 'type':

@@ -204,7 +204,7 @@ const logConfigs: readonly ConfigDefinition[] = [
     'log.journal.file.bytes',
     'int',
     256 * 1024 * 1024,
-    'Maximum size of each of the two journal files, at most 1/64 of the volume. With few active partitions, the files reach only a quarter of this size. The journal makes new records of all partitions durable with a single fsync. 0 disables it, so that each partition fsyncs its own files.',
+    'Maximum size of each of the two journal files, at most 1/64 of the volume. With up to 64 active partitions, each file usually stays within a quarter of the configured value. The journal makes new records of all partitions durable with a single fsync. 0 disables it, so that each partition fsyncs its own files.',
     { rule: between(0, 1024 * 1024 * 1024) },
   ),
   defineConfig(

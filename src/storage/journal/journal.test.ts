@@ -247,7 +247,7 @@ test('while the logs of the full journal file are being fsynced, the active file
   expect(await contentAfterPowerFailure(world)).toHaveLength(1 + 16 + 64);
 });
 
-test('on a small volume, the journal uses all of its 1/64 of the volume before it switches files', async () => {
+test('on a small volume, the journal switches files when the active file reaches 1/64 of the volume', async () => {
   const world = startWorld();
   world.disk.setCapacity(64 * 100 * blockBytes);
   const { log } = await createLog(world, {}, { journalFileBytes: 256 * 1024 * 1024 });

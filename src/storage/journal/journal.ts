@@ -18,7 +18,7 @@ const retryMs = 500;
 const maxRecordsBytes = 4 * 1024 * 1024;
 /** A frame of this size is written immediately, without waiting for the next commit. */
 const maxFrameBytes = 1024 * 1024;
-/** Share of `log.journal.file.bytes` that the journal always uses before it switches to its other file: 64 MiB by default. */
+/** Minimum fraction of `log.journal.file.bytes` at which the journal switches files: 64 MiB by default. A small volume lowers it. */
 const minFileShare = 1 / 4;
 /**
  * Share of `log.journal.file.bytes` that the journal uses for each log in the file: 1 MiB by default. A switch costs one fsync per log, so a

@@ -7,7 +7,7 @@ import { batchOf, contentOf, openDirectory, startWorld, topicId, type World } fr
 const config = { ...defaultLogConfig, segmentBytes: 12_000, indexIntervalBytes: 200 };
 const partitions = [0, 1, 2];
 const steps = 150;
-/** Values of log.journal.file.bytes after a restart. A journal of the largest size switches files before they reach this size. */
+/** Values of log.journal.file.bytes after a restart. With 128 KiB, the journal switches files before they reach their maximum size. */
 const journalSizes = [0, 32 * 1024, 32 * 1024, 32 * 1024, 128 * 1024];
 
 /** One log with the records that it must contain. */
