@@ -47,12 +47,17 @@ test("up -- CMD runs the command with the cluster's address in its environment, 
 
 test('if two clusters are started on the same port at the same moment, one runs its command and the other one fails', async () => {
   const [port] = await freePorts(1);
-  const both = [1, 2].map(() => upWith("console.log('ran')", `--port=${port}`, '--memory'));
+  // The command keeps running. Otherwise, the first cluster could release the port before the second one needs it.
+  const both = [1, 2].map(() => upWith("console.log('ran'); setInterval(() => {}, 1000)", `--port=${port}`, '--memory'));
 
-  const codes = await Promise.all(both.map(({ ended }) => ended));
+  const failed = await Promise.race(both.map((program) => program.ended.then(() => program)));
+  const running = both.find((program) => program !== failed)!;
+  await running.until('ran\n');
+  running.signal('SIGTERM');
 
-  for (const [index, code] of codes.entries()) expect(both[index]!.output).toBe(code === 0 ? 'ran\n' : '');
-  expect(codes.filter((code) => code === 0)).toHaveLength(1);
+  expect(await failed.ended).not.toBe(0);
+  expect(failed.output).toBe('');
+  expect(await running.ended).toBe(143);
 });
 
 test("up -- CMD passes signals on to the command, and exits with 128 plus the signal's number", async () => {
