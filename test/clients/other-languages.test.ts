@@ -55,7 +55,8 @@ describe.runIf(areClientTestsWanted)('writing and reading with clients in other 
     'kcat writes lines with compression.type=%s and reads the same lines back',
     async (codec) => {
       const topic = await cluster.createTopic(`kcat-${codec}`, partitions);
-      const lines = Array.from({ length: 2000 }, (_, i) => `line ${i} of a file, with ümläuts and ${'x'.repeat(i % 300)}\n`).join('');
+      // kcat sends a batch uncompressed if compression would enlarge it. So even a single line must compress well.
+      const lines = Array.from({ length: 2000 }, (_, i) => `line ${i} with ümläuts and ${'x'.repeat(200 + (i % 100))}\n`).join('');
 
       for (let partition = 0; partition < partitions; partition++) {
         const kcatArgs = ['-b', cluster.bootstrap, '-t', topic, '-p', String(partition)];
