@@ -10,37 +10,37 @@ const selfContained = [
   'src/cli/records/{copied-count,copied-settings,flags,format,inputs,record-json}.test.ts',
   'benchmarks/report/*.test.ts',
   'simulator/{shrink,checkers/*,plan/*}.test.ts',
-  'test/chaos/{history,pauses,plan}.test.ts',
-  'test/clients/{campaigns,chain/chain,groups/checks}.test.ts',
-  'test/follow/received-records.test.ts',
-  'test/{load,upgrade}/*.test.ts',
-  'test/crash/{check-files,check-history,kafkas-producer}.test.ts',
-  'test/{settings,metrics-in-deploy,published-ports,golden/messages,protocol-check/compare}.test.ts',
+  'test/campaigns/chaos/{history,pauses,plan}.test.ts',
+  'test/compatibility/clients/{campaigns,chain/chain,groups/checks}.test.ts',
+  'test/campaigns/follow/received-records.test.ts',
+  'test/{support/load,campaigns/upgrade}/*.test.ts',
+  'test/campaigns/crash/{check-files,check-history,kafkas-producer}.test.ts',
+  'test/{settings,metrics-in-deploy,published-ports,compatibility/golden/messages,compatibility/protocol-check/compare}.test.ts',
 ];
 
 /** Tests that need other software or Docker, or take minutes. Each folder has its own npm script, which sets the variable. */
 const optional = Object.entries({
-  CLIENTS: 'test/clients/**/!(node-clients).test.ts',
-  DEPLOYMENT: 'test/deployment/**',
-  DIFFERENTIAL: 'test/differential/**',
-  GATEWAY: 'test/{http,console}/kafka.test.ts',
-  PACKAGE: 'test/package/**',
+  CLIENTS: 'test/compatibility/clients/**/!(node-clients).test.ts',
+  DEPLOYMENT: 'test/packaging/deployment/**',
+  DIFFERENTIAL: 'test/compatibility/differential/**',
+  GATEWAY: 'test/end-to-end/{http,console}/kafka.test.ts',
+  PACKAGE: 'test/packaging/package/**',
 }).flatMap(([variable, files]) => (process.env[variable] === undefined ? [files] : []));
 
 /** Test files that wait for real processes for a long time: `npm run test:slow`. CI runs them after `npm test`, which must take only a few minutes. */
 const slow = [
   // Killed brokers, and lost, full and damaged disks.
   'simulator/commands.test.ts',
-  'test/crash/{compacted,kill-all}.test.ts',
-  'test/crash-points/**/*.test.ts',
+  'test/campaigns/crash/{compacted,kill-all}.test.ts',
+  'test/campaigns/crash-points/**/*.test.ts',
   'test/end-to-end/{change-to-tls,contract-failures,failover,left-alone,lost-quorum,metadata-repair,replaced-disks}.test.ts',
-  'test/console/!(kafka).test.ts',
-  'test/follow/follow.test.ts',
-  'test/graduate/rounds.test.ts',
-  'test/hostile/full-disk.test.ts',
-  'test/http/gateway.test.ts',
+  'test/end-to-end/console/!(kafka).test.ts',
+  'test/campaigns/follow/follow.test.ts',
+  'test/campaigns/graduate/rounds.test.ts',
+  'test/end-to-end/hostile/full-disk.test.ts',
+  'test/end-to-end/http/gateway.test.ts',
   // Whole programs, as users run them.
-  'test/clients/{groups,transactions}.test.ts',
+  'test/compatibility/clients/{groups,transactions}.test.ts',
   'test/end-to-end/{command-line,examples,getting-started,graduate,groups,many-partitions,open-files,up,up-with-command}.test.ts',
 ];
 

@@ -4,7 +4,7 @@ import { createTopics } from '#protocol/apis/create-topics.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
 import { produce } from '#protocol/apis/produce.ts';
 import { BrokerClient, type ClientSecurity } from '#transport';
-import { thirdParty } from '../test/clients/installed.ts';
+import { thirdParty } from '../test/compatibility/clients/installed.ts';
 import { BrokerProcesses } from '../test/support/broker-processes.ts';
 import { KafkaProcesses } from '../test/support/kafka-processes.ts';
 import { runSuccessfully } from '../test/support/processes.ts';

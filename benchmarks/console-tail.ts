@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { createClient } from '#http/client/index.ts';
-import { ConsoleBrowser, takeLongTasks } from '../test/console/console-browser.ts';
+import { ConsoleBrowser, takeLongTasks } from '../test/end-to-end/console/console-browser.ts';
 import { BrokerProcesses } from '../test/support/broker-processes.ts';
 
 const usage = `node benchmarks/console-tail.ts [--rate N] [--seconds N] [--partitions N]

@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { thirdParty } from '../test/clients/installed.ts';
+import { thirdParty } from '../test/compatibility/clients/installed.ts';
 import { type BenchmarkedCluster, startApacheKafka, startLiteCluster } from './benchmarked-clusters.ts';
 import { type ConsumedTopic, readAllRecords } from './consumer-load.ts';
 import { runProducerLoad } from './producer-load.ts';

@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { thirdParty } from '../test/clients/installed.ts';
+import { thirdParty } from '../test/compatibility/clients/installed.ts';
 import { formatMemoryPerBroker, startApacheKafka } from './benchmarked-clusters.ts';
 import { type EmbeddedResult, isBundled, measureEmbeddedCluster } from './embedded-cluster.ts';
 

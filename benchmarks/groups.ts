@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
 import { createTopics } from '#protocol/apis/create-topics.ts';
-import { thirdParty } from '../test/clients/installed.ts';
+import { thirdParty } from '../test/compatibility/clients/installed.ts';
 import { type BenchmarkedCluster, formatMemoryPerBroker, newClient, startApacheKafka, startLiteCluster } from './benchmarked-clusters.ts';
 import { GroupLoad, retryUntilSuccess } from './group-load.ts';
 import { readProcessUsage } from './usage.ts';

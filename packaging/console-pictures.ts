@@ -5,7 +5,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createClient } from '#http/client/index.ts';
-import { ConsoleBrowser } from '../test/console/console-browser.ts';
+import { ConsoleBrowser } from '../test/end-to-end/console/console-browser.ts';
 import { BrokerProcesses } from '../test/support/broker-processes.ts';
 import { root } from './bundle.ts';
 

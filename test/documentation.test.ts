@@ -62,7 +62,7 @@ test('every link in the packaged documentation has a target in the package', asy
 const testsOfPages: Readonly<Record<string, string>> = {
   'README.md': 'test/end-to-end/readme.test.ts',
   'docs/quickstart.md': 'test/end-to-end/readme.test.ts',
-  'docs/clients.md': 'test/clients/snippets.test.ts',
+  'docs/clients.md': 'test/compatibility/clients/snippets.test.ts',
 };
 
 test('every command block in the README and docs/ is run by a test, or a comment explains why not', () => {
@@ -136,7 +136,7 @@ const scriptsRunBy: Readonly<Record<string, readonly string[]>> = {
     'test:upgrade',
     'test:graduate',
   ],
-  'test/clients/benchmarks.test.ts': [
+  'test/compatibility/clients/benchmarks.test.ts': [
     'benchmark',
     'benchmark:consume',
     'benchmark:groups',
@@ -148,17 +148,17 @@ const scriptsRunBy: Readonly<Record<string, readonly string[]>> = {
     'benchmark:workers',
     'test:clients:install',
   ],
-  'test/clients/campaigns.test.ts': ['chaos:pause', 'crash-points', 'test:copy'],
+  'test/compatibility/clients/campaigns.test.ts': ['chaos:pause', 'crash-points', 'test:copy'],
   'test/end-to-end/readme.test.ts': ['quickstart'],
-  'test/package/executable.test.ts': ['executable'],
+  'test/packaging/package/executable.test.ts': ['executable'],
 };
 /** npm scripts in the documentation that no test runs, with the reason. */
 const scriptsNotRun: Readonly<Record<string, string>> = {
-  'benchmark:follow': 'it takes minutes; test/follow checks the same streams',
-  'benchmark:console': 'it takes minutes; test/console uses the same pages and searches',
+  'benchmark:follow': 'it takes minutes; test/campaigns/follow checks the same streams',
+  'benchmark:console': 'it takes minutes; test/end-to-end/console uses the same pages and searches',
   docs: 'it writes the pages in docs/reference, which the first test in this file checks',
   format: 'it does the same as lint, and changes files',
-  'protocol:check': "it needs Kafka's message definitions; test/protocol-check/compare.test.ts uses similar ones",
+  'protocol:check': "it needs Kafka's message definitions; test/compatibility/protocol-check/compare.test.ts uses similar ones",
   'test:clients': 'it runs the tests of test:clients:quick and more',
 };
 

@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { cpus, release, totalmem, type } from 'node:os';
 import { join } from 'node:path';
-import { thirdParty } from '../../test/clients/installed.ts';
+import { thirdParty } from '../../test/compatibility/clients/installed.ts';
 import type { Results } from './results.ts';
 
 const root = join(import.meta.dirname, '..', '..');

@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { asKafkaError, asSentence, errorCode, errorName, errorNames, errorSentence, isRetriable, KafkaError } from './errors.ts';
 
-/** The errors in the class `Errors` of Apache Kafka. test/golden/README.md explains how to update this list. */
+/** The errors in the class `Errors` of Apache Kafka. test/compatibility/golden/README.md explains how to update this list. */
 const kafkaErrors: { code: number; name: string; retriable: boolean }[] = JSON.parse(
-  readFileSync(new URL('../../test/golden/errors-4.4.0.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('../../test/compatibility/golden/errors-4.4.0.json', import.meta.url), 'utf8'),
 );
 
 test('the error table has the same names, codes and retriable flags as Apache Kafka', () => {

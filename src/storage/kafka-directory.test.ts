@@ -4,7 +4,7 @@ import { batchesIn } from '#protocol';
 import { defaultLogConfig, LogDirectory, type PartitionLog, readMetaProperties } from './index.ts';
 import { startWorld, type World } from './testing.ts';
 
-const kafkaDataDirectory = 'test/golden/kafka-partition';
+const kafkaDataDirectory = 'test/compatibility/golden/kafka-partition';
 const partitionFiles = `${kafkaDataDirectory}/golden-0`;
 const config = { ...defaultLogConfig, indexIntervalBytes: 1024, retentionMs: -1 };
 

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { thirdParty } from '../clients/installed.ts';
+import { thirdParty } from '../compatibility/clients/installed.ts';
 import { freePorts } from './ports.ts';
 import { runSuccessfully } from './processes.ts';
 
@@ -38,7 +38,7 @@ export interface KafkaProcessOptions {
 
 /**
  * Runs a cluster of Apache Kafka brokers (combined KRaft mode) on free ports, for comparison. Needs an installed Apache Kafka:
- * `thirdParty.kafkaTools` in test/clients/installed.ts.
+ * `thirdParty.kafkaTools` in test/compatibility/clients/installed.ts.
  */
 export class KafkaProcesses {
   readonly directory: string;

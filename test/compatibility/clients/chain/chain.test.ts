@@ -1,0 +1,48 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { KafkaClient } from '../../../support/kafka-client.ts';
+import { areThoroughTestsWanted, thirdParty } from '../installed.ts';
+import { type ChainReport, CopyChain } from './chain.ts';
+import { TopicReader } from './topic-reader.ts';
+import { describeResult } from './verdict.ts';
+
+const report: ChainReport = { levels: [], seconds: 1, kills: 0, joined: 0, left: 0, lost: 0, failures: [], isStuck: false };
+
+test.each([
+  { keys: [0, 1, 2], isRight: true, because: 'every key occurs once' },
+  { keys: [0, 2], isRight: false, because: 'one key is missing' },
+  { keys: [0, 1, 2, 2], isRight: false, because: 'one key is duplicated' },
+  { keys: [0, 2, 1], isRight: false, because: 'a partition is out of order' },
+])('T9: a copied topic with the keys $keys passes the check: $isRight, because $because', ({ keys, isRight }) => {
+  using client = new KafkaClient('localhost:1');
+  const reader = new TopicReader(client, 'level-1', 1);
+
+  for (const key of keys) reader.add(0, key);
+
+  expect(describeResult({ ...report, levels: [reader.faults(3)] }, 3).isRight).toBe(isRight);
+});
+
+test('a test run fails if no record was copied for two minutes, even if all records were copied in the end', () => {
+  expect(describeResult({ ...report, isStuck: true }, 0).isRight).toBe(false);
+});
+
+describe.runIf(areThoroughTestsWanted && thirdParty.javaPrograms !== undefined)('copying records from topic to topic', () => {
+  test('consumer groups copy 5,000 records exactly once while members join and leave and a broker is killed (T1, T6, T9)', {
+    timeout: 400_000,
+  }, async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'chain-'));
+    const progressLines: string[] = [];
+    const options = { records: 5000, levels: 3, rate: 1000, killIntervalMs: 4000, maxKills: 1, seed: 1 };
+    const chain = new CopyChain({ ...options, directory, progress: (line) => progressLines.push(line) });
+    try {
+      const { isRight, lines } = describeResult(await chain.run(), options.records);
+
+      expect(isRight, [...progressLines, ...lines].join('\n')).toBe(true);
+    } finally {
+      await chain.stop({ keep: false });
+      rmSync(directory, { recursive: true, force: true });
+    }
+  });
+});

@@ -1,0 +1,43 @@
+import { BrokerProcesses } from '../../support/broker-processes.ts';
+
+/** The cluster that the tested clients connect to. */
+export interface ClusterUnderTest {
+  readonly bootstrap: string;
+  /** Our broker processes. Undefined for an external cluster. */
+  readonly brokers: BrokerProcesses | undefined;
+  createTopic(name: string, partitions: number): Promise<string>;
+  stop(): Promise<void>;
+}
+
+/**
+ * Starts three brokers of this checkout. If CLIENTS_BOOTSTRAP=host:port is set, uses that running cluster instead. If a test also fails
+ * with a cluster of Apache Kafka, our broker is not the cause.
+ * @param configs broker settings that make a test faster; an external cluster ignores them
+ */
+export async function startClusterUnderTest(configs: Readonly<Record<string, string | number>> = {}): Promise<ClusterUnderTest> {
+  const external = process.env['CLIENTS_BOOTSTRAP'];
+  const brokers =
+    external === undefined
+      ? await BrokerProcesses.start(3, { args: Object.entries(configs).flatMap(([name, value]) => ['--config', `${name}=${value}`]) })
+      : undefined;
+  const bootstrap = external ?? brokers!.bootstrap;
+  const { Kafka, logLevel } = (await import('kafkajs')).default;
+  const admin = new Kafka({ brokers: bootstrap.split(','), logLevel: logLevel.ERROR }).admin();
+  await admin.connect();
+  // An external cluster may still have topics of earlier runs, so add a unique suffix.
+  const suffix = external === undefined ? '' : `-${Date.now().toString(36)}`;
+  return {
+    bootstrap,
+    brokers,
+    async createTopic(name, numPartitions) {
+      const topic = `${name}${suffix}`;
+      if (!(await admin.createTopics({ topics: [{ topic, numPartitions }], waitForLeaders: true })))
+        throw new Error(`the topic ${topic} was not created`);
+      return topic;
+    },
+    async stop() {
+      await admin.disconnect();
+      await brokers?.stop();
+    },
+  };
+}

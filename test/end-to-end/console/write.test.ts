@@ -1,0 +1,233 @@
+import { readFileSync } from 'node:fs';
+import avsc from 'avsc';
+import type { Page } from 'playwright-core';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { createClient, type KafkaHttp, type KafkaRecord } from '#http/client/index.ts';
+import { FakeSchemaRegistry } from '#http/schemas/testing.ts';
+import { BrokerProcesses } from '../../support/broker-processes.ts';
+import { until } from '../../support/until.ts';
+import { ConsoleBrowser, findAccessibilityProblems, hasChromium } from './console-browser.ts';
+
+const orderSchema: avsc.Schema = {
+  type: 'record',
+  name: 'Order',
+  fields: [
+    { name: 'item', type: 'string' },
+    { name: 'count', type: 'long' },
+  ],
+};
+
+let registry: FakeSchemaRegistry;
+let cluster: BrokerProcesses;
+let client: KafkaHttp;
+let browser: ConsoleBrowser;
+
+beforeAll(async () => {
+  registry = await FakeSchemaRegistry.start({ '/schemas/ids/7': { schema: JSON.stringify(orderSchema) } });
+  cluster = await BrokerProcesses.start(3, { args: [`--config=schema.registry.url=${registry.url}`] });
+  client = createClient(cluster.url(1));
+  if (hasChromium) browser = await ConsoleBrowser.launch();
+});
+
+afterAll(async () => {
+  await browser?.[Symbol.asyncDispose]();
+  await cluster?.stop();
+  await registry?.[Symbol.asyncDispose]();
+});
+
+async function createTopic(name: string): Promise<void> {
+  await client.createTopic({ name, partitions: 3, replicas: 3 });
+}
+
+/** Opens the records of a topic. @param address partition and offset of the record to open, such as `/0/5` */
+function openRecords(topic: string, address = ''): Promise<Page> {
+  return browser.open(cluster.url(1, `/console/topics/${topic}/records${address}`));
+}
+
+/** Reads the records of a topic in the order of their keys, without what differs between copies. */
+async function readRecords(topic: string): Promise<Pick<KafkaRecord, 'key' | 'value' | 'headers'>[]> {
+  const { records } = await client.readRecordsPage({ topic, value: 'text', limit: 1_000 });
+  return records
+    .map(({ key, value, headers }) => ({ key, value, headers }))
+    .sort((a, b) => (JSON.stringify(a.key) < JSON.stringify(b.key) ? -1 : 1));
+}
+
+test.skipIf(!hasChromium)('the form writes copies of a record with generated values, and reports invalid JSON first', async () => {
+  await createTopic('copies');
+  const page = await openRecords('copies');
+  await page.getByRole('button', { name: 'Send record' }).click();
+  const dialog = page.getByRole('dialog');
+
+  await dialog.getByLabel('Value', { exact: true }).fill('{"n": {{n}}, "id": "{{uuid}}"');
+  await dialog.getByText('This is not JSON').waitFor();
+  expect(await dialog.getByRole('button', { name: 'Send', exact: true }).isDisabled()).toBe(true);
+  await dialog.getByLabel('Value', { exact: true }).fill('{"n": {{n}}, "id": "{{uuid}}"}');
+  await dialog.getByLabel('Key', { exact: true }).fill('key-{{n}}');
+  await dialog.getByRole('button', { name: 'Add header' }).click();
+  await dialog.getByLabel('Name 1').fill('source');
+  await dialog.getByLabel('Value 1', { exact: true }).fill('form');
+  await dialog.getByLabel('Copies').fill('3');
+  expect(await findAccessibilityProblems(page)).toEqual([]);
+  await dialog.getByRole('button', { name: 'Send', exact: true }).click();
+  await page.getByText('Wrote 3 records to copies.').waitFor();
+  // The list loads the new records.
+  await page.getByText('3 records.', { exact: true }).waitFor();
+
+  const records = await readRecords('copies');
+  expect(records.map(({ key }) => key)).toEqual(['key-1', 'key-2', 'key-3']);
+  expect(records.map(({ value }) => JSON.parse(String(value)).n)).toEqual([1, 2, 3]);
+  expect(new Set(records.map(({ value }) => JSON.parse(String(value)).id)).size).toBe(3);
+  expect(records[0]!.headers).toEqual([['source', 'form']]);
+});
+
+test.skipIf(!hasChromium)('after an error, the form writes only the records that are missing', async () => {
+  await createTopic('retried');
+  const page = await openRecords('retried');
+  let requests = 0;
+  await page.route('**/v1/topics/retried/records', async (route) => {
+    const problem = { status: 500, code: 'UNKNOWN_SERVER_ERROR', detail: 'The disk is full.' };
+    if (++requests === 2) await route.fulfill({ status: 500, contentType: 'application/problem+json', body: JSON.stringify(problem) });
+    else await route.continue();
+  });
+
+  await page.getByRole('button', { name: 'Send record' }).click();
+  const dialog = page.getByRole('dialog');
+  await dialog.getByLabel('Value', { exact: true }).fill('{{n}}');
+  await dialog.getByLabel('Copies').fill('12000');
+  await dialog.getByRole('button', { name: 'Send', exact: true }).click();
+  await dialog.getByText('5,000 records written, but not record 5001: The disk is full.').waitFor();
+  await dialog.getByRole('button', { name: 'Send', exact: true }).click();
+  await page.getByText('Wrote 12,000 records to retried.').waitFor();
+
+  expect((await client.getTopic({ topic: 'retried', totals: true })).records).toBe(12_000);
+});
+
+test.skipIf(!hasChromium)('a dead letter goes back to the topic in its headers, unchanged', async () => {
+  await createTopic('payments');
+  await createTopic('dead-letters');
+  const value = { base64: '/wD+DQo=' };
+  const headers: [string, string][] = [['__connect.errors.topic', 'payments']];
+  const [written] = await client.writeRecords({ topic: 'dead-letters', records: [{ key: 'a', value, headers }] });
+  const page = await openRecords('dead-letters', `/${written!.partition}/${written!.offset}`);
+
+  await page.getByRole('button', { name: 'Resend', exact: true }).click();
+  await page.getByText('Writes 1 record to payments.').waitFor();
+  expect(await findAccessibilityProblems(page)).toEqual([]);
+  await page.getByRole('dialog').getByRole('button', { name: 'Resend' }).click();
+  await page.getByText('Wrote 1 record.').waitFor();
+
+  expect(await readRecords('payments')).toEqual([{ key: 'a', value, headers }]);
+});
+
+test.skipIf(!hasChromium)('a record can be edited before it is sent again, and binary data in it stay the same', async () => {
+  await createTopic('edited');
+  const value = 'line 1\r\nline 2\n';
+  await client.writeRecords({ topic: 'edited', partition: 0, records: [{ key: { base64: '/wA=' }, value }] });
+  const page = await openRecords('edited', '/0/0');
+
+  await page.getByRole('button', { name: 'Edit and resend' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Add header' }).click();
+  await page.getByLabel('Name 1').fill('edited');
+  await page.getByLabel('Value 1', { exact: true }).fill('yes');
+  await page.getByRole('dialog').getByRole('button', { name: 'Send', exact: true }).click();
+  await page.getByText(/Wrote the record to edited/).waitFor();
+
+  expect((await readRecords('edited')).at(-1)).toEqual({ key: { base64: '/wA=' }, value, headers: [['edited', 'yes']] });
+});
+
+test.skipIf(!hasChromium)(
+  'an export can be imported into another topic without loss',
+  async () => {
+    await createTopic('exported');
+    await createTopic('imported');
+    const values = [{ price: 1 }, 'text\nwith lines', null, { base64: '/w==' }, ' {"a": 1.0}', '{"base64":"x"}', ''];
+    await client.writeRecords({
+      topic: 'exported',
+      records: values.map((value, index) => ({ key: `${index}`, value, headers: { i: `${index}` } })),
+    });
+    const page = await openRecords('exported');
+    // Without this function, as in Firefox, the file is downloaded.
+    await page.evaluate('window.showSaveFilePicker = undefined');
+
+    await page.getByRole('button', { name: 'Export' }).click();
+    expect(await findAccessibilityProblems(page)).toEqual([]);
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('dialog').getByRole('button', { name: 'Export' }).click(),
+    ]);
+    const file = await download.path();
+    expect(readFileSync(file, 'utf8').trim().split('\n')).toHaveLength(values.length);
+
+    const target = await openRecords('imported');
+    await target.getByRole('button', { name: 'Send record' }).click();
+    await target.getByLabel('Input').selectOption('several');
+    await target.getByLabel('File').setInputFiles(file);
+    await target.getByText(/Writes 7 records/).waitFor();
+    expect(await findAccessibilityProblems(target)).toEqual([]);
+    await target.getByRole('dialog').getByRole('button', { name: 'Send', exact: true }).click();
+    await target.getByText('Wrote 7 records to imported.').waitFor();
+
+    expect(await readRecords('imported')).toEqual(await readRecords('exported'));
+  },
+  60_000,
+);
+
+test.skipIf(!hasChromium)('an export that the user cancels in the dialog of the browser shows no error', async () => {
+  await createTopic('cancelled');
+  const page = await openRecords('cancelled');
+  await page.evaluate("window.showSaveFilePicker = () => Promise.reject(new DOMException('The user aborted a request.', 'AbortError'))");
+  await page.getByRole('button', { name: 'Export' }).click();
+  const button = page.getByRole('dialog').getByRole('button', { name: 'Export' });
+
+  await button.click();
+
+  await until(() => button.isEnabled(), { forMs: 10_000 });
+  expect(await page.getByRole('dialog').getByRole('alert').count()).toBe(0);
+});
+
+test.skipIf(!hasChromium)('an import names the first wrong line before anything is written', async () => {
+  await createTopic('wrong');
+  const page = await openRecords('wrong');
+
+  await page.getByRole('button', { name: 'Send record' }).click();
+  await page.getByLabel('Input').selectOption('several');
+  await page.getByLabel('Or paste records').fill('{"value":1}\n\n{"valeu":2}');
+
+  await page.getByText('Line 3: "value" is missing. Use null for a tombstone.').waitFor();
+  expect(await page.getByRole('dialog').getByRole('button', { name: 'Send', exact: true }).isDisabled()).toBe(true);
+});
+
+test.skipIf(!hasChromium)('a value with a schema id is decoded with the schema of the registry', async () => {
+  await createTopic('avro');
+  const data = avsc.Type.forSchema(orderSchema).toBuffer({ item: '<b>tea</b>', count: 2 });
+  const value = Buffer.concat([Buffer.from([0, 0, 0, 0, 7]), data]);
+  await client.writeRecords({ topic: 'avro', partition: 0, records: [{ value }] });
+  const page = await openRecords('avro', '/0/0');
+
+  await page.getByText('Schema 7').waitFor();
+
+  expect(await page.getByLabel('Value', { exact: true }).innerText()).toBe('{\n  "item": "<b>tea</b>",\n  "count": 2\n}');
+});
+
+test.skipIf(!hasChromium)('the browser remembers an uploaded .proto file for the values of a topic', async () => {
+  await createTopic('protobuf');
+  await client.writeRecords({ topic: 'protobuf', partition: 0, records: [{ value: Uint8Array.of(0x0a, 3, 0x74, 0x65, 0x61, 0x10, 2) }] });
+  const page = await openRecords('protobuf', '/0/0');
+  const value = page.getByLabel('Value', { exact: true });
+
+  await page.getByLabel('Format of the value').selectOption('protobuf');
+  await until(async () => (await value.innerText()).includes('"1": "tea"'), { forMs: 10_000 });
+  await page.getByRole('button', { name: 'Upload schema' }).click();
+  const buffer = Buffer.from('message Order { string item = 1; int32 count = 2; }');
+  await page.getByLabel('File').setInputFiles({ name: 'order.proto', mimeType: 'text/plain', buffer });
+  expect(await findAccessibilityProblems(page)).toEqual([]);
+  await page.getByRole('button', { name: 'Save' }).click();
+  await until(async () => (await value.innerText()).includes('"item": "tea"'), { forMs: 10_000 });
+
+  await page.goto(cluster.url(1, '/console/topics/protobuf/records/0/0'));
+  await until(async () => (await value.innerText()).includes('"count": 2'), { forMs: 10_000 });
+});
+
+test.skipIf(!hasChromium)('no script has failed, and the Content-Security-Policy was never violated', () => {
+  expect(browser.errors).toEqual([]);
+});

@@ -1,0 +1,175 @@
+/** The access in access-table.ts is enough to use each API and HTTP route, and nothing in the table is superfluous. */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { createHandlers } from '#broker/handlers/index.ts';
+import { supportedVersionsOf } from '#broker/testing.ts';
+import { routes } from '#http/v1/routes.ts';
+import {
+  type AclOperation,
+  type AclResourceType,
+  aclOperationCodes,
+  aclPatternTypeCodes,
+  aclPermissionCodes,
+  aclResourceTypeCodes,
+  clusterResourceName,
+  decodeResponse,
+  encodeRequest,
+} from '#protocol';
+import { createAcls } from '#protocol/apis/create-acls.ts';
+import { createTopics } from '#protocol/apis/create-topics.ts';
+import { deleteAcls } from '#protocol/apis/delete-acls.ts';
+import { findCoordinator } from '#protocol/apis/find-coordinator.ts';
+import { offsetFetch } from '#protocol/apis/offset-fetch.ts';
+import { BrokersInProcess } from '../../support/brokers-in-process.ts';
+import { RawConnection } from '../../support/raw-connection.ts';
+import { type RequestIds, typicalRequest } from '../../support/typical-requests.ts';
+import { until } from '../../support/until.ts';
+import { accessByApi, accessByRoute, type Grant } from './access-table.ts';
+
+const handlers = createHandlers(() => {
+  throw new Error('a request handler was called, but this test only lists the handlers');
+});
+
+let cluster: BrokersInProcess;
+let ids: RequestIds;
+
+beforeAll(async () => {
+  cluster = await BrokersInProcess.start(1, {
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  });
+  // The request router has the principal of the broker, which has full access.
+  const { router } = cluster.brokers[0]!;
+  const { topics } = await router.send(createTopics, {
+    topics: [{ name: 'orders', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }],
+    timeoutMs: 10_000,
+  });
+  const isCoordinatorReady = async () => {
+    const groups = [{ groupId: 'orders', topics: null }];
+    await router.send(findCoordinator, { keyType: 0, coordinatorKeys: ['orders'] });
+    return (await router.send(offsetFetch, { groups, requireStable: false })).groups[0]!.errorCode === 'NONE';
+  };
+  await until(isCoordinatorReady, { forMs: 30_000 });
+  // Broker 77 does not exist, so that no request can unregister the broker of this test.
+  ids = { topic: 'orders', topicId: topics[0]!.topicId, group: 'orders', transactionalId: 'orders', brokerId: 77 };
+}, 60_000);
+afterAll(async () => {
+  await cluster?.[Symbol.asyncDispose]();
+});
+
+/** Replaces all ACLs, so that clients have exactly this access. */
+async function grantOnly(grants: readonly Grant[]): Promise<void> {
+  const { router } = cluster.brokers[0]!;
+  const any = 1;
+  const everything = { resourceTypeFilter: any, patternTypeFilter: any, operation: any, permissionType: any };
+  await router.send(deleteAcls, { filters: [{ ...everything, resourceNameFilter: null, principalFilter: null, hostFilter: null }] });
+  const creations = grants.map((grant) => {
+    const [operation, type] = grant.split(' ') as [AclOperation, AclResourceType];
+    return {
+      resourceType: aclResourceTypeCodes[type],
+      resourceName: type === 'cluster' ? clusterResourceName : 'orders',
+      resourcePatternType: aclPatternTypeCodes.literal,
+      principal: 'User:ANONYMOUS',
+      host: '*',
+      operation: aclOperationCodes[operation],
+      permissionType: aclPermissionCodes.allow,
+    };
+  });
+  if (creations.length > 0) await router.send(createAcls, { creations });
+}
+
+async function send({ api }: (typeof handlers)[number], version: number): Promise<string> {
+  const connection = await RawConnection.open(cluster.brokers[0]!.port);
+  try {
+    connection.send(...encodeRequest(api, version, { correlationId: 1, clientId: 'test' }, typicalRequest(api, version, ids)));
+    const frame = await connection.next(20_000);
+    if (frame === 'closed') return frame;
+    return JSON.stringify(decodeResponse(api, version, frame).response, (_, value) => (typeof value === 'bigint' ? String(value) : value));
+  } finally {
+    connection.close();
+  }
+}
+
+const denial = /_AUTHORIZATION_FAILED/;
+/** These APIs omit what the client may not describe, instead of returning an error. DescribeLogDirs does so in old versions. */
+const omitting: ReadonlySet<string> = new Set(['ListGroups', 'ListTransactions', 'DescribeLogDirs']);
+
+describe('access to Kafka APIs', () => {
+  test('the table contains every API that clients can use', () => {
+    const forClients = handlers.filter(({ access }) => access !== 'broker').map(({ api }) => api.name);
+
+    expect(Object.keys(accessByApi).sort()).toEqual([...forClients].sort());
+  });
+
+  test.each(Object.entries(accessByApi).map(([name, { needs }]) => ({ name, needs })))('$name needs exactly $needs', async ({
+    name,
+    needs,
+  }) => {
+    const handler = handlers.find(({ api }) => api.name === name)!;
+    const versions = supportedVersionsOf(handler);
+    await grantOnly(needs);
+    for (const version of new Set([versions[0]!, versions.at(-1)!])) {
+      expect(await send(handler, version), `version ${version} with all access`).not.toMatch(denial);
+    }
+    for (const missing of omitting.has(name) ? [] : needs) {
+      await grantOnly(needs.filter((grant) => grant !== missing));
+      expect(await send(handler, versions[0]!), `without ${missing}`).toMatch(denial);
+    }
+  }, 60_000);
+});
+
+describe('access to HTTP routes', () => {
+  const claim = Buffer.from('["member",1,1,[["orders","b3JkZXJzLW9mLXRoZS1zaA",[[0,"0",1]]]]]').toString('base64url');
+  const bodies: Readonly<Record<string, object>> = {
+    'POST /create-topic': { topic: 'orders', partitions: 1 },
+    'POST /produce': { topic: 'orders', partition: 0, message: 'm' },
+    'PUT /groups/{group}/offsets': { offsets: [{ topic: 'orders', partition: 0, offset: 0 }] },
+    'POST /groups/{group}/offsets/reset': { topics: ['orders'], to: 'earliest', dryRun: false },
+    'PATCH /v1/cluster/settings': { 'log.retention.ms': 1_000_000 },
+    'PATCH /v1/brokers/{broker}/settings': { 'log.retention.ms': 1_000_000 },
+    'POST /v1/topics': { name: 'orders' },
+    'PATCH /v1/topics/{topic}': { partitions: 3, settings: { 'retention.ms': 1_000_000 } },
+    'PATCH /v1/topics/{topic}/settings': { 'retention.ms': null },
+    'POST /v1/topics/{topic}/records': { value: 'v' },
+    'POST /v1/tickets': { topics: ['orders'] },
+    'PUT /v1/groups/{group}/offsets': { offsets: [{ topic: 'orders', partition: 0, offset: 0 }] },
+    'PATCH /v1/groups/{group}/settings': { 'consumer.session.timeout.ms': 50_000 },
+    'POST /v1/groups/{group}/offsets/reset': { topics: ['orders'], to: 'earliest' },
+    'POST /v1/groups/{group}/claims/acknowledge': { claim, type: 'accept' },
+    'POST /v1/groups/{group}/claims/renew': { claim },
+    'PUT /v1/users/{user}': { password: 'secret' },
+    'POST /v1/acls': { acls: [{ resourceType: 'topic', resourceName: 'other', principal: 'User:alice', operation: 'read' }] },
+    'PATCH /v1/quotas': { clients: { user: 'alice' }, quotas: { producer_byte_rate: 1000 } },
+  };
+  const queries: Readonly<Record<string, string>> = {
+    'GET /consume': '?topic=orders&partition=0&offset=0',
+    'DELETE /groups/{group}/offsets': '?topic=orders',
+    'DELETE /v1/groups/{group}/offsets': '?topic=orders',
+    'DELETE /v1/acls': '?user=alice',
+    'GET /v1/records': '?topic=orders',
+    'POST /v1/groups/{group}/claims': '?topic=orders',
+  };
+  const parameters: Readonly<Record<string, string>> = { broker: '1', partition: '0', offset: '0' };
+
+  test('the access table contains every route in /v1, except durable streams', () => {
+    const expected = routes.filter(({ tag }) => tag !== 'Streams').map(({ method, path }) => `${method} ${path}`);
+    const described = Object.keys(accessByRoute).filter((route) => route.includes(' /v1'));
+
+    expect(described.sort()).toEqual(expected.sort());
+  });
+
+  test.each(Object.entries(accessByRoute).map(([route, { needs }]) => ({ route, needs })))('$route needs only $needs', async ({
+    route,
+    needs,
+  }) => {
+    await grantOnly(needs);
+    const [method, path] = route.split(' ') as [string, string];
+    const url = cluster.url(0, path.replaceAll(/\{(\w+)\}/g, (_, name: string) => parameters[name] ?? 'orders') + (queries[route] ?? ''));
+    const body = bodies[route] === undefined ? {} : { body: JSON.stringify(bodies[route]) };
+
+    const response = await fetch(url, { method, ...body });
+    const text = await response.text();
+
+    expect(response.status, text).not.toBe(403);
+    expect(response.status, text).toBeLessThan(500);
+    if (path === '/list-topics') expect(JSON.parse(text)).toEqual({ topics: ['orders'] });
+  }, 60_000);
+});

@@ -1,0 +1,179 @@
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Program } from '#cli/testing.ts';
+import { type ProgramResult, run, runSuccessfully } from '../../support/processes.ts';
+import { type Image, mountOver, nodeUser, unmount } from './dockerfile.ts';
+
+/** A simulated machine: a network namespace with its own address, in which the host names of all machines are known. */
+interface Member {
+  readonly name: string;
+  readonly namespace: string;
+  readonly address: string;
+  /** Name of the network interface that connects this machine to the bridge. */
+  readonly networkInterface: string;
+}
+
+/**
+ * Simulated machines that are connected by a network bridge, like the containers of a Compose network. Creating them needs root; {@link
+ * close} removes them.
+ */
+export class SimulatedNetwork {
+  readonly #tag = `k${process.pid % 100_000}`;
+  readonly #bridge = `${this.#tag}b`;
+  readonly #members = new Map<string, Member>();
+  readonly #containers: Container[] = [];
+  readonly #folder: string;
+  readonly #network: string;
+
+  private constructor(folder: string, network: string) {
+    this.#folder = folder;
+    this.#network = network;
+  }
+
+  /** @param network the first three numbers of the addresses; the last number is the position in `names`, from 1 */
+  static async create(names: readonly string[], folder: string, network = '10.213.77'): Promise<SimulatedNetwork> {
+    const created = new SimulatedNetwork(folder, network);
+    await ip('link', 'add', created.#bridge, 'type', 'bridge');
+    await ip('link', 'set', created.#bridge, 'up');
+    try {
+      for (const [index, name] of names.entries()) await created.#connect(name, index + 1);
+      const hosts = created.#hosts();
+      for (const { namespace } of created.#members.values()) {
+        mkdirSync(join('/etc/netns', namespace), { recursive: true });
+        writeFileSync(join('/etc/netns', namespace, 'hosts'), hosts);
+      }
+      return created;
+    } catch (error) {
+      await created.close();
+      throw error;
+    }
+  }
+
+  async #connect(name: string, number: number): Promise<void> {
+    const namespace = `${this.#tag}-${name}`;
+    const [outer, inner] = [`${this.#tag}o${number}`, `${this.#tag}i${number}`];
+    const address = `${this.#network}.${number}`;
+    this.#members.set(name, { name, namespace, address, networkInterface: outer });
+    await ip('netns', 'add', namespace);
+    await ip('link', 'add', outer, 'type', 'veth', 'peer', 'name', inner);
+    await ip('link', 'set', inner, 'netns', namespace);
+    await ip('link', 'set', outer, 'master', this.#bridge, 'up');
+    await ip('-n', namespace, 'link', 'set', 'lo', 'up');
+    await ip('-n', namespace, 'addr', 'add', `${address}/24`, 'dev', inner);
+    await ip('-n', namespace, 'link', 'set', inner, 'up');
+  }
+
+  #hosts(): string {
+    const lines = [...this.#members.values()].map(({ name, address }) => `${address} ${name}`);
+    return `${['127.0.0.1 localhost', '::1 localhost', ...lines].join('\n')}\n`;
+  }
+
+  address(name: string): string {
+    return this.#members.get(name)!.address;
+  }
+
+  /** Disconnects a machine from the network without closing its connections: all packets are lost. */
+  async disconnect(name: string): Promise<void> {
+    await ip('link', 'set', this.#members.get(name)!.networkInterface, 'nomaster');
+  }
+
+  async reconnect(name: string): Promise<void> {
+    await ip('link', 'set', this.#members.get(name)!.networkInterface, 'master', this.#bridge);
+  }
+
+  /** Runs a program in the machine's namespace until it exits. */
+  run(name: string, command: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<ProgramResult> {
+    const options = { timeoutMs: 120_000, env };
+    return run('ip', ['netns', 'exec', this.#members.get(name)!.namespace, command, ...args], options);
+  }
+
+  /** Starts a program in the machine's namespace. It runs until {@link close} or until it is stopped. */
+  start(name: string, command: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Program {
+    const program = new Program('ip', ['netns', 'exec', this.#members.get(name)!.namespace, command, ...args], { env });
+    this.#programs.push(program);
+    return program;
+  }
+
+  readonly #programs: Program[] = [];
+
+  /** Starts a container of an image in the machine's namespace, with the files, user, environment and entry point of the image. */
+  async container(name: string, image: Image, environment: Readonly<Record<string, string>>): Promise<Container> {
+    const folder = join(this.#folder, `container-${this.#containers.length}`);
+    // Use hard links instead of copies, because nothing writes to these files.
+    mkdirSync(folder, { recursive: true });
+    await runSuccessfully('cp', ['-al', image.layer, join(folder, 'upper')]);
+    const merged = await mountOver(folder);
+    writeFileSync(join(folder, 'upper', 'etc-hosts'), this.#hosts());
+    await runSuccessfully('mount', ['--bind', join(folder, 'upper', 'etc-hosts'), join(merged, 'etc', 'hosts')]);
+    const container = new Container({ folder, merged, namespace: this.#members.get(name)!.namespace, image, environment });
+    this.#containers.push(container);
+    return container;
+  }
+
+  async close(): Promise<void> {
+    for (const program of this.#programs) program.signal('SIGKILL');
+    for (const program of this.#programs) await program.ended;
+    for (const container of this.#containers) await container.remove();
+    for (const { namespace } of this.#members.values()) {
+      await ip('netns', 'delete', namespace).catch(() => {});
+      rmSync(join('/etc/netns', namespace), { recursive: true, force: true });
+    }
+    await ip('link', 'delete', this.#bridge).catch(() => {});
+  }
+}
+
+interface ContainerOptions {
+  readonly folder: string;
+  readonly merged: string;
+  readonly namespace: string;
+  readonly image: Image;
+  readonly environment: Readonly<Record<string, string>>;
+}
+
+/** A process that runs like a container of an image, in a network namespace. Its files remain after it exits. */
+export class Container {
+  readonly #options: ContainerOptions;
+  #program: Program | undefined;
+
+  constructor(options: ContainerOptions) {
+    this.#options = options;
+    this.start();
+  }
+
+  get program(): Program {
+    return this.#program!;
+  }
+
+  start(): void {
+    const { image } = this.#options;
+    const [command, ...args] = this.#within([...image.entrypoint, ...image.command]);
+    this.#program = new Program(command!, args);
+  }
+
+  /** Runs the image's HEALTHCHECK in the container. */
+  async isHealthy(): Promise<boolean> {
+    const [command, ...args] = this.#within(this.#options.image.healthcheck);
+    return (await run(command!, args)).code === 0;
+  }
+
+  /** Returns the arguments that run a command with the environment and user of the image, not with those of this process. */
+  #within(words: readonly string[]): string[] {
+    const { merged, namespace, image, environment } = this.#options;
+    const user = image.user === 'node' ? `${nodeUser}:${nodeUser}` : image.user;
+    const variables = Object.entries({ PATH: '/usr/local/bin:/usr/bin:/bin', ...image.environment, ...environment });
+    const env = ['env', '-i', `--chdir=${image.directory}`, ...variables.map(([name, value]) => `${name}=${value}`)];
+    return ['ip', 'netns', 'exec', namespace, 'chroot', `--userspec=${user}`, merged, ...env, ...words];
+  }
+
+  async remove(): Promise<void> {
+    const { program } = this;
+    program.signal('SIGKILL');
+    await program.ended;
+    await runSuccessfully('umount', ['--lazy', join(this.#options.merged, 'etc', 'hosts')]).catch(() => {});
+    await unmount(this.#options.folder);
+  }
+}
+
+function ip(...args: string[]): Promise<string> {
+  return runSuccessfully('ip', args);
+}

@@ -1,0 +1,39 @@
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { run } from '../../support/processes.ts';
+import { expectedResponses, runContract } from './contract.ts';
+import { arePackageTestsWanted } from './wanted.ts';
+
+const root = join(import.meta.dirname, '..', '..', '..');
+const folder = mkdtempSync(join(tmpdir(), 'kafka-lite-executable-'));
+const executable = join(folder, 'kafka-lite-cluster');
+/** Environment variables with a PATH that contains no programs. */
+const env = { PATH: join(folder, 'no-programs'), HOME: folder };
+
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+describe.runIf(arePackageTestsWanted)('the single executable', { timeout: 200_000 }, () => {
+  beforeAll(async () => {
+    mkdirSync(env.PATH);
+    const built = await run('npm', ['run', 'executable'], { cwd: root, timeoutMs: 400_000 });
+    expect(built.code, `${built.stdout}${built.stderr}`).toBe(0);
+    copyFileSync(join(root, 'dist-executable', 'kafka-lite-cluster'), executable);
+  }, 420_000);
+
+  test('the single executable returns the documented responses without Node and npm', async () => {
+    await expect(run('node', ['--version'], { env })).rejects.toThrow('ENOENT');
+    const cwd = mkdtempSync(join(folder, 'data-'));
+    const { port, responses } = await runContract([executable], { cwd, env });
+
+    expect(responses).toEqual(expectedResponses(port));
+    // The executable must write no files except its data.
+    expect(readdirSync(cwd)).toEqual(['kafka-lite-data']);
+  });
+
+  test('the single executable returns the same exit codes as the npm command', async () => {
+    expect(await run(executable, ['--version'], { env })).toMatchObject({ code: 0, stderr: '' });
+    expect(await run(executable, ['brokr'], { env })).toMatchObject({ code: 2, stderr: expect.stringContaining('Did you mean broker?') });
+  });
+});

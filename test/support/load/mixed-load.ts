@@ -1,0 +1,164 @@
+import kafkajs from 'kafkajs';
+import { type Cluster, createTopic } from '#client';
+import { SeededRandom } from '#platform';
+import { KafkaError } from '#protocol';
+import { longestPause } from '../../campaigns/chaos/pauses.ts';
+import { checkPartition, type ReadRecord } from '../../campaigns/crash/check-history.ts';
+import { History, type SentBatch } from '../../campaigns/crash/history.ts';
+import { IdempotentProducer } from '../../campaigns/crash/idempotent-producer.ts';
+import type { KafkaClient } from '../kafka-client.ts';
+import type { LoadClients } from './clients.ts';
+import { GroupReader } from './group-reader.ts';
+import { untilRead } from './retry.ts';
+import { ShareWorkers } from './share-workers.ts';
+import { TransactionWriter } from './transaction-writer.ts';
+
+const partitions = 3;
+const pauseMs = 10;
+const checkTimeoutMs = 180_000;
+/** Longer than any restart of all brokers, so that a transaction that is open during the restart can continue. */
+const transactionTimeoutMs = 900_000;
+const topics = { ledger: 'load-ledger', jobs: 'load-jobs', transfers: 'load-transfers' } as const;
+
+/** Whether a topic, group or transactional id belongs to this load. */
+export function belongsToLoad(name: string): boolean {
+  return name.startsWith('load-');
+}
+
+/** Also remembers when each producer got its acknowledgements. */
+class TimedHistory extends History {
+  readonly times = new Map<string, number[]>();
+
+  override acknowledged(batch: SentBatch, baseOffset: bigint | undefined): void {
+    super.acknowledged(batch, baseOffset);
+    const times = this.times.get(batch.stream) ?? [];
+    this.times.set(batch.stream, times);
+    times.push(performance.now());
+  }
+}
+
+/**
+ * Clients that keep working while brokers are restarted or replaced: idempotent and transactional producers, a consumer group and a share
+ * group. {@link check} finds every record that was lost, duplicated or not processed.
+ */
+export class MixedLoad {
+  readonly #cluster: Cluster;
+  readonly #history = new TimedHistory();
+  readonly #client: KafkaClient;
+  readonly #producers: readonly IdempotentProducer[];
+  readonly #transfers: readonly TransactionWriter[];
+  readonly #workers: ShareWorkers;
+  readonly #reader: GroupReader;
+  #hasShareGroup = false;
+
+  /** @param shareCluster the cluster for the requests of the share group */
+  constructor(clients: LoadClients, seed: number, shareCluster: Cluster = clients.cluster) {
+    const random = new SeededRandom(seed);
+    const { cluster } = clients;
+    this.#cluster = cluster;
+    this.#client = clients.createKafkaClient();
+    const producer = (topic: string, partition: number) => {
+      const stream = `${topic}-${partition}`;
+      const settings = { topic, stream, partition, pauseMs, random: random.fork(stream) };
+      return new IdempotentProducer({ client: this.#client, history: this.#history, ...settings });
+    };
+    this.#producers = [topics.ledger, topics.jobs].flatMap((topic) =>
+      Array.from({ length: partitions }, (_, partition) => producer(topic, partition)),
+    );
+    this.#transfers = ['load-first', 'load-second'].map((transactionalId) => {
+      const createPartitioner = kafkajs.Partitioners.DefaultPartitioner;
+      const settings = { topic: topics.transfers, partitions, transactionalId, timeoutMs: transactionTimeoutMs, createPartitioner };
+      return new TransactionWriter({ kafka: clients.createKafkaJs(), ...settings });
+    });
+    const share = { topic: topics.jobs, groupId: 'load-workers', workers: 2 };
+    this.#workers = new ShareWorkers({ cluster: shareCluster, random: random.fork('share'), ...share });
+    this.#reader = new GroupReader({ cluster, random: random.fork('group'), topic: topics.ledger, partitions, groupId: 'load-readers' });
+  }
+
+  get acknowledged(): number {
+    return this.#history.countOf('acknowledged');
+  }
+
+  get summary(): string {
+    const transactions = this.#transfers.reduce((sum, { committed }) => sum + committed, 0);
+    const failures = this.#transfers.flatMap((writer) => writer.failures);
+    const replaced = failures.length === 0 ? '' : ` (${failures.length} producers replaced, the last one after ${failures.at(-1)})`;
+    const repeated = this.#reader.repeated === 0 ? '' : `, ${this.#reader.repeated} delivered again to the consumer group`;
+    return `${this.acknowledged} records, ${transactions} transactions${replaced}, ${this.#workers.accepted} shared records${repeated}`;
+  }
+
+  async start(): Promise<void> {
+    for (const name of Object.values(topics)) await createTopic(this.#cluster, { name, partitions });
+    await this.#client.refresh();
+    this.#hasShareGroup = await this.#workers.start().then(
+      () => true,
+      (error: unknown) => {
+        if (error instanceof KafkaError && error.errorName === 'UNSUPPORTED_VERSION') return false;
+        throw error;
+      },
+    );
+    this.#reader.start();
+    await this.resume();
+  }
+
+  /** Resumes writing after {@link check}. */
+  async resume(): Promise<void> {
+    for (const producer of this.#producers) producer.start();
+    for (const writer of this.#transfers) await writer.start();
+  }
+
+  /** Prepares the load for a stop of all brokers: one transaction stays open. Before a clean stop, the consumer commits its offsets. */
+  async expectStop({ isClean }: { isClean: boolean }): Promise<void> {
+    await this.#transfers[0]!.hold();
+    if (isClean) await this.#reader.stop();
+  }
+
+  /** Continues the open transaction, and the consumer exactly where it stopped. */
+  expectStart({ isClean }: { isClean: boolean }): void {
+    this.#transfers[0]!.release();
+    if (isClean) this.#reader.start();
+  }
+
+  /** The longest time that each idempotent producer waited for an acknowledgement, in milliseconds. @param since performance.now() */
+  pausesSince(since: number): number[] {
+    const now = performance.now();
+    return [...this.#history.times.values()].map((times) => longestPause(times, since, now));
+  }
+
+  /** Stops writing, and checks that every record exists once and was processed. @returns the problems found */
+  async check(): Promise<string[]> {
+    await Promise.all(this.#producers.map((producer) => producer.stop()));
+    for (const producer of this.#producers) await producer.waitForResponses(checkTimeoutMs);
+    await Promise.all(this.#transfers.map((writer) => writer.stop()));
+    const problems = this.#producers.flatMap((producer) => producer.problems);
+    const ends = new Map<string, bigint[]>();
+    for (const topic of [topics.ledger, topics.jobs]) {
+      const sent = this.#history.batches.filter(({ stream }) => stream.startsWith(topic));
+      const logs = await Promise.all(Array.from({ length: partitions }, (_, partition) => this.#read(topic, partition)));
+      ends.set(
+        topic,
+        logs.map(({ length }) => BigInt(length)),
+      );
+      for (const [partition, log] of logs.entries())
+        problems.push(...checkPartition(partition, sent, log).map((problem) => `${topic}: ${problem}`));
+    }
+    for (const writer of this.#transfers) problems.push(...(await writer.check(this.#client)));
+    if (problems.length > 0) return problems;
+    if (this.#hasShareGroup) problems.push(...(await this.#workers.check(ends.get(topics.jobs)!, checkTimeoutMs)));
+    return [...problems, ...(await this.#reader.check(ends.get(topics.ledger)!, checkTimeoutMs))];
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#workers.stop(), this.#reader.stop(), ...this.#transfers.map((writer) => writer.close())]);
+    this.#client.close();
+  }
+
+  #read(topic: string, partition: number): Promise<ReadRecord[]> {
+    return untilRead(this.#client, async () => {
+      const log: ReadRecord[] = [];
+      for await (const { offset, value } of this.#client.records(topic, partition))
+        log.push({ offset, value: value?.toString('utf8', 0, 60) ?? '' });
+      return log;
+    });
+  }
+}
