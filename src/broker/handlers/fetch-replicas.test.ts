@@ -305,6 +305,17 @@ describe('ListOffsets after an election', () => {
 });
 
 describe('OffsetForLeaderEpoch', () => {
+  test.each([0, 2])('a client that sends replica id %i gets the end offset of the epoch', async (replicaId) => {
+    const broker = await TestBroker.start();
+    await broker.createTopic('orders', ordersId);
+    await broker.appendCommitted(buildBatch(['a', 'b']));
+
+    const topics = [{ topic: 'orders', partitions: [{ partition: 0, leaderEpoch: 0 }] }];
+    const response = await broker.send(offsetForLeaderEpoch, 4, { replicaId, topics });
+
+    expect(response.topics[0]!.partitions[0]).toMatchObject({ errorCode: 'NONE', endOffset: 2n });
+  });
+
   test.each([
     2, 3, 4,
   ])('OffsetForLeaderEpoch v%i returns the end offset of the requested epoch, or of the largest smaller epoch', async (version) => {

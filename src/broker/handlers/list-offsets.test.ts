@@ -41,6 +41,14 @@ async function startWithOrdersTopic(): Promise<TestBroker> {
 }
 
 describe('ListOffsets', () => {
+  test.each([0, 1, 2, -2])('a client that sends replica id %i gets the offsets of a consumer', async (replicaId) => {
+    const broker = await startWithOrdersTopic();
+
+    const response = await broker.send(listOffsets, 8, { ...buildListOffsetsRequest(8, latestTimestamp), replicaId });
+
+    expect(only(response)).toMatchObject({ errorCode: 'NONE', offset: 5n });
+  });
+
   test.each(
     listOffsetsVersions,
   )('version %i returns the latest offset, the earliest offset, and the offset for a timestamp', async (version) => {

@@ -4,7 +4,6 @@ import { type ListOffsetsRequest, listOffsets } from '#protocol/apis/list-offset
 import type { Partition } from '#replication';
 import type { Context } from '../requests/context.ts';
 import { handler } from '../requests/handler.ts';
-import { followerIdOf } from '../requests/sender.ts';
 
 type RequestedPartition = ListOffsetsRequest['topics'][number]['partitions'][number];
 type PartitionResponse = ResponseInput<typeof listOffsets>['topics'][number]['partitions'][number];
@@ -18,14 +17,16 @@ const earliestPendingUploadTimestamp = -6n;
 /** Maximum time to wait until the high watermark includes the records that were acknowledged with acks=1. */
 const maxCommitWaitMs = 500;
 
-/** ListOffsets: returns the offset for a timestamp, or the start or end offset of a partition. */
+/**
+ * ListOffsets: returns the offset for a timestamp, or the start or end offset of a partition. Every caller gets a consumer's answer,
+ * whatever its replica id: kafka-python 3.0 sends 0 instead of -1.
+ */
 export const handleListOffsets = handler(
   listOffsets,
   {
     versions: '1-11',
     access: 'per resource',
     hasLongResponse: true,
-    sender: ({ replicaId }) => followerIdOf(replicaId),
     failed: (request, error) => ({
       topics: request.topics.map(({ name, partitions }) => ({
         name,

@@ -4,7 +4,6 @@ import { type OffsetForLeaderEpochRequest, offsetForLeaderEpoch } from '#protoco
 import { endOffsetForEpoch } from '#replication';
 import type { Context } from '../requests/context.ts';
 import { handler } from '../requests/handler.ts';
-import { followerIdOf } from '../requests/sender.ts';
 import { findCompactionGapEnd } from './compaction-gap.ts';
 
 type RequestedPartition = OffsetForLeaderEpochRequest['topics'][number]['partitions'][number];
@@ -12,14 +11,13 @@ type PartitionResponse = ResponseInput<typeof offsetForLeaderEpoch>['topics'][nu
 
 /**
  * OffsetForLeaderEpoch: returns the end offset of a leader epoch. Consumers use it to detect that records they have read were truncated
- * (KIP-320).
+ * (KIP-320). The replica id has no effect, as in Kafka.
  */
 export const handleOffsetForLeaderEpoch = handler(
   offsetForLeaderEpoch,
   {
     versions: '2-4',
     access: 'per resource',
-    sender: ({ replicaId }) => followerIdOf(replicaId),
     failed: (request, error) => ({
       throttleTimeMs: 0,
       topics: request.topics.map(({ topic, partitions }) => ({

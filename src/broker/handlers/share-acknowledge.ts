@@ -20,7 +20,7 @@ export const handleShareAcknowledge = handler(
     const isOpen = sessions.update({ groupId, memberId, epoch: request.shareSessionEpoch, added: [], forgotten: [] }) !== undefined;
     const errors = new Map<string, KafkaError>();
     await acknowledgeAll(request.topics, { groupId, memberId }, context, ({ topicId, partition }, error) => {
-      errors.set(`${topicId}:${partition}`, error);
+      if (error !== undefined) errors.set(`${topicId}:${partition}`, error);
     });
     if (!isOpen) sessions.end(groupId, memberId);
     const leaders = new Set<number>();

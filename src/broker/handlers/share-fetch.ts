@@ -55,7 +55,10 @@ export const handleShareFetch = handler(
     if (request.shareSessionEpoch === 0 && connection !== undefined && brokerId === undefined)
       context.share.sessions.endOnDisconnect(groupId, memberId, (callback) => onDisconnect(connection, callback));
     const results = new FetchedPartitions();
-    await acknowledgeAll(request.topics, { groupId, memberId }, context, (target, error) => (results.of(target).acknowledgeError = error));
+    // Clients report a failed acknowledgement for each acknowledged partition that the response omits.
+    await acknowledgeAll(request.topics, { groupId, memberId }, context, (target, error) => {
+      results.of(target).acknowledgeError ??= error;
+    });
     if (partitions === undefined) context.share.sessions.end(groupId, memberId);
     // A request that renews locks gets no records, because the member is still busy (KIP-1222).
     else if (!request.isRenewAck && request.maxRecords > 0)
@@ -76,12 +79,15 @@ export function checkShareMember(
   return { groupId, memberId };
 }
 
-/** Applies the acknowledgements in a request. @param report called with the error of each partition whose acknowledgements were rejected */
+/**
+ * Applies the acknowledgements in a request.
+ * @param report called for each partition that has acknowledgements, with the error if they were rejected
+ */
 export async function acknowledgeAll(
   topics: ShareFetchRequest['topics'],
   member: ShareGroupMember,
   context: Context,
-  report: (target: SessionPartition, error: KafkaError) => void,
+  report: (target: SessionPartition, error?: KafkaError) => void,
 ): Promise<void> {
   await Promise.all(
     topics.flatMap(({ topicId, partitions }) =>
@@ -89,6 +95,7 @@ export async function acknowledgeAll(
         if (acknowledgementBatches.length === 0) return;
         try {
           await acknowledge({ topicId, partition }, acknowledgementBatches, member, context);
+          report({ topicId, partition });
         } catch (thrown) {
           report({ topicId, partition }, asKafkaError(thrown));
         }

@@ -25,7 +25,7 @@ import {
   type TestBrokerOptions,
 } from '../testing.ts';
 
-const [accept, release, reject] = [1, 2, 3] as const;
+const [accept, release, reject, renew] = [1, 2, 3, 4] as const;
 const failedId = 'ZmFpbGVkLWZhaWxlZC1mYQ';
 const stateTopicId = 'c2hhcmUtZ3JvdXAtc3RhdA';
 
@@ -127,6 +127,25 @@ describe('share groups', () => {
 
     expect(recordTexts(first.responses[0]!.partitions[0]!.records)).toEqual(['0:one', '1:two', '2:three', '3:four']);
     expect([first, second, third].map(offsetsIn)).toEqual([['0-1 x1'], ['2-3 x1'], ['1-1 x2']]);
+  });
+
+  test.each([
+    { kind: 'finds no new records', epoch: 2, options: {}, type: accept },
+    { kind: 'requests no records', epoch: 2, options: { maxRecords: 0 }, type: reject },
+    { kind: 'renews locks', epoch: 2, options: { isRenewAck: true, maxRecords: 0, maxBytes: 0, minBytes: 0, maxWaitMs: 0 }, type: renew },
+    { kind: 'ends the session', epoch: -1, options: {}, type: accept },
+    { kind: 'forgets the partition', epoch: 2, options: { forgottenTopicsData: [{ topicId: ordersId, partitions: [0] }] }, type: release },
+  ])('a fetch that $kind confirms its acknowledgements', async ({ epoch, options, type }) => {
+    await join('a');
+    await fetch('a', 0);
+    await broker.appendCommitted(buildBatch(['one']));
+    await fetch('a', 1);
+
+    const { responses } = await fetch('a', epoch, { ...options, topics: acknowledgeRequest('a', epoch, 0n, 0n, type).topics });
+
+    expect(responses).toMatchObject([
+      { topicId: ordersId, partitions: [{ partitionIndex: 0, errorCode: 'NONE', acknowledgeErrorCode: 'NONE', acquiredRecords: [] }] },
+    ]);
   });
 
   test('a fetch of a few records reads only a small part of the log', async () => {
@@ -237,7 +256,7 @@ describe('share groups', () => {
     });
     const second = await acknowledge('a', 3, 1n, 1n, accept);
 
-    expect(responses).toEqual([]);
+    expect(responses).toMatchObject([{ partitions: [{ acknowledgeErrorCode: 'NONE', acquiredRecords: [] }] }]);
     expect(second.responses[0]!.partitions[0]!.errorCode).toBe('NONE');
     expect(offsetsIn(await fetch('b', 0))).toEqual([]);
   });

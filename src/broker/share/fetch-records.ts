@@ -40,7 +40,7 @@ export interface FetchedPartition {
   records: Buffer;
   acquired: readonly AcquiredRecords[];
   error?: KafkaError;
-  acknowledgeError?: KafkaError;
+  acknowledgeError?: KafkaError | undefined;
 }
 
 /** @throws KafkaError UNKNOWN_TOPIC_ID, TOPIC_AUTHORIZATION_FAILED, NOT_LEADER_OR_FOLLOWER */
