@@ -22,12 +22,14 @@ for shell in zsh fish; do
 done
 
 # Each mark contains the installed versions, so that a change installs them again.
-if ! cmp -s java/pom.xml .cache/java/.installed; then
-  if command -v java > /dev/null && command -v mvn > /dev/null; then
-    mvn -q -B -f java/pom.xml dependency:copy-dependencies -DoutputDirectory="$PWD/.cache/java" > .cache/java.log 2>&1 && cp java/pom.xml .cache/java/.installed
-  fi
-  [ -f .cache/java/.installed ] || missing+=("Apache Kafka's tools: need java 17 and mvn (see .cache/java.log)")
-fi
+install_jars() { # folder with a pom.xml, description
+  cmp -s "$1/pom.xml" ".cache/$1/.installed" && return
+  rm -rf ".cache/$1" # Jars of an earlier version would stay on the class path.
+  mvn -q -B -f "$1/pom.xml" dependency:copy-dependencies -DoutputDirectory="$PWD/.cache/$1" > ".cache/$1.log" 2>&1 &&
+    cp "$1/pom.xml" ".cache/$1/.installed" || missing+=("$2: need java 17 and mvn (see .cache/$1.log)")
+}
+install_jars java "Apache Kafka's tools"
+install_jars mirror-maker "MirrorMaker 2's jars"
 if [ -f .cache/java/.installed ]; then
   javac -cp '.cache/java/*' -d .cache/java-programs java/*.java > .cache/javac.log 2>&1 || missing+=("programs for Apache Kafka's clients: need a JDK (see .cache/javac.log)")
 fi

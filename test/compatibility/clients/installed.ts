@@ -8,6 +8,7 @@ const cacheDirectory = join(import.meta.dirname, '.cache');
 export const thirdParty = {
   kcat: findOnPath('kcat'),
   kafkaTools: existsSync(join(cacheDirectory, 'java', '.installed')) ? join(cacheDirectory, 'java') : undefined,
+  mirrorMaker: existsSync(join(cacheDirectory, 'mirror-maker', '.installed')) ? join(cacheDirectory, 'mirror-maker') : undefined,
   javaPrograms: pathIfExists(join(cacheDirectory, 'java-programs')),
   python: existsSync(join(cacheDirectory, 'python', '.installed')) ? join(cacheDirectory, 'python', 'bin', 'python') : undefined,
   franz: pathIfExists(join(cacheDirectory, 'go', 'franz')),
@@ -38,6 +39,7 @@ export type ThirdPartyProgram = keyof typeof thirdParty;
 const programDescriptions: Record<ThirdPartyProgram, string> = {
   kcat: 'kcat (librdkafka)',
   kafkaTools: "Apache Kafka's command line tools",
+  mirrorMaker: 'MirrorMaker 2',
   javaPrograms: "programs for Apache Kafka's clients",
   python: 'aiokafka and confluent-kafka (Python)',
   franz: 'franz-go',

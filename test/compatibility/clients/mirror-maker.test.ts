@@ -17,7 +17,7 @@ import { KafkaTools } from './kafka-tools.ts';
 const partitions = 3;
 const count = 200;
 
-describe.runIf(areLongTestsWanted && thirdParty.kafkaTools !== undefined)('MirrorMaker 2 between Apache Kafka and our brokers', () => {
+describe.runIf(areLongTestsWanted && thirdParty.mirrorMaker !== undefined)('MirrorMaker 2 between Apache Kafka and our brokers', () => {
   let ours: BrokerProcesses;
   let theirs: KafkaProcesses;
   let tools: KafkaTools;
@@ -78,7 +78,7 @@ describe.runIf(areLongTestsWanted && thirdParty.kafkaTools !== undefined)('Mirro
     const file = join(directory, 'mirror.properties');
     writeFileSync(file, settings);
     const options = ['-Xmx512m', '-XX:+UseSerialGC', '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn'];
-    mirror = spawn('java', [...options, '-cp', `${thirdParty.kafkaTools}/*`, 'org.apache.kafka.connect.mirror.MirrorMaker', file], {
+    mirror = spawn('java', [...options, '-cp', `${thirdParty.mirrorMaker}/*`, 'org.apache.kafka.connect.mirror.MirrorMaker', file], {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     const [stdout, stderr] = [collectOutput(mirror, 'stdout'), collectOutput(mirror, 'stderr')];
