@@ -19,6 +19,18 @@ scenario('no acknowledged record is lost when all brokers lose power at once', t
 });
 
 scenario(
+  'with min.insync.replicas above the replication factor, records are committed when all replicas have them',
+  threeBrokers,
+  async (cluster) => {
+    await cluster.createTopic('orders', { replicationFactor: 2, configs: { 'min.insync.replicas': '3' } });
+
+    await cluster.produce('orders', 'idempotent-1:0:');
+
+    expect((await cluster.readAll('orders')).records).toHaveLength(1);
+  },
+);
+
+scenario(
   'no acknowledged record is lost when an fsync fails, the broker restarts, and then its power fails (fsyncgate)',
   threeBrokers,
   async (cluster) => {

@@ -98,10 +98,9 @@ test.each([
   ['follower.replication.throttled.replicas', 'all', 'partition:broker'],
   ['no.such.config', '1', 'no.such.config: unknown topic config'],
   ['__proto__', '1', '__proto__: unknown topic config'],
-  ['min.insync.replicas', '2', 'must be at most the replication factor, 1'],
   ['bad\u0007name', '1', 'bad?name: unknown topic config'],
 ])('%s=%s is rejected with INVALID_CONFIG: %s', (name, value, message) => {
-  expect(() => checkTopicConfigs(new Map([[name, value]]), 1)).toThrow(
+  expect(() => checkTopicConfigs(new Map([[name, value]]))).toThrow(
     expect.objectContaining({ errorName: 'INVALID_CONFIG', message: expect.stringContaining(message) }),
   );
 });
@@ -117,7 +116,7 @@ test.each([
   ['leader.replication.throttled.replicas', '*'],
   ['flush.mode', 'os'],
 ])('%s=%s is valid', (name, value) => {
-  expect(() => checkTopicConfigs(new Map([[name, value]]), 1)).not.toThrow();
+  expect(() => checkTopicConfigs(new Map([[name, value]]))).not.toThrow();
 });
 
 test('flush.messages with flush.mode=os is rejected, because it would have no effect', () => {
@@ -126,7 +125,7 @@ test('flush.messages with flush.mode=os is rejected, because it would have no ef
     ['flush.messages', '1'],
   ]);
 
-  expect(() => checkTopicConfigs(configs, 1)).toThrow('flush.messages=1');
+  expect(() => checkTopicConfigs(configs)).toThrow('flush.messages=1');
 });
 
 test('for any text as a config value, checkConfig() either succeeds or throws INVALID_CONFIG', () => {
@@ -142,11 +141,11 @@ test('for any text as a config value, checkConfig() either succeeds or throws IN
 });
 
 test('only dynamic broker configs can be changed while the broker runs', () => {
-  expect(() => checkChangedConfigs('broker', new Map([['log.retention.ms', '1000']]), ['log.retention.ms'], 1)).not.toThrow();
-  expect(() => checkChangedConfigs('broker', new Map([['num.partitions', '3']]), ['num.partitions'], 1)).toThrow(
+  expect(() => checkChangedConfigs('broker', new Map([['log.retention.ms', '1000']]), ['log.retention.ms'])).not.toThrow();
+  expect(() => checkChangedConfigs('broker', new Map([['num.partitions', '3']]), ['num.partitions'])).toThrow(
     'can only be set when the broker starts',
   );
-  expect(() => checkChangedConfigs('broker', new Map([['log.retention.hours', '24']]), ['log.retention.hours'], 1)).toThrow(
+  expect(() => checkChangedConfigs('broker', new Map([['log.retention.hours', '24']]), ['log.retention.hours'])).toThrow(
     'set log.retention.ms instead',
   );
 });

@@ -22,28 +22,18 @@ export function configTable(resource: ConfigResource): ReadonlyMap<string, Confi
   return configTables[resource];
 }
 
-/**
- * Validates all configs of a topic.
- * @param replicationFactor replication factor of the topic, which is the maximum for min.insync.replicas
- * @throws KafkaError INVALID_CONFIG with the name, the value and the rule
- */
-export function checkTopicConfigs(configs: ReadonlyMap<string, string>, replicationFactor: number): void {
-  checkChangedConfigs('topic', configs, [...configs.keys()], replicationFactor);
+/** Validates all configs of a topic. @throws KafkaError INVALID_CONFIG with the name, the value and the rule */
+export function checkTopicConfigs(configs: ReadonlyMap<string, string>): void {
+  checkChangedConfigs('topic', configs, [...configs.keys()]);
 }
 
 /**
  * Validates the changed configs of a resource. Unchanged configs are not validated, because another version of this broker may have
  * accepted them under different rules.
  * @param changed the names of the changed configs
- * @param replicationFactor replication factor if the resource is a topic, which is the maximum for min.insync.replicas
  * @throws KafkaError INVALID_CONFIG; INVALID_REQUEST for a static broker config
  */
-export function checkChangedConfigs(
-  resource: ConfigResource,
-  configs: ReadonlyMap<string, string>,
-  changed: readonly string[],
-  replicationFactor: number,
-): void {
+export function checkChangedConfigs(resource: ConfigResource, configs: ReadonlyMap<string, string>, changed: readonly string[]): void {
   for (const name of changed) {
     checkConfig(resource, name, configs.get(name)!);
     if (resource === 'broker' && !brokerConfigs.get(name)!.dynamic) {
@@ -54,17 +44,11 @@ export function checkChangedConfigs(
       throw new KafkaError('INVALID_REQUEST', `${name}: can only be set when the broker starts${advice}`);
     }
   }
-  if (resource === 'topic') checkConfigCombinations(configs, replicationFactor);
+  if (resource === 'topic') checkConfigCombinations(configs);
 }
 
 /** Validates topic configs that depend on each other, such as min.compaction.lag.ms and max.compaction.lag.ms. */
-function checkConfigCombinations(configs: ReadonlyMap<string, string>, replicationFactor: number): void {
-  const minInsyncReplicas = configs.get('min.insync.replicas');
-  if (minInsyncReplicas !== undefined && Number(minInsyncReplicas) > replicationFactor) {
-    throwInvalidConfig(
-      `min.insync.replicas=${minInsyncReplicas}: must be at most the replication factor, ${replicationFactor}; otherwise, all writes with acks=all would fail`,
-    );
-  }
+function checkConfigCombinations(configs: ReadonlyMap<string, string>): void {
   const minLagMs = configs.get('min.compaction.lag.ms');
   const maxLagMs = configs.get('max.compaction.lag.ms');
   if (minLagMs !== undefined && maxLagMs !== undefined && BigInt(minLagMs) > BigInt(maxLagMs)) {

@@ -45,6 +45,17 @@ test('min.insync.replicas can be set for a topic or for all brokers, but not for
   expect(changeConfigs(cluster, brokerType, '', [['min.insync.replicas', set, '2']]).errorCode).toBe('NONE');
 });
 
+test('min.insync.replicas above the replication factor is stored with a warning, and has the effect of the replication factor', () => {
+  const cluster = createClusterWithTopic();
+
+  expect(changeConfigs(cluster, topicType, 'orders', [['min.insync.replicas', set, '2']]).errorCode).toBe('NONE');
+  expect(changeConfigs(cluster, topicType, 'orders', [['segment.ms', set, '7']]).errorCode).toBe('NONE');
+
+  expect(configsOf(cluster)).toMatchObject({ 'min.insync.replicas': '2' });
+  expect(cluster.configs.minInsyncReplicas(cluster.image, 'orders', 0)).toBe(1);
+  expect(cluster.warnings).toMatchObject([{ fields: { topic: 'orders', minInsyncReplicas: 2, replicationFactor: 1 } }]);
+});
+
 test('APPEND to a list config that is not set for the topic adds elements to the default value', () => {
   const cluster = createClusterWithTopic();
 
@@ -93,7 +104,6 @@ test.each([
     ],
     'INVALID_REQUEST',
   ],
-  [topicType, 'orders', [['min.insync.replicas', set, '2']], 'INVALID_CONFIG'],
   [topicType, 'orders', [['__proto__', set, '2']], 'INVALID_CONFIG'],
   [brokerType, '7', [['log.retention.ms', set, '1']], 'INVALID_REQUEST'],
   [brokerType, '01', [['log.retention.ms', set, '1']], 'INVALID_REQUEST'],

@@ -14,8 +14,8 @@ import { explainInvalidTopicName } from '../topic-names.ts';
 import { partitionChangesOfConfigs } from './config-consequences.ts';
 import { changedConfigs, defineControllerApi, errorFields, withErrorIfSuccessful } from './controller-api.ts';
 import { findDuplicate } from './find-duplicate.ts';
-import { checkConfigLength } from './new-topic.ts';
-import type { ControllerState, Decision } from './state.ts';
+import { checkConfigLength, minInsyncReplicasWarnings } from './new-topic.ts';
+import type { ControllerState, Decision, Warning } from './state.ts';
 
 /** Number of resources that are processed without a pause. */
 const resourcesPerStep = 10;
@@ -68,6 +68,7 @@ function* alterResources<R extends RequestedResource>(
   alter: (resource: R, change: ResourceChange) => void,
 ): Steps<Decision<AlterConfigsResponseInput>> {
   const records: MetadataRecord[] = [];
+  const warnings: Warning[] = [];
   const key = ({ resourceType, resourceName }: RequestedResource) => `${resourceType} ${resourceName}`;
   const counts = new Map<string, number>();
   for (const resource of request.resources) counts.set(key(resource), (counts.get(key(resource)) ?? 0) + 1);
@@ -85,6 +86,7 @@ function* alterResources<R extends RequestedResource>(
       alter(resource, change);
       validateChange(state, change);
       records.push(...toConfigRecords(change));
+      warnings.push(...findWarnings(state, change));
       responses.push({ errorCode: 'NONE', errorMessage: null, resourceType, resourceName });
     } catch (thrown) {
       const error = asKafkaError(thrown);
@@ -93,7 +95,7 @@ function* alterResources<R extends RequestedResource>(
   }
   const response = { throttleTimeMs: 0, responses };
   if (request.validateOnly) return { records: [], response };
-  return { records: [...records, ...(yield* partitionChangesOfConfigs(state, records))], response };
+  return { records: [...records, ...(yield* partitionChangesOfConfigs(state, records))], response, warnings };
 }
 
 /** Finds the configs that are currently set for a resource. @throws KafkaError if the resource does not exist */
@@ -162,8 +164,13 @@ function inheritedValue(state: ControllerState, change: ResourceChange, name: st
   return configTable(change.resource).get(name)?.default ?? '';
 }
 
+/** The configs that the request sets to a new value. */
+function changedValues({ before, after }: ResourceChange): Map<string, string> {
+  return new Map([...after].filter(([name, value]) => before.get(name) !== value));
+}
+
 function validateChange(state: ControllerState, change: ResourceChange): void {
-  const changed = [...change.after].filter(([name, value]) => change.before.get(name) !== value).map(([name]) => name);
+  const changed = [...changedValues(change).keys()];
   for (const name of changed) checkConfigLength(name, change.after.get(name)!);
   if (change.resource === 'broker' && change.name !== '' && changed.includes('min.insync.replicas')) {
     throw new KafkaError(
@@ -171,10 +178,13 @@ function validateChange(state: ControllerState, change: ResourceChange): void {
       'min.insync.replicas must be the same on all brokers; set it for a topic, or for all brokers (without a broker id)',
     );
   }
-  const [partition] = change.resource === 'topic' ? (state.image.topics.byName(change.name)?.partitions ?? []) : [];
-  const replicationFactor = partition === undefined ? 1 : replicationFactorOf(partition);
-  checkChangedConfigs(change.resource, change.after, changed, replicationFactor);
+  checkChangedConfigs(change.resource, change.after, changed);
   if (change.resource === 'group') checkGroupLimits(change.after, (name) => state.configs.staticBrokerNumber(name));
+}
+
+function findWarnings({ image }: ControllerState, change: ResourceChange): Warning[] {
+  const [partition] = change.resource === 'topic' ? (image.topics.byName(change.name)?.partitions ?? []) : [];
+  return partition === undefined ? [] : minInsyncReplicasWarnings(change.name, changedValues(change), replicationFactorOf(partition));
 }
 
 function toConfigRecords(change: ResourceChange): MetadataRecord[] {
@@ -182,7 +192,7 @@ function toConfigRecords(change: ResourceChange): MetadataRecord[] {
     name: 'ConfigRecord',
     value: { resourceType: configResourceCodes[change.resource], resourceName: change.name, name, value },
   });
-  const set = [...change.after].filter(([name, value]) => change.before.get(name) !== value).map(([name, value]) => record(name, value));
+  const set = Array.from(changedValues(change), ([name, value]) => record(name, value));
   const removed = [...change.before.keys()].filter((name) => !change.after.has(name)).map((name) => record(name, null));
   return [...set, ...removed];
 }

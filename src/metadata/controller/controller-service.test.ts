@@ -1,4 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
+import { silentLogger } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { createUuid } from '../testing.ts';
 import { alterClientQuotasApi } from './alter-client-quotas.ts';
@@ -22,6 +23,23 @@ test('a node that does not lead the metadata log rejects controller requests (R1
   expect(await responseOrError(service.handle(brokerRegistrationApi, createRegistration(1), 4))).toMatchObject({
     errorCode: 'NOT_CONTROLLER',
   });
+});
+
+test('the controller logs the warnings of a change, but not those of a dry run', async () => {
+  const warn = vi.fn();
+  const test = await (await new TestService({ log: { ...silentLogger, warn } }).lead()).startBrokers(1);
+  const topics = [createTopicRequest('orders', { configs: [{ name: 'min.insync.replicas', value: '2' }] })];
+
+  for (const validateOnly of [true, false]) {
+    const response = test.service.handle(createTopicsApi, { topics, timeoutMs: 1000, validateOnly }, 7);
+    await test.commitAndWait(runMicrotasks());
+    await test.heartbeat(1);
+    expect((await response).topics).toMatchObject([{ errorCode: 'NONE' }]);
+  }
+
+  expect(warn.mock.calls).toEqual([
+    [{ topic: 'orders', minInsyncReplicas: 2, replicationFactor: 1 }, expect.stringContaining('exceeds the replication factor')],
+  ]);
 });
 
 const initialFeatures = new Map([

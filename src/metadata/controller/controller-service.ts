@@ -256,7 +256,8 @@ export class ControllerService {
     const active = this.#active;
     if (active === undefined) throw new KafkaError('NOT_CONTROLLER', 'this broker is not the active controller');
     this.#writeBootstrapRecords(active);
-    const { response, offset } = await this.#change(active, act, { names });
+    const { response, offset, warnings = [] } = await this.#change(active, act, { names });
+    for (const { fields, message } of warnings) this.#options.log.warn(fields, message);
     const requiredOffset = offset ?? active.lastAppended;
     if (requiredOffset > this.#committedOffset) {
       if (this.#active !== active) throw new LeadershipLostError();
@@ -467,8 +468,9 @@ interface PreparedChange<R> extends Decision<R> {
 /** Lets the controller decide, encodes the records and applies them to a copy of the metadata. @throws KafkaError, AssertionError */
 function* prepareChange<R>(controller: Controller, act: (controller: Controller) => MaybeSteps<Decision<R>>): Steps<PreparedChange<R>> {
   const decided = act(controller);
-  const { records, response } = 'records' in decided ? decided : yield* decided;
-  if (records.length === 0) return { records, response, encoded: [], prepared: undefined };
+  const decision = 'records' in decided ? decided : yield* decided;
+  const { records } = decision;
+  if (records.length === 0) return { ...decision, encoded: [], prepared: undefined };
   const level = metadataVersionOf(controller.image);
   const encoded: Buffer[] = [];
   let bytes = 0;
@@ -482,7 +484,7 @@ function* prepareChange<R>(controller: Controller, act: (controller: Controller)
       'POLICY_VIOLATION',
       `the request would write ${bytes} bytes of metadata, but the maximum is ${maxBatchBytes}; split it into several requests`,
     );
-  return { records, response, encoded, prepared: yield* controller.prepareInSteps(records) };
+  return { ...decision, encoded, prepared: yield* controller.prepareInSteps(records) };
 }
 
 /**

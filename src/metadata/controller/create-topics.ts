@@ -9,9 +9,9 @@ import { applyRecords } from '../image/image-builder.ts';
 import { canCollide, clusterMetadataTopic, collisionKey, explainInvalidTopicName } from '../topic-names.ts';
 import { defineControllerApi, errorFields, type PartitionQuota, withErrorIfSuccessful } from './controller-api.ts';
 import { findDuplicate } from './find-duplicate.ts';
-import { checkAssignment, newTopicConfigs, partitionRecords, placeNewPartitions } from './new-topic.ts';
+import { checkAssignment, minInsyncReplicasWarnings, newTopicConfigs, partitionRecords, placeNewPartitions } from './new-topic.ts';
 import type { PreferredLeaders } from './preferred-leaders.ts';
-import type { ControllerState, Decision } from './state.ts';
+import type { ControllerState, Decision, Warning } from './state.ts';
 
 type RequestedTopic = CreateTopicsRequest['topics'][number];
 type Row = CreateTopicsResponseInput['topics'][number];
@@ -54,6 +54,7 @@ export function* createTopics(
   const created = new Map<string, string>();
   const topics: NewTopic[] = [];
   const rows: (Row | NewTopic)[] = [];
+  const warnings: Warning[] = [];
   for (const topic of requested) {
     if (rows.length % topicsPerStep === topicsPerStep - 1) yield;
     try {
@@ -62,6 +63,7 @@ export function* createTopics(
       checkTopicName(state, topic.name, created);
       const planned = planTopic(state, topic, budget, leaders);
       created.set(collisionKey(topic.name), topic.name);
+      warnings.push(...minInsyncReplicasWarnings(topic.name, planned.configs, planned.replicationFactor));
       topics.push(planned);
       rows.push(planned);
     } catch (thrown) {
@@ -75,7 +77,8 @@ export function* createTopics(
   for (const row of rows) {
     if (results.push('requested' in row ? createResult(row, describe) : row) % topicsPerStep === 0) yield;
   }
-  return { records: request.validateOnly ? [] : records, response: { throttleTimeMs: 0, topics: results } };
+  const response = { throttleTimeMs: 0, topics: results };
+  return request.validateOnly ? { records: [], response } : { records, response, warnings };
 }
 
 function createResult(topic: NewTopic, describe: (topic: NewTopic) => Row['configs']): Row {
@@ -118,7 +121,7 @@ function planTopic(state: ControllerState, requested: RequestedTopic, budget: Bu
     );
   }
   const replicas = assignments ?? placeNewPartitions(state, 0, partitions, replicationFactor, leaders);
-  const configs = newTopicConfigs(requested.configs, replicationFactor);
+  const configs = newTopicConfigs(requested.configs);
   budget.quota?.charge(partitions);
   const id = state.random.uuid();
   budget.left -= partitions;

@@ -6,7 +6,7 @@ import { findDuplicate } from './find-duplicate.ts';
 import { initialPartitionState } from './partition-records.ts';
 import { chooseFirstLeader, choosePartitionReplicas } from './placement.ts';
 import type { PreferredLeaders } from './preferred-leaders.ts';
-import { type ControllerState, canGetNewPartitions, isActive } from './state.ts';
+import { type ControllerState, canGetNewPartitions, isActive, type Warning } from './state.ts';
 
 /** Maximum length of a config value in bytes, as in Kafka. */
 const maxConfigValueBytes = 32_767;
@@ -90,18 +90,23 @@ export function partitionRecords(
 }
 
 /** Validates the configs of a new topic. @throws KafkaError INVALID_CONFIG */
-export function newTopicConfigs(
-  given: readonly { name: string; value: string | null }[],
-  replicationFactor: number,
-): ReadonlyMap<string, string> {
+export function newTopicConfigs(given: readonly { name: string; value: string | null }[]): ReadonlyMap<string, string> {
   const configs = new Map<string, string>();
   for (const { name, value } of given) {
     if (value === null) throw new KafkaError('INVALID_CONFIG', `the request contains no value for config ${escapeUserInput(name)}`);
     checkConfigLength(name, value);
     configs.set(name, value);
   }
-  checkTopicConfigs(configs, replicationFactor);
+  checkTopicConfigs(configs);
   return configs;
+}
+
+/** Warns if a topic's own min.insync.replicas exceeds its replication factor. The effective value is then the replication factor. */
+export function minInsyncReplicasWarnings(topic: string, configs: ReadonlyMap<string, string>, replicationFactor: number): Warning[] {
+  const minInsyncReplicas = Number(configs.get('min.insync.replicas') ?? 1);
+  if (minInsyncReplicas <= replicationFactor) return [];
+  const message = 'min.insync.replicas exceeds the replication factor; writes with acks=all need all replicas, but no more';
+  return [{ fields: { topic, minInsyncReplicas, replicationFactor }, message }];
 }
 
 /** Checks the length of a config value. @throws KafkaError INVALID_CONFIG */

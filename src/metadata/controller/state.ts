@@ -10,6 +10,14 @@ import type { BrokerSessions } from './sessions.ts';
 export interface Decision<Response> {
   readonly records: readonly MetadataRecord[];
   readonly response: Response;
+  /** Logged after the records are appended. */
+  readonly warnings?: readonly Warning[];
+}
+
+/** A log line about a change that Apache Kafka accepts too, but that is probably a mistake. */
+export interface Warning {
+  readonly fields: object;
+  readonly message: string;
 }
 
 export interface ControllerSettings {

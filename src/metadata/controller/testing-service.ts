@@ -1,4 +1,4 @@
-import { type Clock, SeededRandom, SimulatedWorld, silentLogger, simulatedPlatform } from '#platform';
+import { type Clock, type Logger, SeededRandom, SimulatedWorld, silentLogger, simulatedPlatform } from '#platform';
 import { KafkaError } from '#protocol';
 import { EffectiveConfigs } from '../configs/effective-configs.ts';
 import { type CommittedBatch, MetadataLoader } from '../loader.ts';
@@ -45,7 +45,7 @@ export class TestService {
   readonly service: ControllerService;
 
   /** @param options.isSlow whether time passes while code runs, so that large changes are prepared in several time slices */
-  constructor({ isSlow = false, ...options }: { expectedBrokers?: number; isSlow?: boolean } = {}) {
+  constructor({ isSlow = false, ...options }: { expectedBrokers?: number; isSlow?: boolean; log?: Logger } = {}) {
     const { clock } = simulatedPlatform(this.world, 'one');
     this.clock = isSlow ? createSlowClock(clock) : clock;
     this.loader = new MetadataLoader({ clock: this.clock, log: silentLogger });

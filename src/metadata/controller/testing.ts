@@ -18,7 +18,7 @@ import { Controller } from './controller.ts';
 import { createTopics } from './create-topics.ts';
 import { electLeaders } from './elect-leaders.ts';
 import { registerBroker } from './register-broker.ts';
-import type { ControllerSettings, Decision } from './state.ts';
+import type { ControllerSettings, Decision, Warning } from './state.ts';
 
 export const clusterId = 'a-cluster';
 
@@ -83,6 +83,7 @@ export function createReplicatedCluster(configs: Record<string, string> = {}): T
 
 export class TestCluster {
   readonly records: MetadataRecord[] = [];
+  readonly warnings: Warning[] = [];
   readonly configs: EffectiveConfigs;
   readonly settings: Partial<ControllerSettings>;
   now = 0;
@@ -102,8 +103,9 @@ export class TestCluster {
 
   /** Applies the metadata records that result from a request, and returns the response. */
   execute<R>(decided: MaybeSteps<Decision<R>>): R {
-    const { records, response } = 'records' in decided ? decided : finishSteps(decided);
+    const { records, response, warnings = [] } = 'records' in decided ? decided : finishSteps(decided);
     this.records.push(...records);
+    this.warnings.push(...warnings);
     if (records.length > 0) this.controller.apply(this.controller.prepare(records), BigInt(this.records.length - 1), this.now);
     return response;
   }

@@ -211,7 +211,6 @@ test.each([
   { change: { configs: [{ name: 'retention.ms', value: 'x' }] }, error: 'INVALID_CONFIG' },
   { change: { configs: [{ name: 'retention.ms', value: null }] }, error: 'INVALID_CONFIG' },
   { change: { configs: [{ name: 'cleanup.policy', value: 'delete,'.repeat(10_000) }] }, error: 'INVALID_CONFIG' },
-  { change: { configs: [{ name: 'min.insync.replicas', value: '2' }] }, error: 'INVALID_CONFIG' },
   { change: { assignments: [{ partitionIndex: 0, brokerIds: [1] }] }, error: 'INVALID_REQUEST' },
 ])('CreateTopics with $change fails with $error', ({ change, error }) => {
   const cluster = createClusterOfThree();

@@ -107,12 +107,6 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     where: [/^create two topics whose names collide:/, /(topics|configResources)\[a_b\] absent/],
   },
   {
-    here: 'Creating a topic with `min.insync.replicas` above its replication factor returns INVALID_CONFIG.',
-    kafka: 'The topic is created, but producers with acks=all cannot write to it.',
-    because: 'The mistake is visible immediately.',
-    where: [/^create a topic that needs more replicas in sync than it has:/, /(topics|configResources)\[configured\] absent/],
-  },
-  {
     here: 'A produce request with null instead of records returns INVALID_RECORD.',
     kafka: 'There is no response.',
     because: 'Clients should not have to wait for their timeout.',
@@ -250,12 +244,6 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     kafka: 'COORDINATOR_NOT_AVAILABLE until the client repeats the request.',
     because: 'Clients without retries work, too.',
     where: [/^find the coordinator of .*COORDINATOR_NOT_AVAILABLE/, /^find the coordinator of .*nodeId 1 \/ -1$/],
-  },
-  {
-    here: 'Setting `min.insync.replicas` of a topic above its replication factor returns INVALID_CONFIG.',
-    kafka: 'It is set, and producers with acks=all can no longer write.',
-    because: 'The mistake is visible immediately.',
-    where: [/^set min\.insync\.replicas=3 of topic/],
   },
   {
     here: 'Settings that do not exist, or have no effect here, return INVALID_CONFIG.',

@@ -159,7 +159,7 @@ test.each([
   { cve: 'CVE-2024-31141', name: 'log.retention.ms', value: `\${file:/etc/passwd:root}` },
 ])('$cve: a client cannot set $name to $value', ({ name, value }) => {
   for (const config of [name, `listener.name.clients.${name}`])
-    expect(() => checkChangedConfigs('broker', new Map([[config, value]]), [config], 1)).toThrow(
+    expect(() => checkChangedConfigs('broker', new Map([[config, value]]), [config])).toThrow(
       expect.objectContaining({ errorName: expect.stringMatching(/^INVALID_(REQUEST|CONFIG)$/) }),
     );
 });
