@@ -12,19 +12,20 @@ import { temporaryDirectory } from './cluster.ts';
 
 const root = join(import.meta.dirname, '..', '..');
 /** The code blocks in docs/getting-started.md that no other test runs. */
-const blocks = codeBlocksOf('docs/getting-started.md').filter(
-  ({ note, language }) => note === undefined && ['console', 'js'].includes(language),
-);
+const blocks = codeBlocksOf('docs/getting-started.md')
+  .filter(({ note, language }) => note === undefined && ['console', 'js'].includes(language))
+  // After the first release, the page uses npx. Tests must run this checkout instead of the published package.
+  .map(({ code }) => ({ code: code.replaceAll('npx kafka-lite-cluster', './kafka-lite-cluster') }));
 /** The first words of each code block that this file runs, in the order of the page. */
 const firstWords = {
-  beside: '$ npx kafka-lite-cluster up --memory --',
-  up: '$ npx kafka-lite-cluster up\n',
+  beside: '$ ./kafka-lite-cluster up --memory --',
+  up: '$ ./kafka-lite-cluster up\n',
   records: '$ export KAFKA_BOOTSTRAP_SERVERS',
   tail: '$ kafka-lite-cluster tail',
   kafkajs: "import { Kafka } from 'kafkajs'",
   kcat: '$ kcat ',
   curl: "$ curl 'localhost:8080/v1/topics",
-  listen: '$ npx kafka-lite-cluster up --listen',
+  listen: '$ ./kafka-lite-cluster up --listen',
   elsewhere: '$ curl 192.168.1.5',
 };
 const findBlock = (name: keyof typeof firstWords): string => here(blocks.find(({ code }) => code.startsWith(firstWords[name]))!.code);
@@ -48,10 +49,9 @@ beforeAll(async () => {
   firstPort = (await freePorts(3))[0]!;
   const bin = join(folder, 'bin');
   mkdirSync(bin);
-  // Scripts that replace the installed command, npx and curl. curl must not show its progress.
+  // Scripts that replace the installed command and curl. curl must not show its progress.
   const programs = {
     'kafka-lite-cluster': `exec "${process.execPath}" "${mainFile}" "$@"`,
-    npx: '[ "$1" = kafka-lite-cluster ] && exec "$@"',
     curl: `exec ${spawnSync('sh', ['-c', 'command -v curl'], { encoding: 'utf8' }).stdout.trim()} -s "$@"`,
   };
   for (const [name, script] of Object.entries(programs)) {
@@ -59,6 +59,7 @@ beforeAll(async () => {
     chmodSync(join(bin, name), 0o755);
   }
   variables['PATH'] = `${bin}:${process.env['PATH']}`;
+  symlinkSync(join(bin, 'kafka-lite-cluster'), join(folder, 'kafka-lite-cluster'));
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
 });
 afterAll(async () => {

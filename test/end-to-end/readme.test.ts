@@ -17,7 +17,6 @@ const blocks = [...pages.matchAll(/^```(\w+)[^\n]*\n(.*?)^```$/gms)].map(([, lan
 }));
 /** The first words of each block in the README and the quickstart page, in order. */
 const firstWords = {
-  start: 'npx kafka-lite-cluster up ',
   clone: 'npm ci ',
   embedded: "import { startCluster } from 'kafka-lite-cluster'",
   http: 'curl localhost:8080/v1/topics -d \'{"name":"invoices"',

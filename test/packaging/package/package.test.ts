@@ -129,9 +129,9 @@ export const others = [KafkaError, createClient];
       .filter(({ note }) => note === 'run by test/packaging/package/package.test.ts')
       .map(({ code }) => parseConsoleBlock(code)[0]!);
     const directory = join(folder, 'started');
-    /** Runs a documented command, with the tarball instead of the package's name. */
+    /** Runs a documented command, with the path of the new tarball instead of the tarball or package that it names. */
     const type = (command: string, env: NodeJS.ProcessEnv = {}) =>
-      runSuccessfully('bash', ['-c', command.replace(/(?<=npm i .*)kafka-lite-cluster/, tarball)], {
+      runSuccessfully('bash', ['-c', command.replace(/(?<=npm i .*)\S*kafka-lite-cluster\S*/, tarball)], {
         cwd: directory,
         env,
         timeoutMs: 200_000,

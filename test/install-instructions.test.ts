@@ -1,0 +1,63 @@
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { announceRelease, listInstructions } from '../packaging/announce-release.ts';
+import { codeBlocksOf } from './support/pages.ts';
+
+const root = join(import.meta.dirname, '..');
+const read = (path: string) => readFileSync(join(root, path), 'utf8');
+const { version } = JSON.parse(read('package.json')) as { version: string };
+/** True once a version in the changelog has a date. Until then, anyone could publish another program under our name. */
+const isReleased = /^## \S+ \(\d{4}-\d\d-\d\d\)$/m.test(read('CHANGELOG.md'));
+
+/** Commands, dependencies and links that get this program from a registry. */
+const fromRegistry = new RegExp(
+  [
+    /\b(?:npx|bunx|(?:npm|pnpm|yarn|bun) (?:i|install|add|exec|dlx)|docker pull)(?: [\w@=/-]+)* kafka-lite-cluster(?![\w-])/,
+    /"kafka-lite-cluster": "[\d^~]/,
+    /\b(?:npmjs\.com|unpkg\.com|esm\.sh|jsdelivr\.net|ghcr\.io|docker\.io)\/\S*kafka-lite-cluster/,
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+);
+/** Instructions that are obsolete after the first release. */
+const fromTarball = /not on npm|until the package|kafka-lite-cluster-[\d.]+\.tgz/i;
+
+/** Pages, examples, deployment files, and the sources with their messages. own-command.ts only repeats what the user has typed. */
+const filesForUsers = [
+  ...listInstructions(),
+  ...globSync(['Dockerfile', 'compose.yaml', 'kafka-lite-cluster', 'deploy/**/*.*', 'src/**/*.{ts,tsx}'], { cwd: root }),
+].filter((path) => !/\.test\.ts$|own-command\.ts$/.test(path));
+
+function findLines(pattern: RegExp, textOf: (path: string) => string = read): string[] {
+  return filesForUsers.flatMap((path) =>
+    textOf(path)
+      .split('\n')
+      .filter((line) => pattern.test(line))
+      .map((line) => `${path}: ${line}`),
+  );
+}
+
+test('users are sent to npm only after the first release, and to a tarball only before it', () => {
+  expect(findLines(isReleased ? fromTarball : fromRegistry), 'see "Release a version" in CONTRIBUTING.md').toEqual([]);
+});
+
+test('every tarball in the instructions has the name that npm pack gives it', () => {
+  expect(findLines(/kafka-lite-cluster-[\d.]+\.tgz/).filter((line) => !line.includes(`-${version}.tgz`))).toEqual([]);
+});
+
+test('announcing the release replaces every tarball with the package on npm', () => {
+  const instructions = listInstructions();
+  const announced = (path: string) => (instructions.includes(path) ? announceRelease(path, read(path), version) : read(path));
+
+  expect(findLines(fromTarball, announced)).toEqual([]);
+  expect(announced('README.md')).toContain('`npx kafka-lite-cluster up`');
+  expect(announced('docs/getting-started.md')).toContain('$ npm i -D kafka-lite-cluster vitest kafkajs\n');
+  expect(announced('examples/vitest/package.json')).toMatch(/"kafka-lite-cluster": "\d/);
+});
+
+test('the README opens with the commands that start and test a fresh clone', () => {
+  const [first] = codeBlocksOf('README.md');
+
+  expect(first!.code.replaceAll(/ +#.*/g, '')).toBe('npm ci && npm start\nnpm ci && npm test\n');
+});
