@@ -17,12 +17,12 @@ interface ChartDefinition {
 
 const restarted = 'partitions after a restart';
 
+/** No chart shows throughput. These measurements warm up for seconds only, so Apache Kafka's first points would be those of a cold JVM. */
 export const chartDefinitions: readonly ChartDefinition[] = [
   {
     name: 'partitions',
     xLabel: 'partitions',
     panels: [
-      { measurement: 'partitions', metric: 'recordsPerSecond' },
       { measurement: 'partitions', metric: 'p99Ms', title: 'p99 at 5,000 records/s, ms' },
       { measurement: restarted, metric: 'residentMb' },
       { measurement: restarted, metric: 'idleCpuPercent' },
@@ -34,7 +34,6 @@ export const chartDefinitions: readonly ChartDefinition[] = [
     name: 'connections',
     xLabel: 'connections',
     panels: [
-      { measurement: 'connections', metric: 'recordsPerSecond' },
       { measurement: 'connections', metric: 'p99Ms', title: 'p99 at 5,000 records/s, ms' },
       ...idlePanels('connections'),
     ],

@@ -11,7 +11,7 @@ import { commitWithMoreGroups } from './groups.ts';
 import { type Measurement, Scale } from './measurement.ts';
 import { performancePages } from './pages.ts';
 import { produceToMorePartitions, restartWithMorePartitions } from './partitions.ts';
-import { produceToOneBroker, produceToThreeBrokers } from './produce.ts';
+import { produceToOneBroker } from './produce.ts';
 import { type CaseResult, failuresOf, parseResults, type Results, resultsFile } from './results.ts';
 import { runMeasurements } from './run-measurements.ts';
 import { startClusters } from './starts.ts';
@@ -25,7 +25,6 @@ function measurements(minutes: number): readonly Measurement[] {
   const scale = new Scale(minutes);
   return [
     produceToOneBroker(scale),
-    produceToThreeBrokers(scale),
     storeRecords(scale),
     produceToMorePartitions(scale),
     restartWithMorePartitions(scale),
@@ -66,7 +65,7 @@ export async function writeReport({ minutes, compareWith }: { minutes: number; c
   }
   renameSync(unfinishedFile, resultsFile);
   for (const { path, render } of performancePages) writeFileSync(join(root, path), render());
-  console.log('Wrote benchmarks/results.json, docs/operating/performance.md and its charts.');
+  console.log('Wrote benchmarks/results.json, docs/operating/performance.md, its charts and the comparison in README.md.');
   return reportProblems(results, before);
 }
 

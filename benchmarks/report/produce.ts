@@ -13,7 +13,10 @@ const guarantees: readonly Guarantee[] = ['on disk', 'in the page cache'];
 /** The case that is measured more often than the others. */
 export const typicalCombination: Combination = { brokers: 1, recordBytes: 100, codec: 'none', partitions: 12 };
 
-/** Produces to one broker with each combination of record size, codec and number of partitions. */
+/**
+ * Produces to one broker with each combination of record size, codec and number of partitions. The report has no such measurement for three
+ * brokers: on two cores, three JVMs are still getting faster after minutes, so the ratio would flatter us.
+ */
 export function produceToOneBroker(scale: Scale): Measurement<LoadedCluster> {
   const others = [100, 1000]
     .flatMap((recordBytes) =>
@@ -26,22 +29,8 @@ export function produceToOneBroker(scale: Scale): Measurement<LoadedCluster> {
     start: (program, signal) => LoadedCluster.startWarm(program, 1, warmupSeconds, signal),
     cases: [
       produceCase(typicalCombination, scale.rounds(5), scale.seconds(8)),
-      ...guarantees.map((guarantee) => guaranteeCase(1, guarantee, scale.rounds(3), scale.seconds(5))),
+      ...guarantees.map((guarantee) => guaranteeCase(guarantee, scale.rounds(3), scale.seconds(5))),
       ...others.map((each) => produceCase(each, 1, scale.seconds(5))),
-    ],
-  };
-}
-
-/** Produces to three brokers, with three replicas of each partition. On two cores, three JVMs need more than a minute to compile their code. */
-export function produceToThreeBrokers(scale: Scale): Measurement<LoadedCluster> {
-  const warmupSeconds = scale.seconds(80);
-  return {
-    expectedStartSeconds: 25 + 2 * warmupSeconds,
-    start: (program, signal) => LoadedCluster.startWarm(program, 3, warmupSeconds, signal),
-    cases: [
-      produceCase({ brokers: 3, recordBytes: 100, codec: 'none', partitions: 12 }, scale.rounds(3), scale.seconds(10)),
-      produceCase({ brokers: 3, recordBytes: 1000, codec: 'none', partitions: 12 }, 1, scale.seconds(10)),
-      ...guarantees.map((guarantee) => guaranteeCase(3, guarantee, 1, scale.seconds(10))),
     ],
   };
 }
@@ -61,14 +50,14 @@ function produceCase(parameters: Combination, rounds: number, seconds: number): 
 }
 
 /** Produces records of 100 bytes to 12 partitions. Both programs give the same guarantee, although their defaults differ. */
-function guaranteeCase(brokers: number, guarantee: Guarantee, rounds: number, seconds: number): MeasuredCase<LoadedCluster> {
+function guaranteeCase(guarantee: Guarantee, rounds: number, seconds: number): MeasuredCase<LoadedCluster> {
   return {
     measurement: 'same guarantee',
-    parameters: { brokers, guarantee },
+    parameters: { brokers: 1, guarantee },
     rounds,
     expectedSeconds: expectedSecondsOf(seconds, rounds),
     measure: async (cluster) => {
-      const { name: topic } = await cluster.createTopic(12, brokers, guarantee);
+      const { name: topic } = await cluster.createTopic(12, 1, guarantee);
       return cluster.produce(seconds, { topic, recordBytes: 100 }, guarantee);
     },
   };

@@ -1,7 +1,7 @@
 import { type CaseResult, type MetricName, medianOf, metrics, programNames, valuesOf } from './results.ts';
 
 /** The header of a table whose rows come from {@link comparisonRow}. */
-export const comparisonHeader = [`| | ${programNames.ours} | ${programNames.kafka} | ratio |`, '|---|---|---|---|'];
+export const comparisonHeader = [`| | ${programNames.ours} | ${programNames.kafka} | ratio | rounds |`, '|---|---|---|---|---|'];
 
 /** Compares one metric. Shows the median, and the lowest and highest value if there were several rounds. */
 export function comparisonRow(label: string, result: CaseResult, metric: MetricName): string {
@@ -9,7 +9,7 @@ export function comparisonRow(label: string, result: CaseResult, metric: MetricN
   const cells = (['ours', 'kafka'] as const).map((program) =>
     formatMedian(valuesOf(result, program, metric), ` ${unit}`.replace(' /s', '/s')),
   );
-  return `| ${label} | ${cells.join(' | ')} | ${formatMedian(ratiosOf(result, metric))} |`;
+  return `| ${label} | ${cells.join(' | ')} | ${formatMedian(ratiosOf(result, metric))} | ${result.rounds.length} |`;
 }
 
 /** Returns our value divided by Apache Kafka's for each round that has both. */
