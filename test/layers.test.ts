@@ -31,6 +31,9 @@ const importedByFile =
 /** Test helpers that tests of other folders may import. */
 const testHelperPattern = /\/testing\.ts$/;
 
+/** The platform has no HTTP client, so the simulator cannot see the requests of these files. docs/architecture.md names their targets. */
+const filesThatFetch = ['http/client/requests.ts', 'http/schemas/schema-registry.ts', 'security/clients/token-endpoint.ts', 'security/sasl/token-validator.ts'];
+
 /** APIs that only some folders or files may use. The patterns are applied to code without comments and strings. */
 const reservedApis: { what: string; pattern: RegExp; folders: string[] }[] = [
   // Only these files may write to the terminal, because they escape control characters. An unescaped name could rewrite the screen.
@@ -48,6 +51,12 @@ const reservedApis: { what: string; pattern: RegExp; folders: string[] }[] = [
     pattern: /(?<![\w#$]|(?<!globalThis)\.)set(Timeout|Interval|Immediate)\b/,
     // The client for browsers cannot use the platform.
     folders: ['platform', 'http/client/wait.ts'],
+  },
+  {
+    what: 'fetch',
+    // Methods named fetch send or handle Kafka's Fetch requests.
+    pattern: /(?:\b(?:await|return|void)\s+|[=(,:?]\s*|=>\s*)fetch\s*\(|\bglobalThis\s*\.\s*fetch\b|\bcreateRemoteJWKSet\b/,
+    folders: filesThatFetch,
   },
   { what: 'performance.now', pattern: /\bperformance\s*\.\s*now\b/, folders: ['platform'] },
   { what: 'process.hrtime', pattern: /\bprocess\s*\.\s*hrtime\b/, folders: ['platform'] },
@@ -71,7 +80,7 @@ describe('import rules between the folders of src/', () => {
     .filter((path) => path.endsWith('.ts') && !path.startsWith('console/'))
     .sort();
 
-  test('all source files follow the import rules, and only platform/ uses the clock, timers, randomness, disk and network', () => {
+  test('all source files follow the import rules, and only platform/ uses the clock, timers, randomness, disk and sockets', () => {
     expect(paths.length).toBeGreaterThan(100);
     expect(paths.flatMap((path) => violationsIn(path, readFileSync(join(root, path), 'utf8')))).toEqual([]);
   });
@@ -129,6 +138,7 @@ describe('check of the import rules', () => {
     ['raft/a.ts', 'globalThis.setInterval(f, 5);', 'only platform and http/client/wait.ts may use a timer'],
     ['raft/a.ts', 'const later = { run: setImmediate };', 'only platform and http/client/wait.ts may use a timer'],
     ['raft/a.ts', 'const start = performance.now();', 'only platform may use performance.now'],
+    ['raft/a.ts', 'const response = await fetch(url);', `only ${filesThatFetch.join(' and ')} may use fetch`],
     ['raft/a.ts', 'process.hrtime.bigint();', 'only platform may use process.hrtime'],
     ['raft/a.ts', `import { randomBytes } from 'node:crypto';`, 'only platform may use randomness'],
     ['raft/a.ts', `\`\${\`\${Date.now()}\`}\``, 'only platform may use Date.now'],
