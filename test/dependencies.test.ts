@@ -22,7 +22,9 @@ test('docs/dependencies.md lists each package of package.json once', () => {
 test('docs/dependencies.md lists a package as part of the program exactly if the sources load it', () => {
   const sources = globSync('src/**/*.{ts,tsx}', { cwd: root }).filter((path) => !/\.test\.tsx?$|\btesting\.ts$/.test(path));
   const imports = /(?:\bfrom |\bimport[ (]|\(import\.meta\.url\)\()'((?:@[\w-]+\/)?[\w.-]+)['/]/g;
-  const loaded = new Set(sources.flatMap((path) => [...read(path).matchAll(imports)].map(([, name]) => name!)));
+  // The console shows example programs, whose imports are in template literals.
+  const codeOf = (path: string) => read(path).replaceAll(/^ +return `.*/gm, '');
+  const loaded = new Set(sources.flatMap((path) => [...codeOf(path).matchAll(imports)].map(([, name]) => name!)));
   // A peer dependency comes from the user's project.
   const peers = namesIn('peerDependencies');
 

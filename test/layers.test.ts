@@ -32,10 +32,15 @@ const importedByFile =
 const testHelperPattern = /\/testing\.ts$/;
 
 /** The platform has no HTTP client, so the simulator cannot see the requests of these files. docs/architecture.md names their targets. */
-const filesThatFetch = ['http/client/requests.ts', 'http/schemas/schema-registry.ts', 'security/clients/token-endpoint.ts', 'security/sasl/token-validator.ts'];
+const filesThatFetch = [
+  'http/client/requests.ts',
+  'http/schemas/schema-registry.ts',
+  'security/clients/token-endpoint.ts',
+  'security/sasl/token-validator.ts',
+];
 
 /** APIs that only some folders or files may use. The patterns are applied to code without comments and strings. */
-const reservedApis: { what: string; pattern: RegExp; folders: string[] }[] = [
+const reservedApis: { what: string; pattern: RegExp; folders: string[]; allowedInTestHelpers?: true }[] = [
   // Only these files may write to the terminal, because they escape control characters. An unescaped name could rewrite the screen.
   {
     what: 'process.stdout.write, process.stderr.write or console',
@@ -57,6 +62,7 @@ const reservedApis: { what: string; pattern: RegExp; folders: string[] }[] = [
     // Methods named fetch send or handle Kafka's Fetch requests.
     pattern: /(?:\b(?:await|return|void)\s+|[=(,:?]\s*|=>\s*)fetch\s*\(|\bglobalThis\s*\.\s*fetch\b|\bcreateRemoteJWKSet\b/,
     folders: filesThatFetch,
+    allowedInTestHelpers: true,
   },
   { what: 'performance.now', pattern: /\bperformance\s*\.\s*now\b/, folders: ['platform'] },
   { what: 'process.hrtime', pattern: /\bprocess\s*\.\s*hrtime\b/, folders: ['platform'] },
@@ -196,7 +202,8 @@ function violationsIn(path: string, source: string): string[] {
     return isTest || isType ? undefined : describeReservedModule(specifier, name);
   });
   if (!isTest) {
-    for (const { what, pattern, folders } of reservedApis) {
+    for (const { what, pattern, folders, allowedInTestHelpers } of reservedApis) {
+      if (allowedInTestHelpers && mayShareTests) continue;
       if (!folders.includes(name) && !folders.includes(path) && pattern.test(code))
         faults.push(`only ${folders.join(' and ')} may use ${what}`);
     }

@@ -33,10 +33,7 @@ export const chartDefinitions: readonly ChartDefinition[] = [
   {
     name: 'connections',
     xLabel: 'connections',
-    panels: [
-      { measurement: 'connections', metric: 'p99Ms', title: 'p99 at 5,000 records/s, ms' },
-      ...idlePanels('connections'),
-    ],
+    panels: [{ measurement: 'connections', metric: 'p99Ms', title: 'p99 at 5,000 records/s, ms' }, ...idlePanels('connections')],
   },
   {
     name: 'retained',

@@ -132,6 +132,8 @@ function embeddedTable(result: CaseResult): string[] {
   return [
     '| | | rounds |',
     '|---|---|---|',
-    ...rows.map(([label, metric, unit]) => `| ${label} | ${formatMedian(valuesOf(result, 'ours', metric), unit)} | ${result.rounds.length} |`),
+    ...rows.map(
+      ([label, metric, unit]) => `| ${label} | ${formatMedian(valuesOf(result, 'ours', metric), unit)} | ${result.rounds.length} |`,
+    ),
   ];
 }
