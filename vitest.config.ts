@@ -1,48 +1,33 @@
-import { configDefaults, defineConfig } from 'vitest/config';
+import { configDefaults, defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BlockedFiles } from './test/support/blocked-files.ts';
+import { CiNotes } from './test/support/ci-notes-reporter.ts';
 
-/** Tests that can share a process, because they leave no child processes, handlers or environment variables behind. */
-const selfContained = [
-  'src/{platform,protocol,transport,storage,raft,metadata,replication,coordinators,security,broker,client,metrics,http,console}/**/*.test.ts',
-  'src/cli/{addresses,broker-options,environment,http-access,kafka-tool-options,listeners,own-address,settings}.test.ts',
-  'src/cli/{admin/admin-flags,admin/kafka-failure,admin/quorum-voters,admin/reset-flags,admin/with-cluster,up/up-options}.test.ts',
-  'src/cli/{completion/suggestions,completion/values,doctor/*-findings}.test.ts',
-  'src/cli/records/{copied-count,copied-settings,flags,format,inputs,record-json}.test.ts',
-  'benchmarks/report/*.test.ts',
-  'simulator/{shrink,checkers/*,plan/*}.test.ts',
-  'test/campaigns/chaos/{history,pauses,plan}.test.ts',
-  'test/compatibility/clients/{campaigns,chain/chain,groups/checks}.test.ts',
-  'test/campaigns/follow/received-records.test.ts',
-  'test/{support/load,campaigns/upgrade}/*.test.ts',
-  'test/campaigns/crash/{check-files,check-history,kafkas-producer}.test.ts',
-  'test/{settings,metrics-in-deploy,published-ports,compatibility/golden/messages,compatibility/protocol-check/compare}.test.ts',
+/** Tests with real processes can miss a time limit on a busy machine. CI repeats them once, and its table names them as flaky. */
+const withProcesses = { globalSetup: 'packaging/test-program.ts', retry: process.env['CI'] === undefined ? 0 : 1 };
+
+/** A file with one of these suffixes, such as `failover.slow.test.ts`, belongs to that project in any folder. */
+const suffixes = { unit: 'unit', process: 'process', slow: 'slow', 'clients-long': 'long' };
+
+/**
+ * A file without a suffix belongs to the first project that lists its folder.
+ * `npm test` runs unit, process and isolated. `npm run test:slow` runs slow. The others are campaigns: `npm run campaign NAME`.
+ */
+const projects = [
+  // These files share a process, which halves their CPU time. They must leave no handlers, patches or environment variables behind.
+  { name: 'unit', folders: ['src/!(cli|embed)', 'benchmarks'], isolate: false },
+  { name: 'slow', folders: ['test/end-to-end/console'], ...withProcesses },
+  { name: 'process', folders: ['test/end-to-end'], ...withProcesses },
+  { name: 'clients', folders: ['test/compatibility/clients'], ...withProcesses },
+  { name: 'clients-long', folders: [], ...withProcesses },
+  { name: 'differential', folders: ['test/compatibility/differential'], ...withProcesses, fileParallelism: false },
+  { name: 'gateway', folders: ['test/compatibility/gateway'], ...withProcesses },
+  { name: 'package', folders: ['test/packaging/package'], ...withProcesses },
+  { name: 'deployment', folders: ['test/packaging/deployment'], ...withProcesses },
+  // All other unit tests, each file in its own process.
+  { name: 'isolated', folders: ['src', 'simulator', 'test'] },
 ];
 
-/** Tests that need other software or Docker, or take minutes. Each folder has its own npm script, which sets the variable. */
-const optional = Object.entries({
-  CLIENTS: 'test/compatibility/clients/**/!(node-clients).test.ts',
-  DEPLOYMENT: 'test/packaging/deployment/**',
-  DIFFERENTIAL: 'test/compatibility/differential/**',
-  GATEWAY: 'test/end-to-end/{http,console}/kafka.test.ts',
-  PACKAGE: 'test/packaging/package/**',
-}).flatMap(([variable, files]) => (process.env[variable] === undefined ? [files] : []));
-
-/** Test files that wait for real processes for a long time: `npm run test:slow`. CI runs them after `npm test`, which must take only a few minutes. */
-const slow = [
-  // Killed brokers, and lost, full and damaged disks.
-  'simulator/commands.test.ts',
-  'test/campaigns/crash/{compacted,kill-all}.test.ts',
-  'test/campaigns/crash-points/**/*.test.ts',
-  'test/end-to-end/{change-to-tls,contract-failures,failover,left-alone,lost-quorum,metadata-repair,replaced-disks}.test.ts',
-  'test/end-to-end/console/!(kafka).test.ts',
-  'test/campaigns/follow/follow.test.ts',
-  'test/campaigns/graduate/rounds.test.ts',
-  'test/end-to-end/hostile/full-disk.test.ts',
-  'test/end-to-end/http/gateway.test.ts',
-  // Whole programs, as users run them.
-  'test/compatibility/clients/{groups,transactions}.test.ts',
-  'test/end-to-end/{command-line,examples,getting-started,graduate,groups,many-partitions,open-files,up,up-with-command}.test.ts',
-];
+const filesIn = (folder: string) => `${folder}/**/!(*.@(${Object.values(suffixes).join('|')})).test.ts`;
 
 export default defineConfig({
   test: {
@@ -50,27 +35,18 @@ export default defineConfig({
     hookTimeout: 60_000,
     pool: 'forks',
     maxWorkers: 2,
-    reporters: [...configDefaults.reporters, new BlockedFiles()],
+    reporters: [...configDefaults.reporters, new BlockedFiles(), new CiNotes()],
     // With this variable, brokers check their HTTP responses against the schemas of the API.
     // Messages depend on the second one: commands start with `npx` if the user ran the program with npx.
     env: { CHECK_HTTP_RESPONSES: '1', npm_command: 'test' },
-    // In CI, retry a failed test once, because tests of real processes can miss their time limits on a busy machine.
-    // The output marks retried tests. Find out why they failed.
-    retry: process.env['CI'] === undefined ? 0 : 1,
-    projects: [
-      // Run many files in one process.
-      // Otherwise these tests would spend half of their CPU time on starting processes and loading the same modules.
-      { extends: true, test: { name: 'units', include: selfContained, isolate: false } },
-      {
+    projects: projects.map(({ folders, ...options }, index): TestProjectInlineConfiguration => {
+      const suffix = suffixes[options.name as keyof typeof suffixes];
+      const bySuffix = suffix === undefined ? [] : [`{src,simulator,test}/**/*.${suffix}.test.ts`];
+      const claimed = projects.slice(0, index).flatMap((earlier) => earlier.folders.map(filesIn));
+      return {
         extends: true,
-        test: {
-          name: 'whole',
-          globalSetup: 'packaging/test-program.ts',
-          include: ['src/**/*.test.ts', 'simulator/**/*.test.ts', 'test/**/*.test.ts'],
-          exclude: [...configDefaults.exclude, ...selfContained, ...slow, ...optional],
-        },
-      },
-      { extends: true, test: { name: 'slow', globalSetup: 'packaging/test-program.ts', include: slow } },
-    ],
+        test: { ...options, include: [...folders.map(filesIn), ...bySuffix], exclude: [...configDefaults.exclude, ...claimed] },
+      };
+    }),
   },
 });

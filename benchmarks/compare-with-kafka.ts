@@ -7,13 +7,13 @@ import { fullMinutes } from './report/results.ts';
 import { createSecuredSettings } from './secured.ts';
 import { createTopic } from './topics.ts';
 
-const usage = `npm run benchmark -- [--records N] [--brokers 1,3] [--replication-factor N] [--rounds N] [--rate N] [--sizes 100,1000] [--secured] [--ours-only]
-npm run benchmark -- --report [--minutes N] [--compare-with COMMIT]
+const usage = `npm run benchmark kafka -- [--records N] [--brokers 1,3] [--replication-factor N] [--rounds N] [--rate N] [--sizes 100,1000] [--secured] [--ours-only]
+npm run benchmark kafka -- --report [--minutes N] [--compare-with COMMIT]
 Runs Kafka's producer-perf (acks=all, idempotent) against these brokers and against Apache Kafka, alternating.
 --secured uses TLS and SCRAM. --rate limits the records per second, to measure latency. The replication factor defaults to the number of brokers, at most 3.
 --report measures everything and writes docs/operating/performance.md. It takes --minutes N (default: ${fullMinutes}), on an idle machine with Linux and 30 GB of disk space.
 It compares the ratios with the results in the commit --compare-with (default: HEAD).
-Needs Apache Kafka and other clients: npm run test:clients:install`;
+Needs Apache Kafka and other clients: npm run test:install`;
 
 const { values } = parseArgs({
   options: {

@@ -5,7 +5,7 @@ import { measureSearch } from './console-search.ts';
 import { findMeasuredProgram } from './program.ts';
 import { readProcessUsage } from './usage.ts';
 
-const usage = `node benchmarks/console.ts [--records N] [--compression CODEC] [--topics N] [--groups N]
+const usage = `npm run benchmark console -- [--records N] [--compression CODEC] [--topics N] [--groups N]
 Measures what the console needs from three brokers:
 - a search through 10 million records in 6 partitions, and the latency of another producer during the search. --records 0 omits it
 - the routes for lists, with 10,000 topics and 2,000 groups. --topics 0 omits them`;

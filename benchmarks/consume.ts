@@ -5,10 +5,10 @@ import { type ConsumedTopic, readAllRecords } from './consumer-load.ts';
 import { runProducerLoad } from './producer-load.ts';
 import { createTopic } from './topics.ts';
 
-const usage = `node benchmarks/consume.ts [--records N] [--size BYTES] [--rounds N]
+const usage = `npm run benchmark consume -- [--records N] [--size BYTES] [--rounds N]
 Reads topics with three partitions from the start, from one of these brokers and from Apache Kafka, alternating.
 Uses one connection, and fetches up to 1 MB per partition. The last round reads from the page cache, like all rounds of Kafka.
-Needs Apache Kafka and other clients: npm run test:clients:install`;
+Needs Apache Kafka and other clients: npm run test:install`;
 
 const { values } = parseArgs({
   options: { records: { type: 'string' }, size: { type: 'string' }, rounds: { type: 'string' }, help: { type: 'boolean' } },

@@ -3,11 +3,11 @@ import { thirdParty } from '../test/compatibility/clients/installed.ts';
 import { formatMemoryPerBroker, startApacheKafka } from './benchmarked-clusters.ts';
 import { type EmbeddedResult, isBundled, measureEmbeddedCluster } from './embedded-cluster.ts';
 
-const usage = `node benchmarks/embedded.ts [--brokers N] [--rounds N] [--kafka]
+const usage = `npm run benchmark embedded -- [--brokers N] [--rounds N] [--kafka]
 Measures the start time and idle memory of an embedded cluster, compared with a bare Node process. --kafka also measures
 Apache Kafka with the same number of brokers. Each round runs in its own process. Numbers are medians.
 Measures the published bundle if it exists (npm pack creates it), and the sources otherwise.
-To measure Apache Kafka, install it: npm run test:clients:install`;
+To measure Apache Kafka, install it: npm run test:install`;
 
 const { values } = parseArgs({
   options: { brokers: { type: 'string' }, rounds: { type: 'string' }, kafka: { type: 'boolean' }, help: { type: 'boolean' } },

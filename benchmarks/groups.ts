@@ -5,9 +5,9 @@ import { type BenchmarkedCluster, formatMemoryPerBroker, newClient, startApacheK
 import { GroupLoad, retryUntilSuccess } from './group-load.ts';
 import { readProcessUsage } from './usage.ts';
 
-const usage = `npm run benchmark:groups -- [--groups 1000] [--members 3] [--rate 10000] [--seconds 20] [--rounds 2] [--ours-only]
+const usage = `npm run benchmark groups -- [--groups 1000] [--members 3] [--rate 10000] [--seconds 20] [--rounds 2] [--ours-only]
 Measures classic groups on one broker, for this broker and for Apache Kafka, alternating. Each member has its own connection and sends
-heartbeats. OffsetCommit requests are sent at a fixed rate, without waiting for responses. Needs npm run test:clients:install.`;
+heartbeats. OffsetCommit requests are sent at a fixed rate, without waiting for responses. Needs npm run test:install.`;
 
 const { values } = parseArgs({
   options: {

@@ -9,7 +9,7 @@ import { EventReaders } from './event-readers.ts';
 import { findMeasuredProgram } from './program.ts';
 import { readProcessUsage } from './usage.ts';
 
-const usage = `node benchmarks/http-follow.ts [--readers N] [--rate N] [--seconds N]
+const usage = `npm run benchmark follow -- [--readers N] [--rate N] [--seconds N]
 Measures how one broker delivers the records of a topic to many clients with Server-Sent Events: by default 10 records of about 100 bytes per
 second to 1,000 readers, for 100 seconds. Then measures a bare node:http server that writes the same events.`;
 

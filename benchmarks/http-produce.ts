@@ -4,7 +4,7 @@ import { runHttpLoad } from './http-load.ts';
 import { findMeasuredProgram } from './program.ts';
 import { readProcessUsage } from './usage.ts';
 
-const usage = `node benchmarks/http-produce.ts [--connections N] [--seconds N]
+const usage = `npm run benchmark http -- [--connections N] [--seconds N]
 Measures POST /produce with one 100-byte message per request, over keep-alive connections with one request in flight each. Sends to the partition
 leader, and to another broker that forwards to it. Uses two brokers and one replica. Every response must be a 200 with a unique offset.`;
 

@@ -11,7 +11,7 @@ import { residentMegabytes } from '../test/support/memory.ts';
 import { newClient } from './benchmarked-clusters.ts';
 import type { MemoryLoad } from './memory-load.ts';
 
-const usage = `npm run benchmark:memory -- [--memory-mb 512] [--seconds 30] [--groups 10000] [--producers 20] [--unread 1000]
+const usage = `npm run benchmark memory -- [--memory-mb 512] [--seconds 30] [--groups 10000] [--producers 20] [--unread 1000]
 Starts one broker with memory.max.bytes. Producers send batches of 10 MB, connections request records without reading them, and /metrics is
 scraped. Prints the resident memory of the broker, and the latency of a small client that produces and consumes one record at a time.
 The exit code is 1 if the memory exceeds the limit or the p99 latency exceeds 1 s.`;

@@ -1,6 +1,13 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import {
+  benchmarkCommands,
+  campaignCommands,
+  findBenchmarkRule,
+  shortenedBenchmarks,
+  shortenedCampaigns,
+} from './compatibility/clients/short-runs.ts';
 import { generatedPages } from './documentation.ts';
 import { codeBlocksOf, hasShellCommands, listMarkdownFiles } from './support/pages.ts';
 import { runSuccessfully } from './support/processes.ts';
@@ -13,7 +20,7 @@ import {
   flagsOfScript,
   inlineCodeIn,
   invalidNpmCommands,
-  programOfScript,
+  npmScriptsIn,
 } from './support/shown-commands.ts';
 
 const root = join(import.meta.dirname, '..');
@@ -60,8 +67,8 @@ test('every link in the packaged documentation has a target in the package', asy
 
 /** Pages whose examples are all run by one test, each with the path of this test. */
 const testsOfPages: Readonly<Record<string, string>> = {
-  'README.md': 'test/end-to-end/readme.test.ts',
-  'docs/quickstart.md': 'test/end-to-end/readme.test.ts',
+  'README.md': 'test/end-to-end/readme.slow.test.ts',
+  'docs/quickstart.md': 'test/end-to-end/readme.slow.test.ts',
   'docs/clients.md': 'test/compatibility/clients/snippets.test.ts',
 };
 
@@ -115,62 +122,42 @@ test('every npm run command in the documentation uses an existing script with ex
   expect(wrong).toEqual([]);
 });
 
-/** npm scripts in the documentation, by the CI script or test that runs them. */
-const scriptsRunBy: Readonly<Record<string, readonly string[]>> = {
-  '.ci/run': [
-    'lint',
-    'types',
-    'test:package',
-    'test:slow',
-    'test:deployment',
-    'test:clients:quick',
-    'test:differential',
-    'test:streams',
-    'test:gateway',
-    'follow',
-    'simulate',
-    'simulate:raft',
-    'crash',
-    'chaos',
-    'fuzz',
-    'test:upgrade',
-    'test:graduate',
-  ],
-  'test/compatibility/clients/benchmarks.test.ts': [
-    'benchmark',
-    'benchmark:consume',
-    'benchmark:groups',
-    'benchmark:embedded',
-    'benchmark:validation',
-    'benchmark:partitions',
-    'benchmark:http',
-    'benchmark:follow',
-    'benchmark:workers',
-    'test:clients:install',
-  ],
-  'test/compatibility/clients/campaigns.test.ts': ['chaos:pause', 'crash-points', 'test:copy'],
-  'test/end-to-end/readme.test.ts': ['quickstart'],
-  'test/packaging/package/executable.test.ts': ['executable'],
-};
-/** npm scripts in the documentation that no test runs, with the reason. */
+/** npm scripts in the documentation that neither CI nor a test runs, with the reason. */
 const scriptsNotRun: Readonly<Record<string, string>> = {
-  'benchmark:follow': 'it takes minutes; test/campaigns/follow checks the same streams',
-  'benchmark:console': 'it takes minutes; test/end-to-end/console uses the same pages and searches',
+  benchmark: 'it only lists names; test/support/named-programs.process.test.ts checks that',
+  campaign: 'it only lists names; test/support/named-programs.process.test.ts checks that',
+  'campaign clients-long': 'it takes as long as all other campaigns of CI together',
+  'benchmark console': 'it takes minutes; test/end-to-end/console uses the same pages and searches',
   docs: 'it writes the pages in docs/reference, which the first test in this file checks',
+  executable: 'test/packaging/package/executable.test.ts calls it',
   format: 'it does the same as lint, and changes files',
-  'protocol:check': "it needs Kafka's message definitions; test/compatibility/protocol-check/compare.test.ts uses similar ones",
-  'test:clients': 'it runs the tests of test:clients:quick and more',
 };
 
 test('every npm script that the documentation mentions is run by a test or by CI', () => {
-  const named = new Set(documentationPages.flatMap((page) => [...read(page).matchAll(/\bnpm run ([\w:-]+)/g)].map(([, name]) => name!)));
-  const run = Object.entries(scriptsRunBy).flatMap(([path, names]) => {
-    const text = read(path);
-    const calls = (name: string) => new RegExp(`npm run ${name}(?![\\w:-])|'run', '${name}'|script: '${name}'`).test(text);
-    return names.filter((name) => calls(name) || text.includes(`${programOfScript(name)}'`));
-  });
+  const named = new Set(documentationPages.flatMap((page) => npmScriptsIn(read(page))));
+  const run = [
+    ...['.ci/run', 'test/end-to-end/readme.slow.test.ts'].flatMap((path) => npmScriptsIn(read(path))),
+    ...[...shortenedBenchmarks, ...shortenedCampaigns].map(({ script }) => script),
+  ];
 
   expect([...named].filter((name) => !run.includes(name) && !(name in scriptsNotRun))).toEqual([]);
+});
+
+test('every campaign that a test runs with shorter arguments is in docs/', () => {
+  expect(shortenedCampaigns.filter(({ script }) => !campaignCommands.some((command) => command.script === script))).toEqual([]);
+});
+
+test('every benchmark command in docs/internals/measurements.md has a rule that shortens it for a test', () => {
+  expect(benchmarkCommands.length).toBeGreaterThan(5);
+  for (const command of benchmarkCommands) {
+    const rule = findBenchmarkRule(command);
+    expect(rule, `no rule shortens ${command}`).toBeDefined();
+    const flags = [...command.matchAll(/--\S+ [\d,]+/g)].map(([flag]) => flag).filter((flag) => !flag.startsWith('--sizes'));
+    expect(
+      flags.filter((flag) => !rule!.shorter.some(([shown]) => shown.test(flag))),
+      command,
+    ).toEqual([]);
+  }
 });
 
 test('every file of this repository that the documentation runs with node or bash exists', () => {
@@ -219,7 +206,7 @@ test('every flag in the text of a documentation page belongs to a kafka-lite-clu
   const ours = flagsOfCommands();
   const unknown = documentationPages.flatMap((page) => {
     const text = read(page);
-    const scripts = [...text.matchAll(/\bnpm run ([\w:-]+)/g)].flatMap(([, name]) => [...flagsOfScript(name!)]);
+    const scripts = npmScriptsIn(text).flatMap((name) => [...flagsOfScript(name)]);
     const programs = [...text.matchAll(/\bnode ([\w/-]+\.ts)/g)].flatMap(([, path]) => [...flagsOfProgram(path!)]);
     const known = new Set([...ours, ...scripts, ...programs, ...Object.keys(thirdPartyFlags)]);
     const flags = inlineCodeIn(text)

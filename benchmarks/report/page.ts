@@ -100,8 +100,8 @@ export function renderPerformancePage(results: Results): string {
     '',
     '<!-- not run: it takes half an hour; benchmarks/report/*.test.ts test its parts -->',
     '```sh',
-    'npm run test:clients:install     # Apache Kafka and its tools, once',
-    'npm run benchmark -- --report',
+    'npm run test:install     # Apache Kafka and its tools, once',
+    'npm run benchmark kafka -- --report',
     '```',
     '',
   ].join('\n');

@@ -5,7 +5,7 @@ import { printMutantTable } from './mutant-table.ts';
 import { raftMutants } from './mutants.ts';
 import { plantMutant, runSeeds, runWorkerProcess } from './workers.ts';
 
-const usage = `npm run simulate:raft -- [options]
+const usage = `npm run campaign raft -- [options]
   --seeds N     run N seeds (default 2000)
   --from S      first seed (default 1)
   --seed S      run only seed S
@@ -67,7 +67,7 @@ function printResult({ committed, elections, failure, seed, steps, virtualMs }: 
   if (failure === undefined) return;
   console.log(failure);
   const fault = values.mutant === undefined ? '' : ` --mutant ${values.mutant}`;
-  console.log(`run it again: npm run simulate:raft -- --seed ${seed} --trace${fault}`);
+  console.log(`run it again: npm run campaign raft -- --seed ${seed} --trace${fault}`);
 }
 
 async function runManySeeds(seeds: number): Promise<number> {

@@ -14,7 +14,7 @@ export interface RaftMutant {
   readonly mutation?: Mutation;
 }
 
-/** Deliberate Raft bugs, by name. `npm run simulate:raft -- --mutants` must detect each of them. */
+/** Deliberate Raft bugs, by name. `npm run campaign raft -- --mutants` must detect each of them. */
 export const raftMutants: Readonly<Record<string, RaftMutant>> = {
   'vote-before-sync': {
     breaks: 'a replica responds to vote requests before its vote and epoch are on disk',

@@ -47,7 +47,7 @@ export async function runSeeds(
       });
       child.on('error', reject);
       child.on('exit', (code) => {
-        if (code !== 0 && code !== null) reject(new Error(`a simulate:raft worker process failed with exit code ${code}`));
+        if (code !== 0 && code !== null) reject(new Error(`a worker process of the Raft campaign failed with exit code ${code}`));
       });
       more();
     });

@@ -1,4 +1,4 @@
-/** Regression tests for failures that `npm run crash-points` has found, in their shortest form. */
+/** Regression tests for failures that `npm run campaign crash-points` has found, in their shortest form. */
 import { expect, test } from 'vitest';
 import { SeededRandom, SimulatedDisk } from '#platform';
 import { buildEndTransactionMarker, buildRecordBatch } from '#protocol';

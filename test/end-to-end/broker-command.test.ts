@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { Program, runMainInTerminal } from '#cli/testing.ts';
 import { freePorts, isFree } from '../support/ports.ts';
@@ -105,10 +105,12 @@ test('a broker ignores its own address in --peers and prints a note', async () =
 });
 
 /** An installed Node version that is too old to run TypeScript. */
-const oldNode = ['/usr/bin/node', '/usr/local/bin/node'].find((path) => {
-  const { status, stdout } = spawnSync(path, ['--version'], { encoding: 'utf8' });
-  return status === 0 && Number(/^v(\d+)/.exec(stdout)?.[1]) < 22;
-});
+const oldNode = process.env['PATH']!.split(delimiter)
+  .map((directory) => join(directory, 'node'))
+  .find((path) => {
+    const { status, stdout } = spawnSync(path, ['--version'], { encoding: 'utf8' });
+    return status === 0 && Number(/^v(\d+)/.exec(stdout)?.[1]) < 22;
+  });
 
 test.runIf(oldNode !== undefined)('with an old Node version, the command runs with the newer Node version from node_modules', async () => {
   const [port] = (await freePorts(1)) as [number];

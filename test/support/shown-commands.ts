@@ -2,10 +2,26 @@ import { existsSync, readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { type Command, CommanderError } from 'commander';
 import { createProgram } from '#cli/program.ts';
+import { benchmarks } from '../../benchmarks/benchmarks.ts';
+import { campaigns } from '../campaigns/campaigns.ts';
+import type { NamedPrograms } from './named-programs.ts';
 import { run } from './processes.ts';
 
 const root = join(import.meta.dirname, '..', '..');
-const npmScripts = (JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { scripts: Record<string, string> }).scripts;
+const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { scripts: Record<string, string> };
+const asScripts = (script: string, programs: NamedPrograms) =>
+  Object.entries(programs).map(([name, { command }]) => [`${script} ${name}`, `node ${command.join(' ')}`]);
+/** The commands of the npm scripts. Each campaign and each benchmark counts as a script, such as `campaign chaos`. */
+const npmScripts: Record<string, string> = {
+  ...scripts,
+  ...Object.fromEntries([...asScripts('campaign', campaigns), ...asScripts('benchmark', benchmarks)]),
+};
+const scriptName = '(?:campaign|benchmark) [a-z][a-z-]*|[\\w:-]+';
+
+/** Finds the scripts of the `npm run` commands in a text, such as `lint` and `campaign chaos`. */
+export function npmScriptsIn(text: string): string[] {
+  return [...text.matchAll(new RegExp(`\\bnpm run (${scriptName})`, 'g'))].map(([, name]) => name!);
+}
 
 /** Finds inline code in the text and tables of a Markdown page, without the backticks. Skips code blocks. */
 export function inlineCodeIn(text: string): string[] {
@@ -14,7 +30,7 @@ export function inlineCodeIn(text: string): string[] {
 
 /** Checks the `npm run` commands in a document. Returns an error for each command with an unknown script or flag. */
 export function invalidNpmCommands(text: string): string[] {
-  const calls = text.matchAll(/\bnpm run (?<name>[\w:-]+)(?: -- (?<args>[^`#|;&\n]*))?/g);
+  const calls = text.matchAll(new RegExp(`\\bnpm run (?<name>${scriptName})(?: -- (?<args>[^\`#|;&\n]*))?`, 'g'));
   return [...calls].flatMap(({ groups }) => {
     const { name = '', args = '' } = groups!;
     if (!(name in npmScripts)) return [`npm run ${name}: there is no such script`];
@@ -30,7 +46,7 @@ export function invalidNpmCommands(text: string): string[] {
  */
 export function expandNpmCommand(line: string): string {
   const command = line.replace(/ +#.*$/, '');
-  const [, name, args = ''] = /^npm (?:run )?((?<=run )[\w:-]+|start|test)(?: -- (.*))?$/.exec(command) ?? [];
+  const [, name, args = ''] = new RegExp(`^npm (?:run )?((?<=run )(?:${scriptName})|start|test)(?: -- (.*))?$`).exec(command) ?? [];
   if (name === undefined) return command;
   if (!(name in npmScripts)) throw new Error(`${line}: package.json has no script ${name}`);
   return `${npmScripts[name]!} ${args}`.trimEnd();
@@ -40,11 +56,6 @@ export function expandNpmCommand(line: string): string {
 export function runAsNpm(command: string, timeoutMs: number): ReturnType<typeof run> {
   const path = `${join(root, 'node_modules', '.bin')}${delimiter}${process.env['PATH']}`;
   return run('bash', ['-c', `exec ${command}`], { cwd: root, timeoutMs, env: { PATH: path } });
-}
-
-/** Returns the file that a script of package.json runs with Node or bash, or the script itself if it runs no file. */
-export function programOfScript(name: string): string {
-  return /\b(?:node|bash) (?:--\S+ )*(\S+)/.exec(npmScripts[name]!)?.[1] ?? npmScripts[name]!;
 }
 
 /** Returns the flags that the program of an npm script accepts. */

@@ -2,18 +2,19 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { skippedClients, thirdParty } from '../../compatibility/clients/installed.ts';
+import { missingPrograms, thirdParty } from '../../compatibility/clients/installed.ts';
+import { reportSkipped } from '../../support/ci-notes.ts';
 import { ChaosRun } from './campaign.ts';
 import { loadHistory } from './history.ts';
 import { formatCheckerResults, formatWorkloadSummary, runAllCheckers } from './verdict.ts';
 
-const usage = `usage: npm run chaos -- [--minutes 5] [--brokers 3] [--seed N] [--against kafka] [--keep] [--data DIR]
-       npm run chaos -- --check FILE
+const usage = `usage: npm run campaign chaos -- [--minutes 5] [--brokers 3] [--seed N] [--against kafka] [--keep] [--data DIR]
+       npm run campaign chaos -- --check FILE
 Injects faults into a cluster of processes while clients write and read, and then checks what the clients saw.
   --minutes N       duration of the faults, including the quiet time at the end (5)
   --brokers N       number of brokers, at least 3 (3)
   --seed N          seed for the faults and the written values; a run prints its seed
-  --against kafka   test Apache Kafka instead, as a control; needs npm run test:clients:install
+  --against kafka   test Apache Kafka instead, as a control; needs npm run test:install
   --keep            keep the history, the logs and the data even if the run passes
   --data DIR        directory for these files
   --check FILE      check a saved history`;
@@ -50,7 +51,7 @@ if (values.help) {
   console.error(usage);
   process.exitCode = 2;
 } else if (testedSystem === 'kafka' && thirdParty.kafkaTools === undefined) {
-  for (const line of skippedClients().filter((each) => each.includes('Kafka'))) console.error(line);
+  for (const line of missingPrograms().filter((each) => each.includes('Kafka'))) console.error(line);
   process.exitCode = 2;
 } else {
   // Some client libraries keep reconnecting to stopped brokers, which would keep this process alive. Exit explicitly.
@@ -61,7 +62,7 @@ async function runChaosTest(system: 'ours' | 'kafka'): Promise<number> {
   if (values.data !== undefined) mkdirSync(values.data, { recursive: true });
   const directory = values.data ?? mkdtempSync(join(tmpdir(), 'chaos-'));
   const flags = `--minutes ${durationMinutes} --brokers ${brokerCount} --seed ${seed}${system === 'kafka' ? ' --against kafka' : ''}`;
-  console.log(`npm run chaos -- ${flags}`);
+  console.log(`npm run campaign chaos -- ${flags}`);
   const campaign = new ChaosRun({
     minutes: durationMinutes,
     brokers: brokerCount,
@@ -99,6 +100,7 @@ async function runChaosTest(system: 'ours' | 'kafka'): Promise<number> {
       writeFileSync(join(directory, 'verdict.json'), `${JSON.stringify(result, null, 2)}\n`);
       console.log(`\n${report.name}, ${brokerCount} brokers, ${durationMinutes} minutes, seed ${seed}\n`);
       console.log(formatWorkloadSummary(report));
+      for (const kind of report.skippedFaults) reportSkipped(`the fault "${kind}", because only root on Linux may mount a small disk`);
       console.log(`\n${formatCheckerResults(verdict)}`);
       for (const problem of report.problems.slice(0, 50)) console.log(`problem: ${problem}`);
     }
@@ -109,6 +111,6 @@ async function runChaosTest(system: 'ours' | 'kafka'): Promise<number> {
     else rmSync(directory, { recursive: true, force: true });
   }
   if (interrupted !== undefined) return 130;
-  console.log(isRight ? '\npassed' : `\nFAILED. Run it again: npm run chaos -- ${flags}`);
+  console.log(isRight ? '\npassed' : `\nFAILED. Run it again: npm run campaign chaos -- ${flags}`);
   return isRight ? 0 : 1;
 }

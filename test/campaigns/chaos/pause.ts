@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { SeededRandom } from '#platform';
-import { skippedClients, thirdParty } from '../../compatibility/clients/installed.ts';
+import { missingPrograms, thirdParty } from '../../compatibility/clients/installed.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { ChaosCluster } from './cluster.ts';
 import { waitUntilInSync } from './final-reading.ts';
@@ -11,12 +11,12 @@ import { type MeasuredClient, startClients } from './pause-clients.ts';
 import { longestPause, summarize } from './pauses.ts';
 import { sleep } from './workload/context.ts';
 
-const usage = `usage: npm run chaos:pause -- [--kills 100] [--seed N] [--against kafka] [--most MS]
+const usage = `usage: npm run campaign pause -- [--kills 100] [--seed N] [--against kafka] [--most MS]
 Repeatedly kills one of three brokers with kill -9, under load with default settings. Measures how long each client waits for its next
 acknowledgement with acks=all. Restarts the broker, and waits until all replicas are in sync before the next kill.
   --kills N         number of kills (100)
   --seed N          seed for the targets and times of the kills
-  --against kafka   test Apache Kafka instead; needs npm run test:clients:install
+  --against kafka   test Apache Kafka instead; needs npm run test:install
   --most MS         fail if the p99 of any client is higher (3000; no limit for Kafka)`;
 
 const topicName = 'pause';
@@ -53,7 +53,7 @@ if (
   console.log(usage);
   process.exitCode = values.help ? 0 : 2;
 } else if (testedSystem === 'kafka' && thirdParty.kafkaTools === undefined) {
-  for (const line of skippedClients().filter((each) => each.includes('Kafka'))) console.error(line);
+  for (const line of missingPrograms().filter((each) => each.includes('Kafka'))) console.error(line);
   process.exitCode = 2;
 } else {
   // Some client libraries keep reconnecting to stopped brokers, which would keep this process alive. Exit explicitly.

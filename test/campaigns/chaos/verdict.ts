@@ -31,7 +31,6 @@ export function formatWorkloadSummary({
   faults,
   exitedBrokers: exited,
   recoveryMs: healedMs,
-  skippedFaults,
   loggedErrors,
 }: ChaosRunReport): string {
   const producers = producerKinds
@@ -44,7 +43,6 @@ export function formatWorkloadSummary({
     formatTable([['producer', 'acknowledged', 'rejected', 'unknown'], ...rows]),
     `${history.total().read} records read, most of them several times`,
     `faults: ${done.join(', ')}`,
-    ...skippedFaults.map((kind) => `skipped: ${kind}, because only root on Linux may mount a small disk`),
     `longest time without an acknowledgement in any partition: ${(Math.max(0, ...gaps) / 1000).toFixed(1)} s`,
     `all replicas in sync ${healedMs === undefined ? 'never' : `${(healedMs / 1000).toFixed(1)} s`} after the last fault and the quiet time`,
     `brokers that exited unexpectedly: ${exited.length === 0 ? 'none' : exited.join(', ')}; error lines in their logs: ${loggedErrors}`,

@@ -7,7 +7,7 @@ import { type CrashPointsResult, checkCrashPoints, crashPoints, type FailedState
 import { recordRandomRun } from './script.ts';
 import { OperationDescriber } from './trace.ts';
 
-const usage = `npm run crash-points -- [options]
+const usage = `npm run campaign crash-points -- [options]
   --seeds N   record and check N runs (default 5)
   --from S    first seed (default 1)
   --every N   check only every N-th state (default 30; 1 checks all)
@@ -87,7 +87,7 @@ async function checkAll(): Promise<number> {
     `${states} states, ${checked} checked in ${seconds} s; recovery rejected a log with garbage in ${refused}; failed: ${wrong.length}`,
   );
   for (const { seed, number: state, label, what } of wrong.slice(0, 20)) {
-    console.log(`\n${label}:\n  ${what}\n  run it again: npm run crash-points -- --seed ${seed} --state ${state}`);
+    console.log(`\n${label}:\n  ${what}\n  run it again: npm run campaign crash-points -- --seed ${seed} --state ${state}`);
   }
   return wrong.length === 0 ? 0 : 1;
 }

@@ -1,7 +1,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { skippedClients, thirdParty } from '../../compatibility/clients/installed.ts';
+import { missingPrograms, thirdParty } from '../../compatibility/clients/installed.ts';
 import { KafkaTools } from '../../compatibility/clients/kafka-tools.ts';
 
 /** File types that kafka-dump-log can read. */
@@ -70,7 +70,7 @@ if (import.meta.main) {
     process.exit(2);
   }
   if (thirdParty.kafkaTools === undefined) {
-    console.error(skippedClients().join('\n'));
+    console.error(missingPrograms().join('\n'));
     process.exit(1);
   }
   const tools = new KafkaTools();

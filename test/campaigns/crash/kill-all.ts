@@ -1,11 +1,12 @@
 import { parseArgs } from 'node:util';
-import { skippedClients, thirdParty } from '../../compatibility/clients/installed.ts';
+import { thirdParty } from '../../compatibility/clients/installed.ts';
 import { KafkaTools } from '../../compatibility/clients/kafka-tools.ts';
+import { reportSkipped } from '../../support/ci-notes.ts';
 import { runCampaign } from './campaign.ts';
 import { checkFiles } from './check-files.ts';
 import { runCompacted } from './compacted.ts';
 
-const usage = `usage: npm run crash -- [--rounds 50] [--seed N] [--data DIR] [--compacted]
+const usage = `usage: npm run campaign crash -- [--rounds 50] [--seed N] [--data DIR] [--compacted]
 Repeatedly kills three brokers at once with kill -9, at random moments under load, with the same data. After each restart every acknowledged
 record must exist once and in order. At the end Kafka's dump-log checks every file, if Kafka's tools are installed.
   --rounds N   number of kills (50)
@@ -55,7 +56,7 @@ const { cluster, acknowledged, acknowledgedToKafka, unknown, topics } = report;
 const problems = [...report.problems];
 
 if (thirdParty.kafkaTools === undefined) {
-  for (const line of skippedClients().filter((line) => line.includes('Kafka'))) console.log(line);
+  reportSkipped("Apache Kafka's producer and dump-log. Run npm run test:install.");
 } else if (problems.length === 0) {
   const tools = new KafkaTools();
   for (const id of cluster.ids) {
@@ -74,7 +75,7 @@ console.log(
 if (problems.length > 0) {
   for (const problem of problems.slice(0, 100)) console.error(problem);
   console.error(
-    `${problems.length} problems. Run it again: npm run crash -- --rounds ${rounds} --seed ${seed}. The data is in ${cluster.directory}`,
+    `${problems.length} problems. Run it again: npm run campaign crash -- --rounds ${rounds} --seed ${seed}. The data is in ${cluster.directory}`,
   );
   process.exitCode = 1;
 } else {

@@ -5,7 +5,7 @@ import { type Browser, chromium } from 'playwright-core';
 import { documentedCode, type Follower } from './followers.ts';
 import { ReceivedRecords } from './received-records.ts';
 
-const chromiumPath = '/usr/bin/chromium';
+const chromiumPath = process.env['CHROMIUM'] ?? '/usr/bin/chromium';
 /** The browser must not connect to anything but the brokers and the page. */
 const chromiumArguments = ['--no-sandbox', '--disable-quic', '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost'];
 

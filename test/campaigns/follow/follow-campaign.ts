@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
+import { reportSkipped } from '../../support/ci-notes.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { freePorts } from '../../support/ports.ts';
 import { until } from '../../support/until.ts';
@@ -49,6 +50,7 @@ export async function runFollowCampaign({
     const brokers = cluster.ids.map((id) => cluster.url(id));
     followers.push(followWithFetch(brokers), followWithCurl(brokers));
     if (hasChromium) followers.push(await followWithBrowser(brokers, pagePort));
+    else reportSkipped('EventSource in Chromium. Run npm run test:install.');
     writer = await SteadyWriter.start({ ports: cluster.ids.map((id) => cluster.port(id)), topic: 'orders', rate });
     const startedAt = performance.now();
     await sleep(quietMs);

@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util';
 import { runFollowCampaign } from './follow-campaign.ts';
 
-const usage = `usage: npm run follow -- [--rate 5000] [--quiet-seconds 10]
+const usage = `usage: npm run campaign follow -- [--rate 5000] [--quiet-seconds 10]
 Follows a topic with six partitions over HTTP while each of three brokers is killed once: with EventSource in Chromium, with fetch and with curl.
 Fails if a client misses a record, or gets one twice or out of order.
   --rate N           written records per second (5000)

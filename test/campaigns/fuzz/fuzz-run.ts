@@ -130,7 +130,7 @@ export class FuzzRun {
     print(`FAILURE: ${what.slice(0, 2_000)}`);
     for (const request of suspects.slice(-maxDescribedRequests)) print(`  ${describeRequest(request).slice(0, maxDescriptionLength)}`);
     if (suspects.length > maxDescribedRequests) print(`  and ${suspects.length - maxDescribedRequests} earlier requests`);
-    print(`  npm run fuzz -- --replay ${path}`);
+    print(`  npm run campaign fuzz -- --replay ${path}`);
   }
 
   /**

@@ -7,8 +7,8 @@ import { FuzzCluster } from './fuzz-cluster.ts';
 import { FuzzRun } from './fuzz-run.ts';
 import { describeRequest } from './request.ts';
 
-const usage = `usage: npm run fuzz -- [--minutes 10] [--seed N] [--from N] [--shrink-minutes 2]
-       npm run fuzz -- --replay FILE
+const usage = `usage: npm run campaign fuzz -- [--minutes 10] [--seed N] [--from N] [--shrink-minutes 2]
+       npm run campaign fuzz -- --replay FILE
 Sends hostile requests to clusters of three brokers under load, and reports what no client may be able to cause.
   --minutes N          how long to send requests (10)
   --seed N             seed of the requests; a run prints its seed
@@ -39,7 +39,7 @@ else if (!(minutes > 0) || !(shrinkMinutes >= 0) || !Number.isSafeInteger(seed) 
 } else process.exit(await fuzz());
 
 async function fuzz(): Promise<number> {
-  console.log(`npm run fuzz -- --minutes ${minutes} --seed ${seed}${from === 0 ? '' : ` --from ${from}`}`);
+  console.log(`npm run campaign fuzz -- --minutes ${minutes} --seed ${seed}${from === 0 ? '' : ` --from ${from}`}`);
   const directory = mkdtempSync(join(tmpdir(), 'fuzz-'));
   const run = new FuzzRun({ seed, from, minutes, shrinkMinutes, directory, print: (line) => console.log(line) });
   onInterrupt(() => run.abort());

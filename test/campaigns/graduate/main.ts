@@ -1,10 +1,10 @@
 import { parseArgs } from 'node:util';
-import { skippedClients, thirdParty } from '../../compatibility/clients/installed.ts';
+import { missingPrograms, thirdParty } from '../../compatibility/clients/installed.ts';
 import { runRounds } from './rounds.ts';
 
-const usage = `usage: npm run test:graduate -- [--rounds 10] [--load-ms 3000] [--seed N] [--only open|secure] [--brokers 3]
+const usage = `usage: npm run campaign graduate -- [--rounds 10] [--load-ms 3000] [--seed N] [--only open|secure] [--brokers 3]
 Moves a cluster under load to Apache Kafka and back. Half of the rounds use a cluster with TLS, logins and ACLs. Needs Java and
-npm run test:clients:install.
+npm run test:install.
   --rounds N     number of moves to Apache Kafka and back (10)
   --load-ms N    load before each move (3000)
   --seed N       decides what is written, and which stops are kills
@@ -26,7 +26,7 @@ if (values.help) {
   process.exit(0);
 }
 if (thirdParty.kafkaTools === undefined) {
-  for (const line of skippedClients().filter((each) => each.includes('Kafka'))) console.error(line);
+  for (const line of missingPrograms().filter((each) => each.includes('Kafka'))) console.error(line);
   process.exit(2);
 }
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(1));

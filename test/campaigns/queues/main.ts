@@ -3,10 +3,10 @@ import { startApacheKafka, startLiteCluster } from '../../../benchmarks/benchmar
 import { readProcessUsage } from '../../../benchmarks/usage.ts';
 import { runQueue } from './run-queue.ts';
 
-const usage = `usage: npm run test:queues -- [--records 1000000] [--consumers 20] [--partitions 4] [--kafka] [--calm]
+const usage = `usage: npm run campaign queues -- [--records 1000000] [--consumers 20] [--partitions 4] [--kafka] [--calm]
 Sends records through a share group whose consumers release, reject and crash at random. Fails if a record is lost, delivered after it was
 completed, or completed twice.
-  --kafka  also measure Apache Kafka; needs npm run test:clients:install
+  --kafka  also measure Apache Kafka; needs npm run test:install
   --calm   consumers accept all records and never crash`;
 
 const { values } = parseArgs({

@@ -8,7 +8,7 @@ import { runUpgrade, type Version } from './rolling-upgrade.ts';
 const oldest = 'd078fb4';
 /** The first version with share groups and share.version, without which they are rejected. They are in use during the upgrade. */
 const withShareGroups = '7d92de15';
-const usage = `usage: npm run test:upgrade -- [--from COMMIT,...] [--load-ms 2000] [--seed N] [--most MS]
+const usage = `usage: npm run campaign upgrade -- [--from COMMIT,...] [--load-ms 2000] [--seed N] [--most MS]
 Starts a cluster of an earlier version, packed from its commit, upgrades one broker at a time to this checkout under load, and goes back the same way.
 Producers, transactions, a consumer group and a share group run during the upgrades. No record may be lost, written twice or left out.
   --from COMMIT,...  earlier versions, upgraded in this order (first ${oldest}, then another cluster with ${withShareGroups})

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createClient } from '#http/client/index.ts';
 import { until } from '../../support/until.ts';
 import { type ClusterUnderTest, startClusterUnderTest } from './cluster-under-test.ts';
-import { areClientTestsWanted, thirdParty } from './installed.ts';
+import { thirdParty } from './installed.ts';
 import { KafkaTools } from './kafka-tools.ts';
 import { javaProgram, onlyInstalled, pythonProgram } from './programs.ts';
 
@@ -12,7 +12,7 @@ const programs = onlyInstalled([
   javaProgram('Java', 'MetricsProgram'),
   pythonProgram('confluent-kafka (librdkafka)', 'confluent_metrics.py'),
 ]);
-const canRun = areClientTestsWanted && thirdParty.kafkaTools !== undefined && process.env['CLIENTS_BOOTSTRAP'] === undefined;
+const canRun = thirdParty.kafkaTools !== undefined && process.env['CLIENTS_BOOTSTRAP'] === undefined;
 
 describe.runIf(canRun)('client metrics', () => {
   let cluster: ClusterUnderTest;

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Program, runMain } from '#cli/testing.ts';
-import { areClientTestsWanted, thirdParty } from './installed.ts';
+import { thirdParty } from './installed.ts';
 
 const launcher = fileURLToPath(new URL('../../../kafka-lite-cluster', import.meta.url));
 
-describe.runIf(areClientTestsWanted)('shell completion', { timeout: 60_000 }, () => {
+describe('shell completion', { timeout: 60_000 }, () => {
   let broker: Program;
   let directory: string;
   let env: NodeJS.ProcessEnv;
@@ -86,12 +86,14 @@ describe.runIf(areClientTestsWanted)('shell completion', { timeout: 60_000 }, ()
   ])('completion in zsh, with the script $how', ({ read }) => {
     let zsh: Program;
 
+    // biome-ignore lint/suspicious/noDuplicateTestHooks: Biome does not see that describe.runIf().each() opens a suite
     beforeAll(async () => {
       zsh = new Program('script', ['-qec', 'exec zsh -f -i', '/dev/null'], { env, cwd: directory });
       // The terminal echoes the input, so the input must not contain the text that the test waits for.
       zsh.type(`unsetopt zle_bracketed_paste 2>/dev/null; PS1='> '; ${read}; print REA''DY\n`);
       await zsh.until('READY');
     });
+    // biome-ignore lint/suspicious/noDuplicateTestHooks: as above
     afterAll(async () => {
       zsh?.signal('SIGKILL');
       await zsh?.ended;

@@ -5,7 +5,7 @@ import kafkajs from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { until } from '../../support/until.ts';
 import { type ClusterUnderTest, startClusterUnderTest } from './cluster-under-test.ts';
-import { areClientTestsWanted, thirdParty } from './installed.ts';
+import { thirdParty } from './installed.ts';
 import { KafkaTools } from './kafka-tools.ts';
 
 const partitions = 3;
@@ -13,7 +13,7 @@ const partitions = 3;
 const recordsPerPartition = 20;
 const firstTimestamp = Date.parse('2026-01-01T00:00:00Z');
 
-describe.runIf(areClientTestsWanted && thirdParty.kafkaTools !== undefined)('kafka-consumer-groups with our brokers', () => {
+describe.runIf(thirdParty.kafkaTools !== undefined)('kafka-consumer-groups with our brokers', () => {
   let cluster: ClusterUnderTest;
   let tools: KafkaTools;
   let kafka: kafkajs.Kafka;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 const cacheDirectory = join(import.meta.dirname, '.cache');
 
-/** The paths of third-party programs, if they are installed. `npm run test:clients:install` installs missing ones. */
+/** The paths of third-party programs, if they are installed. `npm run test:install` installs missing ones. */
 export const thirdParty = {
   kcat: findOnPath('kcat'),
   kafkaTools: existsSync(join(cacheDirectory, 'java', '.installed')) ? join(cacheDirectory, 'java') : undefined,
@@ -21,18 +21,6 @@ export const thirdParty = {
   fish: findOnPath('fish'),
   prometheus: findOnPath('prometheus') ?? pathIfExists(join(cacheDirectory, 'prometheus', 'usr', 'bin', 'prometheus')),
 } as const;
-
-/** True for `npm run test:clients`. Tests with this condition take minutes, so `npm test` skips them. */
-export const areClientTestsWanted = ['quick', 'all', 'long'].includes(process.env['CLIENTS'] ?? '');
-
-/**
- * True for `npm run test:clients`, but not for `npm run test:clients:quick`. Tests with this condition kill brokers while each client runs,
- * or compare our brokers with Apache Kafka. They take half of the total time.
- */
-export const areThoroughTestsWanted = ['all', 'long'].includes(process.env['CLIENTS'] ?? '');
-
-/** True for `npm run test:clients:long`. Each test with this condition takes a minute. */
-export const areLongTestsWanted = process.env['CLIENTS'] === 'long';
 
 export type ThirdPartyProgram = keyof typeof thirdParty;
 
@@ -53,16 +41,10 @@ const programDescriptions: Record<ThirdPartyProgram, string> = {
   prometheus: 'Prometheus and promtool',
 };
 
-/** Lists the third-party programs that this test run does not use, with the commands that install or test them. */
-export function skippedClients(): string[] {
-  const all = Object.keys(thirdParty) as ThirdPartyProgram[];
-  const missing = all.filter((name) => thirdParty[name] === undefined);
-  const lines = missing.map((name) => `skipped: ${programDescriptions[name]}. To install it: npm run test:clients:install`);
-  if (!areClientTestsWanted && missing.length < all.length) {
-    const installed = all.filter((name) => thirdParty[name] !== undefined).map((name) => programDescriptions[name]);
-    lines.push(`skipped, though installed: ${installed.join(', ')}. To run these tests: npm run test:clients`);
-  }
-  return lines;
+/** Returns a line for each third-party program that is not installed, with the command that installs it. */
+export function missingPrograms(): string[] {
+  const missing = (Object.keys(thirdParty) as ThirdPartyProgram[]).filter((name) => thirdParty[name] === undefined);
+  return missing.map((name) => `not installed: ${programDescriptions[name]}. Run npm run test:install.`);
 }
 
 function pathIfExists(path: string): string | undefined {

@@ -3,13 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { runSuccessfully } from '../../support/processes.ts';
-import { areClientTestsWanted } from './installed.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 
 // The module loader of Jest does not support TypeScript, so this test must build and install the package.
-// test/end-to-end/examples.test.ts runs the same example faster, but without Jest.
-test.skipIf(!areClientTestsWanted)('the documented example for Jest passes', { timeout: 300_000 }, async () => {
+// test/end-to-end/examples.slow.test.ts runs the same example faster, but without Jest.
+test('the documented example for Jest passes', { timeout: 300_000 }, async () => {
   const directory = mkdtempSync(join(tmpdir(), 'jest-'));
   try {
     cpSync(join(root, 'examples', 'jest'), directory, { recursive: true });

@@ -7,7 +7,7 @@ import { batchesIn, buildEndTransactionMarker, buildRecordBatch, type LogRecord,
 import { defaultLogConfig, type LogConfig, LogDirectory, type PartitionLog } from '#storage';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { KafkaProcesses } from '../../support/kafka-processes.ts';
-import { areClientTestsWanted, thirdParty } from './installed.ts';
+import { thirdParty } from './installed.ts';
 import { KafkaTools } from './kafka-tools.ts';
 
 const config: LogConfig = {
@@ -23,7 +23,7 @@ const topicConfigs = { 'cleanup.policy': 'compact', 'min.cleanable.dirty.ratio':
  * Compares log compaction with Apache Kafka. The log contains updates and tombstones, some of them in committed or aborted transactions.
  * One copy is compacted by our code and then opened by Apache Kafka; the other one is compacted by Apache Kafka.
  */
-describe.runIf(areClientTestsWanted && thirdParty.kafkaTools !== undefined)('reading our compacted logs with Apache Kafka', () => {
+describe.runIf(thirdParty.kafkaTools !== undefined)('reading our compacted logs with Apache Kafka', () => {
   let kafka: KafkaProcesses;
   let client: KafkaClient;
   let tools: KafkaTools;

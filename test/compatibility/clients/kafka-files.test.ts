@@ -5,7 +5,7 @@ import { buildRecordBatch, type Codec } from '#protocol';
 import { checkFiles } from '../../campaigns/crash/check-files.ts';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
-import { areClientTestsWanted, thirdParty } from './installed.ts';
+import { thirdParty } from './installed.ts';
 import { KafkaTools } from './kafka-tools.ts';
 
 const codecs: readonly Codec[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
@@ -16,7 +16,7 @@ const settings = [
   'super.users=User:ANONYMOUS',
 ].flatMap((setting) => ['--config', setting]);
 
-describe.runIf(areClientTestsWanted && thirdParty.kafkaTools !== undefined)('reading the files of our brokers with kafka-dump-log', () => {
+describe.runIf(thirdParty.kafkaTools !== undefined)('reading the files of our brokers with kafka-dump-log', () => {
   let tools: KafkaTools;
   let cluster: BrokerProcesses;
 

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import kafkajs from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type ClusterUnderTest, startClusterUnderTest } from './cluster-under-test.ts';
-import { areClientTestsWanted, thirdParty } from './installed.ts';
+import { thirdParty } from './installed.ts';
 import { type KafkaToolName, KafkaTools } from './kafka-tools.ts';
 
-describe.runIf(areClientTestsWanted && thirdParty.kafkaTools !== undefined)("Kafka's command line tools with our brokers", () => {
+describe.runIf(thirdParty.kafkaTools !== undefined)("Kafka's command line tools with our brokers", () => {
   let cluster: ClusterUnderTest;
   let tools: KafkaTools;
   let directory: string;

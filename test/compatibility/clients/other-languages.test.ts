@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { runSuccessfully } from '../../support/processes.ts';
 import { type ClusterUnderTest, startClusterUnderTest } from './cluster-under-test.ts';
-import { areClientTestsWanted, thirdParty } from './installed.ts';
+import { thirdParty } from './installed.ts';
 import { goProgram, onlyInstalled, pythonProgram } from './programs.ts';
 
 /** Each client writes to all partitions of a topic on three brokers and reads its records back. */
@@ -17,7 +17,7 @@ const programs = onlyInstalled([
   goProgram('sarama', 'sarama'),
 ]);
 
-describe.runIf(areClientTestsWanted)('writing and reading with clients in other languages', () => {
+describe('writing and reading with clients in other languages', () => {
   let cluster: ClusterUnderTest;
   let reader: KafkaClient;
   beforeAll(async () => {

@@ -6,7 +6,7 @@ import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { codeBlocksOf } from '../../support/pages.ts';
 import { isFree } from '../../support/ports.ts';
 import { until } from '../../support/until.ts';
-import { areClientTestsWanted, thirdParty } from './installed.ts';
+import { thirdParty } from './installed.ts';
 import { KafkaTools } from './kafka-tools.ts';
 import { defaultPort, PrometheusProcess, promtool, type Series } from './prometheus/prometheus-process.ts';
 import { publicAlerts, publicQueries } from './prometheus/public-queries.ts';
@@ -27,7 +27,7 @@ const knownLintErrors = [
   'nodejs_active_resources_total non-counter metrics should not have "_total" suffix',
 ];
 
-describe.runIf(areClientTestsWanted && thirdParty.prometheus !== undefined)('scraping our brokers with Prometheus', () => {
+describe.runIf(thirdParty.prometheus !== undefined)('scraping our brokers with Prometheus', () => {
   const command = thirdParty.prometheus!;
   let brokers: BrokerProcesses;
   let prometheus: PrometheusProcess;

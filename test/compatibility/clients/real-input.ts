@@ -7,11 +7,11 @@ import { parseArgs } from 'node:util';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { runSuccessfully } from '../../support/processes.ts';
-import { skippedClients, thirdParty } from './installed.ts';
+import { missingPrograms, thirdParty } from './installed.ts';
 import { KafkaTools } from './kafka-tools.ts';
 import { gatherText } from './local-text.ts';
 
-const usage = `usage: npm run test:real-input -- [--megabytes 110] [--records 2000000]
+const usage = `usage: npm run campaign real-input -- [--megabytes 110] [--records 2000000]
 Sends text files of this machine through three brokers. Writes them with kcat -P -l and each codec to three partitions, reads them back with
 kcat -C, and compares checksums and some offsets over HTTP. Then runs Kafka's producer-perf with idempotence and acks=all.
   --megabytes N  amount of text (110)
@@ -33,7 +33,7 @@ if (!(megabytes > 0) || !(records >= 0)) {
   process.exit(2);
 }
 if (thirdParty.kcat === undefined || (records > 0 && thirdParty.kafkaTools === undefined)) {
-  console.error(skippedClients().join('\n'));
+  console.error(missingPrograms().join('\n'));
   process.exit(1);
 }
 

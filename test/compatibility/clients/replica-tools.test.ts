@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
-import { areClientTestsWanted, thirdParty } from './installed.ts';
+import { thirdParty } from './installed.ts';
 import { KafkaTools } from './kafka-tools.ts';
 
 /** A line in the output of `kafka-topics --describe`. */
@@ -15,7 +15,7 @@ interface DescribedPartition {
   readonly elr: readonly number[];
 }
 
-describe.runIf(areClientTestsWanted && thirdParty.kafkaTools !== undefined)(
+describe.runIf(thirdParty.kafkaTools !== undefined)(
   "kafka-topics, kafka-reassign-partitions and kafka-leader-election, Apache Kafka's tools for replicas",
   () => {
     let brokers: BrokerProcesses;

@@ -7,10 +7,10 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { collectOutput } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
-import { areClientTestsWanted, thirdParty } from './installed.ts';
+import { thirdParty } from './installed.ts';
 import { type KafkaToolName, KafkaTools, spawnKafkaTool } from './kafka-tools.ts';
 
-describe.runIf(areClientTestsWanted && thirdParty.kafkaTools !== undefined)("replicated topics with Apache Kafka's tools", () => {
+describe.runIf(thirdParty.kafkaTools !== undefined)("replicated topics with Apache Kafka's tools", () => {
   let brokers: BrokerProcesses;
   let tools: KafkaTools;
   let directory: string;

@@ -7,7 +7,7 @@ import { KafkaClient } from '../../support/kafka-client.ts';
 import { collectOutput, run } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
 import { type ClusterUnderTest, startClusterUnderTest } from './cluster-under-test.ts';
-import { areClientTestsWanted, thirdParty } from './installed.ts';
+import { thirdParty } from './installed.ts';
 import { javaProgram, onlyInstalled } from './programs.ts';
 
 const partitions = 3;
@@ -28,7 +28,7 @@ interface ShareGroupMember {
   errors(): string;
 }
 
-describe.runIf(areClientTestsWanted)('share groups', () => {
+describe('share groups', () => {
   let cluster: ClusterUnderTest;
   const members: ShareGroupMember[] = [];
   beforeAll(async () => {

@@ -6,7 +6,7 @@ import { partitionForRecordKey } from '#client';
 import { codeBlocksOf } from '../../support/pages.ts';
 import { run, runSuccessfully } from '../../support/processes.ts';
 import { type ClusterUnderTest, startClusterUnderTest } from './cluster-under-test.ts';
-import { areClientTestsWanted, thirdParty } from './installed.ts';
+import { thirdParty } from './installed.ts';
 import { mainClasses } from './kafka-tools.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
@@ -38,7 +38,7 @@ const scripts = {
   'kafka-configs.sh': mainClasses.configs,
 };
 
-describe.runIf(areClientTestsWanted)('the programs in docs/clients.md', () => {
+describe('the programs in docs/clients.md', () => {
   let cluster: ClusterUnderTest;
   let directory: string;
 
@@ -100,7 +100,7 @@ describe.runIf(areClientTestsWanted)('the programs in docs/clients.md', () => {
     async ({ language, code, heading }, { skip }) => {
       // The programs must run in the order of the page, because the first one creates the topic.
       const found = commandFor(language, code.replaceAll('localhost:8080', cluster.bootstrap.split(',')[0]!));
-      if (found === undefined) return skip('a dependency is not installed: npm run test:clients:install');
+      if (found === undefined) return skip('a dependency is not installed: npm run test:install');
 
       const printed = await runSuccessfully(found.command, found.args, {
         timeoutMs: 90_000,
@@ -127,7 +127,7 @@ describe.runIf(areClientTestsWanted)('the programs in docs/clients.md', () => {
       async ({ language, code }, { skip }) => {
         const onTopic = code.replaceAll(/(['"])orders\1/g, `$1${topic}$1`).replaceAll('localhost:8080', cluster.bootstrap.split(',')[0]!);
         const found = commandFor(language, onTopic);
-        if (found === undefined) return skip('a dependency is not installed: npm run test:clients:install');
+        if (found === undefined) return skip('a dependency is not installed: npm run test:install');
 
         const printed = await runSuccessfully(found.command, found.args, {
           timeoutMs: 90_000,
@@ -164,7 +164,7 @@ describe.runIf(areClientTestsWanted)('the programs in docs/clients.md', () => {
     { timeout: 120_000 },
     async (suite, { skip }) => {
       const found = suiteFor(suite.language, suite.code);
-      if (found === undefined) return skip('a dependency is not installed: npm run test:clients:install');
+      if (found === undefined) return skip('a dependency is not installed: npm run test:install');
       const env = { PATH: `${join(directory, 'bin')}:${process.env['PATH']}` };
 
       const { stdout, stderr } = await run(found.command, found.args, { timeoutMs: 90_000, cwd: found.cwd, env });

@@ -17,9 +17,8 @@ import { topicCases } from './cases/topics.ts';
 import { transactionCases } from './cases/transactions.ts';
 import { runCases } from './run-cases.ts';
 import { Side } from './side.ts';
-import { isWanted } from './wanted.ts';
 
-describe.runIf(isWanted && thirdParty.kafkaTools !== undefined)('comparing the responses of our broker and of Apache Kafka', () => {
+describe.runIf(thirdParty.kafkaTools !== undefined)('comparing the responses of our broker and of Apache Kafka', () => {
   let both: BrokerPair;
   beforeAll(async () => {
     both = await BrokerPair.start();

@@ -8,7 +8,6 @@ import { delegationTokenCases, quotaCases, scramCases } from './cases/users-and-
 import { runCases } from './run-cases.ts';
 import { securityToolCommands } from './security-tool-commands.ts';
 import type { ToolCommand } from './tool-commands.ts';
-import { isWanted } from './wanted.ts';
 
 /** Settings of a broker with an authorizer that allows everything to clients without a login. */
 const settings = {
@@ -16,7 +15,7 @@ const settings = {
   'super.users': 'User:ANONYMOUS',
 };
 
-describe.runIf(isWanted && thirdParty.kafkaTools !== undefined)('comparing our broker and Apache Kafka with an authorizer', () => {
+describe.runIf(thirdParty.kafkaTools !== undefined)('comparing our broker and Apache Kafka with an authorizer', () => {
   let both: BrokerPair;
   let tools: KafkaTools;
   beforeAll(async () => {

@@ -3,9 +3,8 @@ import { thirdParty } from '../clients/installed.ts';
 import { KafkaTools } from '../clients/kafka-tools.ts';
 import { BrokerPair } from './brokers.ts';
 import { type ToolCommand, toolCommands } from './tool-commands.ts';
-import { isWanted } from './wanted.ts';
 
-describe.runIf(isWanted && thirdParty.kafkaTools !== undefined)("exit codes of Kafka's tools on our broker and on Apache Kafka", () => {
+describe.runIf(thirdParty.kafkaTools !== undefined)("exit codes of Kafka's tools on our broker and on Apache Kafka", () => {
   let both: BrokerPair;
   let tools: KafkaTools;
   beforeAll(async () => {

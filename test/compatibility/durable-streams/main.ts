@@ -1,5 +1,5 @@
 /**
- * Runs the conformance suite of Durable Streams (`npm run test:streams`) against a new broker, or against the server in the first argument,
+ * Runs the conformance suite of Durable Streams (`npm run campaign durable-streams`) against a new broker, or against the server in the first argument,
  * such as a gateway. The suite needs another major version of Vitest, so it is installed outside our node_modules.
  */
 import { spawn } from 'node:child_process';

@@ -1,5 +1,5 @@
 /**
- * npm run protocol:check -- DIR compares our message schemas with Kafka's message definitions, which are the JSON files in DIR and its
+ * npm run campaign protocol -- DIR compares our message schemas with Kafka's message definitions, which are the JSON files in DIR and its
  * subdirectories. Prints each difference. Exits with 0 if there are none, 1 if there are some, and 2 for invalid arguments.
  */
 import { allApis } from '#protocol';
@@ -12,7 +12,7 @@ import { shapeOfMessage, shapesOfApi, shapesOfRemovedApi } from './ours.ts';
 
 const directory = process.argv[2];
 if (directory === undefined || process.argv.length > 3) {
-  console.error('Usage: npm run protocol:check -- DIR   (DIR contains the JSON message definitions of Apache Kafka)');
+  console.error('Usage: npm run campaign protocol -- DIR   (DIR contains the JSON message definitions of Apache Kafka)');
   process.exit(2);
 }
 const kafkaMessages = readDefinitions(directory).map(shapeOfDefinition);

@@ -1,4 +1,4 @@
-/** Durable streams, with requests to two brokers at the same time. `npm run test:streams` runs the conformance suite of the protocol. */
+/** Durable streams, with requests to two brokers at the same time. `npm run campaign durable-streams` runs the conformance suite of the protocol. */
 import { EventSourceParserStream } from 'eventsource-parser/stream';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BrokersInProcess } from '../../support/brokers-in-process.ts';

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -5,11 +6,10 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { thirdParty } from '../../compatibility/clients/installed.ts';
 import { run, runSuccessfully } from '../../support/processes.ts';
 import { buildComposeReader, hasGo, migratedCompose, type Project, readCompose, type Service } from './compose-file.ts';
-import { areDeploymentTestsWanted } from './wanted.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 
-describe.runIf(areDeploymentTestsWanted)('compose.yaml', { timeout: 180_000 }, () => {
+describe('compose.yaml', { timeout: 180_000 }, () => {
   test('compose.yaml mounts only existing files and declared volumes', async () => {
     const { services, volumes } = await readCompose();
     const sources = Object.values(services).flatMap((service) => (service.volumes ?? []).map((volume) => volume.split(':')[0]!));
@@ -29,59 +29,55 @@ describe.runIf(areDeploymentTestsWanted)('compose.yaml', { timeout: 180_000 }, (
   });
 });
 
-describe.runIf(areDeploymentTestsWanted && hasGo)(
-  'compose-go, the parser of docker compose (skipped without Go)',
-  { timeout: 330_000 },
-  () => {
-    const folder = mkdtempSync(join(tmpdir(), 'kafka-lite-compose-'));
-    let reader: string;
-    beforeAll(async () => {
-      reader = await buildComposeReader(folder);
-    }, 330_000);
-    afterAll(() => rmSync(folder, { recursive: true, force: true }));
+describe.runIf(hasGo)('compose-go, the parser of docker compose (skipped without Go)', { timeout: 330_000 }, () => {
+  const folder = mkdtempSync(join(tmpdir(), 'kafka-lite-compose-'));
+  let reader: string;
+  beforeAll(async () => {
+    reader = await buildComposeReader(folder);
+  }, 330_000);
+  afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-    test('compose-go accepts compose.yaml and finds the same services and environment variables as readCompose', async () => {
-      const { services } = JSON.parse(await runSuccessfully(reader, [join(root, 'compose.yaml')])) as Project;
-      const ours = (await readCompose()).services;
+  test('compose-go accepts compose.yaml and finds the same services and environment variables as readCompose', async () => {
+    const { services } = JSON.parse(await runSuccessfully(reader, [join(root, 'compose.yaml')])) as Project;
+    const ours = (await readCompose()).services;
 
-      const environments = (of: Readonly<Record<string, { environment?: object }>>) =>
-        Object.fromEntries(Object.entries(of).map(([name, { environment }]) => [name, environment]));
-      expect(environments(services)).toEqual(environments(ours));
-      for (const { build, ports = [], volumes = [] } of Object.values(services)) {
-        if (build !== undefined) expect(existsSync(join(build.context, build.dockerfile))).toBe(true);
-        for (const { host_ip } of ports) expect(host_ip).toBe('127.0.0.1');
-        for (const { type, source, read_only } of volumes)
-          if (type === 'bind') expect([source, existsSync(source), read_only]).toEqual([source, true, true]);
-      }
-      expect(
-        Object.values(services)
-          .flatMap(({ ports = [] }) => ports.map(({ published }) => published))
-          .sort(),
-      ).toEqual(['3000', '8081', '8082', '8083', '9090']);
-    });
+    const environments = (of: Readonly<Record<string, { environment?: object }>>) =>
+      Object.fromEntries(Object.entries(of).map(([name, { environment }]) => [name, environment]));
+    expect(environments(services)).toEqual(environments(ours));
+    for (const { build, ports = [], volumes = [] } of Object.values(services)) {
+      if (build !== undefined) expect(existsSync(join(build.context, build.dockerfile))).toBe(true);
+      for (const { host_ip } of ports) expect(host_ip).toBe('127.0.0.1');
+      for (const { type, source, read_only } of volumes)
+        if (type === 'bind') expect([source, existsSync(source), read_only]).toEqual([source, true, true]);
+    }
+    expect(
+      Object.values(services)
+        .flatMap(({ ports = [] }) => ports.map(({ published }) => published))
+        .sort(),
+    ).toEqual(['3000', '8081', '8082', '8083', '9090']);
+  });
 
-    test('compose-go accepts the Compose file in docs/migration.md', async () => {
-      const file = join(folder, 'migrated.yaml');
-      writeFileSync(file, migratedCompose());
+  test('compose-go accepts the Compose file in docs/migration.md', async () => {
+    const file = join(folder, 'migrated.yaml');
+    writeFileSync(file, migratedCompose());
 
-      expect(Object.keys((JSON.parse(await runSuccessfully(reader, [file])) as Project).services)).toEqual(['kafka', 'topics']);
-    });
+    expect(Object.keys((JSON.parse(await runSuccessfully(reader, [file])) as Project).services)).toEqual(['kafka', 'topics']);
+  });
 
-    test.each([
-      { what: 'an unknown key', change: (text: string) => text.replace('restart:', 'restrat:'), expectedOutput: 'restrat' },
-      { what: 'an invalid port', change: (text: string) => text.replace("'127.0.0.1:8081:8081'", 'none'), expectedOutput: 'none' },
-      { what: 'an undeclared volume', change: (text: string) => text.replace('  data-1:\n', ''), expectedOutput: 'data-1' },
-      { what: 'a missing service', change: (text: string) => text.replace('[prometheus]', '[prometeus]'), expectedOutput: 'prometeus' },
-    ])('compose-go rejects a compose.yaml with $what', async ({ change, expectedOutput }) => {
-      const file = join(folder, 'compose.yaml');
-      writeFileSync(file, change(readFileSync(join(root, 'compose.yaml'), 'utf8')));
+  test.each([
+    { what: 'an unknown key', change: (text: string) => text.replace('restart:', 'restrat:'), expectedOutput: 'restrat' },
+    { what: 'an invalid port', change: (text: string) => text.replace("'127.0.0.1:8081:8081'", 'none'), expectedOutput: 'none' },
+    { what: 'an undeclared volume', change: (text: string) => text.replace('  data-1:\n', ''), expectedOutput: 'data-1' },
+    { what: 'a missing service', change: (text: string) => text.replace('[prometheus]', '[prometeus]'), expectedOutput: 'prometeus' },
+  ])('compose-go rejects a compose.yaml with $what', async ({ change, expectedOutput }) => {
+    const file = join(folder, 'compose.yaml');
+    writeFileSync(file, change(readFileSync(join(root, 'compose.yaml'), 'utf8')));
 
-      expect(await run(reader, [file])).toMatchObject({ code: 1, stderr: expect.stringContaining(expectedOutput) });
-    });
-  },
-);
+    expect(await run(reader, [file])).toMatchObject({ code: 1, stderr: expect.stringContaining(expectedOutput) });
+  });
+});
 
-test.runIf(areDeploymentTestsWanted && thirdParty.prometheus !== undefined)(
+test.runIf(thirdParty.prometheus !== undefined)(
   'Prometheus and Grafana find their configuration where compose.yaml mounts it (skipped without Prometheus)',
   { timeout: 60_000 },
   async () => {
@@ -106,13 +102,13 @@ function mounts({ volumes = [] }: Service): [source: string, target: string][] {
   return volumes.filter((volume) => volume.startsWith('.')).map((volume) => volume.split(':') as [string, string]);
 }
 
-test.runIf(areDeploymentTestsWanted)('systemd accepts the shipped unit (skipped without systemd)', async () => {
+const hasSystemd = spawnSync('systemd-analyze', ['--version']).status === 0;
+
+test.runIf(hasSystemd)('systemd accepts the shipped unit', async () => {
   const unit = join(root, 'deploy', 'systemd', 'kafka-lite-cluster@.service');
-  const ended = await run('systemd-analyze', ['verify', '--man=no', unit.replace('@.', '@1.'), unit]).catch(() => undefined);
+  const ended = await run('systemd-analyze', ['verify', '--man=no', unit.replace('@.', '@1.'), unit]);
 
   // systemd-analyze also reports that the command of the unit does not exist. Ignore this error, because the command is not installed here.
-  const dumpLogErrors = (ended?.stderr ?? '')
-    .split('\n')
-    .filter((line) => line.includes('kafka-lite-cluster@') && !line.includes('is not executable'));
-  expect(dumpLogErrors).toEqual([]);
+  const errors = ended.stderr.split('\n').filter((line) => line.includes('kafka-lite-cluster@') && !line.includes('is not executable'));
+  expect(errors).toEqual([]);
 });

@@ -5,13 +5,13 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Program } from '#cli/testing.ts';
 import { codeBlocksOf } from '../../support/pages.ts';
 import { SimulatedNetwork } from './namespaces.ts';
-import { areDeploymentTestsWanted, canMakeNamespaces } from './wanted.ts';
+import { canMakeNamespaces } from './wanted.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 const machines = ['machine-1', 'machine-2', 'machine-3', 'desk'];
 
 /** Runs the commands in docs/operating/security.md, each on its own simulated machine with an empty folder. */
-describe.runIf(areDeploymentTestsWanted && canMakeNamespaces)('a secure cluster on three simulated machines', { timeout: 240_000 }, () => {
+describe.runIf(canMakeNamespaces)('a secure cluster on three simulated machines', { timeout: 240_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'kafka-lite-secure-'));
   const variables: Record<string, string> = { NO_COLOR: '1' };
   const [start, list, printToken, joinBroker] = codeBlocksOf('docs/operating/security.md')
@@ -60,10 +60,3 @@ describe.runIf(areDeploymentTestsWanted && canMakeNamespaces)('a secure cluster 
     expect((await network.run('desk', 'curl', ['-sk', 'https://10.0.0.2:9092/list-topics', '-w', '%{http_code}'])).stdout).toMatch(/401$/);
   });
 });
-
-test.runIf(areDeploymentTestsWanted && !canMakeNamespaces)(
-  'the test with secure machines is skipped, because it needs root on Linux',
-  () => {
-    expect(canMakeNamespaces).toBe(false);
-  },
-);

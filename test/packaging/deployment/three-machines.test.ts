@@ -7,13 +7,13 @@ import { applyExport, parseConsoleBlock } from '../../support/console-block.ts';
 import { codeBlocksOf } from '../../support/pages.ts';
 import { until } from '../../support/until.ts';
 import { SimulatedNetwork } from './namespaces.ts';
-import { areDeploymentTestsWanted, canMakeNamespaces } from './wanted.ts';
+import { canMakeNamespaces } from './wanted.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 const ids = [1, 2, 3];
 const machine = (id: number) => `machine-${id}`;
 
-describe.runIf(areDeploymentTestsWanted && canMakeNamespaces)('a cluster on three simulated machines', { timeout: 240_000 }, () => {
+describe.runIf(canMakeNamespaces)('a cluster on three simulated machines', { timeout: 240_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'kafka-lite-machines-'));
   const brokers = new Map<number, Program>();
   const variables: Record<string, string> = { NO_COLOR: '1' };
@@ -155,10 +155,3 @@ describe.runIf(areDeploymentTestsWanted && canMakeNamespaces)('a cluster on thre
     expect((await type("kafka-lite-cluster consume restored -e -f '%p %k %v\\n'")).stdout).toBe('1 order-1 placed\n1 order-1 paid\n');
   });
 });
-
-test.runIf(areDeploymentTestsWanted && !canMakeNamespaces)(
-  'the tests with three simulated machines are skipped, because they need root on Linux',
-  () => {
-    expect(canMakeNamespaces).toBe(false);
-  },
-);

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { run } from '../../support/processes.ts';
 import { expectedResponses, runContract } from './contract.ts';
-import { arePackageTestsWanted } from './wanted.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 const folder = mkdtempSync(join(tmpdir(), 'kafka-lite-executable-'));
@@ -14,7 +13,7 @@ const env = { PATH: join(folder, 'no-programs'), HOME: folder };
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-describe.runIf(arePackageTestsWanted)('the single executable', { timeout: 200_000 }, () => {
+describe('the single executable', { timeout: 200_000 }, () => {
   beforeAll(async () => {
     mkdirSync(env.PATH);
     const built = await run('npm', ['run', 'executable'], { cwd: root, timeoutMs: 400_000 });

@@ -7,7 +7,6 @@ import { parseConsoleBlock } from '../../support/console-block.ts';
 import { codeBlocksOf } from '../../support/pages.ts';
 import { run, runSuccessfully } from '../../support/processes.ts';
 import { expectedResponses, runContract } from './contract.ts';
-import { arePackageTestsWanted } from './wanted.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 const folder = mkdtempSync(join(tmpdir(), 'kafka-lite-package-'));
@@ -18,7 +17,7 @@ const installed = join(folder, 'empty');
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-describe.runIf(arePackageTestsWanted)('installing the package that npm pack creates', { timeout: 300_000 }, () => {
+describe('installing the package that npm pack creates', { timeout: 300_000 }, () => {
   beforeAll(async () => {
     const packed = await runSuccessfully('npm', ['pack', '--silent', '--pack-destination', folder], { cwd: root, timeoutMs: 200_000 });
     tarball = join(folder, packed.trim().split('\n').at(-1)!);
@@ -178,10 +177,6 @@ export const others = [KafkaError, createClient];
     'kafka-lite-cluster/node-test',
   ])('importing %s throws an error if the Node version is not supported', async (entry) => {
     const bin = await nodeOf('20');
-    if (bin === undefined) {
-      console.log('skipped: Node 20 cannot be installed from the registry');
-      return;
-    }
 
     const ended = await run(join(bin, 'node'), ['--input-type=module', '-e', `await import('${entry}')`], { cwd: installed });
 
@@ -197,10 +192,6 @@ export const others = [KafkaError, createClient];
     '26',
   ])('the installed package returns the documented responses on Node %s in an empty directory', async (major) => {
     const bin = await nodeOf(major);
-    if (bin === undefined) {
-      console.log(`skipped: Node ${major} cannot be installed from the registry`);
-      return;
-    }
     const env = { PATH: `${bin}:${process.env['PATH']}` };
     expect(await runSuccessfully('node', ['--version'], { env })).toMatch(new RegExp(`^v${major}\\.`));
     const npx = join(installed, 'node_modules', '.bin', 'kafka-lite-cluster');
@@ -214,16 +205,15 @@ export const others = [KafkaError, createClient];
 });
 
 /** Installs a version of Node from npm and returns its directory. Undefined if the registry does not have it. */
-async function nodeOf(major: string): Promise<string | undefined> {
+async function nodeOf(major: string): Promise<string> {
   const directory = join(folder, `node-${major}`);
   const platform = `node-bin-${process.platform}-${process.arch}`;
   mkdirSync(directory, { recursive: true });
   writeFileSync(join(directory, 'package.json'), '{"private":true}');
-  const ended = await run('npm', ['install', '--no-audit', '--no-fund', `node@${major}`], { cwd: directory, timeoutMs: 200_000 });
-  if (ended.code !== 0) return undefined;
+  await runSuccessfully('npm', ['install', '--no-audit', '--no-fund', `node@${major}`], { cwd: directory, timeoutMs: 200_000 });
   for (const bin of [join(directory, 'node_modules', 'node', 'bin'), join(directory, 'node_modules', platform, 'bin')]) {
     const found = await run(join(bin, 'node'), ['--version']).catch(() => undefined);
     if (found?.code === 0) return bin;
   }
-  return undefined;
+  throw new Error(`npm installed node@${major}, but its program does not run`);
 }

@@ -2,14 +2,14 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { skippedClients, thirdParty } from '../installed.ts';
+import { missingPrograms, thirdParty } from '../installed.ts';
 import { CopyChain } from './chain.ts';
 import { describeResult } from './verdict.ts';
 
-const usage = `usage: npm run chain -- [--records 100000] [--levels 3] [--every 20] [--rate 1000] [--seed N] [--keep] [--data DIR]
+const usage = `usage: npm run campaign chain -- [--records 100000] [--levels 3] [--every 20] [--rate 1000] [--seed N] [--keep] [--data DIR]
 Copies records from topic to topic exactly once. The copies are made by consumer groups of Kafka's Java client, whose members join, leave and
 are killed, while each broker in turn is killed with kill -9. Exits with 0 if every key is in each topic exactly once.
-Needs npm run test:clients:install.
+Needs npm run test:install.
   --records N   number of keys (100000)
   --levels N    number of copies (3)
   --every S     seconds between two kills of brokers (20); 0 for none
@@ -42,7 +42,7 @@ if (values.help) {
   console.error(usage);
   process.exitCode = 2;
 } else if (thirdParty.kafkaTools === undefined || thirdParty.javaPrograms === undefined) {
-  for (const line of skippedClients().filter((each) => each.includes('Kafka'))) console.error(line);
+  for (const line of missingPrograms().filter((each) => each.includes('Kafka'))) console.error(line);
   process.exitCode = 2;
 } else {
   process.exit(await runOnce());
@@ -51,7 +51,7 @@ if (values.help) {
 async function runOnce(): Promise<number> {
   if (values.data !== undefined) mkdirSync(values.data, { recursive: true });
   const directory = values.data ?? mkdtempSync(join(tmpdir(), 'chain-'));
-  const command = `npm run chain -- --records ${records} --levels ${levels} --every ${killIntervalSeconds} --rate ${rate} --seed ${seed}`;
+  const command = `npm run campaign chain -- --records ${records} --levels ${levels} --every ${killIntervalSeconds} --rate ${rate} --seed ${seed}`;
   console.log(command);
   const chain = new CopyChain({
     records,

@@ -1,6 +1,6 @@
 /**
  * Copies a million records between two clusters, with `topic copy` and with `consume | produce`. Interrupts each copy twice, with Ctrl-C
- * and with SIGKILL. Then lets the copy finish, and compares source and target. Usage: `npm run test:copy -- [--records=N]`. If Apache Kafka
+ * and with SIGKILL. Then lets the copy finish, and compares source and target. Usage: `npm run campaign copy -- [--records=N]`. If Apache Kafka
  * is installed, it is also used as source and as target.
  */
 import { parseArgs } from 'node:util';

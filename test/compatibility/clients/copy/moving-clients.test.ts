@@ -9,7 +9,7 @@ import { KafkaClient } from '../../../support/kafka-client.ts';
 import { KafkaProcesses } from '../../../support/kafka-processes.ts';
 import { collectOutput } from '../../../support/processes.ts';
 import { until } from '../../../support/until.ts';
-import { areClientTestsWanted, thirdParty } from '../installed.ts';
+import { thirdParty } from '../installed.ts';
 
 const topic = 'orders';
 const group = 'billing';
@@ -103,7 +103,7 @@ async function deleteTopic(bootstrap: string): Promise<void> {
   await admin.disconnect();
 }
 
-test.runIf(areClientTestsWanted && thirdParty.kafkaTools !== undefined)(
+test.runIf(thirdParty.kafkaTools !== undefined)(
   'clients move to Apache Kafka and back while topic copy follows, and process each record exactly once and in order',
   async () => {
     const ours = await BrokerProcesses.start(3);

@@ -3,7 +3,6 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { runSuccessfully } from '../../../support/processes.ts';
 import { until } from '../../../support/until.ts';
 import { type ClusterUnderTest, startClusterUnderTest } from '../cluster-under-test.ts';
-import { areClientTestsWanted } from '../installed.ts';
 import { KafkaTools } from '../kafka-tools.ts';
 import {
   findCommitsAboveUnreadRecords,
@@ -16,7 +15,7 @@ import { memberPrograms } from './programs.ts';
 
 const [eager, cooperative, consumerProtocol] = memberPrograms['Java']!;
 
-describe.runIf(areClientTestsWanted && consumerProtocol !== undefined)("consumer groups of Apache Kafka's Java client", () => {
+describe.runIf(consumerProtocol !== undefined)("consumer groups of Apache Kafka's Java client", () => {
   let cluster: ClusterUnderTest;
   let tools: KafkaTools;
   let producer: kafkajs.Producer;

@@ -1,7 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type ClientMechanism, type KafkaCluster, startCluster } from '#embed';
 import { runSuccessfully } from '../../../support/processes.ts';
-import { areClientTestsWanted } from '../installed.ts';
 import { goProgram, javaProgram, nodeProgram, onlyInstalled, type Program, pythonProgram } from '../programs.ts';
 
 /** Each client logs in over TLS in every way that it supports, with exactly the ACLs that it needs. */
@@ -37,7 +36,7 @@ async function runLogin(
   return (await runSuccessfully(program.command, [...program.before, ...steps], { env })).trim().split('\n');
 }
 
-describe.runIf(areClientTestsWanted)('client logins from other languages', { timeout: 120_000 }, () => {
+describe('client logins from other languages', { timeout: 120_000 }, () => {
   let withPasswords: KafkaCluster;
   let withCertificates: KafkaCluster;
   beforeAll(async () => {

@@ -4,12 +4,12 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BrokerProcesses } from '../../../support/broker-processes.ts';
 import { KafkaClient } from '../../../support/kafka-client.ts';
 import { until } from '../../../support/until.ts';
-import { areClientTestsWanted, thirdParty } from '../installed.ts';
+import { thirdParty } from '../installed.ts';
 import { type KafkaToolName, KafkaTools } from '../kafka-tools.ts';
 import { transactionalPrograms } from './programs.ts';
 import { RemoteProducer } from './remote-producer.ts';
 
-describe.runIf(areClientTestsWanted && thirdParty.kafkaTools !== undefined)("transactions with Apache Kafka's producer and tools", () => {
+describe.runIf(thirdParty.kafkaTools !== undefined)("transactions with Apache Kafka's producer and tools", () => {
   let brokers: BrokerProcesses;
   let tools: KafkaTools;
   let reader: KafkaClient;

@@ -4,7 +4,6 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { runMain } from '#cli/testing.ts';
 import { until } from '../../support/until.ts';
 import { type ClusterUnderTest, startClusterUnderTest } from './cluster-under-test.ts';
-import { areClientTestsWanted } from './installed.ts';
 
 /** Consumer groups of the npm clients. Three members share twelve partitions while members join and leave and a broker crashes. */
 const partitions = 12;
@@ -71,46 +70,42 @@ async function fetchCommittedOffsets(groupId: string, topic: string): Promise<nu
   return found!.partitions.reduce((sum, { offset }) => sum + Math.max(0, Number(offset)), 0);
 }
 
-test.runIf(areClientTestsWanted)(
-  'G1, G2, G9: kafkajs members read all records while one leaves, one joins and a broker crashes',
-  {
-    timeout: 120_000,
-  },
-  async () => {
-    const topic = await cluster.createTopic('group-kafkajs', partitions);
-    const groupId = `${topic}-readers`;
-    const seen = new ReceivedRecords();
-    await write(topic, 0, 600);
+test('G1, G2, G9: kafkajs members read all records while one leaves, one joins and a broker crashes', {
+  timeout: 120_000,
+}, async () => {
+  const topic = await cluster.createTopic('group-kafkajs', partitions);
+  const groupId = `${topic}-readers`;
+  const seen = new ReceivedRecords();
+  await write(topic, 0, 600);
 
-    const members = await Promise.all(['a', 'b', 'c'].map((name) => kafkajsMember(name, groupId, topic, seen)));
-    await until(() => seen.isShared && seen.missing(600).length === 0, { forMs: 30_000 });
-    await members[0]!.disconnect();
-    seen.assignments.delete('a');
-    await write(topic, 600, 600);
-    await until(() => seen.isShared && seen.missing(1200).length === 0, { forMs: 30_000 });
-    members.push(await kafkajsMember('d', groupId, topic, seen));
-    await until(() => seen.isShared && seen.assignments.size === 3, { forMs: 30_000 });
-    await until(async () => (await fetchCommittedOffsets(groupId, topic)) === 1200, { forMs: 20_000 });
+  const members = await Promise.all(['a', 'b', 'c'].map((name) => kafkajsMember(name, groupId, topic, seen)));
+  await until(() => seen.isShared && seen.missing(600).length === 0, { forMs: 30_000 });
+  await members[0]!.disconnect();
+  seen.assignments.delete('a');
+  await write(topic, 600, 600);
+  await until(() => seen.isShared && seen.missing(1200).length === 0, { forMs: 30_000 });
+  members.push(await kafkajsMember('d', groupId, topic, seen));
+  await until(() => seen.isShared && seen.assignments.size === 3, { forMs: 30_000 });
+  await until(async () => (await fetchCommittedOffsets(groupId, topic)) === 1200, { forMs: 20_000 });
 
-    if (cluster.brokers !== undefined) {
-      await cluster.brokers.kill(2);
-      await write(topic, 1200, 600);
-      await until(() => seen.missing(1800).length === 0, { forMs: 60_000 });
-      cluster.brokers.startBroker(2);
-      await cluster.brokers.waitUntilReady([2]);
-    }
-    await Promise.all(members.slice(1).map((member) => member.disconnect()));
-    const before = [...seen.values].length;
-    const late = new ReceivedRecords();
-    const continued = await kafkajsMember('e', groupId, topic, late);
-    await write(topic, before, 12);
-    await until(() => late.values.size >= 12, { forMs: 30_000 });
-    await continued.disconnect();
+  if (cluster.brokers !== undefined) {
+    await cluster.brokers.kill(2);
+    await write(topic, 1200, 600);
+    await until(() => seen.missing(1800).length === 0, { forMs: 60_000 });
+    cluster.brokers.startBroker(2);
+    await cluster.brokers.waitUntilReady([2]);
+  }
+  await Promise.all(members.slice(1).map((member) => member.disconnect()));
+  const before = [...seen.values].length;
+  const late = new ReceivedRecords();
+  const continued = await kafkajsMember('e', groupId, topic, late);
+  await write(topic, before, 12);
+  await until(() => late.values.size >= 12, { forMs: 30_000 });
+  await continued.disconnect();
 
-    // The new member continues at the committed offsets, so it reads only the last twelve records.
-    expect([...late.values.keys()].sort((a, b) => a - b)).toEqual(Array.from({ length: 12 }, (_, i) => before + i));
-  },
-);
+  // The new member continues at the committed offsets, so it reads only the last twelve records.
+  expect([...late.values.keys()].sort((a, b) => a - b)).toEqual(Array.from({ length: 12 }, (_, i) => before + i));
+});
 
 async function platformaticMember(name: string, groupId: string, topic: string, seen: ReceivedRecords, protocol: 'classic' | 'consumer') {
   const consumer = new Consumer({
@@ -159,41 +154,37 @@ test.each([
   await continued.stop();
 });
 
-test.runIf(areClientTestsWanted)(
-  "G1, G9: this project's consumer --group shares the partitions with a kafkajs member, which keeps reading",
-  {
-    timeout: 120_000,
-  },
-  async () => {
-    const topic = await cluster.createTopic('group-mixed', partitions);
-    const groupId = `${topic}-readers`;
-    const seen = new ReceivedRecords();
-    await write(topic, 0, 120);
-    const member = await kafkajsMember('kafkajs', groupId, topic, seen);
-    await until(() => seen.missing(120).length === 0, { forMs: 30_000 });
-    await until(async () => (await fetchCommittedOffsets(groupId, topic)) === 120, { forMs: 20_000 });
+test("G1, G9: this project's consumer --group shares the partitions with a kafkajs member, which keeps reading", {
+  timeout: 120_000,
+}, async () => {
+  const topic = await cluster.createTopic('group-mixed', partitions);
+  const groupId = `${topic}-readers`;
+  const seen = new ReceivedRecords();
+  await write(topic, 0, 120);
+  const member = await kafkajsMember('kafkajs', groupId, topic, seen);
+  await until(() => seen.missing(120).length === 0, { forMs: 30_000 });
+  await until(async () => (await fetchCommittedOffsets(groupId, topic)) === 120, { forMs: 20_000 });
 
-    const ours = runMain(['consumer', `--meta=${cluster.bootstrap.split(',')[0]}`, `--group=${groupId}`]);
-    const printed = () => [...ours.output.matchAll(/^\[Offset \d+\] (\d+)$/gm)].map(([, value]) => Number(value));
-    const both = () => new Set([...seen.values.keys(), ...printed()]);
-    ours.type(`${topic}\n`);
-    await ours.untilError('to this consumer', 60_000);
-    for (let next = 120; printed().length === 0 && next < 1200; next += 12) {
-      await write(topic, next, 12);
-      await until(() => both().size === next + 12, { forMs: 60_000, details: () => `${both().size} of ${next + 12}\n${ours.errors}` });
-    }
-    expect(printed().length).toBeGreaterThan(0);
-    // Records below the group's committed offset are not read again.
-    expect(Math.min(...printed())).toBeGreaterThanOrEqual(120);
+  const ours = runMain(['consumer', `--meta=${cluster.bootstrap.split(',')[0]}`, `--group=${groupId}`]);
+  const printed = () => [...ours.output.matchAll(/^\[Offset \d+\] (\d+)$/gm)].map(([, value]) => Number(value));
+  const both = () => new Set([...seen.values.keys(), ...printed()]);
+  ours.type(`${topic}\n`);
+  await ours.untilError('to this consumer', 60_000);
+  for (let next = 120; printed().length === 0 && next < 1200; next += 12) {
+    await write(topic, next, 12);
+    await until(() => both().size === next + 12, { forMs: 60_000, details: () => `${both().size} of ${next + 12}\n${ours.errors}` });
+  }
+  expect(printed().length).toBeGreaterThan(0);
+  // Records below the group's committed offset are not read again.
+  expect(Math.min(...printed())).toBeGreaterThanOrEqual(120);
 
-    const before = both().size;
-    ours.signal('SIGINT');
-    expect(await ours.ended).toBe(130);
-    await write(topic, before, 12);
-    await until(() => Array.from({ length: 12 }, (_, i) => before + i).every((value) => seen.values.has(value)), { forMs: 60_000 });
-    await member.disconnect();
-  },
-);
+  const before = both().size;
+  ours.signal('SIGINT');
+  expect(await ours.ended).toBe(130);
+  await write(topic, before, 12);
+  await until(() => Array.from({ length: 12 }, (_, i) => before + i).every((value) => seen.values.has(value)), { forMs: 60_000 });
+  await member.disconnect();
+});
 
 test('@platformatic/kafka lists, describes and deletes groups', { timeout: 60_000 }, async () => {
   const topic = await cluster.createTopic('group-admin', partitions);

@@ -12,7 +12,7 @@ const examples = [...examplesSection.matchAll(/^```sh\n(.*?)^```$/gms)].map((mat
 
 /** Returns the lines of the code block that this file must run, according to a comment on the documentation page. */
 function linesOf(page: string): string[] {
-  const blocks = codeBlocksOf(page).filter(({ note }) => note === 'run by test/end-to-end/command-line.test.ts');
+  const blocks = codeBlocksOf(page).filter(({ note }) => note === 'run by test/end-to-end/command-line.slow.test.ts');
   expect(blocks).toHaveLength(1);
   return blocks[0]!.code.trimEnd().split('\n');
 }

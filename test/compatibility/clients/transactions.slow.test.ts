@@ -3,7 +3,6 @@ import kafkajs from 'kafkajs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
-import { areClientTestsWanted } from './installed.ts';
 
 /**
  * Tests transactions of the npm clients on three brokers: read_committed consumers must receive exactly the records of committed
@@ -255,57 +254,53 @@ test('kafkajs copies each input record exactly once if it commits the offsets in
   expect(copied.toSorted()).toEqual(inputs.map((value) => `${value} copied`).toSorted());
 });
 
-test.runIf(areClientTestsWanted)(
-  'read_committed consumers see only complete transactions while partition leaders and coordinators are killed (T1, T2, T7)',
-  {
-    timeout: 180_000,
-  },
-  async () => {
-    const topic = await createTopic('killed');
-    const isOver = { now: false };
-    const outcomes = new Map<string, 'committed' | 'aborted' | 'unknown'>();
-    const write = async (name: string) => {
-      let producer = await connectProducer(name);
-      for (let i = 0; !isOver.now; i++) {
-        const value = `${name} ${i}`;
-        outcomes.set(value, 'unknown');
-        try {
-          const transaction = await producer.transaction();
-          await sendOneByOne(transaction, topic, [...messageForEachPartition(value), ...messageForEachPartition(value)]);
-          const isAborted = i % 4 === 3;
-          await (isAborted ? transaction.abort() : transaction.commit());
-          outcomes.set(value, isAborted ? 'aborted' : 'committed');
-        } catch {
-          // After an error, the transaction stays open until the next producer with this transactional id aborts it.
-          await producer.disconnect().catch(() => {});
-          producer = await connectProducer(name);
-        }
+test('read_committed consumers see only complete transactions while partition leaders and coordinators are killed (T1, T2, T7)', {
+  timeout: 180_000,
+}, async () => {
+  const topic = await createTopic('killed');
+  const isOver = { now: false };
+  const outcomes = new Map<string, 'committed' | 'aborted' | 'unknown'>();
+  const write = async (name: string) => {
+    let producer = await connectProducer(name);
+    for (let i = 0; !isOver.now; i++) {
+      const value = `${name} ${i}`;
+      outcomes.set(value, 'unknown');
+      try {
+        const transaction = await producer.transaction();
+        await sendOneByOne(transaction, topic, [...messageForEachPartition(value), ...messageForEachPartition(value)]);
+        const isAborted = i % 4 === 3;
+        await (isAborted ? transaction.abort() : transaction.commit());
+        outcomes.set(value, isAborted ? 'aborted' : 'committed');
+      } catch {
+        // After an error, the transaction stays open until the next producer with this transactional id aborts it.
+        await producer.disconnect().catch(() => {});
+        producer = await connectProducer(name);
       }
-      await producer.disconnect().catch(() => {});
-    };
-
-    const writers = ['a', 'b', 'c', 'd'].map(write);
-    for (const id of brokers.ids) {
-      await new Promise((resolve) => setTimeout(resolve, 1500));
-      await brokers.kill(id);
-      await new Promise((resolve) => setTimeout(resolve, 2500));
-      brokers.startBroker(id);
-      await brokers.waitUntilReady([id]);
     }
+    await producer.disconnect().catch(() => {});
+  };
+
+  const writers = ['a', 'b', 'c', 'd'].map(write);
+  for (const id of brokers.ids) {
     await new Promise((resolve) => setTimeout(resolve, 1500));
-    isOver.now = true;
-    await Promise.all(writers);
+    await brokers.kill(id);
+    await new Promise((resolve) => setTimeout(resolve, 2500));
+    brokers.startBroker(id);
+    await brokers.waitUntilReady([id]);
+  }
+  await new Promise((resolve) => setTimeout(resolve, 1500));
+  isOver.now = true;
+  await Promise.all(writers);
 
-    const found = await readCommittedValues(topic);
-    const times = new Map<string, number>();
-    for (const value of found.flat()) times.set(value, (times.get(value) ?? 0) + 1);
-    const whole = 2 * partitions;
-    for (const [value, outcome] of outcomes) {
-      const expected = outcome === 'committed' ? [whole] : outcome === 'aborted' ? [0] : [0, whole];
-      expect(expected, `${value}: ${outcome}`).toContain(times.get(value) ?? 0);
-    }
-    const count = (outcome: string) => [...outcomes.values()].filter((one) => one === outcome).length;
-    expect(count('committed')).toBeGreaterThan(20);
-    expect(count('aborted')).toBeGreaterThan(5);
-  },
-);
+  const found = await readCommittedValues(topic);
+  const times = new Map<string, number>();
+  for (const value of found.flat()) times.set(value, (times.get(value) ?? 0) + 1);
+  const whole = 2 * partitions;
+  for (const [value, outcome] of outcomes) {
+    const expected = outcome === 'committed' ? [whole] : outcome === 'aborted' ? [0] : [0, whole];
+    expect(expected, `${value}: ${outcome}`).toContain(times.get(value) ?? 0);
+  }
+  const count = (outcome: string) => [...outcomes.values()].filter((one) => one === outcome).length;
+  expect(count('committed')).toBeGreaterThan(20);
+  expect(count('aborted')).toBeGreaterThan(5);
+});

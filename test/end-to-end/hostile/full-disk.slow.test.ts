@@ -26,7 +26,6 @@ function mountSmallFileSystem(): { directory: string; remove(): void } | undefin
 }
 
 const disk = mountSmallFileSystem();
-if (disk === undefined) console.log('skipped: the test with a full disk, because only root on Linux may mount a small one');
 
 test.runIf(disk !== undefined)(
   'with a full disk producers get a retriable error and reads continue, and writes succeed again when there is free space',

@@ -11,13 +11,13 @@ import { KafkaProcesses } from '../../support/kafka-processes.ts';
 import { codeBlocksOf } from '../../support/pages.ts';
 import { collectOutput } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
-import { areLongTestsWanted, thirdParty } from './installed.ts';
+import { thirdParty } from './installed.ts';
 import { KafkaTools } from './kafka-tools.ts';
 
 const partitions = 3;
 const count = 200;
 
-describe.runIf(areLongTestsWanted && thirdParty.mirrorMaker !== undefined)('MirrorMaker 2 between Apache Kafka and our brokers', () => {
+describe.runIf(thirdParty.mirrorMaker !== undefined)('MirrorMaker 2 between Apache Kafka and our brokers', () => {
   let ours: BrokerProcesses;
   let theirs: KafkaProcesses;
   let tools: KafkaTools;
@@ -165,7 +165,7 @@ describe.runIf(areLongTestsWanted && thirdParty.mirrorMaker !== undefined)('Mirr
     timeout: 300_000,
   }, async () => {
     const [properties, command, ...others] = codeBlocksOf('docs/migration.md').filter(
-      ({ note }) => note === 'run by test/compatibility/clients/mirror-maker.test.ts',
+      ({ note }) => note === 'run by test/compatibility/clients/mirror-maker.long.test.ts',
     );
     expect([command!.code, others]).toEqual(['connect-mirror-maker.sh mirror.properties\n', []]);
     await prepare(theirs.bootstrap, 'shipments', 'shippers');

@@ -1,8 +1,8 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createClient, type KafkaHttp } from '#http/client/index.ts';
-import { type HttpTarget, startGatewayToKafka } from '../http/target.ts';
-import { ConsoleBrowser, findAccessibilityProblems } from './console-browser.ts';
+import { ConsoleBrowser, findAccessibilityProblems } from '../../end-to-end/console/console-browser.ts';
+import { type HttpTarget, startGatewayToKafka } from '../../end-to-end/http/target.ts';
 
 let gateway: HttpTarget;
 let browser: ConsoleBrowser;

@@ -4,7 +4,7 @@ import { type Program, runMain } from '#cli/testing.ts';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { KafkaProcesses } from '../../support/kafka-processes.ts';
 import { until } from '../../support/until.ts';
-import { areThoroughTestsWanted, thirdParty } from './installed.ts';
+import { thirdParty } from './installed.ts';
 import { type KafkaToolName, KafkaTools } from './kafka-tools.ts';
 
 /** One partition of a consumer group, as our CLI and kafka-consumer-groups describe it. */
@@ -24,7 +24,7 @@ const clusters = [
   { whose: 'Apache Kafka', start: () => KafkaProcesses.start(1, { heap: '512m', startMs: 200_000 }) },
 ];
 
-describe.runIf(areThoroughTestsWanted && thirdParty.kafkaTools !== undefined).each(clusters)(
+describe.runIf(thirdParty.kafkaTools !== undefined).each(clusters)(
   "the command line and Apache Kafka's tools, with $whose",
   { timeout: 300_000 },
   ({ start }) => {

@@ -10,7 +10,6 @@ import { KafkaClient } from '../../support/kafka-client.ts';
 import { collectOutput } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
 import { type ClusterUnderTest, startClusterUnderTest } from './cluster-under-test.ts';
-import { areThoroughTestsWanted } from './installed.ts';
 import { javaProgram, onlyInstalled } from './programs.ts';
 
 const partitions = 3;
@@ -20,7 +19,7 @@ const [wordCount] = onlyInstalled([javaProgram('Kafka Streams', 'WordCount')]);
 /** Returns the words of line number `i`. */
 const lineOf = (i: number) => Array.from({ length: 5 }, (_, at) => words[(i * 3 + at * at) % words.length]!).join(' ');
 
-describe.runIf(areThoroughTestsWanted && wordCount !== undefined)('Kafka Streams with exactly_once_v2', () => {
+describe.runIf(wordCount !== undefined)('Kafka Streams with exactly_once_v2', () => {
   let cluster: ClusterUnderTest;
   let reader: KafkaClient;
   let directory: string;

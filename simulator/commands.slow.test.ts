@@ -10,7 +10,7 @@ import { writePlan } from './plan/plan-file.ts';
 
 const root = join(import.meta.dirname, '..');
 const documentedCommands = codeBlocksOf('docs/internals/simulator.md')
-  .filter(({ note }) => note === 'run by simulator/commands.test.ts')
+  .filter(({ note }) => note === 'run by simulator/commands.slow.test.ts')
   .flatMap(({ code }) => code.trimEnd().split('\n'));
 
 /**
@@ -46,7 +46,7 @@ test.each(documentedCommands)('the documented command "%s" exits with the expect
   expect(command.startsWith(simulate), command).toBe(true);
   const args = command.slice(simulate.length);
   const cut = shortenedCommands.find(({ shown }) => shown.test(args));
-  expect(cut, `add "${args}" to the shortened commands in simulator/commands.test.ts`).toBeDefined();
+  expect(cut, `add "${args}" to the shortened commands in simulator/commands.slow.test.ts`).toBeDefined();
 
   const ended = await run(
     'bash',

@@ -4,7 +4,6 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { KafkaClient } from '../../../support/kafka-client.ts';
 import { until } from '../../../support/until.ts';
 import { type ClusterUnderTest, startClusterUnderTest } from '../cluster-under-test.ts';
-import { areThoroughTestsWanted } from '../installed.ts';
 import {
   findCommitsAboveUnreadRecords,
   findDecreasingCommits,
@@ -20,7 +19,7 @@ import { memberPrograms } from './programs.ts';
  * Then a broker is killed that is the group coordinator and also leads a third of the partitions. The clients of one entry in
  * `memberPrograms` run at the same time.
  */
-describe.runIf(areThoroughTestsWanted).each(Object.entries(memberPrograms))('consumer groups of clients for %s', (_, programs) => {
+describe.each(Object.entries(memberPrograms))('consumer groups of clients for %s', (_, programs) => {
   let cluster: ClusterUnderTest;
   let client: KafkaClient;
   let clientGroups: ClientGroup[] = [];

@@ -3,7 +3,7 @@ import { runCampaign } from './campaign.ts';
 
 test('after all brokers were killed under load, every acknowledged record exists once and in order', { timeout: 120_000 }, async () => {
   const seed = Math.floor(Math.random() * 1_000_000);
-  const lines = [`seed ${seed}; to run it again, and longer: npm run crash -- --seed ${seed}`];
+  const lines = [`seed ${seed}; to run it again, and longer: npm run campaign crash -- --seed ${seed}`];
 
   const { acknowledged, problems, cluster, topics } = await runCampaign({ rounds: 3, seed, progress: (line) => lines.push(line) });
 

@@ -5,7 +5,7 @@ test('a compacted topic keeps the latest value of each key, and no deleted key c
   timeout: 120_000,
 }, async () => {
   const seed = Math.floor(Math.random() * 1_000_000);
-  const lines = [`seed ${seed}; to run it again, and longer: npm run crash -- --compacted --seed ${seed}`];
+  const lines = [`seed ${seed}; to run it again, and longer: npm run campaign crash -- --compacted --seed ${seed}`];
 
   const { problems, acknowledged, left, cluster } = await runCompacted({ kills: 3, seed, progress: (line) => lines.push(line) });
 

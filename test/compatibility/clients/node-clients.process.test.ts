@@ -2,7 +2,6 @@ import { Consumer, Producer, stringSerializers } from '@platformatic/kafka';
 import kafkajs from 'kafkajs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type ClusterUnderTest, startClusterUnderTest } from './cluster-under-test.ts';
-import { skippedClients } from './installed.ts';
 
 /** Each npm client writes to all partitions of a topic on three brokers, and the records are read back by partition. */
 const partitions = 3;
@@ -10,7 +9,6 @@ const count = 500;
 let cluster: ClusterUnderTest;
 
 beforeAll(async () => {
-  for (const line of skippedClients()) console.log(line);
   cluster = await startClusterUnderTest();
 });
 afterAll(() => cluster?.stop());

@@ -1,0 +1,19 @@
+import type { NamedPrograms } from '../test/support/named-programs.ts';
+
+/** The benchmarks, by their name in `npm run benchmark NAME`. */
+export const benchmarks: NamedPrograms = {
+  kafka: {
+    summary: 'produce throughput and latency, compared with Apache Kafka; --report writes performance.md',
+    command: ['benchmarks/compare-with-kafka.ts'],
+  },
+  consume: { summary: 'consume throughput, compared with Apache Kafka', command: ['benchmarks/consume.ts'] },
+  groups: { summary: 'rebalances and offset commits of many groups, compared with Apache Kafka', command: ['benchmarks/groups.ts'] },
+  embedded: { summary: 'start time and idle memory of an embedded cluster', command: ['benchmarks/embedded.ts'] },
+  partitions: { summary: 'creating, restarting and deleting thousands of partitions', command: ['benchmarks/many-partitions.ts'] },
+  memory: { summary: 'resident memory of a broker under hostile load', command: ['benchmarks/memory.ts'] },
+  http: { summary: 'producing over HTTP', command: ['benchmarks/http-produce.ts'] },
+  follow: { summary: 'delivery to many HTTP clients with Server-Sent Events', command: ['benchmarks/http-follow.ts'] },
+  console: { summary: 'searches, live tails and lists of the web console', command: ['benchmarks/console.ts'] },
+  validation: { summary: 'CPU time to validate record batches, for each codec', command: ['benchmarks/validation.ts'] },
+  workers: { summary: 'whether a worker thread could take work from the event loop', command: ['benchmarks/worker-threads.ts'] },
+};

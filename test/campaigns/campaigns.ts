@@ -1,0 +1,44 @@
+import type { NamedProgram, NamedPrograms } from '../support/named-programs.ts';
+
+/** The command that runs a project of vitest.config.ts. */
+const vitestProject = (name: string): NamedProgram['command'] => ['node_modules/vitest/vitest.mjs', 'run', '--project', name];
+
+/** The long tests, by their name in `npm run campaign NAME`. */
+export const campaigns: NamedPrograms = {
+  chaos: { summary: 'cut off, kill and pause real brokers under load, and check the history', command: ['test/campaigns/chaos/main.ts'] },
+  pause: { summary: 'measure how long clients wait after a broker is killed', command: ['test/campaigns/chaos/pause.ts'] },
+  crash: {
+    summary: 'kill all brokers at once under load, and check every acknowledged record',
+    command: ['test/campaigns/crash/kill-all.ts'],
+  },
+  'crash-points': { summary: 'recover from every state that a power failure can leave', command: ['test/campaigns/crash-points/main.ts'] },
+  follow: { summary: 'follow a topic over HTTP while brokers are killed', command: ['test/campaigns/follow/main.ts'] },
+  fuzz: { summary: 'send hostile requests to a cluster under load', command: ['test/campaigns/fuzz/main.ts'] },
+  queues: { summary: 'work through a queue with a share group while brokers are killed', command: ['test/campaigns/queues/main.ts'] },
+  upgrade: { summary: 'upgrade a cluster broker by broker under load', command: ['test/campaigns/upgrade/main.ts'] },
+  graduate: { summary: 'move a cluster to Apache Kafka and back under load', command: ['test/campaigns/graduate/main.ts'] },
+  raft: { summary: 'simulate Raft alone with many seeds', command: ['simulator/raft/main.ts'] },
+  clients: { summary: "run third-party clients and Kafka's tools against three brokers", command: vitestProject('clients') },
+  'clients-long': {
+    summary: 'run each client while brokers are killed, Kafka Streams and MirrorMaker 2',
+    command: vitestProject('clients-long'),
+  },
+  chain: {
+    summary: 'copy records exactly once from topic to topic while brokers are killed',
+    command: ['test/compatibility/clients/chain/main.ts'],
+  },
+  copy: { summary: 'copy a million records between clusters, with interruptions', command: ['test/compatibility/clients/copy/main.ts'] },
+  'real-input': {
+    summary: 'send 100 MB of text files through kcat with every codec',
+    command: ['test/compatibility/clients/real-input.ts'],
+  },
+  differential: { summary: 'send the same requests to our broker and to Apache Kafka', command: vitestProject('differential') },
+  protocol: { summary: "compare our message schemas with Kafka's definitions", command: ['test/compatibility/protocol-check/main.ts'] },
+  gateway: { summary: 'test the HTTP API and the console in front of Apache Kafka', command: vitestProject('gateway') },
+  'durable-streams': { summary: 'run the conformance suite of Durable Streams', command: ['test/compatibility/durable-streams/main.ts'] },
+  package: { summary: 'install the package on each supported Node version, and build the executable', command: vitestProject('package') },
+  deployment: {
+    summary: 'check compose.yaml, and run the image and clusters in namespaces (needs root)',
+    command: vitestProject('deployment'),
+  },
+};

@@ -1,0 +1,23 @@
+import type { Reporter, TestModule } from 'vitest/node';
+import { noteForCi } from './ci-notes.ts';
+
+/** Names the failed, flaky and skipped tests in the table of .ci/run. */
+export class CiNotes implements Reporter {
+  onTestRunEnd(modules: readonly TestModule[]): void {
+    for (const module of modules) {
+      const file = module.relativeModuleId;
+      const tests = [...module.children.allTests()];
+      const hasFailedOutsideTests = module.state() === 'failed' && tests.every((test) => test.result().state !== 'failed');
+      if (hasFailedOutsideTests) {
+        // Vitest marks all tests after a failed hook as skipped.
+        noteForCi('failed', file);
+        continue;
+      }
+      for (const test of tests) {
+        const { state } = test.result();
+        if (state === 'failed' || state === 'skipped') noteForCi(state, `${file} > ${test.fullName}`);
+        else if (test.diagnostic()?.flaky) noteForCi('flaky', `${file} > ${test.fullName}`);
+      }
+    }
+  }
+}

@@ -1,0 +1,13 @@
+import { appendFileSync } from 'node:fs';
+
+/** Adds a line below the current step in the table of .ci/run. A skipped test fails the step. Does nothing outside .ci/run. */
+export function noteForCi(kind: 'failed' | 'flaky' | 'skipped', what: string): void {
+  const file = process.env['CI_NOTES'];
+  if (file !== undefined) appendFileSync(file, `${kind}: ${what.replaceAll('\n', ' ')}\n`);
+}
+
+/** Prints that a campaign runs without one of its parts, because this machine lacks something. This fails the step in .ci/run. */
+export function reportSkipped(what: string): void {
+  console.log(`skipped: ${what}`);
+  noteForCi('skipped', what);
+}
