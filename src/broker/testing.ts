@@ -55,7 +55,7 @@ import { ClientQuotas } from './quotas/client-quotas.ts';
 import { ThrottledReplicas } from './replicas/throttled-replicas.ts';
 import { Caller } from './requests/caller.ts';
 import { CatchUpGate } from './requests/catch-up-gate.ts';
-import type { Services } from './requests/context.ts';
+import { createContextFactory, type Services } from './requests/context.ts';
 import { createAuditLog, createAuthorizer } from './requests/create-authorizer.ts';
 import { createClientLogins } from './requests/create-client-logins.ts';
 import { Dispatcher, type DispatcherOptions } from './requests/dispatcher.ts';
@@ -161,14 +161,12 @@ export class TestBroker {
       await this.dispatcher.dispatchLocal(
         writeTxnMarkers,
         withDefaults(writeTxnMarkers.request, request) as never,
-        new Caller({ clientId: null }, this.services.authorizer),
+        new Caller({ clientId: null, principal: brokerPrincipal(nodeId) }, this.services.authorizer),
       ),
     ) as never;
   isFormed = true;
   controllerId = 2;
   hasBrokerSession = true;
-  /** Whether the other brokers run a version that cannot authenticate. If so, the test can send their requests on any connection. */
-  hasOldBrokers = true;
   readonly catchUpGate: CatchUpGate;
   /** Topics that may not be open on all brokers yet. Always empty, because TestBroker does not track new topics. */
   readonly newTopics: NewTopics;
@@ -229,7 +227,6 @@ export class TestBroker {
       hasSelectedMechanism: () => false,
       authenticate: async () => Buffer.alloc(0),
       isAddressOf: () => true,
-      isTooOldToAuthenticate: () => this.hasOldBrokers,
     };
     const servers = [{ listener: plaintextListener }, { listener: loginListener }];
     this.services = {
@@ -424,10 +421,21 @@ export class TestBroker {
     for (const batch of batches) await this.done(this.leader().append(batch, -1, 60_000).committed!);
   }
 
-  /** Sends a request and returns the encoded response. */
-  dispatch<A extends Api>(api: A, version: number, request: RequestInput<A>, client: ClientConnection = this.client): ResponseOrPromise {
+  /**
+   * Sends a request and returns the encoded response.
+   * @param client default: a connection of the broker that the request names as its sender, otherwise {@link client}
+   */
+  dispatch<A extends Api>(api: A, version: number, request: RequestInput<A>, client?: ClientConnection): ResponseOrPromise {
     const frame = Buffer.concat(encodeRequest(api, version, { correlationId: ++this.#correlationId, clientId: 'test' }, request));
-    return this.dispatcher.dispatch(frame.subarray(4), client);
+    return this.dispatcher.dispatch(frame.subarray(4), client ?? this.#connectionOfSender(api, version, request));
+  }
+
+  /** Broker 2 sends the requests of brokers that have no field for the sender. */
+  #connectionOfSender<A extends Api>(api: A, apiVersion: number, request: RequestInput<A>): ClientConnection {
+    const caller = new Caller({ clientId: null, principal: brokerPrincipal(2) }, this.services.authorizer);
+    const handler = this.dispatcher.handlers.find((other) => other.api.key === api.key);
+    const sender = handler?.sender?.(withDefaults(api.request, request) as never, createContextFactory(this.services)(apiVersion, caller));
+    return sender === undefined ? this.client : Object.assign(new FakeClient(), { principal: brokerPrincipal(sender) });
   }
 
   /** Sends a request and advances the simulated time until the response arrives. */

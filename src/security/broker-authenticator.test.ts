@@ -123,39 +123,11 @@ test('a broker that has moved to another address is accepted, because nothing re
   expect(await moved.connectTo(broker)).toBe('Broker:1');
 });
 
-test.each([
-  'rejects SaslHandshake',
-  'has no SaslHandshake',
-] as const)('a broker of a version that %s serves connections without authentication', async (version) => {
-  const [first, old] = [await startBroker(1), await startBroker(2, { version })];
+test('a broker sends no request to a port that rejects the mechanism of brokers', async () => {
+  const [first, second] = [await startBroker(1), await startBroker(2, { acceptsBrokers: false })];
 
-  expect(await first.connectTo(old)).toBe('User:ANONYMOUS');
-});
-
-test.each([
-  'rejects SaslHandshake',
-  'has no SaslHandshake',
-] as const)('requests without authentication are accepted only for a broker of a version that %s, until it is upgraded', async (version) => {
-  const [first] = [await startBroker(1), await startBroker(2), await startBroker(3, { version })];
-  for (const id of [2, 3]) registered.set(id, { host: `host-${id}`, port: 9092 });
-  const isTooOld = async (id: number) => world.finish(Promise.resolve(first.authenticator.isTooOldToAuthenticate(id)));
-
-  expect([await isTooOld(2), await isTooOld(3), await isTooOld(4)]).toEqual([false, true, false]);
-  world.node('host-3').kill();
-  const upgraded = await startBroker(3);
-  await upgraded.connectTo(first);
-  expect(await isTooOld(3)).toBe(false);
-});
-
-test('a broker of an older version may send requests without authentication even after it has closed its port', async () => {
-  const [first] = [await startBroker(1), await startBroker(2, { version: 'has no SaslHandshake' })];
-  registered.set(2, { host: 'host-2', port: 9092 });
-  const isTooOld = () => world.finish(Promise.resolve(first.authenticator.isTooOldToAuthenticate(2)));
-  await isTooOld();
-  world.node('host-2').kill();
-  await world.run({ forMs: 6_000 });
-
-  expect(await isTooOld()).toBe(true);
+  await expect(first.connectTo(second)).rejects.toThrow('this port does not accept brokers');
+  expect(second.lastPrincipal()).toBe('');
 });
 
 test.each([
@@ -176,14 +148,13 @@ interface StartOptions {
   readonly host?: string;
   readonly log?: Logger;
   readonly advertised?: Address;
-  /** How the broker handles authentication. Older versions do not know the mechanism. */
-  readonly version?: 'authenticates' | 'rejects SaslHandshake' | 'has no SaslHandshake';
+  readonly acceptsBrokers?: boolean;
 }
 
 /** Starts a broker that responds to Heartbeat with the principal of the connection. */
 async function startBroker(
   brokerId: number,
-  { host = `host-${brokerId}`, advertised, log = silentLogger, version = 'authenticates', ...rules }: StartOptions = {},
+  { host = `host-${brokerId}`, advertised, log = silentLogger, acceptsBrokers = true, ...rules }: StartOptions = {},
 ) {
   const { clock, network, random } = world.node(host).platform;
   const address = { host, port: 9092 };
@@ -197,8 +168,7 @@ async function startBroker(
     const { apiKey, apiVersion, correlationId, bodyOffset } = decodeRequestHeader(frame);
     if (apiKey === apiVersions.key) {
       accepted += 1;
-      const apis = version === 'has no SaslHandshake' ? [heartbeat] : [heartbeat, saslHandshake, saslAuthenticate];
-      const apiKeys = apis.map(({ key, versions: { min, max } }) => ({
+      const apiKeys = [heartbeat, saslHandshake, saslAuthenticate].map(({ key, versions: { min, max } }) => ({
         apiKey: key,
         minVersion: min,
         maxVersion: max,
@@ -207,7 +177,7 @@ async function startBroker(
     }
     if (apiKey === saslHandshake.key) {
       const { mechanism } = decodeRequest(saslHandshake, apiVersion, frame, bodyOffset);
-      const isKnown = version === 'authenticates' && authenticator.selectMechanism(mechanism, connection);
+      const isKnown = acceptsBrokers && authenticator.selectMechanism(mechanism, connection);
       return encodeResponse(saslHandshake, apiVersion, correlationId, {
         errorCode: isKnown ? 'NONE' : 'ILLEGAL_SASL_STATE',
         mechanisms: [],
@@ -217,7 +187,7 @@ async function startBroker(
       const { authBytes } = decodeRequest(saslAuthenticate, apiVersion, frame, bodyOffset);
       const respond = (errorCode: 'NONE' | 'SASL_AUTHENTICATION_FAILED', errorMessage: string | null, bytes: Buffer = Buffer.alloc(0)) =>
         encodeResponse(saslAuthenticate, apiVersion, correlationId, { errorCode, errorMessage, authBytes: bytes });
-      if (version !== 'authenticates') return respond('SASL_AUTHENTICATION_FAILED', 'unknown mechanism');
+      if (!acceptsBrokers) return respond('SASL_AUTHENTICATION_FAILED', 'unknown mechanism');
       return authenticator.authenticate(authBytes, connection).then(
         (bytes) => respond('NONE', null, bytes),
         (error: KafkaError) => respond('SASL_AUTHENTICATION_FAILED', error.message),

@@ -10,8 +10,6 @@ import { ClaimQuestions } from './claim-questions.ts';
 /** Maximum number of claimed addresses to which this broker connects at the same time. Clients can claim any address. */
 const maxPendingAddresses = 64;
 const maxConfirmedClaims = 1_000;
-/** How long this broker remembers that another broker runs a version that cannot authenticate. */
-const versionCheckIntervalMs = 5_000;
 const refusalLogIntervalMs = 10_000;
 /** A warning is logged only if a broker is unreachable for this time. A broker that starts on a busy machine may not respond at first. */
 const unreachableWarningDelayMs = 10_000;
@@ -52,8 +50,6 @@ export class BrokerAuthenticator {
   /** Confirmed claims, by broker id and hash of the secret. */
   readonly #confirmed = new Map<string, BrokerClaim>();
   readonly #pending = new Map<string, Promise<void>>();
-  /** Brokers that run a version that cannot authenticate, and pending checks, by broker id. */
-  readonly #oldBrokers = new Map<number, { readonly isOld: boolean | Promise<boolean>; readonly until: number }>();
   /** Monotonic time of the first failed attempt to reach a broker that has claimed an id, by broker id. */
   readonly #unreachableSince = new Map<number, number>();
   readonly #refusals = new RepeatLimiter({ intervalMs: refusalLogIntervalMs, maxKeys: 100 });
@@ -92,46 +88,15 @@ export class BrokerAuthenticator {
       this.#logRefusal(message, connection, error as Error);
       throw error;
     }
-    this.#oldBrokers.delete(message.brokerId);
     this.#unreachableSince.delete(message.brokerId);
     connection.principal = brokerPrincipal(message.brokerId);
     return Buffer.alloc(0);
-  }
-
-  /**
-   * Whether a broker runs a version that cannot authenticate, as during a rolling upgrade. Only then are its requests accepted on
-   * connections without authentication.
-   */
-  isTooOldToAuthenticate(brokerId: number): boolean | Promise<boolean> {
-    const now = this.#options.clock.monotonic();
-    const known = this.#oldBrokers.get(brokerId);
-    if (known !== undefined && now < known.until) return known.isOld;
-    const addresses = this.#options.addressesOf(brokerId);
-    if (addresses.length === 0) return false;
-    const check = { isOld: this.#isOldVersionAt(addresses, known?.isOld === true), until: now + versionCheckIntervalMs };
-    this.#oldBrokers.set(brokerId, check);
-    void check.isOld.then((isOld) => {
-      if (this.#oldBrokers.get(brokerId) !== check) return;
-      // Check again at the next request, because a broker that does not respond now may be starting.
-      if (isOld) this.#oldBrokers.set(brokerId, { isOld, until: check.until });
-      else this.#oldBrokers.delete(brokerId);
-    });
-    return check.isOld;
   }
 
   /** Whether a broker has this address, according to the metadata, the voter set or its authentication. */
   isAddressOf(brokerId: number, address: Address): boolean {
     if (this.#options.addressesOf(brokerId).some((known) => isSameAddress(known, address))) return true;
     return [...this.#confirmed.values()].some((claim) => claim.brokerId === brokerId && isSameAddress(claim.address, address));
-  }
-
-  /** @param wasOld the result if no broker responds. A broker that shuts down still sends requests after it has closed its port. */
-  async #isOldVersionAt(addresses: readonly Address[], wasOld: boolean): Promise<boolean> {
-    for (const address of addresses) {
-      const result = await this.#questions.ask(address, hashSecret(''));
-      if (result !== 'unreachable') return result === 'old';
-    }
-    return wasOld;
   }
 
   /** Responds to a new broker with the CA and the addresses of the cluster. @throws KafkaError SASL_AUTHENTICATION_FAILED */
@@ -193,8 +158,8 @@ export class BrokerAuthenticator {
         );
       for (const other of known) {
         const result = await this.#questions.ask(other, secretHash);
-        if (result === 'unreachable' || (result !== 'old' && result.brokerId !== brokerId)) continue;
-        if (result !== 'old' && result.confirmed.includes(secretHash)) return;
+        if (result === 'unreachable' || result.brokerId !== brokerId) continue;
+        if (result.confirmed.includes(secretHash)) return;
         throw refusal(`broker ${brokerId} is running at ${other.host}:${other.port}: each broker needs a unique id`);
       }
       if (this.#questions.pendingAddresses >= maxPendingAddresses) throw refusal('too many unknown addresses are being checked');
@@ -202,7 +167,7 @@ export class BrokerAuthenticator {
     const result = await this.#questions.ask(address, secretHash);
     if (result === 'unreachable')
       throw new UnreachableError(`broker ${ownId} cannot connect to this address: check the advertised host and port`);
-    if (result === 'old' || result.brokerId !== brokerId || !result.confirmed.includes(secretHash))
+    if (result.brokerId !== brokerId || !result.confirmed.includes(secretHash))
       throw refusal('the broker at this address has not opened the connection');
   }
 

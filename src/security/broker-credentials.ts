@@ -10,8 +10,7 @@ const secretBytes = 32;
  */
 export class BrokerCredentials implements SaslClient {
   readonly mechanism = brokerMechanism;
-  /** Brokers of earlier versions do not know the mechanism. */
-  readonly isOptional = true;
+  readonly isInterBroker = true;
   readonly #brokerId: number;
   readonly #random: Random;
   readonly #secrets = new Map<string, string>();

@@ -8,11 +8,8 @@ import { brokerMechanism, type ClaimAnswer, decodeClaimAnswer, encodeBrokerMessa
 const questionTimeoutMs = 3_000;
 const maxHashesPerQuestion = 1_000;
 
-/**
- * Response of the broker at an address. 'unreachable': there is no broker, or it did not respond in time. 'old': it runs a version without
- * authentication.
- */
-export type QuestionResult = ClaimAnswer | 'unreachable' | 'old';
+/** Response of the broker at an address. 'unreachable': no broker accepts questions there, or it did not respond in time. */
+export type QuestionResult = ClaimAnswer | 'unreachable';
 
 interface Question {
   readonly secretHashes: Set<string>;
@@ -67,14 +64,12 @@ export class ClaimQuestions {
     const { brokerId, clock, log, network } = this.#options;
     const client = new BrokerClient({ network, clock, log, clientId: `broker-${brokerId}`, requestTimeoutMs: questionTimeoutMs });
     try {
-      const [handshake, { errorCode, authBytes }] = await Promise.all([
+      const [, { errorCode, authBytes }] = await Promise.all([
         client.send(address, saslHandshake, { mechanism: brokerMechanism }),
         client.send(address, saslAuthenticate, { authBytes: encodeBrokerMessage({ secretHashes }) }),
       ]);
-      if (handshake.errorCode !== 'NONE') return 'old';
       return errorCode === 'NONE' ? decodeClaimAnswer(authBytes) : 'unreachable';
     } catch (error) {
-      if (error instanceof KafkaError && error.errorName === 'UNSUPPORTED_VERSION') return 'old';
       if (error instanceof NetworkError || error instanceof KafkaError) return 'unreachable';
       throw error;
     } finally {

@@ -150,7 +150,7 @@ export class BrokerClient {
       setupDeadline,
       now: () => this.#options.clock.monotonic(),
       // Only brokers log in before the versions are confirmed. Other clients may use a mechanism that an updated broker does not support.
-      knownVersions: this.#options.sasl?.isOptional === true ? this.#versions.get(address) : undefined,
+      knownVersions: this.#options.sasl?.isInterBroker === true ? this.#versions.get(address) : undefined,
       onReady: (versions) => {
         this.#backoffs.delete(address);
         this.#versions.set(address, versions);

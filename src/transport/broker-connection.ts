@@ -277,7 +277,7 @@ export class BrokerConnection {
     this.#versions = versions;
     const { sasl } = this.#options;
     if (this.#handleLogin !== undefined) this.#handleSetupResponse = this.#handleLogin;
-    else if (sasl === undefined || (sasl.isOptional && !this.#versions.has(saslHandshake.key))) this.#becomeReady();
+    else if (sasl === undefined) this.#becomeReady();
     else this.#authenticate(sasl);
   }
 

@@ -99,7 +99,7 @@ test('a client logs in again before its session expires, while earlier requests 
 describe('a second connection between two brokers', () => {
   const claim: SaslClient = {
     mechanism: 'TEST',
-    isOptional: true,
+    isInterBroker: true,
     start: () => ({ next: (answer) => (answer ? undefined : Buffer.from('claim')) }),
   };
 

@@ -8,8 +8,11 @@ const handshakeVersion = 1;
 /** Client side of a SASL mechanism, with the credentials of one user or broker. */
 export interface SaslClient {
   readonly mechanism: string;
-  /** If true, the client continues without authentication if the broker does not support the mechanism. Default: false. */
-  readonly isOptional?: boolean;
+  /**
+   * Whether this is the mechanism of brokers. Its first message contains no password, so it is sent before the response to SaslHandshake,
+   * which saves a round trip. Default: false.
+   */
+  readonly isInterBroker?: boolean;
   /** Starts an exchange of SASL messages on a new connection to this broker. */
   start(broker: Address): SaslExchange;
 }
@@ -39,17 +42,14 @@ export interface SaslLoginOptions {
 export class SaslLogin {
   readonly #options: SaslLoginOptions;
   readonly #exchange: SaslExchange;
-  #handshakeError: KafkaError | undefined;
   #handle: (frame: Buffer) => void = (frame) => this.#handleHandshake(frame);
 
   constructor(options: SaslLoginOptions) {
     this.#options = options;
     this.#exchange = options.client.start(options.broker);
-    const { mechanism, isOptional } = options.client;
+    const { mechanism, isInterBroker } = options.client;
     options.send(saslHandshake, handshakeVersion, { mechanism });
-    // Brokers send the first message immediately, to save a round trip. A user's password is sent only to a broker that supports the
-    // mechanism.
-    if (isOptional) this.#continue(undefined);
+    if (isInterBroker) this.#continue(undefined);
   }
 
   /** Handles the response to the latest request of this login. */
@@ -58,22 +58,22 @@ export class SaslLogin {
   }
 
   #handleHandshake(frame: Buffer): void {
-    const { mechanism, isOptional } = this.#options.client;
+    const { client, onFailed } = this.#options;
     const { errorCode, mechanisms } = decodeResponse(saslHandshake, handshakeVersion, frame).response;
+    if (errorCode !== 'NONE') {
+      // Ignore the response to a first message that is already sent.
+      this.#handle = () => {};
+      onFailed(new KafkaError(errorCode, explainHandshakeError(errorCode, client, mechanisms)));
+      return;
+    }
     this.#handle = (next) => this.#handleAuthenticate(next);
-    if (errorCode !== 'NONE') this.#handshakeError = new KafkaError(errorCode, explainHandshakeError(errorCode, mechanism, mechanisms));
-    if (isOptional) return;
-    if (this.#handshakeError === undefined) this.#continue(undefined);
-    else this.#options.onFailed(this.#handshakeError);
+    if (!client.isInterBroker) this.#continue(undefined);
   }
 
   #handleAuthenticate(frame: Buffer): void {
-    const { onDone, onFailed, authenticateVersion } = this.#options;
+    const { onFailed, authenticateVersion } = this.#options;
     const { errorCode, errorMessage, authBytes, sessionLifetimeMs } = decodeResponse(saslAuthenticate, authenticateVersion, frame).response;
-    // An older broker does not know the optional mechanism, and serves all connections without authentication.
-    if (this.#handshakeError !== undefined) onDone(0);
-    else if (errorCode !== 'NONE')
-      onFailed(new KafkaError(errorCode, `the broker rejected the authentication: ${errorMessage ?? errorCode}`));
+    if (errorCode !== 'NONE') onFailed(new KafkaError(errorCode, `the broker rejected the authentication: ${errorMessage ?? errorCode}`));
     else this.#continue(authBytes, Number(sessionLifetimeMs));
   }
 
@@ -100,7 +100,9 @@ export class SaslLogin {
   }
 }
 
-function explainHandshakeError(errorCode: ErrorName, mechanism: string, supported: readonly string[]): string {
+function explainHandshakeError(errorCode: ErrorName, { mechanism, isInterBroker }: SaslClient, supported: readonly string[]): string {
+  if (isInterBroker)
+    return 'this port does not accept brokers. Use the port of inter.broker.listener.name or of controller.listener.names in --peers and controller.quorum.voters';
   if (errorCode === 'ILLEGAL_SASL_STATE')
     return 'this port of the broker does not use SASL. Set security.protocol to PLAINTEXT, or to SSL if the port uses TLS';
   return `the broker does not support the SASL mechanism ${mechanism}, only ${supported.join(', ') || 'none'} (sasl.mechanism)`;

@@ -133,6 +133,7 @@ describe('List of handlers', () => {
         { ...handler(vote, { versions: '0-2', access: 'broker', sender: () => 2 }, () => ({}) as never), handle } as unknown as Handler,
       ]);
     const frame = encodeRequestFrame(vote, 0, { clusterId: null, topics: [] });
+    broker.client.principal = brokerPrincipal(2);
 
     const results = [
       failing(() => {
@@ -204,10 +205,9 @@ describe('Requests that only brokers may send', () => {
       return { errorCode: 'NONE' };
     };
     const broker = await TestBroker.start({ controller: { handle } });
-    broker.hasOldBrokers = false;
     if (sender !== undefined) broker.client.principal = brokerPrincipal(sender);
 
-    const { errorCode } = await broker.send(brokerHeartbeat, 0, heartbeatOf(2));
+    const { errorCode } = await broker.send(brokerHeartbeat, 0, heartbeatOf(2), broker.client);
 
     expect({ errorCode, handled }).toEqual(
       accepted ? { errorCode: 'NONE', handled: 1 } : { errorCode: 'CLUSTER_AUTHORIZATION_FAILED', handled: 0 },
@@ -216,7 +216,6 @@ describe('Requests that only brokers may send', () => {
 
   test('a client gets CLUSTER_AUTHORIZATION_FAILED from every API that only brokers may use', async () => {
     const broker = await TestBroker.start();
-    broker.hasOldBrokers = false;
     const reserved = broker.dispatcher.handlers.filter(({ access }) => access === 'broker');
 
     const requests = reserved.map(async ({ api }) => {
@@ -234,15 +233,10 @@ describe('Requests that only brokers may send', () => {
 
   test('Fetch with the replica id of a follower returns CLUSTER_AUTHORIZATION_FAILED to a client', async () => {
     const broker = await TestBroker.start();
-    broker.hasOldBrokers = false;
 
-    const response = await broker.send(fetch, 17, {
-      maxWaitMs: 0,
-      minBytes: 0,
-      replicaState: { replicaId: 2 },
-      topics: [],
-      forgottenTopicsData: [],
-    });
+    const request = { maxWaitMs: 0, minBytes: 0, replicaState: { replicaId: 2 }, topics: [], forgottenTopicsData: [] };
+
+    const response = await broker.send(fetch, 17, request, broker.client);
 
     expect(response.errorCode).toBe('CLUSTER_AUTHORIZATION_FAILED');
   });

@@ -19,7 +19,7 @@ import {
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { type FetchRequest, fetch } from '#protocol/apis/fetch.ts';
 import type { Authorizer } from '#security';
-import { type ClientConnection, isAnonymous, type Principal, RequestCounts, type ResponseOrPromise } from '#transport';
+import { type ClientConnection, type Principal, RequestCounts, type ResponseOrPromise } from '#transport';
 import { findErrors } from '../activity/find-errors.ts';
 import { unsupportedApiVersions } from '../handlers/api-versions.ts';
 import { Caller } from './caller.ts';
@@ -28,7 +28,6 @@ import { type Context, createContextFactory, type Services } from './context.ts'
 import type { Handler, HandlerResult } from './handler.ts';
 import type { Interceptor } from './interceptor.ts';
 import { RequestLatencies, type RequestSource } from './request-latencies.ts';
-import { anyBroker } from './sender.ts';
 
 /** Maximum size of a response of the controller that is searched for errors. Searching a larger one would take too long. */
 const maxSearchedBytes = 64 * 1024;
@@ -146,14 +145,9 @@ export class Dispatcher {
   run<A extends Api>(handler: Handler<A>, request: RequestOf<A>, context: Context): HandlerResult<A> | Promise<HandlerResult<A>> {
     try {
       context.caller.authorizeApi(handler.access);
-      const isFromSender = handler.sender === undefined || isSentBy(handler.sender(request, context), context);
-      const response =
-        isFromSender === true
-          ? handler.handle(request, context)
-          : Promise.resolve(isFromSender).then((isSender) => {
-              if (!isSender) throw new KafkaError('CLUSTER_AUTHORIZATION_FAILED', `only a broker of this cluster may send this request`);
-              return handler.handle(request, context);
-            });
+      const sender = handler.sender?.(request, context);
+      if (sender !== undefined && sender !== context.caller.brokerId) rejectFalseSender(context.caller);
+      const response = handler.handle(request, context);
       if (!(response instanceof Promise)) return response;
       return response.catch((error: unknown) => this.#handleError(handler, request, context, error));
     } catch (error) {
@@ -327,7 +321,7 @@ export class Dispatcher {
   /** Adds the errors in a response to the list of clients. Called only for responses with errors. */
   #rememberErrors(api: Api, request: RequestOf<Api>, response: object, caller: Caller): void {
     const { connection } = caller;
-    if (connection === undefined || anyBroker(request, { caller }) >= 0) return;
+    if (connection === undefined || caller.brokerId !== undefined) return;
     const { clientProblems, image } = this.#options.services;
     const { groupId } = request as { readonly groupId?: string };
     clientProblems.addErrors(
@@ -395,14 +389,13 @@ export class Dispatcher {
 }
 
 /**
- * Whether a request was sent by the broker that it names as its sender. `brokerId` is undefined for requests of clients. Brokers of older
- * versions do not authenticate, so their connections are anonymous.
- * @throws KafkaError CLUSTER_AUTHORIZATION_FAILED if the caller may not act as a broker
+ * Rejects a request that names another sender than the authenticated broker of its connection.
+ * @throws KafkaError CLUSTER_AUTHORIZATION_FAILED
  */
-function isSentBy(brokerId: number | undefined, { caller, brokerAuthenticator }: Context): boolean | Promise<boolean> {
-  if (brokerId === undefined || brokerId === caller.brokerId) return true;
+function rejectFalseSender(caller: Caller): never {
+  // If the ACLs deny the request too, the audit log records the denial.
   caller.authorize('cluster-action', 'cluster');
-  return isAnonymous(caller.principal) && brokerAuthenticator.isTooOldToAuthenticate(brokerId);
+  throw new KafkaError('CLUSTER_AUTHORIZATION_FAILED', 'only a broker of this cluster may send this request');
 }
 
 function buildErrorResponse<A extends Api>(

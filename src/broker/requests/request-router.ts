@@ -205,7 +205,7 @@ export class LocalRouter implements BrokerRouter {
     if (address === undefined)
       throw new KafkaError('BROKER_NOT_AVAILABLE', `cannot send ${api.name} to broker ${to}: the broker is not registered`);
     const { client, dispatcher } = this.#options;
-    // Without an authorizer, an Envelope is not needed, and brokers with an older version may not support it here.
+    // Without an authorizer, the other broker does not need the client's principal, so the request needs no Envelope.
     if (this.#caller.brokerId === undefined && dispatcher.authorizer !== openAuthorizer)
       return sendToBrokerForCaller(this.#caller, { api, version: dispatcher.versionOf(api) }, request, { client, address, timeoutMs });
     return client.send(address, api, request, { channel: `http-${channel}`, timeoutMs });

@@ -5,10 +5,7 @@ export function followerIdOf(replicaId: number): number | undefined {
   return replicaId >= 0 ? replicaId : undefined;
 }
 
-/**
- * Sender of a request that has no field for the broker id. Returns the id of the authenticated broker. Brokers of older versions do not
- * authenticate, so their id is taken from the client id.
- */
+/** Sender of a request that has no field for the broker id: the id of the authenticated broker, or -1, which no caller has. */
 export function anyBroker(_request: unknown, { caller }: Pick<Context, 'caller'>): number {
-  return caller.brokerId ?? Number(/^broker-(\d+)$/.exec(caller.clientId ?? '')?.[1] ?? -1);
+  return caller.brokerId ?? -1;
 }
