@@ -2,7 +2,7 @@ import { checkBrokerProperties, EffectiveConfigs, emptyImage, isInternalTopic } 
 import type { Logger, Platform } from '#platform';
 import { produce } from '#protocol/apis/produce.ts';
 import { metadataLogConfig, metadataTopicName, Raft } from '#raft';
-import { BrokerCredentials } from '#security';
+import type { BrokerCredentials } from '#security';
 import { LogDirectory } from '#storage';
 import { BrokerClient, type KafkaServer, type KafkaServerOptions, MemoryBudget } from '#transport';
 import { ClientProblems } from './activity/client-problems.ts';
@@ -11,6 +11,7 @@ import type { BrokerConfig, Endpoint } from './config.ts';
 import { describeListeners } from './listeners/describe-listeners.ts';
 import { loadInterBrokerTls } from './listeners/inter-broker-tls.ts';
 import { advertisedEndpoints, openListeners } from './listeners/listeners.ts';
+import { createBrokerCredentials } from './membership/create-broker-credentials.ts';
 import { Identity } from './membership/identity.ts';
 import { ClientQuotas } from './quotas/client-quotas.ts';
 import { readStartupSettings, type StartupSettings } from './settings.ts';
@@ -55,7 +56,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
   try {
     const { clock, random, network } = platform;
     const identity = await Identity.load(platform.disk, config.directory, config.nodeId, random);
-    const credentials = new BrokerCredentials({ brokerId: config.nodeId, random: random.fork('credentials') });
+    const credentials = createBrokerCredentials(platform, config, configs);
     const client = await createBrokerClient({ ...platform, log: log.child({ part: 'transport' }) }, config, configs, settings, credentials);
     const quotas = new ClientQuotas({ clock, configs });
     const problems = new ClientProblems(clock);

@@ -513,6 +513,7 @@ export class Broker {
           audit,
           problems: parts.problems,
           brokers,
+          brokerLogins: parts.credentials.logins,
           catchUpGate: this.#catchUpGate,
           loader: this.#loader,
         },

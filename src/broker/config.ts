@@ -19,7 +19,7 @@ export interface BrokerConfig {
    * set.
    */
   readonly advertisesLocalAddress?: boolean;
-  /** Additional listeners. Every listener serves all APIs. */
+  /** Additional listeners. Brokers can use only those in `controller.listener.names`. */
   readonly moreListeners?: readonly MoreListener[];
   /** Addresses of the other brokers in the cluster. Empty for a single-broker cluster. */
   readonly peers: readonly Address[];

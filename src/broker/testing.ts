@@ -225,7 +225,7 @@ export class TestBroker {
     const brokers = {
       selectMechanism: () => false,
       hasSelectedMechanism: () => false,
-      authenticate: async () => Buffer.alloc(0),
+      authenticate: async () => ({ authBytes: Buffer.alloc(0) }),
       isAddressOf: () => true,
     };
     const servers = [{ listener: plaintextListener }, { listener: loginListener }];
@@ -266,7 +266,7 @@ export class TestBroker {
       clientLogins: createClientLogins(
         this.platform,
         { log: silentLogger, configs, servers },
-        { audit, problems, brokers, catchUpGate: this.catchUpGate, loader: this.loader },
+        { audit, problems, brokers, brokerLogins: new Map(), catchUpGate: this.catchUpGate, loader: this.loader },
       ),
       transactionVerifier: { verify: (check) => this.onTransaction(check) },
       transactions,

@@ -161,7 +161,18 @@ async function startBroker(
   const credentials = new BrokerCredentials({ brokerId, random });
   credentials.advertise(advertised ?? address);
   const addressesOf = (id: number) => [registered.get(id)].filter((known) => known !== undefined);
-  const authenticator = new BrokerAuthenticator({ brokerId, credentials, network, clock, log, peers: [], addressesOf, ...rules });
+  const listeners = new Set(acceptsBrokers ? [plaintextListener.name] : []);
+  const authenticator = new BrokerAuthenticator({
+    brokerId,
+    credentials,
+    network,
+    clock,
+    log,
+    listeners,
+    peers: [],
+    addressesOf,
+    ...rules,
+  });
   let accepted = 0;
   let principal = '';
   const onRequest = async (frame: Buffer, connection: ClientConnection) => {
@@ -177,7 +188,7 @@ async function startBroker(
     }
     if (apiKey === saslHandshake.key) {
       const { mechanism } = decodeRequest(saslHandshake, apiVersion, frame, bodyOffset);
-      const isKnown = acceptsBrokers && authenticator.selectMechanism(mechanism, connection);
+      const isKnown = authenticator.selectMechanism(mechanism, connection);
       return encodeResponse(saslHandshake, apiVersion, correlationId, {
         errorCode: isKnown ? 'NONE' : 'ILLEGAL_SASL_STATE',
         mechanisms: [],
@@ -189,7 +200,7 @@ async function startBroker(
         encodeResponse(saslAuthenticate, apiVersion, correlationId, { errorCode, errorMessage, authBytes: bytes });
       if (!acceptsBrokers) return respond('SASL_AUTHENTICATION_FAILED', 'unknown mechanism');
       return authenticator.authenticate(authBytes, connection).then(
-        (bytes) => respond('NONE', null, bytes),
+        (response) => respond('NONE', null, response.authBytes),
         (error: KafkaError) => respond('SASL_AUTHENTICATION_FAILED', error.message),
       );
     }

@@ -1,6 +1,6 @@
 import type { Address, Clock, Logger, Network } from '#platform';
 import { KafkaError } from '#protocol';
-import { brokerPrincipal, type ClientConnection, RepeatLimiter, usesTls } from '#transport';
+import { brokerPrincipal, type ClientConnection, type Principal, RepeatLimiter, usesSasl, usesTls } from '#transport';
 import type { BrokerCredentials } from './broker-credentials.ts';
 import { type BrokerClaim, brokerMechanism, decodeBrokerMessage, encodeBrokerMessage, hashSecret } from './broker-messages.ts';
 import type { Admission, JoinRequest } from './certificates/admission.ts';
@@ -21,6 +21,10 @@ export interface BrokerAuthenticatorOptions {
   readonly network: Network;
   readonly clock: Clock;
   readonly log: Logger;
+  /** Names of the listeners that brokers use among themselves. No other listener offers the mechanism of brokers. */
+  readonly listeners: ReadonlySet<string>;
+  /** Whether a user who has logged in may act as a broker, although it is not the user of this broker. Default: no user may. */
+  isBrokerUser?(principal: Principal): boolean;
   /** The addresses in `--peers`. */
   readonly peers: readonly Address[];
   /**
@@ -36,11 +40,31 @@ export interface BrokerAuthenticatorOptions {
   readonly admission?: Admission | undefined;
 }
 
+/** The response to a message of the mechanism of brokers. */
+export interface BrokerResponse {
+  readonly authBytes: Buffer;
+  /** Set if a claim still needs a login as its proof. */
+  readonly login?: RequiredLogin;
+}
+
+/** A login that the connecting broker must complete with its next messages. */
+export interface RequiredLogin {
+  readonly mechanism: string;
+  /**
+   * Checks the user who has logged in, and returns the principal of the claimed broker.
+   * @throws KafkaError SASL_AUTHENTICATION_FAILED if the user is not a broker
+   */
+  accept(user: Principal): Principal;
+}
+
 /**
- * Authenticates other brokers of the cluster. A connecting broker claims an id and an address, and sends a random secret. This broker
- * connects to that address and asks whether the secret was created there. A client that cannot listen on the address of a broker can
- * therefore not impersonate it. With TLS, the certificate of the connecting broker proves its claim instead. See
- * docs/internals/security.md.
+ * Authenticates other brokers of the cluster. A connecting broker claims an id and an address. The listener decides what proves the claim:
+ * - With TLS, the certificate of a broker.
+ * - With SASL, the login of a broker.
+ * - On a PLAINTEXT listener, a call-back. This broker connects to the claimed address, and asks whether the secret in the claim was created
+ *   there. That only proves that the claimant can listen on the address, so it never replaces a certificate or a login.
+ *
+ * See docs/internals/security.md.
  */
 export class BrokerAuthenticator {
   readonly #options: BrokerAuthenticatorOptions;
@@ -59,9 +83,9 @@ export class BrokerAuthenticator {
     this.#questions = new ClaimQuestions(options);
   }
 
-  /** Handles the mechanism in a SaslHandshake request. Returns false if it is not the mechanism of brokers. */
+  /** Handles the mechanism in a SaslHandshake request. Returns false if it is not the mechanism of brokers, or if the listener is only for clients. */
   selectMechanism(mechanism: string, connection: ClientConnection): boolean {
-    if (mechanism !== brokerMechanism) return false;
+    if (mechanism !== brokerMechanism || !this.#options.listeners.has(connection.listener.name)) return false;
     this.#selected.add(connection);
     return true;
   }
@@ -71,26 +95,28 @@ export class BrokerAuthenticator {
   }
 
   /**
-   * Handles the bytes of a SaslAuthenticate request. After a valid claim, the connection has the principal of the broker.
-   * @returns the bytes of the response
+   * Handles the bytes of a SaslAuthenticate request. After a proven claim, the connection has the principal of the broker.
    * @throws KafkaError SASL_AUTHENTICATION_FAILED
    */
-  async authenticate(bytes: Buffer, connection: ClientConnection): Promise<Buffer> {
+  async authenticate(bytes: Buffer, connection: ClientConnection): Promise<BrokerResponse> {
     const message = decodeBrokerMessage(bytes);
     const { brokerId, credentials } = this.#options;
     if ('secretHashes' in message)
-      return encodeBrokerMessage({ brokerId, confirmed: message.secretHashes.filter((hash) => credentials.hasSecret(hash)) });
-    if ('joinToken' in message) return this.#admit(message, connection);
+      return {
+        authBytes: encodeBrokerMessage({ brokerId, confirmed: message.secretHashes.filter((hash) => credentials.hasSecret(hash)) }),
+      };
+    if ('joinToken' in message) return { authBytes: this.#admit(message, connection) };
     try {
-      if (usesTls(connection.listener)) this.#verifyCertificate(message, connection);
-      else await this.#verify(message);
+      if (connection.listener.protocol === 'PLAINTEXT') await this.#verifyByCallBack(message);
+      else if (this.#hasCredential(message, connection)) this.#remember(message);
+      else return this.#requireLogin(message, connection);
     } catch (error) {
       this.#logRefusal(message, connection, error as Error);
       throw error;
     }
     this.#unreachableSince.delete(message.brokerId);
     connection.principal = brokerPrincipal(message.brokerId);
-    return Buffer.alloc(0);
+    return { authBytes: Buffer.alloc(0) };
   }
 
   /** Whether a broker has this address, according to the metadata, the voter set or its authentication. */
@@ -115,21 +141,32 @@ export class BrokerAuthenticator {
     }
   }
 
-  /** @throws KafkaError SASL_AUTHENTICATION_FAILED if the client has no certificate of a broker */
-  #verifyCertificate(claim: BrokerClaim, { peerCertificate }: ClientConnection): void {
-    if (peerCertificate === undefined)
-      throw refusal(
-        'the connecting broker has no certificate that this broker trusts: check ssl.keystore.location and ssl.truststore.location',
-      );
-    if (!this.#options.certificates?.isBroker(peerCertificate))
-      throw refusal(
-        `the certificate ${peerCertificate.distinguishedName} does not belong to a broker. If it does, add User:${peerCertificate.distinguishedName} to super.users`,
-      );
-    this.#remember(claim);
+  /** Whether the connection has the certificate of a broker. Without TLS, whether this broker has connected to itself. */
+  #hasCredential(claim: BrokerClaim, { listener, peerCertificate }: ClientConnection): boolean {
+    const { brokerId, certificates, credentials } = this.#options;
+    if (usesTls(listener)) return peerCertificate !== undefined && certificates?.isBroker(peerCertificate) === true;
+    return claim.brokerId === brokerId && credentials.isOwnConnectionSecret(hashSecret(claim.secret));
+  }
+
+  /** @throws KafkaError SASL_AUTHENTICATION_FAILED if the listener has no logins, or the claim offers none */
+  #requireLogin(claim: BrokerClaim, connection: ClientConnection): BrokerResponse {
+    const { listener } = connection;
+    if (!usesSasl(listener) || !Object.hasOwn(claim.logins, listener.name)) throw refusal(explainMissingProof(connection));
+    const accept = (user: Principal): Principal => {
+      const { credentials, isBrokerUser } = this.#options;
+      if (user.name !== credentials.logins.get(listener.name)?.account?.user && !isBrokerUser?.(user)) {
+        const error = refusal(`the user ${user.name} is not a broker. If it is, add User:${user.name} to super.users`);
+        this.#logRefusal(claim, connection, error);
+        throw error;
+      }
+      this.#remember(claim);
+      return brokerPrincipal(claim.brokerId);
+    };
+    return { authBytes: encodeBrokerMessage({ listener: listener.name }), login: { mechanism: claim.logins[listener.name]!, accept } };
   }
 
   /** @throws KafkaError SASL_AUTHENTICATION_FAILED if the broker at the claimed address did not make the claim */
-  async #verify(claim: BrokerClaim): Promise<void> {
+  async #verifyByCallBack(claim: BrokerClaim): Promise<void> {
     const secretHash = hashSecret(claim.secret);
     const key = keyOf(claim);
     if (this.#confirmed.has(key)) return;
@@ -186,6 +223,15 @@ export class BrokerAuthenticator {
     this.#unreachableSince.set(brokerId, now);
     return false;
   }
+}
+
+function explainMissingProof({ listener, peerCertificate }: ClientConnection): string {
+  if (!usesTls(listener))
+    return `the listener ${listener.name} requires a login, but the connecting broker has none: set sasl.mechanism.inter.broker.protocol or sasl.mechanism.controller.protocol, and add username and password to sasl.jaas.config`;
+  if (peerCertificate === undefined)
+    return 'the connecting broker has no certificate that this broker trusts: check ssl.keystore.location and ssl.truststore.location';
+  const name = peerCertificate.distinguishedName;
+  return `the certificate ${name} does not belong to a broker. If it does, add User:${name} to super.users`;
 }
 
 function keyOf({ brokerId, secret }: BrokerClaim): string {

@@ -1,25 +1,37 @@
 import type { Address, Random } from '#platform';
+import { KafkaError } from '#protocol';
 import type { SaslClient, SaslExchange } from '#transport';
-import { type BrokerClaim, brokerMechanism, encodeBrokerMessage, hashSecret } from './broker-messages.ts';
+import type { BrokerLogin } from './broker-login.ts';
+import { brokerMechanism, decodeLoginRequest, encodeBrokerMessage, hashSecret } from './broker-messages.ts';
 
 const secretBytes = 32;
 
+export interface BrokerCredentialsOptions {
+  readonly brokerId: number;
+  readonly random: Random;
+  /** The logins of this broker, by listener name. Default: none. */
+  readonly logins?: ReadonlyMap<string, BrokerLogin>;
+  /** Whether every listener of the brokers requires a login. A peer that asks for none is then an impostor. Default: false. */
+  readonly expectsLogin?: boolean;
+}
+
 /**
- * Authenticates the connections of this broker to other brokers. Each address gets its own random secret, so that no broker can use a
- * secret to impersonate this broker to another one. Secrets exist only in memory, and a restarted broker creates new ones.
+ * Authenticates the connections of this broker to other brokers. It claims a broker id, and logs in if the other broker asks for that. Each
+ * address gets its own random secret. Secrets exist only in memory, and a restarted broker creates new ones.
  */
 export class BrokerCredentials implements SaslClient {
   readonly mechanism = brokerMechanism;
   readonly isInterBroker = true;
-  readonly #brokerId: number;
-  readonly #random: Random;
+  /** The logins of this broker, by listener name. */
+  readonly logins: ReadonlyMap<string, BrokerLogin>;
+  readonly #options: BrokerCredentialsOptions;
   readonly #secrets = new Map<string, string>();
   readonly #hashes = new Set<string>();
   #advertised: Address | undefined;
 
-  constructor(options: { readonly brokerId: number; readonly random: Random }) {
-    this.#brokerId = options.brokerId;
-    this.#random = options.random;
+  constructor(options: BrokerCredentialsOptions) {
+    this.#options = options;
+    this.logins = options.logins ?? new Map();
   }
 
   /** Sets the address at which other brokers can ask this broker about its claims. Call this before the first connection. */
@@ -28,22 +40,56 @@ export class BrokerCredentials implements SaslClient {
   }
 
   start(broker: Address): SaslExchange {
-    return { next: (challenge) => (challenge === undefined ? this.#claimFor(broker) : undefined) };
-  }
-
-  #claimFor({ host, port }: Address): Buffer {
-    const key = `${host}:${port}`;
-    let secret = this.#secrets.get(key);
-    if (secret === undefined) {
-      secret = this.#random.bytes(secretBytes).toString('base64url');
-      this.#secrets.set(key, secret);
-      this.#hashes.add(hashSecret(secret));
-    }
-    return encodeBrokerMessage({ brokerId: this.#brokerId, address: this.#advertised!, secret } satisfies BrokerClaim);
+    let login: SaslExchange | undefined;
+    return {
+      next: (challenge) => {
+        if (challenge === undefined) return this.#claimFor(broker);
+        if (login !== undefined) return login.next(challenge);
+        login = this.#requestedLogin(challenge, broker)?.sasl.start(broker);
+        return login?.next(undefined);
+      },
+    };
   }
 
   /** Whether this broker has created the secret with this hash. */
   hasSecret(secretHash: string): boolean {
     return this.#hashes.has(secretHash);
   }
+
+  /** Whether this broker uses the secret with this hash for connections to its own address. No other program receives that secret. */
+  isOwnConnectionSecret(secretHash: string): boolean {
+    const secret = this.#advertised && this.#secrets.get(keyOf(this.#advertised));
+    return secret !== undefined && hashSecret(secret) === secretHash;
+  }
+
+  #claimFor(broker: Address): Buffer {
+    const { brokerId, random } = this.#options;
+    let secret = this.#secrets.get(keyOf(broker));
+    if (secret === undefined) {
+      secret = random.bytes(secretBytes).toString('base64url');
+      this.#secrets.set(keyOf(broker), secret);
+      this.#hashes.add(hashSecret(secret));
+    }
+    const logins = Object.fromEntries(Array.from(this.logins, ([listener, { sasl }]) => [listener, sasl.mechanism]));
+    return encodeBrokerMessage({ brokerId, address: this.#advertised!, secret, logins });
+  }
+
+  /**
+   * Returns the login that the response to a claim asks for; undefined if the other broker has accepted the claim.
+   * @throws KafkaError SASL_AUTHENTICATION_FAILED
+   */
+  #requestedLogin(response: Buffer, broker: Address): BrokerLogin | undefined {
+    if (response.length === 0) {
+      if (!this.#options.expectsLogin || keyOf(broker) === keyOf(this.#advertised!)) return undefined;
+      throw new KafkaError('SASL_AUTHENTICATION_FAILED', 'this port requires no login. Use the same security protocol on all brokers');
+    }
+    const { listener } = decodeLoginRequest(response);
+    const login = this.logins.get(listener);
+    if (login === undefined) throw new KafkaError('SASL_AUTHENTICATION_FAILED', `this broker has no login for the listener ${listener}`);
+    return login;
+  }
+}
+
+function keyOf({ host, port }: Address): string {
+  return `${host}:${port}`;
 }

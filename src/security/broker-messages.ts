@@ -12,6 +12,14 @@ export interface BrokerClaim {
   readonly address: Address;
   /** Random secret of the connecting broker. It uses a different secret for each address. */
   readonly secret: string;
+  /** The SASL mechanism with which the connecting broker can log in, by listener name. */
+  readonly logins: Readonly<Record<string, string>>;
+}
+
+/** Response to a claim that needs a login as its proof. The messages of the login follow. */
+export interface LoginRequest {
+  /** Name of the listener that has accepted the connection. */
+  readonly listener: string;
 }
 
 /** Asks the broker at an address which of these secrets it has created. Contains only their hashes. */
@@ -30,17 +38,26 @@ export function hashSecret(secret: string): string {
   return createHash('sha256').update(secret).digest('base64url');
 }
 
-export function encodeBrokerMessage(message: BrokerClaim | ClaimQuestion | ClaimAnswer | JoinRequest | JoinResponse): Buffer {
+export function encodeBrokerMessage(
+  message: BrokerClaim | LoginRequest | ClaimQuestion | ClaimAnswer | JoinRequest | JoinResponse,
+): Buffer {
   return Buffer.from(JSON.stringify(message));
 }
 
 /** @throws KafkaError SASL_AUTHENTICATION_FAILED */
 export function decodeBrokerMessage(bytes: Buffer): BrokerClaim | ClaimQuestion | JoinRequest {
-  const { secretHashes, joinToken, brokerId, secret, address } = parseObject(bytes);
+  const { secretHashes, joinToken, brokerId, secret, address, logins = {} } = parseObject(bytes);
   if (isTextArray(secretHashes)) return { secretHashes };
   if (typeof joinToken === 'string') return { joinToken, brokerId: isBrokerId(brokerId) ? brokerId : undefined };
-  if (!isBrokerId(brokerId) || !isSecret(secret) || !isAddress(address)) throw invalidMessage();
-  return { brokerId, secret, address: { host: address.host, port: address.port } };
+  if (!isBrokerId(brokerId) || !isSecret(secret) || !isAddress(address) || !isTextRecord(logins)) throw invalidMessage();
+  return { brokerId, secret, address: { host: address.host, port: address.port }, logins };
+}
+
+/** @throws KafkaError SASL_AUTHENTICATION_FAILED */
+export function decodeLoginRequest(bytes: Buffer): LoginRequest {
+  const { listener } = parseObject(bytes);
+  if (typeof listener !== 'string') throw invalidMessage();
+  return { listener };
 }
 
 /** @throws KafkaError SASL_AUTHENTICATION_FAILED */
@@ -80,6 +97,10 @@ function isSecret(value: unknown): value is string {
 
 function isTextArray(value: unknown): value is string[] {
   return Array.isArray(value) && value.every((item) => typeof item === 'string');
+}
+
+function isTextRecord(value: unknown): value is Record<string, string> {
+  return typeof value === 'object' && value !== null && isTextArray(Object.values(value));
 }
 
 /** Whether the value is an address to which a broker can connect. Node throws for a host name with a NUL. */

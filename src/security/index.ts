@@ -16,6 +16,7 @@ export { type AuditedClient, AuditLog } from './audit-log.ts';
 export { type Authorizer, openAuthorizer } from './authorizer.ts';
 export { BrokerAuthenticator, type BrokerAuthenticatorOptions } from './broker-authenticator.ts';
 export { BrokerCredentials } from './broker-credentials.ts';
+export { type BrokerLogin, readBrokerLogin } from './broker-login.ts';
 export { Admission, type JoinResponse } from './certificates/admission.ts';
 export { BrokerCertificates } from './certificates/broker-certificates.ts';
 export { requestToJoin } from './certificates/join-cluster.ts';

@@ -251,7 +251,7 @@ export class ServerConnection implements ClientConnection {
     if (bytes.length === 0) return;
     const protocol = detectProtocol(bytes[0]!);
     const { tls, allowsPlaintext } = this.#owner;
-    if (allowsPlaintext && this.#tlsSince === undefined && protocol !== 'tls') {
+    if (allowsPlaintext && usesTls(this.listener) && this.#tlsSince === undefined && protocol !== 'tls') {
       this.listener = { name: this.listener.name, protocol: 'PLAINTEXT' };
       this.restricted = false;
     }

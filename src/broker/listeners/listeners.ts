@@ -10,6 +10,12 @@ export function listenersOf(config: BrokerConfig): readonly { name: string; host
   return [{ name, hosts, port }, ...moreListeners];
 }
 
+/** Names of the listeners that brokers use among themselves: first the inter-broker listener, then the controller listeners. */
+export function brokerListenerNames(config: BrokerConfig): string[] {
+  const controllers = (config.properties?.get('controller.listener.names') ?? '').split(',').map((name) => name.trim());
+  return listenersOf(config).flatMap(({ name }, index) => (index === 0 || controllers.includes(name) ? [name] : []));
+}
+
 /**
  * Advertised addresses of all listeners, which the broker registers with the controller.
  * @param port the actual port of the inter-broker listener. If the configured port is 0, the operating system has chosen this port

@@ -4,15 +4,17 @@ import type { Raft } from '#raft';
 import { Admission, BrokerAuthenticator, BrokerCertificates, parsePrincipalMapping, SecurityFiles } from '#security';
 import type { BrokerParts } from '../broker-parts.ts';
 import type { BrokerConfig } from '../config.ts';
+import { brokerListenerNames } from '../listeners/listeners.ts';
 import { interBrokerAddress } from '../replicas/replication-peers.ts';
 
 /** Creates the authenticator of other brokers. It finds their addresses in the metadata, the voter set and `--peers`. */
 export function createBrokerAuthenticator(
   { clock, disk, network }: Platform,
-  { nodeId: brokerId, peers, directory }: BrokerConfig,
+  config: BrokerConfig,
   { configs, credentials, log, raft }: BrokerParts,
   image: () => MetadataImage,
 ): BrokerAuthenticator {
+  const { nodeId: brokerId, peers, directory } = config;
   const addressesOf = (id: number) => findBrokerAddresses(id, image(), raft);
   const files = new SecurityFiles({ disk, clock, dataDirectory: directory });
   const superUsers = (configs.broker(emptyImage, 'super.users') ?? '').split(';').map((name) => name.trim());
@@ -32,8 +34,7 @@ export function createBrokerAuthenticator(
     // A broker with --insecure gives every client full access. The new broker must not copy this setting.
     settings: () => ({ 'super.users': superUsers.filter((name) => name !== 'User:ANONYMOUS').join(';') }),
   });
-  // Every client of a cluster with --insecure has full access already, so it gains nothing if it acts as a broker.
-  const hasAcls = Boolean(configs.broker(emptyImage, 'authorizer.class.name')) && !superUsers.includes('User:ANONYMOUS');
+  const hasAuthorizer = Boolean(configs.broker(emptyImage, 'authorizer.class.name'));
   return new BrokerAuthenticator({
     brokerId,
     credentials,
@@ -42,7 +43,11 @@ export function createBrokerAuthenticator(
     log,
     peers,
     addressesOf,
-    requiresKnownAddress: hasAcls,
+    listeners: new Set(brokerListenerNames(config)),
+    // As in Apache Kafka, every user has full access without an authorizer.
+    isBrokerUser: ({ type, name }) => !hasAuthorizer || superUsers.includes(`${type}:${name}`),
+    // If ANONYMOUS is a super user, a client of a PLAINTEXT listener gains nothing if it acts as a broker.
+    requiresKnownAddress: hasAuthorizer && !superUsers.includes('User:ANONYMOUS'),
     certificates,
     admission,
   });

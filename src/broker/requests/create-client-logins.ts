@@ -1,12 +1,14 @@
 import { type EffectiveConfigs, emptyImage, type MetadataLoader } from '#metadata';
 import type { Logger, Platform } from '#platform';
 import { KafkaError } from '#protocol';
-import { type AuditLog, type BrokerAuthenticator, ClientLogins, ListenerLogins, readSaslSettings } from '#security';
+import { type AuditLog, type BrokerAuthenticator, type BrokerLogin, ClientLogins, ListenerLogins, readSaslSettings } from '#security';
 import { type ListenerSecurity, usesSasl } from '#transport';
 import type { ClientProblems } from '../activity/client-problems.ts';
 import type { CatchUpGate } from './catch-up-gate.ts';
 
 interface Services {
+  /** The logins of this broker, by listener name. */
+  readonly brokerLogins: ReadonlyMap<string, BrokerLogin>;
   readonly audit: AuditLog;
   readonly problems: ClientProblems;
   readonly brokers: Pick<BrokerAuthenticator, keyof BrokerAuthenticator>;
@@ -21,7 +23,7 @@ interface Services {
 export function createClientLogins(
   { clock, disk, random }: Pick<Platform, 'clock' | 'disk' | 'random'>,
   { log, configs, servers }: { log: Logger; configs: EffectiveConfigs; servers: readonly { readonly listener: ListenerSecurity }[] },
-  { audit, problems, brokers, catchUpGate, loader }: Services,
+  { audit, problems, brokers, brokerLogins, catchUpGate, loader }: Services,
 ): ClientLogins {
   const common = { clock, disk, log, random: random.fork('logins') };
   // A broker that has not read the users yet must not reject their passwords.
@@ -33,7 +35,8 @@ export function createClientLogins(
   const listeners = servers.flatMap(({ listener }) => {
     if (!usesSasl(listener)) return [];
     const settings = readSaslSettings(listener.name, (name) => configs.listener(emptyImage, listener.name, name) ?? undefined);
-    return [[listener.name, new ListenerLogins({ ...common, listener, settings, credentials })] as const];
+    const brokerLogin = brokerLogins.get(listener.name);
+    return [[listener.name, new ListenerLogins({ ...common, listener, settings, credentials, brokerLogin })] as const];
   });
   const failures: Pick<AuditLog, 'login' | 'failedLogin'> = {
     login: (client, mechanism) => audit.login(client, mechanism),

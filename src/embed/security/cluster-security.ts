@@ -17,6 +17,7 @@ const clientMechanisms: readonly ClientMechanism[] = [...scramMechanisms, 'PLAIN
 const scramIterations = 4096;
 const saltBytes = 16;
 const tokenLifetimeSeconds = 3600;
+const brokerUser = 'kafka-lite-broker';
 
 /** All clusters of a process share a CA, because loading the library for certificates takes a while. */
 let sharedAuthority: Promise<TestAuthority> | undefined;
@@ -27,6 +28,8 @@ export class ClusterSecurity {
   readonly #authority: TestAuthority | undefined;
   readonly #brokerCertificate: Certificate | undefined;
   readonly #userCertificates: ReadonlyMap<string, Certificate>;
+  /** The password with which the brokers log in to each other if they have no certificate. */
+  readonly #brokerPassword: string;
   /** The SCRAM credentials of all users. */
   readonly credentials: readonly ScramUpsertion[];
   /** The configured ACLs; undefined if all clients have full access. */
@@ -51,6 +54,7 @@ export class ClusterSecurity {
       authority,
       brokerCertificate: await authority?.issueForBrokers(hosts),
       userCertificates: new Map(await Promise.all(certificates)),
+      brokerPassword: random.bytes(saltBytes).toString('base64url'),
       credentials: await Promise.all(credentials),
     });
   }
@@ -61,6 +65,7 @@ export class ClusterSecurity {
       authority: TestAuthority | undefined;
       brokerCertificate: Certificate | undefined;
       userCertificates: ReadonlyMap<string, Certificate>;
+      brokerPassword: string;
       credentials: readonly ScramUpsertion[];
     },
   ) {
@@ -68,6 +73,7 @@ export class ClusterSecurity {
     this.#authority = parts.authority;
     this.#brokerCertificate = parts.brokerCertificate;
     this.#userCertificates = parts.userCertificates;
+    this.#brokerPassword = parts.brokerPassword;
     this.credentials = parts.credentials;
     this.acls = options.acls && readAcls(options.acls, options);
   }
@@ -104,6 +110,11 @@ export class ClusterSecurity {
         // Accepts unsigned tokens, as in Kafka's own development setup.
         'sasl.server.callback.handler.class':
           'org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler',
+      });
+    if (this.protocol === 'SASL_PLAINTEXT')
+      add({
+        'sasl.mechanism.inter.broker.protocol': 'SCRAM-SHA-256',
+        'listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config': `org.apache.kafka.common.security.scram.ScramLoginModule required username="${brokerUser}" password="${this.#brokerPassword}";`,
       });
     if (this.#options.acls !== undefined) add({ 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' });
     return settings;

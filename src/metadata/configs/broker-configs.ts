@@ -53,7 +53,7 @@ const identityConfigs: readonly ConfigDefinition[] = [
     'controller.listener.names',
     'list',
     'PLAINTEXT',
-    'Names of the controller listeners. They are not advertised to clients, but serve the same requests as all other listeners.',
+    'Names of the controller listeners. They are not advertised to clients, but serve the same requests as the inter-broker listener.',
   ),
   defineConfig(
     'controller.quorum.voters',

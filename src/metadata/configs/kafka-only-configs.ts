@@ -53,17 +53,15 @@ const namesByReason: readonly (readonly [reason: string, names: string])[] = [
     sasl.kerberos.ticket.renew.jitter sasl.kerberos.ticket.renew.window.factor`,
   ],
   [
-    'Brokers log in to each other with credentials that they create themselves.',
+    'Brokers log in to each other with a password or with OAuth client credentials, and without Java classes.',
     `sasl.client.callback.handler.class sasl.login.callback.handler.class sasl.login.class sasl.login.connect.timeout.ms
     sasl.login.read.timeout.ms sasl.login.refresh.buffer.seconds sasl.login.refresh.min.period.seconds sasl.login.refresh.window.factor
-    sasl.login.refresh.window.jitter sasl.login.retry.backoff.max.ms sasl.login.retry.backoff.ms sasl.mechanism.controller.protocol
-    sasl.mechanism.inter.broker.protocol sasl.oauthbearer.assertion.algorithm sasl.oauthbearer.assertion.claim.aud
+    sasl.login.refresh.window.jitter sasl.login.retry.backoff.max.ms sasl.login.retry.backoff.ms
+    sasl.oauthbearer.assertion.algorithm sasl.oauthbearer.assertion.claim.aud
     sasl.oauthbearer.assertion.claim.exp.seconds sasl.oauthbearer.assertion.claim.iss sasl.oauthbearer.assertion.claim.jti.include
     sasl.oauthbearer.assertion.claim.nbf.seconds sasl.oauthbearer.assertion.claim.sub sasl.oauthbearer.assertion.file
     sasl.oauthbearer.assertion.private.key.file sasl.oauthbearer.assertion.private.key.passphrase
-    sasl.oauthbearer.assertion.template.file sasl.oauthbearer.client.credentials.client.id
-    sasl.oauthbearer.client.credentials.client.secret sasl.oauthbearer.jwt.retriever.class sasl.oauthbearer.scope
-    sasl.oauthbearer.token.endpoint.url`,
+    sasl.oauthbearer.assertion.template.file sasl.oauthbearer.jwt.retriever.class`,
   ],
   ['OAuth scopes do not grant access, as in Apache Kafka.', 'sasl.oauthbearer.scope.claim.name'],
   [

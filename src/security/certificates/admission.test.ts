@@ -14,7 +14,7 @@ import { SecurityFiles } from './security-files.ts';
 
 const { clock, network, random } = new SimulatedWorld({ seed: 1 }).node('host-1').platform;
 const address = { host: 'host-1', port: 9092 };
-const claim = encodeBrokerMessage({ brokerId: 2, address, secret: 'x'.repeat(43) });
+const claim = encodeBrokerMessage({ logins: {}, brokerId: 2, address, secret: 'x'.repeat(43) });
 let authority: KeyPair;
 let authenticator: BrokerAuthenticator;
 
@@ -28,6 +28,7 @@ beforeAll(async () => {
     network,
     clock,
     log: silentLogger,
+    listeners: new Set(['SASL_SSL']),
     peers: [],
     addressesOf: () => [],
     certificates: new BrokerCertificates({
@@ -83,7 +84,7 @@ test('a new broker with a token gets the CA, an unused id and the addresses of t
 
   const responses = [await authenticator.authenticate(request, connection), await authenticator.authenticate(request, connection)];
 
-  expect(responses.map(decodeJoinResponse)).toEqual([
+  expect(responses.map(({ authBytes }) => decodeJoinResponse(authBytes))).toEqual([
     { brokerId: 5, authority, peers: [address], settings: { 'super.users': 'User:admin' } },
     expect.objectContaining({ brokerId: 6 }),
   ]);

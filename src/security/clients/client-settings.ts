@@ -43,10 +43,10 @@ export async function readClientCredentials(options: ClientSettingsOptions): Pro
     throw settingError('security.protocol', `is missing, but ${unused} is set. Set it to SASL_SSL, SSL or SASL_PLAINTEXT`);
   }
   if (!protocols.includes(protocol)) throw settingError('security.protocol', `"${protocol}" is not one of ${protocols.join(', ')}`);
-  return {
-    ...(protocol.endsWith('SSL') && { tls: await readTls(options) }),
-    ...(protocol.startsWith('SASL') && readLogin(options)),
-  };
+  const tls = protocol.endsWith('SSL') && { tls: await readTls(options) };
+  if (!protocol.startsWith('SASL')) return { ...tls };
+  const { sasl, authorization } = readLogin(options);
+  return { ...tls, sasl, authorization };
 }
 
 async function readTls({ settings, disk }: ClientSettingsOptions): Promise<ClientTls> {
@@ -63,7 +63,15 @@ async function readTls({ settings, disk }: ClientSettingsOptions): Promise<Clien
   return { ...stores, verifiesHost: settings.get('ssl.endpoint.identification.algorithm')?.trim() !== '' };
 }
 
-function readLogin(options: ClientSettingsOptions): { sasl: SaslClient; authorization: () => Promise<string> } {
+/**
+ * Reads the SASL settings of a Kafka client. `account` is undefined with OAUTHBEARER.
+ * @throws KafkaError INVALID_CONFIG; the message starts with the name of the setting, and contains no password
+ */
+export function readLogin(options: ClientSettingsOptions): {
+  sasl: SaslClient;
+  authorization: () => Promise<string>;
+  account?: { user: string; password: string };
+} {
   const { settings, random } = options;
   const mechanism = settings.get('sasl.mechanism') ?? settings.get('sasl.mechanisms');
   if (mechanism === undefined || !mechanisms.includes(mechanism))
@@ -84,6 +92,7 @@ function readLogin(options: ClientSettingsOptions): { sasl: SaslClient; authoriz
     sasl:
       mechanism === 'PLAIN' ? plainClient(user, password) : scramClient({ mechanism: mechanism as ScramMechanism, user, password, random }),
     authorization: async () => `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`,
+    account: { user, password },
   };
 }
 

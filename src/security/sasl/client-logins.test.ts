@@ -42,7 +42,7 @@ async function verifyPassword(user: string, password: string, startGuess: StartG
 const noBrokers: ClientLoginsOptions['brokers'] = {
   selectMechanism: () => false,
   hasSelectedMechanism: () => false,
-  authenticate: async () => Buffer.alloc(0),
+  authenticate: async () => ({ authBytes: Buffer.alloc(0) }),
 };
 
 function createLogins(changed: Partial<SaslSettings> = {}, brokers = noBrokers): ClientLogins {

@@ -6,11 +6,12 @@ import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
 import { brokerIdOf, type ClientConnection, type Principal, type ResponseOrPromise, usesSasl } from '#transport';
 import type { AuditLog } from '../audit-log.ts';
-import type { BrokerAuthenticator } from '../broker-authenticator.ts';
+import type { BrokerAuthenticator, RequiredLogin } from '../broker-authenticator.ts';
 import type { ListenerLogins } from './listener-logins.ts';
 import { LoginLimiter, TooManyLoginsError } from './login-limiter.ts';
 import { PasswordSessions } from './password-sessions.ts';
 import { type Guess, loginError, type SaslServer, type SaslStep, type VerifiedUser } from './sasl-server.ts';
+import type { SaslMechanism } from './sasl-settings.ts';
 
 /** Minimum time between two logins on a connection, as in Kafka. */
 const minRenewalIntervalMs = 1_000;
@@ -29,6 +30,8 @@ interface Login {
   readonly server: SaslServer;
   /** Whether the client sends SASL messages without a request header, as after version 0 of SaslHandshake. */
   readonly usesRawMessages: boolean;
+  /** Set if the login proves the claim of a broker. */
+  readonly ofBroker: RequiredLogin | undefined;
   user: string | undefined;
   isBusy: boolean;
 }
@@ -106,21 +109,7 @@ export class ClientLogins {
       connection.closeAfterResponses();
       return { errorCode: 'UNSUPPORTED_SASL_MECHANISM', mechanisms };
     }
-    const login: Login = {
-      mechanism,
-      server:
-        session === undefined || session.mechanism === mechanism
-          ? listener.createServer(
-              known,
-              (user) => this.#checkUser(user, login, connection),
-              () => this.#startGuess(login.user!, connection.remote.host),
-            )
-          : rejectMechanism(mechanism, session.mechanism),
-      usesRawMessages: apiVersion === 0,
-      user: undefined,
-      isBusy: false,
-    };
-    this.#logins.set(connection, login);
+    this.#startLogin(known, connection, { usesRawMessages: apiVersion === 0, ofBroker: undefined });
     return { errorCode: 'NONE', mechanisms };
   }
 
@@ -129,22 +118,17 @@ export class ClientLogins {
    * @throws KafkaError SASL_AUTHENTICATION_FAILED, ILLEGAL_SASL_STATE
    */
   async authenticate(bytes: Buffer, connection: ClientConnection): Promise<{ authBytes: Buffer; sessionLifetimeMs: bigint }> {
-    const { brokers } = this.#options;
-    if (brokers.hasSelectedMechanism(connection)) {
-      const authBytes = await brokers.authenticate(bytes, connection).catch((error: unknown) => {
-        // Each attempt must cost the client a new connection, because checking a join token takes a millisecond.
-        connection.closeAfterResponses();
-        throw error;
-      });
-      if (brokerIdOf(connection.principal) !== undefined) {
-        connection.restricted = false;
-        connection.trusted = true;
-      }
-      return { authBytes, sessionLifetimeMs: 0n };
-    }
     const login = this.#logins.get(connection);
-    if (login === undefined) throw new KafkaError('ILLEGAL_SASL_STATE', explainMissingLogin(connection, this.#sessions.has(connection)));
-    return this.#step(bytes, login, connection);
+    if (login !== undefined) return this.#step(bytes, login, connection);
+    if (!this.#options.brokers.hasSelectedMechanism(connection))
+      throw new KafkaError('ILLEGAL_SASL_STATE', explainMissingLogin(connection, this.#sessions.has(connection)));
+    try {
+      return { authBytes: await this.#authenticateBroker(bytes, connection), sessionLifetimeMs: 0n };
+    } catch (error) {
+      // Each attempt must cost the client a new connection, because checking a join token takes a millisecond.
+      connection.closeAfterResponses();
+      throw error;
+    }
   }
 
   /**
@@ -189,6 +173,35 @@ export class ClientLogins {
     this.#passwordSessions.apply(credentials);
   }
 
+  #startLogin(mechanism: SaslMechanism, connection: ClientConnection, kind: Pick<Login, 'usesRawMessages' | 'ofBroker'>): void {
+    const session = this.#sessions.get(connection);
+    const server =
+      session === undefined || session.mechanism === mechanism
+        ? this.#options.listeners.get(connection.listener.name)!.createServer(
+            mechanism,
+            (user) => this.#checkUser(user, login, connection),
+            () => this.#startGuess(login.user!, connection.remote.host),
+          )
+        : rejectMechanism(mechanism, session.mechanism);
+    const login: Login = { ...kind, mechanism, server, user: undefined, isBusy: false };
+    this.#logins.set(connection, login);
+  }
+
+  /** Handles a message of the mechanism of brokers. Starts a login if the claim of the broker needs one. */
+  async #authenticateBroker(bytes: Buffer, connection: ClientConnection): Promise<Buffer> {
+    const { brokers, listeners } = this.#options;
+    const { authBytes, login } = await brokers.authenticate(bytes, connection);
+    if (login !== undefined) {
+      const mechanism = listeners.get(connection.listener.name)!.settings.mechanisms.find((name) => name === login.mechanism);
+      if (mechanism === undefined) throw loginError('Authentication failed: the mechanism of the broker is not in sasl.enabled.mechanisms');
+      this.#startLogin(mechanism, connection, { usesRawMessages: false, ofBroker: login });
+    } else if (brokerIdOf(connection.principal) !== undefined) {
+      connection.restricted = false;
+      connection.trusted = true;
+    }
+    return authBytes;
+  }
+
   async #step(bytes: Buffer, login: Login, connection: ClientConnection): Promise<{ authBytes: Buffer; sessionLifetimeMs: bigint }> {
     const startedAt = this.#options.clock.monotonic();
     try {
@@ -221,7 +234,7 @@ export class ClientLogins {
   }
 
   /** Starts the session of a client. Returns its lifetime; 0 if it never expires. */
-  #complete({ mechanism }: Login, { user, expiresAt }: SaslStep & { user: VerifiedUser }, connection: ClientConnection): bigint {
+  #complete({ mechanism, ofBroker }: Login, { user, expiresAt }: SaslStep & { user: VerifiedUser }, connection: ClientConnection): bigint {
     const { principal } = user;
     const { clock, audit, listeners } = this.#options;
     const previous = this.#sessions.get(connection);
@@ -229,11 +242,14 @@ export class ClientLogins {
       throw loginError(
         `Cannot change principals during re-authentication from ${formatPrincipal(previous.principal)}: ${formatPrincipal(principal)}`,
       );
+    const broker = ofBroker?.accept(principal);
     if (!this.#passwordSessions.start(connection, user))
       throw loginError('Authentication failed: the password was changed during the login');
     const now = clock.monotonic();
     const maxMs = listeners.get(connection.listener.name)!.settings.maxReauthMs.get(mechanism) || Number.POSITIVE_INFINITY;
-    const lifetimeMs = Math.min(maxMs, expiresAt === undefined ? Number.POSITIVE_INFINITY : Math.max(0, expiresAt - clock.now()));
+    const validMs = expiresAt === undefined ? Number.POSITIVE_INFINITY : Math.max(0, expiresAt - clock.now());
+    // The sessions of brokers do not expire, whatever has proven their claim.
+    const lifetimeMs = broker === undefined ? Math.min(maxMs, validMs) : Number.POSITIVE_INFINITY;
     this.#logins.delete(connection);
     this.#sessions.set(connection, {
       mechanism,
@@ -241,7 +257,7 @@ export class ClientLogins {
       expiresAt: now + lifetimeMs,
       renewalStartedAt: previous?.renewalStartedAt ?? Number.NEGATIVE_INFINITY,
     });
-    connection.principal = principal;
+    connection.principal = broker ?? principal;
     connection.trusted = true;
     connection.restricted = lifetimeMs < Number.POSITIVE_INFINITY;
     this.counts.succeeded += 1;

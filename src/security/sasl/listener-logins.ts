@@ -1,6 +1,8 @@
-import type { ScramCredentialsImage } from '#metadata';
+import type { ScramCredential, ScramCredentialsImage, ScramMechanism } from '#metadata';
 import type { Clock, Disk, Logger, Random } from '#platform';
 import { type ListenerSecurity, usesTls } from '#transport';
+import type { BrokerLogin } from '../broker-login.ts';
+import { createScramCredential } from '../scram.ts';
 import { OAuthServer } from './oauth-server.ts';
 import { PasswordVerifier } from './password-verifier.ts';
 import { PlainServer } from './plain-server.ts';
@@ -9,9 +11,18 @@ import type { SaslMechanism, SaslSettings } from './sasl-settings.ts';
 import { ScramServer } from './scram-server.ts';
 import { TokenValidator, type ValidToken } from './token-validator.ts';
 
+const brokerSaltBytes = 24;
+/** Kafka's default. */
+const brokerIterations = 4096;
+
 export interface ListenerLoginsOptions {
   readonly listener: ListenerSecurity;
   readonly settings: SaslSettings;
+  /**
+   * The login of this broker on this listener. Its user is verified with the password in the settings, because brokers need each other to
+   * read the users in the metadata log.
+   */
+  readonly brokerLogin?: BrokerLogin | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly disk: Disk;
@@ -26,12 +37,16 @@ export class ListenerLogins {
   readonly #options: ListenerLoginsOptions;
   readonly #passwords: PasswordVerifier;
   readonly #tokens: TokenValidator | undefined;
+  #brokerCredential: Promise<ScramCredential> | undefined;
 
   constructor(options: ListenerLoginsOptions) {
-    const { listener, settings, log } = options;
+    const { listener, settings, log, brokerLogin } = options;
     this.settings = settings;
     this.#options = options;
-    this.#passwords = new PasswordVerifier({ ...options, staticUsers: settings.staticUsers });
+    const staticUsers = new Map(settings.staticUsers);
+    const account = brokerLogin?.sasl.mechanism === 'PLAIN' ? brokerLogin.account : undefined;
+    if (account !== undefined && !staticUsers.has(account.user)) staticUsers.set(account.user, account.password);
+    this.#passwords = new PasswordVerifier({ ...options, staticUsers });
     this.#tokens = settings.tokens === undefined ? undefined : new TokenValidator({ ...options, settings: settings.tokens });
     if (settings.mechanisms.includes('PLAIN') && !usesTls(listener))
       log.warn({}, `clients of listener ${listener.name} can send passwords unencrypted, because it uses PLAIN without TLS`);
@@ -45,7 +60,13 @@ export class ListenerLogins {
       return new PlainServer({ checkUser, verify: (user, password) => this.verifyPassword(user, password, startGuess) });
     if (mechanism === 'OAUTHBEARER') return new OAuthServer((token) => this.validateToken(token));
     const { random, credentials } = this.#options;
-    return new ScramServer({ mechanism, random, checkUser, credentials });
+    return new ScramServer({
+      mechanism,
+      random,
+      checkUser,
+      credentials,
+      staticCredential: (user) => this.#findBrokerCredential(user, mechanism),
+    });
   }
 
   verifyPassword(user: string, password: string, startGuess: StartGuess): Promise<VerifiedUser | undefined> {
@@ -54,5 +75,19 @@ export class ListenerLogins {
 
   async validateToken(token: string): Promise<ValidToken | undefined> {
     return this.#tokens?.validate(token);
+  }
+
+  /** Returns the SCRAM credential of this broker's own login; undefined for other users and mechanisms. */
+  #findBrokerCredential(user: string, mechanism: ScramMechanism): Promise<ScramCredential> | undefined {
+    const { brokerLogin, random } = this.#options;
+    if (brokerLogin?.sasl.mechanism !== mechanism || brokerLogin.account?.user !== user) return undefined;
+    const { password } = brokerLogin.account;
+    this.#brokerCredential ??= createScramCredential({
+      password,
+      mechanism,
+      iterations: brokerIterations,
+      salt: random.bytes(brokerSaltBytes),
+    });
+    return this.#brokerCredential;
   }
 }

@@ -1,7 +1,7 @@
 import { KafkaError } from '#protocol';
 import { parseJaasConfig } from './jaas-config.ts';
 
-/** SASL mechanisms for clients. Brokers authenticate to each other with KAFKA-LITE-BROKER. */
+/** The SASL mechanisms of logins. Brokers wrap their login in the mechanism KAFKA-LITE-BROKER. */
 export type SaslMechanism = 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'OAUTHBEARER';
 export const saslMechanisms: readonly SaslMechanism[] = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'];
 

@@ -12,6 +12,8 @@ export interface ScramServerOptions {
   readonly checkUser: CheckUser;
   /** The SCRAM credentials of the cluster, as soon as this broker has read them. */
   credentials(): Promise<ScramCredentialsImage>;
+  /** The credential of a user in the settings of the broker. It overrides the credential of the cluster. */
+  staticCredential?(user: string): Promise<ScramCredential> | undefined;
 }
 
 interface Exchange {
@@ -20,6 +22,8 @@ interface Exchange {
   readonly nonce: string;
   /** Undefined for an unknown user. */
   readonly credential: ScramCredential | undefined;
+  /** Whether the credential is from the settings of the broker, so that changes to the cluster's users do not end the session. */
+  readonly isStatic: boolean;
 }
 
 /**
@@ -48,15 +52,23 @@ export class ScramServer implements SaslServer {
     checkUser(user);
     if (authorizationId !== '' && authorizationId !== user)
       throw loginError('Authentication failed: Client requested an authorization id that is different from username');
-    const credentials = await this.#options.credentials();
-    const credential = first.isToken ? undefined : credentials.get(user, mechanism);
-    const { salt, iterations } = credential ?? createFakeCredential(user, mechanism, credentials);
+    const { salt, iterations, ...found } = await this.#findCredential(first);
     const nonce = first.nonce + random.bytes(nonceBytes).toString('base64');
     const serverFirst = `r=${nonce},s=${salt.toString('base64')},i=${iterations}`;
-    return { first, serverFirst, nonce, credential };
+    return { first, serverFirst, nonce, ...found };
   }
 
-  #finish(bytes: Buffer, { first, serverFirst, nonce, credential }: Exchange): SaslStep {
+  async #findCredential({ user, isToken }: ClientFirstMessage) {
+    const { mechanism, staticCredential } = this.#options;
+    const own = isToken ? undefined : await staticCredential?.(user);
+    if (own !== undefined) return { salt: own.salt, iterations: own.iterations, credential: own, isStatic: true };
+    const credentials = await this.#options.credentials();
+    const credential = isToken ? undefined : credentials.get(user, mechanism);
+    const { salt, iterations } = credential ?? createFakeCredential(user, mechanism, credentials);
+    return { salt, iterations, credential, isStatic: false };
+  }
+
+  #finish(bytes: Buffer, { first, serverFirst, nonce, credential, isStatic }: Exchange): SaslStep {
     const { mechanism } = this.#options;
     const final = parseClientFinal(bytes);
     // Compare the whole nonce. Otherwise a recorded exchange could be replayed (CVE-2024-56128).
@@ -65,7 +77,8 @@ export class ScramServer implements SaslServer {
     if (credential === undefined || !isClientProof(final.proof, mechanism, credential.storedKey, authMessage))
       throw invalidCredentials(mechanism);
     const signature = sign(mechanism, credential.serverKey, authMessage).toString('base64');
-    return { response: Buffer.from(`v=${signature}`), user: { principal: userPrincipal(first.user), storedKey: credential.storedKey } };
+    const user = { principal: userPrincipal(first.user), ...(!isStatic && { storedKey: credential.storedKey }) };
+    return { response: Buffer.from(`v=${signature}`), user };
   }
 }
 

@@ -1,0 +1,57 @@
+import { KafkaError } from '#protocol';
+import type { SaslClient } from '#transport';
+import { type ClientSettingsOptions, readLogin } from './clients/client-settings.ts';
+import { readSaslSettings } from './sasl/sasl-settings.ts';
+
+/** The settings of a Kafka client that a broker also uses for its own login. */
+const loginSettings = [
+  'sasl.jaas.config',
+  'sasl.oauthbearer.token.endpoint.url',
+  'sasl.oauthbearer.client.credentials.client.id',
+  'sasl.oauthbearer.client.credentials.client.secret',
+  'sasl.oauthbearer.scope',
+];
+
+/** The login of this broker on one listener of other brokers. */
+export interface BrokerLogin {
+  readonly sasl: SaslClient;
+  /** Undefined with OAUTHBEARER. */
+  readonly account?: { readonly user: string; readonly password: string };
+}
+
+export interface BrokerLoginOptions extends Omit<ClientSettingsOptions, 'settings'> {
+  readonly listener: string;
+  readonly mechanismSetting: 'sasl.mechanism.inter.broker.protocol' | 'sasl.mechanism.controller.protocol';
+  /** Returns the value of a setting for this listener; undefined if the setting has no value and no default. */
+  setting(name: string): string | undefined;
+}
+
+/**
+ * Reads the login of this broker for a listener with SASL, from the same settings as Apache Kafka.
+ * @throws KafkaError INVALID_CONFIG if the settings contain no usable login. The message names the settings to add.
+ */
+export function readBrokerLogin({ listener, mechanismSetting, setting, ...platform }: BrokerLoginOptions): BrokerLogin {
+  const { mechanisms } = readSaslSettings(listener, setting);
+  const mechanism = mechanisms.find((name) => name === setting(mechanismSetting)?.trim());
+  const prefix = `listener.name.${listener.toLowerCase()}.${mechanism?.toLowerCase() ?? 'MECHANISM'}.`;
+  const missingLogin = (problem: string) =>
+    new KafkaError(
+      'INVALID_CONFIG',
+      `brokers need a login for the listener ${listener}: ${problem}. Or give the brokers a listener of their own (inter.broker.listener.name)`,
+    );
+  if (mechanism === undefined)
+    throw missingLogin(
+      `set ${mechanismSetting} to one of ${mechanisms.join(', ')}, and add username and password to ${prefix}sasl.jaas.config`,
+    );
+  const settings = new Map<string, string>([['sasl.mechanism', mechanism]]);
+  for (const name of loginSettings) {
+    const value = setting(`${mechanism.toLowerCase()}.${name}`) ?? setting(name);
+    if (value !== undefined) settings.set(name, value);
+  }
+  try {
+    return readLogin({ ...platform, settings });
+  } catch (error) {
+    if (error instanceof KafkaError) throw missingLogin(`${prefix}${error.message}`);
+    throw error;
+  }
+}
