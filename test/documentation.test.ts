@@ -143,7 +143,7 @@ test('every npm script that the documentation mentions is run by a test or by CI
   expect([...named].filter((name) => !run.includes(name) && !(name in scriptsNotRun))).toEqual([]);
 });
 
-test('every campaign that a test runs with shorter arguments is in docs/', () => {
+test('every campaign that a test runs with shorter arguments is documented', () => {
   expect(shortenedCampaigns.filter(({ script }) => !campaignCommands.some((command) => command.script === script))).toEqual([]);
 });
 

@@ -1,25 +1,24 @@
 #!/usr/bin/env bash
-# Installs the third-party clients for test/compatibility/clients into test/compatibility/clients/.cache: kcat (Debian), Apache Kafka's tools and clients (Maven),
-# aiokafka and confluent-kafka (PyPI), franz-go and sarama (Go), Prometheus, zsh and fish (Debian). Lists clients that cannot be installed; the tests skip them with a message.
+# Installs what the slow tests and the campaigns need: kcat, Chromium, Java, Prometheus and other programs (Debian), Apache Kafka's tools
+# and clients (Maven), and clients from PyPI and Go. Everything but Debian's packages goes to .cache/. Exits with 1 if something is missing.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 mkdir -p .cache
 missing=()
 
-if ! command -v kcat > /dev/null; then
+# debian_package PACKAGE PROGRAM installs the package unless the program exists.
+debian_package() {
+  command -v "$2" > /dev/null && return
   if command -v apt-get > /dev/null && [ "$(id -u)" = 0 ]; then
-    { apt-get update -qq && apt-get install -y -qq kcat; } > .cache/kcat.log 2>&1 || true
+    { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "$1"; } > ".cache/$1.log" 2>&1
   fi
-  command -v kcat > /dev/null || missing+=("kcat: apt-get install kcat")
-fi
-
-for shell in zsh fish; do
-  command -v "$shell" > /dev/null && continue
-  if command -v apt-get > /dev/null && [ "$(id -u)" = 0 ]; then
-    { apt-get update -qq && apt-get install -y -qq "$shell"; } > ".cache/$shell.log" 2>&1 || true
-  fi
-  command -v "$shell" > /dev/null || missing+=("$shell: apt-get install $shell")
-done
+  command -v "$2" > /dev/null || missing+=("$2: apt-get install $1")
+}
+for program in kcat zsh fish curl unzip; do debian_package "$program" "$program"; done
+debian_package chromium "${CHROMIUM:-chromium}"
+debian_package default-jdk-headless javac
+debian_package maven mvn
+[ "$(uname)" != Linux ] || debian_package iproute2 ip
 
 # Each mark contains the installed versions, so that a change installs them again.
 install_jars() { # folder with a pom.xml, description
@@ -61,8 +60,9 @@ if ! command -v prometheus > /dev/null && [ ! -x .cache/prometheus/usr/bin/prome
 fi
 
 if [ ${#missing[@]} -gt 0 ]; then
-  printf 'left out:\n'
+  printf 'not installed:\n'
   printf '  %s\n' "${missing[@]}"
+  exit 1
 else
   echo 'all third-party clients are installed'
 fi

@@ -76,7 +76,7 @@ export const shortenedBenchmarks: readonly ShortRun[] = [
   },
 ];
 
-/** The rules for the campaigns that docs/ mentions and that no other test runs. */
+/** The rules for the campaigns that the documentation mentions and that no other test runs. */
 export const shortenedCampaigns: readonly ShortRun[] = [
   { script: 'campaign pause', shorter: [[/--kills \d+/, '--kills 1']], more: '', expectedOutput: /^http +all +1 /m },
   { script: 'campaign crash-points', shorter: [], more: '--seeds 1 --every 20000', expectedOutput: /failed: 0$/m },
@@ -93,9 +93,11 @@ export const benchmarkCommands = codeBlocksOf('docs/internals/measurements.md')
   .flatMap(({ code }) => code.split('\n'))
   .filter((line) => line.startsWith('npm run benchmark '));
 
-const inlineCode = new Set(listMarkdownFiles('docs').flatMap((page) => inlineCodeIn(readFileSync(join(root, page), 'utf8'))));
+const inlineCode = new Set(
+  [...listMarkdownFiles('docs'), ...listMarkdownFiles('test')].flatMap((page) => inlineCodeIn(readFileSync(join(root, page), 'utf8'))),
+);
 
-/** The commands in docs/ that have a rule in `shortenedCampaigns`, each with its rule. */
+/** The documented commands that have a rule in `shortenedCampaigns`, each with its rule. */
 export const campaignCommands = shortenedCampaigns.flatMap((rule) =>
   [...inlineCode].filter((span) => span.split(' -- ')[0] === `npm run ${rule.script}`).map((command) => ({ ...rule, command })),
 );

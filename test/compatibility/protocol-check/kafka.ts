@@ -1,4 +1,6 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseVersions, type VersionRange } from '#protocol';
 import { type FieldShape, formatRange, intersection, isEmpty, type MessageShape, versionsOf } from './shape.ts';
@@ -35,6 +37,21 @@ export function readDefinitions(directory: string): Definition[] {
     .filter((name) => name.endsWith('.json'))
     .sort()
     .map((name) => parseDefinition(readFileSync(join(directory, name), 'utf8')));
+}
+
+/** The jars that define requests, responses and stored records. */
+const jarsWithDefinitions = /^kafka-(?:clients|metadata|raft|(?:group|transaction|share)-coordinator)-[\d.]+\.jar$/;
+
+/** Reads the message definitions in a directory with Apache Kafka's jars. Needs `unzip`. */
+export function readDefinitionsInJars(directory: string): Definition[] {
+  const extracted = mkdtempSync(join(tmpdir(), 'kafka-definitions-'));
+  try {
+    for (const jar of readdirSync(directory).filter((name) => jarsWithDefinitions.test(name)))
+      execFileSync('unzip', ['-qj', join(directory, jar), 'common/*.json', '-d', join(extracted, jar)]);
+    return readDefinitions(extracted);
+  } finally {
+    rmSync(extracted, { recursive: true });
+  }
 }
 
 /** Parses a message definition: JSON with line comments. */

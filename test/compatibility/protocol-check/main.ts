@@ -1,21 +1,27 @@
 /**
- * npm run campaign protocol -- DIR compares our message schemas with Kafka's message definitions, which are the JSON files in DIR and its
- * subdirectories. Prints each difference. Exits with 0 if there are none, 1 if there are some, and 2 for invalid arguments.
+ * `npm run campaign protocol -- [DIR]` compares our message schemas with Kafka's message definitions: the JSON files in DIR and its
+ * subdirectories, or those in the jars of `npm run test:install`. Prints each difference. Exits with 0 if there are none, 1 if there are
+ * some, and 2 for invalid arguments.
  */
 import { allApis } from '#protocol';
 import { removedApis } from '#protocol/apis/index.ts';
 import { requestHeader, responseHeader } from '#protocol/frames/headers.ts';
 import { storedMessages } from '#protocol/stored/index.ts';
+import { thirdParty } from '../clients/installed.ts';
 import { compare } from './compare.ts';
-import { readDefinitions, shapeOfDefinition } from './kafka.ts';
+import { readDefinitions, readDefinitionsInJars, shapeOfDefinition } from './kafka.ts';
 import { shapeOfMessage, shapesOfApi, shapesOfRemovedApi } from './ours.ts';
 
-const directory = process.argv[2];
-if (directory === undefined || process.argv.length > 3) {
-  console.error('Usage: npm run campaign protocol -- DIR   (DIR contains the JSON message definitions of Apache Kafka)');
+const directory = process.argv[2] ?? thirdParty.kafkaTools;
+if (directory === undefined || process.argv.length > 3 || directory.startsWith('--')) {
+  console.error(
+    "usage: npm run campaign protocol -- [DIR]\nDIR contains Apache Kafka's JSON message definitions. Without DIR, run npm run test:install first.",
+  );
   process.exit(2);
 }
-const kafkaMessages = readDefinitions(directory).map(shapeOfDefinition);
+const kafkaMessages = (process.argv[2] === undefined ? readDefinitionsInJars(directory) : readDefinitions(directory)).map(
+  shapeOfDefinition,
+);
 if (kafkaMessages.length === 0) {
   console.error(`${directory} contains no message definitions (*.json).`);
   process.exit(2);

@@ -1,0 +1,24 @@
+name: CI
+on:
+  push:
+    branches: [main]
+  pull_request:
+permissions:
+  contents: read
+jobs:
+  linux:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # The upgrade campaign starts from the last release tag.
+      # The oldest Node.js that the README's commands must work with. `npm ci` installs the version that the project uses.
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: test/compatibility/clients/go/go.mod
+      # Ubuntu has Chromium only as a snap, so the tests use the runner's Chrome.
+      - run: sudo --preserve-env env "PATH=$PATH" CHROMIUM=/usr/bin/google-chrome bash .ci/run

@@ -1,0 +1,101 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import configuration from '../vitest.config.ts';
+import { run } from './support/processes.ts';
+
+const root = join(import.meta.dirname, '..');
+const bashArguments = (steps: string) => ['-c', `set -u; source .ci/steps.sh\n${steps}\nrun_steps "$@"`, 'run'];
+
+/** Runs a list of steps. The lines of the table are returned without their times. */
+async function runSteps(steps: string, ...names: string[]) {
+  const ended = await run('bash', [...bashArguments(steps), ...names], { cwd: root, timeoutMs: 50_000 });
+  const lines = (ended.stdout.split(/^step +result +time\n/m)[1] ?? '').split('\n').filter((line) => line !== '');
+  return {
+    ...ended,
+    table: lines.map((line) =>
+      line
+        .replace(/(?:, in| +) ?\d+:\d\d$/, '')
+        .replaceAll(/ +/g, ' ')
+        .trim(),
+    ),
+  };
+}
+
+describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout: 60_000 }, () => {
+  test('exits with 0 if all steps pass', async () => {
+    const { code, table } = await runSteps('step a 1m true; step b 1m true');
+
+    expect([code, table]).toEqual([0, ['a passed', 'b passed', '0 of 2 steps failed']]);
+  });
+
+  test('continues after a failed step, and exits with 1', async () => {
+    const { code, table } = await runSteps("step a 1m 'exit 3'; step b 1m true");
+
+    expect([code, table]).toEqual([1, ['a FAILED', 'failed: exit code 3', 'b passed', '1 of 2 steps failed']]);
+  });
+
+  test('fails a step that exceeds its time limit', async () => {
+    const { code, table } = await runSteps("step a 0.2s 'sleep 100'");
+
+    expect([code, table]).toEqual([1, ['a FAILED', 'failed: exceeded its time limit of 0.2s', '1 of 1 steps failed']]);
+  });
+
+  test('kills the processes that a step leaves behind', async () => {
+    // A surviving process would keep the output open, and `run` would time out.
+    const { code } = await runSteps("step a 1m 'sleep 100 &'");
+
+    expect(code).toBe(0);
+  });
+
+  test('stops the current step and starts no other after Ctrl-C', async () => {
+    const child = spawn('bash', bashArguments("step a 1m 'sleep 0.2; echo started >&2; sleep 100'; step b 1m true"), { cwd: root });
+    child.stdout.resume();
+    await once(child.stderr, 'data');
+
+    child.kill('SIGINT');
+
+    expect(await once(child, 'close')).toEqual([130, null]);
+  });
+
+  test('runs only the named steps, and rejects an unknown name', async () => {
+    const steps = 'step a 1m false; step a-b 1m true';
+
+    expect(await runSteps(steps, 'a-b')).toMatchObject({ code: 0, table: ['a-b passed', '0 of 1 steps failed'] });
+    expect(await runSteps(steps, 'b')).toMatchObject({ code: 2, stderr: 'There is no step "b". The steps are: a a-b\n' });
+  });
+
+  test('names flaky, skipped and failed tests, and only a flaky test does not fail its step', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'ci-steps-'));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
+    writeFileSync(
+      join(directory, 'vitest.config.ts'),
+      `import { CiNotes } from ${JSON.stringify(join(root, 'test', 'support', 'ci-notes-reporter.ts'))};
+      export default { test: { globals: true, retry: 1, reporters: [new CiNotes()] } };`,
+    );
+    writeFileSync(join(directory, 'a.test.ts'), "let runs = 0; test('races', () => expect(++runs).toBe(2)); test('passes', () => {});");
+    writeFileSync(join(directory, 'b.test.ts'), "describe.runIf(false)('Java', () => test('writes', () => {}));");
+    writeFileSync(join(directory, 'c.test.ts'), "test('is wrong', () => expect(1).toBe(2));");
+    const vitest = `'${process.execPath}' node_modules/vitest/vitest.mjs run --root '${directory}'`;
+
+    const { table } = await runSteps(['a', 'b', 'c'].map((name) => `step ${name} 1m "${vitest} ${name}.test.ts"`).join('\n'));
+
+    expect(table).toEqual([
+      ...['a flaky', 'flaky: a.test.ts > races'],
+      ...['b FAILED', 'skipped: b.test.ts > Java > writes'],
+      ...['c FAILED', 'failed: c.test.ts > is wrong', 'failed: exit code 1'],
+      '2 of 3 steps failed',
+    ]);
+  });
+});
+
+test('unit tests are never retried', () => {
+  const projects = configuration.test!.projects as { test: { name: string; retry?: number } }[];
+  const neverRetried = projects.filter((project) => project.test.retry === undefined).map((project) => project.test.name);
+
+  expect([configuration.test!.retry, neverRetried]).toEqual([undefined, ['unit', 'isolated']]);
+});
