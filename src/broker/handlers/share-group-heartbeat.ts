@@ -1,4 +1,4 @@
-import type { InitializedTopic } from '#coordinators';
+import type { InitializedTopic, UninitializedTopic } from '#coordinators';
 import { forEachInTimeSlices } from '#platform';
 import { asKafkaError } from '#protocol';
 import { shareGroupHeartbeat } from '#protocol/apis/share-group-heartbeat.ts';
@@ -51,9 +51,12 @@ export const handleShareGroupHeartbeat = handler(
     }
     if (result.uninitialized.length === 0) return result.response;
     // Initialize the partitions now. Otherwise, the member would get them only with its next heartbeat.
-    const initialized = await initializePartitions(groupId, result.uninitialized, context);
+    const attempted = result.uninitialized;
+    const initialized = await initializePartitions(groupId, attempted, context);
     if (initialized.length === 0) return result.response;
-    await context.groups.run('read', groupId, context, (groups, scope) => groups.share.addInitialized(groupId, initialized, scope));
+    await context.groups.run('read', groupId, context, (groups, scope) =>
+      groups.share.addInitialized(groupId, initialized, scope, { attempted }),
+    );
     await runAgain();
     return result.response;
   },
@@ -70,15 +73,17 @@ async function finishDeletion(groupId: string, context: Context): Promise<void> 
  * Creates the state of partitions in the share coordinator. Returns those for which this succeeded within {@link maxInitializationMs}; later
  * heartbeats try the others again.
  */
-async function initializePartitions(groupId: string, topics: readonly InitializedTopic[], context: Context): Promise<InitializedTopic[]> {
+async function initializePartitions(groupId: string, topics: readonly UninitializedTopic[], context: Context): Promise<InitializedTopic[]> {
   const { clock, random, caller, log, share } = context;
   await waitForCoordinatorTopic(shareKeyType, context);
   const created = new Map(topics.map((topic): [InitializedTopic, number[]] => [topic, []]));
   let isDue = false;
-  const initialize = async ([topic, partition]: readonly [InitializedTopic, number]): Promise<void> => {
+  const initialize = async ([topic, partition]: readonly [UninitializedTopic, number]): Promise<void> => {
     if (isDue) return;
+    // With -1, the partition's leader applies share.auto.offset.reset at the first fetch.
+    const startOffset = topic.added.has(partition) ? 0n : -1n;
     try {
-      await share.states.initialize({ groupId, topicId: topic.topicId, partition }, { stateEpoch: 0, startOffset: -1n });
+      await share.states.initialize({ groupId, topicId: topic.topicId, partition }, { stateEpoch: 0, startOffset });
       created.get(topic)!.push(partition);
     } catch (thrown) {
       const { errorName, message } = asKafkaError(thrown);

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { StateMemory } from '#coordinators';
-import { configRecord, newLeaderRecord, removeTopicRecord } from '#metadata/testing.ts';
+import { configRecord, newLeaderRecord, removeTopicRecord, topicRecords } from '#metadata/testing.ts';
 import { sleep } from '#platform';
 import { buildEndTransactionMarker, KafkaError, type RequestInput } from '#protocol';
 import { alterShareGroupOffsets } from '#protocol/apis/alter-share-group-offsets.ts';
@@ -148,10 +148,25 @@ describe('share groups', () => {
     ]);
   });
 
+  test('a group gets the records that were written to an added partition before its first fetch', async () => {
+    await join('a');
+    broker.commitMetadata(topicRecords('orders', ordersId, [1, 1]).at(-1)!);
+    await broker.waitUntilApplied();
+    for (const partition of [0, 1])
+      await broker.done(broker.leader('orders', partition).append(buildBatch(['one']), -1, 60_000).committed!);
+    await join('a');
+
+    const partitions = [0, 1].map((partitionIndex) => ({ partitionIndex, acknowledgementBatches: [] }));
+    const { responses } = await fetch('a', 0, { topics: [{ topicId: ordersId, partitions }] });
+
+    // Partition 0 follows share.auto.offset.reset, whose default is latest.
+    expect(responses[0]!.partitions).toMatchObject([{ partitionIndex: 1, acquiredRecords: [{ firstOffset: 0n, lastOffset: 0n }] }]);
+  });
+
   test('a fetch of a few records reads only a small part of the log', async () => {
     await join('a');
     await fetch('a', 0);
-    await broker.appendCommitted(...Array.from({ length: 200 }, () => buildBatch(['x'.repeat(1000)])));
+    await broker.appendCommitted(...Array.from({ length: 300 }, () => buildBatch(['x'.repeat(1000)])));
     for (let epoch = 1; epoch <= 5; epoch++) await fetch('a', epoch, { maxRecords: 50 });
     const read = vi.spyOn(broker.partitions.leader('orders', 0), 'read');
 

@@ -77,6 +77,8 @@ export class GroupOffsets {
   ): GroupDecision<ErrorName[][]> {
     const builder = this.#groups.startDecision(scope);
     const group = this.#groups.requireGroup(groupId);
+    if (group.type === 'share')
+      throw new KafkaError('GROUP_ID_NOT_FOUND', `group ${groupId} is a share group, which has no committed offsets`);
     if (!group.isEmpty && group.protocolType !== 'consumer' && group.type !== 'streams')
       throw new KafkaError(
         'NON_EMPTY_GROUP',

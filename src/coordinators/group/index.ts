@@ -11,7 +11,7 @@ export type { CommittedTopic, TopicToCommit } from './offset-commit.ts';
 export type { FetchedTopic, TopicToFetch } from './offset-fetch.ts';
 export { type GroupRecord, groupRecordCodec } from './records.ts';
 export type { DescribedShareGroup } from './share/describe.ts';
-export type { InitializedTopic } from './share/share-group.ts';
+export type { InitializedTopic, UninitializedTopic } from './share/share-group.ts';
 export type { ShareHeartbeatResult } from './share/share-requests.ts';
 export type { DescribedStreamsGroup } from './streams/describe.ts';
 export { statusCodes as streamsStatusCodes } from './streams/status.ts';

@@ -10,16 +10,18 @@ export const consumerProtocolType = 'consumer';
 const latestKnownVersion = 3;
 
 /**
- * Decodes the topic subscription in a consumer's JoinGroup metadata. Versions later than 3 are decoded as version 3.
- * @returns undefined if the metadata is invalid
+ * Decodes the topic subscription in a consumer's JoinGroup metadata. Versions later than 3 are decoded as version 3. A subscription that
+ * lacks fields of its version is decoded as the latest version that fits: @platformatic/kafka labels the fields of version 0 as version 1.
+ * @returns undefined if the metadata is not even valid in version 0
  */
 export function decodeSubscription(metadata: Buffer): (ConsumerProtocolSubscription & { readonly version: number }) | undefined {
   if (metadata.length < 2) return undefined;
-  const version = Math.min(metadata.readInt16BE(0), latestKnownVersion);
-  if (version < 0) return undefined;
-  try {
-    return { ...decodeMessageAt(consumerProtocolSubscription, version, metadata, 2).value, version };
-  } catch {
-    return undefined;
+  for (let version = Math.max(0, Math.min(metadata.readInt16BE(0), latestKnownVersion)); version >= 0; version--) {
+    try {
+      return { ...decodeMessageAt(consumerProtocolSubscription, version, metadata, 2).value, version };
+    } catch {
+      // Each version only appends fields, so try the previous one.
+    }
   }
+  return undefined;
 }

@@ -3,7 +3,7 @@ import { type Assignment, emptyAssignment, toTopicPartitions } from '../modern/a
 import { ModernGroupDraft } from '../modern/draft.ts';
 import type { ShareGroupRecord } from '../records.ts';
 import { assignSharePartitions } from './assign.ts';
-import type { DeletingTopic, InitializedTopic, ShareGroup, ShareMember } from './share-group.ts';
+import type { DeletingTopic, InitializedTopic, ShareGroup, ShareMember, UninitializedTopic } from './share-group.ts';
 
 /** Collects the records that one request writes for a share group. */
 export class ShareGroupDraft extends ModernGroupDraft<ShareGroup, ShareGroupRecord> {
@@ -38,7 +38,7 @@ export class ShareGroupDraft extends ModernGroupDraft<ShareGroup, ShareGroupReco
   }
 
   /** The subscribed partitions without a state in the share coordinator. They are assigned after their state was initialized. */
-  uninitializedTopics(): InitializedTopic[] {
+  uninitializedTopics(): UninitializedTopic[] {
     const { group, original } = this;
     const { topics } = this.builder.services;
     if (group.initializedFor === topics) return [];
@@ -47,20 +47,41 @@ export class ShareGroupDraft extends ModernGroupDraft<ShareGroup, ShareGroupReco
       if (topic === undefined || group.deleting.has(topic.id)) return [];
       const known = new Set(group.initialized.get(topic.id)?.partitions);
       const partitions = topic.partitions.map(({ partition }) => partition).filter((partition) => !known.has(partition));
-      return partitions.length === 0 ? [] : [{ topicId: topic.id, topicName, partitions }];
+      const initial = new Set(group.initializing.get(topic.id)?.partitions);
+      const added = new Set(known.size === 0 ? [] : partitions.filter((partition) => !initial.has(partition)));
+      return partitions.length === 0 ? [] : [{ topicId: topic.id, topicName, partitions, added }];
     });
     if (uninitialized.length === 0 && group === original) group.initializedFor = topics;
     return uninitialized;
   }
 
-  /** Replaces the lists of partitions with a state in the share coordinator, and of topics whose states are being deleted. */
-  writeStates(initialized: Iterable<InitializedTopic>, deleting: Iterable<DeletingTopic>): void {
-    const initializedTopics = [...initialized].map((topic) => ({ ...topic, partitions: [...topic.partitions] }));
+  /**
+   * Replaces the lists of partitions with a state in the share coordinator, and of topics whose states are being deleted.
+   * @param attempted partitions that the caller has tried to initialize; see {@link ShareGroup.initializing}
+   */
+  writeStates(
+    initialized: Iterable<InitializedTopic>,
+    deleting: Iterable<DeletingTopic>,
+    attempted: readonly InitializedTopic[] = [],
+  ): void {
+    const { group } = this;
+    const initializedTopics = [...initialized].map(({ topicId, topicName, partitions }) => ({
+      topicId,
+      topicName,
+      partitions: [...partitions],
+    }));
+    const attemptedById = new Map(attempted.map((topic) => [topic.topicId, topic]));
+    const initializingTopics = initializedTopics.flatMap(({ topicId, topicName, partitions }) => {
+      const done = new Set(partitions);
+      const initial = (group.initialized.has(topicId) ? group.initializing : attemptedById).get(topicId)?.partitions ?? [];
+      const remaining = initial.filter((partition) => !done.has(partition));
+      return remaining.length === 0 ? [] : [{ topicId, topicName, partitions: remaining }];
+    });
     const deletingTopics = [...deleting].map(({ topicId, topicName }) => ({ topicId, topicName }));
     this.writeRecords({
       kind: 'share-state',
       key: { groupId: this.groupId },
-      value: { initializingTopics: [], initializedTopics, deletingTopics },
+      value: { initializingTopics, initializedTopics, deletingTopics },
     });
   }
 

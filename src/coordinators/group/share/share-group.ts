@@ -21,6 +21,12 @@ export interface InitializedTopic {
   readonly partitions: readonly number[];
 }
 
+/** Subscribed partitions for which the share coordinator has no state yet. */
+export interface UninitializedTopic extends InitializedTopic {
+  /** The partitions that were added while the group already read the topic. They start at offset 0, so no record is skipped. */
+  readonly added: ReadonlySet<number>;
+}
+
 /** A topic whose states are being deleted from the share coordinator. */
 export type DeletingTopic = Omit<InitializedTopic, 'partitions'>;
 
@@ -34,6 +40,8 @@ export class ShareGroup extends ModernGroup<ShareMember, Assignment> implements 
   readonly type = 'share';
   readonly protocolType = 'share';
   initialized: ReadonlyMap<string, InitializedTopic> = new Map();
+  /** Partitions that existed when the group first read their topic, but have no state yet. By topic id. */
+  initializing: ReadonlyMap<string, InitializedTopic> = new Map();
   /**
    * Topics whose states are being deleted, by topic id. No state is created for them until the deletion is complete. Otherwise, a new state
    * could be mistaken for an old one, or an old one for a new one.
@@ -47,6 +55,7 @@ export class ShareGroup extends ModernGroup<ShareMember, Assignment> implements 
     super(groupId, original);
     if (original === undefined) return;
     this.initialized = original.initialized;
+    this.initializing = original.initializing;
     this.deleting = original.deleting;
   }
 
@@ -64,12 +73,11 @@ export class ShareGroup extends ModernGroup<ShareMember, Assignment> implements 
   }
 
   checkCommit(): void {
-    throw this.#noOffsetsError();
+    throw new KafkaError('GROUP_ID_NOT_FOUND', `group ${this.groupId} is a share group, which has no committed offsets`);
   }
 
-  checkFetch(): void {
-    throw this.#noOffsetsError();
-  }
+  /** OffsetFetch returns no offsets and no error, as in Kafka: lag monitors fetch the offsets of every listed group. */
+  checkFetch(): void {}
 
   tombstones(): GroupRecord[] {
     const { groupId } = this;
@@ -102,6 +110,7 @@ export class ShareGroup extends ModernGroup<ShareMember, Assignment> implements 
       case 'share-state':
         this.initializedFor = undefined;
         this.initialized = new Map((record.value?.initializedTopics ?? []).map((topic) => [topic.topicId, topic]));
+        this.initializing = new Map((record.value?.initializingTopics ?? []).map((topic) => [topic.topicId, topic]));
         this.deleting = new Map((record.value?.deletingTopics ?? []).map((topic) => [topic.topicId, topic]));
         return;
       case 'share-target-member':
@@ -127,9 +136,5 @@ export class ShareGroup extends ModernGroup<ShareMember, Assignment> implements 
     const member = { ...(previous ?? createShareMember(memberId)), ...changes };
     this.stateSize.add(bytesOfShareMember(member) - bytesOfShareMember(previous));
     this.members.set(memberId, member);
-  }
-
-  #noOffsetsError(): KafkaError {
-    return new KafkaError('GROUP_ID_NOT_FOUND', `group ${this.groupId} is a share group, which has no committed offsets`);
   }
 }

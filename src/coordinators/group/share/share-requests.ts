@@ -11,12 +11,19 @@ import { cancelMemberTimers, type RemoveTimedOutMember, restartSessionTimeout } 
 import { bytesOfGroup, bytesOfNames, bytesOfShareMember } from '../state-bytes.ts';
 import { type DescribedShareGroup, describeShareGroup } from './describe.ts';
 import { ShareGroupDraft } from './draft.ts';
-import { createShareMember, type DeletingTopic, type InitializedTopic, ShareGroup, type ShareMember } from './share-group.ts';
+import {
+  createShareMember,
+  type DeletingTopic,
+  type InitializedTopic,
+  ShareGroup,
+  type ShareMember,
+  type UninitializedTopic,
+} from './share-group.ts';
 
 export interface ShareHeartbeatResult {
   readonly response: ShareGroupHeartbeatResponseInput;
   /** Subscribed partitions whose state must be initialized before they can be assigned; see {@link ShareRequests.addInitialized}. */
-  readonly uninitialized: readonly InitializedTopic[];
+  readonly uninitialized: readonly UninitializedTopic[];
   /** Whether an earlier deletion of states must be completed first; see {@link ShareRequests.listDeleting}. */
   readonly isDeletingStates: boolean;
 }
@@ -84,13 +91,14 @@ export class ShareRequests {
   /**
    * Marks partitions as initialized, so that they can be assigned. Call this after the share coordinator has stored their state.
    * @param mayCreate true to create the group if it does not exist
+   * @param attempted all partitions that the caller has tried to initialize, including those that have failed
    * @throws KafkaError GROUP_ID_NOT_FOUND
    */
   addInitialized(
     groupId: string,
     topics: readonly InitializedTopic[],
     scope: DecisionContext,
-    { mayCreate = false } = {},
+    { mayCreate = false, attempted = topics } = {},
   ): GroupDecision<true> {
     const builder = this.#groups.startDecision(scope);
     const isNew = mayCreate && this.#groups.get(groupId) === undefined;
@@ -103,7 +111,7 @@ export class ShareRequests {
       const partitions = new Set([...(merged.get(topic.topicId)?.partitions ?? []), ...topic.partitions]);
       merged.set(topic.topicId, { ...topic, partitions: [...partitions].sort((a, b) => a - b) });
     }
-    draft.writeStates(merged.values(), deleting.values());
+    draft.writeStates(merged.values(), deleting.values(), attempted);
     if (!draft.group.isEmpty) draft.bumpGroupEpoch();
     return builder.decision({ response: true });
   }

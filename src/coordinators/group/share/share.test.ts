@@ -102,6 +102,27 @@ test('if the coordinator crashes during DeleteGroups, new members get partitions
   expect(startGroup(restored, 'b')).toEqual({ b: [0, 1] });
 });
 
+test('OffsetFetch for a share group returns no offsets and no error, and OffsetDelete fails as in Kafka', () => {
+  const coordinator = new TestCoordinator({ topics: createTopics({ orders: 1 }) });
+  startGroup(coordinator, 'a');
+  const request = { groupId: 'workers', memberId: null, memberEpoch: -1, topics: null, requireStable: false };
+
+  expect(coordinator.get((core) => core.offsets.fetch(request, () => ''))).toEqual([]);
+  expect(coordinator.committedOffset('orders', 0, { groupId: 'workers' })).toMatchObject({ committedOffset: -1n, errorCode: 'NONE' });
+  expect(coordinator.request((core, scope) => core.offsets.delete('workers', [], scope)).error?.errorName).toBe('GROUP_ID_NOT_FOUND');
+});
+
+test('a partition whose first initialization has failed does not count as added, even after a failover', () => {
+  const coordinator = new TestCoordinator({ topics: createTopics({ orders: 2 }) });
+  const { uninitialized: attempted } = heartbeat(coordinator, 'a', 0, ['orders']);
+  coordinator.get((core, scope) => core.share.addInitialized('workers', [{ ...attempted[0]!, partitions: [0] }], scope, { attempted }));
+
+  const restored = coordinator.failover();
+  restored.topics = createTopics({ orders: 3 });
+
+  expect(heartbeat(restored, 'a', 0, ['orders']).uninitialized).toMatchObject([{ partitions: [1, 2], added: new Set([2]) }]);
+});
+
 test('a consumer cannot join a share group', () => {
   const coordinator = new TestCoordinator();
   startGroup(coordinator, 'a');

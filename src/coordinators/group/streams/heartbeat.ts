@@ -67,8 +67,12 @@ export function processHeartbeat(
     // The member may have missed the response with its new tasks.
     (owned !== undefined && !isSameAssignment(owned, member.assigned));
   const includesEndpoints = request.endpointInformationEpoch !== group.endpointEpoch;
+  // Kafka Streams waits only two heartbeat intervals for a missing source topic, and then shuts down.
+  const isWaiting =
+    (group.isAssigning || member.state === 'unreleased') &&
+    !status.some(({ statusCode }) => statusCode === statusCodes.missingSourceTopics);
   const response: StreamsGroupHeartbeatResponseInput = {
-    ...heartbeatResponse(member, heartbeatIntervalOf(group.isAssigning || member.state === 'unreleased', heartbeatIntervalMs)),
+    ...heartbeatResponse(member, heartbeatIntervalOf(isWaiting, heartbeatIntervalMs)),
     taskOffsetIntervalMs: 0,
     status,
     ...(includesTasks ? toTaskLists(member.assigned) : {}),

@@ -144,6 +144,16 @@ test('the first assignment waits for more members if there is a delay', () => {
   expect([a.active, b.active, a.status]).toEqual([['0_0', '0_2'], ['0_1', '0_3'], []]);
 });
 
+test('a member whose source topic is missing gets the full heartbeat interval, because it waits only two intervals', () => {
+  const groups = start(4, { topics: createTopics({}), streamsConfig: { initialRebalanceDelayMs: 3000 } });
+  const member = new TestStreamThread(groups, 'a');
+
+  member.heartbeat();
+
+  expect(member.status).toContain(statusCodes.missingSourceTopics);
+  expect(member.intervalMs).toBe(5000);
+});
+
 test('all members learn that one of them wants to stop the application', () => {
   const groups = start();
   const [a, b] = [new TestStreamThread(groups, 'a'), new TestStreamThread(groups, 'b')];
