@@ -29,9 +29,9 @@ export interface LogConfig {
   maxDecompressedMessageBytes: number;
   messageTimestampType: 'CreateTime' | 'LogAppendTime';
   /** Maximum time by which a record's timestamp may be before the broker's clock. Records with an earlier timestamp are rejected. */
-  messageTimestampBeforeMaxMs: number;
+  messageTimestampBeforeMaxMs: bigint;
   /** Maximum time by which a record's timestamp may be after the broker's clock. Records with a later timestamp are rejected. */
-  messageTimestampAfterMaxMs: number;
+  messageTimestampAfterMaxMs: bigint;
   /** Codec for stored batches. 'producer' stores each batch as the producer has compressed it. */
   compressionType: 'producer' | 'uncompressed' | 'gzip' | 'snappy' | 'lz4' | 'zstd';
   /** Compression level for {@link compressionType}. Default: the default of the codec. */
@@ -64,8 +64,8 @@ export const defaultLogConfig: LogConfig = {
   maxMessageBytes: 1048588,
   maxDecompressedMessageBytes: 2_147_483_639,
   messageTimestampType: 'CreateTime',
-  messageTimestampBeforeMaxMs: Number.MAX_SAFE_INTEGER,
-  messageTimestampAfterMaxMs: 60 * 60 * 1000,
+  messageTimestampBeforeMaxMs: 2n ** 63n - 1n,
+  messageTimestampAfterMaxMs: 60n * 60n * 1000n,
   compressionType: 'producer',
   compressionLevel: undefined,
   fileDeleteDelayMs: 60_000,

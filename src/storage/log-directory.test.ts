@@ -361,7 +361,7 @@ describe('retention of a log', () => {
   });
 
   test('retention.bytes also deletes records whose timestamps are not valid dates', async () => {
-    const config = { segmentBytes: 200, retentionBytes: 0, retentionMs: -1, messageTimestampAfterMaxMs: Number.MAX_SAFE_INTEGER };
+    const config = { segmentBytes: 200, retentionBytes: 0, retentionMs: -1, messageTimestampAfterMaxMs: 2n ** 63n - 1n };
     const { log } = await createLog(startWorld(), config);
     for (const text of ['x', 'y']) log.append(batchOf([text.repeat(60)], { timestamp: 9e15 }), producerAppend);
     log.highWatermark = 2n;
@@ -390,7 +390,7 @@ describe('validation of produced batches', () => {
   test.each([
     { config: { maxMessageBytes: 100 }, texts: ['x'.repeat(200)], timestamp: 0, error: 'MESSAGE_TOO_LARGE' },
     { config: {}, texts: ['a'], timestamp: 1_700_000_000_000 + 3_600_001, error: 'INVALID_TIMESTAMP' },
-    { config: { messageTimestampBeforeMaxMs: 1000 }, texts: ['a'], timestamp: 1_700_000_000_000 - 1001, error: 'INVALID_TIMESTAMP' },
+    { config: { messageTimestampBeforeMaxMs: 1000n }, texts: ['a'], timestamp: 1_700_000_000_000 - 1001, error: 'INVALID_TIMESTAMP' },
     { config: { cleanupPolicy: ['compact' as const] }, texts: ['a'], timestamp: 0, error: 'INVALID_RECORD' },
     { config: { segmentBytes: 100 }, texts: ['x'.repeat(200)], timestamp: 0, error: 'RECORD_LIST_TOO_LARGE' },
   ])('with the topic configuration $config, an invalid batch is rejected with $error', async ({ config, texts, timestamp, error }) => {

@@ -63,8 +63,8 @@ export function* checkRecords(batch: RecordBatch, content: RecordContent, config
       `a record has ${summary.maxRecordBytes} uncompressed bytes, but max.decompressed.message.bytes allows only ${config.maxDecompressedMessageBytes}`,
     );
   const needsKeys = config.cleanupPolicy.includes('compact') && summary.hasNullKey;
-  const earliest = BigInt(now) - BigInt(config.messageTimestampBeforeMaxMs);
-  const latest = BigInt(now) + BigInt(config.messageTimestampAfterMaxMs);
+  const earliest = BigInt(now) - config.messageTimestampBeforeMaxMs;
+  const latest = BigInt(now) + config.messageTimestampAfterMaxMs;
   const needsTimestamps =
     config.messageTimestampType === 'CreateTime' && (summary.minTimestamp < earliest || summary.maxTimestamp > latest);
   if (needsKeys || needsTimestamps) yield* findInvalidRecords(batch, content, { needsKeys, needsTimestamps, earliest, latest, now });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { newLeaderRecord, removeTopicRecord } from '#metadata/testing.ts';
+import { configRecord, newLeaderRecord, removeTopicRecord } from '#metadata/testing.ts';
 import { baseOffsetOfCondition, crc32c, type RequestInput, type ResponseOf } from '#protocol';
 import { produce } from '#protocol/apis/produce.ts';
 import { readOptions } from '#replication/testing.ts';
@@ -32,6 +32,30 @@ async function recordTextsOf(broker: TestBroker): Promise<string[]> {
 }
 
 describe('Produce', () => {
+  test('the first batch of an unknown idempotent producer may have any sequence, even in an empty partition, as in Kafka 4.4', async () => {
+    const broker = await startWithOrdersTopic();
+    const write = async (baseSequence: number) =>
+      only(await broker.send(produce, 9, buildProduceRequest(9, buildBatch(['a'], { producerId: 7n, producerEpoch: 0, baseSequence }))))
+        .errorCode;
+
+    expect([await write(5), await write(0), await write(6)]).toEqual(['NONE', 'OUT_OF_ORDER_SEQUENCE_NUMBER', 'NONE']);
+  });
+
+  test.each([
+    { limit: 2n ** 63n - 1n, timestamp: 1_700_000_000_000_000_000n, errorCode: 'NONE' },
+    { limit: 2n ** 63n - 1n, timestamp: 2n ** 63n - 1n, errorCode: 'NONE' },
+    { limit: 2n ** 60n, timestamp: 2n ** 60n, errorCode: 'NONE' },
+    { limit: 2n ** 60n, timestamp: 2n ** 61n, errorCode: 'INVALID_TIMESTAMP' },
+  ])('with message.timestamp.after.max.ms=$limit, the timestamp $timestamp returns $errorCode', async ({ limit, timestamp, errorCode }) => {
+    const broker = await startWithOrdersTopic();
+    broker.commitMetadata(configRecord(2, 'orders', 'message.timestamp.after.max.ms', String(limit)));
+    await broker.waitUntilApplied();
+
+    const response = await broker.send(produce, 9, buildProduceRequest(9, buildBatch([], { records: [{ value: 'a', timestamp }] })));
+
+    expect(only(response).errorCode).toBe(errorCode);
+  });
+
   test.each([...versionsWithTopicNames, 13])('Produce v%i appends a batch and returns its base offset', async (version) => {
     const broker = await startWithOrdersTopic();
     await broker.appendCommitted(buildBatch(['before']));

@@ -280,6 +280,6 @@ test('logConfig() returns the configs of a topic as parsed values', () => {
     cleanupPolicy: ['compact', 'delete'],
     flush: 'os',
     segmentBytes: 2_000_000,
-    messageTimestampBeforeMaxMs: Number.MAX_SAFE_INTEGER,
+    messageTimestampBeforeMaxMs: 2n ** 63n - 1n,
   });
 });

@@ -163,6 +163,12 @@ export class EffectiveConfigs {
     return config;
   }
 
+  /** Like {@link topicNumber}, but exact above 2^53. */
+  #topicBigInt(image: MetadataImage, topic: string, name: string): bigint {
+    const value = parseConfigValue('long', this.topic(image, topic, name));
+    return typeof value === 'bigint' ? value : BigInt(this.topicNumber(image, topic, name));
+  }
+
   #readLogConfig(image: MetadataImage, topic: string): LogConfig {
     const text = (name: string) => this.topic(image, topic, name).trim();
     const number = (name: string) => this.topicNumber(image, topic, name);
@@ -184,8 +190,8 @@ export class EffectiveConfigs {
       maxMessageBytes: number('max.message.bytes'),
       maxDecompressedMessageBytes: number('max.decompressed.message.bytes'),
       messageTimestampType: choice('message.timestamp.type') as LogConfig['messageTimestampType'],
-      messageTimestampBeforeMaxMs: number('message.timestamp.before.max.ms'),
-      messageTimestampAfterMaxMs: number('message.timestamp.after.max.ms'),
+      messageTimestampBeforeMaxMs: this.#topicBigInt(image, topic, 'message.timestamp.before.max.ms'),
+      messageTimestampAfterMaxMs: this.#topicBigInt(image, topic, 'message.timestamp.after.max.ms'),
       compressionType,
       compressionLevel:
         compressionType === 'gzip' || compressionType === 'zstd'
