@@ -53,6 +53,14 @@ test.each([
   expect([[...batchesIn(result.records)].length, result.isLimited]).toEqual([batches, isLimited]);
 });
 
+test.each([0n, 17n, 33n])('a consumer gets all batches that fit from offset %i, across segments and cache blocks', async (from) => {
+  const { host, partition } = await createPartitionWithManySegments();
+
+  const { records } = await host.finish(partition.read({ ...readOptions(from), isolationLevel: 'read_uncommitted', minBytes: 1 }));
+
+  expect([...batchesIn(records)]).toHaveLength(40 - Number(from));
+});
+
 test('a read_committed read returns all records below the last stable offset, and the aborted transactions among them', async () => {
   const host = await Host.start();
   const partition = await host.leader({ segmentBytes: 5 * batchBytes });

@@ -11,7 +11,7 @@ export interface ReadResult<Records = Buffer> {
   readonly logStartOffset: bigint;
   /** Aborted transactions that the consumer must filter out, oldest first; null unless the isolation level is read_committed. */
   readonly abortedTransactions: AbortedTransactions | null;
-  /** Whether `maxBytes` has limited the result. If so, the broker responds to the fetch immediately instead of waiting for more records. */
+  /** Whether the result has `minBytes`, or `maxBytes` has limited it. If so, the broker responds to the fetch immediately. */
   readonly isLimited: boolean;
 }
 
@@ -87,8 +87,8 @@ function readableUpTo(
 type ReadRecords = Pick<ReadResult, 'records' | 'isLimited'>;
 
 /**
- * Reads batches until the result has at least `minBytes`. This may take several reads of the log, because each read returns only one block
- * of the tail cache, or part of one segment.
+ * Reads the batches that fit into `maxBytes`. This may take several reads of the log, because each read returns only one block of the tail
+ * cache, or part of one segment. A follower's read ends at `minBytes`: it fetches again immediately, and one block needs no copy.
  * @returns undefined if the log was truncated or compacted between two reads. In this case, the caller must repeat the whole read, because
  * the batches may come from different versions of the log.
  */
@@ -106,9 +106,12 @@ async function readBatchesUpTo(log: PartitionLog, upTo: bigint, options: ReadOpt
     if (part.length === 0) break;
     parts.push(part);
     bytes += part.length;
-    if (bytes >= Math.min(minBytes, maxBytes)) break;
+    const hasEnough = bytes >= Math.min(minBytes, maxBytes);
+    // A large read from disk has ended at `maxBytes` or at the end of its segment, as in Kafka. Another one would rarely add a batch.
+    const isFull = bytes >= (result instanceof Promise ? maxBytes / 2 : maxBytes);
+    if (hasEnough && (isFull || options.isolationLevel === 'all')) break;
     next = endOffsetOf(part, next);
-    if (next >= upTo) return { records: concatBuffers(parts), isLimited: false };
+    if (next >= upTo) return { records: concatBuffers(parts), isLimited: hasEnough };
   }
   return { records: concatBuffers(parts), isLimited: bytes > 0 || !atLeastOne };
 }
