@@ -73,6 +73,7 @@ export {
   readMetadata,
   type TopicPartition,
 } from './metadata.ts';
+export { diagnoseOutOfRange } from './out-of-range.ts';
 export { murmur2, partitionForRecordKey } from './partitioner.ts';
 export { CopyRejected, ExactCopy } from './producer/exact-copy.ts';
 export {
@@ -91,6 +92,7 @@ export { newIdentity, Producer } from './producer/producer.ts';
 export { estimateRecordSize } from './producer/record-size.ts';
 export { maxBatchBytes, maxBatchRecords, SharedWriter, type WriteSeries } from './producer/shared-writer.ts';
 export { TopicLeaders } from './producer/topic-leaders.ts';
+export { findLastRecords } from './reader/last-records.ts';
 export { type ReadRange, TopicReader } from './reader/topic-reader.ts';
 export {
   isJsonArray,

@@ -100,6 +100,7 @@ test('a topic copy creates the target topic with the configs of the source topic
   const described = JSON.parse(await command('config', 'describe', 'topic', 'forever-too', '--json')) as { name: string; value: string }[];
   expect(Object.fromEntries(described.map(({ name, value }) => [name, value]))).toEqual({
     'cleanup.policy': 'compact',
+    'message.timestamp.after.max.ms': '9223372036854775807',
     'retention.ms': '-1',
   });
 });

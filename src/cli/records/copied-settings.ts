@@ -1,4 +1,4 @@
-import type { Cluster, KnownTopic } from '#client';
+import { type Cluster, createTopic, type KnownTopic } from '#client';
 import { KafkaError } from '#protocol';
 import { type DescribeConfigsResponse, describeConfigs } from '#protocol/apis/describe-configs.ts';
 
@@ -8,8 +8,8 @@ const topicResourceType = 2;
 const defaultConfigSource = 5;
 
 /**
- * Settings that are not copied to the target topic. Most depend on the brokers or the tiered storage of the source cluster. Timestamp
- * limits are not copied, because the target would reject old records.
+ * Settings that are not copied to the target topic. Most depend on the brokers or the tiered storage of the source cluster. For
+ * timestamps, see {@link timestampSettings}.
  */
 const clusterSpecificSettings =
   /^(min\.insync\.replicas|unclean\.leader\.election\.enable|.*\.throttled\.replicas|remote\..*|local\.retention\..*|message\.timestamp\..*)$/;
@@ -24,6 +24,31 @@ export async function copyableSettings(cluster: Cluster, { name }: KnownTopic): 
   const { errorCode, errorMessage, configs } = results[0]!;
   if (errorCode !== 'NONE') throw new KafkaError(errorCode, errorMessage ?? undefined);
   return settingsToCopy(configs);
+}
+
+const unlimited = String(2n ** 63n - 1n);
+
+/** With these settings, a topic accepts and keeps every timestamp. */
+const keepsTimestamps: ReadonlyMap<string, string> = new Map([
+  ['message.timestamp.type', 'CreateTime'],
+  ['message.timestamp.before.max.ms', unlimited],
+  ['message.timestamp.after.max.ms', unlimited],
+]);
+
+/**
+ * Returns the settings that a new topic needs to keep the timestamp of every copied record. The source's own limits are not enough, because
+ * they may have changed after the records were written. Omits settings that the target cluster has by default, or does not know.
+ */
+export async function timestampSettings(target: Cluster, topic: string): Promise<{ name: string; value: string }[]> {
+  // If the topic cannot be created, the real request reports the error.
+  const defaults = await createTopic(target, { name: topic, partitions: 1 }, { isDryRun: true }).then(
+    ({ configs }) => configs ?? [],
+    (error: unknown) => (error instanceof KafkaError ? [] : Promise.reject(error)),
+  );
+  return defaults.flatMap(({ name, value }) => {
+    const needed = keepsTimestamps.get(name);
+    return needed === undefined || needed === value ? [] : [{ name, value: needed }];
+  });
 }
 
 export function settingsToCopy(

@@ -21,7 +21,7 @@ import { pluralize } from '../pluralize.ts';
 import { print, printNotice } from '../print.ts';
 import { explainCopiedCount } from './copied-count.ts';
 import { CopiedGroups } from './copied-groups.ts';
-import { copyableSettings } from './copied-settings.ts';
+import { copyableSettings, timestampSettings } from './copied-settings.ts';
 import { resolveRanges } from './offset-spec.ts';
 import { parseCompression } from './produce-flags.ts';
 import { type Progress, progressBar } from './progress.ts';
@@ -91,7 +91,8 @@ async function findOrCreateTarget(cluster: Cluster, name: string, source: Cluste
       `${name} has ${pluralize(existing.partitions.length, 'partition')} in the target cluster, but the source topic has ${partitions}. Both topics must have the same number of partitions.`,
     );
   }
-  const configs = await copyableSettings(source, from);
+  const copied = await copyableSettings(source, from);
+  const configs = [...copied, ...(await timestampSettings(cluster, name))];
   const topics = [{ name, numPartitions: partitions, replicationFactor: -1, assignments: [], configs }];
   const { topics: responses } = await cluster.send(
     'controller',
@@ -101,7 +102,7 @@ async function findOrCreateTarget(cluster: Cluster, name: string, source: Cluste
   );
   const { errorCode, errorMessage } = responses[0]!;
   if (errorCode !== 'NONE' && errorCode !== 'TOPIC_ALREADY_EXISTS') throw kafkaErrorAsCliError(name, errorCode, errorMessage);
-  const set = configs.map((config) => `${config.name}=${config.value}`).join(', ');
+  const set = copied.map((config) => `${config.name}=${config.value}`).join(', ');
   printNotice(`Created ${name} with ${pluralize(partitions, 'partition')} in the target cluster${set && `, with the source's ${set}`}.`);
   const deadline = cluster.clock.monotonic() + cluster.retryTimeoutMs;
   for (;;) {
@@ -166,6 +167,10 @@ async function copyRecords(
   const positions = new Map(ranges.map(({ partition, from: begin }) => [partition, begin]));
   const deliver = async (partition: number, { records, nextOffset }: ReadBatch): Promise<void> => {
     while (committing !== undefined) await committing;
+    if (nextOffset <= positions.get(partition)!)
+      throw new CliError(
+        `${from.name}-${partition} was truncated below offset ${positions.get(partition)}, which was already copied. The source has lost records.`,
+      );
     for (const record of records) copy.add(partition, withoutOffset(record));
     copy.advance(partition, nextOffset);
     copiedOffsets += Number(nextOffset - positions.get(partition)!);

@@ -1,6 +1,7 @@
 import {
   type Cluster,
   earliestTimestamp,
+  findLastRecords,
   findOffsets,
   type Isolation,
   type KnownTopic,
@@ -18,13 +19,13 @@ export type PositionSpec =
   | { readonly at: 'offset'; readonly offset: bigint }
   /** `+N`: N offsets after the log start offset. */
   | { readonly at: 'after beginning'; readonly count: bigint }
-  /** `-N`: N offsets before the log end offset. */
+  /** `-N`: the Nth record from the end. */
   | { readonly at: 'before end'; readonly count: bigint }
   /** `@TIME`: the first record with this or a later timestamp. */
   | { readonly at: 'time'; readonly timestamp: bigint };
 
 const positionSyntax =
-  'Use beginning, end, an offset, +N (after the beginning), -N (before the end), or @ and a time (@1764057600000, @2026-11-25T08:30:00)';
+  'Use beginning, end, an offset, +N (after the beginning), -N (the last N records), or @ and a time (@1764057600000, @2026-11-25T08:30:00)';
 
 /** @throws UsageError */
 export function parsePosition(flag: string, text: string): PositionSpec {
@@ -89,6 +90,10 @@ export async function resolveRanges(
   };
   const [beginnings, ends] = await Promise.all([find(earliestTimestamp), find(latestTimestamp)]);
   const resolve = async (where: PositionSpec) => {
+    if (where.at === 'before end') {
+      const offsets = partitions.map((partition, index) => ({ partition, start: beginnings[index]!, end: ends[index]! }));
+      return findLastRecords({ cluster, topic, isolation, note }, offsets, where.count);
+    }
     const offsets = where.at === 'time' ? await find(where.timestamp) : [];
     return partitions.map((_, index) => resolvePosition(where, beginnings[index]!, ends[index]!, offsets[index]));
   };
@@ -103,7 +108,12 @@ export async function resolveRanges(
 }
 
 /** @param atTime the offset that the partition leader found for a timestamp; -1 if all records are older */
-function resolvePosition(where: PositionSpec, beginning: bigint, end: bigint, atTime: bigint | undefined): bigint {
+function resolvePosition(
+  where: Exclude<PositionSpec, { at: 'before end' }>,
+  beginning: bigint,
+  end: bigint,
+  atTime: bigint | undefined,
+): bigint {
   switch (where.at) {
     case 'beginning':
       return beginning;
@@ -113,8 +123,6 @@ function resolvePosition(where: PositionSpec, beginning: bigint, end: bigint, at
       return where.offset;
     case 'after beginning':
       return beginning + where.count;
-    case 'before end':
-      return end - where.count;
     case 'time':
       return atTime === undefined || atTime < 0n ? end : atTime;
   }

@@ -115,6 +115,17 @@ describe('produce and consume with a running broker', { timeout: 60_000 }, () =>
     expect(tail.errors).toBe('');
   });
 
+  test('topic copy keeps a timestamp in the future, and tail finds the last record before the marker of the copy', async () => {
+    const tomorrow = Date.now() + 86_400_000;
+    await run('', 'topic', 'create', 'bookings', '--partitions=1', '--config=message.timestamp.after.max.ms=172800000');
+    await run(asNdjson([{ value: 'today' }, { value: 'tomorrow', timestamp: tomorrow }]), 'produce', 'bookings', '-i', 'ndjson');
+
+    expect(await run('', 'topic', 'copy', 'bookings', 'rebooked')).toMatchObject({ code: 0 });
+
+    const { output } = await run('', 'tail', 'rebooked', '-n', '1', '-c', '1', '-o', 'ndjson');
+    expect(parseLines(output)).toMatchObject([{ value: 'tomorrow', timestamp: tomorrow }]);
+  });
+
   test.skipIf(spawnSync('script', ['--version']).status !== 0)('topic copy shows a progress bar on a terminal', async () => {
     await run('', 'topic', 'create', 'shown', '--partitions=1');
     await run('a\nb\n', 'produce', 'shown');

@@ -91,6 +91,14 @@ test('a group member continues at the log start offset if the record at the comm
   expect(notes).toContain('orders-0: offset 0 was deleted, continuing at the log start offset 2.');
 });
 
+test('a group member does not call a committed offset after the end of the log deleted', async () => {
+  cluster.offsets.set('readers', new Map([['orders-0', 100n]]));
+  startConsumer();
+
+  await until(() => expect(delivered).toHaveLength(6));
+  expect(notes).toContain('orders-0: offset 100 is after the end of the log (offset 3), continuing at the log start offset 0.');
+});
+
 test('a group member commits the offset of a revoked partition before it confirms the revocation (G1, G2)', async () => {
   startConsumer();
   await until(() => expect(delivered).toHaveLength(6));

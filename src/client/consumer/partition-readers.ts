@@ -2,8 +2,8 @@ import { NetworkError, securityErrorOf, sleep } from '#platform';
 import { errorSentence, KafkaError, type LogRecord, zeroUuid } from '#protocol';
 import type { Cluster } from '../cluster.ts';
 import { batchesOf, type FetchedPartition, fetchFrom } from '../fetch.ts';
-import { earliestTimestamp, findOffsets } from '../list-offsets.ts';
 import { type KnownPartition, nameOf, readMetadata, type TopicPartition } from '../metadata.ts';
+import { describeOutOfRange, diagnoseOutOfRange } from '../out-of-range.ts';
 import { isRetriable, isRetriableFailure } from '../retry.ts';
 import type { Position } from './position.ts';
 import { ProblemReporter } from './problem-reporter.ts';
@@ -176,16 +176,15 @@ export class PartitionReaders {
     return true;
   }
 
-  /** Continues at the log start offset, because the next record to consume was deleted. */
+  /** Continues at the log start offset after OFFSET_OUT_OF_RANGE, like auto.offset.reset=earliest, so that the group skips no record. */
   async #resetToLogStart(position: Position): Promise<boolean> {
-    const [found] = await findOffsets(this.#cluster, [
-      { topic: position.topic, partition: position.partition, timestamp: earliestTimestamp },
-    ]);
-    if (found === undefined || 'error' in found) return false;
+    const found = await diagnoseOutOfRange(this.#cluster, position);
+    if ('error' in found || found.value.reason === undefined) return false;
+    const { start } = found.value;
     this.#events.note(
-      `${nameOf(position)}: offset ${position.offset} was deleted, continuing at the log start offset ${found.value.offset}.`,
+      `${nameOf(position)}: ${describeOutOfRange(position.offset, found.value)}, continuing at the log start offset ${start}.`,
     );
-    position.offset = found.value.offset;
+    position.offset = start;
     return true;
   }
 }

@@ -57,7 +57,14 @@ test('a reader whose next record was deleted continues at the log start offset a
   await reader({ partition: 0, from: 1n, until: 6n }).run();
 
   expect(read).toEqual(['0/4', '0/5']);
-  expect(notes).toEqual(['orders-0: the next record was deleted, continuing at the log start offset 4.']);
+  expect(notes).toEqual(['orders-0: offset 1 was deleted, continuing at the log start offset 4.']);
+});
+
+test('a reader whose offset is after the end of the log says so, and reads no record twice', async () => {
+  await reader({ partition: 0, from: 8n, until: 10n }).run();
+
+  expect(read).toEqual([]);
+  expect(notes).toEqual(['orders-0: offset 8 is after the end of the log (offset 6), continuing there.']);
 });
 
 test('without an end offset, a reader reads new records until it is stopped', async () => {

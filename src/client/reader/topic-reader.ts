@@ -4,8 +4,9 @@ import type { Cluster } from '../cluster.ts';
 import type { ReadBatch } from '../committed-records.ts';
 import { ProblemReporter } from '../consumer/problem-reporter.ts';
 import { batchesOf, type FetchedPartition, fetchFrom } from '../fetch.ts';
-import { earliestTimestamp, findOffsets, type Isolation } from '../list-offsets.ts';
+import type { Isolation } from '../list-offsets.ts';
 import { type KnownTopic, nameOf, readMetadata } from '../metadata.ts';
+import { describeOutOfRange, diagnoseOutOfRange } from '../out-of-range.ts';
 import { isRetriable, isRetriableFailure } from '../retry.ts';
 
 const fetchLimits = { maxWaitMs: 500, maxBytes: 8 * 1024 * 1024, partitionBytes: 1024 * 1024 };
@@ -32,9 +33,11 @@ export interface TopicReaderOptions {
 
 interface ReadPosition {
   readonly partition: number;
-  readonly until: bigint | undefined;
-  /** Offset of the next fetch, or -1 if the previous fetch failed with OFFSET_OUT_OF_RANGE. */
+  until: bigint | undefined;
+  /** Offset of the next fetch. */
   offset: bigint;
+  /** Whether the previous fetch has failed with OFFSET_OUT_OF_RANGE. */
+  isOutOfRange?: boolean;
   leaderEpoch: number;
 }
 
@@ -129,7 +132,7 @@ export class TopicReader {
       await this.#deliver(decoded);
       if (!shouldContinue) break;
     }
-    for (const position of positions.filter((each) => each.offset < 0n)) await this.#resetToLogStart(position);
+    for (const position of positions.filter((each) => each.isOutOfRange)) await this.#moveIntoRange(position);
     if (positions.some(isUnfinished) && !this.#isStopped) await sleep(this.#options.cluster.clock, retryBackoffMs);
   }
 
@@ -172,7 +175,7 @@ export class TopicReader {
   #decode(position: ReadPosition, fetched: FetchedPartition): { position: ReadPosition; batches: ReadBatch[] } | undefined {
     const { errorCode } = fetched;
     if (errorCode === 'OFFSET_OUT_OF_RANGE') {
-      position.offset = -1n;
+      position.isOutOfRange = true;
       return undefined;
     }
     if (errorCode !== 'NONE') {
@@ -190,14 +193,19 @@ export class TopicReader {
     return { position, batches };
   }
 
-  /** Continues at the log start offset, because the next record to read was deleted. */
-  async #resetToLogStart(position: ReadPosition): Promise<void> {
+  /** Continues at the nearest offset that exists: the log start offset, or the end of a truncated log. */
+  async #moveIntoRange(position: ReadPosition): Promise<void> {
     const { cluster, topic, note } = this.#options;
-    const topicPartition = { topic: topic.name, partition: position.partition };
-    const [found] = await findOffsets(cluster, [{ ...topicPartition, timestamp: earliestTimestamp }]);
-    if (found === undefined || 'error' in found) throw found?.error ?? new KafkaError('OFFSET_OUT_OF_RANGE', nameOf(topicPartition));
-    position.offset = found.value.offset;
-    note(`${nameOf(topicPartition)}: the next record was deleted, continuing at the log start offset ${position.offset}.`);
+    const missing = { topic: topic.name, partition: position.partition, offset: position.offset };
+    const found = await diagnoseOutOfRange(cluster, missing);
+    if ('error' in found) throw found.error;
+    position.isOutOfRange = false;
+    const { reason, start, end } = found.value;
+    if (reason === undefined) return;
+    position.offset = reason === 'deleted' ? start : end;
+    if (reason === 'truncated' && position.until !== undefined) position.until = end;
+    const next = reason === 'deleted' ? `at the log start offset ${start}` : 'there';
+    note(`${nameOf(missing)}: ${describeOutOfRange(missing.offset, found.value)}, continuing ${next}.`);
   }
 }
 

@@ -3,6 +3,7 @@ import { KafkaError } from '#protocol';
 import type { ShareAcknowledgeRequest } from '#protocol/apis/share-acknowledge.ts';
 import { FakeCluster } from '../testing.ts';
 import { acknowledgeClaim, type Claim } from './claims.ts';
+import { prepareShareGroup } from './prepare-group.ts';
 
 const range = { topic: 'orders', topicId: 'b3JkZXJzLW9mLXRoZS1zaA', partition: 1, firstOffset: 3n, lastOffset: 4n };
 const claim: Claim = { memberId: 'worker', leader: 2, epoch: 1, ranges: [range] };
@@ -43,4 +44,15 @@ test.each([
   };
 
   await expect(acknowledgeClaim(cluster, 'packers', claim, 'accept')).rejects.toMatchObject({ errorName: error });
+});
+
+test('preparing a share group succeeds if the member has already left, because the first response was lost', async () => {
+  const cluster = clusterWithOrders();
+  const joined = { errorCode: 'NONE', memberEpoch: 1, assignment: { topicPartitions: [{ topicId: range.topicId, partitions: [0] }] } };
+  const responses = [joined, { errorCode: 'UNKNOWN_MEMBER_ID' }];
+  cluster.intercept = ({ api }) => (api === 'ShareGroupHeartbeat' ? responses.shift() : undefined);
+
+  await prepareShareGroup(cluster, 'packers', 'worker', ['orders']);
+
+  expect(responses).toEqual([]);
 });

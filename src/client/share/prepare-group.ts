@@ -19,7 +19,10 @@ export async function prepareShareGroup(cluster: Cluster, groupId: string, membe
     const request = { groupId, memberId, memberEpoch, subscribedTopicNames };
     const { response } = await sendToCoordinator(cluster, groupId, shareGroupHeartbeat, request, (each) => each);
     const { errorCode, errorMessage } = response;
-    if (errorCode !== 'NONE') throw new KafkaError(errorCode, errorMessage || `share group ${groupId}: ${errorSentence(errorCode)}`);
+    // If the response to the first attempt was lost, the member has already left.
+    const hasLeft = memberEpoch === leaveEpoch && errorCode === 'UNKNOWN_MEMBER_ID';
+    if (errorCode !== 'NONE' && !hasLeft)
+      throw new KafkaError(errorCode, errorMessage || `share group ${groupId}: ${errorSentence(errorCode)}`);
     return response;
   };
   const deadline = cluster.clock.monotonic() + maxWaitMs;

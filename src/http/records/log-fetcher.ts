@@ -1,13 +1,11 @@
 import {
   type Cluster,
-  earliestTimestamp,
+  diagnoseOutOfRange,
   type FetchedPartition,
   fetchFrom,
-  findOffsets,
   isRetriableFailure,
   type KnownPartition,
   type KnownTopic,
-  latestTimestamp,
   nameOf,
   partitionOf,
   readMetadata,
@@ -131,22 +129,15 @@ export class LogFetcher {
 
   /** Finds where to continue if the leader does not have the next offset. */
   async #findNextOffset(position: TopicPosition): Promise<FetchOutcome> {
-    const { topic, partition, offset } = position;
-    // A ListOffsets request can contain a partition only once.
-    const find = (timestamp: bigint) =>
-      findOffsets(this.#cluster, [{ topic, partition, timestamp }]).then(
-        ([found]) => found!,
-        (error: unknown) => {
-          if (isRetriableFailure(error)) return { error };
-          throw error;
-        },
-      );
-    const [earliest, latest] = await Promise.all([find(earliestTimestamp), find(latestTimestamp)]);
-    if ('error' in earliest) return { type: 'failure', error: earliest.error };
-    if ('error' in latest) return { type: 'failure', error: latest.error };
+    const { offset } = position;
+    const found = await diagnoseOutOfRange(this.#cluster, position).catch((error: unknown) => {
+      if (isRetriableFailure(error)) return { error };
+      throw error;
+    });
+    if ('error' in found) return { type: 'failure', error: found.error };
     position.leaderEpoch = -1;
-    if (offset < earliest.value.offset) return { type: 'gap', gap: moveTo(position, earliest.value.offset, 'deleted') };
-    if (offset > latest.value.offset) return { type: 'gap', gap: moveTo(position, latest.value.offset, 'truncated') };
+    const { reason, start, end } = found.value;
+    if (reason !== undefined) return { type: 'gap', gap: moveTo(position, reason === 'deleted' ? start : end, reason) };
     // The log has changed since the fetch, or the leader does not know the leader epoch of the cursor.
     const name = nameOf(position);
     return { type: 'failure', error: new KafkaError('OFFSET_NOT_AVAILABLE', `the leader of ${name} does not have offset ${offset} yet`) };

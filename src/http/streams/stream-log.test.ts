@@ -126,3 +126,13 @@ test('if the stream cannot be read after a lost append, the error says that the 
 
   await expect(logOf(topic).append(appendText('a'))).rejects.toThrow(UnknownOutcomeError);
 });
+
+test('a reader of a truncated stream is not told that the messages were deleted', async () => {
+  const topic = new FakeTopic();
+  const log = logOf(topic);
+  for (const text of ['a', 'b', 'c']) await log.append(appendText(text));
+  const tail = await log.readTail();
+  topic.read = () => Promise.reject(new KafkaError('OFFSET_OUT_OF_RANGE'));
+
+  await expect(log.readMessages(tail, 1, 1_000)).rejects.toThrow('after the end of the stream');
+});

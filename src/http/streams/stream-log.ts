@@ -212,7 +212,7 @@ class Page {
 /**
  * Reads the batches of a stream that contain the offsets `from` to `until` (exclusive).
  * @param skipsDeleted whether to continue with the first remaining batch if the batch at `from` was deleted
- * @throws HttpProblem 410 if the batch at `from` was deleted
+ * @throws HttpProblem 410 if the batch at `from` was deleted; 400 if the log was truncated below it
  */
 async function* readBatches(topic: StreamTopic, from: number, until: number, skipsDeleted: boolean): AsyncGenerator<StreamBatch> {
   for (let offset = from; offset < until; ) {
@@ -221,8 +221,11 @@ async function* readBatches(topic: StreamTopic, from: number, until: number, ski
       batches = await topic.read(offset);
     } catch (error) {
       if (!(error instanceof KafkaError) || error.errorName !== 'OFFSET_OUT_OF_RANGE') throw error;
+      const start = await topic.offsetOf('start');
+      if (offset >= start)
+        throw new HttpProblem(400, 'OFFSET_OUT_OF_RANGE', 'The offset is after the end of the stream, which was truncated');
       if (!skipsDeleted) throw deletedMessagesError();
-      offset = await topic.offsetOf('start');
+      offset = start;
       continue;
     }
     for (const batch of batches) {
