@@ -245,3 +245,39 @@ test('the HTTP client imports no Node modules, because it also runs in browsers'
 
   expect(imports.filter((specifier) => !specifier.startsWith('./') && specifier !== 'eventsource-parser')).toEqual([]);
 });
+
+describe('large integers in the HTTP client', () => {
+  const valueJson =
+    '{"id":9007199254740993,"ids":[-18446744073709551617,9007199254740991,1e+300,0.12345678901234568],"text":"\\"9007199254740993"}';
+  const value = {
+    id: 9007199254740993n,
+    ids: [-18446744073709551617n, 9007199254740991, 1e300, 0.12345678901234568],
+    text: '"9007199254740993',
+  };
+
+  test('pages and claims contain the exact integers of a value', async () => {
+    const page = () => new Response(`{"records":[{"value":${valueJson}}]}`);
+    const client = createClient('http://a', fakeFetch(page(), page()));
+
+    expect((await client.readRecordsPage({ topic: 'orders' })).records).toEqual([{ value }]);
+    expect((await client.claimRecords({ group: 'packers', topic: ['orders'] })).records).toEqual([{ value }]);
+  });
+
+  test('a stream contains the exact integers of a value', async () => {
+    const client = createClient('http://a', fakeFetch(new Response(`id: c\ndata: {"value":${valueJson}}\n\nevent: end\ndata: {}\n\n`)));
+
+    const records = [];
+    for await (const record of client.readRecords({ topic: 'orders' })) records.push(record);
+
+    expect(records).toEqual([{ value, cursor: 'c' }]);
+  });
+
+  test('a bigint is written as a number in a value, and as a string in other fields', async () => {
+    const { sent, fetch } = fakeFetch(Response.json([]));
+    const records = [{ value }, { value: 5n, timestamp: 2n ** 60n, headers: { value: 7n } }];
+
+    await new Requests('http://a', { fetch }).send(writeRecords, { records });
+
+    expect(sent[0]!.body).toBe(`[{"value":${valueJson}},{"value":5,"timestamp":"1152921504606846976","headers":{"value":"7"}}]`);
+  });
+});

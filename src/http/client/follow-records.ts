@@ -1,5 +1,6 @@
 import { createParser, type EventSourceMessage } from 'eventsource-parser';
 import { KafkaHttpError } from './error.ts';
+import { fromJson } from './from-json.ts';
 import type { Input, RequestOptions, Requests, RouteCall } from './requests.ts';
 import { wait } from './wait.ts';
 
@@ -75,7 +76,7 @@ export async function* followRecords(
         }
         if (event !== 'message') continue;
         if (remaining !== undefined) remaining--;
-        yield Object.assign(JSON.parse(data), { cursor });
+        yield Object.assign(fromJson(data) as object, { cursor });
       }
       cursor = lastId;
     }

@@ -4,6 +4,7 @@
  */
 import type { Address } from './addresses.ts';
 import { followRecords } from './follow-records.ts';
+import { fromJson } from './from-json.ts';
 import { type ClientOptions, type Input, type RequestOptions, Requests, type RouteCall } from './requests.ts';
 import { type KafkaHttp, routes } from './routes.ts';
 
@@ -25,9 +26,11 @@ export function createClient(addresses: Address | readonly Address[], options: C
 
 function createMethod(requests: Requests, call: RouteCall) {
   if (call.result === 'records') return (input: Input = {}, options?: RequestOptions) => followRecords(requests, call, input, options);
+  // Elsewhere, the server sends large integers as strings, and a large number is a floating-point value such as a quota.
+  const hasRecords = /\/(records|claims)$/.test(call.path);
   return async (input: Input = {}, options?: RequestOptions): Promise<unknown> => {
     const response = await requests.send(call, input, options);
-    if (call.result === 'json') return response.json();
+    if (call.result === 'json') return hasRecords ? fromJson(await response.text()) : response.json();
     return call.result === 'response' ? response : undefined;
   };
 }

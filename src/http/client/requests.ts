@@ -138,7 +138,7 @@ function buildRequest(call: RouteCall, input: Input) {
   const body = call.body === '*' ? rest : take(call.body);
   if (call.result === 'response') return { path, headers, body: body as RequestBody };
   headers['content-type'] = 'application/json';
-  return { path, headers, body: toJson(body) };
+  return { path, headers, body: toJson(body, call.body === 'records') };
 }
 
 function encodeSegment(name: string, value: unknown): string {

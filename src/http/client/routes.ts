@@ -408,8 +408,8 @@ export type NewRecord = {
   headers?: Record<string, string | null | NewBytes> | [string | null | NewBytes, string | null | NewBytes][];
   /** Default: chosen by the key, as in other Kafka clients */
   partition?: number;
-  /** Milliseconds since 1970. Default: now */
-  timestamp?: number;
+  /** Milliseconds since 1970; above 2^53 as a string. Default: now */
+  timestamp?: number | string;
 };
 
 export type WriteResult = {
@@ -1066,7 +1066,7 @@ export interface KafkaHttp {
   /**
    * Get records from a queue, and lock them.
    *
-   * Share groups (KIP-932) read topics like queues: each record goes to one worker, and returns to the queue if the worker does not accept it in time. Workers need no connection between requests, and Kafka clients can be members of the same group. A new group starts at the end of the topics, unless its setting `share.auto.offset.reset` is `earliest`.
+   * Share groups (KIP-932) read topics like queues: each record goes to one worker, and returns to the queue if the worker does not accept it in time. Workers need no connection between requests, and Kafka clients can be members of the same group. A new group starts at the end of the topics, unless its setting `share.auto.offset.reset` is `earliest`. Partitions that are added later start at offset 0.
    */
   claimRecords(input: {
     group: string;

@@ -1,17 +1,28 @@
 /**
- * Converts the body of a request to JSON. Bytes become `{"base64":"..."}`, and bigints strings.
+ * Converts the body of a request to JSON. Bytes become `{"base64":"..."}`. A bigint in the value of a record becomes a number with all its
+ * digits, so a record that was read can be written again unchanged. Other bigints become strings, as the API expects.
+ * @param hasRecords whether the body is a record or a list of records
  * @throws TypeError if JSON would lose a value
  */
-export function toJson(body: unknown): string {
-  return JSON.stringify(body, function (this: Readonly<Record<string, unknown>>, name: string, value: unknown) {
+export function toJson(body: unknown, hasRecords = false): string {
+  const records = new Set<unknown>(hasRecords ? [body].flat() : []);
+  /** The objects and arrays inside the values of records. */
+  const valueParts = new Set<unknown>();
+  /** Marks digits that must lose their quotes; older engines lack `JSON.rawJSON`. It is random, so that no string contains it. */
+  let marker: string | undefined;
+  const json = JSON.stringify(body, function (this: Readonly<Record<string, unknown>>, name: string, value: unknown) {
     // `value` is the result of toJSON, which a Buffer has, too.
     const bytes = bytesOf(this[name]);
     if (bytes !== undefined) return { base64: toBase64(bytes) };
-    if (typeof value === 'bigint') return String(value);
+    const isInValue = valueParts.has(this) || (name === 'value' && records.has(this));
+    if (typeof value === 'bigint')
+      return isInValue ? `${(marker ??= crypto.getRandomValues(new Uint32Array(4)).join('_'))}:${value}` : String(value);
     const lostType = lostTypeOf(value);
     if (lostType !== undefined) throw new TypeError(`JSON cannot express the value of "${name}", which is of type ${lostType}`);
+    if (isInValue && typeof value === 'object') valueParts.add(value);
     return value;
   });
+  return marker === undefined ? json : json.replaceAll(new RegExp(`"${marker}:(-?\\d+)"`, 'g'), '$1');
 }
 
 export function toBase64(bytes: Uint8Array): string {

@@ -22,7 +22,6 @@ export const SettingChanges = settingChanges({ 'retention.ms': '3600000' });
 export function settingChanges(example: Readonly<Record<string, string>>) {
   return Type.Record(Type.String(), Type.Union([Type.String(), Type.Number(), Type.Boolean(), Type.Null()]), {
     description: `New values by name, such as \`${JSON.stringify(example)}\`. \`null\` resets a setting to its default`,
-    minProperties: 1,
     examples: [example],
   });
 }

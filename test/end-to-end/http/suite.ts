@@ -57,6 +57,16 @@ export function describeHttpApi(name: string, start: () => Promise<HttpTarget>):
       expect(await get(`/consume?topic=${topic}&partition=0&offset=1`)).toMatchObject({ status: 204, body: undefined });
     });
 
+    test('an empty object of settings is accepted, and changes nothing', async () => {
+      const name = newTopicName();
+
+      expect(await post('/v1/topics', { name, settings: {} })).toMatchObject({ status: 201 });
+      expect(await send('PATCH', `/v1/topics/${name}`, { partitions: 9, settings: {} })).toMatchObject({ body: { partitions: 9 } });
+      for (const owner of [`topics/${name}`, `groups/${name}`, 'cluster'])
+        expect(await send('PATCH', `/v1/${owner}/settings`, {})).toMatchObject({ status: 204 });
+      expect(await send('PATCH', '/v1/quotas', { clients: { user: name }, quotas: {} })).toMatchObject({ status: 204 });
+    });
+
     test('workers get different records of a topic, and unfinished ones are delivered again', async () => {
       const topic = await createTopic(3);
       const claims = `/v1/groups/workers-of-${topic}/claims`;

@@ -12,7 +12,7 @@ import {
 } from '#client';
 import { SystemRandom } from '#platform';
 import { KafkaError } from '#protocol';
-import { HttpProblem } from '../../problem.ts';
+import { HttpProblem, httpProblemOfException } from '../../problem.ts';
 import { jsonContentType } from '../../problem-format.ts';
 import { decodeClaim, encodeClaim } from '../../records/claim-token.ts';
 import { ReadQuota } from '../../records/read-quota.ts';
@@ -46,7 +46,7 @@ export const claimRoutes: readonly Route[] = [
     description:
       'Share groups (KIP-932) read topics like queues: each record goes to one worker, and returns to the queue if the worker does not accept ' +
       'it in time. Workers need no connection between requests, and Kafka clients can be members of the same group. A new group starts at ' +
-      'the end of the topics, unless its setting `share.auto.offset.reset` is `earliest`.',
+      'the end of the topics, unless its setting `share.auto.offset.reset` is `earliest`. Partitions that are added later start at offset 0.',
     query: Type.Object(
       {
         topic: Type.Array(Type.String(), { minItems: 1, maxItems: 100 }),
@@ -79,16 +79,18 @@ export const claimRoutes: readonly Route[] = [
       const quota = new ReadQuota(context);
       quota.check();
       const groupId = (params as { group: string }).group;
-      const topics = await findTopics(names, context);
-      await prepareOnce(groupId, topics, context);
-      const claimed = await claimRecords(cluster, {
-        groupId,
-        memberId: random.uuid(),
-        topics,
-        limits: { records: limit, bytes: maxFetchBytes },
-        waitMs: wait * 1_000,
-        random,
-        isCancelled: () => request.raw.destroyed || context.closing.aborted,
+      const claimed = await asRepeatable(async () => {
+        const topics = await findTopics(names, context);
+        await prepareOnce(groupId, topics, context);
+        return claimRecords(cluster, {
+          groupId,
+          memberId: random.uuid(),
+          topics,
+          limits: { records: limit, bytes: maxFetchBytes },
+          waitMs: wait * 1_000,
+          random,
+          isCancelled: () => request.raw.destroyed || context.closing.aborted,
+        });
       });
       reply.header('content-type', jsonContentType).header('cache-control', 'no-store');
       if (claimed === undefined) return reply.send('{"records":[],"claim":null,"lockMs":0}');
@@ -147,7 +149,9 @@ export const claimRoutes: readonly Route[] = [
     body: Type.Object({ claim: claimText }, { examples: [{ claim: exampleClaim }] }),
     response: Type.Object({ claim: claimText, lockMs }),
     async handle({ params, body }, { cluster }) {
-      const renewed = await withClaimErrors(() => acknowledgeClaim(cluster, params['group']!, decodeClaim(body.claim), 'renew'));
+      const renewed = await asRepeatable(() =>
+        withClaimErrors(() => acknowledgeClaim(cluster, params['group']!, decodeClaim(body.claim), 'renew')),
+      );
       return { claim: encodeClaim(renewed.claim), lockMs: renewed.lockMs };
     },
   }),
@@ -191,6 +195,18 @@ function checkIsClaimed(record: { readonly topic: string; readonly partition: nu
       'INVALID_REQUEST',
       `"except" contains offset ${offset} of ${topic}-${partition}, which does not belong to the claim.`,
     );
+}
+
+/**
+ * Reports a lost response as a retriable 503 instead of an unknown outcome. Repeating a claim or a renewal is safe: records that a lost
+ * claim has locked return to the queue.
+ */
+async function asRepeatable<Result>(run: () => Promise<Result>): Promise<Result> {
+  try {
+    return await run();
+  } catch (error) {
+    throw httpProblemOfException(error, 'read', 'the cluster');
+  }
 }
 
 /** Explains the errors after which a claim is no longer valid. */

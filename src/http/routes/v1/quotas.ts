@@ -39,7 +39,6 @@ export const quotaRoutes: readonly Route[] = [
       clients: Clients,
       quotas: Type.Record(Type.String(), nullable(Type.Number({ exclusiveMinimum: 0 })), {
         description: 'New values by name, such as `{"producer_byte_rate":1048576}`. `null` removes a quota',
-        minProperties: 1,
       }),
     }),
     async handle({ query, body }, { cluster }) {

@@ -20,7 +20,9 @@ const NewRecord = Type.Object(
       }),
     ),
     partition: Type.Optional(Type.Integer({ minimum: 0, description: 'Default: chosen by the key, as in other Kafka clients' })),
-    timestamp: Type.Optional(Type.Integer({ description: 'Milliseconds since 1970. Default: now' })),
+    timestamp: Type.Optional(
+      Type.Union([Type.Integer(), Type.String()], { description: 'Milliseconds since 1970; above 2^53 as a string. Default: now' }),
+    ),
   },
   { title: 'NewRecord', examples: [{ key: 'alice', value: { item: 'tea' } }] },
 );
