@@ -17,6 +17,5 @@ export function readPlan(path: string): Plan {
   for (const part of ['seed', 'topology', 'configuration', 'workload', 'faultMs', 'faults', 'mayLose'] as const) {
     if (plan[part] === undefined) throw new Error(`${path} is not a simulator plan: "${part}" is missing`);
   }
-  // Plan files of older versions have no workload kind. They are all for the records workload.
-  return { ...plan, workload: { ...plan.workload, kind: plan.workload.kind ?? 'records' } };
+  return plan;
 }

@@ -45,18 +45,6 @@ test('a plan damages the disk of at most one broker, and only if every acknowled
   }
 });
 
-test('a plan file without a workload kind is read as a plan for the records workload', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'plan-'));
-  try {
-    const [plan] = plans;
-    const { kind: _, ...workload } = plan!.workload;
-    writeFileSync(join(directory, 'plan.json'), JSON.stringify({ ...plan, workload }));
-    expect(readPlan(join(directory, 'plan.json'))).toEqual(plan);
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
-});
-
 test.each([
   { workload: 'transactions', kinds: transactionClientKinds },
   { workload: 'groups', kinds: groupClientKinds },

@@ -23,8 +23,8 @@ const ids = fc.array(int32, { maxLength: 3 });
 const uuids = fc.array(fc.constantFrom(createUuid(5), 'AAAAAAAAAAAAAAAAAAAAAA', 'AAAAAAAAAAAAAAAAAAAAAg'), { maxLength: 3 });
 
 /**
- * A registration of another broker with extreme values. The metadata log can contain it, because older versions did not validate
- * registrations.
+ * A registration of another broker with extreme values. The metadata log can contain it, because Apache Kafka validates fewer
+ * fields.
  */
 const registration = fc.record({
   brokerId: fc.constantFrom(99, maxInt32),

@@ -41,7 +41,7 @@ export class BrokerActivity {
     this.#startedAt = options.clock.now();
   }
 
-  /** @throws KafkaError INVALID_REQUEST for an unknown name, which a newer broker may send */
+  /** @throws KafkaError INVALID_REQUEST for an unknown name */
   async report<Name extends keyof ActivityReports>(
     name: Name,
     query: ActivityReports[Name]['query'],

@@ -14,7 +14,7 @@ export interface CommittedOffset {
   readonly commitTimestamp: bigint;
   /** When the offset expires, in milliseconds since 1970. -1 if the offset expires according to offsets.retention.minutes. */
   readonly expireTimestamp: bigint;
-  /** Id of the topic for which the offset was committed. All zeros if an older broker wrote the record. */
+  /** Id of the topic for which the offset was committed. All zeros if an older version of Apache Kafka wrote the record. */
   readonly topicId: string;
   /** Offset of the record in `__consumer_offsets` that contains this commit. */
   readonly recordOffset: bigint;

@@ -22,15 +22,7 @@ export function explainWriteProblem(
     );
   if (expectedEndOffset === undefined) return problem;
   if (code === 'OFFSET_OUT_OF_RANGE') return new HttpProblem(412, 'PRECONDITION_FAILED', message);
-  // A leader of an older version rejects the condition, which it finds in the base offset of the batch.
-  if (code === 'INVALID_RECORD' && /base ?offset/i.test(message))
-    return unsupportedConditionError('The leader of the partition', 'Upgrade the brokers.');
   return problem;
-}
-
-/** @param who start of the message, such as "A gateway" */
-export function unsupportedConditionError(who: string, hint: string): HttpProblem {
-  return new HttpProblem(501, 'UNSUPPORTED_VERSION', `${who} does not support If-Match. Nothing was written.`, { details: { hint } });
 }
 
 /** Adds the position of the invalid record to an error message. @param place such as "Line 3" */

@@ -283,23 +283,6 @@ describe('If-Match', () => {
     expect(body.hint).not.toContain('Upgrade');
     expect(written()).toEqual([]);
   });
-
-  test('a write with If-Match returns 501 if the leader does not support it', async () => {
-    router.intercept = ({ api }) =>
-      api === 'Produce'
-        ? {
-            responses: [
-              {
-                partitionResponses: [
-                  { index: 0, errorCode: 'INVALID_RECORD', errorMessage: 'the base offset must be 0, but it is -5', baseOffset: -1n },
-                ],
-              },
-            ],
-          }
-        : undefined;
-
-    expect((await post({ value: 'a' }, { headers: { 'if-match': '"0"' } })).status).toBe(501);
-  });
 });
 
 describe('a stream of records', () => {

@@ -17,7 +17,7 @@ import { decodeText, readBody } from './read-body.ts';
 import { RecordUpload } from './record-upload.ts';
 import { RecordWrites } from './record-writes.ts';
 import { UploadResponse } from './upload-response.ts';
-import { hasSeveralObjects, locateProblem, unsupportedConditionError } from './write-problems.ts';
+import { hasSeveralObjects, locateProblem } from './write-problems.ts';
 import { WriteQuota } from './write-quota.ts';
 
 const bodyLimitHint =
@@ -200,7 +200,9 @@ function parseCondition(header: string | undefined, { router }: V1Context): bigi
       'If-Match must be the expected end offset of the partition, such as "7" with the quotes.',
     );
   if (!router.features.conditionalAppend)
-    throw unsupportedConditionError('A gateway', 'Send the request directly to a broker of kafka-lite-cluster.');
+    throw new HttpProblem(501, 'UNSUPPORTED_VERSION', 'A gateway does not support If-Match. Nothing was written.', {
+      details: { hint: 'Send the request directly to a broker of kafka-lite-cluster.' },
+    });
   return BigInt(offset);
 }
 

@@ -114,17 +114,14 @@ test('the lock file of an exited process is ignored, even if its process id was 
   }
 });
 
-test.runIf(process.platform === 'linux').each(['.lock-holder', '.lock'])(
-  'locking fails if %s names a running process, even without a kernel lock',
-  (name) => {
-    const startTime = readFileSync(`/proc/${process.ppid}/stat`, 'latin1').split(') ')[1]!.split(' ')[19]!;
-    const parent = { ...currentProcess(identityOf(directory)), pid: process.ppid, startTime };
-    writeFileSync(join(directory, name), JSON.stringify(parent));
+test.runIf(process.platform === 'linux')('locking fails if .lock-holder names a running process, even without a kernel lock', () => {
+  const startTime = readFileSync(`/proc/${process.ppid}/stat`, 'latin1').split(') ')[1]!.split(' ')[19]!;
+  const parent = { ...currentProcess(identityOf(directory)), pid: process.ppid, startTime };
+  writeFileSync(join(directory, '.lock-holder'), JSON.stringify(parent));
 
-    expect(isHolderRunning(parent, identityOf(directory))).toBe(true);
-    expect(() => disk.lock(directory)).toThrow(`in use by process ${process.ppid}`);
-  },
-);
+  expect(isHolderRunning(parent, identityOf(directory))).toBe(true);
+  expect(() => disk.lock(directory)).toThrow(`in use by process ${process.ppid}`);
+});
 
 test('lock files with invalid content are ignored', () => {
   for (const text of ['', 'not json', '[]', 'null', '{"pid":-1}', '{"pid":"1"}', '{"pid":1e300}']) {

@@ -26,7 +26,7 @@ export function lockDirectory(directory: string): DiskLock {
   });
   const self = currentProcess(identity);
   if (locksOfThisProcess.has(identity)) throw createLockedError(directory, self);
-  const lock = acquireFileLock(directory, identity);
+  const lock = acquireFileLock(directory);
   if (lock === 'taken') throw createLockedError(directory, readLockHolder(holderPath));
   let isCopyOfLocked = false;
   try {
@@ -65,14 +65,12 @@ function inodeOf(identity: string): string | undefined {
 }
 
 /** Locks the file `.lock`. Returns undefined if the system has no file locks. */
-function acquireFileLock(directory: string, identity: string): FileLock | 'taken' | undefined {
+function acquireFileLock(directory: string): FileLock | 'taken' | undefined {
   const path = `${directory}/.lock`;
   return runDiskOperation(path, 'lock', () => {
     let lock = lockFile(path);
     if (lock === 'not a lock file') {
-      // Earlier versions wrote the holder of the lock to this file.
-      const holder = readLockHolder(path);
-      if (holder && isHolderRunning(holder, identity)) throw createLockedError(directory, holder);
+      // The file needs no content, and SQLite cannot lock a file that is not a database.
       fs.truncateSync(path);
       lock = lockFile(path);
     }

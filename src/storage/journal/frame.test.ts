@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
-import { crc32c } from '#protocol';
 import { batchOf, topicId } from '../testing.ts';
-import { entriesOf, FrameBuilder, isIntactFrame, readFrameHeader } from './frame.ts';
+import { FrameBuilder, isIntactFrame, readFrameHeader } from './frame.ts';
 
 function frameOf(...texts: string[]): Buffer {
   const builder = new FrameBuilder();
@@ -24,17 +23,4 @@ test('a frame in which any bit has flipped is not intact', () => {
   });
 
   expect(changes.filter(Boolean)).toEqual([]);
-});
-
-test('frames of older versions, whose checksum covers all bytes, can still be read', () => {
-  const frame = frameOf('a');
-  frame.write('jrnl', 0, 'latin1');
-  frame.writeUInt32BE(crc32c(frame, 8), 4);
-
-  expect(readFrameHeader(frame)).toMatchObject({ sequence: 12 });
-  expect(isIntactFrame(frame)).toBe(true);
-  expect(Array.from(entriesOf(frame), ({ partition, to }) => [partition, to])).toEqual([
-    [3, 7n],
-    [4, 8n],
-  ]);
 });

@@ -7,8 +7,6 @@ import { batchesIn, crc32c, RecordBatch, recordBatchHeaderSize } from '#protocol
 export const blockBytes = 4096;
 
 const magic = 0x6a726e32; // 'jrn2'
-/** Frames of older versions, whose checksum covers all bytes. */
-const oldMagic = 0x6a726e6c; // 'jrnl'
 const magicAt = 0;
 const crcAt = 4;
 const lengthAt = 8;
@@ -107,7 +105,7 @@ export function roundUpToBlocks(bytes: number): number {
 
 /** Reads the length and sequence number of the frame that starts with these bytes; undefined if no frame starts here. */
 export function readFrameHeader(bytes: Buffer): { length: number; sequence: number } | undefined {
-  if (bytes.length < frameHeaderBytes || ![magic, oldMagic].includes(bytes.readUInt32BE(magicAt))) return undefined;
+  if (bytes.length < frameHeaderBytes || bytes.readUInt32BE(magicAt) !== magic) return undefined;
   const length = bytes.readUInt32BE(lengthAt);
   const sequence = Number(bytes.readBigUInt64BE(sequenceAt));
   return length < frameHeaderBytes ? undefined : { length, sequence };
@@ -115,10 +113,8 @@ export function readFrameHeader(bytes: Buffer): { length: number; sequence: numb
 
 /** Whether a frame was written completely. @param frame at least all bytes of the frame */
 export function isIntactFrame(frame: Buffer): boolean {
-  const checksum = frame.readUInt32BE(crcAt);
-  if (frame.readUInt32BE(magicAt) === oldMagic) return checksum === crc32c(frame, lengthAt, frame.readUInt32BE(lengthAt));
   return (
-    checksum === checksumOf(frame) &&
+    frame.readUInt32BE(crcAt) === checksumOf(frame) &&
     [...entriesOf(frame)].every(({ records }) => [...batchesIn(records)].every((batch) => batch.isValidCrc()))
   );
 }

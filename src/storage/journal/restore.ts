@@ -191,7 +191,7 @@ function restoreEntry(
     restoration.isOutdated = true;
     logger.warn(
       { partition: log.name },
-      'ignoring the journal for this log, because Apache Kafka or an older version has appended to the log since the crash',
+      'ignoring the journal for this log, because another program, such as Apache Kafka, has appended to the log since the crash',
     );
     return;
   }

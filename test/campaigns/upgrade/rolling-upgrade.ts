@@ -4,7 +4,6 @@ import { BrokerProcesses } from '../../support/broker-processes.ts';
 import type { KafkaClient } from '../../support/kafka-client.ts';
 import { LoadClients } from '../../support/load/clients.ts';
 import { MixedLoad } from '../../support/load/mixed-load.ts';
-import { retryEarlierErrors } from './earlier-errors.ts';
 
 const brokers = 3;
 const group = 'readers';
@@ -18,8 +17,6 @@ export interface Version {
   readonly name: string;
   /** The script that Node runs. */
   readonly program: string;
-  /** False for this checkout. */
-  readonly isEarlier: boolean;
 }
 
 export interface UpgradeOptions {
@@ -62,8 +59,7 @@ export async function runUpgrade(options: UpgradeOptions): Promise<UpgradeReport
     await cluster.waitUntilReady(cluster.ids, startTimeoutMs);
     clients = await LoadClients.connect(cluster.bootstrap, undefined);
     client = clients.createKafkaClient();
-    const shareCluster = retryEarlierErrors(clients.cluster, (id) => versionOf(id).isEarlier);
-    const load = new MixedLoad(clients, options.seed, shareCluster);
+    const load = new MixedLoad(clients, options.seed);
     const marks = new VersionMarks(clients.cluster);
     const check = async (phase: string) => {
       const found = [...(await load.check()), ...(await marks.check())];

@@ -1,7 +1,6 @@
 import kafkajs from 'kafkajs';
 import { type Cluster, createTopic } from '#client';
 import { SeededRandom } from '#platform';
-import { KafkaError } from '#protocol';
 import { longestPause } from '../../campaigns/chaos/pauses.ts';
 import { checkPartition, type ReadRecord } from '../../campaigns/crash/check-history.ts';
 import { History, type SentBatch } from '../../campaigns/crash/history.ts';
@@ -49,10 +48,8 @@ export class MixedLoad {
   readonly #transfers: readonly TransactionWriter[];
   readonly #workers: ShareWorkers;
   readonly #reader: GroupReader;
-  #hasShareGroup = false;
 
-  /** @param shareCluster the cluster for the requests of the share group */
-  constructor(clients: LoadClients, seed: number, shareCluster: Cluster = clients.cluster) {
+  constructor(clients: LoadClients, seed: number) {
     const random = new SeededRandom(seed);
     const { cluster } = clients;
     this.#cluster = cluster;
@@ -71,7 +68,7 @@ export class MixedLoad {
       return new TransactionWriter({ kafka: clients.createKafkaJs(), ...settings });
     });
     const share = { topic: topics.jobs, groupId: 'load-workers', workers: 2 };
-    this.#workers = new ShareWorkers({ cluster: shareCluster, random: random.fork('share'), ...share });
+    this.#workers = new ShareWorkers({ cluster, random: random.fork('share'), ...share });
     this.#reader = new GroupReader({ cluster, random: random.fork('group'), topic: topics.ledger, partitions, groupId: 'load-readers' });
   }
 
@@ -90,13 +87,7 @@ export class MixedLoad {
   async start(): Promise<void> {
     for (const name of Object.values(topics)) await createTopic(this.#cluster, { name, partitions });
     await this.#client.refresh();
-    this.#hasShareGroup = await this.#workers.start().then(
-      () => true,
-      (error: unknown) => {
-        if (error instanceof KafkaError && error.errorName === 'UNSUPPORTED_VERSION') return false;
-        throw error;
-      },
-    );
+    await this.#workers.start();
     this.#reader.start();
     await this.resume();
   }
@@ -144,7 +135,7 @@ export class MixedLoad {
     }
     for (const writer of this.#transfers) problems.push(...(await writer.check(this.#client)));
     if (problems.length > 0) return problems;
-    if (this.#hasShareGroup) problems.push(...(await this.#workers.check(ends.get(topics.jobs)!, checkTimeoutMs)));
+    problems.push(...(await this.#workers.check(ends.get(topics.jobs)!, checkTimeoutMs)));
     return [...problems, ...(await this.#reader.check(ends.get(topics.ledger)!, checkTimeoutMs))];
   }
 

@@ -1,4 +1,3 @@
-import type { Cluster } from '#client';
 import { FakeCluster, idOf, type Sent } from '#client/testing.ts';
 import { SeededRandom } from '#platform';
 import type { ErrorName } from '#protocol';
@@ -24,8 +23,8 @@ export class FakeQueue {
     return this.#isAccepted;
   }
 
-  async startWorker(cluster: Cluster = this.cluster): Promise<ShareWorkers> {
-    const workers = new ShareWorkers({ cluster, random: new SeededRandom(1), topic: 'jobs', groupId: 'workers', workers: 1 });
+  async startWorker(): Promise<ShareWorkers> {
+    const workers = new ShareWorkers({ cluster: this.cluster, random: new SeededRandom(1), topic: 'jobs', groupId: 'workers', workers: 1 });
     await workers.start();
     return workers;
   }

@@ -148,12 +148,10 @@ export const activityRoutes: readonly Route[] = [
     async handle({ query: { search = '', limit = defaultLimit, metrics = false } }, context) {
       const { results, unreachable } = await readAllReports(context, 'clients', () => ({ search, limit, metrics }));
       const clients = results.flatMap(({ broker, result }) =>
-        // Brokers with an older version do not receive metrics.
         result.clients.map((client) => ({
           broker,
           ...client,
           errors: client.errors.map((error) => ({ ...error, ...findUnknownTopic(error, context) })),
-          metricCount: client.metricCount ?? 0,
         })),
       );
       const refused = results.flatMap(({ broker, result }) => result.refused.map((refusal) => ({ broker, ...refusal })));
@@ -202,7 +200,7 @@ function reportReader({ router }: V1Context): NonNullable<V1Context['router']['r
   return router.readReport.bind(router);
 }
 
-/** Reads the reports of all brokers that are up. A broker that does not respond, or has an older version, is only listed in the result. */
+/** Reads the reports of all brokers that are up. A broker that does not respond is only listed in the result. */
 async function readAllReports<Name extends keyof ActivityReports>(
   context: V1Context,
   name: Name,
