@@ -12,8 +12,10 @@ export const benchmarks: NamedPrograms = {
   partitions: { summary: 'creating, restarting and deleting thousands of partitions', command: ['benchmarks/many-partitions.ts'] },
   memory: { summary: 'resident memory of a broker under hostile load', command: ['benchmarks/memory.ts'] },
   http: { summary: 'producing over HTTP', command: ['benchmarks/http-produce.ts'] },
+  'http-batches': { summary: 'producing arrays of records over HTTP', command: ['benchmarks/http-batches.ts'] },
   follow: { summary: 'delivery to many HTTP clients with Server-Sent Events', command: ['benchmarks/http-follow.ts'] },
-  console: { summary: 'searches, live tails and lists of the web console', command: ['benchmarks/console.ts'] },
+  console: { summary: 'searches and lists of the web console', command: ['benchmarks/console.ts'] },
+  'console-tail': { summary: 'the live tail of the web console in Chromium', command: ['benchmarks/console-tail.ts'] },
   validation: { summary: 'CPU time to validate record batches, for each codec', command: ['benchmarks/validation.ts'] },
   workers: { summary: 'whether a worker thread could take work from the event loop', command: ['benchmarks/worker-threads.ts'] },
 };

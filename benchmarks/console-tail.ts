@@ -4,7 +4,7 @@ import { createClient } from '#http/client/index.ts';
 import { ConsoleBrowser, takeLongTasks } from '../test/end-to-end/console/console-browser.ts';
 import { BrokerProcesses } from '../test/support/broker-processes.ts';
 
-const usage = `node benchmarks/console-tail.ts [--rate N] [--seconds N] [--partitions N]
+const usage = `npm run benchmark console-tail -- [--rate N] [--seconds N] [--partitions N]
 Opens the live tail of the web console in Chromium while three brokers receive records: by default 20,000 per second for 20 seconds, in 6
 partitions. Prints how many of them the page has received, how long it needed, and how long tasks have blocked it.`;
 

@@ -6,7 +6,7 @@ import { runHttpLoad } from './http-load.ts';
 import { findMeasuredProgram } from './program.ts';
 import { readProcessUsage } from './usage.ts';
 
-const usage = `node benchmarks/http-batches.ts [--connections N] [--seconds N] [--records N] [--rounds N] [--keys]
+const usage = `npm run benchmark http-batches -- [--connections N] [--seconds N] [--records N] [--rounds N] [--keys]
 Measures POST /v1/topics/{topic}/records with an array of small records per request, on one broker. Compares it with a bare node:http server that
 only reads and parses the same bodies, and returns a response of the same size. With --keys, the records have keys, so that each request writes to three partitions.`;
 

@@ -11,7 +11,7 @@ interface Combination {
 const guarantees: readonly Guarantee[] = ['on disk', 'in the page cache'];
 
 /** The case that is measured more often than the others. */
-export const typicalCombination: Combination = { brokers: 1, recordBytes: 100, codec: 'none', partitions: 12 };
+const typicalCombination: Combination = { brokers: 1, recordBytes: 100, codec: 'none', partitions: 12 };
 
 /**
  * Produces to one broker with each combination of record size, codec and number of partitions. The report has no such measurement for three

@@ -3,7 +3,7 @@ import { type RaftSeedResult, simulateSeed } from '#raft/simulation/play-seed.ts
 import { raftMutants } from './mutants.ts';
 
 /** The command line option that starts a worker process. */
-export const workerFlag = '--worker';
+const workerFlag = '--worker';
 
 /** Runs the Raft simulation with each seed that the parent process sends, until the parent disconnects. */
 export function runWorkerProcess(mutant: string | undefined): void {

@@ -4,12 +4,11 @@
  */
 export type { ActivityReports } from './activity/activity.ts';
 export { Broker } from './broker.ts';
-export type { BrokerOptions, HttpListener } from './broker-options.ts';
-export type { BrokerConfig, MoreListener } from './config.ts';
+export type { MoreListener } from './config.ts';
 export { ListenerCertificates } from './listeners/listener-certificates.ts';
 export type { ClusterHealth } from './membership/cluster-health.ts';
 export type { QuorumStatus } from './membership/quorum-status.ts';
-export { type ClusterRecovery, recoverCluster } from './membership/recover-cluster.ts';
+export { recoverCluster } from './membership/recover-cluster.ts';
 export type { CallerIdentity } from './requests/caller.ts';
 export type { HandlerResult } from './requests/handler.ts';
 export type { InterceptedRequest, Interceptor } from './requests/interceptor.ts';

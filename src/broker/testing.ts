@@ -113,7 +113,7 @@ export class FakeClient implements ClientConnection {
 export const loginListener: ListenerSecurity = { name: 'CLIENTS', protocol: 'SASL_PLAINTEXT' };
 
 /** A logger that collects warnings and errors. */
-export function createRecordingLogger(): { log: Logger; lines: string[] } {
+function createRecordingLogger(): { log: Logger; lines: string[] } {
   const lines: string[] = [];
   const keep = (_fields: object, message: string): void => {
     lines.push(message);

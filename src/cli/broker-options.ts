@@ -190,7 +190,7 @@ function readDataDirectory(settings: ReadonlyMap<string, string>): string | unde
 }
 
 /** Returns the value of a required flag. @throws CliError if it is missing */
-export function requireFlag(flag: string, value: string | undefined): string {
+function requireFlag(flag: string, value: string | undefined): string {
   if (value === undefined) throw new CliError(`${flag} is missing. See --help.`, exitCodes.usage);
   return value;
 }

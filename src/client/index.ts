@@ -30,13 +30,12 @@ export { batchesOf, type FetchedPartition, fetchFrom } from './fetch.ts';
 export { deleteGroup } from './groups/delete-group.ts';
 export { type DescribedGroup, describeGroup } from './groups/describe-groups.ts';
 export { type Lag, lagOf, UnreadRecordCache } from './groups/lag.ts';
-export { countGroupMembers, type GroupState, listAllGroups, listGroupStates } from './groups/list-groups.ts';
+export { countGroupMembers, listAllGroups, listGroupStates } from './groups/list-groups.ts';
 export { stripLeadingSlash } from './groups/non-empty-group.ts';
 export { committedOffsets, deleteOffsets, type OffsetToCommit } from './groups/offsets.ts';
 export { countUnreadRecords } from './groups/offsets-of-groups.ts';
 export {
   describeGroupWithLag,
-  type GroupLag,
   type GroupOffset,
   type GroupOverview,
   groupToJson,
@@ -54,7 +53,7 @@ export {
   type ResetScope,
   type ResetTarget,
 } from './groups/reset.ts';
-export { findTopicGroups, type TopicGroup } from './groups/topic-groups.ts';
+export { findTopicGroups } from './groups/topic-groups.ts';
 export { splitArray as splitJsonArray } from './json-source.ts';
 export {
   createPartitionError,
@@ -74,13 +73,12 @@ export {
   type TopicPartition,
 } from './metadata.ts';
 export { diagnoseOutOfRange } from './out-of-range.ts';
-export { murmur2, partitionForRecordKey } from './partitioner.ts';
+export { partitionForRecordKey } from './partitioner.ts';
 export { CopyRejected, ExactCopy } from './producer/exact-copy.ts';
 export {
   awaitLeaderResponse,
   isLeaderKnown,
   isRetriableWrite,
-  type LeaderAndEpoch,
   type LeaderLink,
   type LeaderTracker,
   toKafkaError,
@@ -103,7 +101,7 @@ export {
   recordAsJson,
   type ValueFormat,
 } from './record-json.ts';
-export { RemoteCluster, unreachableMessage } from './remote-cluster.ts';
+export { RemoteCluster } from './remote-cluster.ts';
 export { isRetriableFailure, withRetry } from './retry.ts';
 export {
   type AcknowledgeType,

@@ -38,7 +38,7 @@ export type RequestEffect = 'read' | 'write';
  * True if the connection was refused, so the request was never sent and had no effect. Other network errors, such as EHOSTUNREACH, can also
  * occur after the request was sent.
  */
-export function isConnectionRefused(error: NetworkError): boolean {
+function isConnectionRefused(error: NetworkError): boolean {
   return error.code === 'ECONNREFUSED';
 }
 

@@ -103,7 +103,7 @@ function replicasWithoutDirectory({ image }: RequestRouter, { leader, replicas, 
 }
 
 /** Lists broker ids in words: "broker 1", "brokers 1 and 2", "brokers 1, 2 and 3". */
-export function formatBrokerIds(brokerIds: readonly number[]): string {
+function formatBrokerIds(brokerIds: readonly number[]): string {
   if (brokerIds.length === 1) return `broker ${brokerIds[0]}`;
   return `brokers ${brokerIds.slice(0, -1).join(', ')} and ${brokerIds.at(-1)}`;
 }

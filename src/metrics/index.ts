@@ -5,5 +5,5 @@
 
 export type { HttpLatency, HttpLatencySource } from './collectors/http.ts';
 export { createCollectors } from './collectors/index.ts';
-export type { Collector, MetricDefinition, MetricSource } from './definition.ts';
-export { Metrics, type MetricsDetail, type MetricsOptions, scrapeMetrics } from './metrics.ts';
+export type { MetricDefinition, MetricSource } from './definition.ts';
+export { Metrics, scrapeMetrics } from './metrics.ts';

@@ -38,23 +38,20 @@ export {
   type RequestHeader,
 } from './frames/frames.ts';
 export { AbortedBatches, type AbortedTransaction, committedBatches } from './records/aborted-batches.ts';
-export { batchesIn, batchSizeAt, nextBatch } from './records/batches.ts';
+export { batchesIn } from './records/batches.ts';
 export { buildRecordBatch, type RecordBatchInput, type RecordInput } from './records/build.ts';
 export { baseOffsetOfCondition, expectedEndOffsetOf } from './records/conditional-append.ts';
 export {
   buildControlBatch,
   buildEndTransactionMarker,
-  type ControlBatchInput,
   type ControlRecordInput,
-  type ControlRecordType,
-  controlRecordKey,
   controlRecordType,
   type EndTransactionMarker,
   readEndTransactionMarker,
 } from './records/control.ts';
-export { recordBatchHeaderSize, type TimestampType } from './records/layout.ts';
-export type { LogRecord, RecordContent, RecordHeader, RecordSummary } from './records/read-records.ts';
-export { defaultMaxDecompressedBytes, RecordBatch } from './records/record-batch.ts';
+export { recordBatchHeaderSize } from './records/layout.ts';
+export type { LogRecord, RecordContent, RecordSummary } from './records/read-records.ts';
+export { RecordBatch } from './records/record-batch.ts';
 export { RecordBatchBuilder } from './records/record-batch-builder.ts';
 export { addToSequence } from './records/sequence.ts';
 export { VarintReader, writeVarint, writeVarlong } from './records/varint.ts';
@@ -63,14 +60,10 @@ export {
   type DecodedOf,
   decodeMessage,
   decodeMessageAt,
-  defineApi,
-  defineMessage,
   encodeMessage,
   encodeWithPrefix,
   formatVersions,
-  type InputOf,
   includesVersion,
-  type ListenerKind,
   Message,
   ProtocolError,
   parseVersions,

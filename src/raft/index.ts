@@ -6,8 +6,8 @@
 export { ClusterMismatchError } from './cluster-mismatch-error.ts';
 export type { RaftListener } from './commit-feed.ts';
 export { metadataLogConfig, metadataTopicId, metadataTopicName } from './metadata-log.ts';
-export { Raft, type RaftOptions } from './raft.ts';
-export { type QuorumRecoveryOptions, recoverQuorum, type SurvivingLog } from './recover-quorum.ts';
-export { StoppedQuorum, type StoppedQuorumOptions } from './stopped-quorum.ts';
+export { Raft } from './raft.ts';
+export { recoverQuorum, type SurvivingLog } from './recover-quorum.ts';
+export { StoppedQuorum } from './stopped-quorum.ts';
 export { readStoredVoters } from './stored-voters.ts';
-export type { RaftConfig, ReplicaKey, SnapshotId, Voter } from './types.ts';
+export type { RaftConfig, Voter } from './types.ts';

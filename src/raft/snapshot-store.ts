@@ -23,7 +23,7 @@ export interface SnapshotContent {
 }
 
 /** File name of a snapshot, such as `00000000000000000062-0000000001.checkpoint`. */
-export function snapshotFileName({ endOffset, epoch }: SnapshotId): string {
+function snapshotFileName({ endOffset, epoch }: SnapshotId): string {
   return `${String(endOffset).padStart(20, '0')}-${String(epoch).padStart(10, '0')}.checkpoint`;
 }
 

@@ -2,12 +2,12 @@
  * This broker's replicas of the topic partitions: leaders, followers, ISR changes and high watermarks. ReplicaManager opens and deletes
  * replicas when the metadata changes. The logs are in `storage/`.
  */
-export type { Leader } from './leader.ts';
+
 export type { LocalPartitions } from './local-partitions.ts';
 export { type AppendResult, Partition } from './partition.ts';
 export type { IsolationLevel, ReadOptions, ReadResult } from './read-log.ts';
 export type { FetcherSettings } from './replica-fetcher.ts';
-export { type LeadershipListener, ReplicaManager, type ReplicaManagerOptions, type ReplicationPeers } from './replica-manager.ts';
+export { ReplicaManager, type ReplicationPeers } from './replica-manager.ts';
 export type { ReplicationThrottle, ThrottleSettings } from './replication-throttle.ts';
 export { TopicTraffic } from './topic-traffic.ts';
 export type { TransactionVerification } from './transactional-appends.ts';

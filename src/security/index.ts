@@ -12,12 +12,12 @@ export {
   toAclCreation,
   toUserPrincipal,
 } from './acl-rules.ts';
-export { type AuditedClient, AuditLog } from './audit-log.ts';
+export { AuditLog } from './audit-log.ts';
 export { type Authorizer, openAuthorizer } from './authorizer.ts';
-export { BrokerAuthenticator, type BrokerAuthenticatorOptions } from './broker-authenticator.ts';
+export { BrokerAuthenticator } from './broker-authenticator.ts';
 export { BrokerCredentials } from './broker-credentials.ts';
 export { type BrokerLogin, readBrokerLogin } from './broker-login.ts';
-export { Admission, type JoinResponse } from './certificates/admission.ts';
+export { Admission } from './certificates/admission.ts';
 export { BrokerCertificates } from './certificates/broker-certificates.ts';
 export { requestToJoin } from './certificates/join-cluster.ts';
 export { createJoinToken, isJoinToken, isPinnedAuthority } from './certificates/join-token.ts';
@@ -30,11 +30,11 @@ export { oauthClient } from './clients/oauth-client.ts';
 export { plainClient } from './clients/plain-client.ts';
 export { scramClient } from './clients/scram-client.ts';
 export { ClientLogins } from './sasl/client-logins.ts';
-export { type JaasConfig, parseJaasConfig } from './sasl/jaas-config.ts';
+export { parseJaasConfig } from './sasl/jaas-config.ts';
 export { ListenerLogins } from './sasl/listener-logins.ts';
 export { readSaslSettings } from './sasl/sasl-settings.ts';
-export { createScramCredential, createScramUpsertion, type ScramPassword, saltPassword } from './scram.ts';
-export { type DecidingRule, type Denial, StandardAuthorizer, type StandardAuthorizerOptions } from './standard-authorizer.ts';
-export { type KeyStores, readKeyStores, type SettingReader } from './tls/key-stores.ts';
-export { type PrincipalMapping, parsePrincipalMapping } from './tls/principal-mapping.ts';
+export { createScramCredential, createScramUpsertion, type ScramPassword } from './scram.ts';
+export { type DecidingRule, StandardAuthorizer } from './standard-authorizer.ts';
+export { readKeyStores, type SettingReader } from './tls/key-stores.ts';
+export { parsePrincipalMapping } from './tls/principal-mapping.ts';
 export { explainTlsFault, readServerTls } from './tls/server-tls.ts';

@@ -3,9 +3,8 @@
  * `LogDirectory` is one data directory (log.dirs) with the logs of its partitions.
  */
 export type { AppendInfo, AppendOptions } from './append.ts';
-export type { EpochEntry } from './checkpoint-files.ts';
 export type { CleanerSettings } from './cleaner/log-cleaner.ts';
-export type { DiskMonitor, DiskState, DiskStatus } from './disk-monitor.ts';
+export type { DiskMonitor } from './disk-monitor.ts';
 export {
   CorruptLogError,
   InvalidRecordsError,
@@ -17,10 +16,6 @@ export type { FileBatches } from './file-batches.ts';
 export { assertLastEpochAtMost } from './last-epoch.ts';
 export { defaultLogConfig, type LogConfig } from './log-config.ts';
 export { LogDirectory } from './log-directory.ts';
-export type { HousekeepingOptions, LogDirectoryOptions } from './log-directory-options.ts';
-export type { TimestampedOffset } from './log-reader.ts';
+export type { LogDirectoryOptions } from './log-directory-options.ts';
 export { checkMetaProperties, type MetaProperties, readMetaProperties, writeMetaProperties } from './meta-properties.ts';
-export type { FailedPartition } from './partition-loader.ts';
 export { PartitionLog } from './partition-log.ts';
-export type { AppendOrigin, ProducerBatch, ProducerState } from './producer-state.ts';
-export type { AbortedTransaction } from './transaction-index.ts';

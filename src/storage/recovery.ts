@@ -527,7 +527,7 @@ class Recovery {
  * Whether the bytes contain sequences of zeros, as after a crash that has prevented some disk sectors from being written.
  * @param position file position of the first byte
  */
-export function hasZeroedSectors(bytes: Buffer, position: number): boolean {
+function hasZeroedSectors(bytes: Buffer, position: number): boolean {
   let run = 0;
   for (let i = 0; i < bytes.length; i++) {
     run = bytes[i] === 0 ? run + 1 : 0;

@@ -2,8 +2,8 @@
  * Connections for Kafka requests. KafkaServer accepts client connections, and BrokerClient connects to brokers. This folder implements
  * framing, request order, limits and timeouts.
  */
-export { BrokerClient, type BrokerClientOptions, type SendOptions } from './broker-client.ts';
-export type { ClientConnection, HttpSocket, RawResponse, ResponseOrPromise } from './client-connection.ts';
+export { BrokerClient } from './broker-client.ts';
+export type { ClientConnection, HttpSocket, ResponseOrPromise } from './client-connection.ts';
 export type { ClientSecurity } from './client-security.ts';
 export { connectionOf } from './http-connections.ts';
 export { type ConnectionDelay, KafkaServer, type KafkaServerOptions } from './kafka-server.ts';

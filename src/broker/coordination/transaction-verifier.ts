@@ -132,7 +132,7 @@ export class TransactionVerifier {
 }
 
 /** Id of the broker that coordinates a transactional id; undefined if it has no coordinator. */
-export function coordinatorOf(transactionalId: string, image: MetadataImage): number | undefined {
+function coordinatorOf(transactionalId: string, image: MetadataImage): number | undefined {
   const partitions = image.topics.byName(transactionsTopic.name)?.partitions;
   if (partitions === undefined) return undefined;
   const leader = partitions[partitionForKey(transactionalId, partitions.length)]?.leader;

@@ -88,7 +88,7 @@ function checkRule(type: AclResourceType, rule: AclRule): AclRule {
 }
 
 /** Parses --allow and --deny. @throws UsageError */
-export function parseRules({ allow, deny }: Pick<AclFilterFlags, 'allow' | 'deny'>): AclRule[] {
+function parseRules({ allow, deny }: Pick<AclFilterFlags, 'allow' | 'deny'>): AclRule[] {
   const parse = (text: string | undefined, permission: AclPermission): AclRule[] =>
     text === undefined ? [] : text.split(',').map((name) => ({ operation: parseOperation(`--${permission}`, name), permission }));
   return [...parse(allow, 'allow'), ...parse(deny, 'deny')];

@@ -20,7 +20,7 @@ export async function quorumDescribe(flags: AdminFlags): Promise<ExitCode> {
  * Formats a table of voters and observers, the leader first. The table also shows when each voter and observer last caught up with the
  * leader, by the leader's clock.
  */
-export function quorumAsText({ leaderId, leaderEpoch, highWatermark, currentVoters, observers }: Quorum): string {
+function quorumAsText({ leaderId, leaderEpoch, highWatermark, currentVoters, observers }: Quorum): string {
   const heading = `Leader ${leaderId} in epoch ${leaderEpoch}; ${pluralize(currentVoters.length, 'voter')}, ${pluralize(observers.length, 'observer')}; committed up to offset ${highWatermark}\n`;
   const leader = currentVoters.find(({ replicaId }) => replicaId === leaderId);
   const end = leader?.logEndOffset ?? highWatermark;

@@ -26,7 +26,7 @@ export async function topicDescribe(requested: readonly string[], flags: AdminFl
 }
 
 /** Formats a heading, and a table with one row per partition. The last column lists the partition's problems, such as UNDER-REPLICATED. */
-export function topicAsText({ name, id, partitions }: DescribedTopic): string {
+function topicAsText({ name, id, partitions }: DescribedTopic): string {
   const factor = Math.max(0, ...partitions.map(({ replicas }) => replicas.length));
   const heading = `${name}: ${pluralize(partitions.length, 'partition')}, ${pluralize(factor, 'replica')} each, id ${id}\n`;
   const rows = partitions.map((partition) => [

@@ -52,7 +52,7 @@ function checkJavaVersion(java: string): void {
 }
 
 /** Parses the output of `java -version`. Until Java 8, versions started with 1, as in 1.8.0. */
-export function parseJavaVersion(output: string): number | undefined {
+function parseJavaVersion(output: string): number | undefined {
   const [, first, second] = /version "(\d+)(?:\.(\d+))?/.exec(output) ?? [];
   return first === undefined ? undefined : Number(first === '1' ? second : first);
 }

@@ -10,7 +10,7 @@ const controllerListener = 'CONTROLLER';
 const brokerListener = 'BROKERS';
 const scramMechanisms = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];
 const scramLogin = 'org.apache.kafka.common.security.scram.ScramLoginModule required;';
-export const standardAuthorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
+const standardAuthorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
 
 /** The principals of brokers in Apache Kafka: without TLS, brokers are anonymous, as all clients are. */
 const brokerPrincipals = { open: 'User:ANONYMOUS', secure: `User:${brokerDistinguishedName}` } as const;

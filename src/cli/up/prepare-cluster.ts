@@ -32,7 +32,7 @@ export async function prepareCluster(flags: UpFlags, platform: Platform): Promis
 }
 
 /** @throws CliError if another cluster uses a data directory */
-export function checkDataDirectories({ brokers, dataDirectory }: Pick<ClusterPlan, 'brokers' | 'dataDirectory'>, disk: Disk): void {
+function checkDataDirectories({ brokers, dataDirectory }: Pick<ClusterPlan, 'brokers' | 'dataDirectory'>, disk: Disk): void {
   for (const { directory, hasData } of brokers) {
     if (directory === undefined || !hasData) continue;
     try {

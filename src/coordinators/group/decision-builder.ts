@@ -1,5 +1,5 @@
 import type { AclImage, MetadataImage } from '#metadata';
-import type { ErrorName, KafkaError } from '#protocol';
+import type { KafkaError } from '#protocol';
 import type { CurrentTime, Decision, DecisionContext, DeferredResponse, RequestId, StateMemory } from '../runtime/index.ts';
 import type { GroupConfig, ModernGroupConfig, StreamsGroupConfig } from './config.ts';
 import type { Group } from './group.ts';
@@ -96,9 +96,4 @@ export class DecisionBuilder {
     // original response. Otherwise, they would stay pending forever.
     return [...builder.#deferredResponses, ...this.#deferredResponses];
   }
-}
-
-/** A response that contains only an error code, such as the Heartbeat response. */
-export interface ErrorResponse {
-  readonly errorCode: ErrorName;
 }

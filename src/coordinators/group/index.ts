@@ -1,19 +1,11 @@
 /** Group coordinator: manages the members, assignments and committed offsets of consumer groups. */
 export type { Caller } from './classic/join-group.ts';
-export type { LeavingMember } from './classic/leave-group.ts';
 export type { GroupConfig, ModernGroupConfig, StreamsGroupConfig } from './config.ts';
-export type { DescribedConsumerGroup } from './consumer/describe.ts';
-export type { GroupDecision, MatchTopics } from './decision-builder.ts';
-export type { DescribedGroup, ListedGroup } from './describe.ts';
-export type { OffsetCommitter } from './group.ts';
-export { GroupCoordinator, type GroupCoordinatorOptions, type GroupSnapshot } from './group-coordinator.ts';
+export { GroupCoordinator, type GroupSnapshot } from './group-coordinator.ts';
 export type { CommittedTopic, TopicToCommit } from './offset-commit.ts';
 export type { FetchedTopic, TopicToFetch } from './offset-fetch.ts';
 export { type GroupRecord, groupRecordCodec } from './records.ts';
-export type { DescribedShareGroup } from './share/describe.ts';
 export type { InitializedTopic, UninitializedTopic } from './share/share-group.ts';
-export type { ShareHeartbeatResult } from './share/share-requests.ts';
-export type { DescribedStreamsGroup } from './streams/describe.ts';
 export { statusCodes as streamsStatusCodes } from './streams/status.ts';
 export type { StreamsHeartbeatResult } from './streams/streams-requests.ts';
 export type { TopicToCreate } from './streams/topology/configure-topology.ts';

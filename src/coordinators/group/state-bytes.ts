@@ -31,7 +31,7 @@ export function bytesOfClassicMember(
   return memberBytes + textLength + bytesOfProtocols(protocols) + assignment.length;
 }
 
-export function bytesOfProtocols(protocols: readonly MemberProtocol[]): number {
+function bytesOfProtocols(protocols: readonly MemberProtocol[]): number {
   return protocols.reduce((sum, { name, metadata }) => sum + protocolBytes + name.length + metadata.length, 0);
 }
 

@@ -17,7 +17,7 @@ import type { GroupDecision, TopicsImage } from './decision-builder.ts';
 import { GroupCoordinator } from './group-coordinator.ts';
 import { type GroupRecord, groupRecordCodec } from './records.ts';
 
-export const defaultGroupConfig: GroupConfig = {
+const defaultGroupConfig: GroupConfig = {
   minSessionTimeoutMs: 6000,
   maxSessionTimeoutMs: 1_800_000,
   initialRebalanceDelayMs: 0,

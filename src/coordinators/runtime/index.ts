@@ -5,9 +5,7 @@
 export type { CoordinatorCore, CoordinatorLog, EndTransactionMarker, RecordCodec, RecordPosition } from './core.ts';
 export { Deadlines } from './deadlines.ts';
 export type { CurrentTime, Decide, Decision, DecisionContext, DeferredResponse, RequestId, TransactionProducer } from './decision.ts';
-export { toCoordinatorError } from './errors.ts';
 export { partitionForKey } from './placement.ts';
-export { CoordinatorRuntime, type CoordinatorRuntimeOptions } from './runtime.ts';
-export type { MarkerToAppend } from './shard.ts';
+export { CoordinatorRuntime } from './runtime.ts';
 export { StateMemory } from './state-memory.ts';
 export { StateSize } from './state-size.ts';

@@ -5,14 +5,12 @@ export type {
   DeadLetters,
   DeliveryBatch,
   DeliveryConfig,
-  DeliveryProgress,
   ReadBatch,
 } from './delivery.ts';
 export {
   fromStored,
   type PruneEffect,
   ShareCoordinator,
-  type ShareCoordinatorConfig,
   type StoredShareState,
   toStored,
 } from './share-coordinator.ts';

@@ -11,7 +11,7 @@ import { readAcls, type SecurityOptions } from './security-options.ts';
 export type ScramUpsertion = AlterUserScramCredentialsRequestInput['upsertions'][number];
 type Certificate = Awaited<ReturnType<TestAuthority['issueForUser']>>;
 
-export const scramMechanisms: readonly ScramMechanism[] = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];
+const scramMechanisms: readonly ScramMechanism[] = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];
 const clientMechanisms: readonly ClientMechanism[] = [...scramMechanisms, 'PLAIN', 'OAUTHBEARER'];
 /** Kafka's minimum. Test logins need to be fast, not secure. */
 const scramIterations = 4096;

@@ -8,7 +8,7 @@ import type { ContextFactory } from '../routes/context.ts';
 import type { ConsoleFile } from './files.ts';
 
 /** Address of the console. Each view has an address below it. */
-export const consolePath = '/console/';
+const consolePath = '/console/';
 
 /**
  * Scripts, styles and data come only from the brokers, and no other page can embed the console. Text in records can therefore never run as

@@ -1,4 +1,4 @@
 /** A server of the HTTP API in front of any Kafka cluster. */
 
-export { Gateway, type GatewayCluster, type GatewayOptions } from './gateway.ts';
-export { type PasswordMechanism, passwordMechanisms } from './user-logins.ts';
+export { Gateway, type GatewayCluster } from './gateway.ts';
+export { passwordMechanisms } from './user-logins.ts';

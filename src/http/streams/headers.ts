@@ -4,7 +4,7 @@ import type { AppendRequest, ProducerRequest } from './append.ts';
 import type { CreateRequest, ForkRequest } from './create.ts';
 import { parseOffset } from './offset.ts';
 
-export const streamPath = '/v1/stream/';
+const streamPath = '/v1/stream/';
 
 /** Reads the headers of a request that creates a stream. @throws HttpProblem 400 */
 export function parseCreateRequest(headers: IncomingHttpHeaders, body: Buffer): CreateRequest {

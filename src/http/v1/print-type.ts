@@ -15,7 +15,7 @@ export function printType(schema: JsonSchema, indent = ''): string {
 }
 
 /** Prints the properties of an object, one per line with its description. */
-export function printProperties({ properties = {}, required = [] }: JsonSchema, indent: string): string[] {
+function printProperties({ properties = {}, required = [] }: JsonSchema, indent: string): string[] {
   return Object.entries(properties).flatMap(([name, schema]) => [
     ...printComment(schema.description, indent),
     `${indent}${/^[a-z_$][\w$]*$/i.test(name) ? name : `'${name}'`}${required.includes(name) ? '' : '?'}: ${printType(schema, indent)};`,

@@ -23,6 +23,6 @@ export const problemDetails: ProblemFormat = {
 };
 
 /** Converts an error code to words: UNKNOWN_TOPIC_OR_PARTITION becomes "Unknown topic or partition". */
-export function titleOf(code: string): string {
+function titleOf(code: string): string {
   return code.charAt(0) + code.slice(1).toLowerCase().replaceAll('_', ' ');
 }

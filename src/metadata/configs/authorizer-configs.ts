@@ -1,7 +1,7 @@
 import { type ConfigDefinition, defineConfig, oneOf } from './definition.ts';
 
 /** Kafka's authorizer class, and the only one that this broker has. */
-export const standardAuthorizerClass = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
+const standardAuthorizerClass = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
 
 /** Configs of the authorizer, which decides what clients may do. */
 export const authorizerConfigs: readonly ConfigDefinition[] = [

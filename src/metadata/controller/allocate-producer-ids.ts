@@ -8,7 +8,7 @@ import { defineControllerApi } from './controller-api.ts';
 import type { ControllerState, Decision } from './state.ts';
 
 /** Number of producer ids in a block. */
-export const producerIdBlockSize = 1000;
+const producerIdBlockSize = 1000;
 const maxProducerId = 2n ** 63n - 1n;
 
 /** Allocates a block of producer ids to a broker. If the broker crashes, the unused ids of its block are never allocated again (I5). */

@@ -51,7 +51,7 @@ export interface PartitionTarget {
 type MutablePartition = { -readonly [K in keyof PartitionImage]: PartitionImage[K] };
 
 /** True if eligible leader replicas (KIP-966) are enabled. If they are disabled, the last in-sync replica always stays in the ISR. */
-export function isElrEnabled(image: MetadataImage): boolean {
+function isElrEnabled(image: MetadataImage): boolean {
   return (image.features.get(eligibleLeaderReplicasFeature) ?? 0) >= 1 && supportsEligibleLeaders(metadataVersionOf(image));
 }
 
@@ -76,7 +76,7 @@ export function directoryForNewReplicas(broker: BrokerImage | undefined): string
   return broker?.directories.length === 1 ? broker.directories[0]! : unassignedDirectory;
 }
 
-export function isUncleanElectionEnabled(view: MetadataView, topic: string): boolean {
+function isUncleanElectionEnabled(view: MetadataView, topic: string): boolean {
   return view.configs.topic(view.image, topic, 'unclean.leader.election.enable').trim().toLowerCase() === 'true';
 }
 

@@ -70,7 +70,7 @@ export function isActive(broker: BrokerImage | undefined): broker is BrokerImage
 }
 
 /** True if the broker is active and its disk accepts records. */
-export function canWrite(broker: BrokerImage | undefined): broker is BrokerImage {
+function canWrite(broker: BrokerImage | undefined): broker is BrokerImage {
   return isActive(broker) && !areAllDirectoriesCordoned(broker);
 }
 

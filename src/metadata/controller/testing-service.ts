@@ -9,7 +9,7 @@ import { brokerRegistrationApi } from './register-broker.ts';
 import { createRegistration, createTopicRequest } from './testing.ts';
 
 /** A simulated metadata log without replication. Tests decide when its records are committed. */
-export class FakeLog implements MetadataLog {
+class FakeLog implements MetadataLog {
   readonly clusterId = 'a-cluster';
   readonly batches: CommittedBatch[] = [];
   leaderEpoch = 1;

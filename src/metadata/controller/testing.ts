@@ -20,7 +20,7 @@ import { electLeaders } from './elect-leaders.ts';
 import { registerBroker } from './register-broker.ts';
 import type { ControllerSettings, Decision, Warning } from './state.ts';
 
-export const clusterId = 'a-cluster';
+const clusterId = 'a-cluster';
 
 /** Faster replacement for expect(), for checks that run a million times. */
 export function assertInvariant(holds: boolean, what: string, where: () => unknown): void {

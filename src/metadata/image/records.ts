@@ -62,13 +62,13 @@ export function brokerRecord(broker: BrokerImage): MetadataRecord {
 }
 
 /** Creates the records of a topic and its partitions, without configs. */
-export function* topicRecords(topic: TopicImage): Generator<MetadataRecord> {
+function* topicRecords(topic: TopicImage): Generator<MetadataRecord> {
   yield { name: 'TopicRecord', value: { name: topic.name, topicId: topic.id } };
   for (const partition of topic.partitions) yield partitionRecord(topic.id, partition);
 }
 
 /** Creates a record with the full state of a partition. */
-export function partitionRecord(topicId: string, partition: PartitionImage): MetadataRecord {
+function partitionRecord(topicId: string, partition: PartitionImage): MetadataRecord {
   return {
     name: 'PartitionRecord',
     value: {

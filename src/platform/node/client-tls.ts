@@ -4,7 +4,7 @@ import type { Address } from '../network.ts';
 import type { ClientTls } from '../tls.ts';
 import { lazyTls } from './lazy-tls.ts';
 
-export const tlsVersions = { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.3' } as const;
+const tlsVersions = { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.3' } as const;
 
 /** Parsed certificates and keys. Parsing them again for each connection would take about a millisecond. */
 const contexts = new WeakMap<ClientTls, tls.SecureContext>();

@@ -21,7 +21,7 @@ export function descriptorLimits(): DescriptorLimits {
   return limits;
 }
 
-export function divideDescriptors(total: number): DescriptorLimits {
+function divideDescriptors(total: number): DescriptorLimits {
   const reserve = Math.min(1024, Math.ceil(total / 8));
   const half = Math.max(1, Math.floor((total - reserve) / 2));
   return { total, files: half, connections: half };

@@ -2,7 +2,7 @@ import type { SeededRandom } from './random.ts';
 import { type ByteRange, SparseBytes } from './sparse-bytes.ts';
 
 /** Sector size in bytes. Disks usually write a sector atomically. */
-export const sectorSize = 512;
+const sectorSize = 512;
 
 const pageSize = 4096;
 /** How much the operating system reads from the disk in addition to the requested bytes. */

@@ -1,15 +1,4 @@
-import {
-  defineApi,
-  errorCode,
-  int16,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { defineApi, errorCode, int16, int32, int64, string } from '../schema/index.ts';
 
 /** AddOffsetsToTxn: adds a consumer group to a transaction, so that TxnOffsetCommit can commit offsets of the group in this transaction. */
 export const addOffsetsToTxn = defineApi({
@@ -26,8 +15,3 @@ export const addOffsetsToTxn = defineApi({
   },
   response: { throttleTimeMs: int32(), errorCode: errorCode() },
 });
-
-export type AddOffsetsToTxnRequest = RequestOf<typeof addOffsetsToTxn>;
-export type AddOffsetsToTxnRequestInput = RequestInput<typeof addOffsetsToTxn>;
-export type AddOffsetsToTxnResponse = ResponseOf<typeof addOffsetsToTxn>;
-export type AddOffsetsToTxnResponseInput = ResponseInput<typeof addOffsetsToTxn>;

@@ -8,7 +8,6 @@ import {
   int64,
   type RequestInput,
   type RequestOf,
-  type ResponseInput,
   type ResponseOf,
   string,
 } from '../schema/index.ts';
@@ -57,4 +56,3 @@ export const addPartitionsToTxn = defineApi({
 export type AddPartitionsToTxnRequest = RequestOf<typeof addPartitionsToTxn>;
 export type AddPartitionsToTxnRequestInput = RequestInput<typeof addPartitionsToTxn>;
 export type AddPartitionsToTxnResponse = ResponseOf<typeof addPartitionsToTxn>;
-export type AddPartitionsToTxnResponseInput = ResponseInput<typeof addPartitionsToTxn>;

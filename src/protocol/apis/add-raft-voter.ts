@@ -1,17 +1,4 @@
-import {
-  array,
-  bool,
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  uint16,
-  uuid,
-} from '../schema/index.ts';
+import { array, bool, defineApi, errorCode, int32, type RequestOf, type ResponseInput, string, uint16, uuid } from '../schema/index.ts';
 
 /** AddRaftVoter: adds a controller to the voters of the metadata quorum (KIP-853). */
 export const addRaftVoter = defineApi({
@@ -36,6 +23,4 @@ export const addRaftVoter = defineApi({
 });
 
 export type AddRaftVoterRequest = RequestOf<typeof addRaftVoter>;
-export type AddRaftVoterRequestInput = RequestInput<typeof addRaftVoter>;
-export type AddRaftVoterResponse = ResponseOf<typeof addRaftVoter>;
 export type AddRaftVoterResponseInput = ResponseInput<typeof addRaftVoter>;

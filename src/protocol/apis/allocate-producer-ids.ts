@@ -1,13 +1,4 @@
-import {
-  defineApi,
-  errorCode,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-} from '../schema/index.ts';
+import { defineApi, errorCode, int32, int64, type RequestOf, type ResponseInput } from '../schema/index.ts';
 
 /** AllocateProducerIds: requests a block of unused producer ids from the controller. Sent by brokers. */
 export const allocateProducerIds = defineApi({
@@ -26,6 +17,4 @@ export const allocateProducerIds = defineApi({
 });
 
 export type AllocateProducerIdsRequest = RequestOf<typeof allocateProducerIds>;
-export type AllocateProducerIdsRequestInput = RequestInput<typeof allocateProducerIds>;
-export type AllocateProducerIdsResponse = ResponseOf<typeof allocateProducerIds>;
 export type AllocateProducerIdsResponseInput = ResponseInput<typeof allocateProducerIds>;

@@ -1,16 +1,4 @@
-import {
-  array,
-  bool,
-  defineApi,
-  errorCode,
-  float64,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, bool, defineApi, errorCode, float64, int32, type RequestOf, type ResponseInput, string } from '../schema/index.ts';
 
 /** AlterClientQuotas: sets or removes quotas of users, client ids and IP addresses. */
 export const alterClientQuotas = defineApi({
@@ -37,6 +25,4 @@ export const alterClientQuotas = defineApi({
 });
 
 export type AlterClientQuotasRequest = RequestOf<typeof alterClientQuotas>;
-export type AlterClientQuotasRequestInput = RequestInput<typeof alterClientQuotas>;
-export type AlterClientQuotasResponse = ResponseOf<typeof alterClientQuotas>;
 export type AlterClientQuotasResponseInput = ResponseInput<typeof alterClientQuotas>;

@@ -1,16 +1,4 @@
-import {
-  array,
-  bool,
-  defineApi,
-  errorCode,
-  int8,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, bool, defineApi, errorCode, int8, int32, type RequestOf, type ResponseInput, string } from '../schema/index.ts';
 
 /** AlterConfigs: replaces all configs of a resource. Configs that the request omits are reset to their defaults. */
 export const alterConfigs = defineApi({
@@ -40,6 +28,4 @@ export const alterConfigs = defineApi({
 });
 
 export type AlterConfigsRequest = RequestOf<typeof alterConfigs>;
-export type AlterConfigsRequestInput = RequestInput<typeof alterConfigs>;
-export type AlterConfigsResponse = ResponseOf<typeof alterConfigs>;
 export type AlterConfigsResponseInput = ResponseInput<typeof alterConfigs>;

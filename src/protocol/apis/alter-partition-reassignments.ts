@@ -1,15 +1,4 @@
-import {
-  array,
-  bool,
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, bool, defineApi, errorCode, int32, type RequestOf, type ResponseInput, string } from '../schema/index.ts';
 
 /** AlterPartitionReassignments: moves partitions to other brokers, or cancels such a reassignment. */
 export const alterPartitionReassignments = defineApi({
@@ -47,6 +36,4 @@ export const alterPartitionReassignments = defineApi({
 });
 
 export type AlterPartitionReassignmentsRequest = RequestOf<typeof alterPartitionReassignments>;
-export type AlterPartitionReassignmentsRequestInput = RequestInput<typeof alterPartitionReassignments>;
-export type AlterPartitionReassignmentsResponse = ResponseOf<typeof alterPartitionReassignments>;
 export type AlterPartitionReassignmentsResponseInput = ResponseInput<typeof alterPartitionReassignments>;

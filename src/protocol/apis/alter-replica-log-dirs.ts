@@ -1,14 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int32, string } from '../schema/index.ts';
 
 /** AlterReplicaLogDirs: moves replicas of this broker to another log directory on the same broker. */
 export const alterReplicaLogDirs = defineApi({
@@ -28,8 +18,3 @@ export const alterReplicaLogDirs = defineApi({
     }),
   },
 });
-
-export type AlterReplicaLogDirsRequest = RequestOf<typeof alterReplicaLogDirs>;
-export type AlterReplicaLogDirsRequestInput = RequestInput<typeof alterReplicaLogDirs>;
-export type AlterReplicaLogDirsResponse = ResponseOf<typeof alterReplicaLogDirs>;
-export type AlterReplicaLogDirsResponseInput = ResponseInput<typeof alterReplicaLogDirs>;

@@ -1,16 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  uuid,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int32, int64, string, uuid } from '../schema/index.ts';
 
 /** AlterShareGroupOffsets: resets the start offsets of a share group. The group must not have any members. */
 export const alterShareGroupOffsets = defineApi({
@@ -44,8 +32,3 @@ export const alterShareGroupOffsets = defineApi({
     }),
   },
 });
-
-export type AlterShareGroupOffsetsRequest = RequestOf<typeof alterShareGroupOffsets>;
-export type AlterShareGroupOffsetsRequestInput = RequestInput<typeof alterShareGroupOffsets>;
-export type AlterShareGroupOffsetsResponse = ResponseOf<typeof alterShareGroupOffsets>;
-export type AlterShareGroupOffsetsResponseInput = ResponseInput<typeof alterShareGroupOffsets>;

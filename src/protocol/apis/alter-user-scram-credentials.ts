@@ -8,7 +8,6 @@ import {
   type RequestInput,
   type RequestOf,
   type ResponseInput,
-  type ResponseOf,
   string,
 } from '../schema/index.ts';
 
@@ -37,5 +36,4 @@ export const alterUserScramCredentials = defineApi({
 
 export type AlterUserScramCredentialsRequest = RequestOf<typeof alterUserScramCredentials>;
 export type AlterUserScramCredentialsRequestInput = RequestInput<typeof alterUserScramCredentials>;
-export type AlterUserScramCredentialsResponse = ResponseOf<typeof alterUserScramCredentials>;
 export type AlterUserScramCredentialsResponseInput = ResponseInput<typeof alterUserScramCredentials>;

@@ -1,17 +1,4 @@
-import {
-  array,
-  bool,
-  defineApi,
-  errorCode,
-  int16,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, bool, defineApi, errorCode, int16, int32, int64, type RequestOf, type ResponseOf, string } from '../schema/index.ts';
 
 /** ApiVersions: returns the APIs, API versions and features that this broker supports. */
 export const apiVersions = defineApi({
@@ -44,6 +31,4 @@ export const apiVersions = defineApi({
 });
 
 export type ApiVersionsRequest = RequestOf<typeof apiVersions>;
-export type ApiVersionsRequestInput = RequestInput<typeof apiVersions>;
 export type ApiVersionsResponse = ResponseOf<typeof apiVersions>;
-export type ApiVersionsResponseInput = ResponseInput<typeof apiVersions>;

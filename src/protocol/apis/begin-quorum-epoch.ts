@@ -1,16 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  uint16,
-  uuid,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int32, type RequestOf, type ResponseInput, string, uint16, uuid } from '../schema/index.ts';
 
 /** BeginQuorumEpoch: informs the voters of the metadata quorum about the new leader. Sent by that leader. */
 export const beginQuorumEpoch = defineApi({
@@ -49,6 +37,4 @@ export const beginQuorumEpoch = defineApi({
 });
 
 export type BeginQuorumEpochRequest = RequestOf<typeof beginQuorumEpoch>;
-export type BeginQuorumEpochRequestInput = RequestInput<typeof beginQuorumEpoch>;
-export type BeginQuorumEpochResponse = ResponseOf<typeof beginQuorumEpoch>;
 export type BeginQuorumEpochResponseInput = ResponseInput<typeof beginQuorumEpoch>;

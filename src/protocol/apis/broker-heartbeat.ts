@@ -1,16 +1,4 @@
-import {
-  array,
-  bool,
-  defineApi,
-  errorCode,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  uuid,
-} from '../schema/index.ts';
+import { array, bool, defineApi, errorCode, int32, int64, type RequestOf, type ResponseInput, uuid } from '../schema/index.ts';
 
 /**
  * BrokerHeartbeat: renews a broker's session with the controller. The response tells the broker whether it is fenced, and whether it may
@@ -45,6 +33,4 @@ export const brokerHeartbeat = defineApi({
 });
 
 export type BrokerHeartbeatRequest = RequestOf<typeof brokerHeartbeat>;
-export type BrokerHeartbeatRequestInput = RequestInput<typeof brokerHeartbeat>;
-export type BrokerHeartbeatResponse = ResponseOf<typeof brokerHeartbeat>;
 export type BrokerHeartbeatResponseInput = ResponseInput<typeof brokerHeartbeat>;

@@ -6,10 +6,8 @@ import {
   int16,
   int32,
   int64,
-  type RequestInput,
   type RequestOf,
   type ResponseInput,
-  type ResponseOf,
   string,
   uint16,
   uuid,
@@ -42,6 +40,4 @@ export const brokerRegistration = defineApi({
 });
 
 export type BrokerRegistrationRequest = RequestOf<typeof brokerRegistration>;
-export type BrokerRegistrationRequestInput = RequestInput<typeof brokerRegistration>;
-export type BrokerRegistrationResponse = ResponseOf<typeof brokerRegistration>;
 export type BrokerRegistrationResponseInput = ResponseInput<typeof brokerRegistration>;

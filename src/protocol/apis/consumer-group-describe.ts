@@ -5,8 +5,6 @@ import {
   errorCode,
   int8,
   int32,
-  type RequestInput,
-  type RequestOf,
   type ResponseInput,
   type ResponseOf,
   string,
@@ -54,7 +52,5 @@ export const consumerGroupDescribe = defineApi({
   },
 });
 
-export type ConsumerGroupDescribeRequest = RequestOf<typeof consumerGroupDescribe>;
-export type ConsumerGroupDescribeRequestInput = RequestInput<typeof consumerGroupDescribe>;
 export type ConsumerGroupDescribeResponse = ResponseOf<typeof consumerGroupDescribe>;
 export type ConsumerGroupDescribeResponseInput = ResponseInput<typeof consumerGroupDescribe>;

@@ -1,18 +1,4 @@
-import {
-  array,
-  bool,
-  defineApi,
-  errorCode,
-  int16,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  uint16,
-  uuid,
-} from '../schema/index.ts';
+import { array, bool, defineApi, errorCode, int16, int32, string, uint16, uuid } from '../schema/index.ts';
 
 /** ControllerRegistration: registers a controller with the active controller, including its listeners and supported features. */
 export const controllerRegistration = defineApi({
@@ -34,8 +20,3 @@ export const controllerRegistration = defineApi({
     errorMessage: string({ nullable: '0+' }),
   },
 });
-
-export type ControllerRegistrationRequest = RequestOf<typeof controllerRegistration>;
-export type ControllerRegistrationRequestInput = RequestInput<typeof controllerRegistration>;
-export type ControllerRegistrationResponse = ResponseOf<typeof controllerRegistration>;
-export type ControllerRegistrationResponseInput = ResponseInput<typeof controllerRegistration>;

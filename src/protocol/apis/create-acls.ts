@@ -7,7 +7,6 @@ import {
   type RequestInput,
   type RequestOf,
   type ResponseInput,
-  type ResponseOf,
   string,
 } from '../schema/index.ts';
 
@@ -37,5 +36,4 @@ export const createAcls = defineApi({
 
 export type CreateAclsRequest = RequestOf<typeof createAcls>;
 export type CreateAclsRequestInput = RequestInput<typeof createAcls>;
-export type CreateAclsResponse = ResponseOf<typeof createAcls>;
 export type CreateAclsResponseInput = ResponseInput<typeof createAcls>;

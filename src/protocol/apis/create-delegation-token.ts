@@ -1,16 +1,4 @@
-import {
-  array,
-  bytes,
-  defineApi,
-  errorCode,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, bytes, defineApi, errorCode, int32, int64, string } from '../schema/index.ts';
 
 /** CreateDelegationToken: creates a delegation token, with which clients can authenticate as its owner. */
 export const createDelegationToken = defineApi({
@@ -39,8 +27,3 @@ export const createDelegationToken = defineApi({
     throttleTimeMs: int32(),
   },
 });
-
-export type CreateDelegationTokenRequest = RequestOf<typeof createDelegationToken>;
-export type CreateDelegationTokenRequestInput = RequestInput<typeof createDelegationToken>;
-export type CreateDelegationTokenResponse = ResponseOf<typeof createDelegationToken>;
-export type CreateDelegationTokenResponseInput = ResponseInput<typeof createDelegationToken>;

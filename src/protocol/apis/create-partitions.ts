@@ -1,15 +1,4 @@
-import {
-  array,
-  bool,
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, bool, defineApi, errorCode, int32, type RequestOf, type ResponseInput, type ResponseOf, string } from '../schema/index.ts';
 
 /** CreatePartitions: increases the number of partitions of topics. */
 export const createPartitions = defineApi({
@@ -38,6 +27,5 @@ export const createPartitions = defineApi({
 });
 
 export type CreatePartitionsRequest = RequestOf<typeof createPartitions>;
-export type CreatePartitionsRequestInput = RequestInput<typeof createPartitions>;
 export type CreatePartitionsResponse = ResponseOf<typeof createPartitions>;
 export type CreatePartitionsResponseInput = ResponseInput<typeof createPartitions>;

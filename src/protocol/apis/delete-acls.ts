@@ -1,15 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int8,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int8, int32, type RequestOf, type ResponseInput, string } from '../schema/index.ts';
 
 /** DeleteAcls: deletes all ACLs that match one of the filters. */
 export const deleteAcls = defineApi({
@@ -50,6 +39,4 @@ export const deleteAcls = defineApi({
 });
 
 export type DeleteAclsRequest = RequestOf<typeof deleteAcls>;
-export type DeleteAclsRequestInput = RequestInput<typeof deleteAcls>;
-export type DeleteAclsResponse = ResponseOf<typeof deleteAcls>;
 export type DeleteAclsResponseInput = ResponseInput<typeof deleteAcls>;

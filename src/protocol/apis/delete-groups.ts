@@ -1,14 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int32, string } from '../schema/index.ts';
 
 /** DeleteGroups: deletes groups without members, including their committed offsets. */
 export const deleteGroups = defineApi({
@@ -27,8 +17,3 @@ export const deleteGroups = defineApi({
     }),
   },
 });
-
-export type DeleteGroupsRequest = RequestOf<typeof deleteGroups>;
-export type DeleteGroupsRequestInput = RequestInput<typeof deleteGroups>;
-export type DeleteGroupsResponse = ResponseOf<typeof deleteGroups>;
-export type DeleteGroupsResponseInput = ResponseInput<typeof deleteGroups>;

@@ -1,15 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int32, int64, string } from '../schema/index.ts';
 
 /** DeleteRecords: deletes all records of a partition before an offset, by raising the log start offset. */
 export const deleteRecords = defineApi({
@@ -48,8 +37,3 @@ export const deleteRecords = defineApi({
     }),
   },
 });
-
-export type DeleteRecordsRequest = RequestOf<typeof deleteRecords>;
-export type DeleteRecordsRequestInput = RequestInput<typeof deleteRecords>;
-export type DeleteRecordsResponse = ResponseOf<typeof deleteRecords>;
-export type DeleteRecordsResponseInput = ResponseInput<typeof deleteRecords>;

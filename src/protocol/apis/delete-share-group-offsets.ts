@@ -1,15 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  uuid,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int32, string, uuid } from '../schema/index.ts';
 
 /** DeleteShareGroupOffsets: deletes the start offsets of a share group for whole topics. */
 export const deleteShareGroupOffsets = defineApi({
@@ -31,8 +20,3 @@ export const deleteShareGroupOffsets = defineApi({
     }),
   },
 });
-
-export type DeleteShareGroupOffsetsRequest = RequestOf<typeof deleteShareGroupOffsets>;
-export type DeleteShareGroupOffsetsRequestInput = RequestInput<typeof deleteShareGroupOffsets>;
-export type DeleteShareGroupOffsetsResponse = ResponseOf<typeof deleteShareGroupOffsets>;
-export type DeleteShareGroupOffsetsResponseInput = ResponseInput<typeof deleteShareGroupOffsets>;

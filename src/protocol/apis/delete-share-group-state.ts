@@ -1,15 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  uuid,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int32, string, uuid } from '../schema/index.ts';
 
 /** DeleteShareGroupState: deletes the state of share partitions from the topic __share_group_state. */
 export const deleteShareGroupState = defineApi({
@@ -33,8 +22,3 @@ export const deleteShareGroupState = defineApi({
     }),
   },
 });
-
-export type DeleteShareGroupStateRequest = RequestOf<typeof deleteShareGroupState>;
-export type DeleteShareGroupStateRequestInput = RequestInput<typeof deleteShareGroupState>;
-export type DeleteShareGroupStateResponse = ResponseOf<typeof deleteShareGroupState>;
-export type DeleteShareGroupStateResponseInput = ResponseInput<typeof deleteShareGroupState>;

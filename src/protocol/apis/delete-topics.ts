@@ -1,15 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  uuid,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int32, type RequestOf, type ResponseInput, type ResponseOf, string, uuid } from '../schema/index.ts';
 
 /** DeleteTopics: deletes topics and all their records. */
 export const deleteTopics = defineApi({
@@ -35,6 +24,5 @@ export const deleteTopics = defineApi({
 });
 
 export type DeleteTopicsRequest = RequestOf<typeof deleteTopics>;
-export type DeleteTopicsRequestInput = RequestInput<typeof deleteTopics>;
 export type DeleteTopicsResponse = ResponseOf<typeof deleteTopics>;
 export type DeleteTopicsResponseInput = ResponseInput<typeof deleteTopics>;

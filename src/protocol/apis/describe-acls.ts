@@ -1,15 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int8,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int8, int32, string } from '../schema/index.ts';
 
 /** DescribeAcls: returns the ACLs that match a filter. */
 export const describeAcls = defineApi({
@@ -39,8 +28,3 @@ export const describeAcls = defineApi({
     }),
   },
 });
-
-export type DescribeAclsRequest = RequestOf<typeof describeAcls>;
-export type DescribeAclsRequestInput = RequestInput<typeof describeAcls>;
-export type DescribeAclsResponse = ResponseOf<typeof describeAcls>;
-export type DescribeAclsResponseInput = ResponseInput<typeof describeAcls>;

@@ -1,17 +1,4 @@
-import {
-  array,
-  bool,
-  defineApi,
-  errorCode,
-  float64,
-  int8,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, bool, defineApi, errorCode, float64, int8, int32, type RequestOf, string } from '../schema/index.ts';
 
 /** DescribeClientQuotas: returns the quotas of the users, client ids and IP addresses that match a filter. */
 export const describeClientQuotas = defineApi({
@@ -39,6 +26,3 @@ export const describeClientQuotas = defineApi({
 });
 
 export type DescribeClientQuotasRequest = RequestOf<typeof describeClientQuotas>;
-export type DescribeClientQuotasRequestInput = RequestInput<typeof describeClientQuotas>;
-export type DescribeClientQuotasResponse = ResponseOf<typeof describeClientQuotas>;
-export type DescribeClientQuotasResponseInput = ResponseInput<typeof describeClientQuotas>;

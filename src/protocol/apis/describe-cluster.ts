@@ -1,16 +1,4 @@
-import {
-  array,
-  bool,
-  defineApi,
-  errorCode,
-  int8,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, bool, defineApi, errorCode, int8, int32, type ResponseOf, string } from '../schema/index.ts';
 
 /** DescribeCluster: returns the cluster id, and the endpoints of the brokers or controllers. */
 export const describeCluster = defineApi({
@@ -42,7 +30,4 @@ export const describeCluster = defineApi({
   },
 });
 
-export type DescribeClusterRequest = RequestOf<typeof describeCluster>;
-export type DescribeClusterRequestInput = RequestInput<typeof describeCluster>;
 export type DescribeClusterResponse = ResponseOf<typeof describeCluster>;
-export type DescribeClusterResponseInput = ResponseInput<typeof describeCluster>;

@@ -1,16 +1,4 @@
-import {
-  array,
-  bool,
-  defineApi,
-  errorCode,
-  int8,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, bool, defineApi, errorCode, int8, int32, type RequestOf, type ResponseOf, string } from '../schema/index.ts';
 
 /** DescribeConfigs: returns the configs of topics, brokers and other resources, and where each value was set. */
 export const describeConfigs = defineApi({
@@ -58,6 +46,4 @@ export const describeConfigs = defineApi({
 });
 
 export type DescribeConfigsRequest = RequestOf<typeof describeConfigs>;
-export type DescribeConfigsRequestInput = RequestInput<typeof describeConfigs>;
 export type DescribeConfigsResponse = ResponseOf<typeof describeConfigs>;
-export type DescribeConfigsResponseInput = ResponseInput<typeof describeConfigs>;

@@ -1,16 +1,4 @@
-import {
-  array,
-  bytes,
-  defineApi,
-  errorCode,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, bytes, defineApi, errorCode, int32, int64, string } from '../schema/index.ts';
 
 /** DescribeDelegationToken: returns the delegation tokens of the given owners. */
 export const describeDelegationToken = defineApi({
@@ -39,8 +27,3 @@ export const describeDelegationToken = defineApi({
     throttleTimeMs: int32(),
   },
 });
-
-export type DescribeDelegationTokenRequest = RequestOf<typeof describeDelegationToken>;
-export type DescribeDelegationTokenRequestInput = RequestInput<typeof describeDelegationToken>;
-export type DescribeDelegationTokenResponse = ResponseOf<typeof describeDelegationToken>;
-export type DescribeDelegationTokenResponseInput = ResponseInput<typeof describeDelegationToken>;

@@ -1,16 +1,4 @@
-import {
-  array,
-  bool,
-  bytes,
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, bool, bytes, defineApi, errorCode, int32, type ResponseInput, type ResponseOf, string } from '../schema/index.ts';
 
 /** DescribeGroups: returns the state and members of groups that use the classic protocol. */
 export const describeGroups = defineApi({
@@ -42,7 +30,5 @@ export const describeGroups = defineApi({
   },
 });
 
-export type DescribeGroupsRequest = RequestOf<typeof describeGroups>;
-export type DescribeGroupsRequestInput = RequestInput<typeof describeGroups>;
 export type DescribeGroupsResponse = ResponseOf<typeof describeGroups>;
 export type DescribeGroupsResponseInput = ResponseInput<typeof describeGroups>;

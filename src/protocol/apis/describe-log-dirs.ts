@@ -1,16 +1,4 @@
-import {
-  array,
-  bool,
-  defineApi,
-  errorCode,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, bool, defineApi, errorCode, int32, int64, type RequestOf, type ResponseOf, string } from '../schema/index.ts';
 
 /** DescribeLogDirs: returns the log directories of this broker, with the size of each replica. */
 export const describeLogDirs = defineApi({
@@ -50,6 +38,4 @@ export const describeLogDirs = defineApi({
 });
 
 export type DescribeLogDirsRequest = RequestOf<typeof describeLogDirs>;
-export type DescribeLogDirsRequestInput = RequestInput<typeof describeLogDirs>;
 export type DescribeLogDirsResponse = ResponseOf<typeof describeLogDirs>;
-export type DescribeLogDirsResponseInput = ResponseInput<typeof describeLogDirs>;

@@ -1,15 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int32, int64, string } from '../schema/index.ts';
 
 /** DescribeProducers: returns the idempotent and transactional producers that are active on partitions, with their ongoing transactions. */
 export const describeProducers = defineApi({
@@ -39,8 +28,3 @@ export const describeProducers = defineApi({
     }),
   },
 });
-
-export type DescribeProducersRequest = RequestOf<typeof describeProducers>;
-export type DescribeProducersRequestInput = RequestInput<typeof describeProducers>;
-export type DescribeProducersResponse = ResponseOf<typeof describeProducers>;
-export type DescribeProducersResponseInput = ResponseInput<typeof describeProducers>;

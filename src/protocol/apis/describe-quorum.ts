@@ -4,7 +4,6 @@ import {
   errorCode,
   int32,
   int64,
-  type RequestInput,
   type RequestOf,
   type ResponseInput,
   type ResponseOf,
@@ -56,6 +55,5 @@ export const describeQuorum = defineApi({
 });
 
 export type DescribeQuorumRequest = RequestOf<typeof describeQuorum>;
-export type DescribeQuorumRequestInput = RequestInput<typeof describeQuorum>;
 export type DescribeQuorumResponse = ResponseOf<typeof describeQuorum>;
 export type DescribeQuorumResponseInput = ResponseInput<typeof describeQuorum>;

@@ -1,16 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  uuid,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int32, int64, type ResponseInput, type ResponseOf, string, uuid } from '../schema/index.ts';
 
 /** DescribeShareGroupOffsets: returns the start offsets of share groups. */
 export const describeShareGroupOffsets = defineApi({
@@ -50,7 +38,5 @@ export const describeShareGroupOffsets = defineApi({
   },
 });
 
-export type DescribeShareGroupOffsetsRequest = RequestOf<typeof describeShareGroupOffsets>;
-export type DescribeShareGroupOffsetsRequestInput = RequestInput<typeof describeShareGroupOffsets>;
 export type DescribeShareGroupOffsetsResponse = ResponseOf<typeof describeShareGroupOffsets>;
 export type DescribeShareGroupOffsetsResponseInput = ResponseInput<typeof describeShareGroupOffsets>;

@@ -1,17 +1,4 @@
-import {
-  array,
-  bool,
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  struct,
-  uuid,
-} from '../schema/index.ts';
+import { array, bool, defineApi, errorCode, int32, type RequestOf, type ResponseOf, string, struct, uuid } from '../schema/index.ts';
 
 /** DescribeTopicPartitions: returns the leader and replicas of each partition, page by page. */
 export const describeTopicPartitions = defineApi({
@@ -50,6 +37,4 @@ export const describeTopicPartitions = defineApi({
 });
 
 export type DescribeTopicPartitionsRequest = RequestOf<typeof describeTopicPartitions>;
-export type DescribeTopicPartitionsRequestInput = RequestInput<typeof describeTopicPartitions>;
 export type DescribeTopicPartitionsResponse = ResponseOf<typeof describeTopicPartitions>;
-export type DescribeTopicPartitionsResponseInput = ResponseInput<typeof describeTopicPartitions>;

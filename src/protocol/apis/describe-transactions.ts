@@ -1,16 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int16,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int16, int32, int64, string } from '../schema/index.ts';
 
 /** DescribeTransactions: returns the state, producer and partitions of transactions. */
 export const describeTransactions = defineApi({
@@ -34,8 +22,3 @@ export const describeTransactions = defineApi({
     }),
   },
 });
-
-export type DescribeTransactionsRequest = RequestOf<typeof describeTransactions>;
-export type DescribeTransactionsRequestInput = RequestInput<typeof describeTransactions>;
-export type DescribeTransactionsResponse = ResponseOf<typeof describeTransactions>;
-export type DescribeTransactionsResponseInput = ResponseInput<typeof describeTransactions>;

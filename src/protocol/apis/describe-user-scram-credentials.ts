@@ -1,15 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int8,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int8, int32, string } from '../schema/index.ts';
 
 /** DescribeUserScramCredentials: returns the SCRAM mechanisms and iteration counts of users, without their secrets. */
 export const describeUserScramCredentials = defineApi({
@@ -31,8 +20,3 @@ export const describeUserScramCredentials = defineApi({
     }),
   },
 });
-
-export type DescribeUserScramCredentialsRequest = RequestOf<typeof describeUserScramCredentials>;
-export type DescribeUserScramCredentialsRequestInput = RequestInput<typeof describeUserScramCredentials>;
-export type DescribeUserScramCredentialsResponse = ResponseOf<typeof describeUserScramCredentials>;
-export type DescribeUserScramCredentialsResponseInput = ResponseInput<typeof describeUserScramCredentials>;

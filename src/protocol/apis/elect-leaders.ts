@@ -1,15 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int8,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int8, int32, type RequestOf, type ResponseInput, string } from '../schema/index.ts';
 
 /**
  * ElectLeaders: elects the preferred replicas of partitions as leaders. An unclean election may instead elect replicas that are not in the
@@ -42,6 +31,4 @@ export const electLeaders = defineApi({
 });
 
 export type ElectLeadersRequest = RequestOf<typeof electLeaders>;
-export type ElectLeadersRequestInput = RequestInput<typeof electLeaders>;
-export type ElectLeadersResponse = ResponseOf<typeof electLeaders>;
 export type ElectLeadersResponseInput = ResponseInput<typeof electLeaders>;

@@ -1,16 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  uint16,
-  uuid,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int32, type RequestOf, type ResponseInput, string, uint16, uuid } from '../schema/index.ts';
 
 /**
  * EndQuorumEpoch: informs the voters that the leader of the metadata quorum resigns. The request lists the voters that should start an
@@ -52,6 +40,4 @@ export const endQuorumEpoch = defineApi({
 });
 
 export type EndQuorumEpochRequest = RequestOf<typeof endQuorumEpoch>;
-export type EndQuorumEpochRequestInput = RequestInput<typeof endQuorumEpoch>;
-export type EndQuorumEpochResponse = ResponseOf<typeof endQuorumEpoch>;
 export type EndQuorumEpochResponseInput = ResponseInput<typeof endQuorumEpoch>;

@@ -1,16 +1,4 @@
-import {
-  bool,
-  defineApi,
-  errorCode,
-  int16,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { bool, defineApi, errorCode, int16, int32, int64, string } from '../schema/index.ts';
 
 /** EndTxn: commits or aborts the ongoing transaction of a producer. */
 export const endTxn = defineApi({
@@ -33,8 +21,3 @@ export const endTxn = defineApi({
     producerEpoch: int16({ versions: '5+', default: -1, ignorable: true }),
   },
 });
-
-export type EndTxnRequest = RequestOf<typeof endTxn>;
-export type EndTxnRequestInput = RequestInput<typeof endTxn>;
-export type EndTxnResponse = ResponseOf<typeof endTxn>;
-export type EndTxnResponseInput = ResponseInput<typeof endTxn>;

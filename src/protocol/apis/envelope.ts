@@ -1,4 +1,4 @@
-import { bytes, defineApi, errorCode, type RequestInput, type RequestOf, type ResponseInput, type ResponseOf } from '../schema/index.ts';
+import { bytes, defineApi, errorCode, type RequestInput, type RequestOf, type ResponseOf } from '../schema/index.ts';
 
 /** Envelope: forwards the request of a client to the controller, with the client's principal and address. */
 export const envelope = defineApi({
@@ -18,4 +18,3 @@ export const envelope = defineApi({
 export type EnvelopeRequest = RequestOf<typeof envelope>;
 export type EnvelopeRequestInput = RequestInput<typeof envelope>;
 export type EnvelopeResponse = ResponseOf<typeof envelope>;
-export type EnvelopeResponseInput = ResponseInput<typeof envelope>;

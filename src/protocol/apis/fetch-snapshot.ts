@@ -4,7 +4,6 @@ import {
   errorCode,
   int32,
   int64,
-  type RequestInput,
   type RequestOf,
   type ResponseInput,
   type ResponseOf,
@@ -57,6 +56,5 @@ export const fetchSnapshot = defineApi({
 });
 
 export type FetchSnapshotRequest = RequestOf<typeof fetchSnapshot>;
-export type FetchSnapshotRequestInput = RequestInput<typeof fetchSnapshot>;
 export type FetchSnapshotResponse = ResponseOf<typeof fetchSnapshot>;
 export type FetchSnapshotResponseInput = ResponseInput<typeof fetchSnapshot>;

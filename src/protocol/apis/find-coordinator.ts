@@ -1,15 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int8,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int8, int32, string } from '../schema/index.ts';
 
 /** FindCoordinator: returns the brokers that coordinate the given groups, transactional ids or share partitions. */
 export const findCoordinator = defineApi({
@@ -44,8 +33,3 @@ export const findCoordinator = defineApi({
     ),
   },
 });
-
-export type FindCoordinatorRequest = RequestOf<typeof findCoordinator>;
-export type FindCoordinatorRequestInput = RequestInput<typeof findCoordinator>;
-export type FindCoordinatorResponse = ResponseOf<typeof findCoordinator>;
-export type FindCoordinatorResponseInput = ResponseInput<typeof findCoordinator>;

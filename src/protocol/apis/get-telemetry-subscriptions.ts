@@ -1,17 +1,4 @@
-import {
-  array,
-  bool,
-  defineApi,
-  errorCode,
-  int8,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  uuid,
-} from '../schema/index.ts';
+import { array, bool, defineApi, errorCode, int8, int32, type ResponseInput, string, uuid } from '../schema/index.ts';
 
 /** GetTelemetrySubscriptions: returns which metrics a client should send with PushTelemetry, and how often (KIP-714). */
 export const getTelemetrySubscriptions = defineApi({
@@ -34,7 +21,4 @@ export const getTelemetrySubscriptions = defineApi({
   },
 });
 
-export type GetTelemetrySubscriptionsRequest = RequestOf<typeof getTelemetrySubscriptions>;
-export type GetTelemetrySubscriptionsRequestInput = RequestInput<typeof getTelemetrySubscriptions>;
-export type GetTelemetrySubscriptionsResponse = ResponseOf<typeof getTelemetrySubscriptions>;
 export type GetTelemetrySubscriptionsResponseInput = ResponseInput<typeof getTelemetrySubscriptions>;

@@ -1,13 +1,4 @@
-import {
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { defineApi, errorCode, int32, type RequestOf, type ResponseInput, string } from '../schema/index.ts';
 
 /** Heartbeat: renews the session of a member of a classic group. The error REBALANCE_IN_PROGRESS tells the member to rejoin. */
 export const heartbeat = defineApi({
@@ -27,6 +18,4 @@ export const heartbeat = defineApi({
 });
 
 export type HeartbeatRequest = RequestOf<typeof heartbeat>;
-export type HeartbeatRequestInput = RequestInput<typeof heartbeat>;
-export type HeartbeatResponse = ResponseOf<typeof heartbeat>;
 export type HeartbeatResponseInput = ResponseInput<typeof heartbeat>;

@@ -1,16 +1,4 @@
-import {
-  array,
-  bool,
-  defineApi,
-  errorCode,
-  int8,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, bool, defineApi, errorCode, int8, int32, type RequestOf, type ResponseOf, string } from '../schema/index.ts';
 
 /** IncrementalAlterConfigs: changes individual configs of resources, and keeps all other configs. */
 export const incrementalAlterConfigs = defineApi({
@@ -45,6 +33,4 @@ export const incrementalAlterConfigs = defineApi({
 });
 
 export type IncrementalAlterConfigsRequest = RequestOf<typeof incrementalAlterConfigs>;
-export type IncrementalAlterConfigsRequestInput = RequestInput<typeof incrementalAlterConfigs>;
 export type IncrementalAlterConfigsResponse = ResponseOf<typeof incrementalAlterConfigs>;
-export type IncrementalAlterConfigsResponseInput = ResponseInput<typeof incrementalAlterConfigs>;

@@ -1,16 +1,4 @@
-import {
-  bool,
-  defineApi,
-  errorCode,
-  int16,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { bool, defineApi, errorCode, int16, int32, int64, type RequestOf, string } from '../schema/index.ts';
 
 /**
  * InitProducerId: assigns a producer id and epoch. Fences earlier producers with the same transactional id, and aborts their ongoing
@@ -46,6 +34,3 @@ export const initProducerId = defineApi({
 });
 
 export type InitProducerIdRequest = RequestOf<typeof initProducerId>;
-export type InitProducerIdRequestInput = RequestInput<typeof initProducerId>;
-export type InitProducerIdResponse = ResponseOf<typeof initProducerId>;
-export type InitProducerIdResponseInput = ResponseInput<typeof initProducerId>;

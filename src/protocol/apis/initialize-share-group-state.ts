@@ -1,16 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  uuid,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int32, int64, string, uuid } from '../schema/index.ts';
 
 /** InitializeShareGroupState: creates the state of share partitions in the topic __share_group_state. */
 export const initializeShareGroupState = defineApi({
@@ -37,8 +25,3 @@ export const initializeShareGroupState = defineApi({
     }),
   },
 });
-
-export type InitializeShareGroupStateRequest = RequestOf<typeof initializeShareGroupState>;
-export type InitializeShareGroupStateRequestInput = RequestInput<typeof initializeShareGroupState>;
-export type InitializeShareGroupStateResponse = ResponseOf<typeof initializeShareGroupState>;
-export type InitializeShareGroupStateResponseInput = ResponseInput<typeof initializeShareGroupState>;

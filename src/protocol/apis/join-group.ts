@@ -8,7 +8,6 @@ import {
   type RequestInput,
   type RequestOf,
   type ResponseInput,
-  type ResponseOf,
   string,
 } from '../schema/index.ts';
 
@@ -50,5 +49,4 @@ export const joinGroup = defineApi({
 
 export type JoinGroupRequest = RequestOf<typeof joinGroup>;
 export type JoinGroupRequestInput = RequestInput<typeof joinGroup>;
-export type JoinGroupResponse = ResponseOf<typeof joinGroup>;
 export type JoinGroupResponseInput = ResponseInput<typeof joinGroup>;

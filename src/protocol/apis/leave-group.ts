@@ -1,14 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int32, type RequestOf, type ResponseInput, string } from '../schema/index.ts';
 
 /** LeaveGroup: removes members from a classic group, which triggers a rebalance. */
 export const leaveGroup = defineApi({
@@ -44,6 +34,4 @@ export const leaveGroup = defineApi({
 });
 
 export type LeaveGroupRequest = RequestOf<typeof leaveGroup>;
-export type LeaveGroupRequestInput = RequestInput<typeof leaveGroup>;
-export type LeaveGroupResponse = ResponseOf<typeof leaveGroup>;
 export type LeaveGroupResponseInput = ResponseInput<typeof leaveGroup>;

@@ -1,15 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int8,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int8, int32, string } from '../schema/index.ts';
 
 /** ListConfigResources: returns the names of all resources that can have configs. */
 export const listConfigResources = defineApi({
@@ -28,8 +17,3 @@ export const listConfigResources = defineApi({
     }),
   },
 });
-
-export type ListConfigResourcesRequest = RequestOf<typeof listConfigResources>;
-export type ListConfigResourcesRequestInput = RequestInput<typeof listConfigResources>;
-export type ListConfigResourcesResponse = ResponseOf<typeof listConfigResources>;
-export type ListConfigResourcesResponseInput = ResponseInput<typeof listConfigResources>;

@@ -1,14 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int32, string } from '../schema/index.ts';
 
 /** ListGroups: returns the groups whose coordinator is this broker. The filters for states and types are not case-sensitive. */
 export const listGroups = defineApi({
@@ -32,8 +22,3 @@ export const listGroups = defineApi({
     }),
   },
 });
-
-export type ListGroupsRequest = RequestOf<typeof listGroups>;
-export type ListGroupsRequestInput = RequestInput<typeof listGroups>;
-export type ListGroupsResponse = ResponseOf<typeof listGroups>;
-export type ListGroupsResponseInput = ResponseInput<typeof listGroups>;

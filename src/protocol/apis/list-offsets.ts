@@ -1,16 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int8,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int8, int32, int64, type RequestOf, string } from '../schema/index.ts';
 
 /** ListOffsets: returns the offset of the first record at or after a timestamp, or the start or end offset of a partition. */
 export const listOffsets = defineApi({
@@ -57,6 +45,3 @@ export const listOffsets = defineApi({
 });
 
 export type ListOffsetsRequest = RequestOf<typeof listOffsets>;
-export type ListOffsetsRequestInput = RequestInput<typeof listOffsets>;
-export type ListOffsetsResponse = ResponseOf<typeof listOffsets>;
-export type ListOffsetsResponseInput = ResponseInput<typeof listOffsets>;

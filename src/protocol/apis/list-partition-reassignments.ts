@@ -1,14 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int32, type RequestOf, type ResponseInput, string } from '../schema/index.ts';
 
 /** ListPartitionReassignments: returns the partitions whose replicas are currently being reassigned. */
 export const listPartitionReassignments = defineApi({
@@ -41,6 +31,4 @@ export const listPartitionReassignments = defineApi({
 });
 
 export type ListPartitionReassignmentsRequest = RequestOf<typeof listPartitionReassignments>;
-export type ListPartitionReassignmentsRequestInput = RequestInput<typeof listPartitionReassignments>;
-export type ListPartitionReassignmentsResponse = ResponseOf<typeof listPartitionReassignments>;
 export type ListPartitionReassignmentsResponseInput = ResponseInput<typeof listPartitionReassignments>;

@@ -1,15 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int32, int64, type RequestOf, string } from '../schema/index.ts';
 
 /** ListTransactions: returns the transactions whose coordinator is this broker. */
 export const listTransactions = defineApi({
@@ -33,6 +22,3 @@ export const listTransactions = defineApi({
 });
 
 export type ListTransactionsRequest = RequestOf<typeof listTransactions>;
-export type ListTransactionsRequestInput = RequestInput<typeof listTransactions>;
-export type ListTransactionsResponse = ResponseOf<typeof listTransactions>;
-export type ListTransactionsResponseInput = ResponseInput<typeof listTransactions>;

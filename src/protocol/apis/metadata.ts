@@ -6,7 +6,6 @@ import {
   int32,
   type RequestInput,
   type RequestOf,
-  type ResponseInput,
   type ResponseOf,
   string,
   uuid,
@@ -69,4 +68,3 @@ export const metadata = defineApi({
 export type MetadataRequest = RequestOf<typeof metadata>;
 export type MetadataRequestInput = RequestInput<typeof metadata>;
 export type MetadataResponse = ResponseOf<typeof metadata>;
-export type MetadataResponseInput = ResponseInput<typeof metadata>;

@@ -1,16 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  uuid,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int32, int64, type RequestOf, type ResponseInput, string, uuid } from '../schema/index.ts';
 
 /** OffsetCommit: commits the consumer offsets of a group. */
 export const offsetCommit = defineApi({
@@ -55,6 +43,4 @@ export const offsetCommit = defineApi({
 });
 
 export type OffsetCommitRequest = RequestOf<typeof offsetCommit>;
-export type OffsetCommitRequestInput = RequestInput<typeof offsetCommit>;
-export type OffsetCommitResponse = ResponseOf<typeof offsetCommit>;
 export type OffsetCommitResponseInput = ResponseInput<typeof offsetCommit>;

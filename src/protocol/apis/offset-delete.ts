@@ -1,14 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int32, string } from '../schema/index.ts';
 
 /** OffsetDelete: deletes committed offsets of a group. */
 export const offsetDelete = defineApi({
@@ -30,8 +20,3 @@ export const offsetDelete = defineApi({
     }),
   },
 });
-
-export type OffsetDeleteRequest = RequestOf<typeof offsetDelete>;
-export type OffsetDeleteRequestInput = RequestInput<typeof offsetDelete>;
-export type OffsetDeleteResponse = ResponseOf<typeof offsetDelete>;
-export type OffsetDeleteResponseInput = ResponseInput<typeof offsetDelete>;

@@ -5,7 +5,6 @@ import {
   errorCode,
   int32,
   int64,
-  type RequestInput,
   type RequestOf,
   type ResponseInput,
   type ResponseOf,
@@ -85,6 +84,5 @@ export const offsetFetch = defineApi({
 });
 
 export type OffsetFetchRequest = RequestOf<typeof offsetFetch>;
-export type OffsetFetchRequestInput = RequestInput<typeof offsetFetch>;
 export type OffsetFetchResponse = ResponseOf<typeof offsetFetch>;
 export type OffsetFetchResponseInput = ResponseInput<typeof offsetFetch>;

@@ -1,15 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int32, int64, type RequestOf, string } from '../schema/index.ts';
 
 /**
  * OffsetForLeaderEpoch: returns the end offset of a leader epoch. From this offset, followers and consumers detect whether their log or
@@ -54,6 +43,3 @@ export const offsetForLeaderEpoch = defineApi({
 });
 
 export type OffsetForLeaderEpochRequest = RequestOf<typeof offsetForLeaderEpoch>;
-export type OffsetForLeaderEpochRequestInput = RequestInput<typeof offsetForLeaderEpoch>;
-export type OffsetForLeaderEpochResponse = ResponseOf<typeof offsetForLeaderEpoch>;
-export type OffsetForLeaderEpochResponseInput = ResponseInput<typeof offsetForLeaderEpoch>;

@@ -5,9 +5,7 @@ import {
   int16,
   int32,
   int64,
-  type RequestInput,
   type RequestOf,
-  type ResponseInput,
   type ResponseOf,
   records,
   string,
@@ -76,6 +74,4 @@ export const produce = defineApi({
 });
 
 export type ProduceRequest = RequestOf<typeof produce>;
-export type ProduceRequestInput = RequestInput<typeof produce>;
 export type ProduceResponse = ResponseOf<typeof produce>;
-export type ProduceResponseInput = ResponseInput<typeof produce>;

@@ -8,7 +8,6 @@ import {
   type RequestInput,
   type RequestOf,
   type ResponseInput,
-  type ResponseOf,
   uuid,
 } from '../schema/index.ts';
 
@@ -31,5 +30,4 @@ export const pushTelemetry = defineApi({
 
 export type PushTelemetryRequest = RequestOf<typeof pushTelemetry>;
 export type PushTelemetryRequestInput = RequestInput<typeof pushTelemetry>;
-export type PushTelemetryResponse = ResponseOf<typeof pushTelemetry>;
 export type PushTelemetryResponseInput = ResponseInput<typeof pushTelemetry>;

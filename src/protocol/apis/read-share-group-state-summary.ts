@@ -1,16 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  uuid,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int32, int64, string, uuid } from '../schema/index.ts';
 
 /** ReadShareGroupStateSummary: returns the start offsets and epochs of share partitions, without the state of individual records. */
 export const readShareGroupStateSummary = defineApi({
@@ -38,8 +26,3 @@ export const readShareGroupStateSummary = defineApi({
     }),
   },
 });
-
-export type ReadShareGroupStateSummaryRequest = RequestOf<typeof readShareGroupStateSummary>;
-export type ReadShareGroupStateSummaryRequestInput = RequestInput<typeof readShareGroupStateSummary>;
-export type ReadShareGroupStateSummaryResponse = ResponseOf<typeof readShareGroupStateSummary>;
-export type ReadShareGroupStateSummaryResponseInput = ResponseInput<typeof readShareGroupStateSummary>;

@@ -1,18 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int8,
-  int16,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  uuid,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int8, int16, int32, int64, string, uuid } from '../schema/index.ts';
 
 /** ReadShareGroupState: returns the state of share partitions from the topic __share_group_state. */
 export const readShareGroupState = defineApi({
@@ -44,8 +30,3 @@ export const readShareGroupState = defineApi({
     }),
   },
 });
-
-export type ReadShareGroupStateRequest = RequestOf<typeof readShareGroupState>;
-export type ReadShareGroupStateRequestInput = RequestInput<typeof readShareGroupState>;
-export type ReadShareGroupStateResponse = ResponseOf<typeof readShareGroupState>;
-export type ReadShareGroupStateResponseInput = ResponseInput<typeof readShareGroupState>;

@@ -1,14 +1,4 @@
-import {
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  uuid,
-} from '../schema/index.ts';
+import { defineApi, errorCode, int32, type RequestOf, type ResponseInput, string, uuid } from '../schema/index.ts';
 
 /** RemoveRaftVoter: removes a controller from the voters of the metadata quorum (KIP-853). */
 export const removeRaftVoter = defineApi({
@@ -26,6 +16,4 @@ export const removeRaftVoter = defineApi({
 });
 
 export type RemoveRaftVoterRequest = RequestOf<typeof removeRaftVoter>;
-export type RemoveRaftVoterRequestInput = RequestInput<typeof removeRaftVoter>;
-export type RemoveRaftVoterResponse = ResponseOf<typeof removeRaftVoter>;
 export type RemoveRaftVoterResponseInput = ResponseInput<typeof removeRaftVoter>;

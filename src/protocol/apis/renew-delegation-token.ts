@@ -1,14 +1,4 @@
-import {
-  bytes,
-  defineApi,
-  errorCode,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-} from '../schema/index.ts';
+import { bytes, defineApi, errorCode, int32, int64 } from '../schema/index.ts';
 
 /** RenewDelegationToken: extends the expiry time of a delegation token. */
 export const renewDelegationToken = defineApi({
@@ -20,8 +10,3 @@ export const renewDelegationToken = defineApi({
   request: { hmac: bytes(), renewPeriodMs: int64() },
   response: { errorCode: errorCode(), expiryTimestampMs: int64(), throttleTimeMs: int32() },
 });
-
-export type RenewDelegationTokenRequest = RequestOf<typeof renewDelegationToken>;
-export type RenewDelegationTokenRequestInput = RequestInput<typeof renewDelegationToken>;
-export type RenewDelegationTokenResponse = ResponseOf<typeof renewDelegationToken>;
-export type RenewDelegationTokenResponseInput = ResponseInput<typeof renewDelegationToken>;

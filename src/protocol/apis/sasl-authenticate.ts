@@ -1,14 +1,4 @@
-import {
-  bytes,
-  defineApi,
-  errorCode,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { bytes, defineApi, errorCode, int64, string } from '../schema/index.ts';
 
 /** SaslAuthenticate: transports one message of the SASL mechanism that the client has selected with SaslHandshake. */
 export const saslAuthenticate = defineApi({
@@ -25,8 +15,3 @@ export const saslAuthenticate = defineApi({
     sessionLifetimeMs: int64({ versions: '1+', default: 0n, ignorable: true }),
   },
 });
-
-export type SaslAuthenticateRequest = RequestOf<typeof saslAuthenticate>;
-export type SaslAuthenticateRequestInput = RequestInput<typeof saslAuthenticate>;
-export type SaslAuthenticateResponse = ResponseOf<typeof saslAuthenticate>;
-export type SaslAuthenticateResponseInput = ResponseInput<typeof saslAuthenticate>;

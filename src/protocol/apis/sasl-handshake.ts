@@ -1,13 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, string } from '../schema/index.ts';
 
 /** SaslHandshake: selects the SASL mechanism with which the client authenticates. */
 export const saslHandshake = defineApi({
@@ -19,8 +10,3 @@ export const saslHandshake = defineApi({
   request: { mechanism: string() },
   response: { errorCode: errorCode(), mechanisms: array(string()) },
 });
-
-export type SaslHandshakeRequest = RequestOf<typeof saslHandshake>;
-export type SaslHandshakeRequestInput = RequestInput<typeof saslHandshake>;
-export type SaslHandshakeResponse = ResponseOf<typeof saslHandshake>;
-export type SaslHandshakeResponseInput = ResponseInput<typeof saslHandshake>;

@@ -6,7 +6,6 @@ import {
   int8,
   int32,
   int64,
-  type RequestInput,
   type RequestOf,
   type ResponseInput,
   type ResponseOf,
@@ -65,6 +64,5 @@ export const shareAcknowledge = defineApi({
 });
 
 export type ShareAcknowledgeRequest = RequestOf<typeof shareAcknowledge>;
-export type ShareAcknowledgeRequestInput = RequestInput<typeof shareAcknowledge>;
 export type ShareAcknowledgeResponse = ResponseOf<typeof shareAcknowledge>;
 export type ShareAcknowledgeResponseInput = ResponseInput<typeof shareAcknowledge>;

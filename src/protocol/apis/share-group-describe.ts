@@ -1,17 +1,4 @@
-import {
-  array,
-  bool,
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  struct,
-  uuid,
-} from '../schema/index.ts';
+import { array, bool, defineApi, errorCode, int32, type ResponseInput, type ResponseOf, string, struct, uuid } from '../schema/index.ts';
 
 const topicPartitions = { topicId: uuid(), topicName: string(), partitions: array(int32()) };
 
@@ -49,7 +36,5 @@ export const shareGroupDescribe = defineApi({
   },
 });
 
-export type ShareGroupDescribeRequest = RequestOf<typeof shareGroupDescribe>;
-export type ShareGroupDescribeRequestInput = RequestInput<typeof shareGroupDescribe>;
 export type ShareGroupDescribeResponse = ResponseOf<typeof shareGroupDescribe>;
 export type ShareGroupDescribeResponseInput = ResponseInput<typeof shareGroupDescribe>;

@@ -6,7 +6,6 @@ import {
   type RequestInput,
   type RequestOf,
   type ResponseInput,
-  type ResponseOf,
   string,
   struct,
   uuid,
@@ -41,5 +40,4 @@ export const shareGroupHeartbeat = defineApi({
 
 export type ShareGroupHeartbeatRequest = RequestOf<typeof shareGroupHeartbeat>;
 export type ShareGroupHeartbeatRequestInput = RequestInput<typeof shareGroupHeartbeat>;
-export type ShareGroupHeartbeatResponse = ResponseOf<typeof shareGroupHeartbeat>;
 export type ShareGroupHeartbeatResponseInput = ResponseInput<typeof shareGroupHeartbeat>;

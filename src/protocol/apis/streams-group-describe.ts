@@ -7,8 +7,6 @@ import {
   int16,
   int32,
   int64,
-  type RequestInput,
-  type RequestOf,
   type ResponseInput,
   type ResponseOf,
   string,
@@ -117,7 +115,5 @@ export const streamsGroupDescribe = defineApi({
   },
 });
 
-export type StreamsGroupDescribeRequest = RequestOf<typeof streamsGroupDescribe>;
-export type StreamsGroupDescribeRequestInput = RequestInput<typeof streamsGroupDescribe>;
 export type StreamsGroupDescribeResponse = ResponseOf<typeof streamsGroupDescribe>;
 export type StreamsGroupDescribeResponseInput = ResponseInput<typeof streamsGroupDescribe>;

@@ -10,7 +10,6 @@ import {
   type RequestInput,
   type RequestOf,
   type ResponseInput,
-  type ResponseOf,
   string,
   struct,
   uint16,
@@ -111,5 +110,4 @@ export const streamsGroupHeartbeat = defineApi({
 
 export type StreamsGroupHeartbeatRequest = RequestOf<typeof streamsGroupHeartbeat>;
 export type StreamsGroupHeartbeatRequestInput = RequestInput<typeof streamsGroupHeartbeat>;
-export type StreamsGroupHeartbeatResponse = ResponseOf<typeof streamsGroupHeartbeat>;
 export type StreamsGroupHeartbeatResponseInput = ResponseInput<typeof streamsGroupHeartbeat>;

@@ -1,16 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int8,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  struct,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int8, int32, string, struct } from '../schema/index.ts';
 
 const topologyDescriptionNode = {
   name: string(),
@@ -52,8 +40,3 @@ export const streamsGroupTopologyDescriptionUpdate = defineApi({
     errorMessage: string({ nullable: '0+', default: null }),
   },
 });
-
-export type StreamsGroupTopologyDescriptionUpdateRequest = RequestOf<typeof streamsGroupTopologyDescriptionUpdate>;
-export type StreamsGroupTopologyDescriptionUpdateRequestInput = RequestInput<typeof streamsGroupTopologyDescriptionUpdate>;
-export type StreamsGroupTopologyDescriptionUpdateResponse = ResponseOf<typeof streamsGroupTopologyDescriptionUpdate>;
-export type StreamsGroupTopologyDescriptionUpdateResponseInput = ResponseInput<typeof streamsGroupTopologyDescriptionUpdate>;

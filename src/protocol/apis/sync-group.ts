@@ -7,7 +7,6 @@ import {
   type RequestInput,
   type RequestOf,
   type ResponseInput,
-  type ResponseOf,
   string,
 } from '../schema/index.ts';
 
@@ -39,5 +38,4 @@ export const syncGroup = defineApi({
 
 export type SyncGroupRequest = RequestOf<typeof syncGroup>;
 export type SyncGroupRequestInput = RequestInput<typeof syncGroup>;
-export type SyncGroupResponse = ResponseOf<typeof syncGroup>;
 export type SyncGroupResponseInput = ResponseInput<typeof syncGroup>;

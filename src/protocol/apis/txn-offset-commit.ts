@@ -1,17 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int16,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  uuid,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int16, int32, int64, type RequestOf, string, uuid } from '../schema/index.ts';
 
 /**
  * TxnOffsetCommit: stores consumer offsets of a group as part of a transaction. The offsets take effect only if the transaction commits.
@@ -58,6 +45,3 @@ export const txnOffsetCommit = defineApi({
 });
 
 export type TxnOffsetCommitRequest = RequestOf<typeof txnOffsetCommit>;
-export type TxnOffsetCommitRequestInput = RequestInput<typeof txnOffsetCommit>;
-export type TxnOffsetCommitResponse = ResponseOf<typeof txnOffsetCommit>;
-export type TxnOffsetCommitResponseInput = ResponseInput<typeof txnOffsetCommit>;

@@ -1,13 +1,4 @@
-import {
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { defineApi, errorCode, int32, type RequestOf, type ResponseInput, string } from '../schema/index.ts';
 
 /** UnregisterBroker: removes the registration of a broker that was permanently shut down. */
 export const unregisterBroker = defineApi({
@@ -25,6 +16,4 @@ export const unregisterBroker = defineApi({
 });
 
 export type UnregisterBrokerRequest = RequestOf<typeof unregisterBroker>;
-export type UnregisterBrokerRequestInput = RequestInput<typeof unregisterBroker>;
-export type UnregisterBrokerResponse = ResponseOf<typeof unregisterBroker>;
 export type UnregisterBrokerResponseInput = ResponseInput<typeof unregisterBroker>;

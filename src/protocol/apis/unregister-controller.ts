@@ -1,13 +1,4 @@
-import {
-  defineApi,
-  errorCode,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { defineApi, errorCode, int32, string } from '../schema/index.ts';
 
 /** UnregisterController: removes the registration of a controller that was permanently shut down. */
 export const unregisterController = defineApi({
@@ -23,8 +14,3 @@ export const unregisterController = defineApi({
     errorMessage: string({ nullable: '0+' }),
   },
 });
-
-export type UnregisterControllerRequest = RequestOf<typeof unregisterController>;
-export type UnregisterControllerRequestInput = RequestInput<typeof unregisterController>;
-export type UnregisterControllerResponse = ResponseOf<typeof unregisterController>;
-export type UnregisterControllerResponseInput = ResponseInput<typeof unregisterController>;

@@ -1,17 +1,4 @@
-import {
-  array,
-  bool,
-  defineApi,
-  errorCode,
-  int8,
-  int16,
-  int32,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-} from '../schema/index.ts';
+import { array, bool, defineApi, errorCode, int8, int16, int32, type RequestOf, type ResponseInput, string } from '../schema/index.ts';
 
 /** UpdateFeatures: upgrades or downgrades cluster features such as metadata.version. */
 export const updateFeatures = defineApi({
@@ -42,6 +29,4 @@ export const updateFeatures = defineApi({
 });
 
 export type UpdateFeaturesRequest = RequestOf<typeof updateFeatures>;
-export type UpdateFeaturesRequestInput = RequestInput<typeof updateFeatures>;
-export type UpdateFeaturesResponse = ResponseOf<typeof updateFeatures>;
 export type UpdateFeaturesResponseInput = ResponseInput<typeof updateFeatures>;

@@ -4,10 +4,8 @@ import {
   errorCode,
   int16,
   int32,
-  type RequestInput,
   type RequestOf,
   type ResponseInput,
-  type ResponseOf,
   string,
   struct,
   uint16,
@@ -45,6 +43,4 @@ export const updateRaftVoter = defineApi({
 });
 
 export type UpdateRaftVoterRequest = RequestOf<typeof updateRaftVoter>;
-export type UpdateRaftVoterRequestInput = RequestInput<typeof updateRaftVoter>;
-export type UpdateRaftVoterResponse = ResponseOf<typeof updateRaftVoter>;
 export type UpdateRaftVoterResponseInput = ResponseInput<typeof updateRaftVoter>;

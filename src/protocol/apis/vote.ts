@@ -5,10 +5,8 @@ import {
   errorCode,
   int32,
   int64,
-  type RequestInput,
   type RequestOf,
   type ResponseInput,
-  type ResponseOf,
   string,
   uint16,
   uuid,
@@ -56,6 +54,4 @@ export const vote = defineApi({
 });
 
 export type VoteRequest = RequestOf<typeof vote>;
-export type VoteRequestInput = RequestInput<typeof vote>;
-export type VoteResponse = ResponseOf<typeof vote>;
 export type VoteResponseInput = ResponseInput<typeof vote>;

@@ -1,18 +1,4 @@
-import {
-  array,
-  defineApi,
-  errorCode,
-  int8,
-  int16,
-  int32,
-  int64,
-  type RequestInput,
-  type RequestOf,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  uuid,
-} from '../schema/index.ts';
+import { array, defineApi, errorCode, int8, int16, int32, int64, string, uuid } from '../schema/index.ts';
 
 /** WriteShareGroupState: updates the state of share partitions in the topic __share_group_state. */
 export const writeShareGroupState = defineApi({
@@ -51,8 +37,3 @@ export const writeShareGroupState = defineApi({
     }),
   },
 });
-
-export type WriteShareGroupStateRequest = RequestOf<typeof writeShareGroupState>;
-export type WriteShareGroupStateRequestInput = RequestInput<typeof writeShareGroupState>;
-export type WriteShareGroupStateResponse = ResponseOf<typeof writeShareGroupState>;
-export type WriteShareGroupStateResponseInput = ResponseInput<typeof writeShareGroupState>;

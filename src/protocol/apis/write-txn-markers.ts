@@ -9,7 +9,6 @@ import {
   int64,
   type RequestInput,
   type RequestOf,
-  type ResponseInput,
   type ResponseOf,
   string,
 } from '../schema/index.ts';
@@ -45,4 +44,3 @@ export const writeTxnMarkers = defineApi({
 export type WriteTxnMarkersRequest = RequestOf<typeof writeTxnMarkers>;
 export type WriteTxnMarkersRequestInput = RequestInput<typeof writeTxnMarkers>;
 export type WriteTxnMarkersResponse = ResponseOf<typeof writeTxnMarkers>;
-export type WriteTxnMarkersResponseInput = ResponseInput<typeof writeTxnMarkers>;

@@ -23,7 +23,7 @@ import {
 import { addToSequence } from './sequence.ts';
 
 /** Default limit for the size of a batch's records after decompression. */
-export const defaultMaxDecompressedBytes = 128 * 1024 * 1024;
+const defaultMaxDecompressedBytes = 128 * 1024 * 1024;
 
 /**
  * A view of a record batch (magic 2) in a buffer. The buffer may end after the header, so that a log can be scanned without reading its

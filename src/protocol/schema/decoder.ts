@@ -138,7 +138,7 @@ function createArrayDecoder(field: Field, nullable: boolean, context: FieldConte
 }
 
 /** Returns the minimum encoded size of a field in bytes. */
-export function minEncodedBytes(field: Field, context: { readonly version: number; readonly flexible: boolean }): number {
+function minEncodedBytes(field: Field, context: { readonly version: number; readonly flexible: boolean }): number {
   const compact = context.flexible && !field.neverFlexible;
   switch (field.kind) {
     case 'int8':

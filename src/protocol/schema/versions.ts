@@ -10,7 +10,7 @@ export interface VersionRange {
 const maxVersion = 32_767;
 
 /** The range that contains no version. */
-export const emptyVersionRange: VersionRange = { min: 0, max: -1 };
+const emptyVersionRange: VersionRange = { min: 0, max: -1 };
 /** The range that contains all versions. */
 export const everyVersion: VersionRange = { min: 0, max: maxVersion };
 

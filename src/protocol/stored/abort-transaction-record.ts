@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Aborts a transaction of the metadata log: its records since BeginTransactionRecord are ignored (KIP-868). */
 export const abortTransactionRecord = defineMessage({
@@ -8,6 +8,3 @@ export const abortTransactionRecord = defineMessage({
   flexible: '0+',
   fields: { reason: string({ nullable: '0+', tag: 0, default: null }) },
 });
-
-export type AbortTransactionRecord = DecodedOf<typeof abortTransactionRecord>;
-export type AbortTransactionRecordInput = InputOf<typeof abortTransactionRecord>;

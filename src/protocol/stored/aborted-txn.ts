@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int64 } from '../schema/index.ts';
+import { defineMessage, int64 } from '../schema/index.ts';
 
 /** An aborted transaction, as stored in the transaction index (.txnindex) of a log segment. */
 export const abortedTxn = defineMessage({
@@ -12,6 +12,3 @@ export const abortedTxn = defineMessage({
     lastStableOffset: int64(),
   },
 });
-
-export type AbortedTxn = DecodedOf<typeof abortedTxn>;
-export type AbortedTxnInput = InputOf<typeof abortedTxn>;

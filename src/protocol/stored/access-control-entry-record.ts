@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int8, string, uuid } from '../schema/index.ts';
+import { type DecodedOf, defineMessage, int8, string, uuid } from '../schema/index.ts';
 
 /** Creates an ACL. */
 export const accessControlEntryRecord = defineMessage({
@@ -19,4 +19,3 @@ export const accessControlEntryRecord = defineMessage({
 });
 
 export type AccessControlEntryRecord = DecodedOf<typeof accessControlEntryRecord>;
-export type AccessControlEntryRecordInput = InputOf<typeof accessControlEntryRecord>;

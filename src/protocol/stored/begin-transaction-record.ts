@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Starts a transaction of the metadata log. The records up to EndTransactionRecord are applied atomically (KIP-868). */
 export const beginTransactionRecord = defineMessage({
@@ -8,6 +8,3 @@ export const beginTransactionRecord = defineMessage({
   flexible: '0+',
   fields: { name: string({ nullable: '0+', tag: 0, default: null }) },
 });
-
-export type BeginTransactionRecord = DecodedOf<typeof beginTransactionRecord>;
-export type BeginTransactionRecordInput = InputOf<typeof beginTransactionRecord>;

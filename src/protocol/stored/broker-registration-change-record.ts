@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int8, int32, int64, uuid } from '../schema/index.ts';
+import { array, defineMessage, int8, int32, int64, uuid } from '../schema/index.ts';
 
 /** Changes the registration of a broker: whether it is fenced or shutting down, and its log directories. */
 export const brokerRegistrationChangeRecord = defineMessage({
@@ -18,6 +18,3 @@ export const brokerRegistrationChangeRecord = defineMessage({
     cordonedLogDirs: array(uuid(), { versions: '3+', nullable: '3+', tag: 3, default: null }),
   },
 });
-
-export type BrokerRegistrationChangeRecord = DecodedOf<typeof brokerRegistrationChangeRecord>;
-export type BrokerRegistrationChangeRecordInput = InputOf<typeof brokerRegistrationChangeRecord>;

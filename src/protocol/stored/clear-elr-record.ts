@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Clears the eligible leader replicas (ELR) of a topic, or of all topics if no name is given (KIP-966). */
 export const clearElrRecord = defineMessage({
@@ -8,6 +8,3 @@ export const clearElrRecord = defineMessage({
   flexible: '0+',
   fields: { topicName: string() },
 });
-
-export type ClearElrRecord = DecodedOf<typeof clearElrRecord>;
-export type ClearElrRecordInput = InputOf<typeof clearElrRecord>;

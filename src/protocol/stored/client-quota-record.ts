@@ -1,4 +1,4 @@
-import { array, bool, type DecodedOf, defineMessage, float64, type InputOf, string } from '../schema/index.ts';
+import { array, bool, defineMessage, float64, string } from '../schema/index.ts';
 
 /** Sets or removes a quota of a user, client id or IP address. */
 export const clientQuotaRecord = defineMessage({
@@ -13,6 +13,3 @@ export const clientQuotaRecord = defineMessage({
     remove: bool(),
   },
 });
-
-export type ClientQuotaRecord = DecodedOf<typeof clientQuotaRecord>;
-export type ClientQuotaRecordInput = InputOf<typeof clientQuotaRecord>;

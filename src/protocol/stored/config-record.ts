@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int8, string } from '../schema/index.ts';
+import { defineMessage, int8, string } from '../schema/index.ts';
 
 /** Sets or removes a config of a topic, broker or other resource. */
 export const configRecord = defineMessage({
@@ -14,6 +14,3 @@ export const configRecord = defineMessage({
     value: string({ nullable: '0+' }),
   },
 });
-
-export type ConfigRecord = DecodedOf<typeof configRecord>;
-export type ConfigRecordInput = InputOf<typeof configRecord>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Key of the record with the current assignment of a consumer group member. */
 export const consumerGroupCurrentMemberAssignmentKey = defineMessage({
@@ -8,6 +8,3 @@ export const consumerGroupCurrentMemberAssignmentKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string(), memberId: string() },
 });
-
-export type ConsumerGroupCurrentMemberAssignmentKey = DecodedOf<typeof consumerGroupCurrentMemberAssignmentKey>;
-export type ConsumerGroupCurrentMemberAssignmentKeyInput = InputOf<typeof consumerGroupCurrentMemberAssignmentKey>;

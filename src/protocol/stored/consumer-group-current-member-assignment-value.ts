@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int8, int32, uuid } from '../schema/index.ts';
+import { array, defineMessage, type InputOf, int8, int32, uuid } from '../schema/index.ts';
 
 const topicPartitions = {
   topicId: uuid(),
@@ -21,5 +21,4 @@ export const consumerGroupCurrentMemberAssignmentValue = defineMessage({
   },
 });
 
-export type ConsumerGroupCurrentMemberAssignmentValue = DecodedOf<typeof consumerGroupCurrentMemberAssignmentValue>;
 export type ConsumerGroupCurrentMemberAssignmentValueInput = InputOf<typeof consumerGroupCurrentMemberAssignmentValue>;

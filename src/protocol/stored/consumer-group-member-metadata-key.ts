@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Key of the record with the client id, subscription and assignor of a consumer group member. */
 export const consumerGroupMemberMetadataKey = defineMessage({
@@ -8,6 +8,3 @@ export const consumerGroupMemberMetadataKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string(), memberId: string() },
 });
-
-export type ConsumerGroupMemberMetadataKey = DecodedOf<typeof consumerGroupMemberMetadataKey>;
-export type ConsumerGroupMemberMetadataKeyInput = InputOf<typeof consumerGroupMemberMetadataKey>;

@@ -1,4 +1,4 @@
-import { array, bytes, type DecodedOf, defineMessage, type InputOf, int32, string, struct } from '../schema/index.ts';
+import { array, bytes, defineMessage, type InputOf, int32, string, struct } from '../schema/index.ts';
 
 /** Client id, subscription and assignor of a consumer group member. */
 export const consumerGroupMemberMetadataValue = defineMessage({
@@ -29,5 +29,4 @@ export const consumerGroupMemberMetadataValue = defineMessage({
   },
 });
 
-export type ConsumerGroupMemberMetadataValue = DecodedOf<typeof consumerGroupMemberMetadataValue>;
 export type ConsumerGroupMemberMetadataValueInput = InputOf<typeof consumerGroupMemberMetadataValue>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Key of the record with the group epoch of a consumer group. */
 export const consumerGroupMetadataKey = defineMessage({
@@ -8,6 +8,3 @@ export const consumerGroupMetadataKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string() },
 });
-
-export type ConsumerGroupMetadataKey = DecodedOf<typeof consumerGroupMetadataKey>;
-export type ConsumerGroupMetadataKeyInput = InputOf<typeof consumerGroupMetadataKey>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int32, int64 } from '../schema/index.ts';
+import { defineMessage, type InputOf, int32, int64 } from '../schema/index.ts';
 
 /** The group epoch of a consumer group, and a hash of the metadata of its subscribed topics. */
 export const consumerGroupMetadataValue = defineMessage({
@@ -9,5 +9,4 @@ export const consumerGroupMetadataValue = defineMessage({
   fields: { epoch: int32(), metadataHash: int64({ tag: 0, default: 0n }) },
 });
 
-export type ConsumerGroupMetadataValue = DecodedOf<typeof consumerGroupMetadataValue>;
 export type ConsumerGroupMetadataValueInput = InputOf<typeof consumerGroupMetadataValue>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /**
  * Key of the record with the partition counts and racks of the topics to which a consumer group subscribes. Only old versions of Kafka
@@ -11,6 +11,3 @@ export const consumerGroupPartitionMetadataKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string() },
 });
-
-export type ConsumerGroupPartitionMetadataKey = DecodedOf<typeof consumerGroupPartitionMetadataKey>;
-export type ConsumerGroupPartitionMetadataKeyInput = InputOf<typeof consumerGroupPartitionMetadataKey>;

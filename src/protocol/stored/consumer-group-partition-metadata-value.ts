@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int32, string, uuid } from '../schema/index.ts';
+import { array, defineMessage, int32, string, uuid } from '../schema/index.ts';
 
 /** Partition counts and racks of the topics to which a consumer group subscribes. Only old versions of Kafka write this record. */
 export const consumerGroupPartitionMetadataValue = defineMessage({
@@ -15,6 +15,3 @@ export const consumerGroupPartitionMetadataValue = defineMessage({
     }),
   },
 });
-
-export type ConsumerGroupPartitionMetadataValue = DecodedOf<typeof consumerGroupPartitionMetadataValue>;
-export type ConsumerGroupPartitionMetadataValueInput = InputOf<typeof consumerGroupPartitionMetadataValue>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Key of the record with the topics that match a regular expression in the subscriptions of a consumer group. */
 export const consumerGroupRegularExpressionKey = defineMessage({
@@ -8,6 +8,3 @@ export const consumerGroupRegularExpressionKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string(), regularExpression: string() },
 });
-
-export type ConsumerGroupRegularExpressionKey = DecodedOf<typeof consumerGroupRegularExpressionKey>;
-export type ConsumerGroupRegularExpressionKeyInput = InputOf<typeof consumerGroupRegularExpressionKey>;

@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int64, string } from '../schema/index.ts';
+import { array, defineMessage, type InputOf, int64, string } from '../schema/index.ts';
 
 /** The topics that match a regular expression in the subscriptions of a consumer group, and when they were determined. */
 export const consumerGroupRegularExpressionValue = defineMessage({
@@ -9,5 +9,4 @@ export const consumerGroupRegularExpressionValue = defineMessage({
   fields: { topics: array(string()), version: int64(), timestamp: int64() },
 });
 
-export type ConsumerGroupRegularExpressionValue = DecodedOf<typeof consumerGroupRegularExpressionValue>;
 export type ConsumerGroupRegularExpressionValueInput = InputOf<typeof consumerGroupRegularExpressionValue>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Key of the record with the target assignment of a consumer group member. */
 export const consumerGroupTargetAssignmentMemberKey = defineMessage({
@@ -8,6 +8,3 @@ export const consumerGroupTargetAssignmentMemberKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string(), memberId: string() },
 });
-
-export type ConsumerGroupTargetAssignmentMemberKey = DecodedOf<typeof consumerGroupTargetAssignmentMemberKey>;
-export type ConsumerGroupTargetAssignmentMemberKeyInput = InputOf<typeof consumerGroupTargetAssignmentMemberKey>;

@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int32, uuid } from '../schema/index.ts';
+import { array, defineMessage, type InputOf, int32, uuid } from '../schema/index.ts';
 
 /** Target assignment of a consumer group member: the partitions that it should own after the rebalance. */
 export const consumerGroupTargetAssignmentMemberValue = defineMessage({
@@ -9,5 +9,4 @@ export const consumerGroupTargetAssignmentMemberValue = defineMessage({
   fields: { topicPartitions: array({ topicId: uuid(), partitions: array(int32()) }) },
 });
 
-export type ConsumerGroupTargetAssignmentMemberValue = DecodedOf<typeof consumerGroupTargetAssignmentMemberValue>;
 export type ConsumerGroupTargetAssignmentMemberValueInput = InputOf<typeof consumerGroupTargetAssignmentMemberValue>;

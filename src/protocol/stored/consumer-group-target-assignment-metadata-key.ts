@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Key of the record with the assignment epoch of a consumer group. */
 export const consumerGroupTargetAssignmentMetadataKey = defineMessage({
@@ -8,6 +8,3 @@ export const consumerGroupTargetAssignmentMetadataKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string() },
 });
-
-export type ConsumerGroupTargetAssignmentMetadataKey = DecodedOf<typeof consumerGroupTargetAssignmentMetadataKey>;
-export type ConsumerGroupTargetAssignmentMetadataKeyInput = InputOf<typeof consumerGroupTargetAssignmentMetadataKey>;

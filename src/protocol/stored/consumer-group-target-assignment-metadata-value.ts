@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int32, int64 } from '../schema/index.ts';
+import { defineMessage, type InputOf, int32, int64 } from '../schema/index.ts';
 
 /** Assignment epoch of a consumer group: the group epoch for which the assignor computed the current target assignment. */
 export const consumerGroupTargetAssignmentMetadataValue = defineMessage({
@@ -12,5 +12,4 @@ export const consumerGroupTargetAssignmentMetadataValue = defineMessage({
   },
 });
 
-export type ConsumerGroupTargetAssignmentMetadataValue = DecodedOf<typeof consumerGroupTargetAssignmentMetadataValue>;
 export type ConsumerGroupTargetAssignmentMetadataValueInput = InputOf<typeof consumerGroupTargetAssignmentMetadataValue>;

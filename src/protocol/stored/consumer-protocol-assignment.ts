@@ -1,4 +1,4 @@
-import { array, bytes, type DecodedOf, defineMessage, type InputOf, int32, string } from '../schema/index.ts';
+import { array, bytes, defineMessage, int32, string } from '../schema/index.ts';
 
 /** The partitions assigned to a member of a classic consumer group. The group leader sends this in its SyncGroup request. */
 export const consumerProtocolAssignment = defineMessage({
@@ -10,6 +10,3 @@ export const consumerProtocolAssignment = defineMessage({
     userData: bytes({ nullable: '0+', default: null }),
   },
 });
-
-export type ConsumerProtocolAssignment = DecodedOf<typeof consumerProtocolAssignment>;
-export type ConsumerProtocolAssignmentInput = InputOf<typeof consumerProtocolAssignment>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int16 } from '../schema/index.ts';
+import { defineMessage, int16 } from '../schema/index.ts';
 
 /** Type of a control record. The key of the record contains a version, followed by this type. */
 export const controlRecordTypeSchema = defineMessage({
@@ -7,6 +7,3 @@ export const controlRecordTypeSchema = defineMessage({
   flexible: 'none',
   fields: { type: int16() },
 });
-
-export type ControlRecordTypeSchema = DecodedOf<typeof controlRecordTypeSchema>;
-export type ControlRecordTypeSchemaInput = InputOf<typeof controlRecordTypeSchema>;

@@ -1,4 +1,4 @@
-import { bool, type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { bool, defineMessage, string } from '../schema/index.ts';
 
 /** The principal of a client. When a broker forwards a client's request to the controller, the Envelope request contains this principal. */
 export const defaultPrincipalData = defineMessage({
@@ -7,6 +7,3 @@ export const defaultPrincipalData = defineMessage({
   flexible: '0+',
   fields: { type: string(), name: string(), tokenAuthenticated: bool() },
 });
-
-export type DefaultPrincipalData = DecodedOf<typeof defaultPrincipalData>;
-export type DefaultPrincipalDataInput = InputOf<typeof defaultPrincipalData>;

@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int64, string } from '../schema/index.ts';
+import { array, defineMessage, int64, string } from '../schema/index.ts';
 
 /** Creates a delegation token, or changes its expiry time. */
 export const delegationTokenRecord = defineMessage({
@@ -16,6 +16,3 @@ export const delegationTokenRecord = defineMessage({
     tokenId: string(),
   },
 });
-
-export type DelegationTokenRecord = DecodedOf<typeof delegationTokenRecord>;
-export type DelegationTokenRecordInput = InputOf<typeof delegationTokenRecord>;

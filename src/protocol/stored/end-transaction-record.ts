@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf } from '../schema/index.ts';
+import { defineMessage } from '../schema/index.ts';
 
 /** Ends a transaction of the metadata log: its records since BeginTransactionRecord are applied (KIP-868). */
 export const endTransactionRecord = defineMessage({
@@ -8,6 +8,3 @@ export const endTransactionRecord = defineMessage({
   flexible: '0+',
   fields: {},
 });
-
-export type EndTransactionRecord = DecodedOf<typeof endTransactionRecord>;
-export type EndTransactionRecordInput = InputOf<typeof endTransactionRecord>;

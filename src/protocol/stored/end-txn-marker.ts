@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int32 } from '../schema/index.ts';
+import { defineMessage, int32 } from '../schema/index.ts';
 
 /** Value of a commit or abort marker, the control record that ends a transaction on a partition. */
 export const endTxnMarker = defineMessage({
@@ -12,6 +12,3 @@ export const endTxnMarker = defineMessage({
     coordinatorEpoch: int32(),
   },
 });
-
-export type EndTxnMarker = DecodedOf<typeof endTxnMarker>;
-export type EndTxnMarkerInput = InputOf<typeof endTxnMarker>;

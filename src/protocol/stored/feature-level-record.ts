@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int16, string } from '../schema/index.ts';
+import { defineMessage, int16, string } from '../schema/index.ts';
 
 /** Sets the finalized level of a cluster feature such as metadata.version. Level 0 disables the feature. */
 export const featureLevelRecord = defineMessage({
@@ -8,6 +8,3 @@ export const featureLevelRecord = defineMessage({
   flexible: '0+',
   fields: { name: string(), featureLevel: int16() },
 });
-
-export type FeatureLevelRecord = DecodedOf<typeof featureLevelRecord>;
-export type FeatureLevelRecordInput = InputOf<typeof featureLevelRecord>;

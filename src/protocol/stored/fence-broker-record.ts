@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int32, int64 } from '../schema/index.ts';
+import { defineMessage, int32, int64 } from '../schema/index.ts';
 
 /** Fences a broker. Only old versions of Kafka write this record. Newer versions write BrokerRegistrationChangeRecord. */
 export const fenceBrokerRecord = defineMessage({
@@ -8,6 +8,3 @@ export const fenceBrokerRecord = defineMessage({
   flexible: '0+',
   fields: { id: int32(), epoch: int64() },
 });
-
-export type FenceBrokerRecord = DecodedOf<typeof fenceBrokerRecord>;
-export type FenceBrokerRecordInput = InputOf<typeof fenceBrokerRecord>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Key of the record with the state of a classic group. */
 export const groupMetadataKey = defineMessage({
@@ -8,6 +8,3 @@ export const groupMetadataKey = defineMessage({
   flexible: 'none',
   fields: { group: string() },
 });
-
-export type GroupMetadataKey = DecodedOf<typeof groupMetadataKey>;
-export type GroupMetadataKeyInput = InputOf<typeof groupMetadataKey>;

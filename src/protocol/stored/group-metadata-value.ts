@@ -1,4 +1,4 @@
-import { array, bytes, type DecodedOf, defineMessage, type InputOf, int32, int64, string } from '../schema/index.ts';
+import { array, bytes, defineMessage, type InputOf, int32, int64, string } from '../schema/index.ts';
 
 const memberMetadata = {
   memberId: string(),
@@ -27,5 +27,4 @@ export const groupMetadataValue = defineMessage({
   },
 });
 
-export type GroupMetadataValue = DecodedOf<typeof groupMetadataValue>;
 export type GroupMetadataValueInput = InputOf<typeof groupMetadataValue>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int16 } from '../schema/index.ts';
+import { defineMessage, int16 } from '../schema/index.ts';
 
 /**
  * Control record with the finalized kraft.version. From version 1 on, voters can be added and removed, and the metadata log contains the
@@ -10,6 +10,3 @@ export const kRaftVersionRecord = defineMessage({
   flexible: '0+',
   fields: { version: int16(), kRaftVersion: int16() },
 });
-
-export type KRaftVersionRecord = DecodedOf<typeof kRaftVersionRecord>;
-export type KRaftVersionRecordInput = InputOf<typeof kRaftVersionRecord>;

@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int16, int32, uuid } from '../schema/index.ts';
+import { array, defineMessage, int16, int32, uuid } from '../schema/index.ts';
 
 const voter = { voterId: int32(), voterDirectoryId: uuid({ versions: '1+' }) };
 
@@ -15,6 +15,3 @@ export const leaderChangeMessage = defineMessage({
     grantingVoters: array(voter),
   },
 });
-
-export type LeaderChangeMessage = DecodedOf<typeof leaderChangeMessage>;
-export type LeaderChangeMessageInput = InputOf<typeof leaderChangeMessage>;

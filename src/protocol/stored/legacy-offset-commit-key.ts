@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int32, string } from '../schema/index.ts';
+import { defineMessage, int32, string } from '../schema/index.ts';
 
 /** Key of a committed offset in the oldest format. Its fields are the same as in OffsetCommitKey. */
 export const legacyOffsetCommitKey = defineMessage({
@@ -8,6 +8,3 @@ export const legacyOffsetCommitKey = defineMessage({
   flexible: 'none',
   fields: { group: string(), topic: string(), partition: int32() },
 });
-
-export type LegacyOffsetCommitKey = DecodedOf<typeof legacyOffsetCommitKey>;
-export type LegacyOffsetCommitKeyInput = InputOf<typeof legacyOffsetCommitKey>;

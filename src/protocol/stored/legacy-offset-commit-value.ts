@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int64, string } from '../schema/index.ts';
+import { defineMessage, int64, string } from '../schema/index.ts';
 
 /** A committed offset in the oldest format. OffsetCommitValue has replaced it. */
 export const legacyOffsetCommitValue = defineMessage({
@@ -8,6 +8,3 @@ export const legacyOffsetCommitValue = defineMessage({
   flexible: 'none',
   fields: { offset: int64(), metadata: string(), commitTimestamp: int64() },
 });
-
-export type LegacyOffsetCommitValue = DecodedOf<typeof legacyOffsetCommitValue>;
-export type LegacyOffsetCommitValueInput = InputOf<typeof legacyOffsetCommitValue>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf } from '../schema/index.ts';
+import { defineMessage } from '../schema/index.ts';
 
 /** A record without effect. The controller appends it regularly to the metadata log, so that followers can see that they are up to date. */
 export const noOpRecord = defineMessage({
@@ -8,6 +8,3 @@ export const noOpRecord = defineMessage({
   flexible: '0+',
   fields: {},
 });
-
-export type NoOpRecord = DecodedOf<typeof noOpRecord>;
-export type NoOpRecordInput = InputOf<typeof noOpRecord>;

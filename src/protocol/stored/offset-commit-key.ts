@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int32, string } from '../schema/index.ts';
+import { defineMessage, int32, string } from '../schema/index.ts';
 
 /** Key of the record with the committed offset of a group for one partition. */
 export const offsetCommitKey = defineMessage({
@@ -8,6 +8,3 @@ export const offsetCommitKey = defineMessage({
   flexible: 'none',
   fields: { group: string(), topic: string(), partition: int32() },
 });
-
-export type OffsetCommitKey = DecodedOf<typeof offsetCommitKey>;
-export type OffsetCommitKeyInput = InputOf<typeof offsetCommitKey>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int32, int64, string, uuid } from '../schema/index.ts';
+import { defineMessage, type InputOf, int32, int64, string, uuid } from '../schema/index.ts';
 
 /** The committed offset of a group for one partition. */
 export const offsetCommitValue = defineMessage({
@@ -17,5 +17,4 @@ export const offsetCommitValue = defineMessage({
   },
 });
 
-export type OffsetCommitValue = DecodedOf<typeof offsetCommitValue>;
 export type OffsetCommitValueInput = InputOf<typeof offsetCommitValue>;

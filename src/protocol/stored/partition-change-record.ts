@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int8, int32, uuid } from '../schema/index.ts';
+import { array, type DecodedOf, defineMessage, int8, int32, uuid } from '../schema/index.ts';
 
 /** Changes the leader, ISR or replicas of a partition. Fields with their default value change nothing. */
 export const partitionChangeRecord = defineMessage({
@@ -24,4 +24,3 @@ export const partitionChangeRecord = defineMessage({
 });
 
 export type PartitionChangeRecord = DecodedOf<typeof partitionChangeRecord>;
-export type PartitionChangeRecordInput = InputOf<typeof partitionChangeRecord>;

@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int8, int32, uuid } from '../schema/index.ts';
+import { array, type DecodedOf, defineMessage, int8, int32, uuid } from '../schema/index.ts';
 
 /** Creates a partition with its replicas, ISR and leader. */
 export const partitionRecord = defineMessage({
@@ -31,4 +31,3 @@ export const partitionRecord = defineMessage({
 });
 
 export type PartitionRecord = DecodedOf<typeof partitionRecord>;
-export type PartitionRecordInput = InputOf<typeof partitionRecord>;

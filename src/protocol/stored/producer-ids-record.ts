@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int32, int64 } from '../schema/index.ts';
+import { defineMessage, int32, int64 } from '../schema/index.ts';
 
 /** Allocates a block of producer ids to a broker, so that the controller never assigns these ids again. */
 export const producerIdsRecord = defineMessage({
@@ -13,6 +13,3 @@ export const producerIdsRecord = defineMessage({
     nextProducerId: int64(),
   },
 });
-
-export type ProducerIdsRecord = DecodedOf<typeof producerIdsRecord>;
-export type ProducerIdsRecordInput = InputOf<typeof producerIdsRecord>;

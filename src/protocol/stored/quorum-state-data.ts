@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int32, int64, string, uuid } from '../schema/index.ts';
+import { array, defineMessage, int32, int64, string, uuid } from '../schema/index.ts';
 
 /** Content of the file quorum-state: the current epoch of the metadata quorum, its leader, and the vote of this node. */
 export const quorumStateData = defineMessage({
@@ -17,6 +17,3 @@ export const quorumStateData = defineMessage({
     currentVoters: array({ voterId: int32() }, { versions: '0', nullable: '0' }),
   },
 });
-
-export type QuorumStateData = DecodedOf<typeof quorumStateData>;
-export type QuorumStateDataInput = InputOf<typeof quorumStateData>;

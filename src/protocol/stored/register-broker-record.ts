@@ -1,4 +1,4 @@
-import { array, bool, type DecodedOf, defineMessage, type InputOf, int16, int32, int64, string, uint16, uuid } from '../schema/index.ts';
+import { array, bool, defineMessage, int16, int32, int64, string, uint16, uuid } from '../schema/index.ts';
 
 /** Registers a broker with its broker epoch, endpoints, supported features and log directories. */
 export const registerBrokerRecord = defineMessage({
@@ -20,6 +20,3 @@ export const registerBrokerRecord = defineMessage({
     cordonedLogDirs: array(uuid(), { versions: '4+', nullable: '4+', tag: 1, default: null }),
   },
 });
-
-export type RegisterBrokerRecord = DecodedOf<typeof registerBrokerRecord>;
-export type RegisterBrokerRecordInput = InputOf<typeof registerBrokerRecord>;

@@ -1,4 +1,4 @@
-import { array, bool, type DecodedOf, defineMessage, type InputOf, int16, int32, string, uint16, uuid } from '../schema/index.ts';
+import { array, bool, defineMessage, int16, int32, string, uint16, uuid } from '../schema/index.ts';
 
 /** Registers a controller with its endpoints and supported features. */
 export const registerControllerRecord = defineMessage({
@@ -14,6 +14,3 @@ export const registerControllerRecord = defineMessage({
     features: array({ name: string(), minSupportedVersion: int16(), maxSupportedVersion: int16() }),
   },
 });
-
-export type RegisterControllerRecord = DecodedOf<typeof registerControllerRecord>;
-export type RegisterControllerRecordInput = InputOf<typeof registerControllerRecord>;

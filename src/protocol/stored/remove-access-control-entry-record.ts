@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, uuid } from '../schema/index.ts';
+import { defineMessage, uuid } from '../schema/index.ts';
 
 /** Deletes an ACL. */
 export const removeAccessControlEntryRecord = defineMessage({
@@ -8,6 +8,3 @@ export const removeAccessControlEntryRecord = defineMessage({
   flexible: '0+',
   fields: { id: uuid() },
 });
-
-export type RemoveAccessControlEntryRecord = DecodedOf<typeof removeAccessControlEntryRecord>;
-export type RemoveAccessControlEntryRecordInput = InputOf<typeof removeAccessControlEntryRecord>;

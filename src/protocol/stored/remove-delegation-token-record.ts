@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Deletes a delegation token. */
 export const removeDelegationTokenRecord = defineMessage({
@@ -8,6 +8,3 @@ export const removeDelegationTokenRecord = defineMessage({
   flexible: '0+',
   fields: { tokenId: string() },
 });
-
-export type RemoveDelegationTokenRecord = DecodedOf<typeof removeDelegationTokenRecord>;
-export type RemoveDelegationTokenRecordInput = InputOf<typeof removeDelegationTokenRecord>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, uuid } from '../schema/index.ts';
+import { defineMessage, uuid } from '../schema/index.ts';
 
 /** Deletes a topic and all its partitions. */
 export const removeTopicRecord = defineMessage({
@@ -8,6 +8,3 @@ export const removeTopicRecord = defineMessage({
   flexible: '0+',
   fields: { topicId: uuid() },
 });
-
-export type RemoveTopicRecord = DecodedOf<typeof removeTopicRecord>;
-export type RemoveTopicRecordInput = InputOf<typeof removeTopicRecord>;

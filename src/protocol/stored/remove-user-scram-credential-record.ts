@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int8, string } from '../schema/index.ts';
+import { defineMessage, int8, string } from '../schema/index.ts';
 
 /** Deletes a SCRAM credential of a user. */
 export const removeUserScramCredentialRecord = defineMessage({
@@ -8,6 +8,3 @@ export const removeUserScramCredentialRecord = defineMessage({
   flexible: '0+',
   fields: { name: string(), mechanism: int8() },
 });
-
-export type RemoveUserScramCredentialRecord = DecodedOf<typeof removeUserScramCredentialRecord>;
-export type RemoveUserScramCredentialRecordInput = InputOf<typeof removeUserScramCredentialRecord>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Key of the record with the current assignment of a share group member. */
 export const shareGroupCurrentMemberAssignmentKey = defineMessage({
@@ -8,6 +8,3 @@ export const shareGroupCurrentMemberAssignmentKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string(), memberId: string() },
 });
-
-export type ShareGroupCurrentMemberAssignmentKey = DecodedOf<typeof shareGroupCurrentMemberAssignmentKey>;
-export type ShareGroupCurrentMemberAssignmentKeyInput = InputOf<typeof shareGroupCurrentMemberAssignmentKey>;

@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int8, int32, uuid } from '../schema/index.ts';
+import { array, type DecodedOf, defineMessage, int8, int32, uuid } from '../schema/index.ts';
 
 const topicPartitions = { topicId: uuid(), partitions: array(int32()) };
 
@@ -17,4 +17,3 @@ export const shareGroupCurrentMemberAssignmentValue = defineMessage({
 });
 
 export type ShareGroupCurrentMemberAssignmentValue = DecodedOf<typeof shareGroupCurrentMemberAssignmentValue>;
-export type ShareGroupCurrentMemberAssignmentValueInput = InputOf<typeof shareGroupCurrentMemberAssignmentValue>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Key of the record with the client id and subscription of a share group member. */
 export const shareGroupMemberMetadataKey = defineMessage({
@@ -8,6 +8,3 @@ export const shareGroupMemberMetadataKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string(), memberId: string() },
 });
-
-export type ShareGroupMemberMetadataKey = DecodedOf<typeof shareGroupMemberMetadataKey>;
-export type ShareGroupMemberMetadataKeyInput = InputOf<typeof shareGroupMemberMetadataKey>;

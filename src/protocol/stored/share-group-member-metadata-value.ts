@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { array, type DecodedOf, defineMessage, string } from '../schema/index.ts';
 
 /** Client id, host, rack and subscription of a share group member. */
 export const shareGroupMemberMetadataValue = defineMessage({
@@ -15,4 +15,3 @@ export const shareGroupMemberMetadataValue = defineMessage({
 });
 
 export type ShareGroupMemberMetadataValue = DecodedOf<typeof shareGroupMemberMetadataValue>;
-export type ShareGroupMemberMetadataValueInput = InputOf<typeof shareGroupMemberMetadataValue>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Key of the record with the group epoch of a share group. */
 export const shareGroupMetadataKey = defineMessage({
@@ -8,6 +8,3 @@ export const shareGroupMetadataKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string() },
 });
-
-export type ShareGroupMetadataKey = DecodedOf<typeof shareGroupMetadataKey>;
-export type ShareGroupMetadataKeyInput = InputOf<typeof shareGroupMetadataKey>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int32, int64 } from '../schema/index.ts';
+import { type DecodedOf, defineMessage, int32, int64 } from '../schema/index.ts';
 
 /** The group epoch of a share group, and a hash of the metadata of its subscribed topics. */
 export const shareGroupMetadataValue = defineMessage({
@@ -10,4 +10,3 @@ export const shareGroupMetadataValue = defineMessage({
 });
 
 export type ShareGroupMetadataValue = DecodedOf<typeof shareGroupMetadataValue>;
-export type ShareGroupMetadataValueInput = InputOf<typeof shareGroupMetadataValue>;

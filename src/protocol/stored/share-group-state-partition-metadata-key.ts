@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Key of the record that lists the partitions whose state the share coordinator stores for a share group. */
 export const shareGroupStatePartitionMetadataKey = defineMessage({
@@ -8,6 +8,3 @@ export const shareGroupStatePartitionMetadataKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string() },
 });
-
-export type ShareGroupStatePartitionMetadataKey = DecodedOf<typeof shareGroupStatePartitionMetadataKey>;
-export type ShareGroupStatePartitionMetadataKeyInput = InputOf<typeof shareGroupStatePartitionMetadataKey>;

@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int32, string, uuid } from '../schema/index.ts';
+import { array, type DecodedOf, defineMessage, int32, string, uuid } from '../schema/index.ts';
 
 const topicPartitionsInfo = { topicId: uuid(), topicName: string(), partitions: array(int32()) };
 
@@ -18,4 +18,3 @@ export const shareGroupStatePartitionMetadataValue = defineMessage({
 });
 
 export type ShareGroupStatePartitionMetadataValue = DecodedOf<typeof shareGroupStatePartitionMetadataValue>;
-export type ShareGroupStatePartitionMetadataValueInput = InputOf<typeof shareGroupStatePartitionMetadataValue>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Key of the record with the target assignment of a share group member. */
 export const shareGroupTargetAssignmentMemberKey = defineMessage({
@@ -8,6 +8,3 @@ export const shareGroupTargetAssignmentMemberKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string(), memberId: string() },
 });
-
-export type ShareGroupTargetAssignmentMemberKey = DecodedOf<typeof shareGroupTargetAssignmentMemberKey>;
-export type ShareGroupTargetAssignmentMemberKeyInput = InputOf<typeof shareGroupTargetAssignmentMemberKey>;

@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int32, uuid } from '../schema/index.ts';
+import { array, type DecodedOf, defineMessage, int32, uuid } from '../schema/index.ts';
 
 /** Target assignment of a share group member: the partitions that it should have after the rebalance. */
 export const shareGroupTargetAssignmentMemberValue = defineMessage({
@@ -10,4 +10,3 @@ export const shareGroupTargetAssignmentMemberValue = defineMessage({
 });
 
 export type ShareGroupTargetAssignmentMemberValue = DecodedOf<typeof shareGroupTargetAssignmentMemberValue>;
-export type ShareGroupTargetAssignmentMemberValueInput = InputOf<typeof shareGroupTargetAssignmentMemberValue>;

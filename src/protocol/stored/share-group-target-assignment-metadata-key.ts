@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Key of the record with the assignment epoch of a share group. */
 export const shareGroupTargetAssignmentMetadataKey = defineMessage({
@@ -8,6 +8,3 @@ export const shareGroupTargetAssignmentMetadataKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string() },
 });
-
-export type ShareGroupTargetAssignmentMetadataKey = DecodedOf<typeof shareGroupTargetAssignmentMetadataKey>;
-export type ShareGroupTargetAssignmentMetadataKeyInput = InputOf<typeof shareGroupTargetAssignmentMetadataKey>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int32, int64 } from '../schema/index.ts';
+import { type DecodedOf, defineMessage, int32, int64 } from '../schema/index.ts';
 
 /** Assignment epoch of a share group: the group epoch for which the assignor computed the current target assignment. */
 export const shareGroupTargetAssignmentMetadataValue = defineMessage({
@@ -13,4 +13,3 @@ export const shareGroupTargetAssignmentMetadataValue = defineMessage({
 });
 
 export type ShareGroupTargetAssignmentMetadataValue = DecodedOf<typeof shareGroupTargetAssignmentMetadataValue>;
-export type ShareGroupTargetAssignmentMetadataValueInput = InputOf<typeof shareGroupTargetAssignmentMetadataValue>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int32, string, uuid } from '../schema/index.ts';
+import { defineMessage, int32, string, uuid } from '../schema/index.ts';
 
 /** Key of the record with a complete snapshot of a share partition's state. */
 export const shareSnapshotKey = defineMessage({
@@ -8,6 +8,3 @@ export const shareSnapshotKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string(), topicId: uuid(), partition: int32() },
 });
-
-export type ShareSnapshotKey = DecodedOf<typeof shareSnapshotKey>;
-export type ShareSnapshotKeyInput = InputOf<typeof shareSnapshotKey>;

@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int8, int16, int32, int64 } from '../schema/index.ts';
+import { array, defineMessage, type InputOf, int8, int16, int32, int64 } from '../schema/index.ts';
 
 /**
  * Complete state of a share partition: its start offset, and the delivery state of later records. ShareUpdate records contain the changes
@@ -26,5 +26,4 @@ export const shareSnapshotValue = defineMessage({
   },
 });
 
-export type ShareSnapshotValue = DecodedOf<typeof shareSnapshotValue>;
 export type ShareSnapshotValueInput = InputOf<typeof shareSnapshotValue>;

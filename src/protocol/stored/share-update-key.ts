@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int32, string, uuid } from '../schema/index.ts';
+import { defineMessage, int32, string, uuid } from '../schema/index.ts';
 
 /** Key of a record with changes to a share partition's state. */
 export const shareUpdateKey = defineMessage({
@@ -8,6 +8,3 @@ export const shareUpdateKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string(), topicId: uuid(), partition: int32() },
 });
-
-export type ShareUpdateKey = DecodedOf<typeof shareUpdateKey>;
-export type ShareUpdateKeyInput = InputOf<typeof shareUpdateKey>;

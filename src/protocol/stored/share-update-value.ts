@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int8, int16, int32, int64 } from '../schema/index.ts';
+import { array, defineMessage, type InputOf, int8, int16, int32, int64 } from '../schema/index.ts';
 
 /** Changes to a share partition's state since its last snapshot. */
 export const shareUpdateValue = defineMessage({
@@ -20,5 +20,4 @@ export const shareUpdateValue = defineMessage({
   },
 });
 
-export type ShareUpdateValue = DecodedOf<typeof shareUpdateValue>;
 export type ShareUpdateValueInput = InputOf<typeof shareUpdateValue>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int16 } from '../schema/index.ts';
+import { defineMessage, int16 } from '../schema/index.ts';
 
 /** Last record of a snapshot of the metadata log. Without it, the snapshot is incomplete. */
 export const snapshotFooterRecord = defineMessage({
@@ -7,6 +7,3 @@ export const snapshotFooterRecord = defineMessage({
   flexible: '0+',
   fields: { version: int16() },
 });
-
-export type SnapshotFooterRecord = DecodedOf<typeof snapshotFooterRecord>;
-export type SnapshotFooterRecordInput = InputOf<typeof snapshotFooterRecord>;

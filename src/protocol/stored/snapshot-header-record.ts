@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int16, int64 } from '../schema/index.ts';
+import { defineMessage, int16, int64 } from '../schema/index.ts';
 
 /** First record of a snapshot of the metadata log. */
 export const snapshotHeaderRecord = defineMessage({
@@ -11,6 +11,3 @@ export const snapshotHeaderRecord = defineMessage({
     lastContainedLogTimestamp: int64(),
   },
 });
-
-export type SnapshotHeaderRecord = DecodedOf<typeof snapshotHeaderRecord>;
-export type SnapshotHeaderRecordInput = InputOf<typeof snapshotHeaderRecord>;

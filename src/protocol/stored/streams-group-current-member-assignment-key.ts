@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Key of the record with the current tasks of a streams group member. */
 export const streamsGroupCurrentMemberAssignmentKey = defineMessage({
@@ -8,6 +8,3 @@ export const streamsGroupCurrentMemberAssignmentKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string(), memberId: string() },
 });
-
-export type StreamsGroupCurrentMemberAssignmentKey = DecodedOf<typeof streamsGroupCurrentMemberAssignmentKey>;
-export type StreamsGroupCurrentMemberAssignmentKeyInput = InputOf<typeof streamsGroupCurrentMemberAssignmentKey>;

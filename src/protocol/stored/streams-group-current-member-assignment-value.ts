@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int8, int32, string } from '../schema/index.ts';
+import { array, type DecodedOf, defineMessage, int8, int32, string } from '../schema/index.ts';
 
 const taskIds = {
   subtopologyId: string(),
@@ -26,4 +26,3 @@ export const streamsGroupCurrentMemberAssignmentValue = defineMessage({
 });
 
 export type StreamsGroupCurrentMemberAssignmentValue = DecodedOf<typeof streamsGroupCurrentMemberAssignmentValue>;
-export type StreamsGroupCurrentMemberAssignmentValueInput = InputOf<typeof streamsGroupCurrentMemberAssignmentValue>;

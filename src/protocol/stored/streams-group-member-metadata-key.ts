@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Key of the record with the client id, process id and endpoint of a streams group member. */
 export const streamsGroupMemberMetadataKey = defineMessage({
@@ -8,6 +8,3 @@ export const streamsGroupMemberMetadataKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string(), memberId: string() },
 });
-
-export type StreamsGroupMemberMetadataKey = DecodedOf<typeof streamsGroupMemberMetadataKey>;
-export type StreamsGroupMemberMetadataKeyInput = InputOf<typeof streamsGroupMemberMetadataKey>;

@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int32, string, struct, uint16 } from '../schema/index.ts';
+import { array, type DecodedOf, defineMessage, int32, string, struct, uint16 } from '../schema/index.ts';
 
 const endpoint = { host: string(), port: uint16() };
 
@@ -24,4 +24,3 @@ export const streamsGroupMemberMetadataValue = defineMessage({
 });
 
 export type StreamsGroupMemberMetadataValue = DecodedOf<typeof streamsGroupMemberMetadataValue>;
-export type StreamsGroupMemberMetadataValueInput = InputOf<typeof streamsGroupMemberMetadataValue>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Key of the record with the group epoch of a streams group. */
 export const streamsGroupMetadataKey = defineMessage({
@@ -8,6 +8,3 @@ export const streamsGroupMetadataKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string() },
 });
-
-export type StreamsGroupMetadataKey = DecodedOf<typeof streamsGroupMetadataKey>;
-export type StreamsGroupMetadataKeyInput = InputOf<typeof streamsGroupMetadataKey>;

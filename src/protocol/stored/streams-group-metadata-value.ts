@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int32, int64, string } from '../schema/index.ts';
+import { array, defineMessage, type InputOf, int32, int64, string } from '../schema/index.ts';
 
 const lastAssignmentConfig = { key: string(), value: string() };
 
@@ -18,5 +18,4 @@ export const streamsGroupMetadataValue = defineMessage({
   },
 });
 
-export type StreamsGroupMetadataValue = DecodedOf<typeof streamsGroupMetadataValue>;
 export type StreamsGroupMetadataValueInput = InputOf<typeof streamsGroupMetadataValue>;

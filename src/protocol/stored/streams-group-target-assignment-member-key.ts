@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Key of the record with the target assignment of a streams group member. */
 export const streamsGroupTargetAssignmentMemberKey = defineMessage({
@@ -8,6 +8,3 @@ export const streamsGroupTargetAssignmentMemberKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string(), memberId: string() },
 });
-
-export type StreamsGroupTargetAssignmentMemberKey = DecodedOf<typeof streamsGroupTargetAssignmentMemberKey>;
-export type StreamsGroupTargetAssignmentMemberKeyInput = InputOf<typeof streamsGroupTargetAssignmentMemberKey>;

@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int32, string } from '../schema/index.ts';
+import { array, type DecodedOf, defineMessage, int32, string } from '../schema/index.ts';
 
 const taskIds = { subtopologyId: string(), partitions: array(int32()) };
 
@@ -16,4 +16,3 @@ export const streamsGroupTargetAssignmentMemberValue = defineMessage({
 });
 
 export type StreamsGroupTargetAssignmentMemberValue = DecodedOf<typeof streamsGroupTargetAssignmentMemberValue>;
-export type StreamsGroupTargetAssignmentMemberValueInput = InputOf<typeof streamsGroupTargetAssignmentMemberValue>;

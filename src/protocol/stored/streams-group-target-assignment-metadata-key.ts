@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Key of the record with the assignment epoch of a streams group. */
 export const streamsGroupTargetAssignmentMetadataKey = defineMessage({
@@ -8,6 +8,3 @@ export const streamsGroupTargetAssignmentMetadataKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string() },
 });
-
-export type StreamsGroupTargetAssignmentMetadataKey = DecodedOf<typeof streamsGroupTargetAssignmentMetadataKey>;
-export type StreamsGroupTargetAssignmentMetadataKeyInput = InputOf<typeof streamsGroupTargetAssignmentMetadataKey>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int32, int64 } from '../schema/index.ts';
+import { type DecodedOf, defineMessage, int32, int64 } from '../schema/index.ts';
 
 /** Assignment epoch of a streams group: the group epoch for which the assignor computed the current target assignment. */
 export const streamsGroupTargetAssignmentMetadataValue = defineMessage({
@@ -13,4 +13,3 @@ export const streamsGroupTargetAssignmentMetadataValue = defineMessage({
 });
 
 export type StreamsGroupTargetAssignmentMetadataValue = DecodedOf<typeof streamsGroupTargetAssignmentMetadataValue>;
-export type StreamsGroupTargetAssignmentMetadataValueInput = InputOf<typeof streamsGroupTargetAssignmentMetadataValue>;

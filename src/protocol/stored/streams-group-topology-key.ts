@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Key of the record with the topology of a streams group. */
 export const streamsGroupTopologyKey = defineMessage({
@@ -8,6 +8,3 @@ export const streamsGroupTopologyKey = defineMessage({
   flexible: 'none',
   fields: { groupId: string() },
 });
-
-export type StreamsGroupTopologyKey = DecodedOf<typeof streamsGroupTopologyKey>;
-export type StreamsGroupTopologyKeyInput = InputOf<typeof streamsGroupTopologyKey>;

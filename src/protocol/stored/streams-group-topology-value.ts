@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int16, int32, string } from '../schema/index.ts';
+import { array, type DecodedOf, defineMessage, int16, int32, string } from '../schema/index.ts';
 
 const topicConfig = { key: string(), value: string() };
 
@@ -34,4 +34,3 @@ export const streamsGroupTopologyValue = defineMessage({
 });
 
 export type StreamsGroupTopologyValue = DecodedOf<typeof streamsGroupTopologyValue>;
-export type StreamsGroupTopologyValueInput = InputOf<typeof streamsGroupTopologyValue>;

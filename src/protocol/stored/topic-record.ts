@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string, uuid } from '../schema/index.ts';
+import { defineMessage, string, uuid } from '../schema/index.ts';
 
 /** Creates a topic. PartitionRecord creates each of its partitions. */
 export const topicRecord = defineMessage({
@@ -8,6 +8,3 @@ export const topicRecord = defineMessage({
   flexible: '0+',
   fields: { name: string(), topicId: uuid() },
 });
-
-export type TopicRecord = DecodedOf<typeof topicRecord>;
-export type TopicRecordInput = InputOf<typeof topicRecord>;

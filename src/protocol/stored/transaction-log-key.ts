@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, string } from '../schema/index.ts';
+import { defineMessage, string } from '../schema/index.ts';
 
 /** Key of the record with the state of a transactional id, in the topic __transaction_state. */
 export const transactionLogKey = defineMessage({
@@ -8,6 +8,3 @@ export const transactionLogKey = defineMessage({
   flexible: 'none',
   fields: { transactionalId: string() },
 });
-
-export type TransactionLogKey = DecodedOf<typeof transactionLogKey>;
-export type TransactionLogKeyInput = InputOf<typeof transactionLogKey>;

@@ -1,4 +1,4 @@
-import { array, type DecodedOf, defineMessage, type InputOf, int8, int16, int32, int64, string } from '../schema/index.ts';
+import { array, defineMessage, type InputOf, int8, int16, int32, int64, string } from '../schema/index.ts';
 
 /** State of a transactional id: its producer id and epoch, the state of its transaction, and the partitions in the transaction. */
 export const transactionLogValue = defineMessage({
@@ -25,5 +25,4 @@ export const transactionLogValue = defineMessage({
   },
 });
 
-export type TransactionLogValue = DecodedOf<typeof transactionLogValue>;
 export type TransactionLogValueInput = InputOf<typeof transactionLogValue>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int32, int64 } from '../schema/index.ts';
+import { defineMessage, int32, int64 } from '../schema/index.ts';
 
 /** Unfences a broker. Only old versions of Kafka write this record. Newer versions write BrokerRegistrationChangeRecord. */
 export const unfenceBrokerRecord = defineMessage({
@@ -8,6 +8,3 @@ export const unfenceBrokerRecord = defineMessage({
   flexible: '0+',
   fields: { id: int32(), epoch: int64() },
 });
-
-export type UnfenceBrokerRecord = DecodedOf<typeof unfenceBrokerRecord>;
-export type UnfenceBrokerRecordInput = InputOf<typeof unfenceBrokerRecord>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int32, int64 } from '../schema/index.ts';
+import { defineMessage, int32, int64 } from '../schema/index.ts';
 
 /** Removes the registration of a broker. */
 export const unregisterBrokerRecord = defineMessage({
@@ -8,6 +8,3 @@ export const unregisterBrokerRecord = defineMessage({
   flexible: '0+',
   fields: { brokerId: int32(), brokerEpoch: int64() },
 });
-
-export type UnregisterBrokerRecord = DecodedOf<typeof unregisterBrokerRecord>;
-export type UnregisterBrokerRecordInput = InputOf<typeof unregisterBrokerRecord>;

@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int32 } from '../schema/index.ts';
+import { defineMessage, int32 } from '../schema/index.ts';
 
 /** Removes the registration of a controller. */
 export const unregisterControllerRecord = defineMessage({
@@ -8,6 +8,3 @@ export const unregisterControllerRecord = defineMessage({
   flexible: '0+',
   fields: { controllerId: int32() },
 });
-
-export type UnregisterControllerRecord = DecodedOf<typeof unregisterControllerRecord>;
-export type UnregisterControllerRecordInput = InputOf<typeof unregisterControllerRecord>;

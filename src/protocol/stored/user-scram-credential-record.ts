@@ -1,4 +1,4 @@
-import { bytes, type DecodedOf, defineMessage, type InputOf, int8, int32, string } from '../schema/index.ts';
+import { bytes, type DecodedOf, defineMessage, int8, int32, string } from '../schema/index.ts';
 
 /** Creates or changes a SCRAM credential of a user. */
 export const userScramCredentialRecord = defineMessage({
@@ -17,4 +17,3 @@ export const userScramCredentialRecord = defineMessage({
 });
 
 export type UserScramCredentialRecord = DecodedOf<typeof userScramCredentialRecord>;
-export type UserScramCredentialRecordInput = InputOf<typeof userScramCredentialRecord>;

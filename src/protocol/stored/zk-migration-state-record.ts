@@ -1,4 +1,4 @@
-import { type DecodedOf, defineMessage, type InputOf, int8 } from '../schema/index.ts';
+import { defineMessage, int8 } from '../schema/index.ts';
 
 /** State of a migration from ZooKeeper to KRaft. This record is defined only so that old metadata logs can be read. */
 export const zkMigrationStateRecord = defineMessage({
@@ -8,6 +8,3 @@ export const zkMigrationStateRecord = defineMessage({
   flexible: '0+',
   fields: { zkMigrationState: int8() },
 });
-
-export type ZkMigrationStateRecord = DecodedOf<typeof zkMigrationStateRecord>;
-export type ZkMigrationStateRecordInput = InputOf<typeof zkMigrationStateRecord>;

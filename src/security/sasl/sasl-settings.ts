@@ -3,7 +3,7 @@ import { parseJaasConfig } from './jaas-config.ts';
 
 /** The SASL mechanisms of logins. Brokers wrap their login in the mechanism KAFKA-LITE-BROKER. */
 export type SaslMechanism = 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'OAUTHBEARER';
-export const saslMechanisms: readonly SaslMechanism[] = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'];
+const saslMechanisms: readonly SaslMechanism[] = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'];
 
 const unsecuredHandlerPattern = /(^|\.)OAuthBearerUnsecuredValidatorCallbackHandler$/;
 

@@ -2,7 +2,7 @@ import { createHash, createHmac } from 'node:crypto';
 import { type ScramCredential, type ScramCredentialsImage, type ScramMechanism, scramHashes } from '#metadata';
 import { createScramCredential, saltPassword } from '../scram.ts';
 
-export const exampleSalt = Buffer.from('W22ZaJ0SNY7soEsUEjb6gQ==', 'base64');
+const exampleSalt = Buffer.from('W22ZaJ0SNY7soEsUEjb6gQ==', 'base64');
 
 /** Creates the SCRAM credentials of users, by user name and password. */
 export async function scramUsers(

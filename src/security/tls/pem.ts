@@ -17,8 +17,3 @@ export function normalizePem(text: string): string {
 export function toPem(label: string, base64: string): string {
   return `-----BEGIN ${label}-----\n${base64.replace(/.{64}(?=.)/g, '$&\n')}\n-----END ${label}-----`;
 }
-
-/** Returns the certificates in PEM text, each as PEM. */
-export function certificatesIn(pem: string): string[] {
-  return [...pem.matchAll(pemBlock)].filter(([, label]) => label!.endsWith('CERTIFICATE')).map(([block]) => block);
-}

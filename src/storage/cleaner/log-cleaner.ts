@@ -8,7 +8,7 @@ import { type DirtySection, findDirtySection } from './dirty-section.ts';
 
 export type { CleanerSettings } from './cleaning.ts';
 
-export const defaultCleanerSettings: CleanerSettings = {
+const defaultCleanerSettings: CleanerSettings = {
   isEnabled: true,
   backoffMs: 15_000,
   dedupeBufferBytes: 128 * 1024 * 1024,

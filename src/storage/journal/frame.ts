@@ -17,7 +17,7 @@ const partitionAt = 16;
 const recordsLengthAt = 20;
 const fromAt = 24;
 const toAt = 32;
-export const entryHeaderBytes = 40;
+const entryHeaderBytes = 40;
 
 /** Number of bytes at the start of a record batch that are not covered by its own CRC, including this CRC. */
 const batchPrefixBytes = 21;

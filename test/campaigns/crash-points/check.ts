@@ -9,7 +9,7 @@ export const directoryPath = '/data';
 /** Size of the journal files. They have space for only a few frames, so that the journal often changes its file. */
 export const journalFileBytes = 24 * 1024;
 
-export const config: LogConfig = {
+const config: LogConfig = {
   ...defaultLogConfig,
   segmentBytes: 1500,
   indexIntervalBytes: 300,
@@ -17,7 +17,7 @@ export const config: LogConfig = {
   retentionBytes: 5000,
   fileDeleteDelayMs: 200,
 };
-export const configs = new Map<string, LogConfig>([
+const configs = new Map<string, LogConfig>([
   ['page-cache', { ...config, flush: 'os' }],
   ['table', { ...config, cleanupPolicy: ['compact'], minCleanableDirtyRatio: 0, deleteRetentionMs: 20 }],
 ]);
@@ -30,7 +30,7 @@ export interface RecoveredLogContent {
   batches: RecordBatch[];
 }
 
-export function openDirectoryOn(disk: SimulatedDisk): Promise<LogDirectory> {
+function openDirectoryOn(disk: SimulatedDisk): Promise<LogDirectory> {
   const platform = { disk, clock: new ManualClock(), random: new SeededRandom('check'), log: silentLogger };
   return LogDirectory.open({ platform, path: directoryPath, configFor, journalFileBytes, tailCacheBytes: 1024 * 1024 });
 }

@@ -250,7 +250,7 @@ export class Expectations {
 }
 
 /** Returns the end offset of a log that contains the first `count` batches of a history. */
-export function endOffsetOf({ startOffset, batches }: LogHistory, count: number): bigint {
+function endOffsetOf({ startOffset, batches }: LogHistory, count: number): bigint {
   const last = batches[count - 1];
   return last ? last.lastOffset + 1n : startOffset;
 }

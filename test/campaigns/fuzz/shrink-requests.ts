@@ -54,7 +54,7 @@ async function removeRequests(requests: readonly FuzzRequest[], reproduce: Repro
  * Generates smaller copies of a value. Each copy lacks one field or element, or has half of the repetitions. The smallest copies come
  * first.
  */
-export function* smallerValues(value: Value): Generator<Value> {
+function* smallerValues(value: Value): Generator<Value> {
   if (value === null || typeof value !== 'object') return;
   if (Array.isArray(value)) {
     for (let at = 0; at < value.length; at++) yield value.toSpliced(at, 1);

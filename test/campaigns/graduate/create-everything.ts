@@ -97,7 +97,7 @@ export async function createOneOfEverything(cluster: Cluster, name: string, { ha
 }
 
 /** Creates a topic, and waits until its partitions have leaders. Apache Kafka responds earlier. */
-export async function createUsableTopic(cluster: Cluster, topic: Parameters<typeof createTopic>[1]): Promise<KnownTopic> {
+async function createUsableTopic(cluster: Cluster, topic: Parameters<typeof createTopic>[1]): Promise<KnownTopic> {
   await createTopic(cluster, topic);
   for (;;) {
     const created = (await readMetadata(cluster, [topic.name])).topics.get(topic.name);

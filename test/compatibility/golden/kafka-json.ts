@@ -4,7 +4,7 @@ type Field = Message['fields'][string];
 type Json = null | boolean | string | JsonNumber | Json[] | { [name: string]: Json };
 
 /** A JSON number, stored as text because a JavaScript number cannot represent every int64. */
-export class JsonNumber {
+class JsonNumber {
   readonly text: string;
 
   constructor(text: string) {

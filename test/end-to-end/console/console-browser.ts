@@ -5,8 +5,6 @@ import { type Browser, type BrowserContextOptions, chromium, type Page } from 'p
 const chromiumPath = process.env['CHROMIUM'] ?? '/usr/bin/chromium';
 /** The browser must not connect to anything but the brokers. */
 const chromiumArguments = ['--disable-quic', '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost'];
-/** A task of the page that takes longer delays clicks and key presses noticeably. */
-export const longestTaskMs = 50;
 
 export const hasChromium = existsSync(chromiumPath);
 

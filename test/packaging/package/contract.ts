@@ -20,7 +20,7 @@ export function expectedResponses(port: number): Record<string, HttpResponse> {
 }
 
 /** Placeholder for the text of an error message, which may change. */
-export const anyErrorBody = '(a sentence)';
+const anyErrorBody = '(a sentence)';
 
 /**
  * Runs the documented examples: starts three brokers with `up`, sends HTTP requests to them in turn, and runs both interactive clients.

@@ -37,7 +37,7 @@ export function TopicFacts({ topic, data, version }: TopicFactsProps): JSX.Eleme
 }
 
 /** Says in words which records the brokers delete. */
-export function describeRetention(values: Readonly<Record<string, string>>): string {
+function describeRetention(values: Readonly<Record<string, string>>): string {
   const policy = values['cleanup.policy'] ?? '';
   const limits = [
     { name: 'retention.ms', text: 'for ' },

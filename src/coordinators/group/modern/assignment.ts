@@ -48,7 +48,7 @@ export function toTopicPartitions(assignment: Assignment): { topicId: string; pa
     .sort((a, b) => (a.topicId < b.topicId ? -1 : 1));
 }
 
-export function partitionsOf(assignment: Assignment, topicId: string): ReadonlySet<number> {
+function partitionsOf(assignment: Assignment, topicId: string): ReadonlySet<number> {
   return assignment.get(topicId) ?? none;
 }
 

@@ -95,7 +95,7 @@ export function startRandomReader(name: string, context: ClientContext): Running
 }
 
 /** Rethrows an error, except for errors that the faults of the chaos test can cause. */
-export function rethrowUnexpected(error: unknown): void {
+function rethrowUnexpected(error: unknown): void {
   if (error instanceof NetworkError) return;
   if (error instanceof KafkaError && error.errorName !== 'CORRUPT_MESSAGE') return;
   throw error;

@@ -8,7 +8,7 @@ import { CopierProcess, KeyWriterProcess } from '../transactions/copier.ts';
 import { transactionalPrograms } from '../transactions/programs.ts';
 import { type TopicFaults, TopicReader } from './topic-reader.ts';
 
-export const partitions = 6;
+const partitions = 6;
 const maxMembersPerGroup = 3;
 /**
  * The transaction timeout of the group members. The open transaction of a killed member blocks read_committed consumers for this long,

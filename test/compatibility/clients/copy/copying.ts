@@ -7,7 +7,7 @@ import { Kafka, logLevel } from 'kafkajs';
 import { mainFile } from '#cli/testing.ts';
 import { KafkaClient } from '../../../support/kafka-client.ts';
 
-export const partitions = 6;
+const partitions = 6;
 const recordsAtOnce = 5_000;
 /** The timestamp of the first record. It is recent, so that retention does not delete the records. */
 const firstTimestamp = Date.now() - 3_600_000;

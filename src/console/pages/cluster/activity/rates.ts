@@ -11,9 +11,6 @@ export interface BrokerRates {
   readonly cpu: number;
 }
 
-/** Number of requests of clients in each latency bucket. */
-export type Latencies = ReadonlyMap<string, readonly number[]>;
-
 /** Requests that only brokers send. */
 const brokerApis: ReadonlySet<string> = new Set([
   'AllocateProducerIds',

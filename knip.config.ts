@@ -1,0 +1,29 @@
+import type { KnipConfig } from 'knip';
+import { benchmarks } from './benchmarks/benchmarks.ts';
+import { campaigns } from './test/campaigns/campaigns.ts';
+
+export default {
+  project: ['{src,simulator,test,benchmarks,packaging}/**/*.{ts,tsx}'],
+  // Files that run although nothing imports them. Knip finds the programs of the npm scripts itself.
+  entry: [
+    '**/*.test.ts',
+    // The package.
+    'src/{index,http/client/index,embed/{jest,jest-cluster,jest-teardown,node-test,vitest}}.ts',
+    'src/console/main.tsx',
+    'packaging/{announce-release,load-program}.ts',
+    // Programs that developers run.
+    ...[...Object.values(campaigns), ...Object.values(benchmarks)].flatMap(({ command: [file] }) => (file.endsWith('.ts') ? [file] : [])),
+    'test/compatibility/golden/our-batches.ts',
+    // Programs that tests and benchmarks start.
+    'benchmarks/{bare-event-server,embedded-process}.ts',
+    'test/campaigns/chaos/dial-through-links.ts',
+    'test/campaigns/fuzz/event-loop-monitor.ts',
+    'test/compatibility/clients/node/{kafkajs,platformatic}-*.ts',
+  ],
+  // The types in the signature of an exported function may be exported too.
+  ignoreExportsUsedInFile: { interface: true, type: true },
+  // Programs of the operating system, not of npm packages.
+  exclude: ['binaries'],
+  // The conformance suite has its own package.json.
+  ignoreIssues: { 'test/compatibility/durable-streams/suite.test.js': ['unlisted'] },
+} satisfies KnipConfig;
