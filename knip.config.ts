@@ -19,6 +19,7 @@ export default {
     'test/campaigns/chaos/dial-through-links.ts',
     'test/campaigns/fuzz/event-loop-monitor.ts',
     'test/compatibility/clients/node/{kafkajs,platformatic}-*.ts',
+    'test/compatibility/clients/versions/programs/*.ts',
   ],
   // The types in the signature of an exported function may be exported too.
   ignoreExportsUsedInFile: { interface: true, type: true },

@@ -7,6 +7,7 @@ import { createCollectors, type MetricDefinition, type MetricSource, scrapeMetri
 import { performancePages } from '../benchmarks/report/pages.ts';
 import { httpClient } from '../packaging/http-client.ts';
 import { pictures } from '../packaging/pictures.ts';
+import { clientsPage } from './compatibility/clients/versions/table.ts';
 import { acceptedDifferences } from './compatibility/differential/accepted.ts';
 import { accessByApi, accessByRoute, type Grant, type RequiredAccess } from './end-to-end/security/access-table.ts';
 
@@ -19,6 +20,7 @@ export const generatedPages: readonly { readonly path: string; render(): string 
   { path: 'docs/reference/access.md', render: renderAccess },
   { path: 'docs/reference/metrics.md', render: renderMetrics },
   { path: 'docs/reference/differences.md', render: renderDifferences },
+  clientsPage,
   httpClient,
   ...pictures,
   ...performancePages,

@@ -23,6 +23,10 @@ export const campaigns: NamedPrograms = {
     summary: 'run each client while brokers are killed, Kafka Streams and MirrorMaker 2',
     command: vitestProject('clients-long'),
   },
+  'client-versions': {
+    summary: 'run old and new versions of each client against three brokers',
+    command: ['test/compatibility/clients/versions/main.ts'],
+  },
   chain: {
     summary: 'copy records exactly once from topic to topic while brokers are killed',
     command: ['test/compatibility/clients/chain/main.ts'],

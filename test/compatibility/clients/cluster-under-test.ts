@@ -1,4 +1,6 @@
 import { BrokerProcesses } from '../../support/broker-processes.ts';
+import { KafkaClient } from '../../support/kafka-client.ts';
+import { until } from '../../support/until.ts';
 
 /** The cluster that the tested clients connect to. */
 export interface ClusterUnderTest {
@@ -31,8 +33,9 @@ export async function startClusterUnderTest(configs: Readonly<Record<string, str
     brokers,
     async createTopic(name, numPartitions) {
       const topic = `${name}${suffix}`;
-      if (!(await admin.createTopics({ topics: [{ topic, numPartitions }], waitForLeaders: true })))
+      if (!(await admin.createTopics({ topics: [{ topic, numPartitions }], waitForLeaders: external === undefined })))
         throw new Error(`the topic ${topic} was not created`);
+      if (external !== undefined) await waitForLeaders(bootstrap, topic, numPartitions);
       return topic;
     },
     async stop() {
@@ -40,4 +43,13 @@ export async function startClusterUnderTest(configs: Readonly<Record<string, str
       await brokers?.stop();
     },
   };
+}
+
+/** Waits until each partition of a new topic has a leader. kafkajs cannot: it throws while a broker of Apache Kafka does not know the topic. */
+async function waitForLeaders(bootstrap: string, topic: string, partitions: number): Promise<void> {
+  using client = new KafkaClient(bootstrap);
+  for (let partition = 0; partition < partitions; partition++) {
+    const hasLeader = async () => (await client.endOffset(topic, partition).catch(() => undefined)) !== undefined;
+    await until(hasLeader, { forMs: 30_000, details: () => `${topic}-${partition} has no leader` });
+  }
 }

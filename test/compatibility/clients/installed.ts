@@ -2,7 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
-const cacheDirectory = join(import.meta.dirname, '.cache');
+/** The folder of installed third-party programs, which git ignores. */
+export const cacheDirectory = join(import.meta.dirname, '.cache');
 
 /** The paths of third-party programs, if they are installed. `npm run test:install` installs missing ones. */
 export const thirdParty = {

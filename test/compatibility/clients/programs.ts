@@ -8,6 +8,9 @@ export interface Program {
   readonly before: readonly string[];
 }
 
+/** JVM options for a small program that must start quickly. */
+export const javaOptions = ['-Xmx192m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Dorg.slf4j.simpleLogger.defaultLogLevel=error'];
+
 /** Undefined if a dependency is not installed. */
 type MaybeProgram = Program | undefined;
 
@@ -21,8 +24,7 @@ export function pythonProgram(client: string, script: string, ...before: readonl
 export function javaProgram(client: string, mainClass: string, ...before: readonly string[]): MaybeProgram {
   const { kafkaTools, javaPrograms } = thirdParty;
   if (kafkaTools === undefined || javaPrograms === undefined) return undefined;
-  const options = ['-Xmx192m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Dorg.slf4j.simpleLogger.defaultLogLevel=error'];
-  return { client, command: 'java', before: [...options, '-cp', `${javaPrograms}:${kafkaTools}/*`, mainClass, ...before] };
+  return { client, command: 'java', before: [...javaOptions, '-cp', `${javaPrograms}:${kafkaTools}/*`, mainClass, ...before] };
 }
 
 /** Returns a program that is built from test/compatibility/clients/go/. */
