@@ -142,7 +142,7 @@ export const others = [KafkaError, createClient];
       await type(`${install!.command} --ignore-scripts --no-audit --no-fund`);
       const snippets = blocks.filter(({ language }) => language === 'ts');
       for (const { page, code } of snippets)
-        writeFileSync(join(directory, page === 'README.md' ? 'readme.slow.test.ts' : 'orders.test.ts'), code);
+        writeFileSync(join(directory, page === 'README.md' ? 'readme.test.ts' : 'orders.test.ts'), code);
       // Remove the variables of this test run, so that Vitest starts a separate one.
       const env = { NODE_ENV: 'test', NO_COLOR: '1', VITEST: undefined, VITEST_POOL_ID: undefined, VITEST_WORKER_ID: undefined };
 
