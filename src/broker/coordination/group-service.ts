@@ -108,6 +108,8 @@ export class GroupService {
       ...this.#groupConfigOf('streams', groupId),
       initialRebalanceDelayMs: number('streams.initial.rebalance.delay.ms'),
       standbyReplicas: number('streams.num.standby.replicas'),
+      taskOffsetIntervalMs: number('streams.task.offset.interval.ms'),
+      acceptableRecoveryLag: BigInt(number('streams.acceptable.recovery.lag')),
     };
   }
 

@@ -109,6 +109,16 @@ describe('Committed offsets of classic groups', () => {
     }
   });
 
+  test('offsets with an empty group id are stored, and logged', async () => {
+    const broker = await startBroker();
+
+    await broker.send(offsetCommit, 9, { groupId: '', memberId: '', topics: topicsOf(9) });
+
+    const { groups } = await broker.send(offsetFetch, 9, { groups: [{ groupId: '', topics: null }] });
+    expect(groups[0]!.topics).toMatchObject([{ partitions: [{ committedOffset: 7n }] }]);
+    expect(JSON.stringify(broker.lines)).toContain('a client commits offsets with an empty group id');
+  });
+
   test('OffsetCommit and OffsetFetch return errors only for the unknown topics of a request', async () => {
     const broker = await startBroker();
 

@@ -46,6 +46,7 @@ import { shareGroupOffsetHandlers } from './share-group-offsets.ts';
 import { shareGroupStateHandlers } from './share-group-state.ts';
 import { handleStreamsGroupDescribe } from './streams-group-describe.ts';
 import { handleStreamsGroupHeartbeat } from './streams-group-heartbeat.ts';
+import { handleStreamsGroupTopologyDescriptionUpdate } from './streams-group-topology-description-update.ts';
 import { handleSyncGroup } from './sync-group.ts';
 import { handleAddOffsetsToTxn, handleDescribeTransactions, handleEndTxn, handleListTransactions } from './transactions.ts';
 import { handleTxnOffsetCommit } from './txn-offset-commit.ts';
@@ -101,6 +102,7 @@ export function createHandlers(dispatcher: () => Dispatcher): readonly Handler[]
     handleShareGroupHeartbeat,
     handleStreamsGroupDescribe,
     handleStreamsGroupHeartbeat,
+    handleStreamsGroupTopologyDescriptionUpdate,
     ...shareGroupOffsetHandlers,
     ...shareGroupStateHandlers,
     ...saslHandlers,

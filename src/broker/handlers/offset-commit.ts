@@ -25,6 +25,8 @@ export const handleOffsetCommit = handler(
     const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch, retentionTimeMs: retentionMs } = request;
     const committer = { memberId, groupInstanceId, generationIdOrMemberEpoch };
     context.caller.authorize('read', { group: groupId });
+    if (groupId === '')
+      context.log.warn({ remote: context.caller.remote }, 'a client commits offsets with an empty group id; set group.id');
     const topics = await commitExistingPartitions(request.topics, context.apiVersion >= 10, context, (existing) =>
       context.groups.run('read', groupId, context, (groups, scope) =>
         groups.offsets.commit(groupId, committer, existing, { retentionMs }, scope),

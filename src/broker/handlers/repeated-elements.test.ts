@@ -36,6 +36,7 @@ const allowed: Record<string, readonly string[]> = {
     'ShareAcknowledge.topics.partitions.acknowledgementBatches',
     'ShareFetch.topics.partitions.acknowledgementBatches',
     'StreamsGroupHeartbeat',
+    'StreamsGroupTopologyDescriptionUpdate',
     'SyncGroup',
   ],
   'only brokers send the request': [

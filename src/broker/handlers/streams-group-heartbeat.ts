@@ -12,7 +12,7 @@ import { groupClientOf } from './join-group.ts';
 export const handleStreamsGroupHeartbeat = handler(
   streamsGroupHeartbeat,
   {
-    versions: '0',
+    versions: '0-1',
     access: 'per resource',
     afterCatchUp: true,
     failed: (_, error) => ({

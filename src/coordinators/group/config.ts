@@ -40,6 +40,10 @@ export interface StreamsGroupConfig extends ModernGroupConfig {
   readonly initialRebalanceDelayMs: number;
   /** Number of standby replicas of each task. */
   readonly standbyReplicas: number;
+  /** How often members report the offsets of their tasks. */
+  readonly taskOffsetIntervalMs: number;
+  /** Lag at which members consider a task caught up, in records. */
+  readonly acceptableRecoveryLag: bigint;
 }
 
 /**

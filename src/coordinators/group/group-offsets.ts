@@ -68,13 +68,14 @@ export class GroupOffsets {
   /**
    * Deletes committed offsets (OffsetDelete). Does not delete offsets of topics that members of the group subscribe to.
    * @returns an error code for each partition
-   * @throws KafkaError GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP
+   * @throws KafkaError INVALID_GROUP_ID, GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP
    */
   delete(
     groupId: string,
     topics: readonly { readonly name: string; readonly partitions: readonly number[] }[],
     scope: DecisionContext,
   ): GroupDecision<ErrorName[][]> {
+    checkGroupId(groupId);
     const builder = this.#groups.startDecision(scope);
     const group = this.#groups.requireGroup(groupId);
     if (group.type === 'share')
@@ -152,9 +153,10 @@ export class GroupOffsets {
     inTransaction: boolean,
     builder: DecisionBuilder,
   ): void {
+    // As in Kafka, OffsetCommit accepts an empty group id, which was the default of old consumers.
+    if (inTransaction) checkGroupId(groupId);
     const group = this.#groups.get(groupId);
     if (group !== undefined) group.checkCommit(committer, topics, inTransaction, builder);
     else if (committer.generationIdOrMemberEpoch >= 0) throw new KafkaError('ILLEGAL_GENERATION', `group ${groupId} does not exist`);
-    else checkGroupId(groupId);
   }
 }

@@ -2,7 +2,7 @@ import type { ClassicMember, MemberProtocol } from './classic/member.ts';
 import type { ConsumerMember } from './consumer/member.ts';
 import type { Assignment } from './modern/assignment.ts';
 import type { ShareMember } from './share/share-group.ts';
-import type { StreamsMember } from './streams/member.ts';
+import type { StreamsMember, TaskOffsets } from './streams/member.ts';
 import type { Topology } from './streams/topology/topology.ts';
 
 /** Estimated memory of the objects in the state of a group, in bytes. They include map entries and timers. */
@@ -58,6 +58,12 @@ export function bytesOfStreamsMember({ memberId, metadata, assigned, pendingRevo
     3 * bytesOfAssignment(assigned) +
     3 * bytesOfAssignment(pendingRevocation)
   );
+}
+
+/** Estimates the task offsets that a member has reported. */
+export function bytesOfTaskOffsets(offsets: TaskOffsets | undefined): number {
+  const all = offsets === undefined ? [] : [...offsets.taskOffsets, ...offsets.taskEndOffsets];
+  return all.reduce((sum, { subtopologyId }) => sum + partitionBytes + nameBytes + subtopologyId.length, 0);
 }
 
 /** Estimates a topology and the data that is computed from it. */

@@ -38,6 +38,8 @@ const defaultStreamsConfig: StreamsGroupConfig = {
   assignmentIntervalMs: 1000,
   initialRebalanceDelayMs: 0,
   standbyReplicas: 0,
+  taskOffsetIntervalMs: 60_000,
+  acceptableRecoveryLag: 10_000n,
 };
 
 /** The result of a request to the test coordinator. Both fields are undefined while the request is pending. */

@@ -118,11 +118,8 @@ export const groupConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName([
     'streams.acceptable.recovery.lag',
     'long',
     10_000,
-    `Maximum lag at which a streams task can be assigned as active. ${noEffectYet}`,
-    {
-      rule: atLeast(0),
-      ...withoutEffect,
-    },
+    'Lag at which members of the streams group consider a task caught up. Default: group.streams.acceptable.recovery.lag.',
+    { rule: atLeast(0), synonyms: ['group.streams.acceptable.recovery.lag'] },
   ),
   defineConfig(
     'streams.assignment.interval.ms',
@@ -182,10 +179,7 @@ export const groupConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName([
     'streams.task.offset.interval.ms',
     'int',
     60_000,
-    `How often members of a streams group report their task offsets. ${noEffectYet}`,
-    {
-      rule: atLeast(1),
-      ...withoutEffect,
-    },
+    'How often members of the streams group report their task offsets. Default: group.streams.task.offset.interval.ms.',
+    { rule: atLeast(1), synonyms: ['group.streams.task.offset.interval.ms'] },
   ),
 ]);

@@ -12,6 +12,19 @@ export const streamsConfigs: readonly ConfigDefinition[] = [
     'How long a member of a streams group may go without a heartbeat before it is removed, in milliseconds.',
   ),
   number('group.streams.heartbeat.interval.ms', 5000, 1, 'How often members of a streams group send heartbeats, in milliseconds.'),
+  number(
+    'group.streams.task.offset.interval.ms',
+    60_000,
+    1,
+    'How often members of a streams group report their task offsets, in milliseconds.',
+  ),
+  defineConfig(
+    'group.streams.acceptable.recovery.lag',
+    'long',
+    10_000,
+    'Lag at which members of a streams group consider a task caught up, in records.',
+    { rule: atLeast(0) },
+  ),
   number('group.streams.num.standby.replicas', 0, 0, 'Number of standby replicas of each task in a streams group.'),
   number(
     'group.streams.initial.rebalance.delay.ms',
@@ -19,10 +32,11 @@ export const streamsConfigs: readonly ConfigDefinition[] = [
     0,
     'How long a new streams group waits for more members before its first assignment, in milliseconds. The default in Apache Kafka is 3000.',
   ),
-  number(
+  defineConfig(
     'group.streams.assignment.interval.ms',
+    'int',
     1000,
-    0,
     'Minimum time between two assignments of a streams group with 100 or more members, in milliseconds. Smaller groups get a new assignment immediately.',
+    { rule: atLeast(0), dynamic: true },
   ),
 ];

@@ -1,5 +1,4 @@
 import type { AclImage } from '#metadata';
-import { KafkaError } from '#protocol';
 import type { ConsumerGroupMemberMetadataValueInput } from '#protocol/stored/consumer-group-member-metadata-value.ts';
 import type { TopicsImage } from '../decision-builder.ts';
 import type { Group, OffsetCommitter } from '../group.ts';
@@ -32,8 +31,6 @@ export class ConsumerGroup extends ModernGroup<ConsumerMember, Assignment> imple
   readonly type = 'consumer';
   readonly protocolType = 'consumer';
   readonly subscriptions: Subscriptions;
-  /** Member ids of the static members, by `group.instance.id`. */
-  readonly memberIdByInstanceId: Map<string, string>;
   /** Names of the matching topics, for each regular expression that a member subscribes to. */
   readonly topicsByRegex: Map<string, readonly string[]>;
   /** The last evaluation of the subscribed regular expressions: the topics that were searched, and the monotonic time. */
@@ -52,7 +49,6 @@ export class ConsumerGroup extends ModernGroup<ConsumerMember, Assignment> imple
     super(groupId, original);
     this.#emptySince = now;
     this.subscriptions = new Subscriptions(original?.subscriptions);
-    this.memberIdByInstanceId = forkOf(original?.memberIdByInstanceId);
     this.topicsByRegex = forkOf(original?.topicsByRegex);
     this.#owners = forkOf(original === undefined ? undefined : original.#owners);
     this.#topicsWithCopiedOwners = original && new Set();
@@ -83,21 +79,6 @@ export class ConsumerGroup extends ModernGroup<ConsumerMember, Assignment> imple
   mayConsume(topic: string): boolean {
     for (const subscription of this.subscriptions) if (this.subscribedTopicsOf(subscription).includes(topic)) return true;
     return false;
-  }
-
-  /**
-   * Finds a group member by its member id and, for static members, its instance id.
-   * @throws KafkaError UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID
-   */
-  member(memberId: string, instanceId: string | null): ConsumerMember {
-    const known = instanceId === null ? memberId : this.memberIdByInstanceId.get(instanceId);
-    if (known === undefined) throw new KafkaError('UNKNOWN_MEMBER_ID', `group ${this.groupId} has no static member ${instanceId}`);
-    if (known !== memberId)
-      throw new KafkaError(
-        'FENCED_INSTANCE_ID',
-        `static member ${instanceId} has rejoined group ${this.groupId} with a different member id`,
-      );
-    return this.requireMember(memberId);
   }
 
   checkCommit(committer: OffsetCommitter, topics: readonly TopicToCommit[], inTransaction: boolean): void {

@@ -4,9 +4,6 @@ import type { ReconcilableMember } from '../modern/reconcile.ts';
 /** Codes that Kafka stores in the log for the reconciliation state of a member. */
 export const memberStateCodes = { stable: 0, unrevoked: 1, unreleased: 2 } as const;
 
-/** Member epoch of a static member that has left temporarily, for example during a restart. */
-export const staticLeaveEpoch = -2;
-
 /** Session timeout and assignment protocols of a consumer group member that uses the classic protocol. */
 export interface ClassicMemberMetadata {
   readonly sessionTimeoutMs: number;

@@ -35,6 +35,8 @@ export abstract class ModernGroup<Member extends ModernMember, Target> {
   /** When the target assignment was computed, in milliseconds since 1970. */
   targetTimestamp = 0;
   readonly members: Map<string, Member>;
+  /** Member ids of the static members, by `group.instance.id`. */
+  readonly memberIdByInstanceId: Map<string, string>;
   readonly targetAssignments: Map<string, Target>;
   /** The topics image from which {@link metadataHash} was computed. The hash is computed again only when there is a newer image. */
   topicsOfMetadataHash: TopicsImage | undefined;
@@ -44,6 +46,7 @@ export abstract class ModernGroup<Member extends ModernMember, Target> {
     this.groupId = groupId;
     this.stateSize.add(bytesOfGroup(groupId));
     this.members = forkOf(original?.members);
+    this.memberIdByInstanceId = forkOf(original?.memberIdByInstanceId);
     this.targetAssignments = forkOf(original?.targetAssignments);
     if (original === undefined) return;
     this.groupEpoch = original.groupEpoch;
@@ -70,6 +73,21 @@ export abstract class ModernGroup<Member extends ModernMember, Target> {
     const member = this.members.get(memberId);
     if (member === undefined) throw new KafkaError('UNKNOWN_MEMBER_ID', `group ${this.groupId} has no member ${memberId}`);
     return member;
+  }
+
+  /**
+   * Finds a group member by its member id and, for static members, its instance id.
+   * @throws KafkaError UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID
+   */
+  member(memberId: string, instanceId: string | null): Member {
+    const known = instanceId === null ? memberId : this.memberIdByInstanceId.get(instanceId);
+    if (known === undefined) throw new KafkaError('UNKNOWN_MEMBER_ID', `group ${this.groupId} has no static member ${instanceId}`);
+    if (known !== memberId)
+      throw new KafkaError(
+        'FENCED_INSTANCE_ID',
+        `static member ${instanceId} has rejoined group ${this.groupId} with a different member id`,
+      );
+    return this.requireMember(memberId);
   }
 
   protected abstract bytesOfTarget(target: Target): number;

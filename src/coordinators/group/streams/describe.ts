@@ -15,7 +15,9 @@ export function describeStreamsGroup(group: StreamsGroup, topics: TopicsImage): 
   return {
     groupState: group.stateName,
     groupEpoch: group.groupEpoch,
-    assignmentEpoch: group.targetEpoch,
+    // No assignment is computed for an empty group.
+    assignmentEpoch: group.isEmpty ? group.groupEpoch : group.targetEpoch,
+    assignorName: 'sticky',
     topology: describeTopology(group, topics),
     members: [...group.members.values()].map(({ memberId, memberEpoch, assigned, metadata }) => {
       const { rebalanceTimeoutMs: _, ...described } = metadata;
@@ -23,8 +25,7 @@ export function describeStreamsGroup(group: StreamsGroup, topics: TopicsImage): 
         memberId,
         memberEpoch,
         ...described,
-        taskOffsets: [],
-        taskEndOffsets: [],
+        ...(group.taskOffsets.get(memberId) ?? { taskOffsets: [], taskEndOffsets: [] }),
         assignment: toTaskLists(assigned),
         targetAssignment: toTaskLists(group.targetAssignments.get(memberId) ?? emptyAssignment),
         isClassic: false,

@@ -1,4 +1,5 @@
 import type { Steps } from '#platform';
+import type { StreamsGroupHeartbeatRequest } from '#protocol/apis/streams-group-heartbeat.ts';
 import { type Assignment, emptyAssignment } from '../modern/assignment.ts';
 import { ModernGroupDraft } from '../modern/draft.ts';
 import type { StreamsGroupRecord } from '../records.ts';
@@ -28,6 +29,15 @@ export class StreamsGroupDraft extends ModernGroupDraft<StreamsGroup, StreamsGro
   removeMember(memberId: string): void {
     this.writeRecords(...memberTombstones(this.groupId, memberId));
     this.bumpGroupEpoch();
+  }
+
+  /** Keeps the offsets that a heartbeat reports. They are dropped while memory is scarce, because only tools read them. */
+  reportTaskOffsets({ memberId, taskOffsets, taskEndOffsets }: StreamsGroupHeartbeatRequest): void {
+    const { original } = this;
+    if ((taskOffsets === null && taskEndOffsets === null) || !original.members.has(memberId)) return;
+    const known = original.taskOffsets.get(memberId);
+    const offsets = { taskOffsets: taskOffsets ?? known?.taskOffsets ?? [], taskEndOffsets: taskEndOffsets ?? known?.taskEndOffsets ?? [] };
+    original.setTaskOffsets(memberId, this.builder.services.memory.isScarce ? undefined : offsets);
   }
 
   requestShutdown(memberId: string): void {

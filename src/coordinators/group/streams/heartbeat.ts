@@ -2,14 +2,14 @@ import { KafkaError } from '#protocol';
 import type { StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponseInput } from '#protocol/apis/streams-group-heartbeat.ts';
 import type { Caller } from '../classic/join-group.ts';
 import { type Assignment, emptyAssignment, isSameAssignment, isSubset } from '../modern/assignment.ts';
-import { leaveEpoch } from '../modern/epochs.ts';
+import { staticLeaveEpoch } from '../modern/epochs.ts';
 import { checkGroupSize, checkMemberEpoch, heartbeatIntervalOf, heartbeatResponse, requireValid } from '../modern/heartbeat.ts';
 import { hasAssignmentChanged, reconcile } from '../modern/reconcile.ts';
 import { bytesOfStreamsMember, bytesOfTopology } from '../state-bytes.ts';
 import type { StreamsGroupDraft } from './draft.ts';
 import { listEndpoints } from './endpoints.ts';
 import { createStreamsMember, type StreamsMember } from './member.ts';
-import { currentAssignmentRecord } from './member-records.ts';
+import { currentAssignmentRecord, memberTombstones } from './member-records.ts';
 import { type MemberStatus, statusCodes } from './status.ts';
 import { parseTaskKey, toTaskLists, toTasks } from './tasks.ts';
 import { isSameTopology, validateTopology } from './topology/topology.ts';
@@ -19,9 +19,10 @@ export function validateHeartbeat(request: StreamsGroupHeartbeatRequest): void {
   const { memberEpoch, topology, activeTasks, standbyTasks, warmupTasks } = request;
   requireValid(request.groupId !== '', 'the group id is empty');
   requireValid(request.memberId !== '', 'the member id is missing');
-  requireValid(request.instanceId === null, 'streams groups do not support static members');
+  requireValid(request.instanceId !== '', 'the instance id is empty');
   requireValid(request.rackId !== '', 'the rack id is empty');
-  requireValid(memberEpoch >= leaveEpoch, `invalid member epoch ${memberEpoch}`);
+  requireValid(memberEpoch >= staticLeaveEpoch, `invalid member epoch ${memberEpoch}`);
+  if (memberEpoch === staticLeaveEpoch) requireValid(request.instanceId !== null, 'only static members can leave temporarily');
   const lists = [activeTasks, standbyTasks, warmupTasks];
   requireValid(new Set(lists.map((tasks) => tasks === null)).size === 1, 'a heartbeat must contain all three lists of tasks, or none');
   requireValid((topology !== null) === (memberEpoch === 0), 'a member must send the topology when it joins, and only then');
@@ -32,6 +33,12 @@ export function validateHeartbeat(request: StreamsGroupHeartbeatRequest): void {
     'a joining member must not have tasks',
   );
   validateTopology(topology!);
+}
+
+/** Lets a static member leave temporarily. It keeps its tasks until its session expires, but not those that it had to revoke. */
+export function leaveTemporarily(draft: StreamsGroupDraft, member: StreamsMember): void {
+  const epochs = { memberEpoch: staticLeaveEpoch, previousMemberEpoch: staticLeaveEpoch };
+  draft.writeRecords(currentAssignmentRecord(draft.groupId, { ...member, ...epochs, pendingRevocation: emptyAssignment, state: 'stable' }));
 }
 
 /**
@@ -60,7 +67,8 @@ export function processHeartbeat(
   const member = updateAssignment(draft, request.memberId, owned);
   const { group } = draft;
   const status = listStatus(draft, member);
-  const { heartbeatIntervalMs } = builder.services.streamsConfigOf(groupId);
+  draft.reportTaskOffsets(request);
+  const { heartbeatIntervalMs, taskOffsetIntervalMs, acceptableRecoveryLag } = builder.services.streamsConfigOf(groupId);
   const includesTasks =
     request.memberEpoch === 0 ||
     !isSameAssignment(previous.assigned, member.assigned) ||
@@ -73,7 +81,8 @@ export function processHeartbeat(
     !status.some(({ statusCode }) => statusCode === statusCodes.missingSourceTopics);
   const response: StreamsGroupHeartbeatResponseInput = {
     ...heartbeatResponse(member, heartbeatIntervalOf(isWaiting, heartbeatIntervalMs)),
-    taskOffsetIntervalMs: 0,
+    taskOffsetIntervalMs,
+    acceptableRecoveryLag,
     status,
     ...(includesTasks ? toTaskLists(member.assigned) : {}),
     endpointInformationEpoch: group.endpointEpoch,
@@ -83,16 +92,43 @@ export function processHeartbeat(
 }
 
 function findOrCreateMember(
-  { group, builder }: StreamsGroupDraft,
-  { memberId, memberEpoch }: StreamsGroupHeartbeatRequest,
+  draft: StreamsGroupDraft,
+  { memberId, memberEpoch, instanceId }: StreamsGroupHeartbeatRequest,
   owned: Assignment | undefined,
 ): StreamsMember {
+  const { group, builder } = draft;
+  const staticMemberId = instanceId === null ? undefined : group.memberIdByInstanceId.get(instanceId);
+  if (memberEpoch === 0 && staticMemberId !== undefined) return replaceStaticMember(draft, group.requireMember(staticMemberId), memberId);
   if (memberEpoch === 0 && !group.members.has(memberId)) {
     checkGroupSize(group, builder.services.config.streamsMaxSize, 'group.streams.max.size');
     return createStreamsMember(memberId);
   }
-  const member = group.requireMember(memberId);
+  const member = group.member(memberId, memberEpoch === 0 ? null : instanceId);
   checkMemberEpoch(member, memberEpoch, owned !== undefined && isSubset(owned, member.assigned));
+  return member;
+}
+
+/**
+ * Gives the tasks of a static member to its new incarnation (G6). A join with the same member id is a retry, and changes nothing.
+ * @throws KafkaError UNRELEASED_INSTANCE_ID if the old incarnation has not left; INVALID_REQUEST if the member id is in use
+ */
+function replaceStaticMember(draft: StreamsGroupDraft, previous: StreamsMember, memberId: string): StreamsMember {
+  if (previous.memberId === memberId) return previous;
+  if (previous.memberEpoch !== staticLeaveEpoch)
+    throw new KafkaError(
+      'UNRELEASED_INSTANCE_ID',
+      `static member ${previous.metadata.instanceId} is still active with a different member id`,
+    );
+  const { groupId, group } = draft;
+  requireValid(!group.members.has(memberId), `member ${memberId} has joined with a different instance id`);
+  const target = group.targetAssignments.get(previous.memberId) ?? emptyAssignment;
+  const member: StreamsMember = { ...previous, memberId, memberEpoch: 0, previousMemberEpoch: 0 };
+  draft.writeRecords(
+    ...memberTombstones(groupId, previous.memberId),
+    { kind: 'streams-member', key: { groupId, memberId }, value: member.metadata },
+    { kind: 'streams-target-member', key: { groupId, memberId }, value: toTaskLists(target) },
+    currentAssignmentRecord(groupId, member),
+  );
   return member;
 }
 
@@ -118,7 +154,7 @@ function updateTopology(draft: StreamsGroupDraft, { topology }: StreamsGroupHear
 function updateMetadata(draft: StreamsGroupDraft, request: StreamsGroupHeartbeatRequest, caller: Caller, previous: StreamsMember): boolean {
   const { metadata: known, memberId } = previous;
   const metadata: StreamsMember['metadata'] = {
-    instanceId: null,
+    instanceId: request.instanceId ?? known.instanceId,
     rackId: request.rackId ?? known.rackId,
     clientId: caller.clientId,
     clientHost: caller.clientHost,

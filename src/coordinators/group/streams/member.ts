@@ -1,3 +1,4 @@
+import type { StreamsGroupHeartbeatRequest } from '#protocol/apis/streams-group-heartbeat.ts';
 import type { StreamsGroupMemberMetadataValue } from '#protocol/stored/streams-group-member-metadata-value.ts';
 import { emptyAssignment, emptyAssignmentEpochs } from '../modern/assignment.ts';
 import type { ReconcilableMember } from '../modern/reconcile.ts';
@@ -9,6 +10,14 @@ export const memberStateCodes = { stable: 1, unrevoked: 2, unreleased: 3 } as co
 export interface StreamsMember extends ReconcilableMember {
   /** Metadata from the member's heartbeats, such as its client id, process id and topology epoch. */
   readonly metadata: StreamsGroupMemberMetadataValue;
+}
+
+type OffsetList = NonNullable<StreamsGroupHeartbeatRequest['taskOffsets']>;
+
+/** How far a member has restored the state of its tasks, and where their changelogs end. */
+export interface TaskOffsets {
+  readonly taskOffsets: OffsetList;
+  readonly taskEndOffsets: OffsetList;
 }
 
 export function createStreamsMember(memberId: string): StreamsMember {

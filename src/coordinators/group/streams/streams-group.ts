@@ -5,9 +5,9 @@ import { checkCommitEpoch, checkFetchEpoch } from '../modern/commits.ts';
 import { ModernGroup } from '../modern/modern-group.ts';
 import type { TopicToCommit } from '../offset-commit.ts';
 import type { GroupRecord, StreamsGroupRecord } from '../records.ts';
-import { bytesOfAssignment, bytesOfStreamsMember, bytesOfTopology } from '../state-bytes.ts';
+import { bytesOfAssignment, bytesOfStreamsMember, bytesOfTaskOffsets, bytesOfTopology } from '../state-bytes.ts';
 import { hashEndpoint } from './endpoints.ts';
-import { createStreamsMember, type StreamsMember } from './member.ts';
+import { createStreamsMember, type StreamsMember, type TaskOffsets } from './member.ts';
 import { restoreAssignment } from './member-records.ts';
 import { TaskHolders } from './task-holders.ts';
 import { taskKey, toTasks } from './tasks.ts';
@@ -36,6 +36,8 @@ export class StreamsGroup extends ModernGroup<StreamsMember, Assignment> impleme
    * The member that has requested a shutdown of the whole application. Not stored, because all members receive the request within seconds.
    */
   shutdownRequestedBy: string | undefined;
+  /** The last task offsets of each member, for StreamsGroupDescribe. Not stored, because members report them periodically. */
+  readonly taskOffsets = new Map<string, TaskOffsets>();
   /** The subtopology that reads each source topic. */
   #subtopologyBySource: ReadonlyMap<string, string> = new Map();
   #emptySince: number;
@@ -98,6 +100,13 @@ export class StreamsGroup extends ModernGroup<StreamsMember, Assignment> impleme
 
   checkFetch(memberId: string | null, memberEpoch: number): void {
     checkFetchEpoch(this, memberId, memberEpoch);
+  }
+
+  /** Replaces or removes the task offsets of a member. */
+  setTaskOffsets(memberId: string, offsets: TaskOffsets | undefined): void {
+    this.stateSize.add(bytesOfTaskOffsets(offsets) - bytesOfTaskOffsets(this.taskOffsets.get(memberId)));
+    if (offsets === undefined) this.taskOffsets.delete(memberId);
+    else this.taskOffsets.set(memberId, offsets);
   }
 
   tombstones(): GroupRecord[] {
@@ -171,11 +180,13 @@ export class StreamsGroup extends ModernGroup<StreamsMember, Assignment> impleme
     this.holders.add(member);
     this.#addToEndpointEpoch(hashEndpoint(member));
     this.members.set(member.memberId, member);
+    if (member.metadata.instanceId !== null) this.memberIdByInstanceId.set(member.metadata.instanceId, member.memberId);
   }
 
   #removeMember(memberId: string, now: number): void {
     this.#forgetMember(this.members.get(memberId));
     this.members.delete(memberId);
+    this.setTaskOffsets(memberId, undefined);
     if (!this.isEmpty) return;
     this.#emptySince = now;
     this.shutdownRequestedBy = undefined;
@@ -186,6 +197,8 @@ export class StreamsGroup extends ModernGroup<StreamsMember, Assignment> impleme
     this.stateSize.add(-bytesOfStreamsMember(member));
     this.holders.remove(member);
     this.#addToEndpointEpoch(-hashEndpoint(member));
+    const { instanceId } = member.metadata;
+    if (instanceId !== null && this.memberIdByInstanceId.get(instanceId) === member.memberId) this.memberIdByInstanceId.delete(instanceId);
   }
 
   #addToEndpointEpoch(hash: number): void {

@@ -7,12 +7,12 @@ import { discardClassicGroup } from '../classic/rebalance.ts';
 import type { DecisionBuilder, GroupDecision } from '../decision-builder.ts';
 import type { Group } from '../group.ts';
 import { checkGroupId, type GroupRegistry } from '../group-registry.ts';
-import { leaveEpoch } from '../modern/epochs.ts';
+import { leaveEpoch, staticLeaveEpoch } from '../modern/epochs.ts';
 import { heartbeatResponse } from '../modern/heartbeat.ts';
 import { cancelMemberTimers, type RemoveTimedOutMember, restartSessionTimeout, updateRevocationTimeout } from '../modern/sessions.ts';
 import { type DescribedStreamsGroup, describeStreamsGroup } from './describe.ts';
 import { StreamsGroupDraft } from './draft.ts';
-import { processHeartbeat, validateHeartbeat } from './heartbeat.ts';
+import { leaveTemporarily, processHeartbeat, validateHeartbeat } from './heartbeat.ts';
 import type { StreamsMember } from './member.ts';
 import { StreamsGroup } from './streams-group.ts';
 import type { TopicToCreate } from './topology/configure-topology.ts';
@@ -41,11 +41,15 @@ export class StreamsRequests {
     const builder = this.#groups.startDecision(scope);
     validateHeartbeat(request);
     const { groupId, memberId, memberEpoch } = request;
-    if (memberEpoch === leaveEpoch) {
+    if (memberEpoch === leaveEpoch || memberEpoch === staticLeaveEpoch) {
       const draft = new StreamsGroupDraft(this.require(groupId), builder);
-      draft.group.requireMember(memberId);
+      const leaving = draft.group.member(memberId, request.instanceId);
       if (request.shutdownApplication) draft.requestShutdown(memberId);
-      removeMember(draft, memberId);
+      if (memberEpoch === leaveEpoch) removeMember(draft, memberId);
+      else {
+        leaveTemporarily(draft, leaving);
+        this.#updateTimeouts(groupId, leaving, draft.group.requireMember(memberId), builder);
+      }
       const response = {
         ...heartbeatResponse({ memberId, memberEpoch }, 0),
         taskOffsetIntervalMs: 0,

@@ -288,7 +288,7 @@ test.each([
   { problem: 'a task that does not exist', options: { activeTasks: [{ subtopologyId: '0', partitions: [4] }] } },
   { problem: 'a topology after joining', options: { topology: { epoch: 0, subtopologies: [] } } },
   { problem: 'only some kinds of tasks', options: { standbyTasks: null } },
-  { problem: 'an instance id', options: { instanceId: 'i' } },
+  { problem: 'an empty instance id', options: { instanceId: '' } },
 ])('a heartbeat with $problem is rejected', ({ options }) => {
   const member = new TestStreamThread(start(), 'a');
   member.heartbeat();
@@ -322,4 +322,48 @@ test('a lost response does not fence a member', () => {
   a.epoch = epoch;
   a.tasks = tasks;
   expect(a.heartbeat()).toBe('FENCED_MEMBER_EPOCH');
+});
+
+test('a restarted static member gets its tasks back after a failover, and fences its previous incarnation (G6)', () => {
+  const groups = start();
+  const [before, other] = [new TestStreamThread(groups, 'a', { instanceId: 'one' }), new TestStreamThread(groups, 'b')];
+  settle(before, other);
+  const after = new TestStreamThread(groups, 'c', { instanceId: 'one', processId: 'a' });
+  const { groupEpoch } = describe(groups);
+  expect(after.heartbeat()).toBe('UNRELEASED_INSTANCE_ID');
+
+  before.loseResponse({ memberEpoch: -2 });
+  before.groups = other.groups = after.groups = groups.failover();
+  settle(other, after);
+
+  expect([after.active, after.epoch, other.epoch]).toEqual([before.active, groupEpoch, groupEpoch]);
+  expect(before.heartbeat()).toBe('FENCED_INSTANCE_ID');
+});
+
+test('a static member that has left temporarily loses its tasks when its session expires', () => {
+  const groups = start();
+  const [leaving, other] = [new TestStreamThread(groups, 'a', { instanceId: 'one' }), new TestStreamThread(groups, 'b')];
+  settle(leaving, other);
+
+  leaving.heartbeat({ memberEpoch: -2 });
+  groups.advance(30_000);
+  settle(other);
+  expect(other.active).toHaveLength(2);
+  groups.advance(30_000);
+  settle(other);
+
+  expect(other.active).toEqual(tasksOf(4));
+});
+
+test('a member learns how often to report its task offsets, and the group is described with the last ones', () => {
+  const groups = start();
+  const member = new TestStreamThread(groups, 'a');
+  const offsets = (offset: bigint) => [{ subtopologyId: '0', partition: 0, offset }];
+  expect(member.heartbeat()).toMatchObject({ response: { taskOffsetIntervalMs: 60_000, acceptableRecoveryLag: 10_000n } });
+
+  member.heartbeat({ taskOffsets: offsets(1n), taskEndOffsets: offsets(9n) });
+  member.heartbeat({ taskOffsets: offsets(5n) });
+  member.heartbeat();
+
+  expect(describe(groups).members).toMatchObject([{ taskOffsets: offsets(5n), taskEndOffsets: offsets(9n) }]);
 });
