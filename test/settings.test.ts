@@ -51,7 +51,7 @@ test.each([
   expect(unread.map(({ name }) => name)).toEqual([]);
 });
 
-test('every broker setting of Apache Kafka 4.3 has an effect, is ignored for a documented reason, or is refused', () => {
+test('every broker setting of Apache Kafka 4.4 has an effect, is ignored for a documented reason, or is refused', () => {
   const kafka = readFileSync(join(import.meta.dirname, 'kafka-settings.txt'), 'utf8')
     .trim()
     .split('\n');

@@ -5,6 +5,7 @@ import { alterPartitionReassignments } from '#protocol/apis/alter-partition-reas
 import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
 import { initProducerId } from '#protocol/apis/init-producer-id.ts';
 import { produce } from '#protocol/apis/produce.ts';
+import { unregisterBroker } from '#protocol/apis/unregister-broker.ts';
 import type { Partition } from '#replication';
 import { RecordHistory } from '../checkers/record-history.ts';
 import { compareReplicas, findUnconvergedPartition } from '../checkers/replica-sets.ts';
@@ -163,6 +164,12 @@ export class ScenarioCluster {
       if (response?.responses.every(({ errorCode }) => errorCode === 'NONE')) return;
       await this.runForMs(100);
     }
+  }
+
+  /** Sends UnregisterBroker, and retries until it succeeds. */
+  async unregister(brokerId: number): Promise<void> {
+    while ((await this.waitFor(this.#client.send(this.#client.chooseBroker(), unregisterBroker, { brokerId })))?.errorCode !== 'NONE')
+      await this.runForMs(100);
   }
 
   /** Reassigns partition 0 of a topic and waits until the reassignment is complete. */

@@ -58,7 +58,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
     const identity = await Identity.load(platform.disk, config.directory, config.nodeId, random);
     const credentials = createBrokerCredentials(platform, config, configs);
     const client = await createBrokerClient({ ...platform, log: log.child({ part: 'transport' }) }, config, configs, settings, credentials);
-    const quotas = new ClientQuotas({ clock, configs });
+    const quotas = new ClientQuotas({ clock, configs, network, log });
     const problems = new ClientProblems(clock);
     const memory = new MemoryBudget(settings.memory.requestBytes, () => clock.nextTurn());
     const servers = await openListeners(config, {

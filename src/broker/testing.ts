@@ -213,7 +213,7 @@ export class TestBroker {
     this.partitions = this.replicaManager.partitions;
     this.loader.onImage((image, delta) => this.replicaManager.apply(image, delta));
     const broker = this;
-    const quotas = new ClientQuotas({ clock, configs });
+    const quotas = new ClientQuotas({ clock, configs, network: {}, log: silentLogger });
     this.loader.onImage((image) => quotas.apply(image));
     const { coordinators, groups, share, producerIds, transactions } = this.#createCoordinators(options, configs);
     this.groups = groups;

@@ -25,6 +25,7 @@ export async function warnIfUnknown(
 export function connectOnLoopback(network: Network, advertisedHost: string): Network {
   return {
     listen: (options, onConnection) => network.listen(options, onConnection),
+    resolve: async (host) => (await network.resolve?.(host)) ?? [],
     connect: (address, options) =>
       network.connect(address.host === advertisedHost ? { host: 'localhost', port: address.port } : address, options),
   };

@@ -15,7 +15,10 @@ export const groupVersionFeature = 'group.version';
 /** Feature for Kafka Streams. Level 1 enables the streams rebalance protocol (KIP-1071). */
 export const streamsVersionFeature = 'streams.version';
 
-/** Feature for share groups (KIP-932). Apache Kafka rejects their requests while the level is 0. */
+/**
+ * Feature for share groups (KIP-932), whose requests are rejected while the level is 0. Apache Kafka needs level 2 for dead-letter topics
+ * (KIP-1191).
+ */
 export const shareVersionFeature = 'share.version';
 
 /** Feature for the metadata quorum. Level 1 enables dynamic voters (KIP-853), which are always enabled here. */
@@ -36,7 +39,7 @@ export const supportedFeatures: readonly SupportedFeature[] = [
   { name: kraftVersionFeature, minVersion: 0, maxVersion: 1 },
   { name: eligibleLeaderReplicasFeature, minVersion: 0, maxVersion: 1 },
   { name: groupVersionFeature, minVersion: 0, maxVersion: 1 },
-  { name: shareVersionFeature, minVersion: 0, maxVersion: 1 },
+  { name: shareVersionFeature, minVersion: 0, maxVersion: 2 },
   { name: streamsVersionFeature, minVersion: 0, maxVersion: 1 },
   { name: transactionVersionFeature, minVersion: 0, maxVersion: 2 },
 ];

@@ -25,7 +25,14 @@ export {
 } from './features.ts';
 export { findAcls } from './image/acl-filter.ts';
 export { type AccessControlEntry, type AclImage, Acls } from './image/acls.ts';
-export { type ClientQuotasImage, type QuotaEntity, quotaEntityParts, quotaEntityTypes } from './image/client-quotas.ts';
+export {
+  type ClientQuotasImage,
+  javaHashOfQuotaEntity,
+  normalizeQuotaEntity,
+  type QuotaEntity,
+  quotaEntityParts,
+  quotaEntityTypes,
+} from './image/client-quotas.ts';
 export type { BrokerChange, MetadataDelta } from './image/delta.ts';
 export { lostDirectory, unassignedDirectory } from './image/directory-ids.ts';
 export {

@@ -1,6 +1,23 @@
-import { isIP } from 'node:net';
+import { BlockList, isIP } from 'node:net';
 
 /** Whether a string is an IPv4 or IPv6 address. Host names and networks such as 10.0.0.0/8 are not. */
 export function isIpAddress(text: string): boolean {
   return isIP(text) !== 0;
+}
+
+/** A range of IP addresses. */
+export interface IpNetwork {
+  /** As in Apache Kafka, an IPv6 network contains no IPv4 addresses. */
+  includes(address: string): boolean;
+}
+
+/** Parses a network in CIDR notation, such as 10.0.0.0/8 or fd00::/8. Returns undefined for any other text. */
+export function parseIpNetwork(text: string): IpNetwork | undefined {
+  const [, base = '', bits] = /^([^/%]+)\/(\d{1,3})$/.exec(text) ?? [];
+  const version = isIP(base);
+  if (version === 0 || Number(bits) > (version === 4 ? 32 : 128)) return undefined;
+  const family = version === 4 ? 'ipv4' : 'ipv6';
+  const addresses = new BlockList();
+  addresses.addSubnet(base, Number(bits), family);
+  return { includes: (address) => isIP(address) === version && addresses.check(address, family) };
 }

@@ -20,6 +20,8 @@ export interface Network {
    * With `tls`, the connection is established after the TLS handshake. The simulated network ignores `tls`.
    */
   connect(address: Address, options?: ConnectOptions): Connection;
+  /** Looks up the IP addresses of a host name. Returns none if the lookup fails. Undefined in networks without DNS. */
+  resolve?(host: string): Promise<string[]>;
 }
 
 export interface ConnectOptions {

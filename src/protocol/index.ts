@@ -37,6 +37,7 @@ export {
   encodeResponseInSteps,
   type RequestHeader,
 } from './frames/frames.ts';
+export { inJavaMapOrder, javaHashCode } from './java-hash.ts';
 export { AbortedBatches, type AbortedTransaction, committedBatches } from './records/aborted-batches.ts';
 export { batchesIn } from './records/batches.ts';
 export { buildRecordBatch, type RecordBatchInput, type RecordInput } from './records/build.ts';

@@ -149,3 +149,17 @@ test('long names of groups do not fill the memory of the broker', () => {
   expect(check('team'.padEnd(250, 'x'))).toEqual([true, true]);
   expect(matching).toHaveBeenCalledTimes(3);
 });
+
+test.each([
+  { network: '10.0.0.0/8', address: '10.200.0.7', isInside: true },
+  { network: '10.0.0.9/24', address: '10.0.0.0', isInside: true },
+  { network: '10.0.0.0/24', address: '10.0.1.7', isInside: false },
+  { network: 'fd00::/8', address: 'fd12::7', isInside: true },
+  { network: 'fd00::/16', address: 'fd12::7', isInside: false },
+  { network: '::/0', address: '10.0.0.7', isInside: false },
+])('an ACL for the network $network applies to $address: $isInside', ({ network, address, isInside }) => {
+  const mayRead = (...acls: string[]) => authorizer(acls).may(alice, address, 'read', { topic: 'orders' });
+
+  expect(mayRead(`allow User:alice read topic orders ${network}`)).toBe(isInside);
+  expect(mayRead('allow User:alice read topic orders', `deny User:* read topic orders ${network}`)).toBe(!isInside);
+});

@@ -1,4 +1,5 @@
 import type { AccessControlEntry, AclImage } from '#metadata';
+import { type IpNetwork, parseIpNetwork } from '#platform';
 import { type AclOperation, type AclResourceType, aclOperationCodes, clusterResourceName, type Resource } from '#protocol';
 import { brokerIdOf, type Principal } from '#transport';
 import type { Authorizer } from './authorizer.ts';
@@ -202,12 +203,22 @@ class ClientDecisions {
     return names;
   }
 
-  isMatchedBy({ principal, host }: AccessControlEntry): boolean {
+  isMatchedBy(acl: AccessControlEntry): boolean {
+    const { principal, host } = acl;
     return (
       (principal === this.#principal || principal === 'User:*') &&
-      (host === '*' || host === this.#host || normalizeIpAddress(host) === this.#host)
+      (host === '*' || host === this.#host || normalizeIpAddress(host) === this.#host || isInNetworkOf(acl, this.#host))
     );
   }
+}
+
+/** The parsed hosts of ACLs that apply to a network. */
+const networks = new WeakMap<AccessControlEntry, IpNetwork | undefined>();
+
+function isInNetworkOf(acl: AccessControlEntry, address: string): boolean {
+  if (!acl.host.includes('/')) return false;
+  if (!networks.has(acl)) networks.set(acl, parseIpNetwork(acl.host));
+  return networks.get(acl)?.includes(address) ?? false;
 }
 
 function allowsOperation(allowed: AclOperation | 'all', operation: AclOperation): boolean {

@@ -13,7 +13,7 @@ let installed: string;
 beforeAll(async () => {
   installed = mkdtempSync(join(tmpdir(), 'fake-kafka-'));
   mkdirSync(join(installed, 'libs'));
-  writeFileSync(join(installed, 'libs', 'kafka_2.13-4.3.1.jar'), '');
+  writeFileSync(join(installed, 'libs', 'kafka_2.13-4.4.0.jar'), '');
   mkdirSync(join(installed, 'bin'));
   cluster = await BrokerProcesses.start(3);
 }, 120_000);
@@ -100,16 +100,16 @@ test('graduate explains what is missing before it changes the data', async () =>
   const server = createServer().listen(cluster.port(2), '127.0.0.1');
   expect(await graduateWithKafka()).toContain(`Broker 2 cannot use port ${cluster.port(2)}: already in use.`);
   server.close();
-  rmSync(join(installed, 'libs', 'kafka_2.13-4.3.1.jar'));
+  rmSync(join(installed, 'libs', 'kafka_2.13-4.4.0.jar'));
   expect(await graduateWithKafka()).toContain('this directory does not contain Apache Kafka 4');
   writeFileSync(join(installed, 'libs', 'kafka_2.13-3.9.0.jar'), '');
-  expect(await graduateWithKafka()).toContain('The data needs Apache Kafka 4.3 or later');
+  expect(await graduateWithKafka()).toContain('The data needs Apache Kafka 4.4 or later');
 
   expect(files()).toEqual(before);
 }, 240_000);
 
 test('graduate prints the end of the log if Apache Kafka does not start', async () => {
-  writeFileSync(join(installed, 'libs', 'kafka_2.13-4.3.1.jar'), '');
+  writeFileSync(join(installed, 'libs', 'kafka_2.13-4.4.0.jar'), '');
   rmSync(join(installed, 'libs', 'kafka_2.13-3.9.0.jar'), { force: true });
   installJava('17.0.15', 'echo "the disk is on fire" >&2; exit 1');
 

@@ -5,7 +5,7 @@ import { expireDelegationToken } from '#protocol/apis/expire-delegation-token.ts
 import { renewDelegationToken } from '#protocol/apis/renew-delegation-token.ts';
 import { FakeClient, TestBroker } from '../testing.ts';
 
-// Apache Kafka 4.3.1 without delegation.token.secret.key returns the same errors.
+// Apache Kafka 4.4.0 without delegation.token.secret.key returns the same errors.
 
 function clientOf(name: string): FakeClient {
   const client = new FakeClient();

@@ -1,5 +1,5 @@
-import { type QuotaEntity, quotaEntityParts, quotaEntityTypes } from '#metadata';
-import { KafkaError, type ResponseInput } from '#protocol';
+import { javaHashOfQuotaEntity, normalizeQuotaEntity, type QuotaEntity, quotaEntityParts, quotaEntityTypes } from '#metadata';
+import { inJavaMapOrder, javaHashCode, KafkaError, type ResponseInput } from '#protocol';
 import { type DescribeClientQuotasRequest, describeClientQuotas } from '#protocol/apis/describe-client-quotas.ts';
 import { handler } from '../requests/handler.ts';
 
@@ -19,15 +19,12 @@ export const handleDescribeClientQuotas = handler(
   ({ components, strict }, { image }): ResponseInput<typeof describeClientQuotas> => {
     validateFilter(components);
     const found = image.clientQuotas.all().filter(({ entity }) => matches(entity, components, strict));
-    return {
-      throttleTimeMs: 0,
-      errorCode: 'NONE',
-      errorMessage: '',
-      entries: found.map(({ entity, values }) => ({
-        entity: quotaEntityParts(entity),
-        values: Array.from(values, ([key, value]) => ({ key, value })),
-      })),
-    };
+    const entries = found.map(({ entity, values }) => ({
+      entity: normalizeQuotaEntity(quotaEntityParts(entity)),
+      values: inJavaMapOrder([...values], ([key]) => javaHashCode(key)).map(([key, value]) => ({ key, value })),
+    }));
+    const ordered = inJavaMapOrder(entries, ({ entity }) => javaHashOfQuotaEntity(entity), 16);
+    return { throttleTimeMs: 0, errorCode: 'NONE', errorMessage: '', entries: ordered };
   },
 );
 

@@ -8,7 +8,7 @@ import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
 import { ordersId, TestBroker } from '../testing.ts';
 
-// Apache Kafka 4.3.1 returns the same responses if authentication, ACLs and quotas are not configured (see `npm run campaign differential`).
+// Apache Kafka 4.4.0 returns the same responses if authentication, ACLs and quotas are not configured (see `npm run campaign differential`).
 
 test.each([0, 1])('SaslHandshake v%i is rejected immediately, even before the cluster is formed', async (version) => {
   const broker = await TestBroker.start();

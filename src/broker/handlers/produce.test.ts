@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { configRecord, newLeaderRecord, removeTopicRecord } from '#metadata/testing.ts';
-import { baseOffsetOfCondition, crc32c, type RequestInput, type ResponseOf } from '#protocol';
+import { baseOffsetOfCondition, buildRecordBatch, crc32c, RecordBatch, type RequestInput, type ResponseOf } from '#protocol';
 import { produce } from '#protocol/apis/produce.ts';
 import { readOptions } from '#replication/testing.ts';
 import { buildBatch, decodeFrame, ordersId, recordTexts, TestBroker } from '../testing.ts';
@@ -66,6 +66,19 @@ describe('Produce', () => {
     expect(result.logStartOffset).toBe(version < 5 ? -1n : 0n);
     expect(await recordTextsOf(broker)).toEqual(['0:before', '1:a', '2:b']);
     expect(broker.lines).toEqual([]);
+  });
+
+  test('a batch with the timestamp type LogAppendTime is stored with the type of the topic, and logged', async () => {
+    const broker = await startWithOrdersTopic();
+    const batch = buildRecordBatch({ timestamp: 1000, timestampType: 'LogAppendTime', records: [{ value: 'a' }] });
+
+    const result = only(await broker.send(produce, 12, buildProduceRequest(12, batch)));
+
+    expect(result.errorCode).toBe('NONE');
+    const stored = new RecordBatch((await broker.done(broker.leader().read(readOptions(0n)))).records);
+    expect(() => stored.validateForProduce()).not.toThrow();
+    expect([stored.timestampType, stored.maxTimestamp]).toEqual(['CreateTime', 1000n]);
+    expect(JSON.stringify(broker.lines)).toContain('a producer has set the timestamp type LogAppendTime');
   });
 
   test.each([

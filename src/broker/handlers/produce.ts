@@ -130,7 +130,7 @@ function appendToPartition(
     const partition = context.partitions.leader(name, index, -1, id);
     traffic = partition.traffic;
     traffic.produceRequests++;
-    const batch = decodeBatch(requested.records, context.apiVersion);
+    const batch = decodeBatch(requested.records, context);
     const timeoutMs = Math.max(request.timeoutMs, 1);
     const { batchValidator } = context.logDirectory;
     const appended = validateAndAppend(
@@ -158,7 +158,7 @@ function appendToPartition(
 }
 
 /** Decodes the records of one partition. Checks that they are a single batch of the current format, with a valid header and checksum. */
-function decodeBatch(records: Buffer | null, apiVersion: number): RecordBatch {
+function decodeBatch(records: Buffer | null, { apiVersion, caller, log }: Context): RecordBatch {
   if (records === null || records.length < recordBatchHeaderSize)
     throw new KafkaError(
       'INVALID_RECORD',
@@ -170,7 +170,9 @@ function decodeBatch(records: Buffer | null, apiVersion: number): RecordBatch {
     throw new KafkaError('INVALID_RECORD', `the base offset of a produced record batch must be 0, not ${batch.baseOffset}`);
   if (batch.compression === 'zstd' && apiVersion < 7)
     throw new KafkaError('UNSUPPORTED_COMPRESSION_TYPE', 'zstd compression needs Produce version 7 or later: upgrade the client');
-  return batch;
+  if (batch.timestampType === 'CreateTime') return batch;
+  log.warn({ remote: caller.remote }, 'a producer has set the timestamp type LogAppendTime; the type of the topic applies instead');
+  return batch.withCreateTime();
 }
 
 /**

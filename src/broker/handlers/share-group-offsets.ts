@@ -145,19 +145,20 @@ async function describeOffsets(
 async function describePartition(
   groupId: string,
   topic: FoundTopic & { readonly initialized: ReadonlySet<number> | undefined },
-  partitionIndex: number,
+  partition: number,
   startedAt: number,
   context: Context,
 ) {
-  const unknown = { partitionIndex, startOffset: -1n, leaderEpoch: 0, lag: -1n };
+  const unknown = { partitionIndex: partition, startOffset: -1n, leaderEpoch: 0, lag: -1n };
   try {
-    const partition = findPartition(topic, partitionIndex);
+    // As in Kafka, a topic that does not exist has no offsets.
+    if (topic.error !== undefined && !isReadable(topic)) throw topic.error;
     if (!topic.initialized?.has(partition)) return { ...unknown, errorCode: 'NONE' as const, errorMessage: null };
     const key = { groupId, topicId: topic.topicId, partition };
     const { startOffset, leaderEpoch, deliveryCompleteCount } = await context.share.states.summarize(key, startedAt);
     const end = startOffset < 0n ? undefined : await context.share.endOffsetOf(topic.topicId, partition, startedAt);
     const lag = end === undefined ? -1n : end - startOffset - BigInt(Math.max(0, deliveryCompleteCount));
-    return { partitionIndex, startOffset, leaderEpoch, lag, errorCode: 'NONE' as const, errorMessage: null };
+    return { partitionIndex: partition, startOffset, leaderEpoch, lag, errorCode: 'NONE' as const, errorMessage: null };
   } catch (thrown) {
     const { errorName, message } = asKafkaError(thrown);
     return { ...unknown, errorCode: errorName, errorMessage: message };

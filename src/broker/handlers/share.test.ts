@@ -655,7 +655,7 @@ describe('share groups', () => {
     expect(memory.size.bytes).toBe(bytes);
   });
 
-  test('describing the offsets of partitions that do not exist returns an error for each, without requests to the share coordinator', async () => {
+  test('describing the offsets of partitions that do not exist returns no offsets, without requests to the share coordinator', async () => {
     await join('a');
     const partitions = Array.from({ length: 60_000 }, (_, index) => index);
 
@@ -666,7 +666,7 @@ describe('share groups', () => {
     const [first, ...others] = groups[0]!.topics[0]!.partitions;
     expect(first).toMatchObject({ partitionIndex: 0, errorCode: 'NONE' });
     expect(others).toHaveLength(59_999);
-    expect(new Set(others.map(({ errorCode }) => errorCode))).toEqual(new Set(['UNKNOWN_TOPIC_OR_PARTITION']));
+    expect(new Set(others.map(({ errorCode, startOffset }) => `${errorCode} ${startOffset}`))).toEqual(new Set(['NONE -1']));
   });
 
   test('the number of partitions in a share session is limited, even if the partitions do not exist', { timeout: 60_000 }, async () => {

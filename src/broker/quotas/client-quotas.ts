@@ -9,6 +9,7 @@ import type { ClientConnection } from '#transport';
 import type { Caller } from '../requests/caller.ts';
 import { ConnectionRates } from './connection-rates.ts';
 import { ControllerMutations } from './controller-mutations.ts';
+import { HostQuotas, type HostQuotasOptions } from './host-quotas.ts';
 import { MeteredRequest } from './metered-request.ts';
 import { Quota, type QuotaUse } from './quota.ts';
 import { TokenBucket } from './token-bucket.ts';
@@ -43,10 +44,12 @@ export class ClientQuotas {
   readonly #requestTime: Quota<WindowedRate>;
   readonly #mutations: Quota<TokenBucket>;
   readonly #connections: Quota<WindowedRate>;
+  readonly #hostQuotas: HostQuotas;
   readonly connectionRates: ConnectionRates;
   #applied: ClientQuotasImage = emptyImage.clientQuotas;
 
-  constructor({ clock, configs }: { clock: Clock; configs: EffectiveConfigs }) {
+  constructor({ clock, configs, ...options }: { clock: Clock; configs: EffectiveConfigs } & HostQuotasOptions) {
+    this.#hostQuotas = new HostQuotas(options);
     const number = (name: string) => configs.brokerNumber(emptyImage, name);
     const samples = number('quota.window.num');
     this.#clock = clock;
@@ -76,7 +79,8 @@ export class ClientQuotas {
     this.connectionRates.image = image;
     if (image.clientQuotas === this.#applied) return;
     this.#applied = image.clientQuotas;
-    for (const quota of this.all) quota.apply(image.clientQuotas);
+    this.#hostQuotas.apply(image.clientQuotas);
+    for (const quota of this.all) quota.apply(this.#hostQuotas);
   }
 
   /** Starts to measure a request. Returns undefined if no quota applies to it. @param requestBytes size without the request header */

@@ -1,5 +1,5 @@
 import type { AclSelection } from '#client';
-import { isIpAddress } from '#platform';
+import { isIpAddress, parseIpNetwork } from '#platform';
 import { type AclOperation, type AclPermission, type AclResourceType, clusterResourceName } from '#protocol';
 import {
   type Acl,
@@ -72,12 +72,17 @@ export function parseNewAcls(flags: AclFlags): Acl[] {
   return users.flatMap((user) => hosts.flatMap((host) => distinct.map((rule) => ({ ...rule, principal: toUserPrincipal(user), host }))));
 }
 
-/** Rejects networks and host names. An ACL with one of them would match no client, so it could not deny anything. @throws UsageError */
+/** Rejects host names. An ACL with a host name would match no client, so it could not deny anything. @throws UsageError */
 function parseHost(text: string): string {
   // The broker removes this prefix from the addresses of its clients.
   const host = text.replace(/^::ffff:(?=\d+\.)/i, '');
-  if (host === '*' || isIpAddress(host)) return host;
-  throw new UsageError('--host', text, 'an ACL can only contain single IP addresses', 'Repeat --host for several addresses');
+  if (host === '*' || isIpAddress(host) || parseIpNetwork(host) !== undefined) return host;
+  throw new UsageError(
+    '--host',
+    text,
+    'an ACL can only contain IP addresses, and networks such as 10.0.0.0/8',
+    'Repeat --host for several addresses',
+  );
 }
 
 function checkRule(type: AclResourceType, rule: AclRule): AclRule {

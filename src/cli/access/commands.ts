@@ -56,7 +56,7 @@ function addAclOptions(command: Command): Command {
   return addResourceOptions(
     command
       .option('--user <name>', "a user, or '*' for everyone (repeatable)", collectValues)
-      .option('--host <address>', 'IP address of the user (repeatable; default: any)', collectValues)
+      .option('--host <address>', 'IP address or network of the user (repeatable; default: any)', collectValues)
       .option('--allow <operation,...>', 'allowed operations, such as read,write or all')
       .option('--deny <operation,...>', 'denied operations. Denials override all allowed operations'),
   );

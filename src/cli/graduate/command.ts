@@ -19,7 +19,7 @@ export function addGraduateCommands(program: Command, done: (code: ExitCode) => 
     .addHelpText(
       'after',
       `
-Apache Kafka 4.3 or later can then start on the same data directories, and clients connect to the same addresses. Pass the data
+Apache Kafka 4.4 or later can then start on the same data directories, and clients connect to the same addresses. Pass the data
 directories of all brokers, or the directory that contains them (default: ./kafka-lite-data). The command writes server.properties into each
 data directory. To return, stop Apache Kafka and run adopt.
 

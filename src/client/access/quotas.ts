@@ -18,7 +18,13 @@ export interface Quotas {
   readonly values: readonly { readonly key: string; readonly value: number }[];
 }
 
-/** @param options.isExact whether to return only the quotas of exactly this entity, and not of other combinations with it */
+/** Types of entities, in the order in which quotas are shown. */
+const entityTypes = ['user', 'client-id', 'ip'];
+
+/**
+ * Finds quotas, sorted by user, client id and IP address. Brokers return them in the order of a hash table.
+ * @param options.isExact whether to return only the quotas of exactly this entity, and not of other combinations with it
+ */
 export async function findQuotas(cluster: Cluster, entity: readonly QuotaEntity[], { isExact }: { isExact: boolean }): Promise<Quotas[]> {
   // matchType 0: this name, 1: the default.
   const components = entity.map(({ entityType, entityName }) => ({
@@ -28,7 +34,16 @@ export async function findQuotas(cluster: Cluster, entity: readonly QuotaEntity[
   }));
   const { errorCode, errorMessage, entries } = await cluster.send('anyone', describeClientQuotas, { components, strict: isExact });
   if (errorCode !== 'NONE') throw createRequestError('quotas', errorCode, errorMessage);
-  return [...(entries ?? [])];
+  const keyOf = ({ entity: parts }: Quotas) =>
+    JSON.stringify(
+      entityTypes.map((type) => parts.find(({ entityType }) => entityType === type)).map((part) => (part ? part.entityName : 0)),
+    );
+  return (entries ?? [])
+    .map(({ entity: parts, values }) => ({
+      entity: parts.toSorted((a, b) => entityTypes.indexOf(a.entityType) - entityTypes.indexOf(b.entityType)),
+      values: values.toSorted((a, b) => (a.key < b.key ? -1 : 1)),
+    }))
+    .sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
 }
 
 /**

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { javaHashCode, partitionForKey } from './placement.ts';
+import { javaHashCode } from '#protocol';
+import { partitionForKey } from './placement.ts';
 
 test.each([
   ['', 0],

@@ -1,9 +1,4 @@
-/** Computes Java's String.hashCode, which Kafka uses to select coordinators. */
-export function javaHashCode(text: string): number {
-  let hash = 0;
-  for (let index = 0; index < text.length; index++) hash = (Math.imul(hash, 31) + text.charCodeAt(index)) | 0;
-  return hash;
-}
+import { javaHashCode } from '#protocol';
 
 /**
  * Selects the partition of `__consumer_offsets` or `__transaction_state` for a group id or transactional id. The leader of this partition

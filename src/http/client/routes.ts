@@ -42,7 +42,7 @@ export type NewAcl = {
   patternType?: 'literal' | 'prefixed';
   /** The user, such as `User:alice`, or `User:*` for everyone */
   principal: string;
-  /** IP address of the client. Default: `*` */
+  /** IP address or network of the client. Default: `*` */
   host?: string;
   operation: 'all' | 'read' | 'write' | 'create' | 'delete' | 'alter' | 'describe' | 'describe-configs' | 'alter-configs' | 'cluster-action' | 'idempotent-write' | 'two-phase-commit';
   /** Default: `allow` */

@@ -80,7 +80,7 @@ const identityConfigs: readonly ConfigDefinition[] = [
   defineConfig(
     'inter.broker.protocol.version',
     'string',
-    '4.3-IV0',
+    '4.4-IV2',
     'Protocol version between brokers. No effect, but some user interfaces display it.',
     withoutEffect,
   ),

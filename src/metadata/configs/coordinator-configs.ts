@@ -135,7 +135,7 @@ export const coordinatorConfigs: readonly ConfigDefinition[] = [
     'int',
     1000,
     'Minimum time between two assignments of a consumer group with 100 or more members, in milliseconds. Smaller groups get a new assignment immediately.',
-    { rule: atLeast(0) },
+    { rule: atLeast(0), dynamic: true },
   ),
   defineConfig(
     'group.consumer.assignors',

@@ -1,8 +1,9 @@
-/** Kafka's config types. */
-export type ConfigType = 'boolean' | 'string' | 'int' | 'short' | 'long' | 'double' | 'list' | 'class' | 'password';
+/** Kafka's config types. A config without a definition has the type `unknown`. */
+export type ConfigType = 'unknown' | 'boolean' | 'string' | 'int' | 'short' | 'long' | 'double' | 'list' | 'class' | 'password';
 
 /** Kafka's codes of config types in a DescribeConfigs response. */
 export const configTypeCodes: Readonly<Record<ConfigType, number>> = {
+  unknown: 0,
   boolean: 1,
   string: 2,
   int: 3,

@@ -1,13 +1,13 @@
 import type { LogConfig } from '#storage';
-import { emptyImage, type MetadataImage, replicationFactorOf } from '../image/image.ts';
+import { type ConfigResource, emptyImage, type MetadataImage, replicationFactorOf } from '../image/image.ts';
 import { brokerConfigs } from './broker-configs.ts';
 import { computedBrokerDefault, defaultMinInsyncReplicas, defaultReplicationFactor } from './computed-defaults.ts';
-import type { BrokerConfigSynonym, ConfigDefinition, ConfigType } from './definition.ts';
+import { type BrokerConfigSynonym, type ConfigDefinition, type ConfigType, defineConfig } from './definition.ts';
 import { groupConfigs } from './group-configs.ts';
 import { clampToGroupLimits } from './group-limits.ts';
 import { parseConfigValue, validateConfigValue } from './parse.ts';
 import { topicConfigs } from './topic-configs.ts';
-import { configTable } from './validate.ts';
+import { configTable, findConfigDefinition } from './validate.ts';
 
 /** Where the value of a config was set, in order of precedence. */
 export type ConfigSource = 'topic' | 'group' | 'client-metrics' | 'dynamic-broker' | 'dynamic-default-broker' | 'static' | 'default';
@@ -34,7 +34,7 @@ export interface ConfigWithSource {
 export interface DescribedConfig extends ConfigWithSource {
   readonly type: ConfigType;
   readonly readOnly: boolean;
-  /** True for passwords, whose values are omitted from DescribeConfigs responses. */
+  /** True for passwords and unknown configs, whose values are omitted from DescribeConfigs responses. */
   readonly sensitive: boolean;
   readonly doc: string;
   /** All values that are set for this config, with their sources, in order of precedence. The first value takes effect. */
@@ -65,8 +65,8 @@ export class EffectiveConfigs {
   }
 
   /**
-   * The value of a broker config on this broker; null if the config has no value. An unknown config has a value only if it was set when the
-   * broker started.
+   * The value of a broker config on this broker; null if the config has no value. An unknown config has no default.
+  
    */
   broker(image: MetadataImage, name: string): string | null {
     return this.brokerConfigFallbacks(image, name, String(this.nodeId))[0]?.value ?? null;
@@ -206,7 +206,7 @@ export class EffectiveConfigs {
   /** All configs of a topic, for a DescribeConfigs response. */
   describeTopic(image: MetadataImage, topic: string): DescribedConfig[] {
     const own = image.configs.of('topic', topic);
-    return sortByName(topicConfigs).map((definition) => {
+    return listDefinitions('topic', own.keys()).map((definition) => {
       const value = own.get(definition.name);
       const places = this.topicFallbacks(image, definition, topic);
       const synonyms = value === undefined ? places : [{ name: definition.name, value, source: 'topic' as const }, ...places];
@@ -217,7 +217,7 @@ export class EffectiveConfigs {
   /** All configs of a group or client metrics subscription, for a DescribeConfigs response. */
   describeResource(image: MetadataImage, resource: 'group' | 'client-metrics', name: string): DescribedConfig[] {
     const own = image.configs.of(resource, name);
-    return sortByName(configTable(resource)).map((definition) => {
+    return listDefinitions(resource, []).map((definition) => {
       const value = own.get(definition.name);
       const places = this.configFallbacks(image, definition);
       return toDescribedConfig(
@@ -230,21 +230,18 @@ export class EffectiveConfigs {
 
   /** All configs of a broker, for a DescribeConfigs response. If `name` is empty, returns only the configs that are set for all brokers. */
   describeBroker(image: MetadataImage, name: string): DescribedConfig[] {
-    if (name === '') {
-      return sortByName(brokerConfigs)
-        .filter((definition) => image.configs.of('broker', '').has(definition.name))
-        .map((definition) => {
-          const found = {
-            name: definition.name,
-            value: image.configs.of('broker', '').get(definition.name)!,
-            source: 'dynamic-default-broker' as const,
-          };
-          return toDescribedConfig(definition, [found], false);
-        });
-    }
-    return sortByName(brokerConfigs).map((definition) =>
-      toDescribedConfig(definition, this.brokerConfigFallbacks(image, definition.name, name), !definition.dynamic),
-    );
+    const ofCluster = image.configs.of('broker', '');
+    const definitions = listDefinitions('broker', [...ofCluster.keys(), ...image.configs.of('broker', name).keys()]);
+    if (name !== '')
+      return definitions.map((definition) =>
+        toDescribedConfig(definition, this.brokerConfigFallbacks(image, definition.name, name), !definition.dynamic),
+      );
+    return definitions
+      .filter((definition) => ofCluster.has(definition.name))
+      .map((definition) => {
+        const found = { name: definition.name, value: ofCluster.get(definition.name)!, source: 'dynamic-default-broker' as const };
+        return toDescribedConfig(definition, [found], !definition.dynamic);
+      });
   }
 
   /** The values that a topic config falls back to if it is not set for the topic, in order of precedence. The last value is the default. */
@@ -294,7 +291,8 @@ export class EffectiveConfigs {
 }
 
 function toDescribedConfig(definition: ConfigDefinition, synonyms: readonly ConfigWithSource[], readOnly: boolean): DescribedConfig {
-  const sensitive = definition.type === 'password';
+  // As in Kafka, an unknown config may be the secret of a plugin.
+  const sensitive = definition.type === 'password' || definition.type === 'unknown';
   const shown = synonyms.map((synonym) => ({ ...synonym, value: sensitive ? null : normalizeValue(definition.type, synonym.value) }));
   const [first] = shown;
   return {
@@ -317,8 +315,11 @@ function normalizeValue(type: ConfigType, value: string | null): string | null {
   return type === 'string' ? value : value.trim();
 }
 
-function sortByName(table: ReadonlyMap<string, ConfigDefinition>): ConfigDefinition[] {
-  return [...table.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+/** Lists the configs of a resource type by name, together with the ignored and unknown ones that are set. */
+function listDefinitions(resource: ConfigResource, setNames: Iterable<string>): ConfigDefinition[] {
+  return [...new Set([...configTable(resource).keys(), ...setNames])]
+    .sort()
+    .map((name) => findConfigDefinition(resource, name) ?? defineConfig(name, 'unknown', null, 'Unknown config.', { effect: 'inert' }));
 }
 
 /** Converts a value from hours or minutes to milliseconds. -1 means unlimited and stays the same. */

@@ -1,8 +1,11 @@
+import { type ConfigDefinition, type ConfigType, defineConfig, indexByName } from './definition.ts';
+
 /** Broker configs of Apache Kafka that this broker ignores, by reason. */
 const namesByReason: readonly (readonly [reason: string, names: string])[] = [
   [
     'A broker has one event loop instead of threads, and no queues between them.',
     `delete.records.purgatory.purge.interval.requests fetch.purgatory.purge.interval.requests group.coordinator.background.threads
+    group.consumer.assignor.offload.enable group.share.assignor.offload.enable group.streams.assignor.offload.enable
     group.coordinator.threads num.replica.alter.log.dirs.threads producer.purgatory.purge.interval.requests queued.max.requests
     share.coordinator.threads share.fetch.purgatory.purge.interval.requests`,
   ],
@@ -20,7 +23,8 @@ const namesByReason: readonly (readonly [reason: string, names: string])[] = [
   ],
   [
     'Tiered storage is not supported.',
-    `follower.fetch.last.tiered.offset.enable remote.fetch.max.wait.ms remote.list.offsets.request.timeout.ms
+    `follower.fetch.last.tiered.offset.enable log.remote.copy.lag.bytes log.remote.copy.lag.ms remote.fetch.max.wait.ms
+    remote.list.offsets.request.timeout.ms
     remote.log.index.file.cache.total.size.bytes remote.log.index.file.cache.ttl.ms remote.log.manager.copier.thread.pool.size
     remote.log.manager.copy.max.bytes.per.second remote.log.manager.copy.quota.window.num
     remote.log.manager.copy.quota.window.size.seconds remote.log.manager.expiration.thread.pool.size
@@ -85,13 +89,22 @@ const namesByReason: readonly (readonly [reason: string, names: string])[] = [
   ],
   ['The operating system sets the accept backlog.', 'socket.listen.backlog.size'],
   ['Clients wait until the broker has loaded the ACLs.', 'early.start.listeners'],
+  [
+    'Streams groups support only the assignor named sticky, which ignores client tags and assigns no warm-up tasks.',
+    'group.streams.assignors group.streams.num.warmup.replicas group.streams.rack.aware.assignment.tags',
+  ],
+  ['Topology descriptions of streams groups need a Java plugin, and are not stored.', 'group.streams.topology.description.plugin.class'],
+  [
+    'Tokens are checked against sasl.oauthbearer.expected.issuer and sasl.oauthbearer.expected.audience, which are optional.',
+    'sasl.oauthbearer.allow.unverified.audience sasl.oauthbearer.allow.unverified.issuer',
+  ],
   ['Share groups support only the assignor named simple.', 'group.share.assignors'],
   ['Regular expressions are re-evaluated whenever a topic is created or deleted.', 'group.consumer.regex.refresh.interval.ms'],
   ['Brokers always verify that a partition belongs to the transaction.', 'transaction.partition.verification.enable'],
   [
     'Only for the development of Apache Kafka.',
-    `controller.performance.always.log.threshold.ms controller.performance.sample.period.ms server.max.startup.time.ms
-    unstable.api.versions.enable unstable.feature.versions.enable`,
+    `controller.performance.always.log.threshold.ms controller.performance.sample.period.ms group.share.dlq.manager.class.name
+    server.max.startup.time.ms unstable.api.versions.enable unstable.feature.versions.enable`,
   ],
 ];
 
@@ -102,3 +115,45 @@ const namesByReason: readonly (readonly [reason: string, names: string])[] = [
 export const ignoredConfigs: ReadonlyMap<string, string> = new Map(
   namesByReason.flatMap(([reason, names]) => names.split(/\s+/).map((name) => [name, reason])),
 );
+
+/** The ignored configs that Apache Kafka can change while it runs, by type. None of them is a secret. */
+const dynamicNamesByType: readonly (readonly [type: ConfigType, names: string])[] = [
+  ['boolean', 'follower.fetch.last.tiered.offset.enable transaction.partition.verification.enable'],
+  ['short', 'sasl.login.refresh.buffer.seconds sasl.login.refresh.min.period.seconds'],
+  [
+    'int',
+    `group.coordinator.cached.buffer.max.bytes remote.fetch.max.wait.ms remote.log.manager.copier.thread.pool.size
+    remote.log.manager.expiration.thread.pool.size remote.log.manager.follower.thread.pool.size remote.log.reader.threads
+    share.coordinator.cached.buffer.max.bytes`,
+  ],
+  [
+    'long',
+    `log.remote.copy.lag.bytes log.remote.copy.lag.ms remote.list.offsets.request.timeout.ms remote.log.index.file.cache.total.size.bytes
+    remote.log.manager.copy.max.bytes.per.second remote.log.manager.fetch.max.bytes.per.second sasl.kerberos.min.time.before.relogin`,
+  ],
+  [
+    'double',
+    `sasl.kerberos.ticket.renew.jitter sasl.kerberos.ticket.renew.window.factor sasl.login.refresh.window.factor
+    sasl.login.refresh.window.jitter`,
+  ],
+  [
+    'string',
+    `sasl.kerberos.kinit.cmd sasl.kerberos.service.name sasl.mechanism.inter.broker.protocol ssl.keymanager.algorithm ssl.provider
+    ssl.secure.random.implementation ssl.trustmanager.algorithm`,
+  ],
+  ['list', 'cordoned.log.dirs metric.reporters sasl.kerberos.principal.to.local.rules'],
+];
+
+/** Ignored broker configs that AlterConfigs accepts. DescribeConfigs lists them only while they are set. */
+export const ignoredDynamicConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName(
+  dynamicNamesByType.flatMap(([type, names]) =>
+    names.split(/\s+/).map((name) => defineConfig(name, type, null, ignoredConfigs.get(name)!, { effect: 'inert', dynamic: true })),
+  ),
+);
+
+/** Topic configs for the tests of Apache Kafka. They are stored, and DescribeConfigs lists them only while they are set. */
+export const ignoredTopicConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName([
+  defineConfig('internal.segment.bytes', 'int', null, 'No effect: tiny segments would use up the open files. Set segment.bytes.', {
+    effect: 'inert',
+  }),
+]);

@@ -2,6 +2,7 @@ import type { ConfigDefinition, ConfigType, ConfigValue } from './definition.ts'
 
 /** Describes the valid values of each config type in error messages. */
 const typeDescriptions: Readonly<Record<ConfigType, string>> = {
+  unknown: 'text',
   boolean: 'true or false',
   string: 'text',
   int: 'an integer from -2147483648 to 2147483647',

@@ -16,7 +16,7 @@ export const shareConfigs: readonly ConfigDefinition[] = [
     'int',
     1000,
     'Minimum time between two assignments of a share group with 100 or more members, in milliseconds. Smaller groups get a new assignment immediately.',
-    { rule: atLeast(0) },
+    { rule: atLeast(0), dynamic: true },
   ),
   number(
     'group.share.record.lock.duration.ms',

@@ -5,7 +5,7 @@ import { clientMetricsConfigs } from './client-metrics-configs.ts';
 import type { ConfigDefinition } from './definition.ts';
 import { groupConfigs } from './group-configs.ts';
 import { checkGroupDefaults } from './group-limits.ts';
-import { ignoredConfigs } from './kafka-only-configs.ts';
+import { ignoredConfigs, ignoredDynamicConfigs, ignoredTopicConfigs } from './kafka-only-configs.ts';
 import { escapeUserInput, parseConfigValue, validateConfigValue } from './parse.ts';
 import { findSimilarNames } from './similar-names.ts';
 import { topicConfigs } from './topic-configs.ts';
@@ -22,6 +22,19 @@ export function configTable(resource: ConfigResource): ReadonlyMap<string, Confi
   return configTables[resource];
 }
 
+/**
+ * Finds the definition of a config that is set for a resource, including ignored configs and those for one listener. Returns undefined for
+ * an unknown name.
+ */
+export function findConfigDefinition(resource: ConfigResource, name: string): ConfigDefinition | undefined {
+  const known = configTables[resource].get(name);
+  if (known !== undefined) return known;
+  if (resource === 'topic') return ignoredTopicConfigs.get(name);
+  if (resource !== 'broker') return undefined;
+  const ofListener = listenerConfigDefinition(name);
+  return ofListener === undefined ? ignoredDynamicConfigs.get(name) : { ...ofListener, name };
+}
+
 /** Validates all configs of a topic. @throws KafkaError INVALID_CONFIG with the name, the value and the rule */
 export function checkTopicConfigs(configs: ReadonlyMap<string, string>): void {
   checkChangedConfigs('topic', configs, [...configs.keys()]);
@@ -35,16 +48,32 @@ export function checkTopicConfigs(configs: ReadonlyMap<string, string>): void {
  */
 export function checkChangedConfigs(resource: ConfigResource, configs: ReadonlyMap<string, string>, changed: readonly string[]): void {
   for (const name of changed) {
-    checkConfig(resource, name, configs.get(name)!);
-    if (resource === 'broker' && !brokerConfigs.get(name)!.dynamic) {
-      // For example, log.retention.ms can be changed at runtime and overrides log.retention.hours.
-      const alternative = name.replace(/\.(hours|minutes)$/, '.ms');
-      const advice =
-        alternative !== name && brokerConfigs.get(alternative)?.dynamic ? `; set ${alternative} instead` : `, with --config ${name}=...`;
-      throw new KafkaError('INVALID_REQUEST', `${name}: can only be set when the broker starts${advice}`);
-    }
+    if (resource === 'broker') checkDynamicBrokerConfig(name, configs.get(name)!);
+    else checkConfig(resource, name, configs.get(name)!);
   }
   if (resource === 'topic') checkConfigCombinations(configs);
+}
+
+/** Validates a broker config that is changed at runtime. Unknown names are valid, as in Kafka, where they configure plugins. */
+function checkDynamicBrokerConfig(name: string, value: string): void {
+  const definition = findConfigDefinition('broker', name);
+  if (definition !== undefined) checkValue(definition, value);
+  if (definition?.dynamic ?? !ignoredConfigs.has(name)) return;
+  // For example, log.retention.ms can be changed at runtime and overrides log.retention.hours.
+  const alternative = name.replace(/\.(hours|minutes)$/, '.ms');
+  const shown = escapeUserInput(name);
+  const advice =
+    alternative !== name && brokerConfigs.get(alternative)?.dynamic ? `; set ${alternative} instead` : `, with --config ${shown}=...`;
+  throw new KafkaError('INVALID_REQUEST', `${shown}: can only be set when the broker starts${advice}`);
+}
+
+/** Explains why a valid config of a broker or topic has no effect when it is set at runtime. Returns undefined if it may have one. */
+export function explainIneffectiveConfig(resource: ConfigResource, name: string): string | undefined {
+  if (resource !== 'broker') return resource === 'topic' ? ignoredTopicConfigs.get(name)?.doc : undefined;
+  const definition = findConfigDefinition(resource, name);
+  if (definition === undefined) return `unknown broker config${suggestSimilarNames(resource, name)}`;
+  if (definition.effect === 'inert') return definition.doc;
+  return brokerConfigs.has(name) || name.endsWith('.max.connection.creation.rate') ? undefined : 'It cannot be set for one listener.';
 }
 
 /** Validates topic configs that depend on each other, such as min.compaction.lag.ms and max.compaction.lag.ms. */
@@ -101,7 +130,7 @@ export function findMisspelledBrokerConfig(name: string): string[] {
 
 /** Validates one config value. @throws KafkaError INVALID_CONFIG */
 export function checkConfig(resource: ConfigResource, name: string, value: string): void {
-  const definition = configTable(resource).get(name);
+  const definition = findConfigDefinition(resource, name);
   if (definition === undefined)
     throwInvalidConfig(`${escapeUserInput(name)}: unknown ${resource} config${suggestSimilarNames(resource, name)}`);
   checkValue(definition, value);

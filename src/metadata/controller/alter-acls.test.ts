@@ -50,6 +50,18 @@ test('CreateAcls stores an ACL only once', () => {
   ).toEqual(['*', '10.0.0.1']);
 });
 
+test('the host of an ACL can be a network since metadata.version 4.4-IV1', () => {
+  const hosts = ['10.0.0.0/8', 'fd00::/8', '10.0.0.0/33', 'example.org/8', ''].map((host) => ({ host }));
+  expect(create(...hosts)).toEqual(['NONE', 'NONE', 'INVALID_REQUEST', 'INVALID_REQUEST', 'INVALID_REQUEST']);
+
+  cluster.execute({
+    records: [{ name: 'FeatureLevelRecord', value: { name: 'metadata.version', featureLevel: 31 } }],
+    response: undefined,
+  });
+
+  expect(create({ host: '10.0.0.0/16' })).toEqual(['UNSUPPORTED_VERSION']);
+});
+
 test('CreateAcls rejects invalid ACLs, and creates the others in the same request', () => {
   const invalid = [
     { resourceType: 1 },

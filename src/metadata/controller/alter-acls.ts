@@ -1,3 +1,4 @@
+import { parseIpNetwork } from '#platform';
 import {
   aclOperationCodes,
   aclPatternTypeCodes,
@@ -13,6 +14,8 @@ import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { escapeUserInput } from '../configs/parse.ts';
 import { checkAclFilter, findAcls } from '../image/acl-filter.ts';
 import { type AccessControlEntry, aclContentKey, aclRecord } from '../image/acls.ts';
+import { supportsAclNetworks } from '../image/metadata-versions.ts';
+import { metadataVersionOf } from '../image/records.ts';
 import { changedAcls, defineControllerApi, errorFields, withErrorIfSuccessful } from './controller-api.ts';
 import type { ControllerState, Decision } from './state.ts';
 
@@ -35,6 +38,7 @@ export function createAcls(state: ControllerState, { creations }: CreateAclsRequ
   const results = creations.map((creation) => {
     try {
       const acl = toAcl(creation);
+      checkHost(state, acl.host);
       const key = aclContentKey(acl);
       if (state.image.acls.idOf(key) === undefined && !created.has(key)) created.set(key, { ...acl, id: state.random.uuid() });
       return noError;
@@ -72,6 +76,16 @@ export function deleteAcls(state: ControllerState, { filters }: DeleteAclsReques
 
 function checkAuthorizer({ configs }: ControllerState): void {
   if (!configs.hasAuthorizer) throw new KafkaError('SECURITY_DISABLED');
+}
+
+/** @throws KafkaError INVALID_REQUEST; UNSUPPORTED_VERSION for a network that Apache Kafka would ignore at this metadata.version */
+function checkHost({ image }: ControllerState, host: string): void {
+  if (host === '') throw new KafkaError('INVALID_REQUEST', 'the host of the ACL is empty; use * for all hosts');
+  if (!host.includes('/')) return;
+  if (!supportsAclNetworks(metadataVersionOf(image)))
+    throw new KafkaError('UNSUPPORTED_VERSION', 'ACLs for networks need metadata.version 4.4-IV1: run kafka-features upgrade');
+  if (parseIpNetwork(host) === undefined)
+    throw new KafkaError('INVALID_REQUEST', `the host ${escapeUserInput(host)} of the ACL is not a network such as 10.0.0.0/8`);
 }
 
 type NewAcl = Omit<AccessControlEntry, 'id'>;

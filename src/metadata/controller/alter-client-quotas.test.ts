@@ -44,7 +44,7 @@ test('if one quota of an entity is invalid, no quota of this entity changes, but
     [{ user: 'bob' }, { producer_byte_rate: 10 }],
   ]);
 
-  expect(errors).toEqual(['INVALID_REQUEST', 'NONE']);
+  expect(errors.toSorted()).toEqual(['INVALID_REQUEST', 'NONE']);
   expect(cluster.image.clientQuotas.all().map(({ entity }) => entity)).toEqual([{ user: 'bob' }]);
 });
 
@@ -59,7 +59,7 @@ test.each<{ entity: QuotaEntity; quotas: Quotas }>([
   { entity: {}, quotas: { producer_byte_rate: 1 } },
   { entity: { user: '' }, quotas: { producer_byte_rate: 1 } },
   { entity: { user: 'a', ip: '::1' }, quotas: { connection_creation_rate: 1 } },
-  { entity: { ip: 'localhost' }, quotas: { connection_creation_rate: 1 } },
+  { entity: { ip: '300.1.2.3' }, quotas: { connection_creation_rate: 1 } },
   { entity: { ip: '::1' }, quotas: { producer_byte_rate: 1 } },
   { entity: { user: 'a' }, quotas: { connection_creation_rate: 1 } },
   { entity: { user: 'a' }, quotas: { producer_byte_rate: 0 } },
@@ -69,4 +69,31 @@ test.each<{ entity: QuotaEntity; quotas: Quotas }>([
   { entity: { ip: '::1' }, quotas: { connection_creation_rate: 3e9 } },
 ])('AlterClientQuotas returns INVALID_REQUEST for $quotas of $entity', ({ entity, quotas }) => {
   expect(alter(new TestCluster(), [[entity, quotas]])).toEqual(['INVALID_REQUEST']);
+});
+
+test('the first entry of a repeated entity takes effect, and the last name of a repeated type', () => {
+  const cluster = new TestCluster();
+  const entry = (value: number, ...users: string[]) => ({
+    entity: users.map((entityName) => ({ entityType: 'user', entityName })),
+    ops: [{ key: 'producer_byte_rate', value, remove: false }],
+  });
+  const entries = [entry(1, 'two'), entry(2, 'two'), entry(3, 'a', 'b')];
+
+  const response = cluster.execute(alterClientQuotas(cluster.controller, { entries, validateOnly: false }));
+
+  expect(response.entries.map(({ errorCode }) => errorCode)).toEqual(['INVALID_REQUEST', 'NONE']);
+  expect(['two', 'a', 'b'].map((user) => cluster.image.clientQuotas.of({ user }).get('producer_byte_rate'))).toEqual([1, undefined, 3]);
+});
+
+test('a connection quota can be set for a host name', () => {
+  expect(alter(new TestCluster(), [[{ ip: 'localhost' }, { connection_creation_rate: 1 }]])).toEqual(['NONE']);
+});
+
+test('the results and the parts of their entities have the order of Apache Kafka 4.4.0', () => {
+  const entities: QuotaEntity[] = [{ user: 'b' }, { user: 'z', clientId: 'c' }, { user: 'two' }, { ip: 'localhost' }];
+  const entries = entities.map((entity) => ({ entity: quotaEntityParts(entity), ops: [] }));
+
+  const { response } = alterClientQuotas(new TestCluster().controller, { entries, validateOnly: true });
+
+  expect(response.entries.map(({ entity }) => entity.map(({ entityName }) => entityName).join())).toEqual(['localhost', 'two', 'c,z', 'b']);
 });

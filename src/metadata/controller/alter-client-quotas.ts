@@ -1,5 +1,5 @@
 import { isIpAddress } from '#platform';
-import { asKafkaError, KafkaError } from '#protocol';
+import { asKafkaError, type ErrorName, inJavaMapOrder, KafkaError } from '#protocol';
 import {
   type AlterClientQuotasRequest,
   type AlterClientQuotasResponseInput,
@@ -7,10 +7,17 @@ import {
 } from '#protocol/apis/alter-client-quotas.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { escapeUserInput } from '../configs/parse.ts';
-import { type QuotaEntity, quotaEntityParts, quotaEntityTypes, toQuotaEntity } from '../image/client-quotas.ts';
+import {
+  javaHashOfQuotaEntity,
+  normalizeQuotaEntity,
+  type QuotaEntity,
+  quotaEntityParts,
+  quotaEntityTypes,
+  toQuotaEntity,
+} from '../image/client-quotas.ts';
 import { changedClientQuotas, defineControllerApi, errorFields, withErrorIfSuccessful } from './controller-api.ts';
 import { findDuplicate } from './find-duplicate.ts';
-import type { ControllerState, Decision } from './state.ts';
+import type { ControllerState, Decision, Warning } from './state.ts';
 
 type Entry = AlterClientQuotasRequest['entries'][number];
 
@@ -24,26 +31,36 @@ const clientQuotas: ReadonlyMap<string, number | undefined> = new Map([
 const ipQuotas: ReadonlyMap<string, number | undefined> = new Map([['connection_creation_rate', 2 ** 31 - 1]]);
 /** Kafka accepts numbers this close to a whole number, because the tools send each quota as a floating-point number. */
 const maxRoundingError = 1e-6;
+/** Text that consists only of digits and dots is a mistyped IP address. */
+const hostNamePattern = /^(?![\d.]+$)[\w.-]{1,255}$/;
 
-/** AlterClientQuotas: sets and removes quotas. If one quota of an entity is invalid, all quotas of this entity stay unchanged. */
+/**
+ * AlterClientQuotas: sets and removes quotas. If one quota of an entity is invalid, all quotas of this entity stay unchanged. As in Kafka,
+ * the first entry of a repeated entity takes effect, and the entity's only result is INVALID_REQUEST.
+ */
 export function alterClientQuotas(state: ControllerState, request: AlterClientQuotasRequest): Decision<AlterClientQuotasResponseInput> {
-  const counts = new Map<string, number>();
-  for (const entry of request.entries) counts.set(keyOf(entry), (counts.get(keyOf(entry)) ?? 0) + 1);
   const records: MetadataRecord[] = [];
-  const entries = request.entries.map((entry) => {
+  const warnings: Warning[] = [];
+  const results = new Map<string, { errorCode: ErrorName; errorMessage: string | null; entity: Entry['entity'] }>();
+  for (const { entity: requested, ops } of request.entries) {
+    const entity = normalizeQuotaEntity(requested);
+    const key = JSON.stringify(entity.map(({ entityType, entityName }) => [entityType, entityName]));
     try {
-      if (counts.get(keyOf(entry))! > 1) throw new KafkaError('INVALID_REQUEST', 'the request contains this quota entity more than once');
-      records.push(...alterEntity(state, entry));
-      return { errorCode: 'NONE' as const, errorMessage: null, entity: entry.entity };
+      if (results.has(key))
+        throw new KafkaError(
+          'INVALID_REQUEST',
+          'the request contains this quota entity more than once; only its first entry was processed',
+        );
+      records.push(...alterEntity(state, { entity, ops }));
+      results.set(key, { errorCode: 'NONE', errorMessage: null, entity });
+      if (entity.length < requested.length)
+        warnings.push({ fields: { entity }, message: 'a quota entity has several names of one type; only the last one counts' });
     } catch (thrown) {
-      return { ...errorFields(asKafkaError(thrown)), entity: entry.entity };
+      results.set(key, { ...errorFields(asKafkaError(thrown)), entity });
     }
-  });
-  return { records: request.validateOnly ? [] : records, response: { throttleTimeMs: 0, entries } };
-}
-
-function keyOf({ entity }: Entry): string {
-  return JSON.stringify(entity.map(({ entityType, entityName }) => [entityType, entityName]).sort());
+  }
+  const response = { throttleTimeMs: 0, entries: inJavaMapOrder([...results.values()], ({ entity }) => javaHashOfQuotaEntity(entity), 16) };
+  return request.validateOnly ? { records: [], response } : { records, response, warnings };
 }
 
 /** @throws KafkaError INVALID_REQUEST */
@@ -66,11 +83,12 @@ function checkEntity(parts: Entry['entity']): QuotaEntity {
   const empty = parts.find(({ entityName }) => entityName === '');
   if (empty !== undefined) throw refuse(`the ${escapeUserInput(empty.entityType)} of the quota has an empty name`);
   const entity = toQuotaEntity(parts);
-  if (entity === undefined) throw refuse(`the quota entity has an unknown or repeated type; the types are ${quotaEntityTypes.join(', ')}`);
+  if (entity === undefined) throw refuse(`the quota entity has an unknown type; the types are ${quotaEntityTypes.join(', ')}`);
   const { user, clientId, ip } = entity;
   if (ip !== undefined && (user !== undefined || clientId !== undefined))
     throw refuse('a quota entity cannot combine ip with user or client-id');
-  if (typeof ip === 'string' && !isIpAddress(ip)) throw refuse(`${escapeUserInput(ip)} is not an IP address`);
+  if (typeof ip === 'string' && !isIpAddress(ip) && !hostNamePattern.test(ip))
+    throw refuse(`${escapeUserInput(ip)} is neither an IP address nor a host name`);
   return entity;
 }
 

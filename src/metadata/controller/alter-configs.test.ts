@@ -56,6 +56,22 @@ test('min.insync.replicas above the replication factor is stored with a warning,
   expect(cluster.warnings).toMatchObject([{ fields: { topic: 'orders', minInsyncReplicas: 2, replicationFactor: 1 } }]);
 });
 
+test.each([
+  { name: 'sasl.kerberos.min.time.before.relogin', shown: '58000', reason: 'Kerberos is not supported' },
+  { name: 'listener.name.outside.max.connections', shown: '58000', reason: 'one listener' },
+  { name: 'log.retension.ms', shown: null, reason: 'Did you mean log.retention.ms' },
+  { name: 'plugin.password', shown: null, reason: 'unknown broker config' },
+])('the broker config $name is stored with a warning that omits the value, and is described as $shown', ({ name, shown, reason }) => {
+  const cluster = createClusterWithTopic();
+
+  expect(changeConfigs(cluster, brokerType, '1', [[name, set, '58000']]).errorCode).toBe('NONE');
+
+  expect(cluster.warnings).toMatchObject([{ fields: { config: name, reason: expect.stringContaining(reason) } }]);
+  expect(JSON.stringify(cluster.warnings)).not.toContain('58000');
+  const described = cluster.configs.describeBroker(cluster.image, '1').find((config) => config.name === name);
+  expect(described).toMatchObject({ value: shown, sensitive: shown === null, synonyms: [{ value: shown }] });
+});
+
 test('APPEND to a list config that is not set for the topic adds elements to the default value', () => {
   const cluster = createClusterWithTopic();
 
@@ -109,6 +125,8 @@ test.each([
   [brokerType, '01', [['log.retention.ms', set, '1']], 'INVALID_REQUEST'],
   [brokerType, 'one', [['log.retention.ms', set, '1']], 'INVALID_REQUEST'],
   [brokerType, '1', [['num.partitions', set, '1']], 'INVALID_REQUEST'],
+  [brokerType, '1', [['queued.max.requests', set, '1']], 'INVALID_REQUEST'],
+  [brokerType, '1', [['listener.name.outside.ssl.client.auth', set, 'none']], 'INVALID_REQUEST'],
   [groupType, '', [['consumer.session.timeout.ms', set, '1']], 'INVALID_REQUEST'],
   [loggerType, '1', [['kafka', set, 'DEBUG']], 'INVALID_REQUEST'],
   [metricsType, 'm', [['interval.ms', set, '1']], 'INVALID_CONFIG'],

@@ -8,17 +8,19 @@ import {
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { checkGroupLimits } from '../configs/group-limits.ts';
 import { escapeUserInput } from '../configs/parse.ts';
-import { checkChangedConfigs, configTable, splitListValue } from '../configs/validate.ts';
+import { checkChangedConfigs, configTable, findConfigDefinition, splitListValue } from '../configs/validate.ts';
 import { brokerLoggerCode, type ConfigResource, configResourceCodes, replicationFactorOf, toConfigResource } from '../image/image.ts';
 import { explainInvalidTopicName } from '../topic-names.ts';
 import { partitionChangesOfConfigs } from './config-consequences.ts';
 import { changedConfigs, defineControllerApi, errorFields, withErrorIfSuccessful } from './controller-api.ts';
 import { findDuplicate } from './find-duplicate.ts';
-import { checkConfigLength, minInsyncReplicasWarnings } from './new-topic.ts';
+import { checkConfigLength, ineffectiveConfigWarnings, topicConfigWarnings } from './new-topic.ts';
 import type { ControllerState, Decision, Warning } from './state.ts';
 
 /** Number of resources that are processed without a pause. */
 const resourcesPerStep = 10;
+/** Limits the unknown configs of a broker, whose names clients choose. Apache Kafka has fewer than 400 broker configs. */
+const maxConfigsPerResource = 1000;
 
 interface RequestedResource {
   readonly resourceType: number;
@@ -148,7 +150,7 @@ function applyConfigOperation(state: ControllerState, change: ResourceChange, na
       'INVALID_REQUEST',
       `config ${escapeUserInput(name)}: unknown operation ${operation}; use 0 (set), 1 (delete), 2 (append) or 3 (subtract)`,
     );
-  const definition = configTable(change.resource).get(name);
+  const definition = findConfigDefinition(change.resource, name);
   if (definition?.type !== 'list')
     throw new KafkaError('INVALID_CONFIG', `config ${escapeUserInput(name)} is not a list, so append and subtract are not possible`);
   const present = splitListValue(definition, change.after.get(name) ?? inheritedValue(state, change, name));
@@ -171,6 +173,8 @@ function changedValues({ before, after }: ResourceChange): Map<string, string> {
 
 function validateChange(state: ControllerState, change: ResourceChange): void {
   const changed = [...changedValues(change).keys()];
+  if (change.after.size > maxConfigsPerResource && change.after.size > change.before.size)
+    throw new KafkaError('POLICY_VIOLATION', `a ${change.resource} can have at most ${maxConfigsPerResource} configs`);
   for (const name of changed) checkConfigLength(name, change.after.get(name)!);
   if (change.resource === 'broker' && change.name !== '' && changed.includes('min.insync.replicas')) {
     throw new KafkaError(
@@ -183,8 +187,11 @@ function validateChange(state: ControllerState, change: ResourceChange): void {
 }
 
 function findWarnings({ image }: ControllerState, change: ResourceChange): Warning[] {
-  const [partition] = change.resource === 'topic' ? (image.topics.byName(change.name)?.partitions ?? []) : [];
-  return partition === undefined ? [] : minInsyncReplicasWarnings(change.name, changedValues(change), replicationFactorOf(partition));
+  const { resource, name } = change;
+  const [partition] = resource === 'topic' ? image.topics.byName(name)!.partitions : [];
+  return partition === undefined
+    ? ineffectiveConfigWarnings(resource, name, changedValues(change))
+    : topicConfigWarnings(name, changedValues(change), replicationFactorOf(partition));
 }
 
 function toConfigRecords(change: ResourceChange): MetadataRecord[] {

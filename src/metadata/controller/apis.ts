@@ -15,6 +15,7 @@ import { electLeadersApi } from './elect-leaders.ts';
 import { listPartitionReassignmentsApi } from './list-partition-reassignments.ts';
 import { brokerRegistrationApi } from './register-broker.ts';
 import { unregisterBrokerApi } from './unregister-broker.ts';
+import { unregisterControllerApi } from './unregister-controller.ts';
 import { updateFeaturesApi } from './update-features.ts';
 
 /** Definitions of all Kafka APIs that the controller serves. */
@@ -37,5 +38,6 @@ export const controllerApis = [
   incrementalAlterConfigsApi,
   listPartitionReassignmentsApi,
   unregisterBrokerApi,
+  unregisterControllerApi,
   updateFeaturesApi,
 ] as unknown as readonly ControllerApi[];

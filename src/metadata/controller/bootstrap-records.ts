@@ -23,7 +23,7 @@ export function bootstrapRecords({ image, configs }: MetadataView): MetadataReco
     records.push({ name: 'FeatureLevelRecord', value: { name: metadataVersionFeature, featureLevel: initialMetadataVersion } });
     records.push({ name: 'FeatureLevelRecord', value: { name: eligibleLeaderReplicasFeature, featureLevel: 1 } });
     records.push({ name: 'FeatureLevelRecord', value: { name: groupVersionFeature, featureLevel: 1 } });
-    records.push({ name: 'FeatureLevelRecord', value: { name: shareVersionFeature, featureLevel: 1 } });
+    records.push({ name: 'FeatureLevelRecord', value: { name: shareVersionFeature, featureLevel: 2 } });
     records.push({ name: 'FeatureLevelRecord', value: { name: streamsVersionFeature, featureLevel: 1 } });
     records.push({ name: 'FeatureLevelRecord', value: { name: transactionVersionFeature, featureLevel: 2 } });
   }

@@ -201,15 +201,17 @@ test('a heartbeat can cordon only directories of its broker', () => {
   expect(cluster.image.brokers.get(1)!.cordonedDirectories).toEqual(directories);
 });
 
-test('only fenced brokers can be unregistered', () => {
-  const cluster = new TestCluster().startBrokers(1, 2);
+test('UnregisterBroker removes a stopped broker, and with a warning a running one, whose partitions get other leaders', () => {
+  const cluster = new TestCluster().startBrokers(1, 2, 3);
+  cluster.createTopics([createTopicRequest('orders', { replicationFactor: 3 })]);
+  const unregister = (brokerId: number) => cluster.execute(unregisterBroker(cluster.controller, { brokerId })).errorCode;
+  cluster.advanceClock(3500, 1, 2);
 
-  expect(cluster.execute(unregisterBroker(cluster.controller, { brokerId: 2 })).errorCode).toBe('INVALID_REQUEST');
-  cluster.advanceClock(3500, 1);
-  expect(cluster.execute(unregisterBroker(cluster.controller, { brokerId: 2 })).errorCode).toBe('NONE');
-  expect(cluster.execute(unregisterBroker(cluster.controller, { brokerId: 2 })).errorCode).toBe('BROKER_ID_NOT_REGISTERED');
+  expect([unregister(3), unregister(3), unregister(2)]).toEqual(['NONE', 'BROKER_ID_NOT_REGISTERED', 'NONE']);
 
   expect(cluster.image.brokers.all().map(({ id }) => id)).toEqual([1]);
+  expect(cluster.leaders('orders')).toEqual([1, 1, 1]);
+  expect(cluster.warnings).toMatchObject([{ fields: { brokerId: 2 } }]);
 });
 
 test('producer id blocks never overlap, even after a controller change (I5)', () => {
@@ -234,10 +236,10 @@ test('producer id blocks never overlap, even after a controller change (I5)', ()
 
 test('the first metadata records of a new cluster set the levels of all supported features, and nothing else', () => {
   expect(new TestCluster().records).toEqual([
-    { name: 'FeatureLevelRecord', value: { name: 'metadata.version', featureLevel: 30 } },
+    { name: 'FeatureLevelRecord', value: { name: 'metadata.version', featureLevel: 33 } },
     { name: 'FeatureLevelRecord', value: { name: 'eligible.leader.replicas.version', featureLevel: 1 } },
     { name: 'FeatureLevelRecord', value: { name: 'group.version', featureLevel: 1 } },
-    { name: 'FeatureLevelRecord', value: { name: 'share.version', featureLevel: 1 } },
+    { name: 'FeatureLevelRecord', value: { name: 'share.version', featureLevel: 2 } },
     { name: 'FeatureLevelRecord', value: { name: 'streams.version', featureLevel: 1 } },
     { name: 'FeatureLevelRecord', value: { name: 'transaction.version', featureLevel: 2 } },
   ]);
@@ -251,8 +253,18 @@ test('if the first controller is started with a value for min.insync.replicas, t
   expect(new EffectiveConfigs({ nodeId: 2 }).minInsyncReplicas(cluster.image, 'orders', 0)).toBe(2);
 });
 
-test('feature levels can be raised if every broker supports the new level', () => {
+/** Creates a cluster with the metadata.version of Apache Kafka 4.3. */
+function createOlderCluster(): TestCluster {
   const cluster = new TestCluster().startBrokers(1);
+  cluster.execute({
+    records: [{ name: 'FeatureLevelRecord', value: { name: 'metadata.version', featureLevel: 30 } }],
+    response: undefined,
+  });
+  return cluster;
+}
+
+test('feature levels can be raised if every broker supports the new level', () => {
+  const cluster = createOlderCluster();
   const update = (feature: string, maxVersionLevel: number) => {
     const featureUpdates = [{ feature, maxVersionLevel, allowDowngrade: false, upgradeType: 1 }];
     return cluster.execute(updateFeatures(cluster.controller, { timeoutMs: 1, featureUpdates, validateOnly: false })).errorCode;
@@ -268,7 +280,7 @@ test('feature levels can be raised if every broker supports the new level', () =
       ['eligible.leader.replicas.version', 1],
       ['group.version', 1],
       ['metadata.version', 31],
-      ['share.version', 1],
+      ['share.version', 2],
       ['streams.version', 1],
       ['transaction.version', 2],
     ]),
@@ -290,7 +302,7 @@ test.each([
   { change: ['kraft.version', 1, upgrade], expected: 'NONE', because: 'nothing changes' },
   { change: ['eligible.leader.replicas.version', 0, safeDowngrade], expected: 'NONE', because: 'all ISRs are large enough' },
 ] as const)('UpdateFeatures with $change returns $expected, because $because', ({ change: [feature, maxVersionLevel, type], expected }) => {
-  const cluster = new TestCluster().startBrokers(1);
+  const cluster = createOlderCluster();
   const before = cluster.image.features;
   const featureUpdates = [{ feature, maxVersionLevel, allowDowngrade: false, upgradeType: type! }];
 
@@ -303,15 +315,17 @@ test.each([
 });
 
 test('metadata.version can be lowered to a level with the same records', () => {
-  const cluster = new TestCluster().startBrokers(1);
+  const cluster = createOlderCluster();
   const update = (maxVersionLevel: number, upgradeType: number) => {
     const featureUpdates = [{ feature: 'metadata.version', maxVersionLevel, allowDowngrade: false, upgradeType }];
     return cluster.execute(updateFeatures(cluster.controller, { timeoutMs: 1, featureUpdates, validateOnly: false })).errorCode;
   };
 
-  expect(update(33, upgrade!)).toBe('NONE');
+  expect(update(31, upgrade!)).toBe('NONE');
   expect(update(30, safeDowngrade!)).toBe('NONE');
   expect(cluster.image.features.get('metadata.version')).toBe(30);
+  expect(update(32, upgrade!)).toBe('NONE');
+  expect(update(31, safeDowngrade!)).toBe('INVALID_UPDATE_VERSION');
 });
 
 test('eligible.leader.replicas.version cannot be lowered while a partition has too few in-sync replicas', () => {

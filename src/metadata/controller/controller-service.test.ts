@@ -45,8 +45,8 @@ test('the controller logs the warnings of a change, but not those of a dry run',
 const initialFeatures = new Map([
   ['eligible.leader.replicas.version', 1],
   ['group.version', 1],
-  ['metadata.version', 30],
-  ['share.version', 1],
+  ['metadata.version', 33],
+  ['share.version', 2],
   ['streams.version', 1],
   ['transaction.version', 2],
 ]);

@@ -9,7 +9,7 @@ import { applyRecords } from '../image/image-builder.ts';
 import { canCollide, clusterMetadataTopic, collisionKey, explainInvalidTopicName } from '../topic-names.ts';
 import { defineControllerApi, errorFields, type PartitionQuota, withErrorIfSuccessful } from './controller-api.ts';
 import { findDuplicate } from './find-duplicate.ts';
-import { checkAssignment, minInsyncReplicasWarnings, newTopicConfigs, partitionRecords, placeNewPartitions } from './new-topic.ts';
+import { checkAssignment, newTopicConfigs, partitionRecords, placeNewPartitions, topicConfigWarnings } from './new-topic.ts';
 import type { PreferredLeaders } from './preferred-leaders.ts';
 import type { ControllerState, Decision, Warning } from './state.ts';
 
@@ -18,6 +18,8 @@ type Row = CreateTopicsResponseInput['topics'][number];
 
 /** Number of topics that are processed without a pause. */
 const topicsPerStep = 10;
+
+const collisionWarning = "created two topics whose names differ only in '.' and '_'; monitoring tools may confuse their metrics";
 
 interface NewTopic {
   readonly requested: RequestedTopic;
@@ -60,10 +62,12 @@ export function* createTopics(
     try {
       if (counts.get(topic.name)! > 1)
         throw new KafkaError('INVALID_REQUEST', `the request contains topic ${escapeUserInput(topic.name)} more than once`);
-      checkTopicName(state, topic.name, created);
+      checkTopicName(state, topic.name);
       const planned = planTopic(state, topic, budget, leaders);
+      const other = created.get(collisionKey(topic.name));
+      if (other !== undefined) warnings.push({ fields: { topic: topic.name, other }, message: collisionWarning });
       created.set(collisionKey(topic.name), topic.name);
-      warnings.push(...minInsyncReplicasWarnings(topic.name, planned.configs, planned.replicationFactor));
+      warnings.push(...topicConfigWarnings(topic.name, planned.configs, planned.replicationFactor));
       topics.push(planned);
       rows.push(planned);
     } catch (thrown) {
@@ -93,17 +97,14 @@ function createResult(topic: NewTopic, describe: (topic: NewTopic) => Row['confi
   };
 }
 
-/**
- * Checks that a topic with this name can be created.
- * @param created names of topics that the same request creates, by collision key
- */
-function checkTopicName(state: ControllerState, name: string, created: ReadonlyMap<string, string>): void {
+/** Checks that a topic with this name can be created. As in Kafka, topics of the same request may collide with each other. */
+function checkTopicName(state: ControllerState, name: string): void {
   const fault = explainInvalidTopicName(name);
   if (fault !== undefined)
     throw new KafkaError('INVALID_TOPIC_EXCEPTION', `the topic name '${escapeUserInput(name)}' is not allowed: ${fault}`);
   if (name === clusterMetadataTopic) throw new KafkaError('INVALID_REQUEST', `${name} is reserved for the metadata log`);
   if (state.image.topics.byName(name) !== undefined) throw new KafkaError('TOPIC_ALREADY_EXISTS', `topic ${name} already exists`);
-  const other = canCollide(name) ? (state.collidingTopic(name) ?? created.get(collisionKey(name))) : undefined;
+  const other = canCollide(name) ? state.collidingTopic(name) : undefined;
   if (other !== undefined) {
     // Do not name the other topic, because the client may not be authorized to describe it.
     throw new KafkaError('INVALID_TOPIC_EXCEPTION', `topic ${name} collides with another topic: '.' and '_' count as the same character`);

@@ -1,7 +1,8 @@
 import { KafkaError } from '#protocol';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { escapeUserInput } from '../configs/parse.ts';
-import { checkTopicConfigs } from '../configs/validate.ts';
+import { checkTopicConfigs, explainIneffectiveConfig } from '../configs/validate.ts';
+import type { ConfigResource } from '../image/image.ts';
 import { findDuplicate } from './find-duplicate.ts';
 import { initialPartitionState } from './partition-records.ts';
 import { chooseFirstLeader, choosePartitionReplicas } from './placement.ts';
@@ -101,16 +102,28 @@ export function newTopicConfigs(given: readonly { name: string; value: string | 
   return configs;
 }
 
-/** Warns if a topic's own min.insync.replicas exceeds its replication factor. The effective value is then the replication factor. */
-export function minInsyncReplicasWarnings(topic: string, configs: ReadonlyMap<string, string>, replicationFactor: number): Warning[] {
+/** Creates the warnings about new config values of a topic, such as a min.insync.replicas above its replication factor. */
+export function topicConfigWarnings(topic: string, configs: ReadonlyMap<string, string>, replicationFactor: number): Warning[] {
+  const warnings = ineffectiveConfigWarnings('topic', topic, configs);
   const minInsyncReplicas = Number(configs.get('min.insync.replicas') ?? 1);
-  if (minInsyncReplicas <= replicationFactor) return [];
+  if (minInsyncReplicas <= replicationFactor) return warnings;
   const message = 'min.insync.replicas exceeds the replication factor; writes with acks=all need all replicas, but no more';
-  return [{ fields: { topic, minInsyncReplicas, replicationFactor }, message }];
+  return [...warnings, { fields: { topic, minInsyncReplicas, replicationFactor }, message }];
 }
 
-/** Checks the length of a config value. @throws KafkaError INVALID_CONFIG */
+/** Creates a warning for each config that is stored, but has no effect. The warnings omit the values, which may be secrets. */
+export function ineffectiveConfigWarnings(resource: ConfigResource, name: string, configs: ReadonlyMap<string, string>): Warning[] {
+  return [...configs.keys()].flatMap((config) => {
+    const reason = explainIneffectiveConfig(resource, config);
+    const fields = { resource, name, config: escapeUserInput(config), reason };
+    return reason === undefined ? [] : [{ fields, message: 'stored a config that has no effect' }];
+  });
+}
+
+/** Checks the length of a config name and value. @throws KafkaError INVALID_CONFIG */
 export function checkConfigLength(name: string, value: string): void {
+  if (Buffer.byteLength(name) > maxConfigValueBytes)
+    throw new KafkaError('INVALID_CONFIG', `config ${escapeUserInput(name)}: the name is too long`);
   const bytes = Buffer.byteLength(value);
   if (bytes > maxConfigValueBytes)
     throw new KafkaError(

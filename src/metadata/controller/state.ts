@@ -58,8 +58,8 @@ export interface ControllerState {
   /** Highest metadata offset of a topic change that was confirmed to a client. A broker must apply this change before it is unfenced. */
   readonly confirmedOffset: bigint;
   /**
-   * Finds an existing topic whose name differs only in '.' and '_'. As in Kafka, two such topics cannot exist, because their metrics would
-   * have the same name.
+   * Finds an existing topic whose name differs only in '.' and '_'. As in Kafka, such a topic cannot be created, because the metrics of
+   * both would have the same name.
    */
   collidingTopic(name: string): string | undefined;
 }

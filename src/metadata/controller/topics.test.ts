@@ -173,7 +173,7 @@ test('CreateTopics either creates a topic with exactly the requested name, or re
   );
 });
 
-test("two topics cannot have names that differ only in '.' and '_', even if one request creates both", () => {
+test("two topics cannot have names that differ only in '.' and '_', unless one request creates both", () => {
   const cluster = createClusterOfThree();
   cluster.createTopics([createTopicRequest('a.b')]);
 
@@ -183,8 +183,9 @@ test("two topics cannot have names that differ only in '.' and '_', even if one 
   });
   expect(cluster.createTopics([createTopicRequest('c.d'), createTopicRequest('c_d')]).map(({ errorCode }) => errorCode)).toEqual([
     'NONE',
-    'INVALID_TOPIC_EXCEPTION',
+    'NONE',
   ]);
+  expect(cluster.warnings).toMatchObject([{ fields: { topic: 'c_d', other: 'c.d' } }]);
   cluster.execute(deleteTopics(cluster.controller, { topics: [], topicNames: ['a.b'], timeoutMs: 1 }, 5));
 
   expect(cluster.createTopics([createTopicRequest('a_b')])[0]).toMatchObject({ errorCode: 'NONE' });

@@ -21,7 +21,7 @@ export interface AccessControlEntry {
   readonly patternType: AclPatternType;
   /** Type and name, such as `User:alice`. `User:*` stands for every user. */
   readonly principal: string;
-  /** A textual IP address, or `*` for every host. */
+  /** A textual IP address, a network such as 10.0.0.0/8, or `*` for every host. */
   readonly host: string;
   readonly operation: AclOperation | 'all';
   readonly permission: AclPermission;

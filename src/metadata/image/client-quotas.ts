@@ -1,3 +1,4 @@
+import { inJavaMapOrder, javaHashCode } from '#protocol';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { PersistentMap } from './persistent-map.ts';
 
@@ -52,6 +53,17 @@ export function quotaEntityParts(entity: QuotaEntity): { entityType: string; ent
     const entityName = entity[fieldsByType[entityType]];
     return entityName === undefined ? [] : [{ entityType, entityName }];
   });
+}
+
+/** Removes repeated types from an entity, and orders its parts as in Kafka's responses. The last name of a type counts, as in Kafka. */
+export function normalizeQuotaEntity(parts: readonly QuotaEntityPart[]): QuotaEntityPart[] {
+  const distinct = [...new Map(parts.map((part) => [part.entityType, part])).values()];
+  return inJavaMapOrder(distinct, ({ entityType }) => javaHashCode(entityType), 16);
+}
+
+/** The hash code of an entity in Apache Kafka, which determines the order of entities in responses. */
+export function javaHashOfQuotaEntity(parts: readonly QuotaEntityPart[]): number {
+  return parts.reduce((sum, { entityType, entityName }) => (sum + (javaHashCode(entityType) ^ javaHashCode(entityName ?? ''))) | 0, 31);
 }
 
 const noQuotas: ReadonlyMap<string, number> = new Map();

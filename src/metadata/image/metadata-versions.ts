@@ -7,12 +7,14 @@ export const metadataVersionFeature = 'metadata.version';
 const directoryIdsVersion = 17; // 3.7-IV2
 const eligibleLeadersVersion = 23; // 4.0-IV1
 const cordonedDirectoriesVersion = 30; // 4.3-IV0
+const aclNetworksVersion = 32; // 4.4-IV1
+const controllerUnregistrationVersion = 33; // 4.4-IV2
 
 /** Supported levels of metadata.version. The lowest level, 3.7-IV2, is the first with directory ids. The highest is that of Kafka 4.4. */
 export const supportedMetadataVersions = { min: directoryIdsVersion, max: 33 } as const;
 
-/** The metadata.version of new clusters: 4.3-IV0, which the tools of Kafka 4.3 and later can read. */
-export const initialMetadataVersion = 30;
+/** The metadata.version of new clusters: 4.4-IV2, as in Apache Kafka 4.4. */
+export const initialMetadataVersion = 33;
 
 /** The first metadata.version of each release of Apache Kafka, the latest release first. */
 const releases: readonly (readonly [level: number, release: string])[] = [
@@ -48,7 +50,14 @@ export function recordVersion(name: MetadataRecord['name'], level: number): numb
 
 /** Whether the metadata log has the same records at two levels of metadata.version. Only then can the higher level be lowered. */
 export function hasSameRecords(lower: number, higher: number): boolean {
-  return ![directoryIdsVersion, eligibleLeadersVersion, cordonedDirectoriesVersion].some((level) => level > lower && level <= higher);
+  const changes = [
+    directoryIdsVersion,
+    eligibleLeadersVersion,
+    cordonedDirectoriesVersion,
+    aclNetworksVersion,
+    controllerUnregistrationVersion,
+  ];
+  return !changes.some((level) => level > lower && level <= higher);
 }
 
 /** True if partition records contain eligible leader replicas at this metadata.version level. */
@@ -59,4 +68,14 @@ export function supportsEligibleLeaders(level: number): boolean {
 /** True if broker registration records contain cordoned directories at this metadata.version level (KIP-1066). */
 export function supportsCordonedDirectories(level: number): boolean {
   return level >= cordonedDirectoriesVersion;
+}
+
+/** True if the host of an ACL can be a network, such as 10.0.0.0/8, at this metadata.version level. */
+export function supportsAclNetworks(level: number): boolean {
+  return level >= aclNetworksVersion;
+}
+
+/** True if the metadata log can contain UnregisterControllerRecord at this metadata.version level. */
+export function supportsControllerUnregistration(level: number): boolean {
+  return level >= controllerUnregistrationVersion;
 }

@@ -8,6 +8,11 @@ function snapshotOrderKey(kind: string, ...parts: readonly unknown[]): string {
   return `${kind}:${JSON.stringify(parts)}`;
 }
 
+/** Whether a controller of Apache Kafka is registered with this id. Controllers of this project do not register. */
+export function hasControllerRegistration(kept: UnusedRecords, controllerId: number): boolean {
+  return kept.get(snapshotOrderKey('1 controller', controllerId)) !== undefined;
+}
+
 /**
  * Stores a record that this version does not use, until a later record replaces or removes it. Snapshots contain the stored records, so
  * that metadata from Apache Kafka or another version is not lost. ACLs, quotas and SCRAM credentials are stored here only if they contain

@@ -68,6 +68,10 @@ export class ProcessNetwork implements Network {
     this.#delayMs = delayMs;
   }
 
+  async resolve(host: string): Promise<string[]> {
+    return (await this.#options.network.resolve?.(host)) ?? [];
+  }
+
   async listen(options: { hosts: readonly string[]; port: number }, onConnection: (connection: Connection) => void): Promise<Listener> {
     const accept = (connection: Connection) => this.#accept(connection, onConnection);
     const { network, port } = this.#options;

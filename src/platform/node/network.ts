@@ -1,3 +1,4 @@
+import { lookup } from 'node:dns/promises';
 import net from 'node:net';
 import type { Logger } from '../log.ts';
 import { silentLogger } from '../log.ts';
@@ -25,6 +26,11 @@ export class NodeNetwork implements Network {
   constructor(options: { log?: Logger; keepsAlive?: boolean } = {}) {
     this.#log = options.log ?? silentLogger;
     this.#keepsAlive = options.keepsAlive ?? true;
+  }
+
+  async resolve(host: string): Promise<string[]> {
+    const found = await lookup(host, { all: true }).catch(() => []);
+    return found.map(({ address }) => address);
   }
 
   async listen(options: { hosts: readonly string[]; port: number }, onConnection: (connection: Connection) => void): Promise<Listener> {

@@ -1,4 +1,4 @@
-import { defineApi, errorCode, int32, string } from '../schema/index.ts';
+import { defineApi, errorCode, int32, type RequestOf, type ResponseInput, string } from '../schema/index.ts';
 
 /** UnregisterController: removes the registration of a controller that was permanently shut down. */
 export const unregisterController = defineApi({
@@ -14,3 +14,6 @@ export const unregisterController = defineApi({
     errorMessage: string({ nullable: '0+' }),
   },
 });
+
+export type UnregisterControllerRequest = RequestOf<typeof unregisterController>;
+export type UnregisterControllerResponseInput = ResponseInput<typeof unregisterController>;

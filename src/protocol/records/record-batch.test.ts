@@ -217,7 +217,7 @@ describe('validateForProduce', () => {
     {
       property: 'with LogAppendTime',
       bytes: withModifiedBytes(helloBatch, (copy) => copy.writeInt16BE(0x08, attributes)),
-      error: 'INVALID_TIMESTAMP',
+      error: 'NONE',
     },
     {
       property: 'of no records',

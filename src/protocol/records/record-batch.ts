@@ -158,7 +158,7 @@ export class RecordBatch {
   /**
    * Validates the header and checksum of a batch from a producer, without decompressing the records. The log later validates sequence
    * numbers, timestamps and record sizes.
-   * @throws KafkaError CORRUPT_MESSAGE, INVALID_RECORD, INVALID_TIMESTAMP or UNSUPPORTED_COMPRESSION_TYPE
+   * @throws KafkaError CORRUPT_MESSAGE, INVALID_RECORD or UNSUPPORTED_COMPRESSION_TYPE
    */
   validateForProduce(): void {
     const present = this.#source.length - this.position;
@@ -190,9 +190,6 @@ export class RecordBatch {
     if (attributes & attributeBits.control) throw new KafkaError('INVALID_RECORD', 'producers may not write control records');
     if (attributes & attributeBits.deleteHorizon)
       throw new KafkaError('INVALID_RECORD', 'producers may not set the delete horizon of a record batch');
-    if (attributes & attributeBits.logAppendTime) {
-      throw new KafkaError('INVALID_TIMESTAMP', 'producers may not send record batches with the timestamp type LogAppendTime');
-    }
     if (codec === 'none' && this.recordCount > (this.sizeInBytes - recordBatchHeaderSize) / minRecordSize) {
       throw new KafkaError('INVALID_RECORD', `${this.recordCount} records do not fit into a batch of ${this.sizeInBytes} bytes`);
     }
@@ -239,6 +236,14 @@ export class RecordBatch {
   setLogAppendTime(ms: bigint | number): void {
     this.#source.writeInt16BE(this.attributes | attributeBits.logAppendTime, this.position + layout.attributes);
     this.setMaxTimestamp(BigInt(ms));
+  }
+
+  /** Copies the batch with the timestamp type CreateTime. The records of the copy have their own timestamps again. */
+  withCreateTime(): RecordBatch {
+    const copy = new RecordBatch(Buffer.from(this.buffer));
+    copy.#source.writeInt16BE(this.attributes & ~attributeBits.logAppendTime, layout.attributes);
+    copy.setMaxTimestamp(this.maxTimestamp);
+    return copy;
   }
 
   /**

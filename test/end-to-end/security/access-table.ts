@@ -90,6 +90,7 @@ export const accessByApi: Readonly<Record<string, RequiredAccess>> = {
   DescribeCluster: { needs: [], note: 'The authorized operations need DESCRIBE on the cluster.' },
   DescribeProducers: { needs: ['read topic'] },
   UnregisterBroker: alterCluster,
+  UnregisterController: alterCluster,
   DescribeTransactions: { needs: ['describe transactionalId'], note: 'Returns the topics that the client may describe.' },
   ListTransactions: { needs: ['describe transactionalId'], note: 'Returns the transactions that the client may describe.' },
   ConsumerGroupHeartbeat: {
@@ -103,6 +104,7 @@ export const accessByApi: Readonly<Record<string, RequiredAccess>> = {
     needs: ['read group', 'describe topic'],
     note: 'Also CREATE on the cluster or the internal topics of the application, to create missing ones.',
   },
+  StreamsGroupTopologyDescriptionUpdate: { needs: ['read group'] },
   StreamsGroupDescribe: { needs: ['describe group'], note: 'Also DESCRIBE on the topics of the application.' },
   ShareFetch: { needs: ['read group'], note: 'Also READ on the topics.' },
   ShareAcknowledge: { needs: ['read group'], note: 'Also READ on the topics.' },

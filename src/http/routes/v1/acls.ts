@@ -1,6 +1,6 @@
 import Type, { type Static } from 'typebox';
 import { type AclFilter, type AclSelection, addAcls, findAcls, removeAcls, toAclFilters } from '#client';
-import { isIpAddress } from '#platform';
+import { isIpAddress, parseIpNetwork } from '#platform';
 import {
   type AclPatternType,
   type AclPermission,
@@ -39,7 +39,7 @@ const NewAcl = Type.Object(
     resourceName: Type.Optional(Type.String({ description: 'Name of the topic or group. `*` means all. Not needed for the cluster' })),
     patternType: Type.Optional(oneOf(patternTypes, '`prefixed` for all names that start with `resourceName`. Default: `literal`')),
     principal: Type.String({ description: 'The user, such as `User:alice`, or `User:*` for everyone' }),
-    host: Type.Optional(Type.String({ description: 'IP address of the client. Default: `*`' })),
+    host: Type.Optional(Type.String({ description: 'IP address or network of the client. Default: `*`' })),
     operation,
     permission: Type.Optional(oneOf(permissions, 'Default: `allow`')),
   },
@@ -147,7 +147,8 @@ function toAcl(given: Static<typeof NewAcl>): Static<typeof Acl> {
       'INVALID_REQUEST',
       `A ${type} has no operation "${given.operation}"; supported: all, ${supported.join(', ')}.`,
     );
-  if (host !== '*' && !isIpAddress(host)) throw new HttpProblem(400, 'INVALID_REQUEST', `"host" must be a single IP address or "*".`);
+  if (host !== '*' && !isIpAddress(host) && parseIpNetwork(host) === undefined)
+    throw new HttpProblem(400, 'INVALID_REQUEST', `"host" must be an IP address, a network such as 10.0.0.0/8, or "*".`);
   const principal = toUserPrincipal(given.principal);
   return { resourceType: type, resourceName, patternType, principal, host, operation: given.operation, permission };
 }
