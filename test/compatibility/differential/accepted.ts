@@ -1,33 +1,35 @@
-import type { Difference } from './compare.ts';
-
-/**
- * A difference from Apache Kafka that is intended, or that a missing feature causes. docs/reference/differences.md is generated from this
- * table.
- */
+/** An intended difference from Apache Kafka. docs/reference/differences.md is generated from these tables. */
 export interface AcceptedDifference {
   readonly here: string;
   readonly kafka: string;
+  /** If we refuse a request that Apache Kafka accepts, the reason must start with "Data loss:" or "Security:". */
   readonly because: string;
   /**
-   * Patterns that match the text of the difference. This text consists of the request, the response field, our value, ` / ` and Apache
-   * Kafka's value.
+   * Patterns that prove the row. Each must match a difference in every run, and should contain both values. The text of a difference
+   * consists of the request, the response field, our value, ` / ` and Apache Kafka's value.
    */
   readonly where: readonly RegExp[];
+  /** Patterns of further differences that follow from this one. They may depend on timing. */
+  readonly alsoCauses?: readonly RegExp[];
+  /** Set if Apache Kafka rejects the request too, but with the error code in another field. */
+  readonly isErrorElsewhere?: true;
 }
 
-export const acceptedDifferences: readonly AcceptedDifference[] = [
+/** Differences between brokers without an authorizer and logins. */
+export const requestDifferences: readonly AcceptedDifference[] = [
   {
     here: 'ListGroups with the state `NotReady` returns the streams groups in this state.',
-    kafka: 'Version 4.3 returns none.',
+    kafka: 'It returns none.',
     because: 'Tools should find the groups whose topics are missing.',
-    where: [/^list groups that are not ready:/],
+    where: [/^list groups that are not ready: groups\[no-source\] .* \/ absent$/],
   },
   {
     here: 'A member that joins a streams group gets its tasks immediately, even if internal topics must be created first.',
     kafka: 'The topics are created in the background, and the member gets its tasks with a later heartbeat.',
     because: 'Applications start sooner.',
-    where: [
-      /^streams group heartbeat that joins with a state store:/,
+    where: [/^streams group heartbeat that joins with a state store: activeTasks\[0\] .* \/ absent$/],
+    alsoCauses: [
+      /^streams group heartbeat that joins with a state store: (memberEpoch|status)/,
       /^(list groups|ListGroups v\d about) .*: groups\[stateful\]\.groupState/,
     ],
   },
@@ -35,13 +37,15 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     here: 'A group with fewer than 100 members gets a new assignment after each change.',
     kafka: 'It gets at most one assignment per second (`group.streams.assignment.interval.ms`).',
     because: 'Small assignments are fast to compute, and members start sooner.',
-    where: [/^streams group heartbeat that joins an empty group:/],
+    where: [/^streams group heartbeat that joins soon after another member: memberEpoch 3 \/ 2$/],
+    alsoCauses: [/^streams group heartbeat that joins soon after another member: (status|heartbeatIntervalMs)/],
   },
   {
     here: 'A member that joins a share group gets its partitions immediately.',
     kafka: 'Their state is created in the background, and the member gets them with a later heartbeat.',
     because: 'Consumers start sooner.',
-    where: [
+    where: [/^share group heartbeat that joins a new group: assignment\.topicPartitions\[0\] .* \/ absent$/],
+    alsoCauses: [
       /^share group heartbeat (that joins a new group|before a downgrade|after an upgrade): (assignment|memberEpoch)/,
       /^describe a share group (before a downgrade|after an upgrade): .*(assignment|Epoch)/,
     ],
@@ -68,55 +72,61 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     here: 'ShareFetch without a group id returns INVALID_REQUEST.',
     kafka: 'Each partition has the error UNKNOWN_SERVER_ERROR.',
     because: 'The error should say what is wrong with the request.',
-    where: [/^share fetch without a group:/],
+    where: [
+      /^share fetch without a group: errorCode "INVALID_REQUEST" \/ "NONE"$/,
+      /^share fetch without a group: responses\[0\] absent \/ .*UNKNOWN_SERVER_ERROR/,
+    ],
+    alsoCauses: [/^share fetch without a group: acquisitionLockTimeoutMs/],
+    isErrorElsewhere: true,
   },
   {
     here: 'Only brokers can read and change the stored state of share groups: CLUSTER_AUTHORIZATION_FAILED.',
     kafka: 'Without ACLs, every client can.',
-    because: 'A mistake would lose records of a queue, or deliver them twice.',
-    where: [/^(Initialize|Read|Write|Delete)ShareGroupState(Summary)? v\d about/],
+    because: 'Data loss: a forged request would skip the records of a queue.',
+    where: [/^WriteShareGroupState v\d about what exists: .*"CLUSTER_AUTHORIZATION_FAILED" \/ "NONE"$/],
+    alsoCauses: [/^(Initialize|Read|Write|Delete)ShareGroupState(Summary)? v\d about/],
   },
   {
-    here: 'DescribeShareGroupOffsets returns UNKNOWN_TOPIC_OR_PARTITION for a partition that does not exist.',
-    kafka: 'It returns no offset if the topic does not exist, and never responds if only the partition does not exist.',
-    because: 'The error shows a spelling mistake.',
-    where: [/^DescribeShareGroupOffsets v\d about what is missing: .*"UNKNOWN_TOPIC_OR_PARTITION" \/ "NONE"$/],
+    here: 'DescribeShareGroupOffsets returns no offset for a partition that does not exist.',
+    kafka: 'There is no response if the topic exists.',
+    because: 'Clients should not have to wait for their timeout.',
+    where: [/^describe the share group offset of a partition that does not exist: .* \/ "no response"$/],
   },
   {
-    here: 'DescribeConfigs returns the settings of Apache Kafka 4.4 and `flush.mode`, but no broker settings without an effect.',
-    kafka: 'Version 4.3 returns its own settings.',
+    here: "DescribeConfigs also returns this project's settings, such as `flush.mode`. It returns ignored broker settings only while they are set.",
+    kafka: 'It returns its own settings.',
     because: 'Tools should show the settings that the broker has.',
-    where: [/configs\[[\w.]+\] .* \/ absent$/, /^describe settings of .*configs\[[\w.]+\] absent/],
+    where: [/configs\[flush\.mode\] .* \/ absent$/, /^describe settings of broker "1": .*configs\[[\w.]+\] absent \//],
+    alsoCauses: [/^describe settings of broker "1": .*configs\[[\w.]+\] .* \/ absent$/],
   },
   {
     here: 'The default of `min.insync.replicas` is computed from the number of replicas.',
     kafka: 'It is set once, when the cluster is created.',
     because: 'The default must also fit when a cluster grows from one broker to three.',
-    where: [/configs\[min\.insync\.replicas\]/],
+    where: [/configs\[min\.insync\.replicas\]\.configSource 5 \/ 3$/],
   },
   {
     here: 'A topic is created even if `timeoutMs` is 0.',
     kafka: 'REQUEST_TIMED_OUT, and the topic is not created.',
     because: 'Old clients send 0 and expect the topic to be created.',
-    where: [/^create a topic without time:/, /(topics|configResources)\[no-time\] .* \/ absent$/],
-  },
-  {
-    here: 'Two topics in one request whose names differ only in `.` and `_` are rejected.',
-    kafka: 'Both are created.',
-    because: 'Their metrics would have the same name.',
-    where: [/^create two topics whose names collide:/, /(topics|configResources)\[a_b\] absent/],
+    where: [
+      /^create a topic without time: .*errorCode "NONE" \/ "REQUEST_TIMED_OUT"$/,
+      /^describe all topics: topics\[no-time\] .* \/ absent$/,
+    ],
+    alsoCauses: [/^create a topic without time:/, /(topics|configResources)\[no-time\] .* \/ absent$/],
   },
   {
     here: 'A produce request with null instead of records returns INVALID_RECORD.',
     kafka: 'There is no response.',
     because: 'Clients should not have to wait for their timeout.',
-    where: [/^write null:/],
+    where: [/^write null: .*INVALID_RECORD.* \/ "no response"$/],
   },
   {
     here: 'An uncompressed batch whose records do not have consecutive offsets returns INVALID_RECORD.',
-    kafka: 'It is stored with these offsets.',
-    because: 'Consumers would skip records, or get them twice.',
-    where: [/^write records with an offset gap:/],
+    kafka: 'It is accepted.',
+    because: 'Data loss: records would share an offset, and consumers would skip them.',
+    where: [/^write records with an offset gap: .*errorCode "INVALID_RECORD" \/ "NONE"$/],
+    alsoCauses: [/^write records with an offset gap:/],
   },
   {
     here: 'Responses to rejected writes contain no log start offset.',
@@ -126,21 +136,22 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
   },
   {
     here: 'A transactional producer is fenced as soon as a new one starts with the same id.',
-    kafka: 'Until the new producer has its epoch, the old one can continue with another transaction.',
-    because: 'Otherwise the old producer could delay the new one again and again.',
-    where: [/^restarting-v2: (abort|commit) as the old producer:/],
+    kafka: 'Until the new producer has its epoch, the old one can abort, and gets the next epoch.',
+    because: "Data loss: the old producer could write again, and its replacement's next attempt would abort these records.",
+    where: [/^restarting-v2: abort as the old producer: errorCode "PRODUCER_FENCED" \/ "NONE"$/],
+    alsoCauses: [/^restarting-v2: (abort|commit) as the old producer:/],
   },
   {
     here: 'A control batch from a client returns INVALID_RECORD.',
     kafka: 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED.',
     because: 'Both reasons are true; only their order differs.',
-    where: [/^write the end of a transaction:/],
+    where: [/^write the end of a transaction: .*"INVALID_RECORD" \/ "TRANSACTIONAL_ID_AUTHORIZATION_FAILED"$/],
   },
   {
     here: 'The response to a duplicate batch has no log append time.',
     kafka: 'It contains the timestamp of the batch.',
     because: 'Producers use it only for topics with LogAppendTime.',
-    where: [/^write sequence \d again: .*logAppendTimeMs/],
+    where: [/^write sequence \d again: .*logAppendTimeMs "-1" \/ "\d+"$/],
   },
   {
     here: 'Fetch responses with OFFSET_OUT_OF_RANGE contain the high watermark and log start offset.',
@@ -151,117 +162,121 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
   {
     here: 'A client that fetches as a follower gets CLUSTER_AUTHORIZATION_FAILED.',
     kafka: 'Without ACLs, every client can fetch as a follower.',
-    because: 'Forged follower fetches would commit records that only one broker has.',
-    where: [/^read as a replica that the partition does not have:/],
+    because: 'Data loss: forged follower fetches would commit records that only one broker has.',
+    where: [/^read as a replica that the partition does not have: errorCode "CLUSTER_AUTHORIZATION_FAILED" \/ "NONE"$/],
+    alsoCauses: [/^read as a replica that the partition does not have: responses/],
   },
   {
     here: 'An offset commit with a generation id for a group that does not exist returns ILLEGAL_GENERATION.',
     kafka: 'GROUP_ID_NOT_FOUND since version 9.',
     because: 'Members rejoin after either error.',
-    where: [/^commit with a generation in a new group:/],
-  },
-  {
-    here: 'An empty group id always returns INVALID_GROUP_ID.',
-    kafka: 'Offsets can be committed with an empty group id.',
-    because: 'Apache Kafka supports this only for clients before 2.2, and logs a deprecation warning.',
-    where: [/^commit without a group:/, /^(list groups.*|ListGroups v\d about .*): groups\[\] absent/],
+    where: [/^commit with a generation in a new group: .*"ILLEGAL_GENERATION" \/ "GROUP_ID_NOT_FOUND"$/],
   },
   {
     here: 'A group is created when its first member is accepted.',
     kafka: 'A rejected first member leaves an empty group behind.',
-    because: 'The empty group would never be deleted.',
+    because: 'A rejected request should change nothing.',
     where: [/^(list groups.*|ListGroups v\d about .*): groups\[new\] absent/],
-  },
-  {
-    here: 'A negative committed offset is returned as no offset.',
-    kafka: 'It is returned unchanged.',
-    because: 'Consumers cannot start at a negative offset.',
-    where: [/"committedOffset":"-5"/],
   },
   {
     here: 'The first member epoch in a consumer group is 1.',
     kafka: 'It is 2.',
     because: 'Members only compare epochs.',
-    where: [
-      /^consumer group heartbeat .*memberEpoch 1 \/ 2$/,
-      /^describe (a consumer group|consumer groups).*: .*(group|assignment|member)Epoch 1 \/ 2$/,
-    ],
+    where: [/^consumer group heartbeat .*memberEpoch 1 \/ 2$/],
+    alsoCauses: [/^describe (a consumer group|consumer groups).*: .*(group|assignment|member)Epoch 1 \/ 2$/],
   },
   {
-    here: 'The synonyms in DescribeConfigs contain every setting that a value can come from.',
-    kafka: 'Defaults in other units are omitted, and defaults of group configs have the name of the broker config.',
+    here: 'The synonyms in DescribeConfigs contain the default in another unit, such as `log.retention.hours`, for topics.',
+    kafka: 'They contain it for brokers.',
     because: 'Synonyms are only displayed to users.',
-    where: [/synonyms\[(log\.retention\.hours|(group\.)?consumer\.heartbeat\.interval\.ms)\]/],
+    where: [
+      /configs\[retention\.ms\]\.synonyms\[log\.retention\.hours\] .* \/ absent$/,
+      /configs\[log\.retention\.ms\]\.synonyms\[log\.retention\.hours\] absent/,
+    ],
   },
   {
     here: 'CreateTopics returns list configs without spaces.',
     kafka: 'CreateTopics returns them as they were sent, and DescribeConfigs without spaces.',
     because: 'Both APIs should return the same value.',
-    where: [/^create a topic with spaces in a list:/],
+    where: [/^create a topic with spaces in a list: .*"compact,delete" \/ "compact, delete"$/],
   },
   {
-    here: 'An invalid `interval.ms` of a client metrics subscription returns INVALID_CONFIG, like other invalid values.',
+    here: 'An invalid value of a broker setting, or of `interval.ms` of a client metrics subscription, returns INVALID_CONFIG, like other invalid values.',
     kafka: 'INVALID_REQUEST.',
     because: 'The message of either error contains the reason.',
-    where: [/^set interval\.ms=1 of clientMetrics/],
+    where: [
+      /^set interval\.ms=1 of clientMetrics .*"INVALID_CONFIG" \/ "INVALID_REQUEST"$/,
+      /^set [\w.]+=soon of broker .*"INVALID_CONFIG" \/ "INVALID_REQUEST"$/,
+    ],
   },
   {
     here: 'DescribeQuorum for a topic other than the metadata log returns no leader.',
     kafka: 'It returns broker 0, which may not exist.',
     because: 'The error already says that the topic has no quorum.',
-    where: [/^DescribeQuorum v\d about/],
+    where: [/^DescribeQuorum v\d about .*leaderId -1 \/ 0$/],
+    alsoCauses: [/^DescribeQuorum v\d about/],
   },
   {
-    here: 'AddRaftVoter and RemoveRaftVoter always work.',
-    kafka: 'They work only in clusters formatted with a dynamic quorum.',
-    because: 'The quorum is always dynamic (KIP-853).',
-    where: [/^(Add|Remove)RaftVoter v\d about/],
+    here: 'RemoveRaftVoter for an unknown voter returns VOTER_NOT_FOUND, even if the request has no directory id.',
+    kafka: 'INVALID_REQUEST.',
+    because: 'Both reasons are true; only their order differs.',
+    where: [/^RemoveRaftVoter v\d about .*"VOTER_NOT_FOUND" \/ "INVALID_REQUEST"$/],
   },
   {
-    here: 'A produced batch with the timestamp type LogAppendTime returns INVALID_TIMESTAMP.',
-    kafka: 'It is stored with the timestamp type of the topic.',
-    because: 'Only brokers set this type.',
-    where: [/^write a batch with the timestamp type of brokers:/],
+    here: 'A produced batch with the timestamp type LogAppendTime is accepted by every topic, with a warning.',
+    kafka: 'A topic with `message.timestamp.type=LogAppendTime` returns INVALID_TIMESTAMP.',
+    because: 'The type of the topic replaces that of the batch anyway.',
+    where: [/^write a batch with the timestamp type of brokers to such a topic: .*errorCode "NONE" \/ "INVALID_TIMESTAMP"$/],
+    alsoCauses: [/^write a batch with the timestamp type of brokers to such a topic:/],
   },
   {
-    here: 'An unknown isolation level in ListOffsets means read_uncommitted, and other invalid values return an error that names the problem.',
+    here: 'An unknown isolation level in ListOffsets means read_uncommitted. An unknown operation in IncrementalAlterConfigs returns INVALID_REQUEST.',
     kafka: 'UNKNOWN_SERVER_ERROR.',
     because: 'The error should say what is wrong with the request.',
     where: [
-      /^find the offset of the end with an unknown isolation level:/,
-      /^grow a topic to 100,000 partitions:/,
-      /^unknown retention\.ms=/,
+      /^find the offset of the end with an unknown isolation level: .*"NONE" \/ "UNKNOWN_SERVER_ERROR"$/,
+      /^unknown retention\.ms=.*"INVALID_REQUEST" \/ "UNKNOWN_SERVER_ERROR"$/,
     ],
+    alsoCauses: [/^find the offset of the end with an unknown isolation level:/],
   },
   {
     here: 'A Metadata request that creates a topic waits until the topic has a leader.',
     kafka: 'UNKNOWN_TOPIC_OR_PARTITION until the client repeats the request.',
     because: 'Clients without retries work, too.',
-    where: [/^describe a topic that is created on first use:/, /\[first-use\]/],
+    where: [/^describe a topic that is created on first use: .*"NONE" \/ "UNKNOWN_TOPIC_OR_PARTITION"$/],
+    alsoCauses: [/\[first-use\]/],
   },
   {
     here: 'The first request for a coordinator waits until the internal topic exists.',
     kafka: 'COORDINATOR_NOT_AVAILABLE until the client repeats the request.',
     because: 'Clients without retries work, too.',
-    where: [/^find the coordinator of .*COORDINATOR_NOT_AVAILABLE/, /^find the coordinator of .*nodeId 1 \/ -1$/],
+    where: [/^find the first coordinator: .*"NONE" \/ "COORDINATOR_NOT_AVAILABLE"$/],
+    alsoCauses: [/^find the first coordinator:/],
   },
   {
-    here: 'Settings that do not exist, or have no effect here, return INVALID_CONFIG.',
-    kafka: 'Unknown broker settings are stored, and settings of other features return INVALID_REQUEST or are stored.',
-    because: 'A spelling mistake would go unnoticed.',
-    where: [/^set (unknown\.setting|ssl\.keystore\.location|metric\.reporters)=.* of broker/, /^set internal\.segment\.bytes=/],
+    here: 'TLS, SASL and listener settings cannot be changed while the broker runs: INVALID_REQUEST.',
+    kafka: 'They can be changed for one listener.',
+    because: 'Security: the broker would confirm a change, but keep trusting the old certificates and users.',
+    where: [/^set listener\.name\.plaintext\.ssl\.keystore\.location=.*"INVALID_REQUEST" \/ "NONE"$/],
   },
   {
-    here: 'The number of threads can be set to any value.',
-    kafka: 'It can at most be doubled or halved.',
-    because: 'The setting has no effect: a broker has one thread for requests.',
-    where: [/^set num\.io\.threads=1000 of broker/],
+    here: 'A broker setting without an effect can be set to any value of its type, with a warning.',
+    kafka: 'The number of threads can at most be doubled or halved, and the classes in `metric.reporters` must exist.',
+    because: 'A broker has one thread for requests, and loads no Java classes.',
+    where: [
+      /^set num\.io\.threads=1000 of broker .*"NONE" \/ "INVALID_REQUEST"$/,
+      /^set metric\.reporters=reporter of broker .*"NONE" \/ "INVALID_REQUEST"$/,
+    ],
   },
   {
-    here: 'Broker settings have [other defaults](configuration.md).',
+    here: 'Broker settings have [other defaults](configuration.md), and other ones are read-only.',
     kafka: 'It has its own defaults.',
     because: 'Clusters start and fail over faster with them.',
-    where: [/^describe settings of broker "1":/],
+    where: [
+      /^describe settings of broker "1": .*configs\[broker\.session\.timeout\.ms\]\.value/,
+      /^describe settings of broker "1": .*\.readOnly true \/ false$/,
+    ],
+    alsoCauses: [/^describe settings of broker "1": .*\.(value|readOnly|configSource|configType) /],
   },
   {
     here: 'Brokers request cumulative client metrics.',
@@ -273,14 +288,20 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     here: 'Loggers are named after the parts of a broker, such as `raft`.',
     kafka: 'Loggers are named after Java classes.',
     because: 'The Java classes do not exist here.',
-    where: [/^describe settings of logger "1":/],
+    where: [/^describe settings of logger "1": .*configs\[raft\] .* \/ absent$/],
+    alsoCauses: [/^describe settings of logger "1":/],
   },
   {
     here: 'A member without a valid subscription cannot join a consumer group with the classic protocol: INCONSISTENT_GROUP_PROTOCOL.',
-    kafka: 'MEMBER_ID_REQUIRED, and the same error in the next request.',
-    because: 'The result is the same, with one request fewer.',
-    where: [/^join a consumer group with an invalid subscription:/],
+    kafka: 'It first returns MEMBER_ID_REQUIRED.',
+    because: 'The member learns the reason with one request fewer.',
+    where: [/^join a consumer group with an invalid subscription: errorCode "INCONSISTENT_GROUP_PROTOCOL" \/ "MEMBER_ID_REQUIRED"$/],
+    alsoCauses: [/^join a consumer group with an invalid subscription: memberId/],
   },
+];
+
+/** Differences in requests about ACLs, users and quotas. */
+export const securityDifferences: readonly AcceptedDifference[] = [
   {
     here: 'An ACL request with an invalid resource type, pattern type, operation or permission returns INVALID_REQUEST, or finds no ACLs.',
     kafka: 'Depending on the value, it closes the connection or returns UNKNOWN_SERVER_ERROR.',
@@ -294,45 +315,27 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     here: 'A SCRAM credential with an empty salted password returns UNACCEPTABLE_CREDENTIAL.',
     kafka: 'UNKNOWN_SERVER_ERROR.',
     because: 'The error should say what is wrong with the request.',
-    where: [/^create a credential without a password:/],
+    where: [/^create a credential without a password: .*"UNACCEPTABLE_CREDENTIAL" \/ "UNKNOWN_SERVER_ERROR"$/],
   },
   {
-    here: 'When a user is removed or gets a new password, the broker closes the connections that have logged in with the old password.',
-    kafka: 'These connections stay open, and keep the access of the user.',
-    because: 'A removed user must not be able to keep reading.',
-    where: [],
-  },
-  {
-    here: 'Connection quotas can be set for IP addresses, not for host names.',
-    kafka: 'Each broker resolves the name once.',
-    because: 'The address of a name can change, and brokers can resolve it differently.',
-    where: [/^set a quota of a host:/],
-  },
-  {
-    here: 'A quota must be a finite number.',
-    kafka: 'NaN and infinity are stored.',
-    because: 'Every comparison with NaN is false, so such a quota would not limit anything.',
-    where: [/^set \w+=(Infinity|NaN):/],
-  },
-  {
-    here: 'If a request contains a quota entity twice, or an entity with two users, this entity returns INVALID_REQUEST and its quotas do not change.',
-    kafka: 'One of the two is applied. A repeated entity also returns INVALID_REQUEST.',
-    because: 'The client cannot know which one was applied.',
-    where: [/^set quotas of a user in two entries:/, /^set a quota of an entity with two users:/],
-  },
-  {
-    here: 'UnregisterBroker for a running broker returns INVALID_REQUEST.',
-    kafka: 'The broker is unregistered, and does not work until it is restarted.',
-    because: 'A wrong id would stop a broker.',
-    where: [], // no test does this, because Apache Kafka would not respond to the next requests
+    here: 'A connection quota can be set for a host name that cannot be resolved. Brokers log a warning.',
+    kafka: 'INVALID_REQUEST.',
+    because: 'The controller does not wait for DNS.',
+    where: [/^set a quota of an unknown host: .*"NONE" \/ "INVALID_REQUEST"$/],
   },
 ];
 
-export function isAcceptedDifference(difference: Difference): boolean {
-  const text = describe(difference);
-  return acceptedDifferences.some(({ where }) => where.some((pattern) => pattern.test(text)));
-}
+/** Differences for clients that have logged in. */
+export const loginDifferences: readonly AcceptedDifference[] = [
+  {
+    here: 'When a user is removed or gets a new password, the broker closes the connections that have logged in with the old password.',
+    kafka: 'These connections stay open, and keep the access of the user.',
+    because: 'Security: a removed user must not be able to keep reading.',
+    where: [
+      /^send a request after the user was removed: "connection closed" \/ \{/,
+      /^send a request after the password was changed: "connection closed" \/ \{/,
+    ],
+  },
+];
 
-export function describe({ where, ours, kafka }: Difference): string {
-  return `${where} ${ours} / ${kafka}`;
-}
+export const acceptedDifferences: readonly AcceptedDifference[] = [...requestDifferences, ...securityDifferences, ...loginDifferences];

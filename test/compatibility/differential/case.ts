@@ -11,6 +11,8 @@ export interface ComparisonCase {
   keep?(response: never, side: Side): void;
   /** The request is repeated until its response passes this check, or until a timeout. */
   until?(response: never): boolean;
+  /** Set to compare the first response, even if the broker is still loading a coordinator. */
+  readonly isSentOnce?: true;
 }
 
 /** Declares a request to compare. Requests run in order, so a later one can depend on the effects of earlier ones. */

@@ -68,6 +68,9 @@ const identifyingFields = [
   'feature',
 ];
 
+/** Arrays whose order is compared: the parts and values of a quota. The order of whole entities depends on the history of Kafka's maps. */
+const orderedFields: ReadonlySet<string> = new Set(['entity', 'values']);
+
 /** Returns all differences between two responses, except for generated values. */
 export function differences(what: string, ours: Outcome, kafka: Outcome): Difference[] {
   const found: Difference[] = [];
@@ -105,7 +108,7 @@ function comparable(value: unknown, field = ''): unknown {
   if (typeof value === 'bigint') return String(value);
   if (Buffer.isBuffer(value)) return field === 'records' ? batches(value) : value.toString('latin1');
   if (value === null && field === 'abortedTransactions') return {};
-  if (Array.isArray(value)) return byName(value);
+  if (Array.isArray(value)) return orderedFields.has(field) ? value.map((element) => comparable(element)) : byName(value);
   if (!isObject(value)) return value;
   // An ACL also has a field `host`, which must be the same.
   const entries = Object.entries(value).filter(([key]) => !ignoredFields.has(key) || (key === 'host' && 'principal' in value));

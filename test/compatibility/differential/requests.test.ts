@@ -1,12 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { thirdParty } from '../clients/installed.ts';
-import { describe as describeDifference, isAcceptedDifference } from './accepted.ts';
+import { requestDifferences } from './accepted.ts';
 import { BrokerPair } from './brokers.ts';
-import type { ComparisonCase } from './case.ts';
 import { administrationCases } from './cases/administration.ts';
 import { configCases } from './cases/configs.ts';
-import { everyVersion } from './cases/every-version.ts';
+import { everyVersion, type VersionRange } from './cases/every-version.ts';
 import { groupFeatureCases } from './cases/group-features.ts';
 import { groupCases } from './cases/groups.ts';
 import { lessCommonCases } from './cases/less-common.ts';
@@ -15,10 +14,12 @@ import { shareGroupCases } from './cases/share-groups.ts';
 import { streamsGroupCases } from './cases/streams-groups.ts';
 import { topicCases } from './cases/topics.ts';
 import { transactionCases } from './cases/transactions.ts';
+import { DifferenceCheck } from './difference-check.ts';
 import { runCases } from './run-cases.ts';
 import { Side } from './side.ts';
 
 describe.runIf(thirdParty.kafkaTools !== undefined)('comparing the responses of our broker and of Apache Kafka', () => {
+  const check = new DifferenceCheck(requestDifferences);
   let both: BrokerPair;
   beforeAll(async () => {
     both = await BrokerPair.start();
@@ -26,11 +27,6 @@ describe.runIf(thirdParty.kafkaTools !== undefined)('comparing the responses of 
   afterAll(async () => {
     await both?.stop();
   });
-
-  async function unexplained(cases: readonly ComparisonCase[]): Promise<string[]> {
-    const found = await runCases(cases, both.ports);
-    return found.filter((difference) => !isAcceptedDifference(difference)).map(describeDifference);
-  }
 
   // The order matters, because the requests about records, groups and settings use topics that the requests about topics create.
   test.each([
@@ -45,15 +41,28 @@ describe.runIf(thirdParty.kafkaTools !== undefined)('comparing the responses of 
     { about: 'features, log directories and client metrics', cases: administrationCases },
     { about: 'groups after a downgrade', cases: groupFeatureCases },
   ])('both brokers return the same responses to requests about $about, except for documented differences', async ({ cases }) => {
-    expect(await unexplained(cases)).toEqual([]);
+    expect(await runCases(cases, both.ports, check)).toEqual([]);
   }, 180_000);
+
+  test('our broker supports every version of every API that Apache Kafka lists', async () => {
+    const [ours, kafka] = [await listApis(both.ports.ours), await listApis(both.ports.kafka)];
+
+    expect(ours).toEqual(expect.arrayContaining(kafka));
+  });
 
   test('both brokers return the same responses to typical requests in every common version, except for documented differences', async () => {
-    const side = new Side(both.ports.kafka);
-    const response = await side.ask(apiVersions, 3, { clientSoftwareName: 'differential', clientSoftwareVersion: '1' });
-    side.close();
-    if (typeof response === 'string') throw new Error(`Apache Kafka returned no supported versions: ${response}`);
-
-    expect(await unexplained(everyVersion(response.apiKeys))).toEqual([]);
+    expect(await runCases(everyVersion(await listApis(both.ports.kafka)), both.ports, check)).toEqual([]);
   }, 180_000);
+
+  test('every documented difference was observed, and every refusal protects data or security', () => {
+    expect(check.findWrongRows()).toEqual([]);
+  });
 });
+
+async function listApis(port: number): Promise<VersionRange[]> {
+  const side = new Side(port);
+  const response = await side.ask(apiVersions, 3, { clientSoftwareName: 'differential', clientSoftwareVersion: '1' });
+  side.close();
+  if (typeof response === 'string') throw new Error(`the broker returned no supported versions: ${response}`);
+  return [...response.apiKeys];
+}

@@ -1,6 +1,6 @@
-import { isAcceptedDifference } from './accepted.ts';
 import type { ComparisonCase } from './case.ts';
 import { type Difference, differences } from './compare.ts';
+import type { DifferenceCheck } from './difference-check.ts';
 import { type Outcome, Side } from './side.ts';
 
 /**
@@ -12,26 +12,27 @@ const retryTimeoutMs = 2_000;
 const pollTimeoutMs = 20_000;
 const readsOnly = /^(Describe|List|Find|Metadata$|Fetch$|OffsetFetch$|OffsetForLeaderEpoch$)/;
 
-/** Sends the requests in order, each to both brokers. @returns all differences between the responses, including accepted ones */
+/** Sends the requests in order, each to both brokers. @returns the differences that `check` does not accept */
 export async function runCases(
   cases: readonly ComparisonCase[],
   ports: { readonly ours: number; readonly kafka: number },
-): Promise<Difference[]> {
+  check: DifferenceCheck,
+): Promise<string[]> {
   const ours = new Side(ports.ours);
   const kafka = new Side(ports.kafka);
   const found: Difference[] = [];
   for (const each of cases) {
     const [expected, response] = await Promise.all([send(each, ours), send(each, kafka)]);
-    found.push(...(await differencesAfterRetries(each, expected, response, kafka)));
+    found.push(...(await differencesAfterRetries(each, expected, response, kafka, check)));
   }
   ours.close();
   kafka.close();
-  return found;
+  return check.observe(found);
 }
 
 async function send(each: ComparisonCase, side: Side): Promise<Outcome> {
   const deadline = performance.now() + pollTimeoutMs;
-  let outcome = await side.ask(each.api, each.version, each.request(side) as never);
+  let outcome = await side[each.isSentOnce ? 'exchange' : 'ask'](each.api, each.version, each.request(side) as never);
   while (each.until !== undefined && !each.until(outcome as never) && performance.now() < deadline) {
     await new Promise((resolve) => setTimeout(resolve, 100));
     outcome = await side.ask(each.api, each.version, each.request(side) as never);
@@ -44,12 +45,18 @@ async function send(each: ComparisonCase, side: Side): Promise<Outcome> {
  * Returns the differences that remain after Apache Kafka has had time to apply earlier changes. Only requests without side effects are
  * retried.
  */
-async function differencesAfterRetries(each: ComparisonCase, ours: Outcome, first: Outcome, kafka: Side): Promise<Difference[]> {
+async function differencesAfterRetries(
+  each: ComparisonCase,
+  ours: Outcome,
+  first: Outcome,
+  kafka: Side,
+  check: DifferenceCheck,
+): Promise<Difference[]> {
   const deadline = performance.now() + retryTimeoutMs;
   for (let response = first; ; response = await send(each, kafka)) {
     const found = differences(`${each.name}:`, ours, response);
     const hadNoEffect = readsOnly.test(each.api.name) || /UNKNOWN_TOPIC_OR_PARTITION|NOT_LEADER_OR_FOLLOWER/.test(JSON.stringify(found));
-    if (found.every(isAcceptedDifference) || !hadNoEffect || performance.now() > deadline) return found;
+    if (found.every((difference) => check.isAccepted(difference)) || !hadNoEffect || performance.now() > deadline) return found;
     await new Promise((resolve) => setTimeout(resolve, 100));
   }
 }

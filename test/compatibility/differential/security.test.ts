@@ -1,10 +1,12 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { thirdParty } from '../clients/installed.ts';
 import { KafkaTools } from '../clients/kafka-tools.ts';
-import { describe as describeDifference, isAcceptedDifference } from './accepted.ts';
+import { securityDifferences } from './accepted.ts';
 import { BrokerPair } from './brokers.ts';
 import { aclCases } from './cases/acls.ts';
+import { unregistrationCases } from './cases/administration.ts';
 import { delegationTokenCases, quotaCases, scramCases } from './cases/users-and-quotas.ts';
+import { DifferenceCheck } from './difference-check.ts';
 import { runCases } from './run-cases.ts';
 import { securityToolCommands } from './security-tool-commands.ts';
 import type { ToolCommand } from './tool-commands.ts';
@@ -16,6 +18,7 @@ const settings = {
 };
 
 describe.runIf(thirdParty.kafkaTools !== undefined)('comparing our broker and Apache Kafka with an authorizer', () => {
+  const check = new DifferenceCheck(securityDifferences);
   let both: BrokerPair;
   let tools: KafkaTools;
   beforeAll(async () => {
@@ -50,9 +53,12 @@ describe.runIf(thirdParty.kafkaTools !== undefined)('comparing our broker and Ap
     { about: 'SCRAM credentials', cases: scramCases },
     { about: 'client quotas', cases: quotaCases },
     { about: 'delegation tokens', cases: delegationTokenCases },
+    { about: 'a running broker', cases: unregistrationCases },
   ])('both brokers return the same responses to requests about $about, except for documented differences', async ({ cases }) => {
-    const found = await runCases(cases, both.ports);
-
-    expect(found.filter((difference) => !isAcceptedDifference(difference)).map(describeDifference)).toEqual([]);
+    expect(await runCases(cases, both.ports, check)).toEqual([]);
   }, 180_000);
+
+  test('every documented difference was observed, and every refusal protects data or security', () => {
+    expect(check.findWrongRows()).toEqual([]);
+  });
 });

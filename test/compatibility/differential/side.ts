@@ -23,6 +23,7 @@ export class Side {
 
   close(): void {
     this.#connection?.close();
+    this.#connection = undefined;
   }
 
   /** Returns the id that an earlier response contained for this name. @throws if there is none */
@@ -36,13 +37,14 @@ export class Side {
   async ask<A extends Api>(api: A, version: number, request: RequestInput<A>): Promise<ResponseOf<A> | Extract<Outcome, string>> {
     const deadline = performance.now() + retryTimeoutMs;
     for (;;) {
-      const outcome = await this.#exchange(api, version, request);
+      const outcome = await this.exchange(api, version, request);
       if (typeof outcome === 'string' || !isStillLoading(outcome as object) || performance.now() > deadline) return outcome;
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
   }
 
-  async #exchange<A extends Api>(api: A, version: number, request: RequestInput<A>): Promise<ResponseOf<A> | Extract<Outcome, string>> {
+  /** Sends a request once. */
+  async exchange<A extends Api>(api: A, version: number, request: RequestInput<A>): Promise<ResponseOf<A> | Extract<Outcome, string>> {
     this.#connection ??= await RawConnection.open(this.port);
     this.#connection.send(...encodeRequest(api, version, { correlationId: ++this.#correlationId, clientId: 'differential' }, request));
     const frame = await this.#connection.next(responseTimeoutMs).catch(() => undefined);

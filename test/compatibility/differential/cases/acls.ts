@@ -67,6 +67,9 @@ export const aclCases: readonly ComparisonCase[] = [
   create('an ACL for an IPv6 address', { host: '::1' }),
   create('an ACL for a host name', { host: 'client.example.com' }),
   create('an ACL for a network', { host: '10.0.0.0/8' }),
+  ...['fd00::/8', '10.0.0.7/8', '0.0.0.0/0', '10.0.0.0/33', 'fd00::/129', 'example.org/8', '10.0.0.0/'].map((host) =>
+    create(`an ACL for the network ${host}`, { host }),
+  ),
   create('an ACL without a host', { host: '' }),
   create('an ACL for a principal without a type', { principal: ':alice' }),
   create('an ACL for a principal without a name', { principal: 'User:' }),

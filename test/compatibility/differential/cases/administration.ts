@@ -5,6 +5,8 @@ import { describeLogDirs } from '#protocol/apis/describe-log-dirs.ts';
 import { getTelemetrySubscriptions } from '#protocol/apis/get-telemetry-subscriptions.ts';
 import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
 import { type PushTelemetryRequestInput, pushTelemetry } from '#protocol/apis/push-telemetry.ts';
+import { unregisterBroker } from '#protocol/apis/unregister-broker.ts';
+import { unregisterController } from '#protocol/apis/unregister-controller.ts';
 import { updateFeatures } from '#protocol/apis/update-features.ts';
 import { type ComparisonCase, send } from '../case.ts';
 
@@ -57,10 +59,10 @@ export const administrationCases: readonly ComparisonCase[] = [
   subscribe('metrics', 'org.apache.kafka.producer.'),
   subscribe('interval.ms', '60000'),
 
-  setFeature('upgrade', 'metadata.version', 30),
-  setFeature('upgrade', 'metadata.version', 29),
-  setFeature('downgrade', 'metadata.version', 29),
-  setFeature('unsafe downgrade', 'metadata.version', 29),
+  setFeature('upgrade', 'metadata.version', 33),
+  setFeature('upgrade', 'metadata.version', 32),
+  setFeature('downgrade', 'metadata.version', 32),
+  setFeature('unsafe downgrade', 'metadata.version', 32),
   setFeature('upgrade', 'metadata.version', 99),
   setFeature('upgrade', 'metadata.version', 0),
   setFeature('upgrade', 'kraft.version', 9),
@@ -77,6 +79,9 @@ export const administrationCases: readonly ComparisonCase[] = [
     setFeature('upgrade', feature, 1),
   ]),
   setFeature('upgrade', 'transaction.version', 2),
+  setFeature('upgrade', 'share.version', 2),
+  send('unregister the active controller', unregisterController, 0, { controllerId: 1 }),
+  send('unregister an unknown controller', unregisterController, 0, { controllerId: 77 }),
 
   send('find the log directory', describeLogDirs, 4, { topics: null }, ({ results }, side) => {
     side.ids.set('directory', results[0]!.logDir);
@@ -102,3 +107,6 @@ export const administrationCases: readonly ComparisonCase[] = [
   pushMetrics('for an unknown subscription', { subscriptionId: 7, terminating: true }),
   pushMetrics('without a client id', { clientInstanceId: zeroUuid }),
 ];
+
+/** Must be the last requests to a pair of brokers, because Apache Kafka does not work afterwards. */
+export const unregistrationCases: readonly ComparisonCase[] = [send('unregister a running broker', unregisterBroker, 0, { brokerId: 1 })];

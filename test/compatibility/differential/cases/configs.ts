@@ -13,10 +13,10 @@ const alter = (type: Type, resourceName: string, name: string, value: string | n
     validateOnly: false,
   });
 
-const describeResource = (type: Type, resourceName: string, keys: readonly string[] | null = null) =>
+const describeResource = (type: Type, resourceName: string, keys: readonly string[] | null = null, includeSynonyms = keys !== null) =>
   send(`describe ${keys ?? 'settings'} of ${type} "${resourceName}"`, describeConfigs, 4, {
     resources: [{ resourceType: resourceTypes[type], resourceName, configurationKeys: keys }],
-    includeSynonyms: keys !== null,
+    includeSynonyms,
   });
 
 export const configCases: readonly ComparisonCase[] = [
@@ -54,6 +54,8 @@ export const configCases: readonly ComparisonCase[] = [
   alter('topic', 'records', 'max.compaction.lag.ms', '0'),
   alter('topic', 'records', 'unknown.setting', '1'),
   alter('topic', 'records', 'internal.segment.bytes', '1000'),
+  describeResource('topic', 'records', ['internal.segment.bytes'], false),
+  alter('topic', 'records', 'internal.segment.bytes', null, 'delete'),
   alter('topic', 'records', 'min.insync.replicas', '3'),
   alter('topic', 'records', 'min.insync.replicas', null, 'delete'),
   alter('topic', 'records', 'retention.ms', '5', 'unknown'),
@@ -72,7 +74,15 @@ export const configCases: readonly ComparisonCase[] = [
   alter('broker', '1', 'node.id', '3'),
   alter('broker', '7', 'log.retention.ms', '3'),
   alter('broker', '1', 'unknown.setting', '3'),
+  alter('broker', '1', 'sasl.kerberos.min.time.before.relogin', '58000'),
+  alter('broker', '1', 'sasl.kerberos.min.time.before.relogin', 'soon'),
+  alter('broker', '1', 'listener.name.plaintext.max.connections', '500'),
+  alter('broker', '1', 'group.share.assignment.interval.ms', '500'),
+  alter('broker', '1', 'queued.max.requests', '7'),
+  describeResource('broker', '1', ['unknown.setting', 'sasl.kerberos.min.time.before.relogin'], false),
   alter('broker', '1', 'ssl.keystore.location', '/keystore'),
+  alter('broker', '1', 'listener.name.plaintext.ssl.keystore.location', '/keystore'),
+  alter('broker', '1', 'listener.name.plaintext.ssl.keystore.location', null, 'delete'),
   alter('broker', '1', 'metric.reporters', 'reporter'),
   alter('broker', '1', 'num.io.threads', '1000'),
   describeResource('broker', '1'),

@@ -106,6 +106,7 @@ export const groupCases: readonly ComparisonCase[] = [
   commitOffsets('with a generation in a new group', { groupId: 'another', generationIdOrMemberEpoch: 4, memberId: 'somebody' }),
   commitOffsets('without a group', { groupId: '' }),
   fetchCommittedOffsets('of a group', {}),
+  fetchCommittedOffsets('without a group', { groupId: '' }),
   fetchCommittedOffsets('of some partitions', {
     topics: [
       { name: 'records', partitionIndexes: [0, 1, 77] },

@@ -101,6 +101,8 @@ export const recordCases: readonly ComparisonCase[] = [
     topics: [
       topic('records'),
       topic('compacted', setting('cleanup.policy', 'compact')),
+      topic('unusual', setting('min.insync.replicas', '2')),
+      topic('stamped', setting('message.timestamp.type', 'LogAppendTime')),
       topic('recent', setting('message.timestamp.before.max.ms', '3600000')),
     ],
     timeoutMs: 10_000,
@@ -108,6 +110,7 @@ export const recordCases: readonly ComparisonCase[] = [
   ...(['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const).map((compression) =>
     write(`with ${compression}`, batch(['1', '2'], { compression })),
   ),
+  write('with fewer replicas than min.insync.replicas', batch(['1']), { topic: 'unusual', partition: 1 }),
   write('with acks=1', batch(['3']), { acks: 1 }),
   write('with acks=2', batch(['3']), { acks: 2 }),
   write('with an old version', batch(['4']), { version: 3 }),
@@ -134,11 +137,19 @@ export const recordCases: readonly ComparisonCase[] = [
     ]),
     { topic: 'recent' },
   ),
-  write('a batch with the timestamp type of brokers', batch(['a'], { timestampType: 'LogAppendTime' }), { topic: 'recent' }),
+  write('a batch with the timestamp type of brokers', batch(['a'], { timestampType: 'LogAppendTime' }), { topic: 'unusual' }),
+  read(
+    'a batch that had the timestamp type of brokers',
+    {},
+    { topics: [{ topic: 'unusual', partitions: [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1000 }] }] },
+  ),
+  write('a batch with the timestamp type of brokers to such a topic', batch(['a'], { timestampType: 'LogAppendTime' }), {
+    topic: 'stamped',
+  }),
   write(
     'records with an offset gap',
     changed(batch(['a', { value: 'b', timestamp, offset: 2n }]), (bytes) => bytes.writeInt32BE(1, 23)),
-    { topic: 'compacted' },
+    { topic: 'unusual' },
   ),
   write(
     'more records than declared',

@@ -103,4 +103,7 @@ export const shareGroupCases: readonly ComparisonCase[] = [
   send('describe the offsets of a share group', describeShareGroupOffsets, 1, { groups: [{ groupId: 'missing', topics: null }] }),
   send('delete offsets of a missing share group', deleteShareGroupOffsets, 0, { groupId: 'missing', topics: [{ topicName: 'records' }] }),
   send('delete a share group', deleteGroups, 2, { groupsNames: ['sharing'] }),
+  send('describe the share group offset of a partition that does not exist', describeShareGroupOffsets, 1, {
+    groups: [{ groupId: 'missing', topics: [{ topicName: 'records', partitions: [77] }] }],
+  }),
 ];

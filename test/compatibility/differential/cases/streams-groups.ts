@@ -1,9 +1,12 @@
 import { deleteGroups } from '#protocol/apis/delete-groups.ts';
+import { describeConfigs } from '#protocol/apis/describe-configs.ts';
+import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
 import { listGroups } from '#protocol/apis/list-groups.ts';
 import { offsetCommit } from '#protocol/apis/offset-commit.ts';
 import { offsetFetch } from '#protocol/apis/offset-fetch.ts';
 import { streamsGroupDescribe } from '#protocol/apis/streams-group-describe.ts';
 import { type StreamsGroupHeartbeatRequestInput, streamsGroupHeartbeat } from '#protocol/apis/streams-group-heartbeat.ts';
+import { streamsGroupTopologyDescriptionUpdate } from '#protocol/apis/streams-group-topology-description-update.ts';
 import { type ComparisonCase, send } from '../case.ts';
 
 type Topology = NonNullable<StreamsGroupHeartbeatRequestInput['topology']>;
@@ -18,7 +21,7 @@ function topologyOf(subtopology: Partial<Topology['subtopologies'][number]>, epo
 const internalTopic = (name: string, partitions = 0) => ({ name, partitions, replicationFactor: 1, topicConfigs: [] });
 
 const heartbeat = (name: string, request: Partial<StreamsGroupHeartbeatRequestInput>) =>
-  send(`streams group heartbeat ${name}`, streamsGroupHeartbeat, 0, {
+  send(`streams group heartbeat ${name}`, streamsGroupHeartbeat, 1, {
     groupId: 'streaming',
     memberId: 'thread-1',
     memberEpoch: 2,
@@ -37,7 +40,11 @@ const join = (name: string, request: Partial<StreamsGroupHeartbeatRequestInput>)
   });
 
 const describe = (name: string, ...groupIds: string[]) =>
-  send(`describe a streams group ${name}`, streamsGroupDescribe, 0, { groupIds, includeAuthorizedOperations: true });
+  send(`describe a streams group ${name}`, streamsGroupDescribe, 1, {
+    groupIds,
+    includeAuthorizedOperations: true,
+    includeTopologyDescription: true,
+  });
 
 const commit = (name: string, generationIdOrMemberEpoch: number, memberId = 'thread-1') =>
   send(`commit for a streams group ${name}`, offsetCommit, 9, {
@@ -47,14 +54,33 @@ const commit = (name: string, generationIdOrMemberEpoch: number, memberId = 'thr
     topics: [{ name: 'records', partitions: [{ partitionIndex: 0, committedOffset: 5n, committedMetadata: '' }] }],
   });
 
+const staticMember = { groupId: 'static-threads', instanceId: 'instance' };
+
 export const streamsGroupCases: readonly ComparisonCase[] = [
+  send('set the assignment interval of a streams group', incrementalAlterConfigs, 1, {
+    resources: [
+      {
+        resourceType: 32,
+        resourceName: 'paced',
+        configs: [{ name: 'streams.assignment.interval.ms', value: '15000', configOperation: 0 }],
+      },
+    ],
+    validateOnly: false,
+  }),
+  send('read the assignment interval of a streams group', describeConfigs, 4, {
+    resources: [{ resourceType: 32, resourceName: 'paced', configurationKeys: ['streams.assignment.interval.ms'] }],
+  }),
+  join('a group with an assignment interval', { groupId: 'paced' }),
+  join('soon after another member', { groupId: 'paced', memberId: 'thread-2' }),
+  ...['thread-1', 'thread-2'].map((memberId) => heartbeat(`of ${memberId} that leaves`, { groupId: 'paced', memberId, memberEpoch: -1 })),
+
   join('without a group', { groupId: '' }),
   join('without a member id', { memberId: '' }),
   join('without a topology', { topology: null }),
   join('without a rebalance timeout', { rebalanceTimeoutMs: -1 }),
   join('with tasks', { activeTasks: [{ subtopologyId: '0', partitions: [0] }] }),
   join('with only some kinds of tasks', { activeTasks: [], standbyTasks: null, warmupTasks: null }),
-  join('with an instance id', { instanceId: 'instance' }),
+  join('with an empty instance id', { instanceId: '' }),
   join('with a regular expression', { topology: topologyOf({ sourceTopicRegex: ['rec.*'] }) }),
   join('with a missing source topic', { groupId: 'no-source', topology: topologyOf({ sourceTopics: ['no-such-topic'] }) }),
   join('with an internal topic', { topology: topologyOf({ sourceTopics: ['__consumer_offsets'] }) }),
@@ -73,6 +99,18 @@ export const streamsGroupCases: readonly ComparisonCase[] = [
   describe('with one member', 'streaming'),
   heartbeat('without changes', {}),
   heartbeat('with its tasks', { activeTasks: [{ subtopologyId: '0', partitions: [0, 1] }], standbyTasks: [], warmupTasks: [] }),
+  heartbeat('with task offsets', {
+    taskOffsets: [{ subtopologyId: '0', partition: 0, offset: 1n }],
+    taskEndOffsets: [{ subtopologyId: '0', partition: 0, offset: 5n }],
+  }),
+  heartbeat('with only new task offsets', { taskOffsets: [{ subtopologyId: '0', partition: 0, offset: 3n }] }),
+  describe('with task offsets', 'streaming'),
+  send('store the description of a topology', streamsGroupTopologyDescriptionUpdate, 0, {
+    groupId: 'streaming',
+    memberId: 'thread-1',
+    topologyEpoch: 0,
+    topologyDescription: { subtopologies: [], globalStores: [] },
+  }),
   heartbeat('with a task that does not exist', {
     activeTasks: [{ subtopologyId: '0', partitions: [99] }],
     standbyTasks: [],
@@ -114,4 +152,16 @@ export const streamsGroupCases: readonly ComparisonCase[] = [
   }),
   heartbeat('that leaves its group', { memberId: 'thread-3', memberEpoch: -1 }),
   send('delete a streams group', deleteGroups, 2, { groupsNames: ['streaming'] }),
+
+  join('as a static member', staticMember),
+  join('with the instance id of an active member', { ...staticMember, memberId: 'thread-2' }),
+  heartbeat('with the instance id of another member', { ...staticMember, memberId: 'thread-2' }),
+  heartbeat('with an unknown instance id', { ...staticMember, instanceId: 'unknown' }),
+  heartbeat('that leaves temporarily without an instance id', { ...staticMember, instanceId: null, memberEpoch: -2 }),
+  heartbeat('that leaves temporarily', { ...staticMember, memberEpoch: -2 }),
+  describe('whose static member has left', 'static-threads'),
+  join('as a restarted static member', { ...staticMember, memberId: 'thread-2' }),
+  heartbeat('of a replaced static member', staticMember),
+  describe('whose static member is back', 'static-threads'),
+  heartbeat('of a static member that leaves', { ...staticMember, memberId: 'thread-2', memberEpoch: -1 }),
 ];

@@ -159,6 +159,7 @@ export const transactionCases: readonly ComparisonCase[] = [
     topics: [{ name: topic, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }],
     timeoutMs: 10_000,
   }),
+  { ...send('find the first coordinator', findCoordinator, 4, { keyType: 1, coordinatorKeys: ['plain-v2'] }), isSentOnce: true },
   poll('find the transaction coordinator', findCoordinator, 4, { keyType: 1, coordinatorKeys: ['plain-v2'] }, ({ coordinators }) =>
     coordinators.every(({ errorCode }) => errorCode === 'NONE'),
   ),

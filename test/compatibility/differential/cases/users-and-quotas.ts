@@ -151,7 +151,6 @@ export const quotaCases: readonly ComparisonCase[] = [
   alterQuotas('remove quotas of a user', alice, { producer_byte_rate: null, consumer_byte_rate: null }),
   describeQuotas('of a user without quotas', { user: exactly('alice') }, true),
 
-  // Apache Kafka accepts some of the following requests, and would then return other quotas.
   alterQuotas('set a quota of a host', { ip: 'localhost' }, { connection_creation_rate: 9 }),
   ...[Number.POSITIVE_INFINITY, Number.NaN].flatMap(setEveryQuota),
   send('set quotas of a user in two entries', alterClientQuotas, 1, {
@@ -165,6 +164,8 @@ export const quotaCases: readonly ComparisonCase[] = [
     entries: [{ entity: [...parts(alice), ...parts({ user: 'bob' })], ops: [{ key: 'producer_byte_rate', value: 3, remove: false }] }],
     validateOnly: false,
   }),
+  describeQuotas('after unusual changes'),
+  alterQuotas('set a quota of an unknown host', { ip: 'unknown.invalid' }, { connection_creation_rate: 9 }),
 ];
 
 const owner = { ownerPrincipalType: 'User', ownerPrincipalName: 'alice' };

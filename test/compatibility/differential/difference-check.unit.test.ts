@@ -1,0 +1,22 @@
+import { expect, test } from 'vitest';
+import { DifferenceCheck } from './difference-check.ts';
+
+const row = { here: 'Refused.', kafka: 'Accepted.', because: 'Security: it is unsafe.', where: [/^write: errorCode "INVALID_RECORD"/] };
+const refused = { where: 'write: errorCode', ours: '"INVALID_RECORD"', kafka: '"NONE"' };
+
+test('a row is wrong until its difference is observed, and explains no other difference', () => {
+  const check = new DifferenceCheck([row]);
+
+  expect(check.observe([{ ...refused, where: 'read: errorCode' }])).toEqual(['read: errorCode "INVALID_RECORD" / "NONE"']);
+  expect(check.findWrongRows()).toEqual([expect.stringContaining('no difference matches')]);
+  expect(check.observe([refused])).toEqual([]);
+  expect(check.findWrongRows()).toEqual([]);
+});
+
+test('a row is wrong if it refuses an accepted request for another reason than data loss or security', () => {
+  const check = new DifferenceCheck([{ ...row, because: 'It looks like a mistake.' }]);
+
+  check.observe([refused]);
+
+  expect(check.findWrongRows()).toEqual([expect.stringContaining('refuses what Apache Kafka accepts')]);
+});
