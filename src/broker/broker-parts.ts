@@ -114,7 +114,7 @@ export async function closeBrokerParts({
 }: Pick<BrokerParts, 'logDirectory'> & Partial<BrokerParts>): Promise<void> {
   client?.close();
   for (const server of servers) await server.close({ graceMs: 0 });
-  await logDirectory.close({}).catch(() => {});
+  await logDirectory.close().catch(() => {});
 }
 
 /** Opens the data directory of a broker. @throws if another process uses the directory */

@@ -103,6 +103,6 @@ export async function recoverQuorum(options: QuorumRecoveryOptions): Promise<Sur
     await log.flush();
     return survivingLog;
   } finally {
-    await logDirectory.close(logDirectory.lastCleanShutdown);
+    await logDirectory.close();
   }
 }

@@ -98,7 +98,7 @@ export class StoppedQuorum {
 
   /** Closes all directories like a clean shutdown. */
   async close(): Promise<void> {
-    for (const { logDirectory } of this.#voters) await logDirectory.close(logDirectory.lastCleanShutdown);
+    for (const { logDirectory } of this.#voters) await logDirectory.close();
   }
 
   get #mostComplete(): StoppedVoter {
@@ -179,7 +179,7 @@ async function openVoter(
     const raft = await recoverRaftState(disk, directory, log, logger);
     return { nodeId, clusterId, logDirectory, log, raft, files: { disk, root, directory } };
   } catch (error) {
-    await logDirectory.close(logDirectory.lastCleanShutdown);
+    await logDirectory.close();
     throw error;
   }
 }

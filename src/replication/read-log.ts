@@ -89,8 +89,8 @@ type ReadRecords = Pick<ReadResult, 'records' | 'isLimited'>;
 /**
  * Reads the batches that fit into `maxBytes`. This may take several reads of the log, because each read returns only one block of the tail
  * cache, or part of one segment. A follower's read ends at `minBytes`: it fetches again immediately, and one block needs no copy.
- * @returns undefined if the log was truncated or compacted between two reads. In this case, the caller must repeat the whole read, because
- * the batches may come from different versions of the log.
+ * @returns undefined if the log was truncated or compacted, or the first records were deleted, during a read. The caller must then repeat the
+ * whole read, because the batches and the aborted transactions may come from different versions of the log.
  */
 async function readBatchesUpTo(log: PartitionLog, upTo: bigint, options: ReadOptions): Promise<ReadRecords | undefined> {
   const { fetchOffset, maxBytes, minBytes = 1, atLeastOne } = options;
@@ -103,6 +103,7 @@ async function readBatchesUpTo(log: PartitionLog, upTo: bigint, options: ReadOpt
     const result = log.read(next, maxBytes - bytes, upTo, atLeastOne && bytes === 0);
     const part = result instanceof Promise ? await result : result;
     if (replacements !== log.compaction.replacementCount || truncations !== log.compaction.truncationCount) return undefined;
+    if (fetchOffset < log.logStartOffset) return undefined;
     if (part.length === 0) break;
     parts.push(part);
     bytes += part.length;

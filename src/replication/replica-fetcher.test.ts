@@ -38,6 +38,19 @@ describe('fetch requests of a follower', () => {
     expect(await host.finish(partition.read({ ...readOptions(0n), isolationLevel: 'all' }))).toMatchObject({ records: sent });
   });
 
+  test('a follower copies offset gaps although the topic is no longer compacted', async () => {
+    const { leader, host, partition } = await startFetcher();
+    const response = { records: Buffer.concat([buildLogBatch(['a'], 3n), buildLogBatch(['b'], 9n)]), highWatermark: 10n };
+
+    // After the first response, the follower saves that its log may have gaps.
+    for (let fetches = 0; fetches < 2; fetches++) {
+      leader.send(response);
+      await host.advance(100);
+    }
+
+    expect(textsOf((await host.finish(partition.read(readOptions(0n)))).records)).toEqual(['3:a', '9:b']);
+  });
+
   test('a follower flushes fetched records before its next fetch, because the fetch offset acknowledges them (P1)', async () => {
     const { leader, host, partition } = await startFetcher();
     await host.advance(1);

@@ -2,7 +2,7 @@ import { AssertionError } from 'node:assert/strict';
 import { awaitLater, type Clock, type Logger, NetworkError, type Timer, TimeSlice } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import type { FetchRequestInput, FetchResponse } from '#protocol/apis/fetch.ts';
-import { CorruptLogError, LogStartWithinBatchError, NoSpaceError } from '#storage';
+import { CorruptLogError, LogStartWithinBatchError, NoSpaceError, OffsetGapError } from '#storage';
 import { type FetchPosition, FetchSession } from './fetch-session.ts';
 import { CommittedRecordsMissingError, type Follower } from './follower.ts';
 import type { LogChanges } from './log-changes.ts';
@@ -60,6 +60,8 @@ const fullDiskRetryMs = 1000;
  * Without the doubling, followers would request thousands of partitions ten times a second while the leader is still opening them.
  */
 const maxBackoffDoublings = 3;
+/** A few errors in a row are normal after a leader election. This many take about 15 s with the default backoff. */
+const failuresBeforeWarning = 20;
 
 /**
  * Fetches records from one leader broker, for all local replicas that follow it. Repeats three steps: fetch, append and fsync. The next
@@ -261,8 +263,10 @@ export class ReplicaFetcher {
         onFailed(partition, thrown);
         return;
       }
-      logger.debug({ partition: partition.name, leader: this.leaderId, error: error.message }, 'could not fetch a partition, retrying');
       const failures = this.#failures.get(partition) ?? 0;
+      const fields = { partition: partition.name, leader: this.leaderId, error: error.message };
+      if (failures === failuresBeforeWarning) logger.warn(fields, 'could not fetch a partition many times in a row, still retrying');
+      else logger.debug(fields, 'could not fetch a partition, retrying');
       this.#failures.set(partition, failures + 1);
       const backoffMs = settings.backoffMs * 2 ** Math.min(failures, maxBackoffDoublings);
       this.#excludeFor(partition, thrown instanceof NoSpaceError ? fullDiskRetryMs : backoffMs);
@@ -350,6 +354,8 @@ async function applyFetchResponse(
   try {
     follower.append(fetched);
   } catch (error) {
+    // The leader has compacted its log, possibly under an earlier cleanup.policy. The next fetch returns the same batches.
+    if (error instanceof OffsetGapError) return partition.log.compaction.allowOffsetGaps();
     // After DeleteRecords, the leader's log can start within a batch. This follower copies the whole batch, so its log starts earlier.
     if (!(error instanceof LogStartWithinBatchError)) throw error;
     await follower.restartLogAt(error.baseOffset);

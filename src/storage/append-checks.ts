@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { KafkaError, RecordBatch, recordBatchHeaderSize } from '#protocol';
 import { batchSizeAt, describeInvalidBatch, describeInvalidHeader } from './batch-scan.ts';
-import { LogStartWithinBatchError } from './errors.ts';
+import { LogStartWithinBatchError, OffsetGapError } from './errors.ts';
 import type { LogConfig } from './log-config.ts';
 
 /** Splits a buffer into its record batches. @throws KafkaError CORRUPT_MESSAGE if any part of the buffer is not a complete batch */
@@ -20,6 +20,7 @@ export function splitBatches(records: Buffer): RecordBatch[] {
  * Splits the records of a fetch response into batches. Ignores an incomplete last batch, because the leader may cut off a response at its
  * maximum size.
  * @throws KafkaError CORRUPT_MESSAGE if a batch is corrupt, or has a lower base offset or leader epoch than expected
+ * @throws OffsetGapError if offsets are missing before a batch, and `log.gaps` is false
  */
 export function splitFetchedBatches(
   records: Buffer,
@@ -35,8 +36,9 @@ export function splitFetchedBatches(
       throw new LogStartWithinBatchError(batch.baseOffset, expected);
     }
     const fault =
-      describeInvalidHeader(records, at, records.length - at) ?? describeInvalidBatch(batch, expected, { gaps: log.gaps, checkCrc: true });
+      describeInvalidHeader(records, at, records.length - at) ?? describeInvalidBatch(batch, expected, { gaps: true, checkCrc: true });
     if (fault) throw new KafkaError('CORRUPT_MESSAGE', `The leader sent an invalid record batch at byte ${at}: ${fault}`);
+    if (!log.gaps && batch.baseOffset > expected) throw new OffsetGapError(expected, batch.baseOffset);
     const epoch = batch.partitionLeaderEpoch;
     if (epoch < lastEpoch)
       throw new KafkaError(

@@ -18,6 +18,8 @@ export interface ScanOptions {
   checkCrc: boolean;
   /** Whether offsets may be missing between batches, as in a compacted log. */
   gaps: boolean;
+  /** Checks a batch that follows an offset gap, if `gaps` is true. Returns what is wrong with the batch; undefined if it is valid. */
+  checkGap?: (batch: RecordBatch, gap: { startOffset: bigint; position: number }) => string | undefined;
   /**
    * Highest offset that the file may contain. A batch with a higher offset is corrupt, even if its CRC is correct, because the CRC does not
    * cover the base offset.
@@ -67,6 +69,7 @@ export function scanBatches(
     // The CRC of a batch cannot detect a wrong leader epoch, because it does not cover this field.
     const fault =
       describeInvalidBatch(batch, nextOffset, options) ??
+      (batch.baseOffset > nextOffset ? options.checkGap?.(batch, { startOffset: nextOffset, position }) : undefined) ??
       (batch.partitionLeaderEpoch < epoch ? describeDecreasedEpoch(batch, epoch) : undefined) ??
       (options.lastOffset !== undefined && batch.lastOffset > options.lastOffset
         ? describeOffsetTooHigh(batch, options.lastOffset)
@@ -83,6 +86,22 @@ export function scanBatches(
 /** Size of the batch that starts at byte `at`, including its header, according to its length field. */
 export function batchSizeAt(bytes: Buffer, at: number): number {
   return bytes.readInt32BE(at + lengthFieldPosition) + logOverheadBytes;
+}
+
+/** Base offset of the batch that starts at byte `at`; undefined if its header is not valid. */
+export function baseOffsetAt(bytes: Buffer, at: number): bigint | undefined {
+  return describeInvalidHeader(bytes, at, Number.POSITIVE_INFINITY) === undefined ? bytes.readBigInt64BE(at) : undefined;
+}
+
+/**
+ * Distinguishes an offset gap that compaction has left from a corrupt base offset, which the CRC of a batch does not cover. A batch whose
+ * base offset is too high overlaps with the records after it. Returns undefined if there is no overlap.
+ * @param gapStart offset after the previous batch
+ * @param nextOffset base offset of the next batch or segment, or the log end offset. If it is below the gap, that offset is the corrupt one
+ */
+export function describeOverlap(batch: RecordBatch, gapStart: bigint, nextOffset: bigint | undefined): string | undefined {
+  if (nextOffset === undefined || nextOffset <= gapStart || nextOffset > batch.lastOffset) return undefined;
+  return `a batch with base offset ${batch.baseOffset}, which overlaps with the records from offset ${nextOffset} on`;
 }
 
 /**

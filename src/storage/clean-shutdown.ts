@@ -1,4 +1,4 @@
-import { type Disk, DiskError } from '#platform';
+import type { Disk } from '#platform';
 
 const markerFileName = '.kafka_cleanshutdown';
 
@@ -8,22 +8,18 @@ export interface CleanShutdown {
   brokerEpoch: bigint;
 }
 
-/**
- * Reads and deletes the clean shutdown marker. Returns undefined after an unclean shutdown. Resolves only when the deletion is durable.
- * Otherwise the next start could mistake a crash for a clean shutdown.
- */
-export async function consumeCleanShutdownMarker(disk: Disk, directory: string): Promise<CleanShutdown | undefined> {
+/** Reads the clean shutdown marker. Returns undefined after an unclean shutdown. */
+export function readCleanShutdownMarker(disk: Disk, directory: string): CleanShutdown | undefined {
   const path = `${directory}/${markerFileName}`;
-  let bytes: Buffer;
-  try {
-    bytes = disk.readFile(path);
-  } catch (error) {
-    if (error instanceof DiskError && error.code === 'ENOENT') return undefined;
-    throw error;
-  }
-  disk.remove(path);
-  await disk.syncDirectory(directory);
-  return { brokerEpoch: parseBrokerEpoch(bytes.toString('utf8')) };
+  return disk.stat(path) && { brokerEpoch: parseBrokerEpoch(disk.readFile(path).toString('utf8')) };
+}
+
+/**
+ * Deletes the clean shutdown marker. Fsync the directory before anything else changes. Otherwise the next start could mistake a crash for a
+ * clean shutdown.
+ */
+export function removeCleanShutdownMarker(disk: Disk, directory: string): void {
+  disk.remove(`${directory}/${markerFileName}`);
 }
 
 /**

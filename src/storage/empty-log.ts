@@ -72,6 +72,7 @@ function emptyLog(segment: Segment): RecoveredLog {
     logEndOffset: 0n,
     syncedOffset: 0n,
     truncatedBytes: 0,
+    hasGaps: false,
     isNew: true,
     hasFiles: true,
     truncated: [],

@@ -75,6 +75,17 @@ export class LogStartWithinBatchError extends KafkaError {
   }
 }
 
+/**
+ * The leader sent batches with an offset gap, and this log has had no gaps so far. To recover, call `compaction.allowOffsetGaps()` and
+ * append the batches again.
+ */
+export class OffsetGapError extends KafkaError {
+  constructor(expectedOffset: bigint, baseOffset: bigint) {
+    super('CORRUPT_MESSAGE', `The leader sent a batch with base offset ${baseOffset}, expected ${expectedOffset}`);
+    this.name = 'OffsetGapError';
+  }
+}
+
 /** Why one record of a produced batch is invalid. */
 export interface RecordError {
   /** Position of the record in its batch, starting with 0. */

@@ -11,8 +11,11 @@ const searchedBytes = 8 * 1024;
 
 /** The log that contains some {@link FileBatches}. */
 export interface FileBatchesOwner {
-  /** Whether the log was closed. Its directory may then belong to a new topic with the same name. */
-  readonly isClosed: boolean;
+  /**
+   * Whether the log is open and still has the segment up to a file position. If not, the file name of the segment may belong to another
+   * file: a newer compacted copy, or the log of a new topic with the same name.
+   */
+  contains(segment: Segment, endPosition: number): boolean;
   /** Reads and verifies a part of a log file that is no longer in the page cache. */
   readAgain(segment: Segment, position: number, length: number): Promise<Buffer>;
 }
@@ -36,7 +39,7 @@ export class FileBatches implements FileRange {
 
   open(): void {
     // Batches are never appended to a truncated segment, so the bytes at a position of a segment never change.
-    if (this.#owner.isClosed || this.#position + this.length > this.#segment.size)
+    if (!this.#owner.contains(this.#segment, this.#position + this.length))
       throw new Error(`${this.#segment.path('.log')} was truncated or deleted`);
     this.#segment.open();
   }
@@ -66,12 +69,11 @@ export class FileBatches implements FileRange {
  * Finds the batches from `fetchOffset` on if they can be sent directly from the page cache. This requires that their checksums were verified
  * before, because nobody verifies them while they are sent.
  * @param upTo only batches that end before this offset are returned
- * @param hasGaps whether offsets may be missing between batches, as in a compacted log
  * @returns undefined if the batches must be read into memory instead
  */
 export function findFileBatches(
   segments: readonly Segment[],
-  { fetchOffset, maxBytes, upTo, hasGaps }: { fetchOffset: bigint; maxBytes: number; upTo: bigint; hasGaps: boolean },
+  { fetchOffset, maxBytes, upTo }: { fetchOffset: bigint; maxBytes: number; upTo: bigint },
   owner: FileBatchesOwner,
 ): FileBatches | undefined {
   if (maxBytes < minFileBatchesBytes) return undefined;
@@ -83,7 +85,7 @@ export function findFileBatches(
   const file = segment.open();
   try {
     if (!file.isVerifiedInPageCache(position, end.position - position)) return undefined;
-    const from = findBatch(file, { from: position, to: end.position, fetchOffset, hasGaps });
+    const from = findBatch(file, { from: position, to: end.position, fetchOffset });
     if (from === undefined || end.position - from < minFileBatchesBytes) return undefined;
     return new FileBatches(segment, { from, to: end.position, endOffset: end.offset }, owner);
   } finally {
@@ -115,10 +117,10 @@ function findEnd(
   return { position, offset: segment.baseOffset + BigInt(lastOffset) };
 }
 
-/** Returns the position of the batch that contains `fetchOffset`; undefined if it is not found, or if the log is corrupt. */
+/** Returns the position of the first batch that ends at or after `fetchOffset`; undefined if it is not found, or if the log is corrupt. */
 function findBatch(
   file: { readNow(position: number, length: number): Buffer },
-  { from, to, fetchOffset, hasGaps }: { from: number; to: number; fetchOffset: bigint; hasGaps: boolean },
+  { from, to, fetchOffset }: { from: number; to: number; fetchOffset: bigint },
 ): number | undefined {
   for (let position = from; position < to; ) {
     const bytes = file.readNow(position, Math.min(searchedBytes, to - position));
@@ -126,7 +128,7 @@ function findBatch(
     for (; bytes.length - at >= recordBatchHeaderSize; at += batchSizeAt(bytes, at)) {
       if (describeInvalidHeader(bytes, at, to - position - at) !== undefined) return undefined;
       const batch = new RecordBatch(bytes, at);
-      if (batch.lastOffset >= fetchOffset) return hasGaps || batch.baseOffset <= fetchOffset ? position + at : undefined;
+      if (batch.lastOffset >= fetchOffset) return position + at;
     }
     if (at === 0) return undefined;
     position += at;

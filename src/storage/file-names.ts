@@ -15,6 +15,8 @@ export const deletedSuffix = '.deleted';
  * of a truncation, not because of corruption.
  */
 export const truncatedSuffix = '.truncated';
+/** An empty file such as `120-450.gap`: compaction has removed the offsets between a segment that ends at 120 and the next one. */
+export const gapSuffix = '.gap';
 /** Suffix for the files of a new segment after a truncation, until the old segments are durably renamed. */
 export const freshSuffix = '.fresh';
 /** Suffix for segments that the log cleaner is writing. Recovery deletes them, because they may be incomplete. */

@@ -11,6 +11,7 @@ export {
   LogDirectoryError,
   LogStartWithinBatchError,
   NoSpaceError,
+  OffsetGapError,
 } from './errors.ts';
 export type { FileBatches } from './file-batches.ts';
 export { assertLastEpochAtMost } from './last-epoch.ts';

@@ -4,7 +4,7 @@ import type { AppendInfo, AppendOptions } from './append.ts';
 import { assertContiguousOffsets, checkBatchSizes, splitBatches, splitFetchedBatches } from './append-checks.ts';
 import type { LogCompaction } from './cleaner/log-compaction.ts';
 import type { EpochCache } from './epoch-cache.ts';
-import { isCompacted, type LogConfig } from './log-config.ts';
+import type { LogConfig } from './log-config.ts';
 import type { LogFiles } from './log-files.ts';
 import type { LogHost } from './log-host.ts';
 import { validateProducerBatch } from './producer-batch.ts';
@@ -108,9 +108,7 @@ export class LogAppender {
   /** Appends batches that a follower has fetched from the leader; see PartitionLog.appendAsFollower. */
   appendAsFollower(records: Buffer, leaderLogStartOffset: bigint): AppendInfo {
     const { host, usesReserve, compaction, epochs, logStartOffset, rolled } = this.#options;
-    const config = this.#options.config();
     if (records.length > 0 && !usesReserve) host.monitor.allocateForRecords(records.length);
-    if (isCompacted(config)) compaction.allowOffsetGapsInBackground();
     const now = host.clock.now();
     const isEmpty = logStartOffset() === this.logEndOffset || leaderLogStartOffset >= this.logEndOffset;
     const batches = splitFetchedBatches(records, {

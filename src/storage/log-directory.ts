@@ -14,7 +14,7 @@ import {
 import { KafkaError } from '#protocol';
 import { BackgroundWrites } from './background-writes.ts';
 import { BatchValidator } from './batch-validator.ts';
-import { consumeCleanShutdownMarker, writeCleanShutdownMarker } from './clean-shutdown.ts';
+import { readCleanShutdownMarker, removeCleanShutdownMarker, writeCleanShutdownMarker } from './clean-shutdown.ts';
 import { type CleanerSettings, LogCleaner } from './cleaner/log-cleaner.ts';
 import { prepareCopiedDirectory } from './copied-directory.ts';
 import { DelayedRemovals } from './delayed-removals.ts';
@@ -47,6 +47,7 @@ import { limitProducers } from './producer-limit.ts';
 import { ReadAhead } from './read-ahead.ts';
 import type { RecoveredLog } from './recovery.ts';
 import { RetentionClock } from './retention-clock.ts';
+import { outdatedBrokerEpoch, readRunMarker, removeRunMarker, writeRunMarker } from './run-marker.ts';
 import { SegmentCheck } from './segment-check.ts';
 import { TailCache } from './tail-cache.ts';
 import { VerificationQueue } from './verification-queue.ts';
@@ -107,6 +108,7 @@ export class LogDirectory {
   #isClosing = false;
   #closed = false;
   #lastShutdown: { brokerEpoch: bigint } | undefined;
+  #lastBrokerEpoch = -1n;
 
   private constructor(options: LogDirectoryOptions, lock: DiskLock) {
     const { disk, clock, log, random } = options.platform;
@@ -239,6 +241,21 @@ export class LogDirectory {
   /** Broker epoch that the last clean shutdown has stored; undefined if the last shutdown was unclean. */
   get lastCleanShutdown(): { brokerEpoch: bigint } | undefined {
     return this.#lastShutdown;
+  }
+
+  /**
+   * Broker epoch of the last run in this directory, even if that run has crashed; -1n if it is unknown. If the broker has registered with a
+   * higher epoch since then, the directory is an older copy. The epoch is 0n if partition directories have disappeared.
+   */
+  get lastBrokerEpoch(): bigint {
+    return this.#lastBrokerEpoch;
+  }
+
+  /** Saves the epoch of a new registration for {@link lastBrokerEpoch}, in the background. */
+  saveBrokerEpoch(brokerEpoch: bigint): void {
+    if (this.#isClosing) return;
+    // An error takes the data directory offline.
+    void this.#health.runDiskOperation(() => writeRunMarker(this.#host.disk, this.path, brokerEpoch)).catch(() => {});
   }
 
   /** Registers a callback for when the data directory goes offline. It is called at most once. */
@@ -434,7 +451,7 @@ export class LogDirectory {
   /**
    * Closes the data directory: flushes all logs and releases the lock. Writes the clean shutdown marker, unless there was an error or a log
    * is corrupt.
-   * @param options.brokerEpoch is stored in the marker (KIP-966)
+   * @param options.brokerEpoch is stored in the marker (KIP-966). Without a registration, the marker keeps the epoch that it had
    */
   async close({ brokerEpoch = -1n }: { brokerEpoch?: bigint } = {}): Promise<void> {
     if (this.#closed) return;
@@ -443,7 +460,7 @@ export class LogDirectory {
     await Promise.all([this.#cleaner.stop(), this.#removals.stop()]);
     this.monitor.close();
     try {
-      if (!this.#health.failure) await this.#saveAll(brokerEpoch);
+      if (!this.#health.failure) await this.#saveAll(brokerEpoch >= 0n ? brokerEpoch : (this.#lastShutdown?.brokerEpoch ?? -1n));
     } catch (error) {
       const failure = error instanceof KafkaError ? error : this.#health.handleDiskError(error, this.path);
       if (!(failure instanceof NoSpaceError)) throw failure;
@@ -475,6 +492,7 @@ export class LogDirectory {
     // A corrupt log was not flushed, so the next start may need the journal.
     if (!isIntact || this.#health.failure) return;
     await this.#journal?.remove();
+    removeRunMarker(this.#host.disk, this.path);
     await writeCleanShutdownMarker(this.#host.disk, this.path, brokerEpoch);
   }
 
@@ -496,25 +514,22 @@ export class LogDirectory {
   async #load(): Promise<void> {
     const { disk, clock } = this.#host;
     const started = clock.monotonic();
-    this.#lastShutdown = await consumeCleanShutdownMarker(disk, this.path);
-    const clean = this.#lastShutdown !== undefined;
-    // After a crash of the broker, the checkpoint files may be only in the page cache.
-    // Fsync the checkpoint files before recovery removes the files of deleted segments.
-    // If the checkpoint files were lost, the next recovery would need the files of the deleted segments.
-    if (!clean) await disk.syncDirectory(this.path);
+    const names = disk.list(this.path);
+    const { clean, trustsCheckpoints } = await this.#readLastRun(names);
     const hadFailure = hasDiskFailureMarker(disk, this.path);
     if (hadFailure) this.#logger.warn({}, 'the last run ended after a disk error: replacing all files that may not be on disk');
     const loader = new PartitionLoader({
       host: this.#host,
       path: this.path,
       clean,
+      trustsCheckpoints,
       hadFailure,
       health: this.#health,
       checkpoints: this.#checkpoints,
       configOf: (topic) => this.#configOf(topic),
       createLog: (partition, recovered) => this.#createLog(partition, recovered),
     });
-    await forEachInTimeSlices(clock, disk.list(this.path), (name) => this.#loadEntry(name, loader));
+    await forEachInTimeSlices(clock, names, (name) => this.#loadEntry(name, loader));
     const logs = this.partitions();
     this.monitor.measureFreeSpace();
     const restoration = { disk, clock, logger: this.#logger, directory: this.path, clean, logs, failed: this.failedPartitions() };
@@ -524,13 +539,37 @@ export class LogDirectory {
       throw new LogDirectoryError(this.path, message);
     }
     await forEachInTimeSlices(clock, logs, (log) => loader.restoreHighWatermark(log));
-    await loader.saveRecovered();
+    if ((await loader.saveRecovered()) && !trustsCheckpoints) await writeRunMarker(disk, this.path, this.#lastBrokerEpoch);
     // A log that cannot be read now may still have records to write again at the next start.
     if (hadFailure && this.#failed.size === 0) removeDiskFailureMarker(disk, this.path);
     this.#journal?.start(unfinished);
     this.#writes.start();
     const ms = Math.round(clock.monotonic() - started);
     this.#logger.info({ partitions: this.#partitions.size, failed: this.#failed.size, clean, ms }, 'data directory loaded');
+  }
+
+  /** Finds out how the last run has ended, and durably replaces the clean shutdown marker with the run marker. */
+  async #readLastRun(names: readonly string[]): Promise<{ clean: boolean; trustsCheckpoints: boolean }> {
+    const { disk } = this.#host;
+    const shutdown = readCleanShutdownMarker(disk, this.path);
+    const crash = readRunMarker(disk, this.path);
+    const missing = this.#checkpoints.findMissingPartitions(names);
+    if (missing.length > 0)
+      this.#logger.warn(
+        { partitions: missing.length, first: missing[0] },
+        'partition directories have disappeared: unless their topics were deleted, the records are copied from other replicas',
+      );
+    this.#lastBrokerEpoch = missing.length > 0 ? outdatedBrokerEpoch : ((shutdown ?? crash)?.brokerEpoch ?? -1n);
+    this.#lastShutdown = shutdown && (missing.length > 0 ? { brokerEpoch: outdatedBrokerEpoch } : shutdown);
+    const trustsCheckpoints = (shutdown ?? crash) !== undefined && !this.#checkpoints.recoveryPoints.file.wasMissing;
+    // If recovery is interrupted, the next start must not trust the checkpoints either.
+    if (trustsCheckpoints) await writeRunMarker(disk, this.path, this.#lastBrokerEpoch);
+    else removeRunMarker(disk, this.path);
+    removeCleanShutdownMarker(disk, this.path);
+    // After a crash of the broker, the checkpoint files may be only in the page cache, too.
+    // They must be on disk before recovery removes the files of deleted segments.
+    await disk.syncDirectory(this.path);
+    return { clean: shutdown !== undefined, trustsCheckpoints };
   }
 
   async #loadEntry(name: string, loader: PartitionLoader): Promise<void> {
@@ -553,8 +592,8 @@ export class LogDirectory {
   }
 
   /**
-   * Renames the directory of a new partition to `-stray`, because a power failure has removed the topic id, but not all of the unflushed
-   * records.
+   * Renames the directory of a new partition to `-stray`, because a power failure has removed the topic id or the first segment, but not
+   * all of the unflushed records.
    */
   async #renameNeverFlushed(name: string, topic: string, partition: number): Promise<void> {
     const stray = strayPartitionDirectoryName(topic, partition, this.#host.random.bytes(4).toString('hex'));
@@ -563,7 +602,7 @@ export class LogDirectory {
     this.#strays.set(name, [...(this.#strays.get(name) ?? []), stray]);
     this.#logger.warn(
       { partition: name, directory: `${this.path}/${stray}` },
-      'renamed a partition directory to -stray, because a power failure has removed its topic id. Its records were never flushed',
+      'renamed a partition directory to -stray, because a power failure has removed its topic id or first segment. Its records were never flushed',
     );
   }
 

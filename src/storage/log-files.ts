@@ -25,6 +25,8 @@ export interface LogFilesOptions {
   usesJournal(): boolean;
   /** Called when a new log has got its first files. */
   created(): void;
+  /** Called when segments below the log start offset have left the list of segments. */
+  deleted(): void;
 }
 
 /** The disk operations that make pending truncations durable, as part of a flush. */
@@ -219,9 +221,9 @@ export class LogFiles {
     });
     const count = Math.min(below, maxSegments);
     if (count <= 0 || this.#replacement) return false;
-    const paths = this.#runDiskOperation(() =>
-      this.#segments.splice(0, count).flatMap((segment) => this.#renameSegment(segment, deletedSuffix)),
-    );
+    const deleted = this.#segments.splice(0, count);
+    this.#options.deleted();
+    const paths = this.#runDiskOperation(() => deleted.flatMap((segment) => this.#renameSegment(segment, deletedSuffix)));
     const first = this.#segments[0]!.baseOffset;
     paths.push(...this.#renameSnapshots((offset) => offset < first));
     this.#removeLater(paths);

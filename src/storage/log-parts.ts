@@ -65,6 +65,7 @@ export function createLogParts(log: PartitionLog, recovered: RecoveredLog, optio
       },
       usesJournal: () => durability.usesJournal,
       created: options.created,
+      deleted: () => reader.invalidate(),
     },
     recovered,
   );
@@ -98,7 +99,8 @@ export function createLogParts(log: PartitionLog, recovered: RecoveredLog, optio
     segments: () => files.segments,
     epochOf: (offset) => epochs.epochOf(offset),
     corrupted: (error) => log.markCorrupt(error),
-    gaps: () => compaction.hasGaps,
+    logStartOffset: () => log.logStartOffset,
+    logEndOffset: () => log.logEndOffset,
     readAhead: host.readAhead,
     verifications: host.verifications,
     cachedFrom: () => tail.firstOffset ?? log.logEndOffset,
@@ -107,7 +109,7 @@ export function createLogParts(log: PartitionLog, recovered: RecoveredLog, optio
   const compaction = new LogCompaction({
     host,
     files,
-    cleanedOffset: options.cleanedOffset ?? (isCompacted(log.config) ? logStartOffset : undefined),
+    cleanedOffset: options.cleanedOffset ?? (isCompacted(log.config) || recovered.hasGaps ? logStartOffset : undefined),
     purgedTombstonesBefore: options.purgedTombstonesBefore,
     logStartOffset: () => log.logStartOffset,
     assertUsable: options.assertUsable,

@@ -1,6 +1,6 @@
 import { DiskError, type TimeSlice } from '#platform';
 import { KafkaError, RecordBatch, recordBatchHeaderSize } from '#protocol';
-import { batchSizeAt, describeInvalidBatch, describeInvalidHeader, scanBatches } from './batch-scan.ts';
+import { baseOffsetAt, batchSizeAt, describeInvalidBatch, describeInvalidHeader, describeOverlap, scanBatches } from './batch-scan.ts';
 import { ChunkVerifier } from './chunk-verifier.ts';
 import { CorruptLogError } from './errors.ts';
 import { type FileBatches, type FileBatchesOwner, findFileBatches, findStart, minFileBatchesBytes } from './file-batches.ts';
@@ -27,8 +27,8 @@ export interface ReaderOptions {
   /** Returns the leader epoch in which the record at `offset` was appended; undefined if it is unknown. */
   epochOf(offset: bigint): number | undefined;
   corrupted(error: CorruptLogError): void;
-  /** Whether offsets may be missing between batches, as in a compacted log. */
-  gaps(): boolean;
+  logStartOffset(): bigint;
+  logEndOffset(): bigint;
   readonly readAhead: ReadAhead;
   readonly verifications: VerificationQueue;
   /** Records from this offset on are read from memory. */
@@ -50,14 +50,14 @@ class CorruptIndexError extends Error {
   }
 }
 
-/** The log was truncated while one of its indexes was rebuilt. */
-class TruncatedDuringRebuildError extends Error {}
+/** Segments were truncated, replaced or deleted while an index was rebuilt. */
+class ChangedDuringRebuildError extends Error {}
 
 /** Reads batches from the segment files of one log. Verifies the CRC, offsets and leader epoch of each batch. */
 export class LogReader implements FileBatchesOwner {
   readonly #options: ReaderOptions;
   readonly #chunks: ChunkVerifier;
-  /** Counts truncations and replacements of segments with their compacted copy. A read during such a change is repeated. */
+  /** Counts the changes that remove records from the list of segments; see {@link invalidate}. A read during such a change is repeated. */
   #generation = 0;
   #isClosed = false;
 
@@ -66,8 +66,8 @@ export class LogReader implements FileBatchesOwner {
     this.#chunks = new ChunkVerifier(options.verifications, this);
   }
 
-  get isClosed(): boolean {
-    return this.#isClosed;
+  contains(segment: Segment, endPosition: number): boolean {
+    return !this.#isClosed && endPosition <= segment.size && this.#options.segments().includes(segment);
   }
 
   /** Call this when the log is closed. */
@@ -76,13 +76,13 @@ export class LogReader implements FileBatchesOwner {
     this.invalidate();
   }
 
-  /** Call this after a truncation, and when a compacted copy replaces segments. Reads in progress start again. */
+  /** Call this whenever segments are truncated, deleted, or replaced with their compacted copy. Reads in progress start again. */
   invalidate(): void {
     this.#generation++;
     this.#options.readAhead.forget(this);
   }
 
-  /** Reads batches from disk; see PartitionLog.read. Returns undefined if the log was truncated during the read. */
+  /** Reads batches from disk; see PartitionLog.read. Returns undefined if the log has changed, so that the offset may be out of range. */
   read(what: FileRead): Promise<Buffer | undefined> {
     const isCached = (next: FileRead) => next.fetchOffset >= this.#options.cachedFrom() || this.findInPageCache(next) !== undefined;
     return this.#options.readAhead.read(this, what, isCached, (next) => this.#readWithIndexRepair(() => this.#read(next)));
@@ -90,18 +90,17 @@ export class LogReader implements FileBatchesOwner {
 
   /** Finds batches that can be sent from the page cache; see {@link findFileBatches}. Returns undefined if {@link read} must read them. */
   findInPageCache(what: Omit<FileRead, 'atLeastOne'>): FileBatches | undefined {
-    const { segments, gaps } = this.#options;
-    return this.#ifOnlyInFile(what.fetchOffset, () => findFileBatches(segments(), { ...what, hasGaps: gaps() }, this));
+    return this.#ifOnlyInFile(what.fetchOffset, () => findFileBatches(this.#options.segments(), what, this));
   }
 
   /** Prepares batches for {@link findInPageCache}; see {@link ChunkVerifier.verify}. */
-  loadIntoPageCache({ fetchOffset, maxBytes, upTo }: Omit<FileRead, 'atLeastOne'>, logStartOffset: bigint): Promise<unknown> | undefined {
+  loadIntoPageCache({ fetchOffset, maxBytes, upTo }: Omit<FileRead, 'atLeastOne'>): Promise<unknown> | undefined {
     return this.#ifOnlyInFile(fetchOffset, () => {
       const start = findStart(this.#options.segments(), fetchOffset);
       if (start === undefined) return undefined;
       const { segment, position, nextBaseOffset } = start;
       const end = nextBaseOffset !== undefined && nextBaseOffset <= upTo ? segment.size : segment.positionBefore(upTo);
-      return this.#chunks.verify(segment, position, Math.min(maxBytes, end - position), logStartOffset);
+      return this.#chunks.verify(segment, position, Math.min(maxBytes, end - position), this.#options.logStartOffset());
     });
   }
 
@@ -121,8 +120,8 @@ export class LogReader implements FileBatchesOwner {
   /** Forgets that evicted records were verified; see {@link BufferedFile.forgetAllEvicted}. */
   async forgetEvicted(slice: TimeSlice): Promise<void> {
     for (const segment of [...this.#options.segments()]) {
-      if (this.#isClosed) return;
       if (segment.size < minFileBatchesBytes || !segment.verifiedParts.overlaps(0, segment.size)) continue;
+      if (!this.contains(segment, 0)) continue;
       try {
         const file = segment.open();
         try {
@@ -131,7 +130,7 @@ export class LogReader implements FileBatchesOwner {
           segment.release();
         }
       } catch (error) {
-        // The segment was deleted, or there are too many open files.
+        // There may be too many open files.
         if (!(error instanceof DiskError)) throw error;
       }
     }
@@ -145,8 +144,7 @@ export class LogReader implements FileBatchesOwner {
     const end = position + length;
     for (;;) {
       // Its leader epochs may be gone, so it cannot be verified.
-      if (this.#isClosed || end > segment.size || !this.#options.segments().includes(segment))
-        throw new Error(`part of ${segment.path('.log')} was deleted before a client received it`);
+      if (!this.contains(segment, end)) throw new Error(`part of ${segment.path('.log')} was deleted before a client received it`);
       const first = segment.offsetIndex.entryAt(position);
       const what = {
         fetchOffset: segment.baseOffset + BigInt(first.lastOffset),
@@ -165,6 +163,8 @@ export class LogReader implements FileBatchesOwner {
   }
 
   async #read({ fetchOffset, maxBytes, upTo, atLeastOne }: FileRead): Promise<Buffer | undefined> {
+    // A read ahead starts some time after its offset was checked.
+    if (this.#isClosed || fetchOffset < this.#options.logStartOffset()) return undefined;
     const generation = this.#generation;
     const segments = this.#options.segments();
     for (
@@ -212,19 +212,19 @@ export class LogReader implements FileBatchesOwner {
     }
   }
 
-  offsetForTimestamp(timestamp: bigint, logStartOffset: bigint): Promise<TimestampedOffset | undefined> {
+  offsetForTimestamp(timestamp: bigint): Promise<TimestampedOffset | undefined> {
     return this.#retryUntilUnchanged(async (generation) => {
       for (const segment of this.#options.segments()) {
         if (segment.size === 0 || segment.maxTimestamp < timestamp) continue;
         const from = segment.offsetIndex.lookup(segment.timeIndex.lookup(timestamp));
-        const found = await this.#findRecord(segment, from, generation, timestamp, logStartOffset);
-        if (found) return found;
+        const found = await this.#findRecord(segment, from, generation, timestamp);
+        if (found || generation !== this.#generation) return found;
       }
       return undefined;
     });
   }
 
-  offsetOfMaxTimestamp(logStartOffset: bigint): Promise<TimestampedOffset | undefined> {
+  offsetOfMaxTimestamp(): Promise<TimestampedOffset | undefined> {
     return this.#retryUntilUnchanged(async (generation) => {
       let newest: Segment | undefined;
       for (const segment of this.#options.segments()) {
@@ -232,26 +232,26 @@ export class LogReader implements FileBatchesOwner {
       }
       if (!newest) return undefined;
       const from = newest.offsetIndex.lookup(newest.relative(newest.maxTimestampOffset));
-      return this.#findRecord(newest, from, generation, newest.maxTimestamp, logStartOffset);
+      return this.#findRecord(newest, from, generation, newest.maxTimestamp);
     });
   }
 
-  /** Runs a search, and repeats it if a truncation or compaction has changed the log during the search. */
+  /** Runs a search, and repeats it if the segments have changed during the search. Finds nothing in a closed log. */
   async #retryUntilUnchanged<Found>(find: (generation: number) => Promise<Found | undefined>): Promise<Found | undefined> {
-    for (;;) {
+    while (!this.#isClosed) {
       const generation = this.#generation;
-      const found = await this.#readWithIndexRepair(() => find(generation));
+      const found = await this.#readWithIndexRepair(async () => (generation === this.#generation ? find(generation) : undefined));
       if (generation === this.#generation) return found;
     }
+    return undefined;
   }
 
-  /** Finds the first record at or after `minimumOffset` whose timestamp is at least `timestamp`. Starts reading at an index entry. */
+  /** Finds the first record at or after the log start offset whose timestamp is at least `timestamp`. Starts reading at an index entry. */
   async #findRecord(
     segment: Segment,
     from: IndexedPosition,
     generation: number,
     timestamp: bigint,
-    minimumOffset: bigint,
   ): Promise<TimestampedOffset | undefined> {
     const chunkBytes = 64 * 1024;
     const file = segment.open();
@@ -268,7 +268,7 @@ export class LogReader implements FileBatchesOwner {
           const size = batchSizeAt(bytes, at);
           const batch = new RecordBatch(bytes, at);
           if (position + at === from.position) this.#assertIndexMatches(segment, from, batch);
-          if (batch.maxTimestamp >= timestamp && batch.lastOffset >= minimumOffset) {
+          if (batch.maxTimestamp >= timestamp && batch.lastOffset >= this.#options.logStartOffset()) {
             if (bytes.length - at < size) {
               bytes = await file.read(position + at, size);
               if (generation !== this.#generation) return undefined;
@@ -279,7 +279,7 @@ export class LogReader implements FileBatchesOwner {
             if (!verified.isValidCrc())
               throw this.#mismatchError(segment, verified.baseOffset, position + at, 'a batch whose CRC does not match its content');
             for (const record of verified.records()) {
-              if (record.timestamp >= timestamp && record.offset >= minimumOffset) {
+              if (record.timestamp >= timestamp && record.offset >= this.#options.logStartOffset()) {
                 return { offset: record.offset, timestamp: record.timestamp, leaderEpoch: verified.partitionLeaderEpoch };
               }
             }
@@ -311,9 +311,11 @@ export class LogReader implements FileBatchesOwner {
     const file = segment.open();
     try {
       const indexedBytes = (nextPosition ?? size) - position;
+      // Also read the next header, which confirms the offsets of the last batch.
+      const wantedBytes = Math.max(maxBytes, 0) + recordBatchHeaderSize;
       // The requested batch starts near the index entry. Do not read all of a large batch if it would not be returned.
       const skippedBytes = atLeastOne ? indexedBytes : Math.min(indexedBytes, Math.max(maxBytes, minSkippedBytes));
-      const length = Math.min(skippedBytes + Math.max(maxBytes, recordBatchHeaderSize), size - position);
+      const length = Math.min(skippedBytes + wantedBytes, size - position);
       let bytes = await file.read(position, length);
       if (generation !== this.#generation) return undefined;
       if (bytes.length >= recordBatchHeaderSize) this.#assertIndexMatches(segment, entry, new RecordBatch(bytes));
@@ -324,7 +326,7 @@ export class LogReader implements FileBatchesOwner {
         if (found.position >= size) return undefined;
         if (found.position < position + bytes.length)
           throw this.#mismatchError(segment, fetchOffset, position, 'an index entry that points to the middle of a batch');
-        bytes = await file.read(found.position, Math.min(Math.max(maxBytes, recordBatchHeaderSize), size - found.position));
+        bytes = await file.read(found.position, Math.min(wantedBytes, size - found.position));
         if (generation !== this.#generation) return undefined;
         return this.#readVerifiedBatches(segment, {
           bytes,
@@ -370,12 +372,13 @@ export class LogReader implements FileBatchesOwner {
     let { bytes, at, position } = from;
     const firstSize = batchSizeAt(bytes, at);
     if (firstSize > from.maxBytes && !from.atLeastOne) return Buffer.alloc(0);
-    if (bytes.length - at < firstSize) {
+    const neededBytes = Math.min(firstSize + recordBatchHeaderSize, segment.size - position - at);
+    if (bytes.length - at < neededBytes) {
       position += at;
       at = 0;
       const file = segment.open();
       try {
-        bytes = await file.read(position, firstSize);
+        bytes = await file.read(position, neededBytes);
       } finally {
         segment.release();
       }
@@ -401,16 +404,15 @@ export class LogReader implements FileBatchesOwner {
       if (sizeFault) throw this.#mismatchError(segment, expected, position + end, sizeFault);
       if (bytes.length - end < size) break;
       const batch = new RecordBatch(bytes, end);
-      const fault = describeInvalidBatch(batch, expected, { gaps: isFirst || this.#options.gaps(), checkCrc: true });
-      if (fault) throw this.#mismatchError(segment, isFirst ? fetchOffset : expected, position + end, fault);
-      if (isFirst && !this.#options.gaps() && batch.baseOffset > fetchOffset) {
-        throw this.#mismatchError(
-          segment,
-          fetchOffset,
-          position + end,
-          `a batch with base offset ${batch.baseOffset}, expected ${fetchOffset}`,
-        );
+      let fault = describeInvalidBatch(batch, expected, { gaps: true, checkCrc: true });
+      if (fault === undefined && (isFirst || batch.baseOffset > expected)) {
+        const isAtEnd = bytes.length - end - size < recordBatchHeaderSize;
+        // Leave the batch to the next read, which includes the header after it.
+        if (isAtEnd && !isFirst && position + end + size < segment.size) break;
+        const nextOffset = isAtEnd ? this.#endOffsetOf(segment) : baseOffsetAt(bytes, end + size);
+        fault = describeOverlap(batch, expected, nextOffset);
       }
+      if (fault) throw this.#mismatchError(segment, isFirst ? fetchOffset : expected, position + end, fault);
       const epoch = this.#options.epochOf(batch.baseOffset);
       if (epoch !== undefined && batch.partitionLeaderEpoch >= 0 && batch.partitionLeaderEpoch !== epoch) {
         throw this.#mismatchError(
@@ -424,11 +426,17 @@ export class LogReader implements FileBatchesOwner {
       expected = batch.lastOffset + 1n;
       end += size;
     }
-    // The CRC does not cover the base offset. A single batch has no neighbor that confirms it, so compare it with the index.
+    // The CRC does not cover the base offset. Only the index shows that the base offset of a single batch is too low.
     const isSingle = end - start === batchSizeAt(bytes, start);
     if (!isSingle || !differsFromIndex(segment, position + start, expected - 1n))
       segment.verifiedParts.add(position + start, position + end);
     return bytes.subarray(start, end);
+  }
+
+  /** All records of a segment are below this offset. */
+  #endOffsetOf(segment: Segment): bigint {
+    const segments = this.#options.segments();
+    return segments[segments.lastIndexOf(segment) + 1]?.baseOffset ?? this.#options.logEndOffset();
   }
 
   /**
@@ -453,14 +461,15 @@ export class LogReader implements FileBatchesOwner {
   }
 
   async #rebuildIndexes(segment: Segment): Promise<void> {
+    if (!this.contains(segment, 0)) return;
     const generation = this.#generation;
     const assertCurrent = () => {
-      if (generation !== this.#generation) throw new TruncatedDuringRebuildError();
+      if (generation !== this.#generation) throw new ChangedDuringRebuildError();
     };
     try {
       await this.#options.rebuildIndexes(segment, assertCurrent);
     } catch (error) {
-      if (error instanceof TruncatedDuringRebuildError) return;
+      if (error instanceof ChangedDuringRebuildError) return;
       if (error instanceof CorruptLogError) this.#options.corrupted(error);
       throw error;
     }

@@ -51,7 +51,7 @@ export class LogStartOffset {
       if (!(error instanceof NoSpaceError)) throw error;
       // After a crash, the log may start at the old log start offset again, so the remaining segments must have no gap.
       // Delete the segments from oldest to newest, and fsync the directory after each deletion.
-      // Without a recovery point, recovery would conclude that the log was never flushed, and delete the remaining segments too.
+      // Without a recovery point, recovery could conclude that the log was never flushed, and set the remaining segments aside.
       while (isUsable() && hasRecoveryPoint() && files.deleteSegmentsBelow(offset, 1)) await files.syncDirectory();
       try {
         await save();

@@ -3,6 +3,8 @@ import { type PartitionOffset, readOffsetCheckpoint, writeOffsetCheckpoint } fro
 
 /** A checkpoint file of a data directory with one offset per partition, in Kafka's format. */
 export class OffsetCheckpoint {
+  /** Whether the file was missing or corrupt at startup. If so, a missing entry says nothing about its partition. */
+  readonly wasMissing: boolean;
   readonly #disk: Disk;
   readonly #path: string;
   readonly #atStartup = new Map<string, PartitionOffset>();
@@ -17,8 +19,17 @@ export class OffsetCheckpoint {
   constructor(disk: Disk, path: string) {
     this.#disk = disk;
     this.#path = path;
-    this.#written = readOffsetCheckpoint(disk, path) ?? [];
+    const entries = readOffsetCheckpoint(disk, path);
+    this.wasMissing = entries === undefined;
+    // Write a missing file even if it has no entries, so that the next start can rely on it.
+    if (this.wasMissing) this.#unconfirmed = [];
+    this.#written = entries ?? [];
     for (const entry of this.#written) this.#atStartup.set(keyOf(entry), entry);
+  }
+
+  /** The entries that the checkpoint file contained at startup. */
+  get entriesAtStartup(): Iterable<PartitionOffset> {
+    return this.#atStartup.values();
   }
 
   /** The offset of a partition that the checkpoint file contained at startup. */

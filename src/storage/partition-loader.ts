@@ -10,7 +10,7 @@ import type { LogHost } from './log-host.ts';
 import type { PartitionLog } from './partition-log.ts';
 import type { PartitionLogOptions } from './partition-log-options.ts';
 import { readPartitionMetadata, syncPartitionMetadata } from './partition-metadata.ts';
-import { type RecoveredLog, recoverLog } from './recovery.ts';
+import { hasLostFirstSegment, type RecoveredLog, recoverLog } from './recovery.ts';
 
 /**
  * How many bytes of records a start after a crash writes again, because they may not be on disk. Logs with flush=os may have many gigabytes
@@ -41,6 +41,8 @@ export interface PartitionLoaderOptions {
   readonly path: string;
   /** Whether the last shutdown was clean. */
   readonly clean: boolean;
+  /** See {@link RecoveryOptions.trustsCheckpoints}. */
+  readonly trustsCheckpoints: boolean;
   /** Whether the last run ended after a disk error. */
   readonly hadFailure: boolean;
   readonly health: DirectoryHealth;
@@ -65,11 +67,11 @@ export class PartitionLoader {
   /**
    * Recovers the log of a partition after a start.
    * @returns the log, or a {@link FailedPartition} if its files are corrupt. Returns 'never flushed' if a power failure has preserved some
-   * unflushed records, but not the topic id. Returns undefined if a crash has interrupted the creation of the partition. In this case, its
+   * unflushed records, but not the topic id or the first segment. Returns undefined if a crash has interrupted the creation of the partition. In this case, its
    * directory was removed
    */
   async load(topic: string, partition: number): Promise<PartitionLog | FailedPartition | 'never flushed' | undefined> {
-    const { clean, checkpoints, host } = this.#options;
+    const { clean, trustsCheckpoints, checkpoints, host } = this.#options;
     const { disk, logger } = host;
     const path = `${this.#options.path}/${partitionDirectoryName(topic, partition)}`;
     const topicId = readPartitionMetadata(disk, path);
@@ -83,6 +85,9 @@ export class PartitionLoader {
     const recoveryPoint = checkpoints.recoveryPoints.find(topic, partition);
     if (topicId === undefined && !clean && !recoveryPoint) return 'never flushed';
     try {
+      const mayBeUnflushed =
+        trustsCheckpoints && !clean && !recoveryPoint && checkpoints.logStartOffsets.find(topic, partition) === undefined;
+      if (mayBeUnflushed && hasLostFirstSegment(disk, path, names)) return 'never flushed';
       if (topicId === undefined)
         throw new CorruptLogError(path, `${path} has records but no valid partition.metadata, so its topic id is unknown`);
       return await this.#recover(path, names, topic, partition, topicId);
@@ -106,8 +111,9 @@ export class PartitionLoader {
   /**
    * Makes the recovered logs and the matching checkpoints durable. If the disk is full, only logs a warning, because the recovered logs can
    * still be read.
+   * @returns false if the disk is full
    */
-  async saveRecovered(): Promise<void> {
+  async saveRecovered(): Promise<boolean> {
     const { disk, clock, logger } = this.#options.host;
     try {
       if (!this.#options.clean) {
@@ -122,24 +128,26 @@ export class PartitionLoader {
       await forEachInTimeSlices(clock, this.#withDeletedSegments, (log) => removeFilesOfDeletedSegments(disk, log.directory));
       this.#recovered = [];
       this.#withDeletedSegments = [];
+      return true;
     } catch (error) {
       if (!(error instanceof NoSpaceError)) throw error;
       logger.warn({}, 'the disk is full: recovered logs can be read, but their indexes and checkpoints could not be saved yet');
+      return false;
     }
   }
 
   async #recover(directory: string, names: readonly string[], topic: string, partition: number, topicId: string): Promise<PartitionLog> {
-    const { checkpoints, clean, hadFailure, host, configOf, createLog } = this.#options;
+    const { checkpoints, clean, trustsCheckpoints, hadFailure, host, configOf, createLog } = this.#options;
     const { disk, clock, logger } = host;
     const config = configOf(topic);
     const recoveryPoint = checkpoints.recoveryPoints.find(topic, partition) ?? 0n;
     const logStartOffset = checkpoints.logStartOffsets.find(topic, partition);
     const cleanedOffset = checkpoints.cleanedOffsets.find(topic, partition);
     const purgedTombstonesBefore = checkpoints.purgedTombstones.find(topic, partition) ?? 0n;
-    const gaps = cleanedOffset !== undefined || isCompacted(config);
+    const gaps = cleanedOffset !== undefined || isCompacted(config) || checkpoints.cleanedOffsets.file.wasMissing;
     const mayRewrite = (bytes: number) => this.#mayRewrite(bytes);
     const options = { disk, clock, logger, directory, names, config, logStartOffset, recoveryPoint, clean, hadFailure, mayRewrite, gaps };
-    const recovered = await recoverLog(options);
+    const recovered = await recoverLog({ ...options, trustsCheckpoints, isRecoveryPointLost: checkpoints.recoveryPoints.file.wasMissing });
     const log = createLog({ topic, partition, topicId, config, cleanedOffset, purgedTombstonesBefore }, recovered);
     if (!recovered.isNew) this.#recovered.push(log);
     if (names.some(belongsToDeletedSegment)) this.#withDeletedSegments.push(log);

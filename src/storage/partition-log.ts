@@ -171,7 +171,9 @@ export class PartitionLog {
   get firstUnstableOffset(): bigint | undefined {
     const producers = this.#createdParts?.producers;
     if (producers && this.#highWatermark < producers.knowsTransactionsFrom) return this.logStartOffset;
-    return producers?.firstUnstableOffset(this.#highWatermark);
+    const offset = producers?.firstUnstableOffset(this.#highWatermark);
+    // Retention or DeleteRecords may have deleted the first records of the transaction.
+    return offset !== undefined && offset < this.logStartOffset ? this.logStartOffset : offset;
   }
 
   /** The last stable offset. read_committed consumers read up to this offset. */
@@ -228,10 +230,12 @@ export class PartitionLog {
   }
 
   /**
-   * Appends batches that a follower has fetched from the leader, without changing them. Ignores an incomplete batch at the end.
+   * Appends batches that a follower has fetched from the leader, without changing them. Ignores an incomplete batch at the end. Accepts
+   * offset gaps in any topic, because a topic may have been compacted under an earlier `cleanup.policy`.
    * @param leaderLogStartOffset log start offset of the leader. If this offset is above the end of this log, the first batch may start at
    * this offset
-   * @throws KafkaError CORRUPT_MESSAGE if a batch is corrupt or does not start at the log end offset. In this case, nothing was appended
+   * @throws KafkaError CORRUPT_MESSAGE if a batch is corrupt or starts below the log end offset. In this case, nothing was appended
+   * @throws OffsetGapError at the first gap of a log. Nothing was appended; call `compaction.allowOffsetGaps` and retry
    * @throws KafkaError KAFKA_STORAGE_ERROR. Some batches may have been appended before the error
    * @throws LogStartWithinBatchError if the leader's log start offset is within a batch, and this log has no records from that offset on
    */
@@ -319,7 +323,7 @@ export class PartitionLog {
    */
   loadIntoPageCache(fetchOffset: bigint, maxBytes: number, upTo = this.logEndOffset): Promise<unknown> | undefined {
     if (this.failure || fetchOffset < this.logStartOffset || fetchOffset >= upTo) return undefined;
-    return this.#createdParts?.reader.loadIntoPageCache({ fetchOffset, maxBytes, upTo }, this.logStartOffset);
+    return this.#createdParts?.reader.loadIntoPageCache({ fetchOffset, maxBytes, upTo });
   }
 
   /** Marks records that the page cache has evicted as unverified, so that {@link findInPageCache} does not return them. */
@@ -341,13 +345,19 @@ export class PartitionLog {
   }
 
   /** Finds the first record whose timestamp is at least `timestamp`; undefined if there is none. */
-  offsetForTimestamp(timestamp: bigint): Promise<TimestampedOffset | undefined> {
-    return this.#parts.reader.offsetForTimestamp(timestamp, this.logStartOffset);
+  async offsetForTimestamp(timestamp: bigint): Promise<TimestampedOffset | undefined> {
+    return this.#unlessFailed(await this.#parts.reader.offsetForTimestamp(timestamp));
   }
 
   /** Finds the first record that has the maximum timestamp of the log; undefined if the log is empty. */
-  offsetOfMaxTimestamp(): Promise<TimestampedOffset | undefined> {
-    return this.#parts.reader.offsetOfMaxTimestamp(this.logStartOffset);
+  async offsetOfMaxTimestamp(): Promise<TimestampedOffset | undefined> {
+    return this.#unlessFailed(await this.#parts.reader.offsetOfMaxTimestamp());
+  }
+
+  /** A search ends without a result when the log is closed. This does not mean that there is no such record. */
+  #unlessFailed<Result>(result: Result): Result {
+    if (this.failure) throw this.failure;
+    return result;
   }
 
   /** The states of all active idempotent and transactional producers, as DescribeProducers returns them. */
@@ -641,7 +651,7 @@ export class PartitionLog {
 
   async #readFromFile(fetchOffset: bigint, maxBytes: number, upTo: bigint, atLeastOne: boolean): Promise<Buffer> {
     const bytes = await this.#parts.reader.read({ fetchOffset, maxBytes, upTo, atLeastOne });
-    // The log was truncated during the read. Check the fetch offset again, because it may no longer exist.
+    // The log has changed during the read. Check the fetch offset again, because it may no longer exist.
     return bytes ?? this.read(fetchOffset, maxBytes, upTo, atLeastOne);
   }
 

@@ -1,6 +1,6 @@
-import type { Clock, Disk, Logger } from '#platform';
-import type { RecordBatch } from '#protocol';
-import { findValidBatchAfter, type ScanResult, scanBatches } from './batch-scan.ts';
+import type { Clock, Disk, DiskFile, Logger } from '#platform';
+import { type RecordBatch, recordBatchHeaderSize } from '#protocol';
+import { baseOffsetAt, describeOverlap, findValidBatchAfter, type ScanOptions, type ScanResult, scanBatches } from './batch-scan.ts';
 import { readEpochCheckpoint } from './checkpoint-files.ts';
 import { openEmptyLog } from './empty-log.ts';
 import { EpochCache } from './epoch-cache.ts';
@@ -8,12 +8,13 @@ import { CorruptLogError, fsync } from './errors.ts';
 import {
   type DerivedSuffix,
   derivedSuffixes,
+  gapSuffix,
   offsetOfFileName,
   type SegmentSuffix,
   segmentFileName,
   truncatedSuffix,
 } from './file-names.ts';
-import { finishInterruptedChanges } from './interrupted-changes.ts';
+import { belongsToDeletedSegment, finishInterruptedChanges } from './interrupted-changes.ts';
 import type { LogConfig } from './log-config.ts';
 import { decodeProducerSnapshot } from './producer-snapshot.ts';
 import { ProducerStates } from './producer-state.ts';
@@ -46,11 +47,18 @@ export interface RecoveryOptions {
   recoveryPoint: bigint;
   /** Whether the last shutdown was clean. After a clean shutdown, recovery checks only the last batches and the indexes. */
   clean: boolean;
+  /**
+   * Whether records above the recovery point can be taken as possibly unflushed writes of this program. False after a crash of Apache
+   * Kafka, whose checkpoints say less, and if the checkpoint file is missing. Recovery then keeps every valid batch.
+   */
+  trustsCheckpoints: boolean;
+  /** Whether the checkpoint file of the recovery points is missing or corrupt, so that any record may have been flushed. */
+  isRecoveryPointLost: boolean;
   /** Whether the last run ended after a disk error; see {@link RewriteOptions.copy}. */
   hadFailure: boolean;
   /** Whether there is time to write this many bytes again that may not be on disk. Ignored if `hadFailure` is true. */
   mayRewrite: (bytes: number) => boolean;
-  /** Whether offsets may be missing between batches, as in a compacted log. */
+  /** Whether the log may have been compacted. Other logs can have offset gaps too, but recovery needs evidence for them. */
   gaps: boolean;
 }
 
@@ -66,6 +74,8 @@ export interface RecoveredLog {
   syncedOffset: bigint;
   /** Number of bytes that recovery has truncated, because they were not part of a complete batch. */
   truncatedBytes: number;
+  /** Whether recovery has found offset gaps. It does not read all batches, so there may be others. */
+  hasGaps: boolean;
   /** Whether the log never had any records, so that nothing was recovered. */
   isNew: boolean;
   /** Whether the log has files. A new log gets them with its first records. */
@@ -88,6 +98,18 @@ export async function recoverLog(options: RecoveryOptions): Promise<RecoveredLog
   return openEmptyLog(options) ?? new Recovery({ ...options, names: await finishInterruptedChanges(disk, directory, options.names) }).run();
 }
 
+/**
+ * Whether a power failure has removed the first segment of a log, but kept a later one. This can happen only before the first flush, so
+ * call this only for a log without a recovery point and a log start offset.
+ */
+export function hasLostFirstSegment(disk: Disk, directory: string, names: readonly string[]): boolean {
+  const bases = names.flatMap((name) => offsetOfFileName(name, '.log') ?? []);
+  if (bases.length === 0 || bases.includes(0n) || names.some(belongsToDeletedSegment)) return false;
+  // The first leader epoch starts at the log start offset.
+  const startOffset = readEpochCheckpoint(disk, `${directory}/${epochCheckpointFile}`)?.[0]?.startOffset ?? 0n;
+  return bases.every((base) => base > startOffset);
+}
+
 class Recovery {
   readonly #options: RecoveryOptions;
   readonly #disk: Disk;
@@ -98,6 +120,9 @@ class Recovery {
   #epochs = new EpochCache();
   #epochsComplete = false;
   #truncatedBytes = 0;
+  #hasGaps = false;
+  /** File names for the accepted gaps between segments. */
+  readonly #gapMarkers = new Set<string>();
   readonly #truncated: Segment[] = [];
   #segments: Segment[] = [];
   /** Offsets of the producer snapshots, in ascending order. */
@@ -159,8 +184,8 @@ class Recovery {
     this.#epochs.truncateFromEnd(logEndOffset);
     this.#epochs.truncateFromStart(logStartOffset);
     for (const offset of snapshots) if (offset > logEndOffset) this.#remove(offset, '.snapshot');
-    if (!this.#options.clean) {
-      await this.#rewriteUnsynced(logEndOffset);
+    if (!this.#options.clean) await this.#rewriteUnsynced(logEndOffset);
+    if (this.#updateGapMarkers() || !this.#options.clean) {
       // Fsync the directory. Otherwise a power failure could restore deleted segments next to new records.
       await fsync(this.#directory, () => disk.syncDirectory(this.#directory));
     }
@@ -175,6 +200,7 @@ class Recovery {
       // Records below the log start offset may also be only in the page cache. The log file must not end before its recovery point.
       syncedOffset: this.#options.clean || logEndOffset < this.#recoveryPoint ? logEndOffset : this.#recoveryPoint,
       truncatedBytes: this.#truncatedBytes,
+      hasGaps: this.#hasGaps,
       isNew: false,
       hasFiles: true,
       truncated: this.#truncated,
@@ -190,11 +216,7 @@ class Recovery {
     for (let index = 0; index < segments.length; index++) {
       const segment = segments[index]!;
       const next = segments[index + 1]?.baseOffset;
-      // Each segment starts where the previous one ended, even after a compaction by this broker.
-      // Only Kafka's log cleaner leaves gaps between segments, and only below the recovery point.
-      const mayHaveGap = this.#options.gaps && (this.#options.clean || segment.baseOffset <= this.#recoveryPoint);
-      const hasMissingOffsets = !mayHaveGap && expected! < segment.baseOffset;
-      if (hasMissingOffsets) {
+      if (expected! < segment.baseOffset && !this.#acceptGapBetween(segments[index - 1]!, expected!, segment)) {
         // Offsets between two segments may be missing only after a crash.
         // Either the end of the first segment was never fsynced, or a truncation has removed the segments in between.
         const isTruncated = this.#truncatedOffsets().some((offset) => offset >= expected! && offset < segment.baseOffset);
@@ -226,6 +248,51 @@ class Recovery {
   }
 
   /**
+   * Decides whether the offsets between two segments were removed by compaction, and not lost. Only Apache Kafka leaves such gaps: here,
+   * each segment starts where the previous one ended.
+   */
+  #acceptGapBetween(previous: Segment, gapStart: bigint, segment: Segment): boolean {
+    const { clean, gaps, trustsCheckpoints } = this.#options;
+    const marker = `${gapStart}-${segment.baseOffset}${gapSuffix}`;
+    const has = (suffix: DerivedSuffix) => this.#names.has(segmentFileName(previous.baseOffset, suffix));
+    const wasFlushed = clean || segment.baseOffset <= this.#recoveryPoint;
+    // Kafka creates an index for every segment, and no checksum. This program writes both when it flushes a closed segment.
+    const isPlausible = wasFlushed ? gaps || (has('.index') && !has('.checksum')) : !trustsCheckpoints && has('.index');
+    if (!isPlausible && !this.#names.has(marker)) return false;
+    this.#hasGaps = true;
+    this.#gapMarkers.add(marker);
+    return true;
+  }
+
+  /**
+   * Keeps an empty file for each accepted gap between segments. Rebuilding an index lowers the recovery point, so after a crash, the next
+   * recovery could mistake the gap for lost records.
+   * @returns whether a file was created
+   */
+  #updateGapMarkers(): boolean {
+    const outdated = [...this.#names].filter((name) => name.endsWith(gapSuffix) && !this.#gapMarkers.has(name));
+    for (const name of outdated) this.#disk.remove(`${this.#directory}/${name}`);
+    const missing = [...this.#gapMarkers].filter((name) => !this.#names.has(name));
+    for (const name of missing) this.#disk.open(`${this.#directory}/${name}`, 'create').close();
+    return missing.length > 0;
+  }
+
+  /** Checks a batch after an offset gap within a segment. What follows the batch must confirm its base offset. */
+  #checkGap(file: DiskFile, size: number, nextSegment: bigint | undefined): NonNullable<ScanOptions['checkGap']> {
+    const { gaps, trustsCheckpoints } = this.#options;
+    return (batch, { startOffset, position }) => {
+      const end = position + batch.sizeInBytes;
+      const nextBatch = end < size ? baseOffsetAt(file.readNow(end, Math.min(recordBatchHeaderSize, size - end)), 0) : undefined;
+      const overlap = describeOverlap(batch, startOffset, nextBatch);
+      if (overlap !== undefined) return overlap;
+      const isConfirmed = (nextBatch ?? nextSegment ?? this.#recoveryPoint) > batch.lastOffset;
+      if (!isConfirmed && !gaps && trustsCheckpoints) return `a batch with base offset ${batch.baseOffset}, expected ${startOffset}`;
+      this.#hasGaps = true;
+      return undefined;
+    };
+  }
+
+  /**
    * Reads a segment. If its indexes are valid, reads only its last batches. The caller must truncate the log file to the returned position.
    */
   #readSegment(segment: Segment, next: bigint | undefined, isSuspect: boolean): ScanResult {
@@ -238,13 +305,16 @@ class Recovery {
       }
       const { baseOffset: expectedOffset } = segment;
       const lastOffset = expectedOffset + maxRelativeOffset;
-      const fullScan = { from: 0, to: size, expectedOffset, checkCrc: !hasIndexes, gaps: this.#options.gaps, lastOffset };
+      const checkGap = this.#checkGap(file, size, next);
+      const fullScan = { from: 0, to: size, expectedOffset, checkCrc: !hasIndexes, gaps: true, lastOffset, checkGap };
       if (!hasIndexes || !this.#epochsComplete || this.#producers.endOffset < (next ?? 0n))
         return this.#scanWholeSegment(segment, next, fullScan);
       const from = segment.offsetIndex.lastPosition;
       let first: RecordBatch | undefined;
       let last: RecordBatch | undefined;
-      const tail = scanBatches(file, { ...fullScan, from, gaps: from > 0 || fullScan.gaps }, (batch) => {
+      // The batch at an index entry does not follow a gap, but the batches that were skipped.
+      const checkLaterGap: typeof checkGap = (batch, gap) => (from > 0 && gap.position === from ? undefined : checkGap(batch, gap));
+      const tail = scanBatches(file, { ...fullScan, from, checkGap: checkLaterGap }, (batch) => {
         first ??= batch;
         last = batch;
         return this.#checkOverlap(batch, next);
@@ -258,7 +328,7 @@ class Recovery {
       if (tail.fault !== undefined && from > 0) return this.#scanWholeSegment(segment, next, { ...fullScan, checkCrc: true });
       if (next === undefined && this.#producers.endOffset < tail.nextOffset) return this.#scanWholeSegment(segment, next, fullScan);
       if (from === 0) segment.firstTimestamp = first?.maxTimestamp;
-      else scanBatches(file, { ...fullScan, gaps: true }, (batch) => this.#readFirstTimestamp(segment, batch));
+      else scanBatches(file, fullScan, (batch) => this.#readFirstTimestamp(segment, batch));
       return tail;
     } finally {
       segment.release();
@@ -350,13 +420,10 @@ class Recovery {
     const [truncated] = this.#truncatedOffsets();
     const [first] = bases;
     const isBehindTruncated = truncated !== undefined && (first === undefined || truncated < first);
-    const wasFlushed = this.#options.clean || this.#recoveryPoint > 0n;
-    // A power failure may have removed the first segment of a new log that was never flushed. Such a log starts at offset 0.
-    const hasLostStart = !wasFlushed && this.#options.logStartOffset === undefined && truncated === undefined;
-    let logStartOffset = this.#options.logStartOffset ?? (isBehindTruncated ? truncated : hasLostStart ? 0n : first) ?? 0n;
+    let logStartOffset = this.#options.logStartOffset ?? (isBehindTruncated ? truncated : first) ?? 0n;
     if (first !== undefined && first > logStartOffset) {
-      if (isBehindTruncated || hasLostStart) {
-        // A crash has interrupted a truncation or the first flush, so the remaining segments contain no flushed records.
+      if (isBehindTruncated) {
+        // A crash has interrupted a truncation, so the remaining segments contain no flushed records.
         for (const base of bases.splice(0)) this.#removeSegment(base);
       } else {
         logStartOffset = first;
@@ -409,7 +476,8 @@ class Recovery {
       const size = segment.size;
       const nextValid = findValidBatchAfter(file, position + 1, size, nextOffset);
       if (nextValid === undefined && (isShort || !later.some((one) => one.size > 0))) return;
-      if (!hasZeroedSectors(file.readNow(position, (nextValid ?? size) - position), position)) {
+      // Lost sectors explain the invalid bytes only if the batches after them are known to be unflushed.
+      if (this.#options.isRecoveryPointLost || !hasZeroedSectors(file.readNow(position, (nextValid ?? size) - position), position)) {
         this.#fail(segment.path('.log'), nextOffset, `${at}, followed by valid batches`);
       }
     } finally {

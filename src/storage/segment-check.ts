@@ -102,14 +102,18 @@ export class SegmentCheck {
     assertCurrent();
     const path = segment.path('.log');
     let expectedOffset = segment.baseOffset;
+    const endOffset = compaction.segments[compaction.segments.indexOf(segment) + 1]!.baseOffset;
     await walkSegment(
       segment,
       0,
       { throttler, ioBufferBytes, assertCurrent },
       ({ baseOffset, lastOffset, partitionLeaderEpoch, sizeInBytes }) => {
         // Check the base offset and leader epoch separately, because the CRC of a batch does not cover them.
-        if (!compaction.hasGaps && baseOffset !== expectedOffset)
-          throw new CorruptLogError(path, `${path} is corrupt: found a batch with base offset ${baseOffset} instead of ${expectedOffset}`);
+        if (baseOffset < expectedOffset || lastOffset >= endOffset)
+          throw new CorruptLogError(
+            path,
+            `${path} is corrupt: found a batch with base offset ${baseOffset} where the offsets ${expectedOffset} to ${endOffset - 1n} belong`,
+          );
         const epoch = log.epochOf(baseOffset);
         if (epoch !== undefined && partitionLeaderEpoch >= 0 && partitionLeaderEpoch !== epoch)
           throw new CorruptLogError(

@@ -3,7 +3,7 @@ import { batchesIn, buildRecordBatch } from '#protocol';
 import { maxWriteDelayMs } from './background-writes.ts';
 import { type LogDirectory, NoSpaceError, type PartitionLog } from './index.ts';
 import { defaultLogConfig, type LogConfig } from './log-config.ts';
-import { openDirectory, startSlowWorld, type World } from './testing.ts';
+import { openDirectory, startSlowWorld, type World, waitForDisk } from './testing.ts';
 
 const steps = 250;
 const base: LogConfig = { ...defaultLogConfig, segmentBytes: 30_000, indexIntervalBytes: 200 };
@@ -51,6 +51,8 @@ class ChangesRun {
 
   async #step(model: ModelLog): Promise<void> {
     const { random, clock } = this.#world;
+    // The clock runs faster than the simulated disk, so that a slow fsync can look like a hung disk.
+    for (const { monitor } = this.#directory; monitor.state === 'hung'; monitor.check()) await waitForDisk();
     const draw = random.below(100);
     if (draw < 66) await this.#append(model);
     else if (draw < 70) await this.#truncate(model);

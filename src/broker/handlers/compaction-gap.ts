@@ -8,7 +8,7 @@ import type { Partition } from '#replication';
  * @returns the offset of the first record after the gap; undefined if there is no gap at `offset`
  */
 export async function findCompactionGapEnd(offset: bigint, { log }: Partition): Promise<bigint | undefined> {
-  if (offset < log.logStartOffset || offset >= log.logEndOffset || !log.compaction.hasGaps) return undefined;
+  if (offset < log.logStartOffset || offset >= log.logEndOffset) return undefined;
   const [next] = batchesIn(Buffer.from(await log.read(offset, 1, log.logEndOffset)));
   return next === undefined || next.baseOffset <= offset ? undefined : next.baseOffset;
 }

@@ -36,7 +36,7 @@ export async function withStoppedCluster<Result>(
   paths: readonly string[],
   change: (cluster: StoppedCluster) => Promise<Result>,
 ): Promise<Result> {
-  const platform = nodePlatform({ log: pinoLogger({ level: 'error' }) });
+  const platform = nodePlatform({ log: pinoLogger({ level: 'warn', format: 'human' }) });
   const { disk } = platform;
   const found = (paths.length === 0 ? [defaultDataDirectory] : paths).flatMap((path) => findDataDirectories(disk, path));
   const directories = [...new Set(found)];

@@ -1,0 +1,43 @@
+import { type Disk, DiskError } from '#platform';
+
+const fileName = '.broker-epoch';
+/** The file always has this size, so that it can be overwritten on a full disk. */
+const fileBytes = 20;
+
+/** A broker epoch below that of every registration. It marks a data directory that is known to have lost records. */
+export const outdatedBrokerEpoch = 0n;
+
+/**
+ * Reads the file that a running broker keeps in its data directory. A clean shutdown deletes it, so it shows that this program, and not
+ * Apache Kafka, has crashed. It also has the broker epoch, which tells the controller if the directory is an older copy.
+ * @returns undefined if there is no such file. The broker epoch is -1n if it is unknown
+ */
+export function readRunMarker(disk: Disk, directory: string): { brokerEpoch: bigint } | undefined {
+  const path = `${directory}/${fileName}`;
+  if (disk.stat(path) === undefined) return undefined;
+  const text = disk.readFile(path).toString('latin1').trim();
+  return { brokerEpoch: /^\d{1,19}$/.test(text) ? BigInt(text) : -1n };
+}
+
+/** Writes the file of {@link readRunMarker}, unless the disk is full. Durable when the promise resolves. */
+export async function writeRunMarker(disk: Disk, directory: string, brokerEpoch: bigint): Promise<void> {
+  const path = `${directory}/${fileName}`;
+  const isNew = disk.stat(path) === undefined;
+  try {
+    const file = disk.open(path, isNew ? 'create' : 'write');
+    try {
+      file.write([Buffer.from(`${String(brokerEpoch).padEnd(fileBytes - 1)}\n`)], 0);
+      await file.sync();
+    } finally {
+      file.close();
+    }
+    if (isNew) await disk.syncDirectory(directory);
+  } catch (error) {
+    if (!(error instanceof DiskError && error.isDiskFull)) throw error;
+  }
+}
+
+/** Deletes the file of {@link readRunMarker}, without an fsync. */
+export function removeRunMarker(disk: Disk, directory: string): void {
+  disk.remove(`${directory}/${fileName}`);
+}
