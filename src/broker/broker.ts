@@ -243,6 +243,7 @@ export class Broker {
       appliedOffset: () => this.replicaManager.appliedOffset,
       disk: this.#disk,
       onFenced: () => this.#handleFencing(),
+      onRegistered: (brokerEpoch) => logDirectory.saveBrokerEpoch(brokerEpoch),
       onRegister: () => this.#stallDetector.forgetStall(),
     });
     this.#stallDetector = new StallDetector({

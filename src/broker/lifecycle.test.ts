@@ -69,6 +69,7 @@ class LifecycleTest {
       disk: this.disk,
       onFenced: () => void this.fencedAt.push(this.world.nowMs),
       onRegister: () => {},
+      onRegistered: () => {},
     });
   }
 

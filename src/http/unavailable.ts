@@ -89,7 +89,7 @@ function describeSingleReplica(down: number, replaced: number): string {
 
 function retryAdvice(router: RequestRouter, partition: PartitionImage): string {
   if (replicasWithoutDirectory(router, partition).length === 0) return 'Nothing was changed; retry later.';
-  return 'Nothing was changed. Restart the broker with that directory, or delete the topic.';
+  return 'Nothing was changed. Restart the broker with that directory or a copy of it: see docs/operating/lost-disks.md.';
 }
 
 /** Finds replicas whose broker restarted with a different data directory, for example an empty one. These replicas cannot become leader. */

@@ -284,7 +284,7 @@ export class ReplicaManager {
       return;
     }
     this.partitions.offline.delete(key);
-    this.#assignments.reportDirectory(topic.id, image);
+    this.#assignments.reportDirectory(topic.id, image, partition.log.logEndOffset > 0n);
     await this.#updateRole(partition);
   }
 

@@ -43,6 +43,8 @@ export interface LifecycleOptions {
   readonly onFenced: () => void;
   /** Called before this broker sends a registration. */
   readonly onRegister: () => void;
+  /** Called when the controller has accepted a registration. */
+  readonly onRegistered: (brokerEpoch: bigint) => void;
 }
 
 type LifecycleState = 'starting' | 'registered' | 'running' | 'stopping' | 'stopped';
@@ -214,6 +216,7 @@ export class BrokerLifecycle {
     }
     this.#rejection = undefined;
     this.#brokerEpoch = response.brokerEpoch;
+    this.#options.onRegistered(response.brokerEpoch);
     if (this.#state === 'starting') this.#state = 'registered';
     this.#options.log.info({ brokerEpoch: String(response.brokerEpoch) }, 'registered with the controller');
   }

@@ -57,13 +57,12 @@ test('the leader epoch increases when a replica restarts with an empty log, whic
   expect(cluster.partition('orders')).toMatchObject({ leader: 1, leaderEpoch: leaderEpoch + 1, isr: [1, 3] });
 });
 
-test('if the last eligible leader replica loses its log, only an unclean election can make this replica the leader again', () => {
+test('if the last eligible leader replica loses its log, an unclean election can make this replica the leader again', () => {
   const cluster = new TestCluster().startBrokers(1);
   cluster.createTopics([createTopicRequest('orders', { numPartitions: 1 })]);
 
   expect(cluster.assignDirectory(1, 'orders', lost)).toBe('NONE');
   expect(cluster.partition('orders')).toMatchObject({ leader: -1, isr: [], elr: [1], directories: [lost] });
-  expect(cluster.assignDirectory(1, 'orders', createUuid(5001))).toBe('ELIGIBLE_LEADERS_NOT_AVAILABLE');
   cluster.register(1, 2);
   cluster.heartbeat(1);
   expect(cluster.partition('orders').leader).toBe(-1);
@@ -78,12 +77,17 @@ test('if all replicas lose their logs one after another, the replica that loses 
   for (const id of [1, 2, 3]) cluster.assignDirectory(id, 'orders', lost);
 
   expect(cluster.partition('orders')).toMatchObject({ leader: -1, isr: [], elr: [3], directories: [lost, lost, lost] });
-  expect([1, 2, 3].map((id) => cluster.assignDirectory(id, 'orders', createUuid(5000 + id)))).toEqual([
-    'NONE',
-    'NONE',
-    'ELIGIBLE_LEADERS_NOT_AVAILABLE',
-  ]);
+  for (const id of [1, 2]) expect(cluster.assignDirectory(id, 'orders', createUuid(5000 + id))).toBe('NONE');
   expect(cluster.partition('orders').leader).toBe(-1);
+});
+
+test('the last eligible leader replica leads again when its broker reports that the log is intact', () => {
+  const cluster = createReplicatedCluster();
+  for (const id of [1, 2, 3]) cluster.assignDirectory(id, 'orders', lost);
+
+  expect(cluster.assignDirectory(3, 'orders', createUuid(5003))).toBe('NONE');
+
+  expect(cluster.partition('orders')).toMatchObject({ leader: 3, isr: [3], leaderRecoveryState: 0 });
 });
 
 test('a replica in a failed data directory leaves the ISR, and another replica becomes leader', () => {
