@@ -311,7 +311,7 @@ describe('OffsetForLeaderEpoch', () => {
     await broker.appendCommitted(buildBatch(['a', 'b']));
 
     const topics = [{ topic: 'orders', partitions: [{ partition: 0, leaderEpoch: 0 }] }];
-    const response = await broker.send(offsetForLeaderEpoch, 4, { replicaId, topics });
+    const response = await broker.send(offsetForLeaderEpoch, 4, { replicaId, topics }, broker.client);
 
     expect(response.topics[0]!.partitions[0]).toMatchObject({ errorCode: 'NONE', endOffset: 2n });
   });

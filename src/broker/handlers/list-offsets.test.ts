@@ -44,7 +44,7 @@ describe('ListOffsets', () => {
   test.each([0, 1, 2, -2])('a client that sends replica id %i gets the offsets of a consumer', async (replicaId) => {
     const broker = await startWithOrdersTopic();
 
-    const response = await broker.send(listOffsets, 8, { ...buildListOffsetsRequest(8, latestTimestamp), replicaId });
+    const response = await broker.send(listOffsets, 8, { ...buildListOffsetsRequest(8, latestTimestamp), replicaId }, broker.client);
 
     expect(only(response)).toMatchObject({ errorCode: 'NONE', offset: 5n });
   });

@@ -274,10 +274,12 @@ describe('large integers in the HTTP client', () => {
 
   test('a bigint is written as a number in a value, and as a string in other fields', async () => {
     const { sent, fetch } = fakeFetch(Response.json([]));
-    const records = [{ value }, { value: 5n, timestamp: 2n ** 60n, headers: { value: 7n } }];
+    const records = [{ value }, { key: 'bigint1', value: 5n, timestamp: 2n ** 60n, headers: { value: 7n } }];
 
     await new Requests('http://a', { fetch }).send(writeRecords, { records });
 
-    expect(sent[0]!.body).toBe(`[{"value":${valueJson}},{"value":5,"timestamp":"1152921504606846976","headers":{"value":"7"}}]`);
+    expect(sent[0]!.body).toBe(
+      `[{"value":${valueJson}},{"key":"bigint1","value":5,"timestamp":"1152921504606846976","headers":{"value":"7"}}]`,
+    );
   });
 });

@@ -6,23 +6,33 @@
  */
 export function toJson(body: unknown, hasRecords = false): string {
   const records = new Set<unknown>(hasRecords ? [body].flat() : []);
+  let hasBigints = false;
+  const json = stringify(body, records, (value) => {
+    hasBigints = true;
+    return String(value);
+  });
+  if (!hasBigints) return json;
+  // Older engines lack JSON.rawJSON. So mark the bigints with a text that no string contains, and then remove their quotes.
+  let marker = 'bigint';
+  while (json.includes(marker)) marker += marker;
+  return stringify(body, records, (value) => `${marker}${value}`).replaceAll(new RegExp(`"${marker}(-?\\d+)"`, 'g'), '$1');
+}
+
+/** @param formatBigint formats the bigints in the values of `records` */
+function stringify(body: unknown, records: ReadonlySet<unknown>, formatBigint: (value: bigint) => string): string {
   /** The objects and arrays inside the values of records. */
   const valueParts = new Set<unknown>();
-  /** Marks digits that must lose their quotes; older engines lack `JSON.rawJSON`. It is random, so that no string contains it. */
-  let marker: string | undefined;
-  const json = JSON.stringify(body, function (this: Readonly<Record<string, unknown>>, name: string, value: unknown) {
+  return JSON.stringify(body, function (this: Readonly<Record<string, unknown>>, name: string, value: unknown) {
     // `value` is the result of toJSON, which a Buffer has, too.
     const bytes = bytesOf(this[name]);
     if (bytes !== undefined) return { base64: toBase64(bytes) };
     const isInValue = valueParts.has(this) || (name === 'value' && records.has(this));
-    if (typeof value === 'bigint')
-      return isInValue ? `${(marker ??= crypto.getRandomValues(new Uint32Array(4)).join('_'))}:${value}` : String(value);
+    if (typeof value === 'bigint') return isInValue ? formatBigint(value) : String(value);
     const lostType = lostTypeOf(value);
     if (lostType !== undefined) throw new TypeError(`JSON cannot express the value of "${name}", which is of type ${lostType}`);
     if (isInValue && typeof value === 'object') valueParts.add(value);
     return value;
   });
-  return marker === undefined ? json : json.replaceAll(new RegExp(`"${marker}:(-?\\d+)"`, 'g'), '$1');
 }
 
 export function toBase64(bytes: Uint8Array): string {

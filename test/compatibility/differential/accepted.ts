@@ -303,6 +303,12 @@ export const requestDifferences: readonly AcceptedDifference[] = [
 /** Differences in requests about ACLs, users and quotas. */
 export const securityDifferences: readonly AcceptedDifference[] = [
   {
+    here: 'A subscription that lacks fields of its version is read as an older version, also when its member joins a consumer group.',
+    kafka: 'It does this only in classic groups.',
+    because: '@platformatic/kafka sends such subscriptions, and its groups should be able to migrate.',
+    where: [],
+  },
+  {
     here: 'An ACL request with an invalid resource type, pattern type, operation or permission returns INVALID_REQUEST, or finds no ACLs.',
     kafka: 'Depending on the value, it closes the connection or returns UNKNOWN_SERVER_ERROR.',
     because: 'The error should say what is wrong with the request.',
