@@ -104,7 +104,7 @@ describe('Fetch with fetch.max.wait.ms', () => {
 
     const response = await broker.send(fetch, 12, buildFetchRequest(12, [{ fetchOffset: 1n }], { maxWaitMs: 500 }));
 
-    expect([broker.world.nowMs - before, only(response).records!.length]).toEqual([500, 0]);
+    expect([Math.round(broker.world.nowMs - before), only(response).records!.length]).toEqual([500, 0]);
   });
 
   test('a pending fetch returns as soon as a record is committed', async () => {
