@@ -15,6 +15,10 @@ export const campaigns: NamedPrograms = {
   follow: { summary: 'follow a topic over HTTP while brokers are killed', command: ['test/campaigns/follow/main.ts'] },
   fuzz: { summary: 'send hostile requests to a cluster under load', command: ['test/campaigns/fuzz/main.ts'] },
   queues: { summary: 'work through a queue with a share group while brokers are killed', command: ['test/campaigns/queues/main.ts'] },
+  retention: {
+    summary: 'read the oldest records while retention deletes them and a disk is replaced',
+    command: ['test/campaigns/retention/main.ts'],
+  },
   upgrade: { summary: 'upgrade a cluster broker by broker under load', command: ['test/campaigns/upgrade/main.ts'] },
   graduate: { summary: 'move a cluster to Apache Kafka and back under load', command: ['test/campaigns/graduate/main.ts'] },
   raft: { summary: 'simulate Raft alone with many seeds', command: ['simulator/raft/main.ts'] },
