@@ -66,6 +66,12 @@ export async function writeElection({ disk, directory, root }: ElectionFiles, el
   await writeJsonWithChecksum(disk, `${root}/${electionCopyFile}`, state);
 }
 
+/** Reads the ids in `controller.quorum.voters` from the `quorum-state` of Apache Kafka. Returns none for a dynamic quorum. */
+export function readStaticVoterIds({ disk, directory }: ElectionFiles): number[] {
+  const voters = readJson(disk, `${directory}/${quorumStateFile}`)?.['currentVoters'];
+  return Array.isArray(voters) ? voters.map(({ voterId }: { voterId: number }) => voterId) : [];
+}
+
 function tryReadElection(read: () => ElectionState | undefined): { election?: ElectionState | undefined; corruption?: Error } {
   try {
     return { election: read() };

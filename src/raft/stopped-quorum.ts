@@ -1,11 +1,11 @@
 import type { Address, Platform } from '#platform';
-import { buildRecordBatch, KafkaError } from '#protocol';
+import { buildRecordBatch, KafkaError, zeroUuid } from '#protocol';
 import { defaultLogConfig, LogDirectory, type LogDirectoryOptions, type PartitionLog, readMetaProperties } from '#storage';
 import type { RaftListener } from './commit-feed.ts';
 import { buildRaftBatch, encodeControlRecord } from './control-records.ts';
 import { deliverLog } from './deliver-log.ts';
 import { metadataLogConfig, metadataTopicName } from './metadata-log.ts';
-import { type ElectionFiles, readElection, writeElection } from './quorum-state.ts';
+import { type ElectionFiles, readElection, readStaticVoterIds, writeElection } from './quorum-state.ts';
 import { type RecoveredRaftState, recoverRaftState } from './recovery.ts';
 import { readRepair } from './repair-file.ts';
 
@@ -14,6 +14,7 @@ const copyBytes = 1024 * 1024;
 /** The open data directory of a stopped voter. */
 interface StoppedVoter {
   readonly nodeId: number;
+  readonly directoryId: string;
   readonly clusterId: string;
   readonly logDirectory: LogDirectory;
   readonly log: PartitionLog;
@@ -78,15 +79,21 @@ export class StoppedQuorum {
   /**
    * Changes the addresses of the voters in every directory, and appends metadata records. Both take effect when the brokers start. If a
    * crash interrupts the change, the cluster can still start, and the change can be repeated.
+   * A static quorum of Apache Kafka (`controller.quorum.voters`) becomes a dynamic one, whose voters are all given directories.
    */
   async change(addressOf: (nodeId: number) => Address, records: readonly Buffer[] = []): Promise<void> {
-    const latest = this.#mostComplete.raft.voters.latest;
-    const voters = encodeControlRecord({ type: 'voters', voters: latest.map((voter) => ({ ...voter, address: addressOf(voter.id) })) });
+    const { latest } = this.#mostComplete.raft.voters;
+    const isStatic = latest.length === 0;
+    const members = isStatic ? this.#voters.map(({ nodeId, directoryId }) => ({ id: nodeId, directoryId })) : latest;
+    const control = [
+      ...(isStatic ? [encodeControlRecord({ type: 'kRaftVersion', version: 1 })] : []),
+      encodeControlRecord({ type: 'voters', voters: members.map((voter) => ({ ...voter, address: addressOf(voter.id) })) }),
+    ];
     const epoch =
       Math.max(...this.#voters.map(({ files, log }) => Math.max(readElection(files).election?.epoch ?? 0, log.lastEpoch ?? 0))) + 1;
     // All logs get the same bytes at the same offset, as if a leader had replicated them.
     const timestamp = this.#platform.clock.now();
-    const batches = [buildRaftBatch([voters], timestamp, epoch)];
+    const batches = [buildRaftBatch(control, timestamp, epoch)];
     if (records.length > 0) batches.push(buildRecordBatch({ records: records.map((value) => ({ value })), timestamp }));
     // Store the epoch on all voters before any log uses it. Otherwise, a later leader could reuse it for other records after a crash.
     for (const { files } of this.#voters) await writeElection(files, { epoch, leaderId: -1, votedFor: undefined });
@@ -111,7 +118,9 @@ export class StoppedQuorum {
     const foreign = others.find(({ clusterId }) => clusterId !== first.clusterId);
     if (foreign !== undefined)
       throw new KafkaError('INVALID_REQUEST', `${foreign.files.root} belongs to cluster ${foreign.clusterId}, not to ${first.clusterId}`);
-    const missing = this.#mostComplete.raft.voters.recorded.filter(({ id }) => !this.nodeIds.includes(id)).map(({ id }) => id);
+    const { raft, files } = this.#mostComplete;
+    const voterIds = raft.voters.recorded.length > 0 ? raft.voters.recorded.map(({ id }) => id) : readStaticVoterIds(files);
+    const missing = voterIds.filter((id) => !this.nodeIds.includes(id));
     if (missing.length > 0)
       throw new KafkaError(
         'INVALID_REQUEST',
@@ -157,7 +166,7 @@ async function openVoter(
   configFor: StoppedQuorumOptions['configFor'],
 ): Promise<StoppedVoter> {
   const { disk, log: logger } = platform;
-  const { clusterId, nodeId } = readMetaProperties(disk, root) ?? {};
+  const { clusterId, nodeId, directoryId = zeroUuid } = readMetaProperties(disk, root) ?? {};
   if (clusterId === undefined || nodeId === undefined)
     throw new KafkaError('INVALID_REQUEST', `${root} is not the data directory of a broker that belongs to a cluster`);
   const logDirectory = await LogDirectory.open({
@@ -177,7 +186,7 @@ async function openVoter(
       );
     const directory = `${root}/${metadataTopicName}-0`;
     const raft = await recoverRaftState(disk, directory, log, logger);
-    return { nodeId, clusterId, logDirectory, log, raft, files: { disk, root, directory } };
+    return { nodeId, directoryId, clusterId, logDirectory, log, raft, files: { disk, root, directory } };
   } catch (error) {
     await logDirectory.close();
     throw error;
