@@ -88,7 +88,7 @@ async function describeCluster(
 async function addLoadUser(bootstrap: string, secured: SecuredSettings): Promise<string> {
   const server = ['--bootstrap-server', bootstrap, '--command-config', secured.adminFile];
   const user = ['--alter', '--entity-type', 'users', '--entity-name', 'load', '--add-config', 'SCRAM-SHA-512=[password=secret]'];
-  const { command, args } = kafkaTool('kafka.admin.ConfigCommand', [...server, ...user]);
+  const { command, args } = kafkaTool('org.apache.kafka.tools.ConfigCommand', [...server, ...user]);
   await runSuccessfully(command, args);
   return secured.loadFile;
 }

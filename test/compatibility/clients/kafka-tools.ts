@@ -5,7 +5,7 @@ import { thirdParty } from './installed.ts';
 
 export const mainClasses = {
   topics: 'org.apache.kafka.tools.TopicCommand',
-  configs: 'kafka.admin.ConfigCommand',
+  configs: 'org.apache.kafka.tools.ConfigCommand',
   offsets: 'org.apache.kafka.tools.GetOffsetShell',
   producerPerf: 'org.apache.kafka.tools.ProducerPerformance',
   logDirs: 'org.apache.kafka.tools.LogDirsCommand',
