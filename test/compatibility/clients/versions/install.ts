@@ -15,9 +15,6 @@ interface Recipe {
   readonly commands: readonly (readonly [string, ...string[]])[];
 }
 
-/** Installations of this process by folder. Versions share a Python, and must not install it at the same time. */
-const installations = new Map<string, Promise<string>>();
-
 /**
  * Installs one version of a client into .cache/versions/, unless it is already there.
  * @returns the client's program from programs/, linked with that version
@@ -101,12 +98,8 @@ function goRecipe({ name, formerly }: Extract<Source, { registry: 'go' }>, versi
 }
 
 /** Runs a recipe in an empty folder, unless the same recipe has succeeded there. @returns the path of the folder */
-function installOnce(folder: string, recipe: Recipe): Promise<string> {
-  if (!installations.has(folder)) installations.set(folder, runRecipe(join(cacheDirectory, 'versions', folder), recipe));
-  return installations.get(folder)!;
-}
-
-async function runRecipe(directory: string, recipe: Recipe): Promise<string> {
+async function installOnce(folder: string, recipe: Recipe): Promise<string> {
+  const directory = join(cacheDirectory, 'versions', folder);
   const marker = join(directory, '.installed');
   if (existsSync(marker) && readFileSync(marker, 'utf8') === JSON.stringify(recipe)) return directory;
   rmSync(directory, { recursive: true, force: true });

@@ -3,7 +3,6 @@
  * groups with their offsets. Usage: `npm run campaign client-versions -- [--kafka] [CLIENT[@VERSION] ...]`. A version does not have to be
  * in the table. `--kafka` runs the same steps against Apache Kafka, which shows whether the client or our broker is wrong.
  */
-import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { mapConcurrently } from '#client/retry.ts';
 import { KafkaProcesses } from '../../../support/kafka-processes.ts';
@@ -77,8 +76,11 @@ const candidates = select(positionals);
 
 console.log(`Installing ${candidates.length} client versions. The first time takes minutes.`);
 const programs = new Map<Candidate, Program>();
-await mapConcurrently(candidates, availableParallelism() + 1, async (candidate) => {
-  await attempt(candidate, 'install', async () => programs.set(candidate, await install(candidate.client, candidate.version)));
+// Each package manager installs one version at a time, because the versions share its cache.
+const byRegistry = Map.groupBy(candidates, ({ client }) => client.source.registry);
+await mapConcurrently([...byRegistry.values()], byRegistry.size, async (ofRegistry) => {
+  for (const candidate of ofRegistry)
+    await attempt(candidate, 'install', async () => programs.set(candidate, await install(candidate.client, candidate.version)));
 });
 console.log(`Installed ${programs.size} after ${Math.round(performance.now() / 1000)} s.`);
 
