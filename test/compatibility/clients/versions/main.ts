@@ -60,7 +60,7 @@ async function runSteps(steps: Steps, programs: ReadonlyMap<Candidate, Program>)
     groupLines.push(...((await attempt(candidate, 'consume and commit', consume)) ?? []));
     if (!isIn(version, client.shareConsumer)) return;
     for (const acknowledgeWith of ['poll', 'commit'] as const)
-      await attempt(candidate, `share (${acknowledgeWith})`, () => steps.share(program, topic, acknowledgeWith));
+      await attempt(candidate, `share (${acknowledgeWith})`, () => steps.share(program, acknowledgeWith));
   });
   const expected = await steps.prepareGroups(groupLines);
   await mapConcurrently([...programs], concurrentPrograms, async ([candidate, program]) => {

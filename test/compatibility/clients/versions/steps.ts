@@ -41,7 +41,7 @@ export class Steps {
 
   /** Lets the program fill a new topic. @returns the topic */
   async produce(program: Program): Promise<string> {
-    const topic = await this.#underTest.createTopic(program.client.replace(' ', '-'), partitions);
+    const topic = await this.#createTopic(program, 'orders', partitions);
 
     await this.#run(program, 'produce', topic, partitions, records.length);
 
@@ -74,14 +74,18 @@ export class Steps {
     return [topic, ...committed.map(({ partition, offset }) => `${topic} ${topic} ${partition} ${offset}`)];
   }
 
-  /** Lets the program accept all records of the topic in a new share group. Its callback must report each success once. */
-  async share(program: Program, topic: string, acknowledgeWith: 'poll' | 'commit'): Promise<void> {
-    const group = `${topic}-share-${acknowledgeWith}`;
-    await alterSettings(this.#cluster, { kind: 'group', name: group }, { 'share.auto.offset.reset': 'earliest' });
+  /**
+   * Lets the program accept all records of a new topic in a share group. Its callback must report each success once. The topic has one
+   * partition, because librdkafka adds acknowledgements to a ShareFetch only for the broker that it fetches from next.
+   */
+  async share(program: Program, acknowledgeWith: 'poll' | 'commit'): Promise<void> {
+    const topic = await this.#createTopic(program, `share-${acknowledgeWith}`, 1);
+    await this.#run(program, 'produce', topic, 1, recordsPerPartition);
+    await alterSettings(this.#cluster, { kind: 'group', name: topic }, { 'share.auto.offset.reset': 'earliest' });
 
-    const printed = await this.#run(program, 'share', topic, group, records.length, acknowledgeWith);
+    const printed = await this.#run(program, 'share', topic, topic, recordsPerPartition, acknowledgeWith);
 
-    assert.deepEqual(printed.sort(), records.map(({ partition, offset }) => `${partition} ${offset} ok`).sort());
+    assert.deepEqual(printed.sort(), Array.from({ length: recordsPerPartition }, (_, offset) => `0 ${offset} ok`).sort());
   }
 
   /**
@@ -108,6 +112,10 @@ export class Steps {
     // The cluster has more groups, for example from failed steps and, in an external cluster, from earlier runs.
     const isExpectedGroup = (line: string) => [shareGroup, ...lines].includes(line.split(' ')[0]!);
     assert.deepEqual(printed.filter(isExpectedGroup).sort(), [...lines, ...(listsShareGroups ? [shareGroup] : [])].sort());
+  }
+
+  #createTopic({ client }: Program, purpose: string, partitionCount: number): Promise<string> {
+    return this.#underTest.createTopic(`${client.replace(' ', '-')}-${purpose}`, partitionCount);
   }
 
   /** @returns the printed lines */
