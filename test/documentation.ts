@@ -4,6 +4,7 @@ import { createHandlers } from '#broker/handlers/index.ts';
 import type { Handler } from '#broker/requests/handler.ts';
 import { brokerConfigs, type ConfigDefinition, ignoredConfigs, topicConfigs } from '#metadata';
 import { createCollectors, type MetricDefinition, type MetricSource, scrapeMetrics } from '#metrics';
+import { privateApis } from '#protocol';
 import { performancePages } from '../benchmarks/report/pages.ts';
 import { httpClient } from '../packaging/http-client.ts';
 import { pictures } from '../packaging/pictures.ts';
@@ -80,6 +81,8 @@ function renderDifferences(): string {
     'not in this table, and for every row that it does not observe. A request that Apache Kafka accepts is refused only to protect data or security.',
     'Messages, ids, addresses and sizes are not compared, nor are [unsupported APIs](apis.md).',
     '',
+    'Brokers also use [protocol extensions](protocol-extensions.md) that Apache Kafka does not have.',
+    '',
     '| here | Apache Kafka | because |',
     '|---|---|---|',
     ...acceptedDifferences.map(({ here, kafka, because }) => `| ${here} | ${kafka} | ${because} |`),
@@ -89,7 +92,7 @@ function renderDifferences(): string {
 function renderApis(): string {
   const served = createHandlers(() => {
     throw new Error('a request handler was called, but this script only lists the handlers');
-  });
+  }).filter(({ api }) => !privateApis.has(api.key));
   const isForClients = ({ api }: Handler) => api.listeners.includes('broker');
   return page(
     '# Kafka APIs',
@@ -109,7 +112,7 @@ function renderApis(): string {
     '',
     '## Between brokers',
     '',
-    'The metadata quorum and requests from brokers to the controller, on the same port.',
+    'The metadata quorum and requests from brokers to the controller, on the same port. Brokers also use two [private APIs](protocol-extensions.md).',
     '',
     '| key | API | versions | |',
     '|---|---|---|---|',

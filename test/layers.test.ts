@@ -26,7 +26,7 @@ const rootFiles = new Map([
  * the thread that searches records: it loads only parts of the protocol and the client.
  */
 const importedByFile =
-  /^#(protocol\/(apis|stored)\/[a-z0-9-]+|protocol\/records\/index|client\/exact-json|platform\/control-characters|http\/cluster-controls|http\/gateway\/index)\.ts$/;
+  /^#(protocol\/(apis|extensions|stored)\/[a-z0-9-]+|protocol\/records\/index|client\/exact-json|platform\/control-characters|http\/cluster-controls|http\/gateway\/index)\.ts$/;
 
 /** Test helpers that tests of other folders may import. */
 const testHelperPattern = /\/testing\.ts$/;

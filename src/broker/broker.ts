@@ -3,7 +3,7 @@ import { ControllerService, type EffectiveConfigs, emptyImage, MetadataLoader, s
 import type { Logger, Platform } from '#platform';
 import { loadCrc32c } from '#protocol';
 import { addPartitionsToTxn } from '#protocol/apis/add-partitions-to-txn.ts';
-import { createTopics } from '#protocol/apis/create-topics.ts';
+import { awaitTopics } from '#protocol/extensions/await-topics.ts';
 import type { Raft } from '#raft';
 import { type LocalPartitions, ReplicaManager } from '#replication';
 import type { LogDirectory } from '#storage';
@@ -44,7 +44,7 @@ import { FetchSessions } from './requests/fetch-sessions.ts';
 import { type BrokerRouter, LocalRouter } from './requests/request-router.ts';
 import { readCleanerSettings, readConnectionLimits, type StartupSettings } from './settings.ts';
 import { createTelemetry } from './telemetry.ts';
-import { buildConfirmationRequest, NewTopics } from './topics/new-topics.ts';
+import { NewTopics } from './topics/new-topics.ts';
 
 const shutdownTimeoutMs = 3000;
 /**
@@ -276,7 +276,11 @@ export class Broker {
     this.#catchUpGate = new CatchUpGate(clock);
     this.#newTopics = new NewTopics({
       clock,
-      confirm: (names) => this.router.send(createTopics, buildConfirmationRequest(names), 'controller'),
+      confirm: (topicNames, timeoutMs) => {
+        const request = { brokerId: config.nodeId, topicNames, timeoutMs };
+        if (this.#controller.isActive) return this.router.send(awaitTopics, request);
+        return channel.send(awaitTopics, request, { channel: awaitTopics.name, refusal: ({ errorCode }) => errorCode });
+      },
     });
     const services = this.#createServices(parts);
     this.#dispatcher = new Dispatcher({

@@ -60,7 +60,8 @@ export class RequestRecorder {
   ): void {
     const faults = activeFaults.map(({ kind }) => kind);
     this.#requests.push({
-      api: api.name,
+      // Only the requests of clients are recorded, and clients do not know the private APIs.
+      api: api.name as ApiName,
       version: apiVersion,
       clientId,
       broker,

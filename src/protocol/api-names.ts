@@ -95,3 +95,6 @@ export const apiNames = [
 
 /** The name of a Kafka API, for example 'Produce'. */
 export type ApiName = (typeof apiNames)[number];
+
+/** The name of an API in extensions/, which Apache Kafka does not have. */
+export type PrivateApiName = 'BrokerReport' | 'AwaitTopics';

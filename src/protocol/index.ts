@@ -28,6 +28,9 @@ export {
   isRetriable,
   KafkaError,
 } from './errors.ts';
+export { brokerMechanism } from './extensions/broker-mechanism.ts';
+export { baseOffsetOfCondition, expectedEndOffsetOf } from './extensions/conditional-append.ts';
+export { privateApis } from './extensions/private-apis.ts';
 export {
   decodeRequest,
   decodeRequestHeader,
@@ -41,7 +44,6 @@ export { inJavaMapOrder, javaHashCode } from './java-hash.ts';
 export { AbortedBatches, type AbortedTransaction, committedBatches } from './records/aborted-batches.ts';
 export { batchesIn } from './records/batches.ts';
 export { buildRecordBatch, type RecordBatchInput, type RecordInput } from './records/build.ts';
-export { baseOffsetOfCondition, expectedEndOffsetOf } from './records/conditional-append.ts';
 export {
   buildControlBatch,
   buildEndTransactionMarker,

@@ -19,7 +19,6 @@ import type {
   RaftFetchSnapshotResponse,
   RaftRequest,
   RaftResponse,
-  ReplicaKey,
   ResponseBase,
   UpdateVoterMessage,
   VoteMessage,
@@ -193,13 +192,10 @@ export class PeerRequests {
     if (clusterId !== '') return { type: 'discover', clusterId, self: undefined, knownPeers: [] };
     const topics = [{ topicName: metadataTopicName, partitions: [{ partitionIndex: 0 }] }];
     const response = await this.#client.send(to, describeQuorum, { topics }, options);
-    const [first, ...others] = (response.topics[0]?.partitions[0]?.observers ?? []).map(
-      ({ replicaId, replicaDirectoryId }): ReplicaKey => ({ id: replicaId, directoryId: replicaDirectoryId }),
-    );
-    const listener = response.nodes.find(({ nodeId }) => nodeId === first?.id)?.listeners[0];
-    const self =
-      first === undefined || listener === undefined ? undefined : { ...first, address: { host: listener.host, port: listener.port } };
-    return { type: 'discover', clusterId: undefined, self, knownPeers: others };
+    const discovery = response.topics[0]?.partitions[0]?.discovery;
+    const listener = response.nodes.find(({ nodeId }) => nodeId === discovery?.self.id)?.listeners[0];
+    const self = discovery && listener && { ...discovery.self, address: { host: listener.host, port: listener.port } };
+    return { type: 'discover', clusterId: undefined, self, knownPeers: discovery?.foundPeers ?? [] };
   }
 }
 

@@ -11,8 +11,8 @@ type ReplicaDescription = PartitionDescription['currentVoters'][number];
 
 /**
  * Builds the DescribeQuorum response. The leader describes all voters and observers; other brokers respond with NOT_LEADER_OR_FOLLOWER.
- * Before the cluster is formed, brokers use DescribeQuorum for peer discovery. In this phase, the first observer in the response is this
- * broker, and the other observers are the peers that it has found.
+ * Before the cluster is formed, brokers use DescribeQuorum for peer discovery. In this phase, all brokers are observers, and the
+ * private field `discovery` tells this broker and its peers apart.
  */
 export function describeQuorum(
   request: DescribeQuorumRequest,
@@ -58,7 +58,8 @@ function emptyDescription(node: RaftNode): PartitionDescription {
 
 function describeWithoutCluster(node: RaftNode, self: Voter): QuorumDescription {
   const observers = [self, ...node.foundPeers].map((replica) => describeReplica(replica, -1n));
-  return { partition: { ...emptyDescription(node), observers }, nodes: [voterEndpoints(self)] };
+  const discovery = { self, foundPeers: node.foundPeers };
+  return { partition: { ...emptyDescription(node), observers, discovery }, nodes: [voterEndpoints(self)] };
 }
 
 function describeCluster(

@@ -158,7 +158,7 @@ describe('truncation of a diverging follower log', () => {
       divergingEpoch: { epoch: 1, endOffset: 1n },
       highWatermark: 9n,
       logStartOffset: 0n,
-      snapshotId: { endOffset: 8n, epoch: 0 },
+      compactionGapEnd: 8n,
     });
     await host.advance(100);
 
@@ -176,7 +176,7 @@ describe('truncation of a diverging follower log', () => {
       divergingEpoch: { epoch: 1, endOffset: 2n },
       highWatermark: 9n,
       logStartOffset: 0n,
-      snapshotId: { endOffset: 8n, epoch: 0 },
+      compactionGapEnd: 8n,
     });
     await host.advance(100);
 
@@ -208,7 +208,7 @@ describe('truncation of a diverging follower log', () => {
 
   test('a follower copies the leader’s whole log again if it missed a tombstone that compaction has removed (S10)', async () => {
     const { leader, host, partition } = await startFetcher({}, { written: [buildLogBatch(['deleted in the meantime'], 0n, 1)] });
-    const purged = (purge: number) => ({ highWatermark: 9n, logStartOffset: 0n, snapshotId: { endOffset: 5n, epoch: purge } });
+    const purged = (purge: number) => ({ highWatermark: 9n, logStartOffset: 0n, purgedTombstones: { endOffset: 5n, sequence: purge } });
     const ends: bigint[] = [];
     const respond = async (response: PartitionResponse) => {
       leader.send(response);

@@ -337,11 +337,12 @@ async function applyFetchResponse(
   if (response.errorCode === 'OFFSET_OUT_OF_RANGE' && response.logStartOffset > fetchOffset)
     return follower.restartLogAt(response.logStartOffset);
   if (response.errorCode !== 'NONE') throw new KafkaError(response.errorCode);
-  // The field `snapshotId`, which Kafka does not use for topic partitions, tells the follower which tombstones compaction has removed on
-  // the leader.
-  const { endOffset: purgedBefore, epoch: purge } = response.snapshotId;
   if (response.divergingEpoch.epoch >= 0)
-    return follower.truncate(response.divergingEpoch, { isInGap: purge === 0, logStartOffset: response.logStartOffset });
+    return follower.truncate(response.divergingEpoch, {
+      isInGap: response.compactionGapEnd >= 0n,
+      logStartOffset: response.logStartOffset,
+    });
+  const { endOffset: purgedBefore, sequence: purge } = response.purgedTombstones;
   if (purge > 0) {
     const hasRestarted = await follower.restartLogIfTombstonesMissing(purge, purgedBefore, response.logStartOffset);
     if (hasRestarted || partition.following !== follower || partition.log.logEndOffset !== fetchOffset) return;

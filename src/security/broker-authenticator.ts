@@ -1,8 +1,8 @@
 import type { Address, Clock, Logger, Network } from '#platform';
-import { KafkaError } from '#protocol';
+import { brokerMechanism, KafkaError } from '#protocol';
 import { brokerPrincipal, type ClientConnection, type Principal, RepeatLimiter, usesSasl, usesTls } from '#transport';
 import type { BrokerCredentials } from './broker-credentials.ts';
-import { type BrokerClaim, brokerMechanism, decodeBrokerMessage, encodeBrokerMessage, hashSecret } from './broker-messages.ts';
+import { type BrokerClaim, decodeBrokerMessage, encodeBrokerMessage, hashSecret } from './broker-messages.ts';
 import type { Admission, JoinRequest } from './certificates/admission.ts';
 import type { BrokerCertificates } from './certificates/broker-certificates.ts';
 import { ClaimQuestions } from './claim-questions.ts';

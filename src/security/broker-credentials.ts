@@ -1,8 +1,8 @@
 import type { Address, Random } from '#platform';
-import { KafkaError } from '#protocol';
+import { brokerMechanism, KafkaError } from '#protocol';
 import type { SaslClient, SaslExchange } from '#transport';
 import type { BrokerLogin } from './broker-login.ts';
-import { brokerMechanism, decodeLoginRequest, encodeBrokerMessage, hashSecret } from './broker-messages.ts';
+import { decodeLoginRequest, encodeBrokerMessage, hashSecret } from './broker-messages.ts';
 
 const secretBytes = 32;
 

@@ -1,10 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Address } from '#platform';
-import { KafkaError } from '#protocol';
+import { brokerMechanism, KafkaError } from '#protocol';
 import type { JoinRequest, JoinResponse } from './certificates/admission.ts';
-
-/** Name of the SASL mechanism with which brokers authenticate each other. */
-export const brokerMechanism = 'KAFKA-LITE-BROKER';
 
 /** The first message on a connection between brokers: who connects, and from which advertised address. */
 export interface BrokerClaim {

@@ -1,9 +1,9 @@
 import { type Address, type Clock, type Logger, type Network, NetworkError } from '#platform';
-import { KafkaError } from '#protocol';
+import { brokerMechanism, KafkaError } from '#protocol';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
 import { BrokerClient } from '#transport';
-import { brokerMechanism, type ClaimAnswer, decodeClaimAnswer, encodeBrokerMessage } from './broker-messages.ts';
+import { type ClaimAnswer, decodeClaimAnswer, encodeBrokerMessage } from './broker-messages.ts';
 
 const questionTimeoutMs = 3_000;
 const maxHashesPerQuestion = 1_000;

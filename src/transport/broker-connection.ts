@@ -166,7 +166,12 @@ export class BrokerConnection {
   }
 
   #sendApiVersions(): void {
-    const request = { clientSoftwareName: this.#options.software.name, clientSoftwareVersion: this.#options.software.version };
+    const { software, sasl } = this.#options;
+    const request = {
+      clientSoftwareName: software.name,
+      clientSoftwareVersion: software.version,
+      includePrivateApis: sasl?.isInterBroker === true,
+    };
     this.#apiVersionsId = ++this.#correlationId;
     const header = { correlationId: this.#apiVersionsId, clientId: this.#options.clientId };
     this.#write(

@@ -96,6 +96,19 @@ test('a client logs in again before its session expires, while earlier requests 
   expect(network.outgoing).toHaveLength(1);
 });
 
+test.each([
+  { client: 'a broker', isInterBroker: true },
+  { client: 'a gateway or command', isInterBroker: false },
+])('$client asks for the private APIs: $isInterBroker', async ({ isInterBroker }) => {
+  const { client, network } = createClient({ sasl: { mechanism: 'TEST', isInterBroker, start: () => ({ next: () => undefined }) } });
+
+  client.send(brokerAddress, heartbeat, heartbeatRequest).catch(() => {});
+
+  const { apiVersion, frame, bodyOffset } = await new FakeBroker(network.outgoing[0]!).next();
+  expect(decodeRequest(apiVersions, apiVersion, frame, bodyOffset).includePrivateApis).toBe(isInterBroker);
+  client.close();
+});
+
 describe('a second connection between two brokers', () => {
   const claim: SaslClient = {
     mechanism: 'TEST',

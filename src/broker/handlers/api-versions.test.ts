@@ -1,11 +1,12 @@
 import { describe, expect, test } from 'vitest';
+import { allApis } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { clusterId, supportedVersionsOf, TestBroker } from '../testing.ts';
 
 const clientSoftware = { clientSoftwareName: 'test-client', clientSoftwareVersion: '1.2.3' };
 
 describe('ApiVersions', () => {
-  test.each([0, 1, 2, 3, 4, 5])('ApiVersions v%i returns all APIs with their versions, sorted by key', async (version) => {
+  test.each([0, 1, 2, 3, 4, 5])('ApiVersions v%i returns all APIs of Kafka with their versions, sorted by key', async (version) => {
     const broker = await TestBroker.start();
 
     const { apiKeys, errorCode } = await broker.send(apiVersions, version, version >= 3 ? clientSoftware : {});
@@ -13,7 +14,7 @@ describe('ApiVersions', () => {
     expect(errorCode).toBe('NONE');
     expect(apiKeys.map(({ apiKey, maxVersion }) => [apiKey, maxVersion])).toEqual(
       broker.dispatcher.handlers
-        .filter(({ isAdvertised }) => isAdvertised === undefined)
+        .filter(({ api, isAdvertised }) => isAdvertised === undefined && allApis.has(api.key))
         .map(({ api, versions }) => [api.key, versions.max]),
     );
     expect(apiKeys.find(({ apiKey }) => apiKey === 18)).toEqual({ apiKey: 18, minVersion: 0, maxVersion: 5 });

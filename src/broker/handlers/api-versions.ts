@@ -1,5 +1,5 @@
 import { kraftVersionFeature, supportedFeatures } from '#metadata';
-import type { ResponseInput } from '#protocol';
+import { privateApis, type ResponseInput } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { type Handler, handler } from '../requests/handler.ts';
 
@@ -24,6 +24,7 @@ export function handleApiVersions(handlers: () => readonly Handler[]) {
       return {
         errorCode: 'NONE',
         apiKeys: handlers()
+          .filter(({ api }) => request.includePrivateApis || !privateApis.has(api.key))
           .filter(({ isAdvertised }) => isAdvertised?.(context) ?? true)
           .map(advertisedVersions),
         throttleTimeMs: 0,

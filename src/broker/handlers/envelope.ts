@@ -1,19 +1,16 @@
 import { KafkaError, ProtocolError, type ResponseInput } from '#protocol';
 import { envelope } from '#protocol/apis/envelope.ts';
-import { isReportRequest, serveReport } from '../activity/report-request.ts';
 import { readClientFromEnvelope } from '../requests/controller-requests.ts';
 import type { Dispatcher } from '../requests/dispatcher.ts';
 import { handler } from '../requests/handler.ts';
 import { anyBroker } from '../requests/sender.ts';
 
-/** Envelope: handles a client request that another broker forwarded, with the access of the client (KIP-590), or returns a report. */
+/** Envelope: handles a client request that another broker forwarded, with the access of the client (KIP-590). */
 export function handleEnvelope(dispatcher: () => Dispatcher) {
   return handler(
     envelope,
     { versions: '0', access: 'broker', sender: anyBroker },
-    async (request, { activity }): Promise<ResponseInput<typeof envelope>> => {
-      if (isReportRequest(request.requestData))
-        return { responseData: await serveReport(request.requestData, activity), errorCode: 'NONE' };
+    async (request): Promise<ResponseInput<typeof envelope>> => {
       try {
         return {
           responseData: await dispatcher().dispatchForwarded(request.requestData, readClientFromEnvelope(request)),

@@ -186,12 +186,15 @@ describe('Fetch requests of followers', () => {
     await broker.world.finish(broker.leader().log.compaction.saveTombstonePurge(2n));
     const wanted = async (fetchOffset: bigint) => {
       const target = { fetchOffset, lastFetchedEpoch: fetchOffset === 0n ? -1 : 0 };
-      return only(await broker.send(fetch, 18, buildFetchRequest(target, { replicaState: followerState }))).snapshotId;
+      return only(await broker.send(fetch, 18, buildFetchRequest(target, { replicaState: followerState }))).purgedTombstones;
     };
 
-    expect(await wanted(1n)).toEqual({ endOffset: 2n, epoch: 1 });
-    expect(await wanted(2n)).toEqual({ endOffset: -1n, epoch: -1 });
-    expect(only(await broker.send(fetch, 18, buildFetchRequest({ fetchOffset: 0n }))).snapshotId).toEqual({ endOffset: -1n, epoch: -1 });
+    expect(await wanted(1n)).toEqual({ endOffset: 2n, sequence: 1 });
+    expect(await wanted(2n)).toEqual({ endOffset: -1n, sequence: 0 });
+    expect(only(await broker.send(fetch, 18, buildFetchRequest({ fetchOffset: 0n }))).purgedTombstones).toEqual({
+      endOffset: -1n,
+      sequence: 0,
+    });
   });
 
   test('if the log of a follower diverges at an offset that compaction has removed, the fetch returns the offset of the next record', async () => {
@@ -199,8 +202,8 @@ describe('Fetch requests of followers', () => {
     const wanted = async (fetchOffset: bigint, lastFetchedEpoch: number) =>
       only(await broker.send(fetch, 18, buildFetchRequest({ fetchOffset, lastFetchedEpoch }, { replicaState: followerState })));
 
-    expect(await wanted(4n, 0)).toMatchObject({ divergingEpoch: { epoch: 0, endOffset: 1n }, snapshotId: { endOffset: 6n, epoch: 0 } });
-    expect(await wanted(9n, 1)).toMatchObject({ divergingEpoch: { epoch: 1, endOffset: 8n }, snapshotId: { endOffset: -1n, epoch: -1 } });
+    expect(await wanted(4n, 0)).toMatchObject({ divergingEpoch: { epoch: 0, endOffset: 1n }, compactionGapEnd: 6n });
+    expect(await wanted(9n, 1)).toMatchObject({ divergingEpoch: { epoch: 1, endOffset: 8n }, compactionGapEnd: -1n });
   });
 
   test.each([

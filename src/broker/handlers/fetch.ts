@@ -323,7 +323,7 @@ async function readPartition(
     if (divergingEpoch !== undefined) {
       const gapEnd = await findCompactionGapEnd(divergingEpoch.endOffset, partition);
       if (reader.type === 'follower')
-        return result({ ...responseWithoutRecords(requested, partition), divergingEpoch, ...compactionGapField(gapEnd) });
+        return result({ ...responseWithoutRecords(requested, partition), divergingEpoch, compactionGapEnd: gapEnd ?? -1n });
       // Return a diverging epoch to a consumer only if records were truncated, not if they were removed by compaction.
       if (gapEnd === undefined || requested.fetchOffset > gapEnd)
         return result({ ...responseWithoutRecords(requested, partition), divergingEpoch });
@@ -356,7 +356,7 @@ async function readPartition(
       (await (reader.type === 'follower'
         ? partition.read({ ...range, isolationLevel })
         : memory.read({ ...range, isolationLevel }, found.log.config.maxMessageBytes, (options) => found.read(options))));
-    const forgotten = reader.type === 'follower' ? removedTombstonesField(requested.fetchOffset, partition) : {};
+    const forgotten = reader.type === 'follower' ? purgedTombstonesField(requested.fetchOffset, partition) : {};
     return result({ partitionIndex: requested.partition, errorCode: 'NONE', ...read, ...forgotten }, isLimited);
   } catch (error) {
     return result(partitionErrorResponse(requested, asKafkaError(error), partition, context));
@@ -368,23 +368,11 @@ function isThrottled(partition: Partition, replicaId: number, { replicationThrot
   return replicationThrottle.delayMs > 0 && replicationThrottle.includes(partition) && !partition.leader?.isr.includes(replicaId);
 }
 
-/**
- * Tells a follower that compaction has removed tombstones above its fetch offset. The follower may still have records that these tombstones
- * deleted. Uses the response field `snapshotId`, which Kafka uses only for the metadata log. `snapshotId.endOffset` is the offset below
- * which tombstones were removed. `snapshotId.epoch` is the sequence number of the latest removal.
- */
-function removedTombstonesField(fetchOffset: bigint, { log }: Partition): Pick<FetchedPartition, 'snapshotId'> {
+/** Tells a follower that compaction has removed tombstones above its fetch offset. */
+function purgedTombstonesField(fetchOffset: bigint, { log }: Partition): Pick<FetchedPartition, 'purgedTombstones'> {
   if (log.isUnused) return {};
-  const epoch = log.compaction.purgedTombstones.latestPurgeAbove(fetchOffset);
-  return epoch === 0 ? {} : { snapshotId: { endOffset: log.compaction.purgedTombstones.endOffset, epoch } };
-}
-
-/**
- * Tells a follower that its log diverges at an offset that compaction has removed on the leader. In the response field `snapshotId`,
- * `endOffset` is the offset of the leader's next record, and `epoch` is 0.
- */
-function compactionGapField(gapEnd: bigint | undefined): Pick<FetchedPartition, 'snapshotId'> {
-  return gapEnd === undefined ? {} : { snapshotId: { endOffset: gapEnd, epoch: 0 } };
+  const sequence = log.compaction.purgedTombstones.latestPurgeAbove(fetchOffset);
+  return sequence === 0 ? {} : { purgedTombstones: { endOffset: log.compaction.purgedTombstones.endOffset, sequence } };
 }
 
 function partitionErrorResponse(

@@ -4,6 +4,7 @@ import { handleDescribeAcls } from './acls.ts';
 import { handleAddPartitionsToTxn } from './add-partitions-to-txn.ts';
 import { handleAlterReplicaLogDirs } from './alter-replica-log-dirs.ts';
 import { handleApiVersions } from './api-versions.ts';
+import { handleBrokerReport } from './broker-report.ts';
 import { handleConsumerGroupDescribe } from './consumer-group-describe.ts';
 import { handleConsumerGroupHeartbeat } from './consumer-group-heartbeat.ts';
 import { controllerHandlers } from './controller.ts';
@@ -52,10 +53,11 @@ import { handleAddOffsetsToTxn, handleDescribeTransactions, handleEndTxn, handle
 import { handleTxnOffsetCommit } from './txn-offset-commit.ts';
 import { handleWriteTxnMarkers } from './write-txn-markers.ts';
 
-/** Handlers of all supported APIs, sorted by API key. ApiVersions returns this list. */
+/** Handlers of all supported APIs, sorted by API key. ApiVersions returns this list, but the private APIs only to brokers. */
 export function createHandlers(dispatcher: () => Dispatcher): readonly Handler[] {
   const handlers = [
     handleApiVersions(() => dispatcher().handlers),
+    handleBrokerReport,
     handleDeleteRecords,
     handleConsumerGroupDescribe,
     handleConsumerGroupHeartbeat,

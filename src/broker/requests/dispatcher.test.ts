@@ -7,7 +7,7 @@ import {
   aclPatternTypeCodes,
   aclPermissionCodes,
   aclResourceTypeCodes,
-  allApis,
+  apiByKey,
   decodeResponse,
   encodeRequest,
   encodeResponse,
@@ -120,7 +120,7 @@ describe('List of handlers', () => {
 
     expect(handlers.map(({ api }) => api.key)).toEqual([...new Set(handlers.map(({ api }) => api.key))].sort((a, b) => a - b));
     for (const { api, versions } of handlers) {
-      expect(api).toBe(allApis.get(api.key));
+      expect(api).toBe(apiByKey(api.key));
       expect([versions.min >= api.versions.min, versions.max <= api.versions.max]).toEqual([true, true]);
     }
     expect(handlers.find(({ api }) => api.name === 'InitProducerId')!.versions.max).toBe(5);

@@ -1,6 +1,5 @@
 import type { MetadataDelta } from '#metadata';
 import { type Clock, sleep } from '#platform';
-import type { CreateTopicsRequestInput } from '#protocol/apis/create-topics.ts';
 
 /** Time after which a topic no longer counts as new. By then, every healthy broker has opened the partitions of the topic. */
 const newTopicTtlMs = 30_000;
@@ -23,12 +22,12 @@ interface NewTopic {
  */
 export class NewTopics {
   readonly #clock: Clock;
-  readonly #confirm: (names: readonly string[]) => Promise<unknown>;
+  readonly #confirm: (names: readonly string[], timeoutMs: number) => Promise<unknown>;
   /** Oldest first. */
   readonly #topics = new Map<string, NewTopic>();
 
   /** @param options.confirm resolves when every live broker has applied the creation of these topics */
-  constructor(options: { clock: Clock; confirm: (names: readonly string[]) => Promise<unknown> }) {
+  constructor(options: { clock: Clock; confirm: (names: readonly string[], timeoutMs: number) => Promise<unknown> }) {
     this.#clock = options.clock;
     this.#confirm = options.confirm;
   }
@@ -64,7 +63,10 @@ export class NewTopics {
 
   #requestConfirmation(topics: readonly { name: string; topic: NewTopic }[]): void {
     if (topics.length === 0) return;
-    const settled = this.#confirm(topics.map(({ name }) => name)).catch(() => {});
+    const settled = this.#confirm(
+      topics.map(({ name }) => name),
+      maxConfirmationWaitMs,
+    ).catch(() => {});
     const confirmed = Promise.race([settled, sleep(this.#clock, maxConfirmationWaitMs)]).then(() => {
       for (const { name, topic } of topics) if (this.#topics.get(name) === topic) this.#topics.delete(name);
     });
@@ -78,13 +80,4 @@ export class NewTopics {
       this.#topics.delete(name);
     }
   }
-}
-
-/**
- * Builds a CreateTopics request whose response arrives when every live broker has applied the creation of these topics. The topics already
- * exist, so the controller returns TOPIC_ALREADY_EXISTS, but only after all live brokers have applied their creation.
- */
-export function buildConfirmationRequest(names: readonly string[]): CreateTopicsRequestInput {
-  const topics = names.map((name) => ({ name, numPartitions: -1, replicationFactor: -1, assignments: [], configs: [] }));
-  return { topics, timeoutMs: maxConfirmationWaitMs, validateOnly: true };
 }

@@ -16,6 +16,7 @@ const createQuorum = (members: Pick<Quorum, 'currentVoters' | 'observers'>): Quo
   leaderId: 1,
   leaderEpoch: 1,
   highWatermark: 0n,
+  discovery: { self: { id: -1, directoryId: '' }, foundPeers: [] },
   ...members,
 });
 

@@ -6,6 +6,7 @@ import { alterPartitionApi } from './alter-partition.ts';
 import { alterPartitionReassignmentsApi } from './alter-partition-reassignments.ts';
 import { alterUserScramCredentialsApi } from './alter-user-scram-credentials.ts';
 import { assignReplicasToDirsApi } from './assign-replicas-to-dirs.ts';
+import { awaitTopicsApi } from './await-topics.ts';
 import { brokerHeartbeatApi } from './broker-heartbeat.ts';
 import type { ControllerApi } from './controller-api.ts';
 import { createPartitionsApi } from './create-partitions.ts';
@@ -18,7 +19,7 @@ import { unregisterBrokerApi } from './unregister-broker.ts';
 import { unregisterControllerApi } from './unregister-controller.ts';
 import { updateFeaturesApi } from './update-features.ts';
 
-/** Definitions of all Kafka APIs that the controller serves. */
+/** Definitions of all APIs that the controller serves. */
 export const controllerApis = [
   allocateProducerIdsApi,
   alterClientQuotasApi,
@@ -27,6 +28,7 @@ export const controllerApis = [
   alterPartitionReassignmentsApi,
   alterUserScramCredentialsApi,
   assignReplicasToDirsApi,
+  awaitTopicsApi,
   brokerHeartbeatApi,
   brokerRegistrationApi,
   createAclsApi,

@@ -4,6 +4,7 @@ import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { createUuid } from '../testing.ts';
 import { alterClientQuotasApi } from './alter-client-quotas.ts';
 import { alterPartitionApi } from './alter-partition.ts';
+import { awaitTopicsApi } from './await-topics.ts';
 import { Controller } from './controller.ts';
 import { createTopicsApi } from './create-topics.ts';
 import { brokerRegistrationApi } from './register-broker.ts';
@@ -195,6 +196,22 @@ test('a repeated request that changes nothing succeeds only when every broker ha
   await test.heartbeat(2);
   await runMicrotasks();
   expect(again.value?.entries).toMatchObject([{ errorCode: 'NONE' }]);
+});
+
+test('AwaitTopics responds when every live broker has applied the creation of the topic (M1)', async () => {
+  const test = await (await new TestService().lead()).startBrokers(1, 2);
+  observePromise(test.createTopic('orders'));
+  await runMicrotasks();
+  test.commit();
+  await test.heartbeat(1);
+
+  const response = observePromise(test.service.handle(awaitTopicsApi, { brokerId: 1, topicNames: ['orders'], timeoutMs: 3000 }, 0));
+  await runMicrotasks();
+  expect(response.state).toBe('pending');
+
+  await test.heartbeat(2);
+  await runMicrotasks();
+  expect(response.value).toEqual({ errorCode: 'NONE' });
 });
 
 test('CreateTopics for an existing topic does not wait until the brokers have applied topics that were created later', async () => {

@@ -130,7 +130,7 @@ export class ControllerService {
       partitionQuota?.restart();
       return decide(controller, request, { version, now: this.#options.clock.monotonic(), partitionQuota });
     };
-    if (sender !== 'client') return this.#handleBrokerRequest(act);
+    if (sender !== 'client' && allBrokers === undefined) return this.#handleBrokerRequest(act);
     if (allBrokers === undefined) return (await this.#decide(act, timeoutMs(request))).response;
     const { response, late } = await this.#changeOnAllBrokers(act, timeoutMs(request), allBrokers.names?.(request));
     return late === undefined ? response : allBrokers.withError(response, late);

@@ -1,3 +1,4 @@
+import { apiVersionsRequestExtensions } from '../extensions/tagged-fields.ts';
 import { array, bool, defineApi, errorCode, int16, int32, int64, type RequestOf, type ResponseOf, string } from '../schema/index.ts';
 
 /** ApiVersions: returns the APIs, API versions and features that this broker supports. */
@@ -14,6 +15,7 @@ export const apiVersions = defineApi({
     clusterId: string({ versions: '5+', nullable: '5+', default: null, ignorable: true }),
     /** The broker to which the client intended to connect. -1 skips the check for misrouted connections (KIP-1242). */
     nodeId: int32({ versions: '5+', default: -1, ignorable: true }),
+    ...apiVersionsRequestExtensions,
   },
   response: {
     errorCode: errorCode(),

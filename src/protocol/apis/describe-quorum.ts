@@ -1,3 +1,4 @@
+import { describeQuorumPartitionExtensions } from '../extensions/tagged-fields.ts';
 import {
   array,
   defineApi,
@@ -48,6 +49,7 @@ export const describeQuorum = defineApi({
         /** All voters, including the leader. */
         currentVoters: array(replicaState),
         observers: array(replicaState),
+        ...describeQuorumPartitionExtensions,
       }),
     }),
     nodes: array({ nodeId: int32(), listeners: array({ name: string(), host: string(), port: uint16() }) }, { versions: '2+' }),

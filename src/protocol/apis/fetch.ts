@@ -1,3 +1,4 @@
+import { fetchPartitionExtensions } from '../extensions/tagged-fields.ts';
 import {
   array,
   defineApi,
@@ -98,17 +99,14 @@ export const fetch = defineApi({
          */
         divergingEpoch: struct({ epoch: int32({ default: -1 }), endOffset: int64({ default: -1n }) }, { versions: '12+', tag: 0 }),
         currentLeader: struct({ leaderId: int32({ default: -1 }), leaderEpoch: int32({ default: -1 }) }, { versions: '12+', tag: 1 }),
-        /**
-         * For the metadata log: the snapshot that a follower must load, because the log no longer contains fetchOffset. Apache Kafka leaves
-         * this field empty for topic partitions. kafka-lite-cluster uses the field to tell followers up to which offset compaction has
-         * removed records.
-         */
+        /** For the metadata log: the snapshot that a follower must load, because the log no longer contains fetchOffset. */
         snapshotId: struct({ endOffset: int64({ default: -1n }), epoch: int32({ default: -1 }) }, { versions: '12+', tag: 2 }),
         /** The aborted transactions whose records a read_committed consumer must skip; otherwise null. */
         abortedTransactions: array({ producerId: int64(), firstOffset: int64() }, { nullable: '4+', ignorable: true }),
         /** Broker id of the replica from which the consumer should fetch instead, or -1 (KIP-392). */
         preferredReadReplica: int32({ versions: '11+', default: -1 }),
         records: records({ nullable: '0+' }),
+        ...fetchPartitionExtensions,
       }),
     }),
     /** Host and port of each leader in currentLeader, so that the client can connect to it without a Metadata request (KIP-951). */

@@ -1,3 +1,4 @@
+import { privateApis } from '../extensions/private-apis.ts';
 import type { Api } from '../schema/index.ts';
 import { addOffsetsToTxn } from './add-offsets-to-txn.ts';
 import { addPartitionsToTxn } from './add-partitions-to-txn.ts';
@@ -196,6 +197,7 @@ export const removedApis: readonly { readonly key: number; readonly name: string
   { key: 7, name: 'ControlledShutdown' },
 ];
 
+/** Returns the API of Apache Kafka or the private API with this key; undefined for an unknown key. */
 export function apiByKey(key: number): Api | undefined {
-  return allApis.get(key);
+  return allApis.get(key) ?? privateApis.get(key);
 }

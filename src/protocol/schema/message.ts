@@ -1,4 +1,4 @@
-import type { ApiName } from '../api-names.ts';
+import type { ApiName, PrivateApiName } from '../api-names.ts';
 import { KafkaError } from '../errors.ts';
 import { compileDecoder, type DecodeFunction } from './decoder.ts';
 import { compileEncoder, compileSteppedEncoder, type EncodeFunction, type SteppedEncodeFunction } from './encoder.ts';
@@ -101,7 +101,7 @@ export type ListenerKind = 'broker' | 'controller';
 /** Definition of a Kafka API: its key, versions, request and response. */
 export interface Api<Request = unknown, RequestToEncode = unknown, Response = unknown, ResponseToEncode = unknown> {
   readonly key: number;
-  readonly name: ApiName;
+  readonly name: ApiName | PrivateApiName;
   readonly versions: VersionRange;
   readonly flexible: VersionRange;
   /** True if the highest version is not final in Kafka. Brokers and clients use such a version only if it is enabled explicitly. */
@@ -113,7 +113,7 @@ export interface Api<Request = unknown, RequestToEncode = unknown, Response = un
 
 export function defineApi<Request extends Fields, Response extends Fields>(definition: {
   readonly key: number;
-  readonly name: ApiName;
+  readonly name: ApiName | PrivateApiName;
   readonly versions: string;
   readonly flexible: string;
   readonly latestVersionUnstable?: boolean;

@@ -1,3 +1,4 @@
+import { votersRecordExtensions } from '../extensions/tagged-fields.ts';
 import { array, type DecodedOf, defineMessage, type InputOf, int16, int32, string, struct, uint16, uuid } from '../schema/index.ts';
 
 const voter = () => ({
@@ -15,11 +16,7 @@ export const votersRecord = defineMessage({
   fields: {
     version: int16(),
     voters: array(voter()),
-    /**
-     * Voters that have lost their disk. The leader adds them as voters again when they return with a new directory id. Only
-     * kafka-lite-cluster uses this tagged field. Apache Kafka ignores it.
-     */
-    awaitedVoters: array(voter(), { versions: '0+', tag: 10_000 }),
+    ...votersRecordExtensions(voter()),
   },
 });
 

@@ -1,9 +1,9 @@
 import { type Address, type Platform, readServerCertificates } from '#platform';
-import { KafkaError } from '#protocol';
+import { brokerMechanism, KafkaError } from '#protocol';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
 import { BrokerClient } from '#transport';
-import { brokerMechanism, decodeJoinResponse, encodeBrokerMessage } from '../broker-messages.ts';
+import { decodeJoinResponse, encodeBrokerMessage } from '../broker-messages.ts';
 import type { JoinRequest, JoinResponse } from './admission.ts';
 import { isPinnedAuthority } from './join-token.ts';
 

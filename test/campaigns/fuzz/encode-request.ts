@@ -1,4 +1,4 @@
-import { type Api, allApis, buildRecordBatch, type Codec, crc32c, encodeRequest, zeroUuid } from '#protocol';
+import { type Api, allApis, buildRecordBatch, type Codec, crc32c, encodeRequest, privateApis, zeroUuid } from '#protocol';
 import { surrogateMarker } from './hostile-values.ts';
 import type { KnownValues } from './known-values.ts';
 import type { BatchValue, Change, FuzzRequest, HttpRequest, KafkaRequest, SpecialValue, Value } from './request.ts';
@@ -18,7 +18,7 @@ const crcStart = 21;
 
 /** Returns the definition of an API. @throws for an unknown name, for example in an edited replay file */
 export function apiNamed(name: string): Api {
-  for (const api of allApis.values()) if (api.name === name) return api;
+  for (const api of [...allApis.values(), ...privateApis.values()]) if (api.name === name) return api;
   throw new Error(`there is no API ${name}`);
 }
 

@@ -1,4 +1,5 @@
 import { type Api, type ErrorName, errorCode, type Message, type VersionRange, zeroUuid } from '#protocol';
+import { firstPrivateTag } from '#protocol/extensions/tagged-fields.ts';
 import { type FieldShape, formatRange, intersection, isEmpty, type MessageShape } from './shape.ts';
 
 type Field = Message['fields'][string];
@@ -37,7 +38,8 @@ function shapesOfFields(fields: Message['fields'], outer: VersionRange, prefix: 
 
 function shapesOfField(field: Field, outer: VersionRange, path: string): FieldShape[] {
   const versions = intersection(field.versions, outer);
-  if (isEmpty(versions)) return [];
+  // Kafka does not define the private fields of this project. If it ever uses their tags, its fields are reported as missing.
+  if (isEmpty(versions) || (field.tag ?? 0) >= firstPrivateTag) return [];
   const element = field.element ?? field;
   const none = { min: 0, max: -1 };
   const shape: FieldShape = {

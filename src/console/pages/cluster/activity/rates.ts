@@ -22,6 +22,8 @@ const brokerApis: ReadonlySet<string> = new Set([
   'ControllerRegistration',
   'EndQuorumEpoch',
   'Envelope',
+  'BrokerReport',
+  'AwaitTopics',
   'FetchSnapshot',
   'UpdateRaftVoter',
   'Vote',

@@ -1,0 +1,60 @@
+/**
+ * Tagged fields that only this project adds to Kafka's messages. Apache Kafka and its clients skip unknown tags. See
+ * docs/reference/protocol-extensions.md.
+ */
+import { array, bool, type Fields, int32, int64, struct, uuid } from '../schema/index.ts';
+
+/** The lowest tag of a private field. Kafka numbers the tags of each struct from 0. */
+export const firstPrivateTag = 10_000;
+
+/** Fields of an ApiVersions request. */
+export const apiVersionsRequestExtensions = {
+  /** Asks for the private APIs in addition to Kafka's. Only brokers set this field, so that no client sees an unknown API key. */
+  includePrivateApis: bool({ versions: '3+', tag: 10_000, default: false }),
+};
+
+/** Fields of a partition in a Fetch response. Only followers get them. */
+export const fetchPartitionExtensions = {
+  /**
+   * Set if compaction has removed tombstones above the fetch offset. The follower may still have records that these tombstones deleted
+   * (S10).
+   */
+  purgedTombstones: struct(
+    {
+      /** All removed tombstones were below this offset. */
+      endOffset: int64({ default: -1n }),
+      /** Sequence number of the latest removal above the fetch offset, from 1. */
+      sequence: int32({ default: 0 }),
+    },
+    { versions: '12+', tag: 10_000 },
+  ),
+  /**
+   * Set with `divergingEpoch` if the logs diverge at an offset that compaction has removed on the leader: the offset of the leader's next
+   * record. Otherwise -1.
+   */
+  compactionGapEnd: int64({ versions: '12+', tag: 10_001, default: -1n }),
+};
+
+const replicaKey = () => ({ id: int32({ default: -1 }), directoryId: uuid() });
+
+/** Fields of a partition in a DescribeQuorum response. */
+export const describeQuorumPartitionExtensions = {
+  /** Set until the cluster is formed, so that new brokers can find each other. The address of `self` is in `nodes`. */
+  discovery: struct(
+    {
+      /** The broker that responds. */
+      self: struct(replicaKey()),
+      /** The brokers that it has found at the addresses in its `--peers`. */
+      foundPeers: array(replicaKey()),
+    },
+    { versions: '2+', tag: 10_000, ignorable: true },
+  ),
+};
+
+/** Fields of a VotersRecord. @param voter the fields of one voter */
+export function votersRecordExtensions<Voter extends Fields>(voter: Voter) {
+  return {
+    /** Voters that have lost their disk. The leader adds them as voters again when they return with a new directory id. */
+    awaitedVoters: array(voter, { versions: '0+', tag: 10_000 }),
+  };
+}
