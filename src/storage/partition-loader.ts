@@ -149,7 +149,7 @@ export class PartitionLoader {
     const options = { disk, clock, logger, directory, names, config, logStartOffset, recoveryPoint, clean, hadFailure, mayRewrite, gaps };
     const recovered = await recoverLog({ ...options, trustsCheckpoints, isRecoveryPointLost: checkpoints.recoveryPoints.file.wasMissing });
     const log = createLog({ topic, partition, topicId, config, cleanedOffset, purgedTombstonesBefore }, recovered);
-    if (!recovered.isNew) this.#recovered.push(log);
+    this.#recovered.push(log);
     if (names.some(belongsToDeletedSegment)) this.#withDeletedSegments.push(log);
     return log;
   }

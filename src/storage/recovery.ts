@@ -2,7 +2,6 @@ import type { Clock, Disk, DiskFile, Logger } from '#platform';
 import { type RecordBatch, recordBatchHeaderSize } from '#protocol';
 import { baseOffsetAt, describeOverlap, findValidBatchAfter, type ScanOptions, type ScanResult, scanBatches } from './batch-scan.ts';
 import { readEpochCheckpoint } from './checkpoint-files.ts';
-import { openEmptyLog } from './empty-log.ts';
 import { EpochCache } from './epoch-cache.ts';
 import { CorruptLogError, fsync } from './errors.ts';
 import {
@@ -76,8 +75,6 @@ export interface RecoveredLog {
   truncatedBytes: number;
   /** Whether recovery has found offset gaps. It does not read all batches, so there may be others. */
   hasGaps: boolean;
-  /** Whether the log never had any records, so that nothing was recovered. */
-  isNew: boolean;
   /** Whether the log has files. A new log gets them with its first records. */
   hasFiles: boolean;
   /** Segments whose truncation was interrupted. Their files must still be shortened, but only after the lower recovery point is on disk. */
@@ -95,7 +92,7 @@ export interface RecoveredLog {
  */
 export async function recoverLog(options: RecoveryOptions): Promise<RecoveredLog> {
   const { disk, directory } = options;
-  return openEmptyLog(options) ?? new Recovery({ ...options, names: await finishInterruptedChanges(disk, directory, options.names) }).run();
+  return new Recovery({ ...options, names: await finishInterruptedChanges(disk, directory, options.names) }).run();
 }
 
 /**
@@ -201,7 +198,6 @@ class Recovery {
       syncedOffset: this.#options.clean || logEndOffset < this.#recoveryPoint ? logEndOffset : this.#recoveryPoint,
       truncatedBytes: this.#truncatedBytes,
       hasGaps: this.#hasGaps,
-      isNew: false,
       hasFiles: true,
       truncated: this.#truncated,
     };
