@@ -235,6 +235,7 @@ export class Broker {
         maxSupportedVersion: maxVersion,
       })),
       previousBrokerEpoch: logDirectory.lastCleanShutdown?.brokerEpoch ?? -1n,
+      storedBrokerEpoch: logDirectory.lastBrokerEpoch,
       heartbeatIntervalMs: settings.heartbeatIntervalMs,
       sessionTimeoutMs: settings.sessionTimeoutMs,
       channel,

@@ -70,6 +70,7 @@ class LifecycleTest {
       onFenced: () => void this.fencedAt.push(this.world.nowMs),
       onRegister: () => {},
       onRegistered: () => {},
+      storedBrokerEpoch: -1n,
     });
   }
 

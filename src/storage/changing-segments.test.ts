@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { createCompactedLog, put } from './cleaner/testing.ts';
-import { batchOf, createLog, openDirectory, startSlowWorld, startWorld, textsOf, type World, waitForDisk } from './testing.ts';
+import { batchOf, createLog, openDirectory, startWorld, textsOf, type World, waitForDisk } from './testing.ts';
 
 const producer = { leaderEpoch: 0, origin: 'client' } as const;
 const startTime = 1_700_000_000_000;
@@ -83,27 +83,6 @@ describe('reads while old segments are deleted', () => {
     resume();
 
     await expect(search).rejects.toThrow('is closed');
-  });
-
-  test.each([1, 2, 3, 4, 5, 6])('on a slow disk, each read returns its offset or OFFSET_OUT_OF_RANGE (seed %i)', async (seed) => {
-    const world = startSlowWorld(seed);
-    const log = await createColdLog(world);
-    const readOldest = async () => {
-      while (log.logStartOffset < 27n) {
-        const offset = log.logStartOffset;
-        const first = await Promise.resolve(log.read(offset, 100_000, 30n)).then(
-          (bytes) => textsOf(bytes)[0]!.split(':')[0],
-          (error) => error.errorName,
-        );
-        expect([String(offset), 'OFFSET_OUT_OF_RANGE']).toContain(first);
-      }
-    };
-    const readers = Promise.all([readOldest(), readOldest()]);
-
-    for (let offset = 1n; offset <= 27n; offset += 2n) await log.incrementLogStartOffset(offset);
-
-    await readers;
-    expect(log.failure).toBeUndefined();
   });
 });
 

@@ -31,6 +31,7 @@ async function waitForIsr(brokers: BrokerProcesses): Promise<void> {
 
 test.each([
   { damage: 'is restored from a copy made after a clean shutdown', copiedAfter: 'SIGTERM' as const },
+  { damage: 'is restored from a copy made after a crash', copiedAfter: 'SIGKILL' as const },
   { damage: 'has lost a partition directory', copiedAfter: undefined },
 ])('no record is lost if the broker that stopped last $damage', { timeout: 180_000 }, async ({ copiedAfter }) => {
   await using brokers = await BrokerProcesses.start(3);

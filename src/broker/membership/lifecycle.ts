@@ -27,6 +27,8 @@ export interface LifecycleOptions {
   readonly features: readonly { name: string; minSupportedVersion: number; maxSupportedVersion: number }[];
   /** Broker epoch of the previous incarnation if it shut down cleanly; -1 after a crash (KIP-966). */
   readonly previousBrokerEpoch: bigint;
+  /** Broker epoch that the data directory has stored last, even before a crash; -1 if it is unknown. */
+  readonly storedBrokerEpoch: bigint;
   readonly heartbeatIntervalMs: number;
   /** The broker config broker.session.timeout.ms. */
   readonly sessionTimeoutMs: number;
@@ -191,7 +193,7 @@ export class BrokerLifecycle {
   }
 
   async #register(): Promise<void> {
-    const { nodeId, endpoints, incarnationId, directoryId, rack, features, previousBrokerEpoch } = this.#options;
+    const { nodeId, endpoints, incarnationId, directoryId, rack, features, previousBrokerEpoch, storedBrokerEpoch } = this.#options;
     const clusterId = this.#options.clusterId();
     if (clusterId === undefined) throw new KafkaError('NOT_CONTROLLER', 'the cluster is not formed yet');
     this.#options.onRegister();
@@ -207,6 +209,7 @@ export class BrokerLifecycle {
         isMigratingZkBroker: false,
         logDirs: [directoryId],
         previousBrokerEpoch,
+        storedBrokerEpoch,
       },
       { timeoutMs: 2000, refusal: (result) => result.errorCode },
     );

@@ -20,7 +20,7 @@ export function newIncarnationRecords(view: MetadataView, request: BrokerRegistr
   const { brokerId, logDirs } = request;
   const known = view.image.brokers.get(brokerId);
   const isUnclean = known === undefined || known.epoch !== request.previousBrokerEpoch;
-  const storedEpoch = request.previousBrokerEpoch;
+  const storedEpoch = request.storedBrokerEpoch >= 0n ? request.storedBrokerEpoch : request.previousBrokerEpoch;
   const isOlderCopy = known !== undefined && storedEpoch >= 0n && storedEpoch < known.epoch;
   const withoutBroker = known === undefined || known.fenced ? view : applyToView(view, [brokerRegistrationChange(known, { fenced: 1 })]);
   const newDirectory = logDirs.length === 1 ? logDirs[0]! : unassignedDirectory;

@@ -47,6 +47,7 @@ export function createRegistration(
     isMigratingZkBroker: false,
     logDirs: [createUuid(5000 + brokerId)],
     previousBrokerEpoch: -1n,
+    storedBrokerEpoch: -1n,
     ...changes,
   };
 }

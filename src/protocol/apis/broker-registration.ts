@@ -1,3 +1,4 @@
+import { brokerRegistrationRequestExtensions } from '../extensions/tagged-fields.ts';
 import {
   array,
   bool,
@@ -35,6 +36,7 @@ export const brokerRegistration = defineApi({
     logDirs: array(uuid(), { versions: '2+', ignorable: true }),
     /** The broker epoch of the previous run if the broker was shut down cleanly, otherwise -1 (KIP-966). */
     previousBrokerEpoch: int64({ versions: '3+', default: -1n, ignorable: true }),
+    ...brokerRegistrationRequestExtensions,
   },
   response: { throttleTimeMs: int32(), errorCode: errorCode(), brokerEpoch: int64({ default: -1n }) },
 });

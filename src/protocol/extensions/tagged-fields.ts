@@ -13,6 +13,15 @@ export const apiVersionsRequestExtensions = {
   includePrivateApis: bool({ versions: '3+', tag: 10_000, default: false }),
 };
 
+/** Fields of a BrokerRegistration request. */
+export const brokerRegistrationRequestExtensions = {
+  /**
+   * The broker epoch that the data directory has stored last; -1 if it is unknown. Unlike `previousBrokerEpoch`, it is also set after a
+   * crash. A lower epoch than that of the last registration shows that the directory is an older copy.
+   */
+  storedBrokerEpoch: int64({ versions: '0+', tag: 10_000, default: -1n }),
+};
+
 /** Fields of a partition in a Fetch response. Only followers get them. */
 export const fetchPartitionExtensions = {
   /**
