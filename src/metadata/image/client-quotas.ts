@@ -58,7 +58,7 @@ export function quotaEntityParts(entity: QuotaEntity): { entityType: string; ent
 /** Removes repeated types from an entity, and orders its parts as in Kafka's responses. The last name of a type counts, as in Kafka. */
 export function normalizeQuotaEntity(parts: readonly QuotaEntityPart[]): QuotaEntityPart[] {
   const distinct = [...new Map(parts.map((part) => [part.entityType, part])).values()];
-  return inJavaMapOrder(distinct, ({ entityType }) => javaHashCode(entityType), 16);
+  return inJavaMapOrder(distinct, ({ entityType }) => javaHashCode(entityType));
 }
 
 /** The hash code of an entity in Apache Kafka, which determines the order of entities in responses. */

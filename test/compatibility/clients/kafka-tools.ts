@@ -30,6 +30,9 @@ export const mainClasses = {
   replicaVerification: 'org.apache.kafka.tools.ReplicaVerificationTool',
 } as const;
 
+/** Exit code with which java/KafkaTools.java reports a missing main class. */
+const missingClassCode = 127;
+
 export type KafkaToolName = keyof typeof mainClasses;
 
 /** Starts a tool in its own JVM, for tools that run until they are stopped. Needs `thirdParty.kafkaTools`. */
@@ -78,7 +81,11 @@ export class KafkaTools {
         }),
     );
     this.#last = next.catch(() => {});
-    return next;
+    return next.then((run) => {
+      // Otherwise, a tool that Apache Kafka has renamed would have the same exit code on both sides of a comparison.
+      if (run.code === missingClassCode) throw new Error(`the tool ${tool} does not exist\n${run.output}`);
+      return run;
+    });
   }
 
   /** Runs a tool that must succeed. @returns its output */

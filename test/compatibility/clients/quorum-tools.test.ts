@@ -95,7 +95,7 @@ describe.runIf(thirdParty.kafkaTools !== undefined)("kafka-metadata-quorum, Apac
     const id = (await leader()) === 3 ? 2 : 3;
     const status = async () => (await replicas()).find((one) => one.id === String(id))?.status;
 
-    expect(await quorum(...remove(id))).toContain(`Removed  KRaft controller ${id} with directory id ${directoryOf(id)}`);
+    expect(await quorum(...remove(id))).toContain(`Removed KRaft controller ${id} with directory id ${directoryOf(id)}`);
     expect(await status()).toBe('Observer');
     expect(await refused(...remove(id))).toContain('VoterNotFoundException');
 
