@@ -20,5 +20,6 @@ jobs:
       - uses: actions/setup-go@v5
         with:
           go-version-file: test/compatibility/clients/go/go.mod
+      - uses: mamba-org/setup-micromamba@v2
       # Ubuntu has Chromium only as a snap, so the tests use the runner's Chrome.
       - run: sudo --preserve-env env "PATH=$PATH" CHROMIUM=/usr/bin/google-chrome bash .ci/run

@@ -71,7 +71,8 @@ function summaryRow({ label, metric }: Row, result: CaseResult): string[] {
 /** A program wins only if it wins every round. */
 function verdictOf(ratios: readonly number[], metric: MetricName): string {
   const wins = ratios.filter((ratio) => (metrics[metric].better === 'higher' ? ratio > 1 : ratio < 1)).length;
-  const [win, loss] = metric === 'residentMb' ? ['smaller', 'larger'] : ['faster', 'slower'];
+  const [win, loss] =
+    metric === 'residentMb' ? ['smaller', 'larger'] : metric.startsWith('cpu') ? ['cheaper', 'more expensive'] : ['faster', 'slower'];
   if (wins === ratios.length) return `**${win}**`;
   return wins === 0 ? `**${loss}**` : 'about equal';
 }

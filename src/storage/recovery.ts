@@ -484,7 +484,7 @@ class Recovery {
   #fail(path: string, offset: bigint, fault: string): never {
     throw new CorruptLogError(
       path,
-      `${path} is corrupt at offset ${offset}: ${fault}. Nothing was changed; restore the partition from a replica or a backup.`,
+      `${path} is corrupt at offset ${offset}: ${fault}. Recovery has not changed its records: see docs/operating/lost-disks.md.`,
     );
   }
 

@@ -59,10 +59,13 @@ test.each([
   expect(await readValues(brokers, 1)).toEqual(['old', 'new', 'after']);
 });
 
-test('the only replica of a partition returns when its corrupt log has been repaired', { timeout: 120_000 }, async () => {
+test.each(['current', 'older'])('the only replica of a partition returns when its corrupt log is restored from a %s copy', {
+  timeout: 120_000,
+}, async (age) => {
   await using brokers = await BrokerProcesses.start(1);
   await ask(brokers, 1, 'POST', '/v1/topics', { name: 'orders', partitions: 1 });
   await ask(brokers, 1, 'POST', '/v1/topics/orders/records', [{ value: 'paid' }]);
+  await ask(brokers, 1, 'POST', '/v1/topics/orders/records', [{ value: 'sent' }]);
   await brokers.kill(1, 'SIGTERM');
   const file = `${brokers.dataDirectoryOf(1)}/orders-0/00000000000000000000.log`;
   const intact = readFileSync(file);
@@ -73,11 +76,12 @@ test('the only replica of a partition returns when its corrupt log has been repa
   await eventually(describe, ({ partitions }) => partitions[0]!.leader === null, 30_000);
   await brokers.kill(1, 'SIGTERM');
 
-  writeFileSync(file, intact);
+  writeFileSync(file, age === 'current' ? intact : intact.subarray(0, intact.length / 2));
+  if (age === 'older') rmSync(`${brokers.dataDirectoryOf(1)}/recovery-point-offset-checkpoint`);
   brokers.startBroker(1);
   await brokers.waitUntilReady();
 
-  expect(await readValues(brokers, 1)).toEqual(['paid']);
+  expect(await readValues(brokers, 1)).toEqual(age === 'current' ? ['paid', 'sent'] : ['paid']);
 });
 
 test('adopt keeps a log that starts above offset 0 without checkpoints, and shows what it repairs', { timeout: 120_000 }, async () => {

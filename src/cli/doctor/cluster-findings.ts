@@ -111,7 +111,8 @@ function partitionFindings(partitions: readonly PartitionStatus[], mayDescribe: 
       what: 'Partitions without a leader',
       level: 'fail',
       seen: listNames(leaderless),
-      advice: 'Start the brokers that have their replicas.',
+      advice:
+        'Start the brokers that have their replicas. If they are running, a log is corrupt or lost: see docs/operating/lost-disks.md.',
     });
   if (below.length > 0)
     findings.push({

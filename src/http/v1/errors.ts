@@ -108,7 +108,7 @@ const kafkaHints: Partial<Record<ErrorName, string>> = {
   RECORD_LIST_TOO_LARGE: 'Send fewer records in a request.',
   INVALID_TIMESTAMP: 'Use milliseconds since 1970, near the current time.',
   NOT_ENOUGH_REPLICAS: `${retryLater} If it persists, start the brokers that are down.`,
-  LEADER_NOT_AVAILABLE: `${retryLater} If it persists, start the brokers that are down.`,
+  LEADER_NOT_AVAILABLE: `${retryLater} If it persists, start the brokers that are down, or look for a corrupt partition in their logs.`,
   BROKER_NOT_AVAILABLE: `${retryLater} If it persists, start the brokers that are down.`,
   TOPIC_AUTHORIZATION_FAILED: grantAccess,
   GROUP_AUTHORIZATION_FAILED: grantAccess,

@@ -1,7 +1,7 @@
 import type { BrokerRegistrationRequest } from '#protocol/apis/broker-registration.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { isReservedDirectory, unassignedDirectory } from '../image/directory-ids.ts';
-import type { PartitionImage } from '../image/image.ts';
+import type { BrokerImage, PartitionImage } from '../image/image.ts';
 import { applyToView, brokerRegistrationChange } from './fencing.ts';
 import type { MetadataView, PartitionTarget } from './partition-change.ts';
 import { changePartitions } from './partition-records.ts';
@@ -20,8 +20,7 @@ export function newIncarnationRecords(view: MetadataView, request: BrokerRegistr
   const { brokerId, logDirs } = request;
   const known = view.image.brokers.get(brokerId);
   const isUnclean = known === undefined || known.epoch !== request.previousBrokerEpoch;
-  const storedEpoch = request.storedBrokerEpoch >= 0n ? request.storedBrokerEpoch : request.previousBrokerEpoch;
-  const isOlderCopy = known !== undefined && storedEpoch >= 0n && storedEpoch < known.epoch;
+  const isOlderCopy = hasOlderCopy(known, request);
   const withoutBroker = known === undefined || known.fenced ? view : applyToView(view, [brokerRegistrationChange(known, { fenced: 1 })]);
   const newDirectory = logDirs.length === 1 ? logDirs[0]! : unassignedDirectory;
   return changePartitions(withoutBroker, (partition, topic): PartitionTarget | undefined => {
@@ -38,6 +37,12 @@ export function newIncarnationRecords(view: MetadataView, request: BrokerRegistr
       ...(isEmpty ? { emptyReplicas: [brokerId], directories: new Map([[brokerId, newDirectory]]) } : {}),
     };
   });
+}
+
+/** Whether a broker registers with a data directory from before its last registration, such as a backup. */
+export function hasOlderCopy(known: BrokerImage | undefined, request: BrokerRegistrationRequest): boolean {
+  const storedEpoch = request.storedBrokerEpoch >= 0n ? request.storedBrokerEpoch : request.previousBrokerEpoch;
+  return known !== undefined && storedEpoch >= 0n && storedEpoch < known.epoch;
 }
 
 function isDirectoryReplaced({ replicas, directories }: PartitionImage, brokerId: number, present: readonly string[]): boolean {

@@ -9,7 +9,7 @@ import { metadataVersionFeature } from '../image/metadata-versions.ts';
 import { brokerRecord, metadataVersionOf } from '../image/records.ts';
 import { defineControllerApi } from './controller-api.ts';
 import { addMissingReplicas } from './missing-replicas.ts';
-import { newIncarnationRecords } from './new-incarnation.ts';
+import { hasOlderCopy, newIncarnationRecords } from './new-incarnation.ts';
 import { explainInvalidRegistration } from './registration-rules.ts';
 import type { ControllerState, Decision } from './state.ts';
 
@@ -52,7 +52,9 @@ export function registerBroker(
   };
   const records = [...partitionChanges, brokerRecord(broker)];
   if (known === undefined) records.push(...addMissingReplicas(state, broker));
-  return { records, response: { throttleTimeMs: 0, errorCode: 'NONE', brokerEpoch: epoch } };
+  const message = 'a broker has started with an older copy of its data directory: its replicas must catch up before they can lead';
+  const warnings = !isRetry && hasOlderCopy(known, request) ? [{ fields: { brokerId: broker.id }, message }] : [];
+  return { records, response: { throttleTimeMs: 0, errorCode: 'NONE', brokerEpoch: epoch }, warnings };
 }
 
 function findRegistrationError(
