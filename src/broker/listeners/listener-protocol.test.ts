@@ -16,6 +16,8 @@ test.each([
   },
   { name: 'INSIDE', settings: { [map]: 'OUTSIDE:PLAINTEXT, INSIDE:ssl' }, protocol: 'SSL', because: 'the map contains it' },
   { name: 'PLAINTEXT', settings: { [map]: 'PLAINTEXT:SSL' }, protocol: 'SSL', because: 'the map overrides the name' },
+  { name: 'PLAINTEXT', settings: { [map]: 'plaintext:SASL_SSL' }, protocol: 'SASL_SSL', because: 'the map may use lower case' },
+  { name: 'plaintext', settings: { [map]: 'PLAINTEXT:SASL_SSL' }, protocol: 'SASL_SSL', because: 'the name may use lower case' },
 ])('the listener $name with $settings uses $protocol: $because', ({ name, settings, protocol }) => {
   expect(listenerSecurityOf(name, new Map(Object.entries(settings as unknown as Record<string, string>)))).toEqual({ name, protocol });
 });

@@ -65,11 +65,11 @@ In a container, set ${variables.secure}=true or ${variables.insecure}=true.`;
 export function hasSecureListener({ listenerName = '', moreListeners = [], properties }: ListenerSettings): boolean {
   const map = new Map((properties?.get('listener.security.protocol.map') ?? '').split(',').map((entry) => splitEntry(entry)));
   return [listenerName, ...moreListeners.map(({ name }) => name)].some((name) =>
-    /^(SSL|SASL_PLAINTEXT|SASL_SSL)$/i.test(map.get(name) ?? name),
+    /^(SSL|SASL_PLAINTEXT|SASL_SSL)$/i.test(map.get(name.toUpperCase()) ?? name),
   );
 }
 
 function splitEntry(entry: string): [name: string, protocol: string] {
   const [name = '', protocol = ''] = entry.split(':');
-  return [name.trim(), protocol.trim()];
+  return [name.trim().toUpperCase(), protocol.trim()];
 }
