@@ -20,6 +20,13 @@ test('readListeners returns no advertised address if advertised.listeners is not
   expect(read({ listeners: 'PLAINTEXT://:9092' }).advertised).toBeUndefined();
 });
 
+test('security.inter.broker.protocol selects the inter-broker listener, even if an open listener comes first', () => {
+  const { name, port, more } = read({ listeners: 'PLAINTEXT://:9092,SASL_SSL://:9093', 'security.inter.broker.protocol': 'SASL_SSL' });
+
+  expect({ name, port }).toEqual({ name: 'SASL_SSL', port: 9093 });
+  expect(more.map((listener) => listener.name)).toEqual(['PLAINTEXT']);
+});
+
 test('the broker, client and controller listeners in the examples of the Apache Kafka container image are recognized', () => {
   const { name, port, advertised, more } = read({
     listeners: 'PLAINTEXT://:19092,CONTROLLER://:9093,PLAINTEXT_HOST://:9092',

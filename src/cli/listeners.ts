@@ -35,7 +35,7 @@ const defaultListenerName = 'PLAINTEXT';
 export function readListeners(flags: { port?: string; listen?: string[]; advertise?: string }, settings: Settings): Listeners {
   const listed = parseListeners('listeners', settings);
   const controllers = new Set(splitList(settings.get('controller.listener.names')));
-  const main = findMainListener(listed, controllers, settings.get('inter.broker.listener.name'));
+  const main = findMainListener(listed, controllers, settings);
   // Like in Kafka, a listener without a name is named after its protocol.
   const name = main?.name ?? settings.get('security.inter.broker.protocol') ?? defaultListenerName;
   const port = flags.port === undefined ? main?.port : parsePort('--port', flags.port, 0);
@@ -58,12 +58,15 @@ export function readListeners(flags: { port?: string; listen?: string[]; adverti
   };
 }
 
+/** Finds the inter-broker listener: the one that the settings name, as in Kafka, or else the first one that is not for controllers. */
 function findMainListener(
   listed: readonly ListenerEntry[],
   controllers: ReadonlySet<string>,
-  interBrokerName: string | undefined,
+  settings: Settings,
 ): ListenerEntry | undefined {
   if (listed.length === 0) return undefined;
+  const protocol = settings.get('security.inter.broker.protocol');
+  const interBrokerName = settings.get('inter.broker.listener.name') ?? listed.find(({ name }) => name.toUpperCase() === protocol)?.name;
   const main = listed.find(({ name }) => (interBrokerName === undefined ? !controllers.has(name) : name === interBrokerName));
   if (main !== undefined) return main;
   if (interBrokerName === undefined) return listed[0];
