@@ -48,12 +48,12 @@ export class DirectoryAssignments {
    * Reports the data directory of a replica if the metadata does not contain it, because the controller elects no leader whose data
    * directory is unknown. Does not report the directory of a replica that can be elected if the metadata contains a different directory. In
    * this case, the disk was replaced, and the new log lacks records, so the replica must not be elected.
-   * @param hasRecords whether the log has records. If so, a replica that was reported as lost has been repaired, and can lead again
+   * @param mayReturn whether a replica that was reported as lost can lead again: its log has records, or the topic accepts data loss
    */
-  reportDirectory(topicId: string, image: PartitionImage, hasRecords: boolean): void {
+  reportDirectory(topicId: string, image: PartitionImage, mayReturn: () => boolean): void {
     const { nodeId, directoryId } = this.#options;
     const knownDirectory = directoryOf(image, nodeId);
-    const isRepaired = knownDirectory === lostDirectory && hasRecords;
+    const isRepaired = knownDirectory === lostDirectory && mayReturn();
     if (knownDirectory === directoryId) this.stopReporting(topicId, image.partition);
     else if (knownDirectory === unassignedDirectory || isRepaired || !isElectable(image, nodeId))
       this.#report(topicId, image.partition, directoryId);

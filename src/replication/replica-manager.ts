@@ -284,7 +284,8 @@ export class ReplicaManager {
       return;
     }
     this.partitions.offline.delete(key);
-    this.#assignments.reportDirectory(topic.id, image, partition.log.logEndOffset > 0n);
+    const mayReturn = () => partition.log.logEndOffset > 0n || this.#options.allowsUncleanLeaders(topic.name, metadata);
+    this.#assignments.reportDirectory(topic.id, image, mayReturn);
     await this.#updateRole(partition);
   }
 

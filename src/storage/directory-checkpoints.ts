@@ -123,11 +123,11 @@ export class DirectoryCheckpoints {
   }
 
   /**
-   * Finds partitions that had flushed records, but whose directories are gone. The broker itself renames a directory before it removes it.
+   * Finds partitions that had flushed records, but whose directories are gone. The broker itself renames a directory to `-delete` first.
    * @param names the names of all files in the data directory at startup
    */
   findMissingPartitions(names: readonly string[]): string[] {
-    const present = new Set(names.map((name) => name.replace(/\.[^.]+-(delete|stray)$/, '')));
+    const present = new Set(names.map((name) => name.replace(/\.[^.]+-delete$/, '')));
     return [...this.recoveryPoints.file.entriesAtStartup]
       .flatMap(({ topic, partition, offset }) => (offset > 0n ? partitionDirectoryName(topic, partition) : []))
       .filter((name) => !present.has(name));

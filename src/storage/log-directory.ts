@@ -245,7 +245,7 @@ export class LogDirectory {
 
   /**
    * Broker epoch of the last run in this directory, even if that run has crashed; -1n if it is unknown. If the broker has registered with a
-   * higher epoch since then, the directory is an older copy. The epoch is 0n if partition directories have disappeared.
+   * higher epoch since then, the directory is an older copy. The epoch is 0n if partition directories or recovery points have disappeared.
    */
   get lastBrokerEpoch(): bigint {
     return this.#lastBrokerEpoch;
@@ -559,9 +559,18 @@ export class LogDirectory {
         { partitions: missing.length, first: missing[0] },
         'partition directories have disappeared: unless their topics were deleted, the records are copied from other replicas',
       );
-    this.#lastBrokerEpoch = missing.length > 0 ? outdatedBrokerEpoch : ((shutdown ?? crash)?.brokerEpoch ?? -1n);
-    this.#lastShutdown = shutdown && (missing.length > 0 ? { brokerEpoch: outdatedBrokerEpoch } : shutdown);
-    const trustsCheckpoints = (shutdown ?? crash) !== undefined && !this.#checkpoints.recoveryPoints.file.wasMissing;
+    const lastRun = shutdown ?? crash;
+    const { recoveryPoints } = this.#checkpoints;
+    // Without the recovery points, missing partitions cannot be detected.
+    const mayLackRecords = missing.length > 0 || (lastRun !== undefined && recoveryPoints.file.wasMissing);
+    this.#lastBrokerEpoch = mayLackRecords ? outdatedBrokerEpoch : (lastRun?.brokerEpoch ?? -1n);
+    this.#lastShutdown = shutdown && { brokerEpoch: this.#lastBrokerEpoch };
+    // This program saves the recovery point of the metadata log with each flush. A file without it was emptied, or written by Kafka.
+    const { isStrict = isMetadataTopic } = this.#options;
+    const lacksStrictLog = names
+      .flatMap((name) => parsePartitionDirectoryName(name) ?? [])
+      .some(({ topic, partition }) => isStrict(topic) && recoveryPoints.find(topic, partition) === undefined);
+    const trustsCheckpoints = lastRun !== undefined && !recoveryPoints.file.wasMissing && !lacksStrictLog;
     // If recovery is interrupted, the next start must not trust the checkpoints either.
     if (trustsCheckpoints) await writeRunMarker(disk, this.path, this.#lastBrokerEpoch);
     else removeRunMarker(disk, this.path);

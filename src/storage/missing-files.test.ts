@@ -87,10 +87,29 @@ describe.each(['kill', 'shutdown'] as const)('after a %s', (end) => {
     });
   });
 
+  test('a missing segment is not taken for an offset gap, and deletes nothing, even without checkpoint files', async () => {
+    for (const files of [[], ...subsets]) {
+      const { world } = await createStoppedLog([[0n], [1n], [2n], [3n]], end);
+
+      for (const file of [...files, segmentPath(1n)]) world.disk.remove(file);
+
+      expect((await openDirectory(world)).failedPartitions(), String(files)).toHaveLength(1);
+      expect(world.disk.readFile(segmentPath(2n))).toEqual(batchAt(2n));
+    }
+  });
+
+  test('a partition whose directory was emptied is corrupt, not new', async () => {
+    const { world } = await createStoppedLog([[0n]], end);
+
+    for (const name of world.disk.list('/data/orders-0')) world.disk.remove(`/data/orders-0/${name}`);
+
+    expect((await openDirectory(world)).failedPartitions()).toHaveLength(1);
+  });
+
   test('a missing partition directory marks the data directory as outdated, until the broker has registered', async () => {
     const { world } = await createStoppedLog([[0n, 1n]], end);
 
-    world.disk.removeDirectory('/data/orders-0');
+    world.disk.rename('/data/orders-0', '/data/orders-0.0a1b-stray');
 
     expect((await openDirectory(world)).lastBrokerEpoch).toBe(0n);
     world.disk = world.disk.restart();
@@ -108,6 +127,17 @@ test('a broker that stops before it has registered keeps the broker epoch of its
   await (await openDirectory(world)).close();
 
   expect((await openDirectory(world)).lastCleanShutdown).toEqual({ brokerEpoch: 7n });
+});
+
+test('a log keeps its records after a kill if the checkpoint files were emptied and its leader epochs deleted', async () => {
+  const { world, records } = await createStoppedLog([[0n], [1n]], 'shutdown', (log) => log.incrementLogStartOffset(1n));
+  await (await openDirectory(world)).createPartition('__cluster_metadata', 0, 'AAAAAAAAAAAAAAAAAAAAAQ');
+  world.disk = world.disk.restart();
+
+  for (const file of checkpointFiles) await writeCheckpoint(world, file);
+  world.disk.remove('/data/orders-0/leader-epoch-checkpoint');
+
+  expect(await recordsAfterStart(world)).toEqual(records);
 });
 
 test('a deleted partition does not mark the data directory as outdated', async () => {
@@ -157,7 +187,6 @@ describe('a replica that Apache Kafka has copied, and whose checkpoints say noth
     for (const name of disk.list('/data/orders-0')) if (name !== 'partition.metadata') disk.remove(`/data/orders-0/${name}`);
     for (const offsets of segments) {
       await disk.replace(segmentPath(offsets[0]!), Buffer.concat(offsets.map(batchAt)));
-      await disk.replace(segmentPath(offsets[0]!).replace('.log', '.index'), Buffer.alloc(0));
     }
     for (const file of checkpointFiles) await writeCheckpoint(world, file);
     await writeCheckpoint(world, checkpointFiles[0]!, `orders 0 ${crashed ? 0n : segments.flat().at(-1)! + 1n}`);

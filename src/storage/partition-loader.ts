@@ -77,19 +77,18 @@ export class PartitionLoader {
     const topicId = readPartitionMetadata(disk, path);
     const names = disk.list(path);
     const hasRecords = () => names.some((file) => file.endsWith('.log') && disk.stat(`${path}/${file}`)!.size > 0);
-    if (topicId === undefined && !hasRecords()) {
+    const recoveryPoint = checkpoints.recoveryPoints.find(topic, partition);
+    if (topicId === undefined && !recoveryPoint && !hasRecords()) {
       logger.info({ directory: path }, 'removing a partition directory whose creation was interrupted');
       disk.removeDirectory(path);
       return undefined;
     }
-    const recoveryPoint = checkpoints.recoveryPoints.find(topic, partition);
     if (topicId === undefined && !clean && !recoveryPoint) return 'never flushed';
     try {
       const mayBeUnflushed =
         trustsCheckpoints && !clean && !recoveryPoint && checkpoints.logStartOffsets.find(topic, partition) === undefined;
       if (mayBeUnflushed && hasLostFirstSegment(disk, path, names)) return 'never flushed';
-      if (topicId === undefined)
-        throw new CorruptLogError(path, `${path} has records but no valid partition.metadata, so its topic id is unknown`);
+      if (topicId === undefined) throw new CorruptLogError(path, `${path} has no valid partition.metadata, so its topic id is unknown`);
       return await this.#recover(path, names, topic, partition, topicId);
     } catch (error) {
       if (error instanceof FailedWriteError) throw host.handleDiskError(error, path);
@@ -144,7 +143,7 @@ export class PartitionLoader {
     const logStartOffset = checkpoints.logStartOffsets.find(topic, partition);
     const cleanedOffset = checkpoints.cleanedOffsets.find(topic, partition);
     const purgedTombstonesBefore = checkpoints.purgedTombstones.find(topic, partition) ?? 0n;
-    const gaps = cleanedOffset !== undefined || isCompacted(config) || checkpoints.cleanedOffsets.file.wasMissing;
+    const gaps = cleanedOffset !== undefined || isCompacted(config);
     const mayRewrite = (bytes: number) => this.#mayRewrite(bytes);
     const options = { disk, clock, logger, directory, names, config, logStartOffset, recoveryPoint, clean, hadFailure, mayRewrite, gaps };
     const recovered = await recoverLog({ ...options, trustsCheckpoints, isRecoveryPointLost: checkpoints.recoveryPoints.file.wasMissing });

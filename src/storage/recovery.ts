@@ -102,9 +102,13 @@ export async function recoverLog(options: RecoveryOptions): Promise<RecoveredLog
 export function hasLostFirstSegment(disk: Disk, directory: string, names: readonly string[]): boolean {
   const bases = names.flatMap((name) => offsetOfFileName(name, '.log') ?? []);
   if (bases.length === 0 || bases.includes(0n) || names.some(belongsToDeletedSegment)) return false;
-  // The first leader epoch starts at the log start offset.
-  const startOffset = readEpochCheckpoint(disk, `${directory}/${epochCheckpointFile}`)?.[0]?.startOffset ?? 0n;
+  const startOffset = firstEpochStartOffset(disk, directory) ?? 0n;
   return bases.every((base) => base > startOffset);
+}
+
+/** The log start offset according to the leader epoch checkpoint; undefined if the checkpoint has no entries. */
+function firstEpochStartOffset(disk: Disk, directory: string): bigint | undefined {
+  return readEpochCheckpoint(disk, `${directory}/${epochCheckpointFile}`)?.[0]?.startOffset;
 }
 
 class Recovery {
@@ -141,6 +145,7 @@ class Recovery {
     const { config, disk, clock } = this.#options;
     const { logStartOffset, bases } = this.#findLogStart();
     this.#detectInterruptedTruncation();
+    this.#warnIfFirstSegmentsAreMissing(logStartOffset);
     this.#readEpochs(bases.length === 0 ? undefined : logStartOffset);
     this.#snapshots = this.#findSnapshots(bases[0] ?? logStartOffset);
     const snapshots = this.#snapshots;
@@ -215,8 +220,8 @@ class Recovery {
       if (expected! < segment.baseOffset && !this.#acceptGapBetween(segments[index - 1]!, expected!, segment)) {
         // Offsets between two segments may be missing only after a crash.
         // Either the end of the first segment was never fsynced, or a truncation has removed the segments in between.
-        const isTruncated = this.#truncatedOffsets().some((offset) => offset >= expected! && offset < segment.baseOffset);
-        if (this.#options.clean || (expected! < this.#recoveryPoint && !isTruncated)) {
+        const mayBeFlushed = expected! < this.#recoveryPoint || !this.#options.trustsCheckpoints;
+        if (this.#options.clean || (mayBeFlushed && !this.#hasTruncatedBetween(expected!, segment.baseOffset))) {
           this.#fail(
             segment.path('.log'),
             segment.baseOffset,
@@ -250,10 +255,10 @@ class Recovery {
   #acceptGapBetween(previous: Segment, gapStart: bigint, segment: Segment): boolean {
     const { clean, gaps, trustsCheckpoints } = this.#options;
     const marker = `${gapStart}-${segment.baseOffset}${gapSuffix}`;
-    const has = (suffix: DerivedSuffix) => this.#names.has(segmentFileName(previous.baseOffset, suffix));
-    const wasFlushed = clean || segment.baseOffset <= this.#recoveryPoint;
-    // Kafka creates an index for every segment, and no checksum. This program writes both when it flushes a closed segment.
-    const isPlausible = wasFlushed ? gaps || (has('.index') && !has('.checksum')) : !trustsCheckpoints && has('.index');
+    const mayBeLostInCrash = trustsCheckpoints && !clean && segment.baseOffset > this.#recoveryPoint;
+    // Only this program writes checksums of indexes.
+    const mayBeFromKafka = gaps || !this.#names.has(segmentFileName(previous.baseOffset, '.checksum'));
+    const isPlausible = mayBeFromKafka && !mayBeLostInCrash && !this.#hasTruncatedBetween(gapStart, segment.baseOffset);
     if (!isPlausible && !this.#names.has(marker)) return false;
     this.#hasGaps = true;
     this.#gapMarkers.add(marker);
@@ -428,9 +433,25 @@ class Recovery {
     return { logStartOffset, bases: this.#deleteSegmentsBelow(logStartOffset, bases) };
   }
 
+  /** As in Kafka, an operator may delete the oldest segments by hand. If this replica leads, the followers delete these records too. */
+  #warnIfFirstSegmentsAreMissing(logStartOffset: bigint): void {
+    const { logStartOffset: saved, trustsCheckpoints, logger } = this.#options;
+    if (!trustsCheckpoints || logStartOffset <= (saved ?? 0n)) return;
+    const expected = saved ?? firstEpochStartOffset(this.#disk, this.#directory) ?? logStartOffset;
+    if (expected >= logStartOffset) return;
+    logger.warn(
+      { directory: this.#directory, from: String(expected), to: String(logStartOffset) },
+      'the first segments of a log are missing: raising its log start offset',
+    );
+  }
+
   /** Returns the base offsets of segments that a truncation has renamed to `.truncated`, in ascending order. */
   #truncatedOffsets(): bigint[] {
     return this.#offsetsOf(`.log${truncatedSuffix}`);
+  }
+
+  #hasTruncatedBetween(from: bigint, to: bigint): boolean {
+    return this.#truncatedOffsets().some((offset) => offset >= from && offset < to);
   }
 
   #detectInterruptedTruncation(): void {
@@ -471,9 +492,10 @@ class Recovery {
     try {
       const size = segment.size;
       const nextValid = findValidBatchAfter(file, position + 1, size, nextOffset);
-      if (nextValid === undefined && (isShort || !later.some((one) => one.size > 0))) return;
+      const { isRecoveryPointLost } = this.#options;
+      if (nextValid === undefined && ((isShort && !isRecoveryPointLost) || !later.some((one) => one.size > 0))) return;
       // Lost sectors explain the invalid bytes only if the batches after them are known to be unflushed.
-      if (this.#options.isRecoveryPointLost || !hasZeroedSectors(file.readNow(position, (nextValid ?? size) - position), position)) {
+      if (isRecoveryPointLost || !hasZeroedSectors(file.readNow(position, (nextValid ?? size) - position), position)) {
         this.#fail(segment.path('.log'), nextOffset, `${at}, followed by valid batches`);
       }
     } finally {

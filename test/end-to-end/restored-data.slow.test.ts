@@ -1,4 +1,5 @@
 import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { expect, test } from 'vitest';
 import { runMain } from '#cli/testing.ts';
 import { BrokerProcesses } from '../support/broker-processes.ts';
@@ -59,9 +60,13 @@ test.each([
   expect(await readValues(brokers, 1)).toEqual(['old', 'new', 'after']);
 });
 
-test.each(['current', 'older'])('the only replica of a partition returns when its corrupt log is restored from a %s copy', {
+test.each([
+  { repair: 'restored', values: ['paid', 'sent'] },
+  { repair: 'restored from an older copy', values: ['paid'] },
+  { repair: 'removed, and the topic accepts data loss', values: [] },
+])('the only replica returns if its corrupt log is $repair', {
   timeout: 120_000,
-}, async (age) => {
+}, async ({ values }) => {
   await using brokers = await BrokerProcesses.start(1);
   await ask(brokers, 1, 'POST', '/v1/topics', { name: 'orders', partitions: 1 });
   await ask(brokers, 1, 'POST', '/v1/topics/orders/records', [{ value: 'paid' }]);
@@ -74,14 +79,16 @@ test.each(['current', 'older'])('the only replica of a partition returns when it
   await brokers.waitUntilReady();
   const describe = () => ask<{ partitions: { leader: number | null }[] }>(brokers, 1, 'GET', '/v1/topics/orders/partitions');
   await eventually(describe, ({ partitions }) => partitions[0]!.leader === null, 30_000);
+  if (values.length === 0) await ask(brokers, 1, 'PATCH', '/v1/topics/orders/settings', { 'unclean.leader.election.enable': 'true' });
   await brokers.kill(1, 'SIGTERM');
 
-  writeFileSync(file, age === 'current' ? intact : intact.subarray(0, intact.length / 2));
-  if (age === 'older') rmSync(`${brokers.dataDirectoryOf(1)}/recovery-point-offset-checkpoint`);
+  if (values.length === 0) rmSync(dirname(file), { recursive: true });
+  else writeFileSync(file, intact.subarray(0, (intact.length * values.length) / 2));
+  if (values.length === 1) rmSync(`${brokers.dataDirectoryOf(1)}/recovery-point-offset-checkpoint`);
   brokers.startBroker(1);
   await brokers.waitUntilReady();
 
-  expect(await readValues(brokers, 1)).toEqual(age === 'current' ? ['paid', 'sent'] : ['paid']);
+  expect(await readValues(brokers, 1)).toEqual(values);
 });
 
 test('adopt keeps a log that starts above offset 0 without checkpoints, and shows what it repairs', { timeout: 120_000 }, async () => {
