@@ -42,6 +42,7 @@ const allowed: Record<string, readonly string[]> = {
   'only brokers send the request': [
     'AlterPartition',
     'AssignReplicasToDirs',
+    'AwaitTopics',
     'BeginQuorumEpoch',
     'BrokerHeartbeat',
     'BrokerRegistration',
