@@ -64,10 +64,7 @@ export class EffectiveConfigs {
     this.#properties = options.properties ?? new Map();
   }
 
-  /**
-   * The value of a broker config on this broker; null if the config has no value. An unknown config has no default.
-  
-   */
+  /** The value of a broker config on this broker; null if the config has no value. An unknown config has no default. */
   broker(image: MetadataImage, name: string): string | null {
     return this.brokerConfigFallbacks(image, name, String(this.nodeId))[0]?.value ?? null;
   }

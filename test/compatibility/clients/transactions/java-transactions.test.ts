@@ -160,8 +160,8 @@ describe.runIf(thirdParty.kafkaTools !== undefined)("transactions with Apache Ka
     }
 
     const all = dumped.join('\n');
-    // These are the codes of Empty, Ongoing, PrepareCommit and CompleteCommit.
-    for (const status of [0, 1, 2, 4]) expect(all.includes(`"transactionStatus":${status}`), `status ${status}`).toBe(true);
+    for (const status of ['Empty', 'Ongoing', 'PrepareCommit', 'CompleteCommit'])
+      expect(all.includes(`"transactionStatus":"${status}"`), `status ${status}`).toBe(true);
     expect(all.includes('key: {"type":"0","data":{"transactionalId":"perf"}}')).toBe(true);
     expect(/[Ee]xception|[Cc]ould not|[Cc]orrupt/.test(all)).toBe(false);
   });
