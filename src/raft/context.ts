@@ -109,6 +109,8 @@ export class RaftContext {
   #nextRequestId = 1;
   /** Number of elections that this node has lost in a row. */
   #lostElections = 0;
+  /** Whether this node has restarted with a log, and has neither seen a commit nor been a candidate since then. */
+  #hasJustRestarted: boolean;
   readonly #outstanding = new Map<number, OutstandingRequest>();
 
   constructor(options: {
@@ -133,6 +135,7 @@ export class RaftContext {
     this.initialVotersCommitted = options.initialVotersCommitted;
     this.repairTarget = options.repairTarget;
     this.#election = options.election;
+    this.#hasJustRestarted = options.log.endOffset > 0n;
     this.highWatermark = options.log.latestSnapshot?.endOffset ?? options.log.startOffset;
   }
 
@@ -162,6 +165,18 @@ export class RaftContext {
     this.formation.persistPeers();
     this.#election = election;
     this.emit({ type: 'persistElection', election });
+  }
+
+  /**
+   * Chooses the epoch for a new candidacy. The first one after a restart skips a random number of epochs. A voter that was restored from a
+   * backup has forgotten its votes, and could otherwise elect a second leader for an epoch that this node has missed. Logs would then have
+   * different records with the same offset and epoch, and no follower could detect that they have diverged (R5).
+   */
+  nextEpoch(): number {
+    const { skippedEpochs } = this.config;
+    const skips = this.#hasJustRestarted && skippedEpochs > 0 && this.voters.latest.length > 1;
+    this.#hasJustRestarted = false;
+    return this.#election.epoch + 1 + (skips ? skippedEpochs + this.random.below(skippedEpochs) : 0);
   }
 
   /** Number of voters needed to elect a leader or commit a record. See docs/internals/raft.md, "Forming a cluster". */
@@ -301,6 +316,7 @@ export class RaftContext {
     if (offset <= this.highWatermark) return false;
     assert(offset <= this.log.endOffset, `high watermark ${offset} is beyond the log end offset ${this.log.endOffset} (R9)`);
     this.highWatermark = offset;
+    this.#hasJustRestarted = false;
     this.formation.highWatermarkAdvanced();
     this.emit({ type: 'highWatermark', offset });
     return true;

@@ -151,6 +151,15 @@ test('a voter without a leader starts a new epoch only after a majority has gran
   expect(sent(won, 'vote')[0]?.request).toMatchObject({ epoch: 2, preVote: false });
 });
 
+test('the first leader after a restart avoids the next epochs, which a restored voter may have forgotten (R5)', () => {
+  const node = new TestNode({ skippedEpochs: 500 });
+
+  node.lead(2);
+
+  expect(node.core.stateName).toBe('leader');
+  expect(node.core.epoch).toBeGreaterThan(500);
+});
+
 test('a follower denies pre-votes while its fetches from the leader succeed (KIP-996)', () => {
   const { fetchId, node } = follower();
   const preVote = vote(3, 2, { preVote: true });

@@ -301,7 +301,7 @@ export class RaftNode {
   #becomeCandidate(): void {
     const context = this.#context;
     const self = { id: context.self.id, directoryId: context.self.directoryId };
-    context.persistElection({ epoch: this.epoch + 1, leaderId: -1, votedFor: self });
+    context.persistElection({ epoch: context.nextEpoch(), leaderId: -1, votedFor: self });
     const candidate = new Candidate(context);
     this.#transitionTo(candidate);
     candidate.start();

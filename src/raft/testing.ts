@@ -45,6 +45,8 @@ function storedVoter(id: number): Voter {
 }
 
 export interface NodeOptions {
+  /** Default: 0, so that tests can name the next epoch. */
+  readonly skippedEpochs?: number;
   readonly id?: number;
   readonly peers?: readonly number[];
   readonly batches?: readonly (BatchInfo & { content: string })[];
@@ -86,7 +88,7 @@ export class TestNode {
       formation,
       voters,
       log: this.log,
-      config: defaultRaftConfig,
+      config: { ...defaultRaftConfig, skippedEpochs: options.skippedEpochs ?? 0 },
       random: new SeededRandom(1),
       now: 0,
       repairTarget,

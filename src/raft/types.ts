@@ -313,9 +313,12 @@ export interface RaftConfig {
    * down when the cluster was formed. Operators can add more voters.
    */
   readonly maxVoters: number;
+  /** The first candidacy after a restart skips between this many epochs and twice as many; see RaftContext.nextEpoch. */
+  readonly skippedEpochs: number;
 }
 
 export const defaultRaftConfig: RaftConfig = {
+  skippedEpochs: 500,
   electionTimeoutMs: 1000,
   electionBackoffMaxMs: 1000,
   fetchTimeoutMs: 2000,

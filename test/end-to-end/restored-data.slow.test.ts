@@ -52,8 +52,6 @@ test.each([
   for (const id of [1, 3]) brokers.startBroker(id);
   await brokers.waitUntilReady([1, 3]);
   brokers.startBroker(2);
-  // Brokers 1 and 3 may have formed a majority without the last metadata records. Broker 2 then stops once, because it has applied them.
-  await brokers.waitUntilReady([2]).catch(() => brokers.startBroker(2));
 
   await waitForIsr(brokers);
   await ask(brokers, 1, 'POST', '/v1/topics/orders/records', [{ value: 'after' }]);
