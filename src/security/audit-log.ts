@@ -55,6 +55,25 @@ export class AuditLog {
     this.#write('warn', fields, `login from ${host} failed: ${fields.reason}`);
   }
 
+  /**
+   * Logs that a new broker has used a join token.
+   * @param tokenId the public part of the token, never its secret
+   */
+  join({ brokerId, host, tokenId }: { brokerId: number; host: string | undefined; tokenId: string }): void {
+    this.#write('info', { event: 'join', brokerId, host, tokenId }, `broker ${brokerId} joined with token ${tokenId}`);
+  }
+
+  /** Logs a rejected attempt to join. It shares its limit with the failed logins from the same network. */
+  failedJoin({ host, reason }: { host: string; reason: string }): void {
+    const omitted = this.#failedLoginLines.take(networkOf(host), this.#clock.monotonic());
+    if (omitted === undefined) return;
+    this.#write(
+      'warn',
+      { event: 'failed-join', host, reason: shorten(reason), ...omitted },
+      `join from ${host} failed: ${shorten(reason)}`,
+    );
+  }
+
   denial({ principal, host, operation, resourceType, resourceName: fullName, rule }: Denial): void {
     const client = { principal, host };
     const resourceName = shorten(fullName);
