@@ -70,7 +70,7 @@ export class RemoteCluster implements Cluster {
       } catch (error) {
         if (!(error instanceof NetworkError) || (to === 'controller' && error.code !== 'ECONNREFUSED')) throw error;
         securityError ??= securityErrorOf(error);
-        // Another broker would reject the same login. Too many failed logins block the user.
+        // Another broker would reject the same login. Failed logins delay the other logins of the user.
         if (securityError?.cause instanceof KafkaError) throw error;
         this.#unresponsive.add(formatAddress(address));
         failures.push(unreachableMessage(address, error));

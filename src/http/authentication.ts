@@ -4,6 +4,7 @@ import { KafkaError } from '#protocol';
 import type { ClientLogins } from '#security';
 import { anonymous, type ClientConnection, connectionOf, type Principal, usesSasl } from '#transport';
 import { HttpProblem, httpProblemOfErrorCode } from './problem.ts';
+import { hasTicket } from './tickets/accept-tickets.ts';
 
 declare module 'fastify' {
   interface FastifyRequest {
@@ -48,7 +49,7 @@ export function authenticateRequests(application: FastifyInstance, logins: HttpL
       done();
     };
     try {
-      const principal = findPrincipal(request.headers, connection, logins);
+      const principal = findPrincipal(request.headers, connection, logins, hasTicket(request));
       if (principal instanceof Promise) principal.then(identify, (error: unknown) => done(toProblem(error, request.headers)));
       else identify(principal);
     } catch (error) {
@@ -71,18 +72,19 @@ export async function isLoginValid({ headers, socket }: FastifyRequest, logins: 
   const connection = connectionOf(socket);
   if (connection === undefined || headers.authorization === undefined) return true;
   try {
-    await findPrincipal(headers, connection, logins);
+    await findPrincipal(headers, connection, logins, true);
     return true;
   } catch (error) {
     return !(error instanceof KafkaError && error.errorName === 'SASL_AUTHENTICATION_FAILED');
   }
 }
 
-/** @throws HttpProblem 400, 401 */
+/** @param isRenewal whether this login was accepted before, so that it need not wait behind guesses @throws HttpProblem 400, 401 */
 function findPrincipal(
   headers: IncomingHttpHeaders,
   connection: ClientConnection,
   logins: HttpLogins | undefined,
+  isRenewal: boolean,
 ): Principal | Promise<Principal> {
   const { authorization } = headers;
   const { listener, certificateUser, principal, restricted } = connection;
@@ -103,7 +105,7 @@ function findPrincipal(
       'The Authorization header is invalid. Use Basic with a user and a password, or Bearer with an access token.',
       headers,
     );
-  return logins!.verifyPassword(user, password, connection);
+  return logins!.verifyPassword(user, password, connection, isRenewal);
 }
 
 function toProblem(error: unknown, headers: IncomingHttpHeaders): Error {

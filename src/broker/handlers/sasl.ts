@@ -22,9 +22,12 @@ export const saslHandlers = [
       versions: '0-2',
       access: 'anyone',
       beforeFormed: true,
-      // This broker has not read the users from the metadata log yet. Close the connection, so that the client tries another broker.
+      // The password was not checked: this broker has not read the users yet, or too many logins wait. Java clients treat every error code
+      // as fatal, but they connect again after a closed connection.
       failed: (_request, { errorName, message }) =>
-        errorName === 'BROKER_NOT_AVAILABLE' ? 'close' : { errorCode: errorName, errorMessage: message, authBytes: Buffer.alloc(0) },
+        errorName === 'BROKER_NOT_AVAILABLE' || errorName === 'THROTTLING_QUOTA_EXCEEDED'
+          ? 'close'
+          : { errorCode: errorName, errorMessage: message, authBytes: Buffer.alloc(0) },
     },
     async ({ authBytes }, { clientLogins, caller: { connection } }) => {
       const response = await clientLogins.authenticate(authBytes, connection!);

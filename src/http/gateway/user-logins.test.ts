@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import { NodeClock, SecurityError, SystemRandom } from '#platform';
 import { type Api, KafkaError, withDefaults } from '#protocol';
-import type { BrokerClient } from '#transport';
+import type { BrokerClient, ClientConnection } from '#transport';
 import { UserLogins } from './user-logins.ts';
 
 let isPasswordValid: (attempt: number) => boolean;
@@ -9,6 +9,8 @@ let attempts: number;
 let closed: number[];
 let elapsedMs: number;
 let logins: UserLogins;
+
+const connect = () => ({ remote: { host: '10.0.0.1', port: 50_000 } }) as ClientConnection;
 
 beforeEach(() => {
   isPasswordValid = () => true;
@@ -41,24 +43,25 @@ beforeEach(() => {
 });
 
 test('thousands of wrong passwords do not disconnect a user', async () => {
-  await logins.verifyPassword('alice', 'secret');
+  await logins.verifyPassword('alice', 'secret', connect());
   isPasswordValid = () => false;
 
-  for (let index = 0; index < 1_500; index++) await expect(logins.verifyPassword('mallory', String(index))).rejects.toThrow('rejected');
+  for (let index = 0; index < 1_500; index++)
+    await expect(logins.verifyPassword(`user ${index}`, 'guess', connect())).rejects.toThrow('rejected');
 
   expect(closed).not.toContain(1);
 });
 
 test('a login that is rejected by two checks at the same time ends only once', async () => {
-  const principal = await logins.verifyPassword('alice', 'secret');
+  const principal = await logins.verifyPassword('alice', 'secret', connect());
   const router = logins.routerOf({ principal, clientId: 'http' });
   isPasswordValid = () => false;
   elapsedMs = 600_000;
 
-  await logins.verifyPassword('alice', 'secret');
+  await logins.verifyPassword('alice', 'secret', connect());
   await expect(router.refresh!([])).rejects.toThrow('rejected');
   await new Promise((resolve) => setTimeout(resolve, 20));
 
   expect(closed).toContain(1);
-  await expect(logins.verifyPassword('alice', 'secret')).rejects.toThrow('rejected');
+  await expect(logins.verifyPassword('alice', 'secret', connect())).rejects.toThrow('rejected');
 });

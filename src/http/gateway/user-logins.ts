@@ -4,8 +4,8 @@ import { RemoteCluster } from '#client';
 import { type Address, type Clock, NetworkError, type Random, securityErrorOf, type Timer } from '#platform';
 import { KafkaError } from '#protocol';
 import { metadata } from '#protocol/apis/metadata.ts';
-import { type ClientLogins, oauthClient, plainClient, scramClient } from '#security';
-import { type BrokerClient, isAnonymous, type Principal, type SaslClient } from '#transport';
+import { type ClientLogins, LoginLimiter, LoginSlots, networkOf, oauthClient, plainClient, scramClient } from '#security';
+import { type BrokerClient, type ClientConnection, isAnonymous, type Principal, type SaslClient } from '#transport';
 import type { ClusterProbe } from './cluster-probe.ts';
 import { findRejectedLogin, RemoteRouter } from './remote-router.ts';
 
@@ -13,8 +13,15 @@ import { findRejectedLogin, RemoteRouter } from './remote-router.ts';
 const maxLogins = 1_000;
 const maxIdleMs = 300_000;
 const sweepIntervalMs = 30_000;
-/** Time for which a rejected login is not sent to the cluster again. Too many failed attempts could block the user. */
+/** Time for which a rejected login is not sent to the cluster again. Failed logins delay the other logins of the user. */
 const rejectedLoginMs = 1_000;
+/** Maximum number of new logins that the cluster verifies at the same time. */
+const maxPendingLogins = 32;
+/**
+ * The same for one user name. A broker sees all clients of a gateway at one address, and has one queue for their logins as this user. This
+ * limit keeps that queue short. Logins wait in the gateway instead, which knows their addresses and lets them take turns.
+ */
+const maxPendingLoginsOfUser = 2;
 /** The cluster verifies a login again after this time, because the user may have been removed. */
 const verificationIntervalMs = 300_000;
 
@@ -65,17 +72,27 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
   /** Logins by the hash of their credentials, the least recently used first. */
   readonly #logins = new Map<string, Login>();
   readonly #byPrincipal = new WeakMap<Principal, Login>();
+  readonly #limiter: LoginLimiter;
+  readonly #slots: LoginSlots;
   readonly #timer: Timer;
   #mechanism: PasswordMechanism | undefined;
 
   constructor(options: UserLoginsOptions) {
     this.#options = options;
     this.#mechanism = options.mechanism;
+    this.#limiter = new LoginLimiter(options.clock);
+    this.#slots = new LoginSlots({ clock: options.clock, slots: maxPendingLogins, slotsPerUser: maxPendingLoginsOfUser });
     this.#timer = options.clock.every(sweepIntervalMs, () => this.#closeIdleLogins());
   }
 
-  verifyPassword(user: string, password: string): Promise<Principal> {
-    return this.#verify(`Basic ${user}:${password}`, user, async () => {
+  async verifyPassword(user: string, password: string, connection: ClientConnection, isRenewal = false): Promise<Principal> {
+    const source = networkOf(connection.remote.host);
+    const attempt = { user, password, source, connection, isRenewal };
+    return (await this.#limiter.run(attempt, () => this.#verifyPassword(user, password, source)))!;
+  }
+
+  #verifyPassword(user: string, password: string, source: string): Promise<Principal> {
+    return this.#verifyInTurn(`Basic ${user}:${password}`, { user, source }, async () => {
       let unsupported: unknown;
       for (const mechanism of this.#mechanism === undefined ? passwordMechanisms : [this.#mechanism]) {
         try {
@@ -94,8 +111,9 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
     });
   }
 
-  verifyToken(token: string): Promise<Principal> {
-    return this.#verify(`Bearer ${token}`, userOfToken(token), () => this.#open(oauthClient(async () => token)));
+  verifyToken(token: string, { remote }: ClientConnection): Promise<Principal> {
+    const client = { user: userOfToken(token), source: networkOf(remote.host) };
+    return this.#verifyInTurn(`Bearer ${token}`, client, () => this.#open(oauthClient(async () => token)));
   }
 
   /** Finds the router that sends requests with the login of a client. */
@@ -109,6 +127,12 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
   close(): void {
     this.#timer.cancel();
     for (const key of [...this.#logins.keys()]) this.#close(key);
+  }
+
+  /** Verifies a login. Waits for a slot if the cluster has not accepted it yet. @throws TooManyLoginsError */
+  #verifyInTurn(credentials: string, client: { user: string; source: string }, open: () => Promise<Session>): Promise<Principal> {
+    const verify = () => this.#verify(credentials, client.user, open);
+    return this.#logins.get(hash('sha256', credentials))?.opened === undefined ? this.#slots.run(client, verify) : verify();
   }
 
   /** @throws KafkaError SASL_AUTHENTICATION_FAILED; BROKER_NOT_AVAILABLE if no broker responds */

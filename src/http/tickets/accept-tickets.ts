@@ -8,6 +8,13 @@ const ticketRoutes: ReadonlySet<string | undefined> = new Set(['/v1/topics/:topi
 /** The URL contains a ticket, so neither other servers nor caches may see it. */
 const ticketHeaders = { 'referrer-policy': 'no-referrer', 'cache-control': 'no-store' };
 
+const requestsWithTicket = new WeakSet<object>();
+
+/** Whether the login of a request comes from a ticket. It was valid when the ticket was issued, so it is not a guess. */
+export function hasTicket(request: object): boolean {
+  return requestsWithTicket.has(request);
+}
+
 /**
  * Accepts `?ticket=` in requests that read records. The request continues with the login in the ticket, so it is authenticated and
  * authorized as if it had an Authorization header.
@@ -42,6 +49,7 @@ async function useTicket(ticket: string, request: FastifyRequest, tickets: Ticke
   // A browser may also send a login that its user once entered. The ticket decides.
   if (authorization === undefined) delete request.headers.authorization;
   else request.headers.authorization = authorization;
+  requestsWithTicket.add(request);
 }
 
 function requestedTopics({ params, query }: FastifyRequest): string[] {

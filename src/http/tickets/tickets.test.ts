@@ -1,4 +1,6 @@
+import { createHash } from 'node:crypto';
 import fastify from 'fastify';
+import { EncryptJWT } from 'jose';
 import { beforeEach, expect, test } from 'vitest';
 import { acceptTickets } from './accept-tickets.ts';
 import { type Ticket, Tickets } from './tickets.ts';
@@ -106,6 +108,18 @@ test.each([
   const ticket = await broker().issue(fields as unknown as Ticket, now + minuteMs);
 
   expect(await get(`/v1/topics/orders/records?ticket=${ticket}`)).toMatchObject({ status: 401 });
+});
+
+test('a ticket with the public key cannot contain a login', async () => {
+  const publicKey = createHash('sha256').update('kafka-lite-cluster http tickets: no login').digest();
+  const forge = (fields: object) =>
+    new EncryptJWT({ topics: ['orders'], ...fields })
+      .setProtectedHeader({ alg: 'dir', enc: 'A256GCM', kid: 'open' })
+      .setExpirationTime(Math.floor((now + minuteMs) / 1000))
+      .encrypt(publicKey);
+
+  await expect(broker().open(await forge({}))).resolves.toBeDefined();
+  await expect(broker().open(await forge({ authorization: `Basic ${btoa('alice:guess')}` }))).rejects.toMatchObject({ status: 401 });
 });
 
 test('a ticket that is too long for a URL is refused', async () => {

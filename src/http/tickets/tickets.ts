@@ -56,7 +56,7 @@ export class Tickets {
   async open(text: string): Promise<Ticket> {
     const { jwtDecrypt } = await import('jose');
     try {
-      const { payload } = await jwtDecrypt(text, ({ kid }) => (kid === openKeyId ? this.#openKey : this.#key()), {
+      const { payload, protectedHeader } = await jwtDecrypt(text, ({ kid }) => (kid === openKeyId ? this.#openKey : this.#key()), {
         currentDate: new Date(this.#clock.now()),
         requiredClaims: ['exp', 'topics'],
         keyManagementAlgorithms: ['dir'],
@@ -66,6 +66,8 @@ export class Tickets {
       // Anyone can create tickets with the public key, with any content.
       if (!isListOfStrings(topics) || (authorization !== undefined && typeof authorization !== 'string'))
         throw new TypeError('the ticket has other fields');
+      // The password in a ticket is not subject to the limit for guesses, so it needs the secret key.
+      if (authorization !== undefined && protectedHeader.kid === openKeyId) throw new TypeError('the ticket is forged');
       return { topics, authorization };
     } catch (error) {
       throw ticketError(

@@ -7,7 +7,7 @@ import { anonymous, type ClientConnection } from '#transport';
 import { FakeClock, settlePromises } from '#transport/testing.ts';
 import { ClientLogins, type ClientLoginsOptions } from './client-logins.ts';
 import { PlainServer } from './plain-server.ts';
-import type { StartGuess } from './sasl-server.ts';
+import type { LoginLimits } from './sasl-server.ts';
 import type { SaslSettings } from './sasl-settings.ts';
 
 let clock: FakeClock;
@@ -32,10 +32,8 @@ const settings: SaslSettings = {
 };
 
 /** All users have the password "secret". */
-async function verifyPassword(user: string, password: string, startGuess: StartGuess) {
-  const guess = startGuess();
+async function verifyPassword(user: string, password: string) {
   if (checksWait) await new Promise<void>((resolve) => pendingChecks.push(resolve));
-  guess.end();
   return password === 'secret' ? { principal: { type: 'User', name: user } } : undefined;
 }
 
@@ -48,11 +46,7 @@ const noBrokers: ClientLoginsOptions['brokers'] = {
 function createLogins(changed: Partial<SaslSettings> = {}, brokers = noBrokers): ClientLogins {
   const listener = {
     settings: { ...settings, ...changed },
-    // With SCRAM, the broker does not know in advance whether a client guesses.
-    createServer: (mechanism: string, checkUser: (user: string) => void, startGuess: StartGuess) => {
-      const start = mechanism === 'PLAIN' ? startGuess : () => ({ check: () => {}, end: () => {} });
-      return new PlainServer({ checkUser, verify: (user, password) => verifyPassword(user, password, start) });
-    },
+    createServer: (_mechanism: string, limits: LoginLimits) => new PlainServer({ limits, verify: verifyPassword }),
     verifyPassword,
     validateToken: async () => undefined,
   };
@@ -158,6 +152,7 @@ test('a second login cannot take over the result of the first one (CVE-2017-1261
   logins.selectMechanism('PLAIN', 1, connection);
   const first = logins.authenticate(plain('alice'), connection);
   first.catch(() => {});
+  await settlePromises();
 
   expect(logins.selectMechanism('PLAIN', 1, connection).errorCode).toBe('ILLEGAL_SASL_STATE');
   for (const resume of pendingChecks) resume();
@@ -228,50 +223,40 @@ test('after version 0 of SaslHandshake, SASL messages have no request header', a
   expect([connection.principal.name, stranger.principal.name]).toEqual(['alice', 'ANONYMOUS']);
 });
 
-test('after 20 wrong passwords, even the right one must wait at this address, but not elsewhere', async () => {
-  const logins = createLogins({ failureDelayMs: 0 });
-  for (let attempt = 0; attempt < 21; attempt++) await logIn(logins, connect(), 'alice', 'wrong').catch(() => {});
+/** Fills the queue of a user with guesses. */
+async function attack(logins: ClientLogins, user: string, host?: string): Promise<void> {
+  for (let index = 0; index < 30; index++) logins.verifyPassword(user, `guess ${index}`, connect(host)).catch(() => {});
+  await clock.advance(0);
+  await settlePromises();
+}
 
-  await expect(logIn(logins, connect())).rejects.toThrow('too many failed logins from this address');
-  await expect(logIn(logins, connect('10.0.0.2'))).resolves.toBeDefined();
+test('a login behind too many guesses gets a retriable error, whether it uses SASL or HTTP', async () => {
+  const logins = createLogins();
+  await attack(logins, 'alice', '2001:db8::1');
+
+  const outcomes = Promise.allSettled([
+    logIn(logins, connect('2001:db8::2')),
+    logins.verifyPassword('alice', 'secret', connect('2001:db8::3')),
+  ]);
+  await settlePromises();
+  await clock.advance(3_000);
+
+  expect(await outcomes).toMatchObject(Array(2).fill({ reason: { errorName: 'THROTTLING_QUOTA_EXCEEDED' } }));
+  expect(audited.at(-1)).toContain('Too many logins are waiting');
 });
 
-test('a client cannot try more than 20 passwords at the same time', async () => {
-  const logins = createLogins();
-  checksWait = true;
-  const attempts = Array.from({ length: 1_000 }, (_, index) => {
-    const connection = connect();
-    logins.selectMechanism('PLAIN', 1, connection);
-    return logins.authenticate(plain('alice', index === 999 ? 'secret' : `wrong ${index}`), connection);
-  });
-  const results = Promise.allSettled(attempts);
+test('a client logs in again without waiting behind guesses, but only as its own user', async () => {
+  const logins = createLogins({ maxReauthMs: new Map([['PLAIN', 60_000]]) });
+  const [alice, mallory] = [connect(), connect()];
+  await logIn(logins, alice);
+  await logIn(logins, mallory, 'mallory');
+  await attack(logins, 'alice');
 
-  await settlePromises();
-  expect(pendingChecks).toHaveLength(20);
-  for (const resume of pendingChecks) resume();
-  await settlePromises();
-  await clock.advance(100);
+  const asOther = logIn(logins, mallory).catch((error: unknown) => error);
+  await expect(logIn(logins, alice)).resolves.toBeDefined();
+  await clock.advance(3_000);
 
-  expect((await results).at(-1)).toMatchObject({ status: 'rejected', reason: { message: expect.stringContaining('too many failed') } });
-});
-
-test('a login that started before too many others failed does not show whether its password is right', async () => {
-  const logins = createLogins();
-  checksWait = true;
-  const connection = connect();
-  logins.selectMechanism('SCRAM-SHA-256', 1, connection);
-  const prepared = logins.authenticate(plain('alice'), connection);
-  prepared.catch(() => {});
-  await settlePromises();
-  checksWait = false;
-  for (let attempt = 0; attempt < 21; attempt++) await logIn(logins, connect(), 'alice', 'wrong').catch(() => {});
-
-  for (const resume of pendingChecks) resume();
-  await settlePromises();
-  await clock.advance(100);
-
-  await expect(prepared).rejects.toThrow('too many failed logins from this address');
-  expect(connection.principal).toBe(anonymous);
+  expect(await asOther).toMatchObject({ errorName: 'THROTTLING_QUOTA_EXCEEDED' });
 });
 
 test('a program that cannot authenticate as a broker needs a new connection for each attempt', async () => {

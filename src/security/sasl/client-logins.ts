@@ -7,14 +7,18 @@ import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
 import { brokerIdOf, type ClientConnection, type Principal, type ResponseOrPromise, usesSasl } from '#transport';
 import type { AuditLog } from '../audit-log.ts';
 import type { BrokerAuthenticator, RequiredLogin } from '../broker-authenticator.ts';
+import { networkOf } from '../ip-address.ts';
 import type { ListenerLogins } from './listener-logins.ts';
-import { LoginLimiter, TooManyLoginsError } from './login-limiter.ts';
+import { type LoginAttempt, LoginLimiter, TooManyLoginsError } from './login-limiter.ts';
+import { LoginSlots } from './login-slots.ts';
 import { PasswordSessions } from './password-sessions.ts';
-import { type Guess, loginError, type SaslServer, type SaslStep, type VerifiedUser } from './sasl-server.ts';
+import { type LoginLimits, loginError, type SaslServer, type SaslStep, type VerifiedUser } from './sasl-server.ts';
 import type { SaslMechanism } from './sasl-settings.ts';
 
 /** Minimum time between two logins on a connection, as in Kafka. */
 const minRenewalIntervalMs = 1_000;
+/** Maximum number of key derivations at the same time. Node's thread pool has four threads by default. The others stay free for the disk. */
+const maxDerivations = 2;
 
 export interface ClientLoginsOptions {
   readonly clock: Clock;
@@ -55,12 +59,15 @@ export class ClientLogins {
   readonly #logins = new WeakMap<ClientConnection, Login>();
   readonly #sessions = new WeakMap<ClientConnection, Session>();
   readonly #passwordSessions = new PasswordSessions();
-  readonly #limiter = new LoginLimiter();
+  readonly #limiter: LoginLimiter;
+  readonly #derivations: LoginSlots;
   /** Numbers of logins and expired connections since the start, for metrics. */
   readonly counts = { succeeded: 0, failed: 0, expired: 0 };
 
   constructor(options: ClientLoginsOptions) {
     this.#options = options;
+    this.#limiter = new LoginLimiter(options.clock);
+    this.#derivations = new LoginSlots({ clock: options.clock, slots: maxDerivations, slotsPerUser: maxDerivations });
   }
 
   /**
@@ -115,7 +122,7 @@ export class ClientLogins {
 
   /**
    * Handles a SaslAuthenticate request. After the last message of a valid login, the connection has the principal of the user.
-   * @throws KafkaError SASL_AUTHENTICATION_FAILED, ILLEGAL_SASL_STATE
+   * @throws KafkaError SASL_AUTHENTICATION_FAILED, ILLEGAL_SASL_STATE; TooManyLoginsError
    */
   async authenticate(bytes: Buffer, connection: ClientConnection): Promise<{ authBytes: Buffer; sessionLifetimeMs: bigint }> {
     const login = this.#logins.get(connection);
@@ -133,22 +140,22 @@ export class ClientLogins {
 
   /**
    * Verifies the user and password of an HTTP request.
-   * @throws KafkaError SASL_AUTHENTICATION_FAILED
+   * @param isRenewal whether the client has logged in with this password before, as a ticket proves
+   * @throws KafkaError SASL_AUTHENTICATION_FAILED; TooManyLoginsError
    */
-  async verifyPassword(user: string, password: string, { listener, remote }: ClientConnection): Promise<Principal> {
+  async verifyPassword(user: string, password: string, connection: ClientConnection, isRenewal = false): Promise<Principal> {
+    const { listener, remote } = connection;
     const { clock, listeners } = this.#options;
     const logins = listeners.get(listener.name)!;
     const startedAt = clock.monotonic();
-    this.#limiter.check(user, remote.host, startedAt);
-    const verified = await logins.verifyPassword(user, password, () => this.#startGuess(user, remote.host));
-    if (verified !== undefined) return verified.principal;
-    throw await this.#fail(
-      loginError('The user name or password is wrong'),
-      { user, mechanism: 'HTTP Basic' },
-      remote.host,
-      startedAt,
-      logins,
-    );
+    try {
+      const attempt = { user, password, source: networkOf(remote.host), connection, isRenewal };
+      const verified = await this.#limit(attempt, (schedule) => logins.verifyPassword(user, password, schedule));
+      if (verified === undefined) throw loginError('The user name or password is wrong');
+      return verified.principal;
+    } catch (error) {
+      throw await this.#fail(error, { user, mechanism: 'HTTP Basic' }, remote.host, startedAt, logins);
+    }
   }
 
   /**
@@ -175,13 +182,14 @@ export class ClientLogins {
 
   #startLogin(mechanism: SaslMechanism, connection: ClientConnection, kind: Pick<Login, 'usesRawMessages' | 'ofBroker'>): void {
     const session = this.#sessions.get(connection);
+    const limits: LoginLimits = {
+      onUser: (user) => (login.user = user),
+      run: (claim, check) =>
+        this.#limit({ ...claim, source: networkOf(connection.remote.host), isRenewal: session?.principal.name === claim.user }, check),
+    };
     const server =
       session === undefined || session.mechanism === mechanism
-        ? this.#options.listeners.get(connection.listener.name)!.createServer(
-            mechanism,
-            (user) => this.#checkUser(user, login, connection),
-            () => this.#startGuess(login.user!, connection.remote.host),
-          )
+        ? this.#options.listeners.get(connection.listener.name)!.createServer(mechanism, limits)
         : rejectMechanism(mechanism, session.mechanism);
     const login: Login = { ...kind, mechanism, server, user: undefined, isBusy: false };
     this.#logins.set(connection, login);
@@ -207,7 +215,7 @@ export class ClientLogins {
     try {
       if (login.isBusy) throw loginError('Authentication failed: the client sent a message before the response to the previous one');
       login.isBusy = true;
-      const step = await this.#run(login, bytes, connection);
+      const step = await login.server.step(bytes);
       login.isBusy = false;
       // Another request may have ended this login.
       if (this.#logins.get(connection) !== login) throw loginError('Authentication failed: the login was interrupted');
@@ -218,18 +226,6 @@ export class ClientLogins {
       connection.closeAfterResponses();
       const listener = this.#options.listeners.get(connection.listener.name)!;
       throw await this.#fail(error, login, connection.remote.host, startedAt, listener);
-    }
-  }
-
-  /**
-   * Handles one message of a login. If too many other logins have failed in the meantime, the client is not told whether this one
-   * was right. Otherwise it could prepare thousands of SCRAM logins, and complete them at the same time.
-   */
-  async #run(login: Login, bytes: Buffer, connection: ClientConnection): Promise<SaslStep> {
-    try {
-      return await login.server.step(bytes);
-    } finally {
-      if (login.user !== undefined) this.#checkUser(login.user, login, connection);
     }
   }
 
@@ -265,10 +261,7 @@ export class ClientLogins {
     return connection.restricted ? BigInt(Math.floor(lifetimeMs)) : 0n;
   }
 
-  /**
-   * Counts and logs a failed login. Waits, so that all failures take the same time and passwords cannot be guessed fast. Returns the error
-   * for the client.
-   */
+  /** Counts and logs a failed login. Waits, so that all failures take the same time. Returns the error for the client. */
   async #fail(
     error: unknown,
     { user, mechanism }: Pick<Login, 'user' | 'mechanism'>,
@@ -277,22 +270,17 @@ export class ClientLogins {
     { settings }: Pick<ListenerLogins, 'settings'>,
   ): Promise<unknown> {
     const { clock, audit } = this.#options;
-    if (!(error instanceof KafkaError) || error.errorName !== 'SASL_AUTHENTICATION_FAILED') return error;
+    if (!(error instanceof KafkaError)) return error;
+    if (error.errorName !== 'SASL_AUTHENTICATION_FAILED' && !(error instanceof TooManyLoginsError)) return error;
     this.counts.failed += 1;
-    if (user !== undefined && !(error instanceof TooManyLoginsError)) this.#limiter.countFailure(user, host, startedAt);
     audit.failedLogin({ ...(user !== undefined && { user }), host, mechanism, reason: error.message });
     await sleep(clock, Math.max(0, settings.failureDelayMs - (clock.monotonic() - startedAt)));
     return error;
   }
 
-  #checkUser(user: string, login: Login, { remote }: ClientConnection): void {
-    login.user = user;
-    this.#limiter.check(user, remote.host, this.#options.clock.monotonic());
-  }
-
-  #startGuess(user: string, host: string): Guess {
-    const end = this.#limiter.startGuess(user, host);
-    return { check: () => this.#limiter.checkAddress(host, this.#options.clock.monotonic()), end };
+  /** Checks a password within the limits for guesses and for key derivations. @throws TooManyLoginsError */
+  #limit(attempt: LoginAttempt, check: Parameters<LoginLimits['run']>[1]): Promise<VerifiedUser | undefined> {
+    return this.#limiter.run(attempt, () => check((derive) => this.#derivations.run(attempt, derive)));
   }
 
   /** Returns false if the client may not log in again now. */

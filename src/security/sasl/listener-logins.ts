@@ -6,7 +6,7 @@ import { createScramCredential } from '../scram.ts';
 import { OAuthServer } from './oauth-server.ts';
 import { PasswordVerifier } from './password-verifier.ts';
 import { PlainServer } from './plain-server.ts';
-import type { CheckUser, SaslServer, StartGuess, VerifiedUser } from './sasl-server.ts';
+import type { LoginLimits, SaslServer, ScheduleDerivation, VerifiedUser } from './sasl-server.ts';
 import type { SaslMechanism, SaslSettings } from './sasl-settings.ts';
 import { ScramServer } from './scram-server.ts';
 import { TokenValidator, type ValidToken } from './token-validator.ts';
@@ -55,22 +55,22 @@ export class ListenerLogins {
   }
 
   /** Starts a login. */
-  createServer(mechanism: SaslMechanism, checkUser: CheckUser, startGuess: StartGuess): SaslServer {
+  createServer(mechanism: SaslMechanism, limits: LoginLimits): SaslServer {
     if (mechanism === 'PLAIN')
-      return new PlainServer({ checkUser, verify: (user, password) => this.verifyPassword(user, password, startGuess) });
+      return new PlainServer({ limits, verify: (user, password, schedule) => this.verifyPassword(user, password, schedule) });
     if (mechanism === 'OAUTHBEARER') return new OAuthServer((token) => this.validateToken(token));
     const { random, credentials } = this.#options;
     return new ScramServer({
       mechanism,
       random,
-      checkUser,
+      limits,
       credentials,
       staticCredential: (user) => this.#findBrokerCredential(user, mechanism),
     });
   }
 
-  verifyPassword(user: string, password: string, startGuess: StartGuess): Promise<VerifiedUser | undefined> {
-    return this.#passwords.verify(user, password, startGuess);
+  verifyPassword(user: string, password: string, schedule: ScheduleDerivation): Promise<VerifiedUser | undefined> {
+    return this.#passwords.verify(user, password, schedule);
   }
 
   async validateToken(token: string): Promise<ValidToken | undefined> {

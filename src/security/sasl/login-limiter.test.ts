@@ -1,68 +1,119 @@
-import { expect, test } from 'vitest';
-import { LoginLimiter, TooManyLoginsError } from './login-limiter.ts';
+import { beforeEach, expect, test } from 'vitest';
+import { FakeClock, settlePromises } from '#transport/testing.ts';
+import { type LoginAttempt, LoginLimiter, TooManyLoginsError } from './login-limiter.ts';
 
-function isRefused(limiter: LoginLimiter, user: string, host: string, now = 0): boolean {
-  try {
-    limiter.check(user, host, now);
-    return false;
-  } catch (error) {
-    expect(error).toBeInstanceOf(TooManyLoginsError);
-    return true;
-  }
+let clock: FakeClock;
+let limiter: LoginLimiter;
+/** The times of all checks. */
+let checks: number[];
+let guesses = 0;
+
+beforeEach(() => {
+  clock = new FakeClock();
+  limiter = new LoginLimiter(clock);
+  checks = [];
+});
+
+/** Starts a login of alice, by default with a new wrong password. Resolves with its outcome and its wait. */
+async function logIn(changed: Partial<LoginAttempt> = {}): Promise<string> {
+  const attempt = { user: 'alice', password: `guess ${guesses++}`, source: '10.0.0.1', ...changed };
+  const startedAt = clock.monotonic();
+  const check = () => {
+    checks.push(clock.monotonic());
+    return attempt.password === 'secret' ? 'accepted' : undefined;
+  };
+  const outcome = await limiter.run(attempt, check).catch((error) => (error instanceof TooManyLoginsError ? 'overflow' : error));
+  return `${outcome ?? 'wrong'} after ${clock.monotonic() - startedAt} ms`;
 }
 
-test('a user with many failed logins must wait at this address, but not elsewhere', () => {
-  const limiter = new LoginLimiter();
+async function guess(count: number, changed: Partial<LoginAttempt> = {}): Promise<void> {
+  for (let index = 0; index < count; index++) void logIn(changed);
+  await settlePromises();
+}
 
-  for (let count = 0; count < 20; count++) limiter.countFailure('alice', '10.0.0.1', 0);
+async function outcomeOf<T>(logins: Promise<T>): Promise<T> {
+  await settlePromises();
+  await clock.advance(3_000);
+  return logins;
+}
 
-  expect(isRefused(limiter, 'alice', '10.0.0.1')).toBe(true);
-  expect(isRefused(limiter, 'alice', '10.0.0.1', 3_001)).toBe(false);
-  expect(isRefused(limiter, 'bob', '10.0.0.1')).toBe(false);
-  expect(isRefused(limiter, 'alice', '10.0.0.2')).toBe(false);
+test('of 1,000 parallel guesses, 10 are checked at once, and then one every 250 ms', async () => {
+  const outcomes = await outcomeOf(Promise.all(Array.from({ length: 1_000 }, () => logIn())));
+
+  expect(checks).toEqual([...Array(10).fill(0), 250, 500, 750, 1_000, 1_250, 1_500, 1_750, 2_000, 2_250, 2_500]);
+  expect(new Set(outcomes.slice(20))).toEqual(new Set(['overflow after 2500 ms']));
 });
 
-test('an address that tries many users is refused for all users', () => {
-  const limiter = new LoginLimiter();
+test.each([
+  ['secret', 'accepted after 750 ms'],
+  ['other', 'wrong after 750 ms'],
+])('the wait does not depend on the password: %s is %s', async (password, expected) => {
+  await guess(12);
 
-  for (let index = 0; index < 200; index++) limiter.countFailure(`user${index}`, '10.0.0.1', 0);
-
-  expect(isRefused(limiter, 'alice', '10.0.0.1')).toBe(true);
-  expect(isRefused(limiter, 'alice', '10.0.0.2')).toBe(false);
+  expect(await outcomeOf(logIn({ password }))).toBe(expected);
 });
 
-test('during an attack from many addresses, the user can still log in from other addresses', () => {
-  const limiter = new LoginLimiter();
+test('an attempt is refused immediately if 1,000 others wait', async () => {
+  await guess(1_010);
 
-  for (let index = 0; index < 200; index++) limiter.countFailure('alice', `10.0.1.${index}`, 0);
-
-  expect(isRefused(limiter, 'alice', '10.0.1.7')).toBe(true);
-  expect(isRefused(limiter, 'alice', '10.0.0.2')).toBe(false);
+  expect(await logIn({ password: 'secret' })).toBe('overflow after 0 ms');
 });
 
-test('all IPv6 addresses of a network count as one', () => {
-  const limiter = new LoginLimiter();
+test('right passwords do not delay the attempts behind them', async () => {
+  await guess(10);
 
-  for (let count = 0; count < 20; count++) limiter.countFailure('alice', `2001:db8::${count}`, 0);
+  const outcomes = Promise.all(Array.from({ length: 3 }, () => logIn({ password: 'secret' })));
 
-  expect(isRefused(limiter, 'alice', '2001:db8:0:0:1:2:3:4')).toBe(true);
-  expect(isRefused(limiter, 'alice', '2001:db8:0:1::1')).toBe(false);
+  expect(await outcomeOf(outcomes)).toEqual(Array(3).fill('accepted after 250 ms'));
 });
 
-test('a client with a /64 network of IPv6 addresses cannot guess passwords faster', () => {
-  const limiter = new LoginLimiter();
+test('other users at the address, the user at other addresses, and renewals do not wait', async () => {
+  await guess(1_010);
 
-  for (let index = 0; index < 20; index++) limiter.countFailure('alice', `2001:db8:0:7::${index}`, 0);
-
-  expect(isRefused(limiter, 'alice', '2001:db8:0:7:1:2:3:4')).toBe(true);
-  expect(isRefused(limiter, 'alice', '2001:db8:0:8::1')).toBe(false);
+  for (const changed of [{ user: 'bob' }, { source: '10.0.0.2' }, { isRenewal: true }])
+    expect(await logIn({ password: 'secret', ...changed })).toBe('accepted after 0 ms');
 });
 
-test('after thousands of failed logins, the user can try again after 3 s', () => {
-  const limiter = new LoginLimiter();
+test('a client that repeats an old password delays nobody', async () => {
+  for (let index = 0; index < 100; index++) await logIn({ password: 'old' });
 
-  for (let count = 0; count < 5_000; count++) limiter.countFailure('alice', '10.0.0.1', 0);
+  expect(await logIn({ password: 'secret' })).toBe('accepted after 0 ms');
+});
 
-  expect(isRefused(limiter, 'alice', '10.0.0.1', 2_999)).toBe(true);
-  expect(isRefused(limiter, 'alice', '10.0.0.1', 3_001)).toBe(false);
+test('12 SCRAM clients that retry an old password after 1 s do not lock out the right one', async () => {
+  const retry = () => void limiter.run({ user: 'alice', source: '10.0.0.1' }, () => undefined).then(backOff, backOff);
+  const backOff = () => clock.after(1_000, retry);
+  for (let client = 0; client < 12; client++) retry();
+
+  for (let round = 0; round < 20; round++) expect(await outcomeOf(logIn({ password: 'secret' }))).toMatch(/^accepted/);
+});
+
+test('a check that ends with an error counts as a guess', async () => {
+  const timeOut = () => Promise.reject(new Error('timeout'));
+  for (let index = 0; index < 10; index++) await limiter.run({ user: 'alice', source: '10.0.0.1' }, timeOut).catch(() => {});
+
+  expect(await outcomeOf(logIn())).toBe('wrong after 250 ms');
+});
+
+test('a connection repeats its accepted password without waiting, until it sends another one', async () => {
+  const connection = {};
+  await logIn({ password: 'secret', connection });
+  await guess(11);
+
+  expect(await logIn({ password: 'secret', connection })).toBe('accepted after 0 ms');
+  await guess(1, { connection });
+  expect(await outcomeOf(logIn({ password: 'secret', connection }))).toBe('accepted after 750 ms');
+});
+
+test('invented users do not evict the queue of another user, and are forgotten after 250 ms', async () => {
+  await guess(10);
+  for (let index = 0; index < 2_000; index++) await logIn({ user: `invented ${index}` });
+  const next = logIn();
+
+  await clock.advance(250);
+
+  expect(await next).toBe('wrong after 250 ms');
+  expect(limiter.size).toBe(1);
+  await clock.advance(2_500);
+  expect(limiter.size).toBe(0);
 });

@@ -1,106 +1,161 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
+import type { Clock, Timer } from '#platform';
 import { KafkaError } from '#protocol';
-import { networkOf } from '../ip-address.ts';
 
-/** Interval after which one failed login no longer counts. */
-const forgetIntervalMs = 3_000;
-const maxFailuresOfUserAtAddress = 20;
-const maxFailuresOfAddress = 200;
-const maxFailuresOfUser = 200;
-const maxEntries = 10_000;
-/**
- * Maximum length of a user name in memory. Longer names are replaced with their hash, because a client may send 512 KiB before its login.
- */
-const maxNameLength = 100;
+/** Number of wrong passwords that cause no delay. */
+const burst = 10;
+/** After the burst, each wrong password delays the next check by this time. */
+const intervalMs = 250;
+/** Maximum wait in a queue. It is below the shortest timeout of a client: our own tries the next broker after 3 s. */
+const maxWaitMs = 2_500;
+const maxQueueLength = 1_000;
 
-interface Failures {
-  readonly count: number;
-  readonly since: number;
-}
-
-/** Maximum number of failed logins with the same key. */
-interface Limit {
-  readonly key: string;
-  readonly max: number;
-}
-
-/** The login was refused before the password was verified. */
+/** The password was not checked, because too many logins wait. Retriable: HTTP clients get status 429, Kafka clients are disconnected. */
 export class TooManyLoginsError extends KafkaError {
   constructor() {
-    super(
-      'SASL_AUTHENTICATION_FAILED',
-      `Authentication failed: too many failed logins from this address. Correct the password, and try again in ${forgetIntervalMs / 1000} s`,
-    );
+    super('THROTTLING_QUOTA_EXCEEDED', 'Too many logins are waiting, so this one was not checked. Retry later');
   }
 }
 
+/** An attempt to log in with a password. */
+export interface LoginAttempt {
+  readonly user: string;
+  /** Undefined with SCRAM, where the client does not send it. */
+  readonly password?: string;
+  /** Where the attempt comes from: usually `networkOf` the client's address. */
+  readonly source: string;
+  /** The connection of an HTTP request. Its next request does not wait if it repeats an accepted password. */
+  readonly connection?: object;
+  /** Whether the client has logged in as this user before, and cannot use this attempt to try further passwords. It does not wait. */
+  readonly isRenewal?: boolean;
+}
+
+/** Checks a password. Returns undefined or throws if the login fails. */
+export type PasswordCheck<T> = () => T | undefined | Promise<T | undefined>;
+
 /**
- * Limits how fast passwords can be guessed. A user who is under attack can still log in from an address that has no failed logins for this
- * user. All IPv6 addresses of a /64 network count as one address.
+ * Limits how fast passwords can be guessed, in brokers and gateways. Each user has one FIFO queue per source. Attempts wait before they are
+ * checked, so the wait says nothing about their password. Caches of valid passwords therefore belong inside the check.
+ *
+ * Queues are never evicted. A failure keeps its queue for only {@link intervalMs}, so invented user names cannot accumulate.
  */
 export class LoginLimiter {
-  readonly #failures = new Map<string, Failures>();
-  /** Number of passwords that are being verified, by user and address. */
-  readonly #guesses = new Map<string, number>();
+  readonly #clock: Clock;
+  readonly #queues = new Map<string, LoginQueue>();
+  /** The hash of the accepted user and password, by HTTP connection. */
+  readonly #accepted = new WeakMap<object, string>();
 
-  /** @throws TooManyLoginsError if this user must wait at this address */
-  check(user: string, host: string, now: number): void {
-    const [atAddress, ofUser] = limitsOf(user, host);
-    const failures = this.#count(atAddress.key, now);
-    const isAttacked = failures > 0 && this.#count(ofUser.key, now) >= ofUser.max;
-    if (isAttacked || failures + (this.#guesses.get(atAddress.key) ?? 0) >= atAddress.max) throw new TooManyLoginsError();
-    this.checkAddress(host, now);
+  constructor(clock: Clock) {
+    this.#clock = clock;
   }
 
-  /** @throws TooManyLoginsError if all users must wait at this address */
-  checkAddress(host: string, now: number): void {
-    if (this.#count(networkOf(host), now) >= maxFailuresOfAddress) throw new TooManyLoginsError();
+  /** Number of queues in memory. */
+  get size(): number {
+    return this.#queues.size;
   }
 
   /**
-   * Counts a login attempt as failed until its password is verified, so that a client cannot try thousands of passwords in parallel.
-   * @returns a function to call when the password has been verified
+   * Calls `check` when it is the turn of this attempt, and returns its result.
+   * @throws TooManyLoginsError if the queue is full, or the wait is too long
    */
-  startGuess(user: string, host: string): () => void {
-    const [{ key }] = limitsOf(user, host);
-    const add = (change: number): void => {
-      const count = (this.#guesses.get(key) ?? 0) + change;
-      if (count === 0) this.#guesses.delete(key);
-      else this.#guesses.set(key, count);
-    };
-    add(1);
-    return () => add(-1);
-  }
-
-  countFailure(user: string, host: string, now: number): void {
-    for (const { key, max } of limitsOf(user, host)) {
-      // At most one more than the maximum, so that the next attempt is possible after the interval, however many logins have failed.
-      const count = Math.min(max, this.#count(key, now)) + 1;
-      // Delete the key first, so that it moves to the end of the map. Eviction removes the key at the start of the map.
-      this.#failures.delete(key);
-      if (this.#failures.size >= maxEntries) this.#failures.delete(this.#failures.keys().next().value!);
-      this.#failures.set(key, { count, since: now });
+  async run<T>({ user, password, source, connection, isRenewal }: LoginAttempt, check: PasswordCheck<T>): Promise<T | undefined> {
+    const guess = password === undefined ? undefined : hash('sha256', `${user.length} ${user}${password}`);
+    const isRepeated = connection !== undefined && guess !== undefined && this.#accepted.get(connection) === guess;
+    // A proxy sends the requests of many clients on one connection. Each of them could otherwise compare guesses with the accepted password.
+    if (connection !== undefined && !isRepeated) this.#accepted.delete(connection);
+    let result: T | undefined;
+    try {
+      result = await (isRenewal || isRepeated ? check() : this.#queueOf(user, source).run(guess, check));
+      return result;
+    } finally {
+      if (connection !== undefined && result === undefined) this.#accepted.delete(connection);
+      else if (connection !== undefined && guess !== undefined) this.#accepted.set(connection, guess);
     }
   }
 
-  /** Number of failed logins that are not forgotten yet, with fractions. */
-  #count(key: string, now: number): number {
-    const failures = this.#failures.get(key);
-    return failures === undefined ? 0 : Math.max(0, failures.count - (now - failures.since) / forgetIntervalMs);
+  #queueOf(user: string, source: string): LoginQueue {
+    // A client may send a name of 512 KiB.
+    const key = `${source} ${hash('sha256', user)}`;
+    let queue = this.#queues.get(key);
+    if (queue === undefined) {
+      queue = new LoginQueue(this.#clock, () => this.#queues.delete(key));
+      this.#queues.set(key, queue);
+    }
+    return queue;
   }
 }
 
-/**
- * Returns the three limits that apply to a login: for the user at this address, for the user at all addresses, and for all users at this
- * address.
- */
-function limitsOf(user: string, host: string): readonly [atAddress: Limit, ofUser: Limit, ofAddress: Limit] {
-  const network = networkOf(host);
-  const name = user.length <= maxNameLength ? user : createHash('sha256').update(user).digest('base64');
-  // The address comes first, because it contains no space.
-  return [
-    { key: `${network} ${name}`, max: maxFailuresOfUserAtAddress },
-    { key: `* ${name}`, max: maxFailuresOfUser },
-    { key: network, max: maxFailuresOfAddress },
-  ];
+interface Waiter {
+  /** Monotonic time. */
+  readonly deadline: number;
+  resolve(): void;
+  reject(error: Error): void;
+}
+
+/** The attempts of one user from one source, behind a token bucket. A check takes a token, and returns it if the password is right. */
+class LoginQueue {
+  readonly #clock: Clock;
+  readonly #onIdle: () => void;
+  readonly #waiting: Waiter[] = [];
+  /** Hashes of the latest wrong passwords. A client that repeats an old password guesses nothing, so it takes only one token. */
+  readonly #wrong = new Set<string>();
+  #running = 0;
+  /** Monotonic time at which the bucket has regained the tokens of all failures. */
+  #fullAt = Number.NEGATIVE_INFINITY;
+  #timer: Timer | undefined;
+
+  constructor(clock: Clock, onIdle: () => void) {
+    this.#clock = clock;
+    this.#onIdle = onIdle;
+  }
+
+  async run<T>(guess: string | undefined, check: PasswordCheck<T>): Promise<T | undefined> {
+    if (this.#waiting.length >= maxQueueLength) throw new TooManyLoginsError();
+    await new Promise<void>((resolve, reject) => {
+      this.#waiting.push({ deadline: this.#clock.monotonic() + maxWaitMs, resolve, reject });
+      this.#advance();
+    });
+    let result: T | undefined;
+    try {
+      result = await check();
+      return result;
+    } finally {
+      this.#running -= 1;
+      // Every error counts. Even a timeout tells the client that no cache has its password.
+      if (result === undefined) this.#countFailure(guess);
+      this.#advance();
+    }
+  }
+
+  #countFailure(guess: string | undefined): void {
+    if (guess !== undefined) {
+      if (this.#wrong.has(guess)) return;
+      if (this.#wrong.size >= burst) this.#wrong.delete(this.#wrong.values().next().value!);
+      this.#wrong.add(guess);
+    }
+    this.#fullAt = Math.max(this.#fullAt, this.#clock.monotonic()) + intervalMs;
+  }
+
+  /** Starts the attempts that have a token, rejects those that have waited too long, and sets the timer for the next change. */
+  #advance(): void {
+    const now = this.#clock.monotonic();
+    const waiting = this.#waiting;
+    while (waiting.length > 0) {
+      if (this.#nextTokenAt() <= now) {
+        this.#running += 1;
+        waiting.shift()!.resolve();
+      } else if (waiting[0]!.deadline <= now) waiting.shift()!.reject(new TooManyLoginsError());
+      else break;
+    }
+    this.#timer?.cancel();
+    if (waiting.length === 0 && this.#running > 0) return;
+    const wakeAt = waiting.length === 0 ? this.#fullAt : Math.min(this.#nextTokenAt(), waiting[0]!.deadline);
+    if (wakeAt <= now) this.#onIdle();
+    else this.#timer = this.#clock.after(wakeAt - now, () => this.#advance());
+  }
+
+  /** Monotonic time at which the next check may start; infinite while running checks have all tokens. */
+  #nextTokenAt(): number {
+    return this.#running >= burst ? Number.POSITIVE_INFINITY : this.#fullAt - (burst - 1 - this.#running) * intervalMs;
+  }
 }

@@ -6,7 +6,7 @@ import * as scramProof from './scram-proof.ts';
 import { scramUsers } from './testing.ts';
 
 const alice = { type: 'User', name: 'alice' };
-const unlimited = () => ({ check: () => {}, end: () => {} });
+const unlimited = <T>(derive: () => Promise<T>) => derive();
 
 function createVerifier(credentials: () => Promise<ScramCredentialsImage>, staticUsers: Record<string, string> = {}): PasswordVerifier {
   return new PasswordVerifier({ random: new SeededRandom(1), staticUsers: new Map(Object.entries(staticUsers)), credentials });
@@ -52,18 +52,11 @@ test('a deleted user cannot log in with a remembered password', async () => {
   expect(await verifier.verify('alice', 'secret', unlimited)).toBeUndefined();
 });
 
-test('a client that has failed too often in the meantime costs no key derivation', async () => {
+test('a password that gets no slot costs no key derivation', async () => {
+  const derivations = vi.spyOn(scramProof, 'isScramPassword').mockClear();
   const verifier = createVerifier(async () => scramUsers({}));
-  const end = vi.fn();
-  const refused = new Error('too many failed logins');
+  const refused = new Error('no slot');
 
-  const verified = verifier.verify('alice', 'guess', () => ({
-    check: () => {
-      throw refused;
-    },
-    end,
-  }));
-
-  await expect(verified).rejects.toBe(refused);
-  expect(end).toHaveBeenCalledOnce();
+  await expect(verifier.verify('alice', 'guess', () => Promise.reject(refused))).rejects.toBe(refused);
+  expect(derivations).not.toHaveBeenCalled();
 });

@@ -1,7 +1,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { ScramCredential, ScramCredentialsImage } from '#metadata';
 import type { Random } from '#platform';
-import { type StartGuess, userPrincipal, type VerifiedUser } from './sasl-server.ts';
+import { type ScheduleDerivation, userPrincipal, type VerifiedUser } from './sasl-server.ts';
 import { isScramPassword } from './scram-proof.ts';
 
 const maxRememberedPasswords = 10_000;
@@ -34,14 +34,14 @@ export class PasswordVerifier {
   }
 
   /** Returns undefined if the user is unknown or the password is wrong. */
-  async verify(user: string, password: string, startGuess: StartGuess): Promise<VerifiedUser | undefined> {
+  async verify(user: string, password: string, schedule: ScheduleDerivation): Promise<VerifiedUser | undefined> {
     const hash = this.#hash(user, password);
     const staticPassword = this.#options.staticUsers.get(user);
     if (staticPassword !== undefined && timingSafeEqual(hash, this.#hash(user, staticPassword))) return { principal: userPrincipal(user) };
     const key = hash.toString('base64');
     let pending = this.#pending.get(key);
     if (pending === undefined) {
-      pending = this.#findStoredKey(user, password, key, startGuess).finally(() => this.#pending.delete(key));
+      pending = this.#findStoredKey(user, password, key, schedule).finally(() => this.#pending.delete(key));
       this.#pending.set(key, pending);
     }
     const storedKey = await pending;
@@ -49,22 +49,19 @@ export class PasswordVerifier {
   }
 
   /** Returns the stored key of the SCRAM credential with this password. */
-  async #findStoredKey(user: string, password: string, key: string, startGuess: StartGuess): Promise<Buffer | undefined> {
+  async #findStoredKey(user: string, password: string, key: string, schedule: ScheduleDerivation): Promise<Buffer | undefined> {
     const credentials = (await this.#options.credentials()).of(user);
     const remembered = this.#remembered.get(key);
     for (const { storedKey } of credentials?.values() ?? []) if (remembered?.equals(storedKey)) return storedKey;
-    const guess = startGuess();
-    try {
+    return schedule(async () => {
       // For an unknown user, take as long as for a known one.
       for (const [mechanism, credential] of credentials ?? [['SCRAM-SHA-512', unknownUser] as const]) {
-        if (!(await isScramPassword(password, mechanism, credential, guess.check))) continue;
+        if (!(await isScramPassword(password, mechanism, credential))) continue;
         this.#remember(key, credential.storedKey);
         return credential.storedKey;
       }
       return undefined;
-    } finally {
-      guess.end();
-    }
+    });
   }
 
   #remember(key: string, storedKey: Buffer): void {

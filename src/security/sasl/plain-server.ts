@@ -1,12 +1,13 @@
-import { type CheckUser, loginError, type SaslServer, type SaslStep, type VerifiedUser } from './sasl-server.ts';
+import type { PasswordVerifier } from './password-verifier.ts';
+import { type LoginLimits, loginError, type SaslServer, type SaslStep } from './sasl-server.ts';
 
 /** PLAIN (RFC 4616): the client sends its user name and password. The error messages are those of Apache Kafka. */
 export class PlainServer implements SaslServer {
-  readonly #checkUser: CheckUser;
-  readonly #verify: (user: string, password: string) => Promise<VerifiedUser | undefined>;
+  readonly #limits: LoginLimits;
+  readonly #verify: PasswordVerifier['verify'];
 
-  constructor(options: { checkUser: CheckUser; verify(user: string, password: string): Promise<VerifiedUser | undefined> }) {
-    this.#checkUser = options.checkUser;
+  constructor(options: { limits: LoginLimits; verify: PasswordVerifier['verify'] }) {
+    this.#limits = options.limits;
     this.#verify = options.verify;
   }
 
@@ -16,8 +17,8 @@ export class PlainServer implements SaslServer {
     const [authorizationId, user, password] = tokens as [string, string, string];
     if (user === '') throw loginError('Authentication failed: username not specified');
     if (password === '') throw loginError('Authentication failed: password not specified');
-    this.#checkUser(user);
-    const verified = await this.#verify(user, password);
+    this.#limits.onUser(user);
+    const verified = await this.#limits.run({ user, password }, (schedule) => this.#verify(user, password, schedule));
     if (verified === undefined) throw loginError('Authentication failed: Invalid username or password');
     if (authorizationId !== '' && authorizationId !== user)
       throw loginError('Authentication failed: Client requested an authorization id that is different from username');

@@ -1,5 +1,6 @@
 import { KafkaError } from '#protocol';
 import type { Principal } from '#transport';
+import type { LoginAttempt, PasswordCheck } from './login-limiter.ts';
 
 /** A client that has proven who it is. */
 export interface VerifiedUser {
@@ -23,21 +24,22 @@ export interface SaslServer {
   step(bytes: Buffer): Promise<SaslStep>;
 }
 
-/**
- * Called with the user name that a client claims, before its credentials are verified.
- * @throws KafkaError SASL_AUTHENTICATION_FAILED after too many failed logins
- */
-export type CheckUser = (user: string) => void;
+/** Runs a key derivation when it is the turn of its client. @throws TooManyLoginsError */
+export type ScheduleDerivation = <T>(derive: () => Promise<T>) => Promise<T>;
 
-/** A password that is being verified. */
-export interface Guess {
-  /** Called before the expensive part. @throws KafkaError SASL_AUTHENTICATION_FAILED after too many failed logins in the meantime */
-  check(): void;
-  end(): void;
+/** Connects a password mechanism to the limits of its client. */
+export interface LoginLimits {
+  /** Called with the user name that the client claims, as soon as it is known. */
+  onUser(user: string): void;
+  /**
+   * Runs `check` when it is the turn of this login. Nothing outside of `check` may depend on whether the password is right.
+   * @throws TooManyLoginsError
+   */
+  run(
+    claim: Pick<LoginAttempt, 'user' | 'password'>,
+    check: (schedule: ScheduleDerivation) => ReturnType<PasswordCheck<VerifiedUser>>,
+  ): Promise<VerifiedUser | undefined>;
 }
-
-/** Called before a password is verified that is not known to be right. */
-export type StartGuess = () => Guess;
 
 export function userPrincipal(name: string): Principal {
   return { type: 'User', name };

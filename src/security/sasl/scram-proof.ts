@@ -2,35 +2,10 @@ import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import { type ScramCredential, type ScramMechanism, scramHashes, scramKeysOf } from '#metadata';
 import { saltPassword } from '../scram.ts';
 
-/**
- * Maximum number of passwords that are verified at the same time. Deriving the keys takes milliseconds in Node's thread pool, which has
- * four threads by default. The other threads stay free for the disk.
- */
-const maxDerivations = 2;
-const waiting: (() => void)[] = [];
-let running = 0;
-
-/**
- * Verifies a password against a SCRAM credential. Waits while {@link maxDerivations} other passwords are being verified.
- * @param check called after the wait. If it throws, the password is not verified
- */
-export async function isScramPassword(
-  password: string,
-  mechanism: ScramMechanism,
-  credential: ScramCredential,
-  check: () => void,
-): Promise<boolean> {
-  if (running >= maxDerivations) await new Promise<void>((resolve) => waiting.push(resolve));
-  else running += 1;
-  try {
-    check();
-    const { salt, iterations, storedKey } = credential;
-    return isEqual(scramKeysOf(await saltPassword({ password, mechanism, iterations, salt }), mechanism).storedKey, storedKey);
-  } finally {
-    const next = waiting.shift();
-    if (next === undefined) running -= 1;
-    else next();
-  }
+/** Verifies a password against a SCRAM credential. Takes milliseconds in Node's thread pool. */
+export async function isScramPassword(password: string, mechanism: ScramMechanism, credential: ScramCredential): Promise<boolean> {
+  const { salt, iterations, storedKey } = credential;
+  return isEqual(scramKeysOf(await saltPassword({ password, mechanism, iterations, salt }), mechanism).storedKey, storedKey);
 }
 
 /** Whether the proof of a client shows that it knows the password (RFC 5802, section 3). */

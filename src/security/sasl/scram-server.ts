@@ -1,6 +1,6 @@
 import type { ScramCredential, ScramCredentialsImage, ScramMechanism } from '#metadata';
 import type { Random } from '#platform';
-import { type CheckUser, invalidCredentials, loginError, type SaslServer, type SaslStep, userPrincipal } from './sasl-server.ts';
+import { invalidCredentials, type LoginLimits, loginError, type SaslServer, type SaslStep, userPrincipal } from './sasl-server.ts';
 import { type ClientFirstMessage, parseClientFinal, parseClientFirst } from './scram-messages.ts';
 import { isClientProof, sign } from './scram-proof.ts';
 
@@ -9,7 +9,7 @@ const nonceBytes = 24;
 export interface ScramServerOptions {
   readonly mechanism: ScramMechanism;
   readonly random: Random;
-  readonly checkUser: CheckUser;
+  readonly limits: LoginLimits;
   /** The SCRAM credentials of the cluster, as soon as this broker has read them. */
   credentials(): Promise<ScramCredentialsImage>;
   /** The credential of a user in the settings of the broker. It overrides the credential of the cluster. */
@@ -45,11 +45,11 @@ export class ScramServer implements SaslServer {
   }
 
   async #start(bytes: Buffer): Promise<Exchange> {
-    const { mechanism, random, checkUser } = this.#options;
+    const { mechanism, random, limits } = this.#options;
     const first = parseClientFirst(bytes);
     if (first === undefined) throw invalidCredentials(mechanism);
     const { user, authorizationId } = first;
-    checkUser(user);
+    limits.onUser(user);
     if (authorizationId !== '' && authorizationId !== user)
       throw loginError('Authentication failed: Client requested an authorization id that is different from username');
     const { salt, iterations, ...found } = await this.#findCredential(first);
@@ -68,16 +68,20 @@ export class ScramServer implements SaslServer {
     return { salt, iterations, credential, isStatic: false };
   }
 
-  #finish(bytes: Buffer, { first, serverFirst, nonce, credential, isStatic }: Exchange): SaslStep {
-    const { mechanism } = this.#options;
+  async #finish(bytes: Buffer, { first, serverFirst, nonce, credential, isStatic }: Exchange): Promise<SaslStep> {
+    const { mechanism, limits } = this.#options;
     const final = parseClientFinal(bytes);
     // Compare the whole nonce. Otherwise a recorded exchange could be replayed (CVE-2024-56128).
     if (final === undefined || final.nonce !== nonce) throw invalidCredentials(mechanism);
     const authMessage = `${first.bare},${serverFirst},${final.withoutProof}`;
-    if (credential === undefined || !isClientProof(final.proof, mechanism, credential.storedKey, authMessage))
-      throw invalidCredentials(mechanism);
-    const signature = sign(mechanism, credential.serverKey, authMessage).toString('base64');
-    const user = { principal: userPrincipal(first.user), ...(!isStatic && { storedKey: credential.storedKey }) };
+    // The proof waits, not the first message. Otherwise a client could prepare thousands of exchanges, and complete them at once.
+    const user = await limits.run({ user: first.user }, () =>
+      credential !== undefined && isClientProof(final.proof, mechanism, credential.storedKey, authMessage)
+        ? { principal: userPrincipal(first.user), ...(!isStatic && { storedKey: credential.storedKey }) }
+        : undefined,
+    );
+    if (user === undefined) throw invalidCredentials(mechanism);
+    const signature = sign(mechanism, credential!.serverKey, authMessage).toString('base64');
     return { response: Buffer.from(`v=${signature}`), user };
   }
 }

@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest';
+import { sleep } from '#platform';
+import { FakeClock, settlePromises } from '#transport/testing.ts';
+import { TooManyLoginsError } from './login-limiter.ts';
+import { LoginSlots } from './login-slots.ts';
+
+/** Runs logins such as "source user" that take 1 s each. Returns them in the order of their start, with its second. */
+async function startsOf(limits: { slots: number; slotsPerUser: number }, logins: readonly string[]): Promise<string[]> {
+  const clock = new FakeClock();
+  const slots = new LoginSlots({ clock, ...limits });
+  const starts: string[] = [];
+  for (const login of logins) {
+    const [source, user] = login.split(' ') as [string, string];
+    const work = () => {
+      starts.push(`${clock.monotonic() / 1000}: ${login}`);
+      return sleep(clock, 1_000);
+    };
+    slots.run({ source, user }, work).catch((error) => starts.push(error instanceof TooManyLoginsError ? `refused: ${login}` : error));
+  }
+  await settlePromises();
+  await clock.advance(10_000);
+  return starts;
+}
+
+test('sources take turns, and so do the users of a source', async () => {
+  const starts = await startsOf({ slots: 1, slotsPerUser: 1 }, ['A x', 'A x', 'A x', 'A y', 'B z']);
+
+  expect(starts).toEqual(['0: A x', '1: A x', '2: B z', '3: A y', '4: A x']);
+});
+
+test('a user name gets only its own slots, and its sources take turns', async () => {
+  const starts = await startsOf({ slots: 5, slotsPerUser: 1 }, ['A x', 'A x', 'A x', 'B x', 'A y']);
+
+  expect(starts).toEqual(['0: A x', '0: A y', '1: A x', '2: B x', '3: A x']);
+});
+
+test('a login that gets no slot within 5 s is refused', async () => {
+  const starts = await startsOf({ slots: 1, slotsPerUser: 1 }, Array(7).fill('A x'));
+
+  expect(starts.slice(4)).toEqual(['4: A x', 'refused: A x', 'refused: A x']);
+});
