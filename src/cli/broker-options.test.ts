@@ -207,3 +207,21 @@ test.each([
 ])('the broker flags $flags are rejected: $error', ({ flags, error }) => {
   expect(() => read(flags as Partial<BrokerFlags>)).toThrow(error);
 });
+
+test('names of listeners are case-insensitive, as in Kafka, and host names keep their case', () => {
+  const config = [
+    'listeners=controller://:9093, Clients://:9094,internal://:8080',
+    'advertised.listeners=INTERNAL://Kafka-1:8080,clients://example.org:9094',
+    'inter.broker.listener.name=Internal',
+    'controller.listener.names=Controller',
+  ];
+
+  const { listenerName, advertisedHost, moreListeners, properties } = read({ config });
+
+  expect({ listenerName, advertisedHost }).toEqual({ listenerName: 'INTERNAL', advertisedHost: 'Kafka-1' });
+  expect(moreListeners.map(({ name, advertised }) => [name, advertised?.host])).toEqual([
+    ['CONTROLLER', undefined],
+    ['CLIENTS', 'example.org'],
+  ]);
+  expect(properties.get('controller.listener.names')).toBe('CONTROLLER');
+});

@@ -5,7 +5,7 @@ import { CliError, UsageError } from './cli-error.ts';
 import { checkBrokerDirectory } from './data-directories.ts';
 import { exitCodes } from './exit-codes.ts';
 import { type HostEnvironment, isolatedHost } from './host-environment.ts';
-import { findSpecificHost, type Listeners, readListeners, wildcardAddresses } from './listeners.ts';
+import { findSpecificHost, type Listeners, normalizeListenerNames, readListeners, wildcardAddresses } from './listeners.ts';
 import { chooseAdvertisedAddress, reachableAddresses } from './own-address.ts';
 import { acknowledgesBeforeSync, type EnvironmentSettings, emptyEnvironment, readSettings } from './settings.ts';
 
@@ -77,6 +77,7 @@ export function readBrokerFlags(
 ): BrokerSettings {
   const { settings, sources } = readSettings(disk, { file: flags.properties, flags: flags.config ?? [], environment });
   if (flags.supervised) for (const name of settingsChosenByUp) settings.delete(name);
+  normalizeListenerNames(settings);
   const id = readNodeId(flags, settings);
   const listeners = readListeners(flags, settings);
   const { name: listenerName, port, hosts, advertised } = listeners;

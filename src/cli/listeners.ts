@@ -27,6 +27,14 @@ interface ListenerEntry {
 export const wildcardAddresses: readonly string[] = ['0.0.0.0', '::'];
 const defaultListenerName = 'PLAINTEXT';
 
+/** Converts the names of listeners in the settings to upper case, as Kafka does. Other code can then compare them exactly. */
+export function normalizeListenerNames(settings: Map<string, string>): void {
+  for (const name of ['listeners', 'advertised.listeners', 'inter.broker.listener.name', 'controller.listener.names']) {
+    const normalized = settings.get(name)?.replace(/(?<=^|,)[^:,]+(?=:\/\/|,|$)/g, (listener) => listener.toUpperCase());
+    if (normalized !== undefined) settings.set(name, normalized);
+  }
+}
+
 /**
  * Reads the listeners. Flags override settings: --port and --listen set the address of the inter-broker listener, --advertise its
  * advertised address.
@@ -66,7 +74,7 @@ function findMainListener(
 ): ListenerEntry | undefined {
   if (listed.length === 0) return undefined;
   const protocol = settings.get('security.inter.broker.protocol');
-  const interBrokerName = settings.get('inter.broker.listener.name') ?? listed.find(({ name }) => name.toUpperCase() === protocol)?.name;
+  const interBrokerName = settings.get('inter.broker.listener.name') ?? listed.find(({ name }) => name === protocol)?.name;
   const main = listed.find(({ name }) => (interBrokerName === undefined ? !controllers.has(name) : name === interBrokerName));
   if (main !== undefined) return main;
   if (interBrokerName === undefined) return listed[0];
