@@ -4,7 +4,7 @@ import { produce } from '#protocol/apis/produce.ts';
 import { metadataLogConfig, metadataTopicName, Raft } from '#raft';
 import type { BrokerCredentials } from '#security';
 import { LogDirectory } from '#storage';
-import { BrokerClient, type KafkaServer, type KafkaServerOptions, MemoryBudget } from '#transport';
+import { BrokerClient, type KafkaServer, type KafkaServerOptions, MemoryBudget, type TlsChoices } from '#transport';
 import { ClientProblems } from './activity/client-problems.ts';
 import type { BrokerOptions } from './broker-options.ts';
 import type { BrokerConfig, Endpoint } from './config.ts';
@@ -27,6 +27,7 @@ export interface BrokerParts {
   readonly identity: Identity;
   readonly logDirectory: LogDirectory;
   readonly credentials: BrokerCredentials;
+  readonly tlsChoices: TlsChoices;
   readonly client: BrokerClient;
   readonly servers: readonly KafkaServer[];
   readonly raft: Raft;
@@ -57,7 +58,18 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
     const { clock, random, network } = platform;
     const identity = await Identity.load(platform.disk, config.directory, config.nodeId, random);
     const credentials = createBrokerCredentials(platform, config, configs);
-    const client = await createBrokerClient({ ...platform, log: log.child({ part: 'transport' }) }, config, configs, settings, credentials);
+    const transport = { ...platform, log: log.child({ part: 'transport' }) };
+    const tlsChoices = await loadInterBrokerTls(transport, config, configs, () => credentials.advertised);
+    const client = new BrokerClient({
+      network,
+      clock,
+      random: random.fork('client'),
+      log: transport.log,
+      clientId: `broker-${config.nodeId}`,
+      requestTimeoutMs: settings.requestTimeoutMs,
+      sasl: credentials,
+      tlsChoices,
+    });
     const quotas = new ClientQuotas({ clock, configs, network, log });
     const problems = new ClientProblems(clock);
     const memory = new MemoryBudget(settings.memory.requestBytes, () => clock.nextTurn());
@@ -66,7 +78,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
       disk: platform.settingsDisk ?? platform.disk,
       configs,
       clock,
-      log: log.child({ part: 'transport' }),
+      log: transport.log,
       limits: settings.limits,
       memory,
       delayOf: (listener, host) => quotas.connectionRates.admit(listener, host),
@@ -99,7 +111,22 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
       },
       onFatal: options.onFatal,
     });
-    return { log, configs, settings, memory, identity, logDirectory, credentials, client, servers, raft, endpoints, quotas, problems };
+    return {
+      log,
+      configs,
+      settings,
+      memory,
+      identity,
+      logDirectory,
+      credentials,
+      tlsChoices,
+      client,
+      servers,
+      raft,
+      endpoints,
+      quotas,
+      problems,
+    };
   } catch (error) {
     await closeBrokerParts(closing);
     throw error;
@@ -133,30 +160,5 @@ function openLogDirectory(
     // A disk in memory needs no journal, because nothing on it survives the process.
     journalFileBytes: platform.disk.isPersistent ? Number(configs.broker(emptyImage, 'log.journal.file.bytes')) : 0,
     ...memory.storage,
-  });
-}
-
-/** Creates the client for the requests of a broker to other brokers. @throws KafkaError INVALID_CONFIG if its certificate is not valid */
-async function createBrokerClient(
-  platform: Platform,
-  config: BrokerConfig,
-  configs: EffectiveConfigs,
-  { requestTimeoutMs }: StartupSettings,
-  credentials: BrokerCredentials,
-): Promise<BrokerClient> {
-  const { clock, log, network, random } = platform;
-  const tls = await loadInterBrokerTls(platform, config, configs, log);
-  return new BrokerClient({
-    network,
-    clock,
-    random: random.fork('client'),
-    log,
-    clientId: `broker-${config.nodeId}`,
-    requestTimeoutMs,
-    sasl: credentials,
-    allowsPlaintext: configs.broker(emptyImage, 'security.allow.plaintext') === 'true',
-    get tls() {
-      return tls?.current;
-    },
   });
 }

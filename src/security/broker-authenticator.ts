@@ -1,11 +1,17 @@
-import type { Address, Clock, Logger, Network } from '#platform';
+import type { Address, PeerCertificate } from '#platform';
 import { brokerMechanism, KafkaError } from '#protocol';
 import { brokerPrincipal, type ClientConnection, type Principal, RepeatLimiter, usesSasl, usesTls } from '#transport';
-import type { BrokerCredentials } from './broker-credentials.ts';
-import { type BrokerClaim, decodeBrokerMessage, encodeBrokerMessage, hashSecret } from './broker-messages.ts';
+import {
+  type BrokerClaim,
+  type BrokerName,
+  type ClaimQuestion,
+  decodeBrokerMessage,
+  encodeBrokerMessage,
+  hashSecret,
+} from './broker-messages.ts';
 import type { Admission, JoinRequest } from './certificates/admission.ts';
 import type { BrokerCertificates } from './certificates/broker-certificates.ts';
-import { ClaimQuestions } from './claim-questions.ts';
+import { ClaimQuestions, type ClaimQuestionsOptions } from './claim-questions.ts';
 
 /** Maximum number of claimed addresses to which this broker connects at the same time. Clients can claim any address. */
 const maxPendingAddresses = 64;
@@ -14,27 +20,28 @@ const refusalLogIntervalMs = 10_000;
 /** A warning is logged only if a broker is unreachable for this time. A broker that starts on a busy machine may not respond at first. */
 const unreachableWarningDelayMs = 10_000;
 const maxUnreachableBrokers = 1_000;
+/** The extended key usages serverAuth and anyExtendedKeyUsage. */
+const serverKeyUsages = ['1.3.6.1.5.5.7.3.1', '2.5.29.37.0'];
 
-export interface BrokerAuthenticatorOptions {
-  readonly brokerId: number;
-  readonly credentials: BrokerCredentials;
-  readonly network: Network;
-  readonly clock: Clock;
-  readonly log: Logger;
+export interface BrokerAuthenticatorOptions extends ClaimQuestionsOptions {
   /** Names of the listeners that brokers use among themselves. No other listener offers the mechanism of brokers. */
   readonly listeners: ReadonlySet<string>;
-  /** Whether a user who has logged in may act as a broker, although it is not the user of this broker. Default: no user may. */
-  isBrokerUser?(principal: Principal): boolean;
+  /** Whether an SSL listener has `ssl.client.auth=none`, so that all its clients are anonymous. Default: no listener has. */
+  ignoresCertificates?(listenerName: string): boolean;
+  /** Principals such as `User:CN=kafka-1,O=Example`. Default: none. */
+  readonly superUsers?: ReadonlySet<string>;
+  /** Whether all users have full access, because there is no authorizer. Default: false. */
+  readonly allowsAllUsers?: boolean;
   /** The addresses in `--peers`. */
   readonly peers: readonly Address[];
   /**
-   * Whether a broker without certificate must have an address in `peers`, in the metadata or in the voter set. With ACLs, a client that can
+   * Whether a broker that only a call-back authenticates must have an address in `peers`, in the metadata or in the voter set. With ACLs, a client that can
    * listen on any other address could otherwise act as a broker, and brokers have full access.
    */
   readonly requiresKnownAddress?: boolean;
   /** The addresses of a broker in the metadata and in the voter set. */
   addressesOf(brokerId: number): readonly Address[];
-  /** Decides on connections with TLS which certificates belong to brokers. */
+  /** Recognizes the certificates that the cluster's own CA has issued to brokers. Undefined if the cluster has no CA. */
   readonly certificates?: BrokerCertificates | undefined;
   /** Admits new brokers that have a join token. */
   readonly admission?: Admission | undefined;
@@ -59,16 +66,19 @@ export interface RequiredLogin {
 
 /**
  * Authenticates other brokers of the cluster. A connecting broker claims an id and an address. The listener decides what proves the claim:
- * - With TLS, the certificate of a broker.
+ * - With `ssl.client.auth`, the certificate of a broker.
  * - With SASL, the login of a broker.
- * - On a PLAINTEXT listener, a call-back. This broker connects to the claimed address, and asks whether the secret in the claim was created
- *   there. That only proves that the claimant can listen on the address, so it never replaces a certificate or a login.
+ * - On a listener without logins, a call-back. This broker connects to the claimed address, and asks whether the secret in the claim was
+ *   sent from there to this broker. That only proves that the claimant can listen on the address, so it never replaces a certificate or a
+ *   login.
  *
  * See docs/internals/security.md.
  */
 export class BrokerAuthenticator {
   readonly #options: BrokerAuthenticatorOptions;
   readonly #questions: ClaimQuestions;
+  /** Asks peers for their ids. It has its own queue, because the answers to other questions wait for it. */
+  readonly #idQuestions: ClaimQuestions;
   /** Connections that have selected the SASL mechanism of brokers. */
   readonly #selected = new WeakSet<ClientConnection>();
   /** Confirmed claims, by broker id and hash of the secret. */
@@ -81,6 +91,7 @@ export class BrokerAuthenticator {
   constructor(options: BrokerAuthenticatorOptions) {
     this.#options = options;
     this.#questions = new ClaimQuestions(options);
+    this.#idQuestions = new ClaimQuestions(options);
   }
 
   /** Handles the mechanism in a SaslHandshake request. Returns false if it is not the mechanism of brokers, or if the listener is only for clients. */
@@ -100,15 +111,11 @@ export class BrokerAuthenticator {
    */
   async authenticate(bytes: Buffer, connection: ClientConnection): Promise<BrokerResponse> {
     const message = decodeBrokerMessage(bytes);
-    const { brokerId, credentials } = this.#options;
-    if ('secretHashes' in message)
-      return {
-        authBytes: encodeBrokerMessage({ brokerId, confirmed: message.secretHashes.filter((hash) => credentials.hasSecret(hash)) }),
-      };
+    if ('secretHashes' in message) return { authBytes: await this.#answer(message) };
     if ('joinToken' in message) return { authBytes: this.#admit(message, connection) };
     try {
-      if (connection.listener.protocol === 'PLAINTEXT') await this.#verifyByCallBack(message);
-      else if (this.#hasCredential(message, connection)) this.#remember(message);
+      if (this.#isOwnConnection(message) || this.#hasBrokerCertificate(connection)) this.#remember(message);
+      else if (this.#hasNoLogins(connection)) await this.#verifyByCallBack(message);
       else return this.#requireLogin(message, connection);
     } catch (error) {
       this.#logRefusal(message, connection, error as Error);
@@ -141,20 +148,61 @@ export class BrokerAuthenticator {
     }
   }
 
-  /** Whether the connection has the certificate of a broker. Without TLS, whether this broker has connected to itself. */
-  #hasCredential(claim: BrokerClaim, { listener, peerCertificate }: ClientConnection): boolean {
-    const { brokerId, certificates, credentials } = this.#options;
-    if (usesTls(listener)) return peerCertificate !== undefined && certificates?.isBroker(peerCertificate) === true;
+  async #answer({ secretHashes, receiver }: ClaimQuestion): Promise<Buffer> {
+    const { brokerId, credentials } = this.#options;
+    const created = new Set(secretHashes.filter((hash) => credentials.receiverOf(hash) !== undefined));
+    const confirmed: string[] = [];
+    for (const hash of created) if (receiver === undefined || (await this.#hasSent(hash, receiver))) confirmed.push(hash);
+    return encodeBrokerMessage({ brokerId, confirmed });
+  }
+
+  /** Whether this broker has sent a secret to this receiver. Every program to which a broker connects gets a secret, and could replay it. */
+  async #hasSent(secretHash: string, { brokerId, address }: BrokerName): Promise<boolean> {
+    const { addressesOf, credentials, peers } = this.#options;
+    const sentTo = credentials.receiverOf(secretHash);
+    if (sentTo === undefined) return false;
+    if ([address, ...addressesOf(brokerId)].some((known) => isSameAddress(known, sentTo))) return true;
+    // An address in `peers` may be an alias, a forwarded port or a controller listener. The operator has chosen it, so its answer counts.
+    if (!peers.some((peer) => isSameAddress(peer, sentTo))) return false;
+    const result = await this.#idQuestions.ask(sentTo);
+    return result !== 'unreachable' && result.brokerId === brokerId;
+  }
+
+  #isOwnConnection(claim: BrokerClaim): boolean {
+    const { brokerId, credentials } = this.#options;
     return claim.brokerId === brokerId && credentials.isOwnConnectionSecret(hashSecret(claim.secret));
+  }
+
+  #hasNoLogins({ listener }: ClientConnection): boolean {
+    return (
+      listener.protocol === 'PLAINTEXT' || (listener.protocol === 'SSL' && this.#options.ignoresCertificates?.(listener.name) === true)
+    );
+  }
+
+  #hasBrokerCertificate({ certificateUser, listener, peerCertificate }: ClientConnection): boolean {
+    const { certificates, credentials, superUsers } = this.#options;
+    if (!usesTls(listener) || peerCertificate === undefined) return false;
+    if (certificates?.isBroker(peerCertificate)) return true;
+    if (!isForServers(peerCertificate)) return false;
+    if (!usesSasl(listener)) return certificateUser !== undefined && this.#hasFullAccess(certificateUser);
+    // With SASL, Kafka ignores certificates, and does not start without a login for brokers. Only in that case does a certificate count
+    // here. Mapping rules do not apply, because they could give it the name of a user with a password.
+    return !credentials.logins.has(listener.name) && superUsers?.has(`User:${peerCertificate.distinguishedName}`) === true;
+  }
+
+  /** Whether a user gains no access by acting as a broker. ACLs do not count, because brokers need each other to read them. */
+  #hasFullAccess(user: string): boolean {
+    const { allowsAllUsers = false, superUsers } = this.#options;
+    return allowsAllUsers || superUsers?.has(`User:${user}`) === true;
   }
 
   /** @throws KafkaError SASL_AUTHENTICATION_FAILED if the listener has no logins, or the claim offers none */
   #requireLogin(claim: BrokerClaim, connection: ClientConnection): BrokerResponse {
     const { listener } = connection;
-    if (!usesSasl(listener) || !Object.hasOwn(claim.logins, listener.name)) throw refusal(explainMissingProof(connection));
+    if (!usesSasl(listener) || !Object.hasOwn(claim.logins, listener.name))
+      throw refusal(explainMissingProof(connection, this.#options.credentials.logins.has(listener.name)));
     const accept = (user: Principal): Principal => {
-      const { credentials, isBrokerUser } = this.#options;
-      if (user.name !== credentials.logins.get(listener.name)?.account?.user && !isBrokerUser?.(user)) {
+      if (user.name !== this.#options.credentials.logins.get(listener.name)?.account?.user && !this.#hasFullAccess(user.name)) {
         const error = refusal(`the user ${user.name} is not a broker. If it is, add User:${user.name} to super.users`);
         this.#logRefusal(claim, connection, error);
         throw error;
@@ -186,12 +234,12 @@ export class BrokerAuthenticator {
 
   async #confirm({ brokerId, address }: BrokerClaim, secretHash: string): Promise<void> {
     const { brokerId: ownId, credentials, peers } = this.#options;
-    if (brokerId === ownId && credentials.hasSecret(secretHash)) return;
+    if (brokerId === ownId && (await this.#hasSent(secretHash, { brokerId, address: credentials.advertised }))) return;
     const known = this.#options.addressesOf(brokerId);
     if (![...known, ...peers].some((other) => isSameAddress(other, address))) {
       if (this.#options.requiresKnownAddress)
         throw refusal(
-          'this broker has ACLs, so it accepts brokers without TLS only from known addresses: add the address to controller.quorum.voters or --peers',
+          'this broker has ACLs, so it accepts brokers without a login only from known addresses: add the address to controller.quorum.voters or --peers',
         );
       for (const other of known) {
         const result = await this.#questions.ask(other, secretHash);
@@ -225,13 +273,21 @@ export class BrokerAuthenticator {
   }
 }
 
-function explainMissingProof({ listener, peerCertificate }: ClientConnection): string {
-  if (!usesTls(listener))
+/** Whether a server can use a certificate. A broker connects with the certificate of its listener, so it never has one only for clients. */
+function isForServers({ x509 }: PeerCertificate): boolean {
+  const usages: readonly string[] | undefined = x509.keyUsage;
+  return usages === undefined || usages.some((usage) => serverKeyUsages.includes(usage));
+}
+
+function explainMissingProof({ certificateUser, listener, peerCertificate }: ClientConnection, hasOwnLogin: boolean): string {
+  if (hasOwnLogin || !usesTls(listener))
     return `the listener ${listener.name} requires a login, but the connecting broker has none: set sasl.mechanism.inter.broker.protocol or sasl.mechanism.controller.protocol, and add username and password to sasl.jaas.config`;
   if (peerCertificate === undefined)
     return 'the connecting broker has no certificate that this broker trusts: check ssl.keystore.location and ssl.truststore.location';
   const name = peerCertificate.distinguishedName;
-  return `the certificate ${name} does not belong to a broker. If it does, add User:${name} to super.users`;
+  if (!isForServers(peerCertificate))
+    return `the certificate ${name} does not belong to a broker: it lacks the extended key usage serverAuth`;
+  return `the certificate ${name} does not belong to a broker. If it does, add User:${usesSasl(listener) ? name : certificateUser} to super.users`;
 }
 
 function keyOf({ brokerId, secret }: BrokerClaim): string {

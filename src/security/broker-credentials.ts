@@ -26,7 +26,8 @@ export class BrokerCredentials implements SaslClient {
   readonly logins: ReadonlyMap<string, BrokerLogin>;
   readonly #options: BrokerCredentialsOptions;
   readonly #secrets = new Map<string, string>();
-  readonly #hashes = new Set<string>();
+  /** The address to which each secret is sent, by hash of the secret. */
+  readonly #receivers = new Map<string, Address>();
   #advertised: Address | undefined;
 
   constructor(options: BrokerCredentialsOptions) {
@@ -39,21 +40,26 @@ export class BrokerCredentials implements SaslClient {
     this.#advertised = address;
   }
 
-  start(broker: Address): SaslExchange {
+  /** The address at which other brokers can ask this broker about its claims. */
+  get advertised(): Address {
+    return this.#advertised!;
+  }
+
+  start(broker: Address, usesTls = false): SaslExchange {
     let login: SaslExchange | undefined;
     return {
       next: (challenge) => {
         if (challenge === undefined) return this.#claimFor(broker);
         if (login !== undefined) return login.next(challenge);
-        login = this.#requestedLogin(challenge, broker)?.sasl.start(broker);
+        login = this.#requestedLogin(challenge, broker, usesTls)?.sasl.start(broker);
         return login?.next(undefined);
       },
     };
   }
 
-  /** Whether this broker has created the secret with this hash. */
-  hasSecret(secretHash: string): boolean {
-    return this.#hashes.has(secretHash);
+  /** The address for which this broker has created the secret with this hash; undefined if it has not created the secret. */
+  receiverOf(secretHash: string): Address | undefined {
+    return this.#receivers.get(secretHash);
   }
 
   /** Whether this broker uses the secret with this hash for connections to its own address. No other program receives that secret. */
@@ -68,24 +74,27 @@ export class BrokerCredentials implements SaslClient {
     if (secret === undefined) {
       secret = random.bytes(secretBytes).toString('base64url');
       this.#secrets.set(keyOf(broker), secret);
-      this.#hashes.add(hashSecret(secret));
+      this.#receivers.set(hashSecret(secret), broker);
     }
     const logins = Object.fromEntries(Array.from(this.logins, ([listener, { sasl }]) => [listener, sasl.mechanism]));
-    return encodeBrokerMessage({ brokerId, address: this.#advertised!, secret, logins });
+    return encodeBrokerMessage({ brokerId, address: this.advertised, secret, logins });
   }
 
   /**
    * Returns the login that the response to a claim asks for; undefined if the other broker has accepted the claim.
    * @throws KafkaError SASL_AUTHENTICATION_FAILED
    */
-  #requestedLogin(response: Buffer, broker: Address): BrokerLogin | undefined {
+  #requestedLogin(response: Buffer, broker: Address, usesTls: boolean): BrokerLogin | undefined {
     if (response.length === 0) {
-      if (!this.#options.expectsLogin || keyOf(broker) === keyOf(this.#advertised!)) return undefined;
+      if (!this.#options.expectsLogin || keyOf(broker) === keyOf(this.advertised)) return undefined;
       throw new KafkaError('SASL_AUTHENTICATION_FAILED', 'this port requires no login. Use the same security protocol on all brokers');
     }
     const { listener } = decodeLoginRequest(response);
     const login = this.logins.get(listener);
     if (login === undefined) throw new KafkaError('SASL_AUTHENTICATION_FAILED', `this broker has no login for the listener ${listener}`);
+    // The other side names the listener, and may be an impostor that asks for a password which otherwise travels only encrypted.
+    if (login.needsTls && !usesTls)
+      throw new KafkaError('SASL_AUTHENTICATION_FAILED', `this broker sends its login for the listener ${listener} only over TLS`);
     return login;
   }
 }

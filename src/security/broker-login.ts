@@ -15,6 +15,8 @@ const loginSettings = [
 /** The login of this broker on one listener of other brokers. */
 export interface BrokerLogin {
   readonly sasl: SaslClient;
+  /** Whether the listener uses TLS. The broker then sends this login only over TLS. Default: false. */
+  readonly needsTls?: boolean;
   /** Undefined with OAUTHBEARER. */
   readonly account?: { readonly user: string; readonly password: string };
 }

@@ -3,10 +3,14 @@ import type { Address } from '#platform';
 import { brokerMechanism, KafkaError } from '#protocol';
 import type { JoinRequest, JoinResponse } from './certificates/admission.ts';
 
-/** The first message on a connection between brokers: who connects, and from which advertised address. */
-export interface BrokerClaim {
+/** The id and the advertised address of a broker. */
+export interface BrokerName {
   readonly brokerId: number;
   readonly address: Address;
+}
+
+/** The first message on a connection between brokers: who connects, and from which advertised address. */
+export interface BrokerClaim extends BrokerName {
   /** Random secret of the connecting broker. It uses a different secret for each address. */
   readonly secret: string;
   /** The SASL mechanism with which the connecting broker can log in, by listener name. */
@@ -19,15 +23,17 @@ export interface LoginRequest {
   readonly listener: string;
 }
 
-/** Asks the broker at an address which of these secrets it has created. Contains only their hashes. */
+/** Asks the broker at an address which of these secrets it has sent to the receiver. Contains only their hashes. */
 export interface ClaimQuestion {
+  /** The broker that has received the secrets, and asks. Older brokers do not send it. */
+  readonly receiver: BrokerName | undefined;
   readonly secretHashes: readonly string[];
 }
 
 export interface ClaimAnswer {
   /** Id of the broker that responds. */
   readonly brokerId: number;
-  /** The hashes of the secrets that this broker has created. */
+  /** The hashes of the secrets that this broker has sent to the receiver. */
   readonly confirmed: readonly string[];
 }
 
@@ -43,8 +49,8 @@ export function encodeBrokerMessage(
 
 /** @throws KafkaError SASL_AUTHENTICATION_FAILED */
 export function decodeBrokerMessage(bytes: Buffer): BrokerClaim | ClaimQuestion | JoinRequest {
-  const { secretHashes, joinToken, brokerId, secret, address, logins = {} } = parseObject(bytes);
-  if (isTextArray(secretHashes)) return { secretHashes };
+  const { secretHashes, receiver, joinToken, brokerId, secret, address, logins = {} } = parseObject(bytes);
+  if (isTextArray(secretHashes) && (receiver === undefined || isBrokerName(receiver))) return { secretHashes, receiver };
   if (typeof joinToken === 'string') return { joinToken, brokerId: isBrokerId(brokerId) ? brokerId : undefined };
   if (!isBrokerId(brokerId) || !isSecret(secret) || !isAddress(address) || !isTextRecord(logins)) throw invalidMessage();
   return { brokerId, secret, address: { host: address.host, port: address.port }, logins };
@@ -86,6 +92,11 @@ function parseObject(bytes: Buffer): Record<string, unknown> {
 
 function isBrokerId(value: unknown): value is number {
   return Number.isInteger(value) && (value as number) >= 0 && (value as number) <= 0x7fffffff;
+}
+
+function isBrokerName(value: unknown): value is BrokerName {
+  const { brokerId, address } = (value ?? {}) as Partial<Record<keyof BrokerName, unknown>>;
+  return isBrokerId(brokerId) && isAddress(address);
 }
 
 function isSecret(value: unknown): value is string {

@@ -1,8 +1,9 @@
-import { type Address, type Clock, type Logger, type Network, NetworkError } from '#platform';
+import { type Address, type ClientTls, type Clock, type Logger, type Network, NetworkError } from '#platform';
 import { brokerMechanism, KafkaError } from '#protocol';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
-import { BrokerClient } from '#transport';
+import { BrokerClient, type TlsChoices } from '#transport';
+import type { BrokerCredentials } from './broker-credentials.ts';
 import { type ClaimAnswer, decodeClaimAnswer, encodeBrokerMessage } from './broker-messages.ts';
 
 const questionTimeoutMs = 3_000;
@@ -11,23 +12,33 @@ const maxHashesPerQuestion = 1_000;
 /** Response of the broker at an address. 'unreachable': no broker accepts questions there, or it did not respond in time. */
 export type QuestionResult = ClaimAnswer | 'unreachable';
 
+export interface ClaimQuestionsOptions {
+  readonly brokerId: number;
+  readonly credentials: BrokerCredentials;
+  readonly network: Network;
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** Default: plaintext. */
+  readonly tlsChoices?: TlsChoices;
+}
+
 interface Question {
   readonly secretHashes: Set<string>;
   readonly result: Promise<QuestionResult>;
 }
 
 /**
- * Asks brokers whether they have created secrets. Sends one question at a time to each address. The next question contains all secrets that
+ * Asks brokers whether they have sent secrets to this broker. Sends one question at a time to each address. The next question contains all secrets that
  * arrived in the meantime, so that false claims of clients do not delay the authentication of brokers.
  */
 export class ClaimQuestions {
-  readonly #options: { readonly brokerId: number; readonly network: Network; readonly clock: Clock; readonly log: Logger };
+  readonly #options: ClaimQuestionsOptions;
   /** The last question to each address, sent or not. */
   readonly #last = new Map<string, Question>();
   /** Questions that are not sent yet. */
   readonly #unsent = new Set<Question>();
 
-  constructor(options: { readonly brokerId: number; readonly network: Network; readonly clock: Clock; readonly log: Logger }) {
+  constructor(options: ClaimQuestionsOptions) {
     this.#options = options;
   }
 
@@ -36,19 +47,24 @@ export class ClaimQuestions {
     return this.#last.size;
   }
 
-  ask(address: Address, secretHash: string): Promise<QuestionResult> {
+  /** @param secretHash omit it to ask only for the id of the broker */
+  ask(address: Address, secretHash?: string): Promise<QuestionResult> {
     const key = `${address.host}:${address.port}`;
     const last = this.#last.get(key);
     if (last !== undefined && this.#unsent.has(last) && last.secretHashes.size < maxHashesPerQuestion) {
-      last.secretHashes.add(secretHash);
+      if (secretHash !== undefined) last.secretHashes.add(secretHash);
       return last.result;
     }
-    const secretHashes = new Set([secretHash]);
+    const secretHashes = new Set(secretHash === undefined ? [] : [secretHash]);
     const send = async (): Promise<QuestionResult> => {
       await last?.result;
       this.#unsent.delete(question);
       try {
-        return await this.#send(address, [...secretHashes]);
+        for (const tls of this.#options.tlsChoices?.(address) ?? [undefined]) {
+          const result = await this.#send(address, [...secretHashes], tls);
+          if (result !== 'unreachable') return result;
+        }
+        return 'unreachable';
       } finally {
         if (this.#last.get(key) === question) this.#last.delete(key);
       }
@@ -60,13 +76,21 @@ export class ClaimQuestions {
   }
 
   /** Sends a question on a separate connection without authentication, so that two brokers can authenticate each other at the same time. */
-  async #send(address: Address, secretHashes: readonly string[]): Promise<QuestionResult> {
-    const { brokerId, clock, log, network } = this.#options;
-    const client = new BrokerClient({ network, clock, log, clientId: `broker-${brokerId}`, requestTimeoutMs: questionTimeoutMs });
+  async #send(address: Address, secretHashes: readonly string[], tls: ClientTls | undefined): Promise<QuestionResult> {
+    const { brokerId, clock, credentials, log, network } = this.#options;
+    const receiver = { brokerId, address: credentials.advertised };
+    const client = new BrokerClient({
+      network,
+      clock,
+      log,
+      clientId: `broker-${brokerId}`,
+      requestTimeoutMs: questionTimeoutMs,
+      ...(tls && { tls }),
+    });
     try {
       const [, { errorCode, authBytes }] = await Promise.all([
         client.send(address, saslHandshake, { mechanism: brokerMechanism }),
-        client.send(address, saslAuthenticate, { authBytes: encodeBrokerMessage({ secretHashes }) }),
+        client.send(address, saslAuthenticate, { authBytes: encodeBrokerMessage({ secretHashes, receiver }) }),
       ]);
       return errorCode === 'NONE' ? decodeClaimAnswer(authBytes) : 'unreachable';
     } catch (error) {

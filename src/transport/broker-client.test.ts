@@ -175,13 +175,10 @@ test('if several connections to a broker fail at the same time, the reconnect ba
 });
 
 test.each([
-  { allowsPlaintext: true, expected: ['TLS', 'plaintext', 'TLS'] },
-  { allowsPlaintext: false, expected: ['TLS', 'TLS', 'TLS'] },
-])('with allowsPlaintext=$allowsPlaintext, failed connection attempts are repeated with $expected', async ({
-  allowsPlaintext,
-  expected,
-}) => {
-  const { client, network, clock } = createClient({ tls: {}, allowsPlaintext });
+  { choices: [{}, undefined], expected: ['TLS', 'plaintext', 'TLS'] },
+  { choices: [{}], expected: ['TLS', 'TLS', 'TLS'] },
+])('with the TLS choices $choices, failed connection attempts are repeated with $expected', async ({ choices, expected }) => {
+  const { client, network, clock } = createClient({ tlsChoices: () => choices });
   const connect = vi.spyOn(network, 'connect') as unknown as Mock<Network['connect']>;
 
   for (const _ of expected) {

@@ -1,4 +1,4 @@
-import { type Address, type Clock, type Logger, type Network, NetworkError, type Random, type Timer } from '#platform';
+import { type Address, type ClientTls, type Clock, type Logger, type Network, NetworkError, type Random, type Timer } from '#platform';
 import type { Api, RequestInput, ResponseOf } from '#protocol';
 import { BrokerConnection, type BrokerVersions } from './broker-connection.ts';
 import type { ClientSecurity } from './client-security.ts';
@@ -13,9 +13,12 @@ const connectionSetupTimeoutMs = 5_000;
  */
 const maxIdleConnectionMs = 300_000;
 
+/** Returns the TLS settings that the port at an address may need, the most likely first. Undefined stands for plaintext. */
+export type TlsChoices = (to: Address) => readonly (ClientTls | undefined)[];
+
 export interface BrokerClientOptions extends ClientSecurity {
-  /** Whether to connect without TLS to brokers that do not use it yet, while a running cluster changes to TLS. Default: false */
-  readonly allowsPlaintext?: boolean;
+  /** TLS settings by address, instead of `tls`. After a failed connection attempt, the client tries the next choice. */
+  readonly tlsChoices?: TlsChoices;
   readonly network: Network;
   readonly clock: Clock;
   readonly log: Logger;
@@ -57,8 +60,8 @@ export class BrokerClient {
    * to the address closes.
    */
   readonly #versions = new Map<string, BrokerVersions>();
-  /** Addresses to which the next connection is opened without TLS; see {@link BrokerClientOptions.allowsPlaintext}. */
-  readonly #plaintext = new Set<string>();
+  /** Index of the TLS choice for the next connection, by address. Default: 0. */
+  readonly #tlsChoice = new Map<string, number>();
   /** Reconnect backoffs by broker address. All connections to an address share one backoff. */
   readonly #backoffs = new Map<string, Backoff>();
   #timer: Timer | undefined;
@@ -136,8 +139,10 @@ export class BrokerClient {
   }
 
   #connect(to: Address, address: string, key: string, now: number): BrokerConnection {
-    const { network, allowsPlaintext } = this.#options;
-    const tls = this.#plaintext.has(address) ? undefined : this.#options.tls;
+    const { network, tlsChoices } = this.#options;
+    const choices = tlsChoices?.(to) ?? [this.#options.tls];
+    const choice = (this.#tlsChoice.get(address) ?? 0) % choices.length;
+    const tls = choices[choice];
     const setupDeadline = now + connectionSetupTimeoutMs;
     const connection = new BrokerConnection({
       connection: network.connect(to, { timeoutMs: connectionSetupTimeoutMs, ...(tls && { tls }) }),
@@ -158,8 +163,7 @@ export class BrokerClient {
       onClosed: (wasReady, error) => {
         this.#versions.delete(address);
         this.#connections.delete(key);
-        // Alternate between TLS and plaintext, because the broker may have changed to TLS, or may not use it yet.
-        if (!wasReady && allowsPlaintext && !this.#plaintext.delete(address)) this.#plaintext.add(address);
+        if (!wasReady && choices.length > 1) this.#tlsChoice.set(address, choice + 1);
         if (!wasReady && !this.#isClosed) this.#startBackoff(address, error);
       },
     });

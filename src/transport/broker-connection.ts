@@ -287,10 +287,11 @@ export class BrokerConnection {
   }
 
   #authenticate(client: SaslClient): void {
-    const { address, clientId, now } = this.#options;
+    const { address, clientId, now, usesTls } = this.#options;
     const login = new SaslLogin({
       client,
       broker: address,
+      usesTls,
       authenticateVersion: Math.min(saslAuthenticate.versions.max, this.#versions.get(saslAuthenticate.key)?.max ?? 0),
       send: (api, version, request) =>
         this.#write(encodeRequest(api, version, { correlationId: ++this.#correlationId, clientId }, request)),

@@ -2,7 +2,7 @@
  * Connections for Kafka requests. KafkaServer accepts client connections, and BrokerClient connects to brokers. This folder implements
  * framing, request order, limits and timeouts.
  */
-export { BrokerClient } from './broker-client.ts';
+export { BrokerClient, type TlsChoices } from './broker-client.ts';
 export type { ClientConnection, HttpSocket, ResponseOrPromise } from './client-connection.ts';
 export type { ClientSecurity } from './client-security.ts';
 export { connectionOf } from './http-connections.ts';

@@ -13,8 +13,8 @@ export interface SaslClient {
    * which saves a round trip. Default: false.
    */
   readonly isInterBroker?: boolean;
-  /** Starts an exchange of SASL messages on a new connection to this broker. */
-  start(broker: Address): SaslExchange;
+  /** Starts an exchange of SASL messages on a connection to this broker. @param usesTls default: false */
+  start(broker: Address, usesTls?: boolean): SaslExchange;
 }
 
 /** The SASL messages of one login. */
@@ -30,6 +30,7 @@ export interface SaslExchange {
 export interface SaslLoginOptions {
   readonly client: SaslClient;
   readonly broker: Address;
+  readonly usesTls: boolean;
   /** Latest SaslAuthenticate version that client and broker support. */
   readonly authenticateVersion: number;
   send<A extends Api>(api: A, version: number, request: RequestInput<A>): void;
@@ -46,7 +47,7 @@ export class SaslLogin {
 
   constructor(options: SaslLoginOptions) {
     this.#options = options;
-    this.#exchange = options.client.start(options.broker);
+    this.#exchange = options.client.start(options.broker, options.usesTls);
     const { mechanism, isInterBroker } = options.client;
     options.send(saslHandshake, handshakeVersion, { mechanism });
     if (isInterBroker) this.#continue(undefined);

@@ -1,12 +1,14 @@
+import { X509Certificate } from 'node:crypto';
 import { type EffectiveConfigs, emptyImage } from '#metadata';
-import type { ClientTls, Disk, Logger, Platform } from '#platform';
+import type { Address, ClientTls, Disk, Logger, Platform } from '#platform';
 import { readKeyStores, type SettingReader } from '#security';
-import { usesTls } from '#transport';
-import { type BrokerConfig, defaultListenerName } from '../config.ts';
+import { type TlsChoices, usesTls } from '#transport';
+import type { BrokerConfig } from '../config.ts';
 import { listenerSecurityOf } from './listener-protocol.ts';
+import { brokerListenerNames } from './listeners.ts';
 
 export interface InterBrokerTlsOptions {
-  /** Reads a setting of the inter-broker listener. */
+  /** Reads a setting of the listener to which this broker connects. */
   readonly read: SettingReader;
   readonly disk: Disk;
   readonly log: Logger;
@@ -16,6 +18,7 @@ export interface InterBrokerTlsOptions {
 export class InterBrokerTls {
   readonly #options: InterBrokerTlsOptions;
   #current: ClientTls;
+  #own: ClientTls | undefined;
   #modifiedMs: number;
 
   /** @throws KafkaError INVALID_CONFIG */
@@ -36,11 +39,18 @@ export class InterBrokerTls {
       readClientTls(this.#options).then(
         (changed) => {
           this.#current = changed;
+          this.#own = undefined;
         },
         (error: unknown) => this.#options.log.error({ error }, 'cannot read the new certificate for connections to other brokers'),
       );
     }
     return this.#current;
+  }
+
+  /** The settings for connections of this broker to itself. */
+  get own(): ClientTls {
+    this.#own ??= trustOwnCertificate(this.#current);
+    return this.#own;
   }
 
   /** Modification time of the newest file, in milliseconds since 1970; 0 if the settings contain the certificates themselves. */
@@ -57,13 +67,35 @@ async function readClientTls({ read, disk }: InterBrokerTlsOptions): Promise<Cli
   return { ...(await readKeyStores(read, disk)), verifiesHost };
 }
 
-/** Loads the certificate for connections to other brokers. Returns undefined if the inter-broker listener does not use TLS. */
+/** Settings for connections of a broker to itself. They trust only its own certificate, whatever its issuer and its host names are. */
+function trustOwnCertificate(tls: ClientTls): ClientTls {
+  return { ...tls, ca: new X509Certificate(tls.cert!).toString(), verifiesHost: false };
+}
+
+/**
+ * Loads the certificates for connections to other brokers, and returns the choices for each address. Brokers advertise their inter-broker
+ * listener, but an address in `peers` can also be a controller listener with another protocol.
+ * @param advertised returns the address of this broker
+ * @throws KafkaError INVALID_CONFIG
+ */
 export async function loadInterBrokerTls(
-  { disk, settingsDisk = disk }: Platform,
-  { listenerName = defaultListenerName, properties }: BrokerConfig,
+  { disk, settingsDisk = disk, log }: Platform,
+  config: BrokerConfig,
   configs: EffectiveConfigs,
-  log: Logger,
-): Promise<InterBrokerTls | undefined> {
-  if (!usesTls(listenerSecurityOf(listenerName, properties))) return undefined;
-  return InterBrokerTls.load({ read: (name) => configs.listener(emptyImage, listenerName, name), disk: settingsDisk, log });
+  advertised: () => Address,
+): Promise<TlsChoices> {
+  const load = async (listener: string) =>
+    usesTls(listenerSecurityOf(listener, config.properties))
+      ? InterBrokerTls.load({ read: (name) => configs.listener(emptyImage, listener, name), disk: settingsDisk, log })
+      : undefined;
+  const [interBroker, ...controllers] = await Promise.all(brokerListenerNames(config).map(load));
+  // While a cluster changes to TLS, some brokers do not use it yet.
+  const fallbacks = configs.broker(emptyImage, 'security.allow.plaintext') === 'true' ? [undefined] : [];
+  return (to) => {
+    const isTarget = ({ host, port }: Address) => host === to.host && port === to.port;
+    // After a renewal, the listener has the old certificate for a few seconds.
+    if (interBroker !== undefined && isTarget(advertised())) return [interBroker.own, interBroker.current];
+    const choices = new Set([...(config.peers.some(isTarget) ? controllers : []), interBroker, ...fallbacks]);
+    return Array.from(choices, (tls) => tls?.current);
+  };
 }

@@ -50,7 +50,7 @@ export class ListenerCertificates implements ListenerTls {
     } catch (error) {
       throw explainTlsFault(error);
     }
-    this.identifiesClients = settingReader(options)('ssl.client.auth') !== 'none';
+    this.identifiesClients = identifiesClients(options.configs, options.listener.name);
     this.certificateExpiresAt = expiryOf(settings);
     this.#warnBeforeExpiry();
     this.#timer = options.clock.every(reloadIntervalMs, () => void this.#reload());
@@ -98,6 +98,11 @@ export class ListenerCertificates implements ListenerTls {
     const expires = formatDate(this.certificateExpiresAt);
     log.warn({ listener: listener.name, expires }, `the certificate of the broker ${state}. Replace ssl.keystore.location`);
   }
+}
+
+/** Whether client certificates identify users on a listener (`ssl.client.auth`). */
+export function identifiesClients(configs: EffectiveConfigs, listenerName: string): boolean {
+  return configs.listener(emptyImage, listenerName, 'ssl.client.auth')?.trim() !== 'none';
 }
 
 function readSettings(options: ListenerCertificatesOptions): Promise<ServerTls | undefined> {

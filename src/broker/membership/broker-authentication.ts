@@ -1,9 +1,10 @@
 import { emptyImage, type MetadataImage } from '#metadata';
 import type { Address, Platform } from '#platform';
 import type { Raft } from '#raft';
-import { Admission, BrokerAuthenticator, BrokerCertificates, parsePrincipalMapping, SecurityFiles } from '#security';
+import { Admission, BrokerAuthenticator, BrokerCertificates, SecurityFiles } from '#security';
 import type { BrokerParts } from '../broker-parts.ts';
 import type { BrokerConfig } from '../config.ts';
+import { identifiesClients } from '../listeners/listener-certificates.ts';
 import { brokerListenerNames } from '../listeners/listeners.ts';
 import { interBrokerAddress } from '../replicas/replication-peers.ts';
 
@@ -11,18 +12,14 @@ import { interBrokerAddress } from '../replicas/replication-peers.ts';
 export function createBrokerAuthenticator(
   { clock, disk, network }: Platform,
   config: BrokerConfig,
-  { configs, credentials, log, raft }: BrokerParts,
+  { configs, credentials, log, raft, tlsChoices }: BrokerParts,
   image: () => MetadataImage,
 ): BrokerAuthenticator {
   const { nodeId: brokerId, peers, directory } = config;
   const addressesOf = (id: number) => findBrokerAddresses(id, image(), raft);
   const files = new SecurityFiles({ disk, clock, dataDirectory: directory });
   const superUsers = (configs.broker(emptyImage, 'super.users') ?? '').split(';').map((name) => name.trim());
-  const certificates = new BrokerCertificates({
-    authority: files.exists ? files.authority().certificate : undefined,
-    superUsers: new Set(superUsers),
-    mapPrincipal: parsePrincipalMapping(configs.broker(emptyImage, 'ssl.principal.mapping.rules') ?? ''),
-  });
+  const certificates = files.exists ? new BrokerCertificates(files.authority().certificate) : undefined;
   const admission = new Admission({
     files,
     now: () => clock.now(),
@@ -42,11 +39,13 @@ export function createBrokerAuthenticator(
     clock,
     log,
     peers,
+    tlsChoices,
     addressesOf,
     listeners: new Set(brokerListenerNames(config)),
-    // As in Apache Kafka, every user has full access without an authorizer.
-    isBrokerUser: ({ type, name }) => !hasAuthorizer || superUsers.includes(`${type}:${name}`),
-    // If ANONYMOUS is a super user, a client of a PLAINTEXT listener gains nothing if it acts as a broker.
+    ignoresCertificates: (listener) => !identifiesClients(configs, listener),
+    superUsers: new Set(superUsers),
+    allowsAllUsers: !hasAuthorizer,
+    // If ANONYMOUS is a super user, a client of a listener without logins gains nothing if it acts as a broker.
     requiresKnownAddress: hasAuthorizer && !superUsers.includes('User:ANONYMOUS'),
     certificates,
     admission,

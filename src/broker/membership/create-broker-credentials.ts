@@ -21,7 +21,8 @@ export function createBrokerCredentials(platform: Platform, config: BrokerConfig
     const mechanismSetting = listener === listeners[0] ? 'sasl.mechanism.inter.broker.protocol' : 'sasl.mechanism.controller.protocol';
     const setting = (key: string) => configs.listener(emptyImage, name, key) ?? undefined;
     try {
-      logins.set(name, readBrokerLogin({ listener: name, mechanismSetting, setting, clock, random, disk: settingsDisk }));
+      const login = readBrokerLogin({ listener: name, mechanismSetting, setting, clock, random, disk: settingsDisk });
+      logins.set(name, { ...login, needsTls: usesTls(listener) });
     } catch (error) {
       // A certificate can replace the login, and a single broker connects only to itself.
       const isNeeded = !usesTls(listener) && config.peers.length > 0;

@@ -31,11 +31,8 @@ beforeAll(async () => {
     listeners: new Set(['SASL_SSL']),
     peers: [],
     addressesOf: () => [],
-    certificates: new BrokerCertificates({
-      authority: authority.certificate,
-      superUsers: new Set(['User:CN=kafka-2,O=Example']),
-      mapPrincipal: (name) => name,
-    }),
+    superUsers: new Set(['User:CN=kafka-2,O=Example']),
+    certificates: new BrokerCertificates(authority.certificate),
     admission: new Admission({
       files,
       now: () => clock.now(),

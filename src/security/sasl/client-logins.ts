@@ -107,7 +107,9 @@ export class ClientLogins {
       connection.closeAfterResponses();
       return { errorCode: 'ILLEGAL_SASL_STATE', mechanisms: [] };
     }
-    if (session === undefined && brokers.selectMechanism(mechanism, connection)) return { errorCode: 'NONE', mechanisms: [mechanism] };
+    // Only a broker renews its session with the mechanism of brokers.
+    const mayClaim = session === undefined || (brokers.hasSelectedMechanism(connection) && this.#startRenewal(session));
+    if (mayClaim && brokers.selectMechanism(mechanism, connection)) return { errorCode: 'NONE', mechanisms: [mechanism] };
     if (listener === undefined || brokers.hasSelectedMechanism(connection) || (session !== undefined && !this.#startRenewal(session)))
       return { errorCode: 'ILLEGAL_SASL_STATE', mechanisms: [] };
     const { mechanisms } = listener.settings;
@@ -244,8 +246,7 @@ export class ClientLogins {
     const now = clock.monotonic();
     const maxMs = listeners.get(connection.listener.name)!.settings.maxReauthMs.get(mechanism) || Number.POSITIVE_INFINITY;
     const validMs = expiresAt === undefined ? Number.POSITIVE_INFINITY : Math.max(0, expiresAt - clock.now());
-    // The sessions of brokers do not expire, whatever has proven their claim.
-    const lifetimeMs = broker === undefined ? Math.min(maxMs, validMs) : Number.POSITIVE_INFINITY;
+    const lifetimeMs = Math.min(maxMs, validMs);
     this.#logins.delete(connection);
     this.#sessions.set(connection, {
       mechanism,
