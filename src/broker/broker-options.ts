@@ -3,7 +3,7 @@ import type { Address, Platform } from '#platform';
 import type { Broker } from './broker.ts';
 import type { BrokerConfig } from './config.ts';
 import type { Interceptor } from './requests/interceptor.ts';
-import type { RequestRouter } from './requests/request-router.ts';
+import type { ServerRouter } from './requests/request-router.ts';
 
 /** Serves the HTTP connections that arrive on the Kafka port. */
 export interface HttpListener {
@@ -15,7 +15,7 @@ export interface BrokerOptions {
   readonly platform: Platform;
   readonly config: BrokerConfig;
   /** Creates the HTTP listener. If undefined, the broker closes HTTP connections. */
-  readonly http?: (router: RequestRouter) => HttpListener;
+  readonly http?: (router: ServerRouter) => HttpListener;
   /** Called after the broker has opened its data directory, before it contacts other brokers. */
   readonly onOpened?: (broker: Broker) => void;
   /** Intercepts each client request before its handler runs, and decides how to respond. Used to inject faults in tests. */

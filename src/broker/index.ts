@@ -13,5 +13,5 @@ export type { CallerIdentity } from './requests/caller.ts';
 export type { HandlerResult } from './requests/handler.ts';
 export type { InterceptedRequest, Interceptor } from './requests/interceptor.ts';
 export type { RequestLatency } from './requests/request-latencies.ts';
-export type { BrokerRouter, RequestDestination, RequestRouter, RouterFeatures } from './requests/request-router.ts';
+export type { BrokerRouter, RequestDestination, RequestRouter, RouterFeatures, ServerRouter } from './requests/request-router.ts';
 export type { Telemetry } from './telemetry.ts';

@@ -77,7 +77,7 @@ export class FakeClient implements ClientConnection {
   readonly local: Address = { host: '127.0.0.1', port: 9092 };
   listener = plaintextListener;
   restricted = false;
-  isRevoked = false;
+  login: ClientConnection['login'];
   /** Whether the broker closes the connection after its responses. */
   isEnding = false;
   peerCertificate: PeerCertificate | undefined;

@@ -162,7 +162,7 @@ export async function buildApplication(contextOf: ContextFactory, options: Appli
         const { group = '' } = request.params as { group?: string };
         if (group === '' && path.includes('{group}')) throw unknownRouteError(request.method, request.url);
         const { accept = '' } = request.headers;
-        const client = callerOf(request.socket, request.principal);
+        const client = callerOf(request.socket, request.login);
         const context = contextOf(client);
         const input = { body, query: request.query as Record<string, unknown>, group, accept, local: localAddressOf(request.socket) };
         const {

@@ -6,7 +6,7 @@ import type { CallerIdentity } from '#broker';
 import { NodeClock, NodeNetwork, silentLogger, TlsServer } from '#platform';
 import { TestAuthority } from '#platform/testing.ts';
 import { KafkaError } from '#protocol';
-import { KafkaServer, MemoryBudget, type SecurityProtocol } from '#transport';
+import { KafkaServer, MemoryBudget, permanentLogin, type SecurityProtocol } from '#transport';
 import { createHttpListener, type HttpListener } from './listener.ts';
 import { FakeRouter } from './testing.ts';
 
@@ -32,7 +32,7 @@ beforeEach(() => {
   const verify = async (name: string, secret: string) => {
     await whileVerifying();
     if (secret !== 'secret') throw new KafkaError('SASL_AUTHENTICATION_FAILED', 'The user name or password is wrong');
-    return { type: 'User', name };
+    return permanentLogin({ type: 'User', name });
   };
   const clientLogins = { verifyPassword: verify, verifyToken: (token: string) => verify('token', token) };
   Object.assign(router, { as, telemetry: { services: { clientLogins } } });

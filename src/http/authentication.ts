@@ -1,17 +1,29 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
+import type { Clock } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ClientLogins } from '#security';
-import { anonymous, type ClientConnection, connectionOf, type Principal, usesSasl } from '#transport';
+import {
+  anonymous,
+  type ClientConnection,
+  certificateLogin,
+  connectionOf,
+  expiringLogin,
+  type LiveLogin,
+  permanentLogin,
+  usesSasl,
+} from '#transport';
 import { HttpProblem, httpProblemOfErrorCode } from './problem.ts';
-import { hasTicket } from './tickets/accept-tickets.ts';
+import { ticketExpiryOf } from './tickets/accept-tickets.ts';
 
 declare module 'fastify' {
   interface FastifyRequest {
-    /** The user who sent the request. */
-    principal: Principal;
+    /** The login of the user who sent the request. */
+    login: LiveLogin;
   }
 }
+
+const anonymousLogin = permanentLogin(anonymous);
 
 /** Verifies the users of HTTP requests. @throws KafkaError SASL_AUTHENTICATION_FAILED */
 export type HttpLogins = Pick<ClientLogins, 'verifyPassword' | 'verifyToken'>;
@@ -35,23 +47,25 @@ const openRoutes: ReadonlySet<string | undefined> = new Set([
  * with a password (Basic), an access token (Bearer) or a client certificate. Browsers may add a remembered password to the requests of any
  * web page, so `CrossSiteGuard` must check the origin first.
  */
-export function authenticateRequests(application: FastifyInstance, logins: HttpLogins | undefined): void {
-  application.decorateRequest('principal');
+export function authenticateRequests(application: FastifyInstance, logins: HttpLogins | undefined, clock: Clock): void {
+  application.decorateRequest('login');
   application.addHook('onRequest', (request, _reply, done) => {
-    request.principal = anonymous;
+    request.login = anonymousLogin;
     const connection = connectionOf(request.socket);
     if (connection === undefined || openRoutes.has(request.routeOptions.url)) {
       done();
       return;
     }
-    const identify = (principal: Principal): void => {
-      request.principal = principal;
-      done();
+    const ticketExpiresAt = ticketExpiryOf(request);
+    const identify = (login: LiveLogin): void => {
+      request.login = ticketExpiresAt === undefined ? login : expiringLogin(login, 'ticket', ticketExpiresAt, clock);
+      const reason = request.login.whyInvalid();
+      done(reason === undefined ? undefined : loginRequired(reason, request.headers));
     };
     try {
-      const principal = findPrincipal(request.headers, connection, logins, hasTicket(request));
-      if (principal instanceof Promise) principal.then(identify, (error: unknown) => done(toProblem(error, request.headers)));
-      else identify(principal);
+      const login = findLogin(request.headers, connection, logins, ticketExpiresAt !== undefined);
+      if (login instanceof Promise) login.then(identify, (error: unknown) => done(toProblem(error, request.headers)));
+      else identify(login);
     } catch (error) {
       done(error as Error);
     }
@@ -64,37 +78,22 @@ export function acceptsLogins({ socket }: FastifyRequest): boolean {
   return connection !== undefined && usesSasl(connection.listener);
 }
 
-/**
- * Verifies the login of a request again, because its response may take hours.
- * @returns false if the user was removed, has a new password, or if the token has expired
- */
-export async function isLoginValid({ headers, socket }: FastifyRequest, logins: HttpLogins | undefined): Promise<boolean> {
-  const connection = connectionOf(socket);
-  if (connection === undefined || headers.authorization === undefined) return true;
-  try {
-    await findPrincipal(headers, connection, logins, true);
-    return true;
-  } catch (error) {
-    return !(error instanceof KafkaError && error.errorName === 'SASL_AUTHENTICATION_FAILED');
-  }
-}
-
-/** @param isRenewal whether this login was accepted before, so that it need not wait behind guesses @throws HttpProblem 400, 401 */
-function findPrincipal(
+/** @param isRenewal whether this login was accepted before, as a ticket proves, so that it need not wait behind guesses @throws HttpProblem 400, 401 */
+function findLogin(
   headers: IncomingHttpHeaders,
   connection: ClientConnection,
   logins: HttpLogins | undefined,
   isRenewal: boolean,
-): Principal | Promise<Principal> {
+): LiveLogin | Promise<LiveLogin> {
   const { authorization } = headers;
   const { listener, certificateUser, principal, restricted } = connection;
-  if (authorization === undefined && !restricted) return principal;
+  if (authorization === undefined && !restricted) return connection.login ?? permanentLogin(principal);
   if (!usesSasl(listener)) {
     // Reject the credentials instead of ignoring them. Otherwise, the user would believe that this port checks them.
     throw new HttpProblem(400, 'ILLEGAL_SASL_STATE', 'This port does not check passwords or tokens. Remove the Authorization header.');
   }
   if (authorization === undefined) {
-    if (certificateUser !== undefined) return { type: 'User', name: certificateUser };
+    if (certificateUser !== undefined) return certificateLogin(certificateUser, connection.peerCertificate!);
     throw loginRequired('This port requires a login. Send a user and a password (curl --user NAME).', headers);
   }
   const [, scheme = '', credentials = ''] = /^(\w+) +(\S+) *$/.exec(authorization) ?? [];

@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { InjectOptions, LightMyRequestResponse } from 'fastify';
-import type { RequestRouter } from '#broker';
+import type { ServerRouter } from '#broker';
 import type { Clock, Logger } from '#platform';
 import type { MemoryBudget } from '#transport';
 import type { HttpAccess } from './access.ts';
@@ -26,7 +26,7 @@ export interface HttpListener {
 }
 
 export interface HttpListenerOptions {
-  router: RequestRouter;
+  router: ServerRouter;
   clock: Clock;
   log: Logger;
   limits?: Partial<HttpLimits>;

@@ -9,9 +9,9 @@ import { CrossSiteGuard } from './guard.ts';
 import { HttpLatencies } from './http-latencies.ts';
 import { defaultHttpLimits } from './http-limits.ts';
 import type { HttpListenerOptions } from './listener.ts';
+import { createLiveCaller } from './live-caller.ts';
 import { loadInTurns } from './load-in-turns.ts';
 import { MessageProducer } from './message-producer.ts';
-import { MessageReader } from './message-reader.ts';
 import { TopicTails } from './records/topic-tail.ts';
 import type { ApplicationOptions } from './request-hooks.ts';
 import { defaultRetryTimeouts } from './retry-timeouts.ts';
@@ -105,8 +105,8 @@ function createContextFactory(
   const retryTimeouts = { ...defaultRetryTimeouts, ...options.retryTimeouts };
   const isReadOnly = access?.isReadOnly ?? false;
   const metrics = createLazyMetrics({ router, http: times, clock, log });
-  /** Services that many clients use together. The key is their `RequestRouter.shared`. */
-  const shared = new WeakMap<RequestRouter, Pick<RouteContext, 'producer' | 'reader' | 'tails' | 'streams'>>();
+  /** Services that many clients use together. Each of them requires the `LiveCaller` of a client to write or deliver its records. */
+  const shared = new WeakMap<RequestRouter, Pick<RouteContext, 'producer' | 'tails' | 'streams'>>();
   const sharedServicesOf = (sharedRouter: RequestRouter) => {
     let services = shared.get(sharedRouter);
     if (services === undefined) {
@@ -115,7 +115,6 @@ function createContextFactory(
       const tails = new TopicTails({ cluster, memory, closing });
       services = {
         producer: new MessageProducer(clientOptions),
-        reader: new MessageReader(clientOptions),
         tails,
         streams: new SharedStreams(),
       };
@@ -125,8 +124,18 @@ function createContextFactory(
   };
   return (client: CallerIdentity) => {
     const own = router.as(client);
-    const services = sharedServicesOf(own.shared);
-    return { router: own, clock, ...services, retryTimeouts, readyWaitMs, closing, isReadOnly, metrics };
+    const services = sharedServicesOf(router.sharedWithBrokerRights(client));
+    return {
+      router: own,
+      caller: createLiveCaller(own, client.login),
+      clock,
+      ...services,
+      retryTimeouts,
+      readyWaitMs,
+      closing,
+      isReadOnly,
+      metrics,
+    };
   };
 }
 

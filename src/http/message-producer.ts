@@ -4,6 +4,7 @@ import type { TopicImage } from '#metadata';
 import { type Clock, NetworkError, sleep } from '#platform';
 import { isRetriable, KafkaError, type RecordInput } from '#protocol';
 import { initProducerId } from '#protocol/apis/init-producer-id.ts';
+import type { LiveCaller } from './live-caller.ts';
 import { HttpProblem, httpProblemOfErrorCode } from './problem.ts';
 import { StickyPartitions } from './records/sticky-partitions.ts';
 import type { RetryTimeouts } from './retry-timeouts.ts';
@@ -17,6 +18,8 @@ const noProducerId: ProducerIdentity = { producerId: -1n, producerEpoch: -1 };
 
 /** Records to write to one partition. */
 export interface PartitionRecords {
+  /** The client for which the records are written. */
+  readonly caller: LiveCaller;
   readonly topic: TopicImage;
   readonly partition: number;
   readonly records: readonly RecordInput[];
@@ -40,7 +43,7 @@ export interface RecordsIdentity {
   readonly baseSequence: number;
 }
 
-/** Idempotent producer for the records of HTTP clients. */
+/** Idempotent producer for the records of HTTP clients. They share batches, so it authorizes each client right before it sends one. */
 export class MessageProducer {
   readonly #router: RequestRouter;
   readonly #clock: Clock;
@@ -63,9 +66,9 @@ export class MessageProducer {
   }
 
   /** Writes one message; see {@link write}. */
-  produce(topic: TopicImage, partition: number, message: string): Promise<bigint> {
+  produce(caller: LiveCaller, topic: TopicImage, partition: number, message: string): Promise<bigint> {
     const record = { value: Buffer.from(message, 'utf8'), timestamp: this.#clock.now() };
-    return this.write({ topic, partition, records: [record], bytes: estimateRecordSize(record) });
+    return this.write({ caller, topic, partition, records: [record], bytes: estimateRecordSize(record) });
   }
 
   /** True if {@link write} would reject more records, because too many wait to be written. */
@@ -78,13 +81,14 @@ export class MessageProducer {
    * @throws HttpProblem 504 OUTCOME_UNKNOWN if the records may or may not have been written; another status if they were not written
    */
   async write(write: PartitionRecords): Promise<bigint> {
-    const { topic, partition, records, bytes } = write;
+    const { caller, topic, partition, records, bytes, series, expectedEndOffset } = write;
+    const authorize = () => caller.authorize('write', { topic: topic.name });
     if (!write.isPaced && this.isFull(bytes))
       throw new HttpProblem(503, 'THROTTLING_QUOTA_EXCEEDED', 'Too many messages are waiting to be written. Retry later.');
     this.#waitingBytes += bytes;
     try {
-      if (write.identity !== undefined) return await this.#writeOnce(write, write.identity);
-      return await this.#writer.write(topic, partition, records, write);
+      if (write.identity !== undefined) return await this.#writeOnce(write, write.identity, authorize);
+      return await this.#writer.write(topic, partition, records, { bytes, series, expectedEndOffset, authorize });
     } catch (thrown) {
       if (thrown instanceof UnknownOutcomeError) throw new HttpProblem(504, 'OUTCOME_UNKNOWN', thrown.message);
       throw thrown instanceof KafkaError ? httpProblemOfPartition(this.#router, { topicId: topic.id, partition }, thrown, 'write') : thrown;
@@ -97,12 +101,22 @@ export class MessageProducer {
    * Writes records with their own producer id. The leader detects a repeated request by the producer id and the sequence number, and returns
    * the offset of the first request.
    */
-  async #writeOnce({ topic, partition, records, expectedEndOffset }: PartitionRecords, identity: RecordsIdentity): Promise<bigint> {
+  async #writeOnce(
+    { topic, partition, records, expectedEndOffset }: PartitionRecords,
+    identity: RecordsIdentity,
+    authorize: () => void,
+  ): Promise<bigint> {
     const link = createLeaderLink(this.#router, this.#clock, { topicId: topic.id, partition });
     const writer = new PartitionWriter({ link, retryTimeouts: this.#retryTimeouts });
     const { producerId, baseSequence: sequence } = identity;
     const waitUntil = this.#clock.monotonic() + this.#retryTimeouts.leaderMs;
-    const written = await writer.writeWithProducerId({ producerId, producerEpoch: 0, sequence }, records, waitUntil, expectedEndOffset);
+    const written = await writer.writeWithProducerId(
+      { producerId, producerEpoch: 0, sequence },
+      records,
+      waitUntil,
+      expectedEndOffset,
+      authorize,
+    );
     if (typeof written !== 'bigint') throw written;
     return written;
   }

@@ -20,7 +20,7 @@ beforeEach(() => {
   clock = world.node('broker').platform.clock;
   router = new FakeRouter();
   topic = router.addTopic('test', 1, 3);
-  reader = new MessageReader({ router, clock, retryTimeouts: defaultRetryTimeouts });
+  reader = new MessageReader({ router, caller: router.caller, clock, retryTimeouts: defaultRetryTimeouts });
 });
 
 /** Reads the message at an offset. Returns the message, 204 past the end of the log, or the status of the HTTP error. */

@@ -5,6 +5,7 @@ import { batchesIn, type ErrorName, type RecordBatch } from '#protocol';
 import { type FetchResponse, fetch } from '#protocol/apis/fetch.ts';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
 import { type PartitionResponse, readFromLeader } from './leader-request.ts';
+import type { LiveCaller } from './live-caller.ts';
 import { HttpProblem } from './problem.ts';
 import { maxDecompressedBytes } from './records/search-batches.ts';
 import type { RetryTimeouts } from './retry-timeouts.ts';
@@ -20,14 +21,16 @@ type FetchedPartition = FetchResponse['responses'][number]['partitions'][number]
 /** Result of reading one offset: a message (null for a tombstone), or `past-the-end` if no record has this offset yet. */
 export type ReadResult = { message: string | null } | 'past-the-end';
 
-/** Reads single committed messages for GET /consume. */
+/** Reads single committed messages for GET /consume, with the rights of one client. */
 export class MessageReader {
   readonly #router: RequestRouter;
+  readonly #caller: LiveCaller;
   readonly #clock: Clock;
   readonly #retryTimeouts: RetryTimeouts;
 
-  constructor(options: { router: RequestRouter; clock: Clock; retryTimeouts: RetryTimeouts }) {
+  constructor(options: { router: RequestRouter; caller: LiveCaller; clock: Clock; retryTimeouts: RetryTimeouts }) {
     this.#router = options.router;
+    this.#caller = options.caller;
     this.#clock = options.clock;
     this.#retryTimeouts = options.retryTimeouts;
   }
@@ -41,6 +44,7 @@ export class MessageReader {
     const deadline = this.#clock.monotonic() + this.#retryTimeouts.leaderMs;
     for (;;) {
       const fetched = await this.#fetch(topic, partition, offset, deadline);
+      this.#caller.authorize('read', { topic: topic.name });
       for (const batch of batchesIn(fetched.records ?? Buffer.alloc(0))) {
         if (batch.lastOffset >= offset) return extractMessage(batch, offset, fetched);
       }

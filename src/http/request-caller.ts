@@ -1,15 +1,15 @@
 import type { Socket } from 'node:net';
 import type { CallerIdentity } from '#broker';
 import type { Address } from '#platform';
-import { connectionOf, type Principal } from '#transport';
+import { connectionOf, type LiveLogin } from '#transport';
 
 /** Identifies the HTTP client for authorization and quotas. Its client id is always "http". */
-export function callerOf(socket: Partial<Socket>, principal: Principal): CallerIdentity {
+export function callerOf(socket: Partial<Socket>, login: LiveLogin): CallerIdentity {
   const { remoteAddress, remotePort } = socket;
   const address = remoteAddress === undefined ? undefined : { host: withoutIpv6Prefix(remoteAddress), port: remotePort ?? 0 };
   // Prefer the address recorded when the client connected. A closed socket has none, so ACLs that deny that address would not match.
   const remote = connectionOf(socket)?.remote ?? address;
-  return { principal, clientId: 'http', remote, local: localAddressOf(socket) };
+  return { principal: login.principal, login, clientId: 'http', remote, local: localAddressOf(socket) };
 }
 
 /** The broker's address that the HTTP client connected to. Undefined for requests from `inject()`, which have no socket. */

@@ -74,7 +74,7 @@ export function addRequestHooks(application: FastifyInstance, options: Applicati
     done();
   });
   if (style.acceptsTickets) acceptTickets(application, tickets);
-  authenticateRequests(application, logins);
+  authenticateRequests(application, logins, clock);
   if (isReadOnly) rejectChanges(application);
   limitBodyMemory(application, { memory, clock, limits, problems: style.problems });
 }

@@ -1,5 +1,5 @@
 /** Test support: a fake request router, so that tests of the HTTP API need no broker. Not part of the program. */
-import type { ClusterHealth, QuorumStatus, RequestDestination, RequestRouter } from '#broker';
+import type { ClusterHealth, QuorumStatus, RequestDestination, RequestRouter, ServerRouter } from '#broker';
 import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '#metadata';
 import { type Api, batchesIn, type ErrorName, expectedEndOffsetOf, RecordBatch, type RequestInput, type ResponseOf } from '#protocol';
 import type { CreateTopicsRequest } from '#protocol/apis/create-topics.ts';
@@ -27,7 +27,7 @@ interface FakeLog {
 }
 
 /** An in-memory cluster of three brokers for tests of HTTP routes. Partition leaders are assigned round-robin. */
-export class FakeRouter implements RequestRouter {
+export class FakeRouter implements ServerRouter {
   readonly nodeId = 1;
   readonly clusterId = 'fake-cluster';
   readonly features = { conditionalAppend: true };
@@ -107,7 +107,7 @@ export class FakeRouter implements RequestRouter {
     return this;
   }
 
-  get shared(): RequestRouter {
+  sharedWithBrokerRights(): RequestRouter {
     return this;
   }
 

@@ -62,4 +62,5 @@ export { SingleFlight } from './single-flight.ts';
 export { finishSteps, type MaybeSteps, type Steps } from './steps.ts';
 export { forEachInTimeSlices, mapInParallel, mapInTimeSlices, runInTimeSlices, TimeSlice } from './time-slice.ts';
 export type { ClientAuth, ClientTls, PeerCertificate, ServerTls, TlsVersion } from './tls.ts';
+export { certificateClock } from './tls.ts';
 export { programVersion } from './version.ts';

@@ -47,3 +47,6 @@ export interface PeerCertificate {
   /** The certificate. Its `issuerCertificate` is the certificate of the authority. */
   readonly x509: X509Certificate;
 }
+
+/** The time with which TLS compares certificates. It is the real time, even if a test has moved the clock of a broker. */
+export const certificateClock = { now: () => Date.now() };

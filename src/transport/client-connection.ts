@@ -1,5 +1,6 @@
 import type { Address, Connection, FileRange, PeerCertificate } from '#platform';
 import type { ListenerSecurity } from './listener-security.ts';
+import type { LiveLogin } from './live-login.ts';
 import type { Principal } from './principal.ts';
 import type { RequestCounts } from './request-counts.ts';
 
@@ -39,8 +40,8 @@ export interface ClientConnection {
   clientSoftware?: { name: string; version: string };
   /** Undefined until the first request. */
   requests?: RequestCounts;
-  /** True if the login of the client is no longer valid. The connection is about to be closed, and must not return records. */
-  isRevoked: boolean;
+  /** The SASL session or certificate that has proven {@link principal}. While it is invalid, responses must not contain records. */
+  login?: LiveLogin | undefined;
   readonly closed: boolean;
   /** Whether responses to this client may contain file ranges. False for example with TLS. */
   readonly sendsFiles: boolean;

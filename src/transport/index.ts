@@ -16,6 +16,7 @@ export {
   usesTls,
 } from './listener-security.ts';
 export type { ListenerTls } from './listener-tls.ts';
+export { certificateLogin, checkLogin, expiringLogin, type LiveLogin, permanentLogin } from './live-login.ts';
 export { type MemoryAccount, MemoryBudget } from './memory-budget.ts';
 export { anonymous, brokerIdOf, brokerPrincipal, isAnonymous, type Principal } from './principal.ts';
 export { RepeatLimiter } from './repeat-limiter.ts';

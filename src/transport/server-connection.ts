@@ -5,6 +5,7 @@ import { FrameError, FrameSplitter, freeMemory } from './frame-splitter.ts';
 import type { ServerLimits } from './limits.ts';
 import { type ListenerSecurity, usesSasl, usesTls } from './listener-security.ts';
 import type { ListenerTls } from './listener-tls.ts';
+import { certificateLogin, type LiveLogin } from './live-login.ts';
 import { type MemoryBudget, smallRequestBytes } from './memory-budget.ts';
 import { anonymous, type Principal } from './principal.ts';
 import { explainRefusedProtocol, httpsRequired, tlsRequired } from './refused-protocol.ts';
@@ -53,7 +54,7 @@ export class ServerConnection implements ClientConnection {
   readonly local: Address;
   listener: ListenerSecurity;
   restricted: boolean;
-  isRevoked = false;
+  login: LiveLogin | undefined;
   certificateUser: string | undefined;
   clientSoftware?: { name: string; version: string };
   requests?: RequestCounts;
@@ -296,8 +297,10 @@ export class ServerConnection implements ClientConnection {
     this.certificateUser = name;
     // With SASL, Kafka clients log in with a password or token, even if they have a certificate.
     if (listener.protocol !== 'SSL') return true;
-    if (name !== undefined) this.principal = { type: 'User', name };
-    else
+    if (name !== undefined) {
+      this.login = certificateLogin(name, peerCertificate);
+      this.principal = this.login.principal;
+    } else
       this.#owner.logClientError(
         'tls',
         this,

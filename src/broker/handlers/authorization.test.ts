@@ -139,12 +139,13 @@ describe('a fetch that waits for fetch.min.bytes and already holds records', () 
     expect([partition!.errorCode, partition!.records]).toEqual(['TOPIC_AUTHORIZATION_FAILED', Buffer.alloc(0)]);
   });
 
-  test('a waiting fetch closes the connection if the user was removed', async () => {
+  test('a waiting fetch returns no records if the login is no longer valid', async () => {
     const { broker, alice, response } = await startWaitingFetch();
 
-    alice.isRevoked = true;
+    alice.login = { principal: alice.principal, whyInvalid: () => 'The session has expired' };
 
-    expect(await broker.done(response)).toBe('close');
+    const [partition] = decodeFrame(fetch, 13, await broker.done(response)).responses[0]!.partitions;
+    expect([partition!.errorCode, partition!.records]).toEqual(['NONE', Buffer.alloc(0)]);
   });
 
   test('a waiting fetch returns its records if the user still has access', async () => {

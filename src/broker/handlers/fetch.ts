@@ -67,7 +67,7 @@ function isMetadataLogFetch(request: FetchRequest): boolean {
   return topicId === metadataTopicId || topic === metadataTopicName;
 }
 
-async function fetchRecords(request: FetchRequest, context: Context): Promise<FetchResponseInput | 'close'> {
+async function fetchRecords(request: FetchRequest, context: Context): Promise<FetchResponseInput> {
   const plan = context.fetchSessions.plan(request, context.apiVersion);
   if (typeof plan === 'string') return { throttleTimeMs: 0, errorCode: plan, sessionId: 0, responses: [] };
   const reader = fetchSenderOf(request);
@@ -88,27 +88,28 @@ async function readUntilDue(
   reader: FetchSender,
   reading: PendingFetch,
   context: Context,
-): Promise<FetchResponseInput | 'close'> {
+): Promise<FetchResponseInput> {
   const { clock } = context;
   let deadline = clock.monotonic() + request.maxWaitMs;
-  let holdsRecords = false;
+  const { acls } = context.image;
   if (reader.type === 'follower') await updateFollowerProgress(reader, plan, context);
   for (;;) {
     // First process the produce requests that have arrived meanwhile, so that the follower gets their records with the same response.
     if (reader.type === 'follower') await clock.nextTurn();
     const urgency = await reading.read(plan.isSuperseded ? [] : plan.targets.takeChangedPartitions());
-    if (context.caller.connection?.isRevoked) return 'close';
     const now = clock.monotonic();
     if (urgency === 'soon') deadline = Math.min(deadline, now + maxHighWatermarkDelayMs);
     const isOver = deadline <= now || plan.isSuperseded || plan.targets.size === 0 || context.caller.connection?.closed;
-    if (urgency === 'now' || reading.hasEnough || isOver || reading.memory.isContended) {
-      if (holdsRecords) await reading.removeForbidden();
+    if (urgency === 'now' || reading.hasEnough || isOver || reading.memory.isContended || !context.caller.hasValidLogin) {
+      if (context.image.acls !== acls) await reading.removeForbidden();
+      // Keep the connection open, because the client may be about to renew its session (KIP-368).
+      if (!context.caller.hasValidLogin) reading.removeRecords();
       const throttleTimeMs = quotasFor(reader, context)?.countFetched(reading.bytes, context.caller) ?? 0;
       if (throttleTimeMs > 0) return { throttleTimeMs, errorCode: 'NONE', sessionId: plan.throttled(reading.reads), responses: [] };
       countTraffic(reading.reads, reader, context);
       return buildResponse(plan, reading.reads, context);
     }
-    holdsRecords = reading.bytes > 0;
+    const holdsRecords = reading.bytes > 0;
     await waitForChange(plan, holdsRecords ? Math.min(deadline - now, maxHoldMs) : deadline - now, context);
     // Pause before the next read. Otherwise, a fetch that waits for fetch.min.bytes would read all its records again after each append.
     if (holdsRecords) await sleep(clock, Math.min(minRereadIntervalMs, Math.max(0, deadline - clock.monotonic())));
@@ -203,6 +204,13 @@ class PendingFetch {
     const mayRead = ({ requested: { topic, topicId } }: CachedPartition) =>
       caller.mayAsFilter('read', { topic: topic || (image.topics.byId(topicId)?.name ?? '') });
     await this.read([...this.reads.keys()].filter((target) => !mayRead(target)));
+  }
+
+  /** Removes all records from the response. The next fetch of the session reads them again. */
+  removeRecords(): void {
+    for (const [target, { found }] of this.reads)
+      this.reads.set(target, { found: { ...found, records: noRecords, abortedTransactions: null }, mustReadAgain: true });
+    this.#bytes = 0;
   }
 
   /** Reads partitions in the order of `targets` until the response is full. */

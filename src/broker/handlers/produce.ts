@@ -137,6 +137,8 @@ function appendToPartition(
       connection,
       () => batchValidator.validate(batch, partition.log.config),
       (records) => {
+        // The ACLs may have changed while the batch was waiting for its validation.
+        context.caller.authorize('write', { topic: name });
         if (batch.isTransactional)
           return partition.appendTransactional(
             records,

@@ -61,8 +61,11 @@ export const handleShareFetch = handler(
     });
     if (partitions === undefined) context.share.sessions.end(groupId, memberId);
     // A request that renews locks gets no records, because the member is still busy (KIP-1222).
-    else if (!request.isRenewAck && request.maxRecords > 0)
+    else if (!request.isRenewAck && request.maxRecords > 0) {
       await fetchUntilDue([...partitions], request, { groupId, memberId }, (target) => results.of(target), context);
+      context.caller.authorize('read', { group: groupId });
+      results.removeForbidden(context);
+    }
     return results.toResponse(groupId, context);
   },
 );
@@ -124,6 +127,16 @@ class FetchedPartitions {
     let result = this.#results.get(name);
     if (result === undefined) this.#results.set(name, (result = { target, found: { records: noRecords, acquired: [] } }));
     return result.found;
+  }
+
+  /** Removes the records that the caller may no longer read. They return to the queue when their locks expire. */
+  removeForbidden({ caller, image }: Context): void {
+    for (const { target, found } of this.#results.values()) {
+      if (found.acquired.length === 0) continue;
+      if (caller.hasValidLogin && caller.may('read', { topic: image.topics.byId(target.topicId)?.name ?? '' })) continue;
+      found.records = noRecords;
+      found.acquired = [];
+    }
   }
 
   toResponse(groupId: string, context: Context): ShareFetchResponseInput {

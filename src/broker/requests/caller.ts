@@ -1,12 +1,14 @@
 import type { Address } from '#platform';
 import { type Access, type AclOperation, type AclResourceType, type ErrorName, KafkaError, type Resource } from '#protocol';
 import type { Authorizer } from '#security';
-import { anonymous, brokerIdOf, type ClientConnection, type Principal } from '#transport';
+import { anonymous, brokerIdOf, type ClientConnection, type LiveLogin, type Principal } from '#transport';
 
 /** The sender of a request, as the connection, an Envelope or the HTTP server identifies it. */
 export interface CallerIdentity {
   /** Default: User:ANONYMOUS. */
   readonly principal?: Principal;
+  /** The login of an HTTP client. A Kafka client has its login in its connection. */
+  readonly login?: LiveLogin | undefined;
   readonly clientId: string | null;
   readonly remote?: Address | undefined;
   readonly local?: Address | undefined;
@@ -26,6 +28,7 @@ export class Caller {
   readonly local: Address | undefined;
   /** The client's connection; undefined if another broker forwarded the request, or if it came over HTTP. */
   readonly connection: ClientConnection | undefined;
+  readonly #login: LiveLogin | undefined;
   readonly #authorizer: Authorizer;
 
   constructor(caller: CallerIdentity, authorizer: Authorizer) {
@@ -34,6 +37,7 @@ export class Caller {
     this.remote = caller.remote;
     this.local = caller.local;
     this.connection = caller.connection;
+    this.#login = caller.login;
     this.#authorizer = authorizer;
   }
 
@@ -46,6 +50,11 @@ export class Caller {
   /** Id of the broker that sent the request; undefined for clients. */
   get brokerId(): number | undefined {
     return brokerIdOf(this.principal);
+  }
+
+  /** Whether the login of the caller is still valid. A handler that has waited must not return records otherwise. */
+  get hasValidLogin(): boolean {
+    return this.connection === undefined ? this.#login?.whyInvalid() === undefined : hasValidLogin(this.connection);
   }
 
   /** Whether the caller is authorized for an operation on a resource. The audit log contains denials. */
@@ -81,6 +90,11 @@ export class Caller {
     if (access === 'anyone' || access === 'per resource') return;
     this.authorize(access === 'broker' ? 'cluster-action' : (access.slice(0, -' cluster'.length) as AclOperation), 'cluster');
   }
+}
+
+/** Whether the login of a connection is still valid. Brokers stay logged in, even if their certificate expires. */
+export function hasValidLogin({ login, principal }: ClientConnection): boolean {
+  return login?.whyInvalid() === undefined || brokerIdOf(principal) !== undefined;
 }
 
 function describeType(resource: Resource): string {

@@ -22,7 +22,7 @@ import type { Authorizer } from '#security';
 import { type ClientConnection, type Principal, RequestCounts, type ResponseOrPromise } from '#transport';
 import { findErrors } from '../activity/find-errors.ts';
 import { unsupportedApiVersions } from '../handlers/api-versions.ts';
-import { Caller } from './caller.ts';
+import { Caller, hasValidLogin } from './caller.ts';
 import type { CatchUpGate } from './catch-up-gate.ts';
 import { type Context, createContextFactory, type Services } from './context.ts';
 import type { Handler, HandlerResult } from './handler.ts';
@@ -77,6 +77,8 @@ export class Dispatcher {
   dispatch(frame: Buffer, connection: ClientConnection): ResponseOrPromise {
     const intercepted = connection.restricted ? this.#options.services.clientLogins.intercept(frame, connection) : undefined;
     if (intercepted !== undefined) return intercepted;
+    // The client of a restricted connection may renew its session. Other logins, such as certificates, cannot be renewed.
+    if (!connection.restricted && !hasValidLogin(connection)) return 'close';
     try {
       return this.#dispatch(frame, connection);
     } catch (error) {

@@ -1,8 +1,10 @@
 import type { MetadataImage } from '#metadata';
 import { type Address, NetworkError, TimeSlice } from '#platform';
 import { type Api, asKafkaError, KafkaError, type RequestInput, type ResponseOf, withDefaults } from '#protocol';
+import { fetch } from '#protocol/apis/fetch.ts';
+import { shareFetch } from '#protocol/apis/share-fetch.ts';
 import { openAuthorizer } from '#security';
-import { type BrokerClient, brokerPrincipal } from '#transport';
+import { type BrokerClient, brokerPrincipal, checkLogin, type LiveLogin } from '#transport';
 import type { ActivityReports, BrokerActivity } from '../activity/activity.ts';
 import { requestReport } from '../activity/report-request.ts';
 import type { ClusterHealth } from '../membership/cluster-health.ts';
@@ -53,13 +55,6 @@ export interface RequestRouter {
    * @throws KafkaError if the request had no effect; NetworkError if it may have taken effect
    */
   send<A extends Api>(api: A, request: RequestInput<A>, to?: RequestDestination, options?: RouterSendOptions): Promise<ResponseOf<A>>;
-  /** Returns a router that sends requests for this client. By default, requests have the principal of this broker. */
-  as(client: CallerIdentity): RequestRouter;
-  /**
-   * The router for work that many clients share, such as a batch with records of several clients. Authorize each client first. In a broker,
-   * these requests have the principal of the broker.
-   */
-  readonly shared: RequestRouter;
   /** The client that sends the requests. Use it to authorize what does not go through {@link send}. */
   readonly caller: Pick<Caller, 'authorize' | 'mayAsFilter'>;
   /**
@@ -95,8 +90,19 @@ export interface RequestRouter {
   readonly telemetry?: Telemetry | undefined;
 }
 
+/** The router of an HTTP server. It has the rights of the broker or gateway itself, so routes get only the router of their client. */
+export interface ServerRouter extends RequestRouter {
+  /** Returns a router that sends requests with the rights of this client, as long as its login is valid. */
+  as(client: CallerIdentity): RequestRouter;
+  /**
+   * Returns the router for work that this client shares with others, such as a batch with records of several clients. Its user must
+   * authorize each client for each batch. A gateway has no such rights, so only clients with the same login share a router.
+   */
+  sharedWithBrokerRights(client: CallerIdentity): RequestRouter;
+}
+
 /** The router of a broker, which has the metadata of the whole cluster. */
-export interface BrokerRouter extends RequestRouter {
+export interface BrokerRouter extends ServerRouter {
   readonly image: MetadataImage;
 }
 
@@ -122,22 +128,23 @@ export interface LocalRouterOptions {
 /** Sends requests from the HTTP API of a broker. */
 export class LocalRouter implements BrokerRouter {
   readonly features: RouterFeatures = { conditionalAppend: true };
-  readonly shared: RequestRouter;
   readonly #options: LocalRouterOptions;
+  readonly #login: LiveLogin | undefined;
   readonly #caller: Caller;
 
-  constructor(options: LocalRouterOptions, forClient?: { readonly client: CallerIdentity; readonly shared: RequestRouter }) {
+  constructor(options: LocalRouterOptions, client?: CallerIdentity) {
     const { nodeId, dispatcher } = options;
     this.#options = options;
-    this.shared = forClient?.shared ?? this;
-    this.#caller = new Caller(
-      forClient?.client ?? { clientId: `broker-${nodeId}`, principal: brokerPrincipal(nodeId) },
-      dispatcher.authorizer,
-    );
+    this.#login = client?.login;
+    this.#caller = new Caller(client ?? { clientId: `broker-${nodeId}`, principal: brokerPrincipal(nodeId) }, dispatcher.authorizer);
   }
 
   as(client: CallerIdentity): RequestRouter {
-    return new LocalRouter(this.#options, { client, shared: this.shared });
+    return new LocalRouter(this.#options, client);
+  }
+
+  sharedWithBrokerRights(): RequestRouter {
+    return this;
   }
 
   get caller(): Caller {
@@ -194,6 +201,14 @@ export class LocalRouter implements BrokerRouter {
     to: RequestDestination = 'local',
     options: RouterSendOptions = {},
   ): Promise<ResponseOf<A>> {
+    checkLogin(this.#login);
+    const response = await this.#send(api, request, to, options);
+    // Other responses are still returned, so that the client learns the outcome of its changes.
+    if (api.key === fetch.key || api.key === shareFetch.key) checkLogin(this.#login);
+    return response;
+  }
+
+  #send<A extends Api>(api: A, request: RequestInput<A>, to: RequestDestination, options: RouterSendOptions): Promise<ResponseOf<A>> {
     const { timeoutMs, channel = api.name } = options;
     const here = to === 'local' || to === this.#options.nodeId || (to === 'controller' && this.#options.isController());
     if (here) return this.#here(api, request);

@@ -2,6 +2,7 @@ import type { AcquiredRecords, ReadBatch } from '#coordinators';
 import { AbortedBatches, asKafkaError, batchesIn, type ErrorName, KafkaError } from '#protocol';
 import type { ShareFetchRequest } from '#protocol/apis/share-fetch.ts';
 import type { Partition, ReadResult } from '#replication';
+import type { Caller } from '../requests/caller.ts';
 import type { Context } from '../requests/context.ts';
 import { ResponseMemory } from '../requests/response-memory.ts';
 import type { OpenSharePartition } from './open-share-partition.ts';
@@ -104,7 +105,7 @@ export async function fetchUntilDue(
         }
       }
       const remainingMs = deadline - clock.monotonic();
-      if (isDue || remainingMs <= 0 || caller.connection?.closed) {
+      if (isDue || remainingMs <= 0 || !mayReceive(caller, member.groupId)) {
         changes.close();
         return;
       }
@@ -113,6 +114,11 @@ export async function fetchUntilDue(
   } finally {
     responseMemory.release();
   }
+}
+
+/** Whether a member can still receive records: it is connected, its login is valid, and it may read the group. */
+function mayReceive(caller: Caller, groupId: string): boolean {
+  return !caller.connection?.closed && caller.hasValidLogin && caller.mayAsFilter('read', { group: groupId });
 }
 
 /** Reads records from the first available one on, and locks them for the member. Skips batches without records to deliver. */
@@ -141,8 +147,8 @@ async function fetchPartition(
       partition.log.config.maxMessageBytes,
       (options) => partition.read(options),
     );
-    // The member has disconnected. Its session has ended, so the locks would remain until they expire.
-    if (caller.connection?.closed) return { records: noRecords, acquired: [] };
+    // The member would not get these records, so their locks would remain until they expire.
+    if (!mayReceive(caller, groupId)) return { records: noRecords, acquired: [] };
     const batches = describeBatches(read);
     if (batches.length > 0) opened.countRead(read.records.length, Number(batches.at(-1)!.lastOffset - batches[0]!.firstOffset) + 1);
     const acquired = opened.acquire(memberId, fetchOffset, batches, { maxRecords, isStrict: request.shareAcquireMode === strictMode });

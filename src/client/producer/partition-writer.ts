@@ -94,17 +94,26 @@ export class PartitionWriter {
    * @returns the base offset of the batch, or -1 if the leader did not return it
    * @param waitUntil monotonic time until which to wait for a leader that accepts the batch
    * @param expectedEndOffset if given, the batch is written only if the log ends at this offset; otherwise OFFSET_OUT_OF_RANGE is thrown
+   * @param authorize called before each attempt, and throws to cancel the write. Not called after an attempt with an unknown outcome,
+   * because only a retry can find out that outcome
    * @throws UnknownOutcomeError if the batch may be in the log; any other error if it is not in the log
    */
   async write(
     records: readonly RecordInput[],
     waitUntil = this.#clock.monotonic() + this.#options.retryTimeouts.leaderMs,
     expectedEndOffset?: bigint,
+    authorize?: () => void,
   ): Promise<bigint> {
-    const written = await this.writeWithProducerId(await this.#takeIdentity(waitUntil), records, waitUntil, expectedEndOffset);
+    const written = await this.writeWithProducerId(await this.#takeIdentity(waitUntil), records, waitUntil, expectedEndOffset, authorize);
     if (typeof written === 'bigint') return written;
     // The leader rejected the producer id on the first attempt, so the batch is not in the log.
-    const secondAttempt = await this.writeWithProducerId(await this.#takeIdentity(waitUntil), records, waitUntil, expectedEndOffset);
+    const secondAttempt = await this.writeWithProducerId(
+      await this.#takeIdentity(waitUntil),
+      records,
+      waitUntil,
+      expectedEndOffset,
+      authorize,
+    );
     if (typeof secondAttempt === 'bigint') return secondAttempt;
     throw secondAttempt;
   }
@@ -122,6 +131,7 @@ export class PartitionWriter {
     records: readonly RecordInput[],
     waitUntil: number,
     expectedEndOffset?: bigint,
+    authorize?: () => void,
   ): Promise<bigint | KafkaError> {
     const { link, retryTimeouts, compression, isTransactional, newIdentity } = this.#options;
     const { sequence: baseSequence, ...producer } = identity ?? { sequence: -1 };
@@ -139,6 +149,7 @@ export class PartitionWriter {
       let seen: LeaderAndEpoch | KafkaError;
       let attempt: WriteOutcome;
       try {
+        if (unknownError === undefined) authorize?.();
         seen = link.leader();
         attempt = isLeaderKnown(seen) ? await this.sendOnce(seen, batch, outcomeDeadline) : { outcome: 'not written', error: seen };
       } catch (thrown) {

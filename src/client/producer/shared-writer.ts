@@ -32,12 +32,15 @@ export interface WriteSeries {
 export interface SharedWriteOptions {
   /** Estimated size of the records. By default, it is computed. */
   readonly bytes?: number;
-  readonly series?: WriteSeries;
+  readonly series?: WriteSeries | undefined;
   /** See {@link PartitionWriter.write}. */
   readonly expectedEndOffset?: bigint | undefined;
+  /** Called right before the records are sent, also after a wait for a leader. If it throws, only this write and its series fail. */
+  readonly authorize?: (() => void) | undefined;
 }
 
 interface PendingWrite extends SharedWriteOptions {
+  readonly series: WriteSeries;
   readonly records: readonly RecordInput[];
   readonly bytes: number;
   /** Monotonic time. */
@@ -80,8 +83,22 @@ export class SharedWriter<Topic extends { readonly id: string }> {
     const { clock, leaderMs } = this.#options;
     return new Promise((resolve, reject) => {
       const partitionWrites = this.writesTo(topic, partition);
-      const { bytes = records.reduce((sum, record) => sum + estimateRecordSize(record), 0), series, expectedEndOffset } = options;
-      partitionWrites.waiting.push({ records, bytes, series, expectedEndOffset, waitUntil: clock.monotonic() + leaderMs, resolve, reject });
+      const {
+        bytes = records.reduce((sum, record) => sum + estimateRecordSize(record), 0),
+        series = {},
+        expectedEndOffset,
+        authorize,
+      } = options;
+      partitionWrites.waiting.push({
+        records,
+        bytes,
+        series,
+        expectedEndOffset,
+        authorize,
+        waitUntil: clock.monotonic() + leaderMs,
+        resolve,
+        reject,
+      });
       if (!partitionWrites.isBusy) void this.writeAllPending(partitionWrites);
     });
   }
@@ -116,33 +133,50 @@ export class SharedWriter<Topic extends { readonly id: string }> {
    */
   async #write(partitionWrites: PartitionWrites, pending: readonly PendingWrite[]): Promise<void> {
     const batch = pending.some(hasFailedSeries) ? pending.filter((write) => !hasFailedSeries(write)) : pending;
-    for (const { series, reject } of pending) if (series?.failure !== undefined) reject(series.failure);
+    for (const { series, reject } of pending) if (series.failure !== undefined) reject(series.failure);
     if (batch.length === 0) return;
     try {
       let offset = await partitionWrites.writer.write(
         batch.length === 1 ? batch[0]!.records : batch.flatMap(({ records }) => records),
         batch.at(-1)!.waitUntil,
         batch[0]!.expectedEndOffset,
+        () => authorizeAll(batch),
       );
       for (const { records, resolve } of batch) {
         resolve(offset);
         if (offset >= 0n) offset += BigInt(records.length);
       }
     } catch (thrown) {
+      if (thrown instanceof UnauthorizedWriteError) return this.#write(partitionWrites, batch);
       if (batch.length > 1 && thrown instanceof KafkaError && recordErrors.has(thrown.errorName)) {
         for (const single of batch) await this.#write(partitionWrites, [single]);
         return;
       }
       for (const { series, reject } of batch) {
-        if (series !== undefined) series.failure = thrown;
+        series.failure = thrown;
         reject(thrown);
       }
     }
   }
 }
 
+/** A batch was not sent, because it contains a write that is no longer authorized. */
+class UnauthorizedWriteError extends Error {}
+
+/** Marks the series of unauthorized writes as failed. @throws UnauthorizedWriteError if there are any */
+function authorizeAll(batch: readonly PendingWrite[]): void {
+  for (const { authorize, series } of batch) {
+    try {
+      authorize?.();
+    } catch (error) {
+      series.failure = error;
+    }
+  }
+  if (batch.some(hasFailedSeries)) throw new UnauthorizedWriteError();
+}
+
 function hasFailedSeries({ series }: PendingWrite): boolean {
-  return series?.failure !== undefined;
+  return series.failure !== undefined;
 }
 
 /** Removes the writes for the next batch from the queue. A write with an expected end offset gets its own batch. */

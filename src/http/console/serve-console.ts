@@ -57,7 +57,7 @@ export function serveConsole(application: FastifyInstance, contextOf: ContextFac
     if (file === undefined) throw new HttpProblem(404, 'NOT_FOUND', `The console has no file ${path}.`);
     reply.header('content-type', file.type).header('cache-control', path.startsWith('assets/') ? immutable : 'no-cache');
     if (file.type.startsWith('text/html')) {
-      const client = callerOf(request.socket, request.principal);
+      const client = callerOf(request.socket, request.login);
       const brokers = brokerAddresses(contextOf(client).router, request.headers.host ?? '', client.local);
       reply.headers({ 'content-security-policy': contentSecurityPolicy(brokers), 'referrer-policy': 'no-referrer' });
     }

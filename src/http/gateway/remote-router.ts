@@ -1,4 +1,4 @@
-import type { CallerIdentity, RequestDestination, RequestRouter, RouterFeatures } from '#broker';
+import type { CallerIdentity, RequestDestination, RequestRouter, RouterFeatures, ServerRouter } from '#broker';
 import type { Recipient, RemoteCluster, SendOptions } from '#client';
 import { type Address, NetworkError, securityErrorOf, sleep } from '#platform';
 import { type Api, type ErrorName, KafkaError, type RequestInput, type ResponseOf } from '#protocol';
@@ -17,12 +17,14 @@ export interface RemoteRouterOptions {
   readonly probe: Pick<ClusterProbe, 'readiness' | 'whenReady'>;
   /** Finds the router that sends requests with the login of this client. */
   readonly routerOf: (client: CallerIdentity) => RequestRouter;
+  /** Called before each request. @throws KafkaError SASL_AUTHENTICATION_FAILED if the login of this router is no longer valid */
+  readonly confirmLogin?: () => Promise<void>;
   /** Called when the cluster rejects the login of this router. Returns the error for the client. */
   readonly onRejectedLogin: (reason: KafkaError) => KafkaError;
 }
 
 /** Sends the requests of HTTP clients with the same login to a Kafka cluster. The brokers authorize them. */
-export class RemoteRouter implements RequestRouter {
+export class RemoteRouter implements ServerRouter {
   readonly nodeId = -1;
   readonly features: RouterFeatures = { conditionalAppend: false };
   /** False after the login was closed. Streams then end, so that their clients log in again. */
@@ -55,8 +57,8 @@ export class RemoteRouter implements RequestRouter {
   }
 
   /** Clients with the same login share batches and connections. */
-  get shared(): RequestRouter {
-    return this;
+  sharedWithBrokerRights(client: CallerIdentity): RequestRouter {
+    return this.as(client);
   }
 
   as(client: CallerIdentity): RequestRouter {
@@ -100,6 +102,7 @@ export class RemoteRouter implements RequestRouter {
   ): Promise<ResponseOf<A>> {
     const { cluster } = this.#options;
     this.lastUsed = cluster.clock.monotonic();
+    await this.#options.confirmLogin?.();
     const options = { channel, ...(timeoutMs !== undefined && { timeoutMs }), ...(maxVersion !== undefined && { maxVersion }) };
     const response = await (to === 'controller'
       ? this.#sendToController(api, request, options)

@@ -20,6 +20,7 @@ beforeEach(() => {
   const clock = new NodeClock();
   const monotonic = clock.monotonic.bind(clock);
   clock.monotonic = () => monotonic() + elapsedMs;
+  clock.now = () => Date.now() + elapsedMs;
   logins = new UserLogins({
     clock,
     random: new SystemRandom(),
@@ -52,16 +53,31 @@ test('thousands of wrong passwords do not disconnect a user', async () => {
   expect(closed).not.toContain(1);
 });
 
-test('a login that is rejected by two checks at the same time ends only once', async () => {
-  const principal = await logins.verifyPassword('alice', 'secret', connect());
-  const router = logins.routerOf({ principal, clientId: 'http' });
-  isPasswordValid = () => false;
-  elapsedMs = 600_000;
+test('a login ends after 10 s if the user was removed, although the cluster keeps its connections open', async () => {
+  const login = await logins.verifyPassword('alice', 'secret', connect());
+  const router = logins.routerOf({ principal: login.principal, clientId: 'http' });
+  isPasswordValid = (attempt) => attempt === 1;
+  elapsedMs = 9_000;
+  await router.refresh!([]);
 
-  await logins.verifyPassword('alice', 'secret', connect());
-  await expect(router.refresh!([])).rejects.toThrow('rejected');
-  await new Promise((resolve) => setTimeout(resolve, 20));
+  elapsedMs = 10_000;
 
-  expect(closed).toContain(1);
-  await expect(logins.verifyPassword('alice', 'secret', connect())).rejects.toThrow('rejected');
+  await Promise.all([
+    expect(router.refresh!([])).rejects.toThrow('no longer accepts the login'),
+    expect(logins.verifyPassword('alice', 'secret', connect())).rejects.toThrow('no longer accepts the login'),
+  ]);
+  expect(login.whyInvalid()).toBeDefined();
+  expect(closed.filter((attempt) => attempt === 1)).toEqual([1]);
+});
+
+test('an access token is rejected as soon as it expires, although the cluster keeps its connections open', async () => {
+  const token = `e30.${Buffer.from(JSON.stringify({ sub: 'alice', exp: Date.now() / 1000 + 5 })).toString('base64url')}.`;
+  const login = await logins.verifyToken(token, connect());
+  const router = logins.routerOf({ principal: login.principal, clientId: 'http' });
+
+  elapsedMs = 5_000;
+
+  expect(login.whyInvalid()).toBe('The access token has expired');
+  await expect(router.refresh!([])).rejects.toThrow('expired');
+  await expect(logins.verifyToken(token, connect())).rejects.toThrow('expired');
 });

@@ -5,7 +5,7 @@ import { type Address, type Clock, NetworkError, type Random, securityErrorOf, t
 import { KafkaError } from '#protocol';
 import { metadata } from '#protocol/apis/metadata.ts';
 import { type ClientLogins, LoginLimiter, LoginSlots, networkOf, oauthClient, plainClient, scramClient } from '#security';
-import { type BrokerClient, type ClientConnection, isAnonymous, type Principal, type SaslClient } from '#transport';
+import { type BrokerClient, type ClientConnection, isAnonymous, type LiveLogin, type Principal, type SaslClient } from '#transport';
 import type { ClusterProbe } from './cluster-probe.ts';
 import { findRejectedLogin, RemoteRouter } from './remote-router.ts';
 
@@ -22,8 +22,10 @@ const maxPendingLogins = 32;
  * limit keeps that queue short. Logins wait in the gateway instead, which knows their addresses and lets them take turns.
  */
 const maxPendingLoginsOfUser = 2;
-/** The cluster verifies a login again after this time, because the user may have been removed. */
-const verificationIntervalMs = 300_000;
+/** The cluster verifies a login again after this time, because Apache Kafka keeps the connections of a removed user open. */
+const verificationIntervalMs = 10_000;
+/** How long requests wait for this verification. It can take longer if a broker is down, or after wrong passwords for the same user. */
+const maxVerificationWaitMs = 1_000;
 
 /** The SASL mechanisms with which users can log in with a password, in the order in which they are tried. */
 export const passwordMechanisms = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN'] as const;
@@ -49,8 +51,13 @@ interface Session {
   readonly client: BrokerClient;
   readonly cluster: RemoteCluster;
   readonly router: RemoteRouter;
-  /** Monotonic time. */
+  /** When the access token expires, in milliseconds since 1970. Infinite for a password. */
+  readonly expiresAt: number;
+  /** Monotonic time at which the latest verification has started. */
   verifiedAt: number;
+  /** Resolves when requests no longer wait for the latest verification. */
+  verification: Promise<unknown> | undefined;
+  isRejected: boolean;
 }
 
 interface Login {
@@ -85,13 +92,13 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
     this.#timer = options.clock.every(sweepIntervalMs, () => this.#closeIdleLogins());
   }
 
-  async verifyPassword(user: string, password: string, connection: ClientConnection, isRenewal = false): Promise<Principal> {
+  async verifyPassword(user: string, password: string, connection: ClientConnection, isRenewal = false): Promise<LiveLogin> {
     const source = networkOf(connection.remote.host);
     const attempt = { user, password, source, connection, isRenewal };
     return (await this.#limiter.run(attempt, () => this.#verifyPassword(user, password, source)))!;
   }
 
-  #verifyPassword(user: string, password: string, source: string): Promise<Principal> {
+  #verifyPassword(user: string, password: string, source: string): Promise<LiveLogin> {
     return this.#verifyInTurn(`Basic ${user}:${password}`, { user, source }, async () => {
       let unsupported: unknown;
       for (const mechanism of this.#mechanism === undefined ? passwordMechanisms : [this.#mechanism]) {
@@ -111,9 +118,10 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
     });
   }
 
-  verifyToken(token: string, { remote }: ClientConnection): Promise<Principal> {
+  verifyToken(token: string, { remote }: ClientConnection): Promise<LiveLogin> {
     const client = { user: userOfToken(token), source: networkOf(remote.host) };
-    return this.#verifyInTurn(`Bearer ${token}`, client, () => this.#open(oauthClient(async () => token)));
+    const sasl = oauthClient(async () => token);
+    return this.#verifyInTurn(`Bearer ${token}`, client, () => this.#open(sasl, expiryOfToken(token)));
   }
 
   /** Finds the router that sends requests with the login of a client. */
@@ -130,13 +138,13 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
   }
 
   /** Verifies a login. Waits for a slot if the cluster has not accepted it yet. @throws TooManyLoginsError */
-  #verifyInTurn(credentials: string, client: { user: string; source: string }, open: () => Promise<Session>): Promise<Principal> {
+  #verifyInTurn(credentials: string, client: { user: string; source: string }, open: () => Promise<Session>): Promise<LiveLogin> {
     const verify = () => this.#verify(credentials, client.user, open);
     return this.#logins.get(hash('sha256', credentials))?.opened === undefined ? this.#slots.run(client, verify) : verify();
   }
 
   /** @throws KafkaError SASL_AUTHENTICATION_FAILED; BROKER_NOT_AVAILABLE if no broker responds */
-  async #verify(credentials: string, name: string, open: () => Promise<Session>): Promise<Principal> {
+  async #verify(credentials: string, name: string, open: () => Promise<Session>): Promise<LiveLogin> {
     const now = this.#options.clock.monotonic();
     const key = hash('sha256', credentials);
     let login = this.#logins.get(key);
@@ -148,8 +156,29 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
     this.#logins.set(key, login);
     login.lastUsed = now;
     const session = login.opened ?? (await login.session);
-    if (now - session.verifiedAt >= verificationIntervalMs) void this.#verifyAgain(session);
-    return login.principal;
+    await this.#confirm(session);
+    return { principal: login.principal, whyInvalid: () => this.#whyInvalid(session) };
+  }
+
+  #whyInvalid({ isRejected, expiresAt }: Session): string | undefined {
+    if (this.#options.clock.now() >= expiresAt) return 'The access token has expired';
+    return isRejected ? 'The cluster no longer accepts the login' : undefined;
+  }
+
+  /** Checks that a login is still valid, and asks the cluster if that is due. @throws KafkaError SASL_AUTHENTICATION_FAILED */
+  async #confirm(session: Session): Promise<void> {
+    const { clock } = this.#options;
+    if (clock.monotonic() - session.verifiedAt >= verificationIntervalMs && this.#whyInvalid(session) === undefined)
+      session.verification = new Promise<void>((resolve) => {
+        const timer = clock.after(maxVerificationWaitMs, resolve);
+        void this.#verifyAgain(session).then(() => {
+          timer.cancel();
+          resolve();
+        });
+      });
+    await session.verification;
+    const reason = this.#whyInvalid(session);
+    if (reason !== undefined) throw new KafkaError('SASL_AUTHENTICATION_FAILED', reason);
   }
 
   #create(name: string, open: () => Promise<Session>): Login {
@@ -166,26 +195,37 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
   }
 
   /** Logs in. @throws KafkaError, NetworkError */
-  async #open(sasl: SaslClient): Promise<Session> {
+  async #open(sasl: SaslClient, expiresAt = Number.POSITIVE_INFINITY): Promise<Session> {
     const { clock, bootstrap, retryTimeoutMs, probe } = this.#options;
     const client = this.#options.createClient(sasl);
     const cluster = new RemoteCluster({ client, clock, bootstrap, retryTimeoutMs });
-    const router = new RemoteRouter({
+    const router: RemoteRouter = new RemoteRouter({
       cluster,
       probe,
       routerOf: (caller) => this.routerOf(caller),
+      confirmLogin: () => this.#confirm(session),
       onRejectedLogin: (reason) => {
-        this.#closeSession(client);
+        this.#reject(session);
         return toLoginError(reason);
       },
     });
+    const session: Session = {
+      sasl,
+      client,
+      cluster,
+      router,
+      expiresAt,
+      verifiedAt: clock.monotonic(),
+      verification: undefined,
+      isRejected: false,
+    };
     try {
       await cluster.send('anyone', metadata, { topics: [], allowAutoTopicCreation: false });
     } catch (error) {
       client.close();
       throw error;
     }
-    return { sasl, client, cluster, router, verifiedAt: clock.monotonic() };
+    return session;
   }
 
   /** Verifies a login with a new connection. Ends all its connections if the cluster rejects it. */
@@ -195,8 +235,7 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
       const { client } = await this.#open(session.sasl);
       client.close();
     } catch (error) {
-      // Another request may have closed the login in the meantime.
-      if (findRejectedLogin(error) !== undefined) this.#closeSession(session.client);
+      if (findRejectedLogin(error) !== undefined) this.#reject(session);
     }
   }
 
@@ -215,8 +254,10 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
     return this.#logins.keys().next().value!;
   }
 
-  #closeSession(client: BrokerClient): void {
-    for (const [key, { opened }] of this.#logins) if (opened?.client === client) this.#close(key);
+  /** Ends a session whose login the cluster has rejected. Another request may have closed it already. */
+  #reject(session: Session): void {
+    session.isRejected = true;
+    for (const [key, { opened }] of this.#logins) if (opened === session) this.#close(key);
   }
 
   #close(key: string): void {
@@ -237,13 +278,23 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
  * user, so each one counts as another user.
  */
 function userOfToken(token: string): string {
+  const { sub } = claimsOf(token);
+  return typeof sub === 'string' ? sub : `token ${hash('sha256', token)}`;
+}
+
+/** Returns when a token expires, in milliseconds since 1970. Only the cluster knows when a token expires that is not a JWT. */
+function expiryOfToken(token: string): number {
+  const { exp } = claimsOf(token);
+  return typeof exp === 'number' ? exp * 1000 : Number.POSITIVE_INFINITY;
+}
+
+/** Reads the claims of a JWT without verifying it. Other tokens have no claims. */
+function claimsOf(token: string): { readonly sub?: unknown; readonly exp?: unknown } {
   try {
-    const { sub } = JSON.parse(Buffer.from(token.split('.')[1]!, 'base64url').toString()) as { sub?: unknown };
-    if (typeof sub === 'string') return sub;
+    return { ...JSON.parse(Buffer.from(token.split('.')[1]!, 'base64url').toString()) };
   } catch {
-    // Not a JWT.
+    return {};
   }
-  return `token ${hash('sha256', token)}`;
 }
 
 /** Whether the cluster does not support the SASL mechanism of a login. */

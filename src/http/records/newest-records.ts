@@ -1,5 +1,6 @@
 import type { Cluster, KnownTopic } from '#client';
 import type { MemoryAccount } from '#transport';
+import type { LiveCaller } from '../live-caller.ts';
 import { HttpProblem } from '../problem.ts';
 import type { PartitionPosition } from './positions.ts';
 import { RecordReader } from './record-reader.ts';
@@ -14,6 +15,7 @@ export interface SearchedPartition {
 
 export interface SearchServices {
   readonly cluster: Cluster;
+  readonly caller: LiveCaller;
   readonly tails: TopicTails;
   readonly memory: MemoryAccount;
   /** Whether the client has disconnected, or the server stops. */
@@ -81,14 +83,14 @@ function selectNewest(ends: readonly PartitionEnd[], count: number): number {
 
 /** Reads the timestamps of the last records in each partition, at most `2 * count`. */
 async function readTimestamps(services: SearchServices, ends: readonly PartitionEnd[], count: number): Promise<void> {
-  const { cluster, tails, memory } = services;
+  const { cluster, caller, tails, memory } = services;
   const topics = [...Map.groupBy(ends, ({ topic }) => topic)].map(([known, group]) => ({
     name: known.name,
     id: known.id,
     known,
     partitions: group.map(({ end: { partition }, from }) => ({ partition, offset: from, leaderEpoch: -1 })),
   }));
-  const reader = new RecordReader({ cluster, tails, memory, topics, includesNewPartitions: false });
+  const reader = new RecordReader({ cluster, caller, tails, memory, topics, includesNewPartitions: false });
   const positions = reader.topics.flatMap(({ partitions }) => partitions);
   const owners = new Map([...Map.groupBy(ends, ({ topic }) => topic).values()].flat().map((end, index) => [positions[index]!, end]));
   for (const end of ends) end.records = [];

@@ -41,7 +41,9 @@ export interface RecordPage {
 export async function readPage(reader: RecordReader, request: PageRequest, services: PageServices): Promise<RecordPage> {
   const used = { bytes: 0 };
   try {
-    return await readRecords(reader, request, services, used);
+    const page = await readRecords(reader, request, services, used);
+    reader.authorize();
+    return page;
   } finally {
     services.memory.release(used.bytes);
   }

@@ -13,6 +13,7 @@ type FetchRequest = RequestOf<typeof fetch>;
 
 let cluster: FakeCluster;
 let tails: TopicTails;
+const caller = { authorize: () => {} };
 let known: KnownTopic;
 const memory = new MemoryBudget(64 * 1024 * 1024).http;
 
@@ -25,13 +26,13 @@ beforeEach(async () => {
 
 function readerAt(offset: bigint, leaderEpoch = -1): RecordReader {
   const topics = [{ name: 'orders', id: known.id, known, partitions: [{ partition: 0, offset, leaderEpoch }] }];
-  return new RecordReader({ cluster, tails, memory, topics, includesNewPartitions: true });
+  return new RecordReader({ cluster, caller, tails, memory, topics, includesNewPartitions: true });
 }
 
 function searchFor(text: string): RecordReader {
   const topics = [{ name: 'orders', id: known.id, known, partitions: [{ partition: 0, offset: 0n, leaderEpoch: -1 }] }];
   const filter = createRecordFilter({ contains: [text] });
-  return new RecordReader({ cluster, tails, memory, topics, filter, includesNewPartitions: false });
+  return new RecordReader({ cluster, caller, tails, memory, topics, filter, includesNewPartitions: false });
 }
 
 /** Returns the value of the next record. */

@@ -1,6 +1,7 @@
 import { type Cluster, findOffsets, type KnownTopic, latestTimestamp, partitionForRecordKey, type ValueFormat } from '#client';
 import type { LogRecord } from '#protocol';
 import type { MemoryAccount } from '#transport';
+import type { LiveCaller } from '../live-caller.ts';
 import type { EndOffsets } from './end-offsets.ts';
 import { LogBatches, type PositionedBatch } from './log-batches.ts';
 import type { PartitionPosition, RecordGap, TopicPositions } from './positions.ts';
@@ -20,6 +21,7 @@ interface ReadTopic extends TopicPositions {
 export interface RecordReaderOptions {
   /** Sends requests with the permissions of the client. */
   readonly cluster: Cluster;
+  readonly caller: LiveCaller;
   readonly tails: TopicTails;
   readonly memory: MemoryAccount;
   /** Topics to read, and the first offset of each partition. */
@@ -44,7 +46,8 @@ export type ReadItem =
  * Reads committed records of several topics. The records of each partition are in order, and none is missing or duplicated.
  *
  * {@link take} returns the records that are in memory. When there are none, {@link load} fetches more. At the end of the log, the reader
- * gets new records from a {@link TopicTail}, which all readers of a topic share.
+ * gets new records from a {@link TopicTail}, which all readers of a topic share. The tail has the rights of the broker, so the reader
+ * authorizes its client for each batch, and after each wait.
  */
 export class RecordReader {
   readonly topics: readonly TopicPositions[];
@@ -82,7 +85,7 @@ export class RecordReader {
     this.#log = new LogBatches({ cluster, memory, slice: tails.slice, topics, filter, fetchBytes, limit, isCancelled });
   }
 
-  /** Returns the next record or gap that is in memory, and moves the position past it. */
+  /** Returns the next record or gap that is in memory, and moves the position past it. @throws HttpProblem 401, 403 */
   take(): ReadItem | undefined {
     for (;;) {
       const current = this.#current;
@@ -90,6 +93,7 @@ export class RecordReader {
         if (this.#gaps.length > 0) return this.#gaps.shift();
         const next = this.#log.next() ?? this.#nextFromTails();
         if (next === undefined) return undefined;
+        this.#options.caller.authorize('read', { topic: next.position.topic });
         this.#current = { ...next, index: 0 };
         continue;
       }
@@ -116,9 +120,20 @@ export class RecordReader {
    * @param until monotonic time until which to wait for new records at the end of the log
    * @param retryUntil monotonic time until which to wait for an unavailable partition if no other partition has records
    * @returns false if there are no records by then, or after {@link interrupt}
-   * @throws KafkaError if a topic was deleted, or after another fatal error
+   * @throws KafkaError if a topic was deleted, or after another fatal error; HttpProblem 401, 403
    */
   async load(until: number, retryUntil = until): Promise<boolean> {
+    const isLoaded = await this.#load(until, retryUntil);
+    this.authorize();
+    return isLoaded;
+  }
+
+  /** Checks that the client may still read the topics. Call it before delivering records that were taken before a wait. */
+  authorize(): void {
+    for (const { name } of this.#topics) this.#options.caller.authorize('read', { topic: name });
+  }
+
+  async #load(until: number, retryUntil: number): Promise<boolean> {
     const { clock } = this.#options.cluster;
     if (this.#current !== undefined || !this.#log.isEmpty || this.#gaps.length > 0) return true;
     for (;;) {

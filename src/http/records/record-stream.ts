@@ -12,7 +12,7 @@ const chunkLength = 32 * 1024;
 /** Maximum number of records that are compared with a filter without a pause. */
 const maxRecordsPerStep = 1_000;
 const keepAliveIntervalMs = 15_000;
-/** Maximum duration of a stream. The client must then send a new request, so that its password or token is checked again. */
+/** Maximum duration of a stream. The client must then send a new request. */
 const maxStreamMs = 60 * 60_000;
 
 export interface StreamRequest {
@@ -35,9 +35,8 @@ export interface StreamServices {
   /**
    * Called every 15 s. Returns false if this broker may not know the latest records. The stream then ends, and the client continues with
    * another broker.
-   * @throws HttpProblem if the client may no longer read the topics
    */
-  check(): boolean;
+  knowsLatestRecords(): boolean;
   /** Limits how many streams continue in one turn of the event loop. */
   readonly slice: TimeSlice;
 }
@@ -77,7 +76,7 @@ export class RecordStream {
       if (isComplete) return 'complete';
       if (output.isClosed || reader.isInterrupted || now >= endsAt) return 'interrupted';
       if (now >= checkedAt + keepAliveIntervalMs) {
-        if (!this.#services.check()) return 'interrupted';
+        if (!this.#services.knowsLatestRecords()) return 'interrupted';
         checkedAt = now;
         if (now >= this.#lastRecordAt + keepAliveIntervalMs) await this.#write(format.keepAlive(this.#cursors.current()));
       }
@@ -86,7 +85,7 @@ export class RecordStream {
       if (await reader.load(Math.min(idleUntil, checkAt), checkAt)) continue;
       if (clock.monotonic() < idleUntil || reader.failure !== undefined || reader.isInterrupted) continue;
       if (reader.isFinished) continue;
-      if (await reader.confirmEnd()) return this.#services.check() ? 'complete' : 'interrupted';
+      if (await reader.confirmEnd()) return this.#services.knowsLatestRecords() ? 'complete' : 'interrupted';
     }
   }
 

@@ -123,8 +123,8 @@ export class RecordUpload {
   /** Writes complete lines. Sends their results after those of earlier lines. */
   #write(lines: Buffer): void {
     const { topic, context } = this.#options;
-    const { memory, producer } = context;
-    const writes = new RecordWrites({ topic, producer, series: this.#series, isPaced: true });
+    const { caller, memory, producer } = context;
+    const writes = new RecordWrites({ caller, topic, producer, series: this.#series, isPaced: true });
     const problem = this.#addLines(lines, writes);
     const bytes = lines.length * copiesOfRecord;
     memory.add(bytes);

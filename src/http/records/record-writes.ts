@@ -1,6 +1,7 @@
 import { estimateRecordSize, maxBatchBytes, maxBatchRecords, type ParsedRecord, partitionForRecordKey, type WriteSeries } from '#client';
 import type { TopicImage } from '#metadata';
 import type { RecordInput } from '#protocol';
+import type { LiveCaller } from '../live-caller.ts';
 import type { MessageProducer, PartitionRecords, RecordsIdentity } from '../message-producer.ts';
 import { findPartition } from '../partitions.ts';
 import { HttpProblem, hasUnknownOutcome } from '../problem.ts';
@@ -10,6 +11,7 @@ import { explainWriteProblem } from './write-problems.ts';
 const resultsPerStep = 1_000;
 
 export interface WriteOptions {
+  readonly caller: LiveCaller;
   readonly topic: TopicImage;
   readonly producer: MessageProducer;
   /** See {@link PartitionRecords}. */
@@ -23,6 +25,7 @@ export interface WriteOptions {
 
 /** Consecutive records of a request for one partition. */
 class PartitionWrite implements PartitionRecords {
+  readonly caller: LiveCaller;
   readonly topic: TopicImage;
   readonly partition: number;
   readonly series: WriteSeries;
@@ -36,7 +39,8 @@ class PartitionWrite implements PartitionRecords {
   baseOffset = -1n;
   #formatted = 0;
 
-  constructor({ topic, expectedEndOffset, identity, isPaced = false }: WriteOptions, partition: number, series: WriteSeries) {
+  constructor({ caller, topic, expectedEndOffset, identity, isPaced = false }: WriteOptions, partition: number, series: WriteSeries) {
+    this.caller = caller;
     this.topic = topic;
     this.partition = partition;
     this.series = series;

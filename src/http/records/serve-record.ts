@@ -27,9 +27,9 @@ export async function serveRecord(
   const quota = new ReadQuota(context);
   quota.check();
   const topics = await findPositions([topic], { from: '', offset, partition: [partition] }, context, reply);
-  const { cluster, tails, memory } = context;
+  const { cluster, caller, tails, memory } = context;
   // A limit of one byte fetches one batch, because Kafka returns the first batch whole.
-  const reader = new RecordReader({ cluster, tails, memory, topics, includesNewPartitions: false, fetchBytes: 1, limit: 1 });
+  const reader = new RecordReader({ cluster, caller, tails, memory, topics, includesNewPartitions: false, fetchBytes: 1, limit: 1 });
   try {
     const record = await readRecord(reader, BigInt(offset), context);
     const leaderEpoch = reader.topics[0]!.partitions[0]!.leaderEpoch;

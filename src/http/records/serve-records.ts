@@ -69,9 +69,10 @@ export async function serveRecords(
   const positions = await findPositions(topics, { ...query, from }, context, reply);
   if (query.offset !== undefined && !isCursor(from)) await assertOffsetExists(positions[0]!, context);
   const ends = await findEnds(positions, { ...query, progress: query.progress && format !== undefined }, context, reply);
-  const { cluster, tails, memory } = context;
+  const { cluster, caller, tails, memory } = context;
   const reader = new RecordReader({
     cluster,
+    caller,
     tails,
     memory,
     topics: positions,
@@ -95,7 +96,7 @@ export async function serveRecords(
         filter,
         progress,
       };
-      await sendStream(streamRequest, { topics, reader, format, quota }, context, request, reply);
+      await sendStream(streamRequest, { reader, format, quota }, context, request, reply);
       return undefined;
     }
     const retryMs = context.retryTimeouts.leaderMs;
@@ -152,9 +153,9 @@ export async function findPositions(
     return topic;
   });
   const start = { from, offset: offset === undefined ? undefined : BigInt(offset), partitions: partition };
-  const { cluster, tails, memory, closing } = context;
+  const { cluster, caller, tails, memory, closing } = context;
   const isCancelled = () => closing.aborted || reply.raw.destroyed;
-  const positions = await findStartPositions({ cluster, tails, memory, isCancelled }, known, start);
+  const positions = await findStartPositions({ cluster, caller, tails, memory, isCancelled }, known, start);
   const count = positions.reduce((sum, { partitions }) => sum + partitions.length, 0);
   if (count > maxPartitions)
     throw new HttpProblem(
@@ -216,10 +217,10 @@ async function findEnds(
   reply: FastifyReply,
 ): Promise<EndOffsets | undefined> {
   if (until === undefined && !progress) return undefined;
-  const { cluster, tails, memory, closing } = context;
+  const { cluster, caller, tails, memory, closing } = context;
   const isCancelled = () => closing.aborted || reply.raw.destroyed;
   const known = topics.map((topic) => topic.known);
-  return findEndOffsets({ cluster, tails, memory, isCancelled }, known, until ?? 'latest', partition);
+  return findEndOffsets({ cluster, caller, tails, memory, isCancelled }, known, until ?? 'latest', partition);
 }
 
 function pageAsJson({ records, gaps, isAtEnd }: RecordPage, next: string): string {
@@ -238,7 +239,6 @@ function continueUrl(url: string, cursor: string): string {
 }
 
 interface StreamParts {
-  readonly topics: readonly string[];
   readonly reader: RecordReader;
   readonly format: StreamFormat;
   readonly quota: ReadQuota;
@@ -247,7 +247,7 @@ interface StreamParts {
 /** Sends a stream, which may take hours. An error becomes part of the stream, because the status was already sent. */
 async function sendStream(
   streamRequest: ConstructorParameters<typeof RecordStream>[1],
-  { topics, reader, format, quota }: StreamParts,
+  { reader, format, quota }: StreamParts,
   context: V1Context,
   request: FastifyRequest,
   reply: FastifyReply,
@@ -270,15 +270,13 @@ async function sendStream(
     return;
   }
   const output = new StreamOutput(response, context);
-  const check = () => {
-    for (const topic of topics) authorize(context, 'read', { topic });
-    // End the stream if the login is no longer valid. The client then reconnects, and gets status 401.
-    void context.isLoginValid().then((isValid) => isValid || reader.interrupt());
-    return router.hasBrokerSession;
-  };
+  const knowsLatestRecords = () => router.hasBrokerSession;
   const countBytes = (bytes: number) => quota.countAndWait(bytes, output);
   try {
-    const end = await new RecordStream({ reader, format, output, clock, slice: tails.slice, countBytes, check }, streamRequest).run();
+    const end = await new RecordStream(
+      { reader, format, output, clock, slice: tails.slice, countBytes, knowsLatestRecords },
+      streamRequest,
+    ).run();
     const { waitMs, limit } = streamRequest;
     const hasEnd = reader.hasEnd || waitMs < Number.POSITIVE_INFINITY || limit < Number.POSITIVE_INFINITY;
     if (end === 'complete') response.end(format.complete());

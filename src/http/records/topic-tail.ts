@@ -31,7 +31,7 @@ const copiesInMemory = 3;
 const lingerMs = 5_000;
 
 export interface TopicTailsOptions {
-  /** Sends requests for all readers. Each reader must be authorized to read the topic. */
+  /** Sends requests for all readers. `RecordReader` authorizes each of them for each batch. */
   readonly cluster: Cluster;
   readonly memory: MemoryAccount;
   readonly closing: AbortSignal;

@@ -71,7 +71,7 @@ async function writeBody({ topic, query, context, quota, request, reply }: Write
     key === undefined
       ? undefined
       : identifyRequest(String(key), topic.name, context.client.principal ?? anonymous, [type, JSON.stringify(query), body]);
-  const writes = new RecordWrites({ topic, producer: context.producer, identity, expectedEndOffset });
+  const writes = new RecordWrites({ caller: context.caller, topic, producer: context.producer, identity, expectedEndOffset });
   const slice = new TimeSlice(context.clock);
   const defaults = toDefaults(query);
   let isArray = false;

@@ -4,8 +4,8 @@ import type { Metrics } from '#metrics';
 import type { Clock } from '#platform';
 import type { AclOperation, Resource } from '#protocol';
 import { metadata } from '#protocol/apis/metadata.ts';
+import type { LiveCaller } from '../live-caller.ts';
 import type { MessageProducer } from '../message-producer.ts';
-import type { MessageReader } from '../message-reader.ts';
 import { findTopic } from '../partitions.ts';
 import { HttpProblem, httpProblemOfErrorCode, httpProblemOfException } from '../problem.ts';
 import type { TopicTails } from '../records/topic-tail.ts';
@@ -16,9 +16,9 @@ import type { SharedStreams } from '../streams/shared-streams.ts';
 export interface RouteContext {
   /** Sends requests for the client. */
   readonly router: RequestRouter;
+  readonly caller: LiveCaller;
   readonly clock: Clock;
   readonly producer: MessageProducer;
-  readonly reader: MessageReader;
   /** New records of topics, shared by all clients that follow them. */
   readonly tails: TopicTails;
   readonly retryTimeouts: RetryTimeouts;
@@ -90,14 +90,10 @@ export async function findExistingTopic(name: string, { router }: RouteContext, 
 /**
  * Checks that the HTTP client is authorized for an operation. Call this before looking up the resource, so that the response does not reveal
  * whether it exists.
- * @throws HttpProblem 403
+ * @throws HttpProblem 401, 403
  */
-export function authorize({ router }: RouteContext, operation: AclOperation, resource: Resource): void {
-  try {
-    router.caller.authorize(operation, resource);
-  } catch (error) {
-    throw httpProblemOfException(error, 'read', 'this broker');
-  }
+export function authorize({ caller }: RouteContext, operation: AclOperation, resource: Resource): void {
+  caller.authorize(operation, resource);
 }
 
 /** Creates the 503 error with the reason why the cluster is not ready. */

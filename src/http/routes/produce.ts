@@ -12,6 +12,6 @@ export async function produceRoute(bytes: Buffer, context: RouteContext): Promis
   authorize(context, 'write', { topic: name });
   const topic = await findExistingTopic(name, context);
   findPartition(topic, partition);
-  const offset = await context.producer.produce(topic, partition, message);
+  const offset = await context.producer.produce(context.caller, topic, partition, message);
   return { status: 200, json: `{"offset":${offset}}` };
 }

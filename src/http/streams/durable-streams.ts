@@ -33,7 +33,7 @@ export interface DurableStreamsOptions {
   readonly cluster: Cluster;
   readonly retryTimeouts: RetryTimeouts;
   readonly shared: SharedStreams;
-  /** Identifies the principal and host of the client. */
+  /** Identifies the principal, host and login of the client. */
   readonly client: string;
   /** Whether reading must not renew streams, or remove those that have expired. */
   readonly isReadOnly: boolean;

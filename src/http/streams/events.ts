@@ -1,3 +1,5 @@
+import type { HttpProblem } from '../problem.ts';
+import { problemDetails } from '../v1/problem-details.ts';
 import type { Position } from './offset.ts';
 import { formatOffset } from './offset.ts';
 
@@ -35,6 +37,11 @@ export function controlEvent(options: {
     ? { streamNextOffset, streamClosed: true, upToDate: true }
     : { streamNextOffset, streamCursor: options.cursor, ...(options.isUpToDate && { upToDate: true }) };
   return `event: control\ndata:${JSON.stringify(control)}\n\n`;
+}
+
+/** Formats the last event of a stream that has failed. */
+export function errorEvent(problem: HttpProblem): string {
+  return `event: error\ndata:${problemDetails.serialize(problem)}\n\n`;
 }
 
 /** Clients remove one space after the colon, so a line that starts with a space gets another one. */

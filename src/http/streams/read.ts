@@ -1,9 +1,10 @@
 import { type Clock, NetworkError } from '#platform';
 import { KafkaError } from '#protocol';
-import { HttpProblem } from '../problem.ts';
+import type { LiveCaller } from '../live-caller.ts';
+import { HttpProblem, httpProblemOfException } from '../problem.ts';
 import type { ReadQuota } from '../records/read-quota.ts';
 import type { DurableStreams, OpenStream } from './durable-streams.ts';
-import { controlEvent, dataEvent, nextCursor } from './events.ts';
+import { controlEvent, dataEvent, errorEvent, nextCursor } from './events.ts';
 import { isJson, joinMessages, mediaTypeOf } from './messages.ts';
 import type { Position } from './offset.ts';
 
@@ -24,6 +25,7 @@ export interface Page {
 /** Reads a stream for one request. */
 export class StreamReader {
   readonly #streams: DurableStreams;
+  readonly #caller: LiveCaller;
   readonly #name: string;
   readonly #quota: ReadQuota;
   readonly #clock: Clock;
@@ -31,8 +33,17 @@ export class StreamReader {
   readonly #signal: AbortSignal;
   #stream: OpenStream;
 
-  constructor(options: { streams: DurableStreams; name: string; stream: OpenStream; quota: ReadQuota; clock: Clock; signal: AbortSignal }) {
+  constructor(options: {
+    streams: DurableStreams;
+    caller: LiveCaller;
+    name: string;
+    stream: OpenStream;
+    quota: ReadQuota;
+    clock: Clock;
+    signal: AbortSignal;
+  }) {
     this.#streams = options.streams;
+    this.#caller = options.caller;
     this.#name = options.name;
     this.#stream = options.stream;
     this.#quota = options.quota;
@@ -43,6 +54,8 @@ export class StreamReader {
   async readPage(from: Position): Promise<Page> {
     const { log, tail, state } = this.#stream;
     const { messages, next } = await log.readMessages(tail, from, maxPageBytes);
+    // The tail contains the latest messages, and another client may have fetched it.
+    this.#caller.authorize('read', { topic: log.topic.name });
     const isUpToDate = next >= state.tail;
     const isClosed = isUpToDate && state.isClosed === true;
     const body = joinMessages(state.contentType, messages);
@@ -58,6 +71,7 @@ export class StreamReader {
       if (remainingMs <= 0) return;
       const next = await this.#unlessAborted(this.#streams.next(this.#name, this.#stream), remainingMs);
       if (next === undefined) continue;
+      this.#caller.authorize('read', { topic: next.log.topic.name });
       this.#stream = next;
       await this.#streams.renew(this.#stream);
     }
@@ -78,13 +92,15 @@ export class StreamReader {
 
   /**
    * Returns the messages from a position on as server-sent events, until the stream is closed or {@link eventStreamMs} have passed. Ends after
-   * an error. The client then connects again, and gets the error.
+   * an error. The client then connects again, and gets the error. A client that has lost its access also gets an error event.
    */
   async *events(from: Position, cursor: string | undefined): AsyncGenerator<string> {
     try {
       yield* this.#events(from, cursor);
     } catch (error) {
       if (!(error instanceof HttpProblem || error instanceof KafkaError || error instanceof NetworkError)) throw error;
+      const problem = httpProblemOfException(error, 'read', 'the cluster') as HttpProblem;
+      if (problem.status === 401 || problem.status === 403) yield errorEvent(problem);
     }
   }
 

@@ -62,16 +62,25 @@ export class SharedStreams {
     }
   }
 
-  /** Waits for new batches once for all readers of a stream. Resolves with the same tail if there are none for a few seconds. */
+  /**
+   * Waits for new batches once for all readers of a stream. Resolves with the same tail if there are none for a few seconds. The requests
+   * have the rights of the first reader, so each reader must authorize its own client afterwards.
+   */
   nextTail(log: StreamLog, tail: Tail): Promise<Tail> {
     const key = `${log.topic.id} ${tail.end}`;
-    let wait = this.#waits.get(key);
-    if (wait === undefined) {
-      wait = log.waitForTail(tail).finally(() => this.#waits.delete(key));
-      this.#waits.set(key, wait);
-    }
-    return wait;
+    const shared = this.#waits.get(key);
+    if (shared !== undefined) return shared.catch((error: unknown) => (isDenial(error) ? this.nextTail(log, tail) : Promise.reject(error)));
+    const own = log.waitForTail(tail).finally(() => this.#waits.delete(key));
+    this.#waits.set(key, own);
+    return own;
   }
+}
+
+/** Whether an error concerns only the client that has sent the request. */
+function isDenial(error: unknown): boolean {
+  return (
+    error instanceof KafkaError && (error.errorName === 'TOPIC_AUTHORIZATION_FAILED' || error.errorName === 'SASL_AUTHENTICATION_FAILED')
+  );
 }
 
 /** Returns how many of the first appends can share a batch. */

@@ -8,16 +8,16 @@ const ticketRoutes: ReadonlySet<string | undefined> = new Set(['/v1/topics/:topi
 /** The URL contains a ticket, so neither other servers nor caches may see it. */
 const ticketHeaders = { 'referrer-policy': 'no-referrer', 'cache-control': 'no-store' };
 
-const requestsWithTicket = new WeakSet<object>();
+const expiries = new WeakMap<object, number>();
 
-/** Whether the login of a request comes from a ticket. It was valid when the ticket was issued, so it is not a guess. */
-export function hasTicket(request: object): boolean {
-  return requestsWithTicket.has(request);
+/** Returns when the ticket of a request expires, in milliseconds since 1970. Undefined if the request has no ticket. */
+export function ticketExpiryOf(request: object): number | undefined {
+  return expiries.get(request);
 }
 
 /**
  * Accepts `?ticket=` in requests that read records. The request continues with the login in the ticket, so it is authenticated and
- * authorized as if it had an Authorization header.
+ * authorized as if it had an Authorization header. The login ends when the ticket expires.
  */
 export function acceptTickets(application: FastifyInstance, tickets: Tickets): void {
   application.addHook('onRequest', (request, reply, done) => {
@@ -38,7 +38,7 @@ export function acceptTickets(application: FastifyInstance, tickets: Tickets): v
 
 /** @throws HttpProblem 401 or 403 */
 async function useTicket(ticket: string, request: FastifyRequest, tickets: Tickets): Promise<void> {
-  const { topics, authorization } = await tickets.open(ticket);
+  const { topics, authorization, expiresAt } = await tickets.open(ticket);
   const other = requestedTopics(request).find((topic) => !topics.includes(topic));
   if (other !== undefined)
     throw new HttpProblem(403, 'TOPIC_AUTHORIZATION_FAILED', `The ticket is not valid for ${JSON.stringify(other.slice(0, 100))}.`);
@@ -49,7 +49,7 @@ async function useTicket(ticket: string, request: FastifyRequest, tickets: Ticke
   // A browser may also send a login that its user once entered. The ticket decides.
   if (authorization === undefined) delete request.headers.authorization;
   else request.headers.authorization = authorization;
-  requestsWithTicket.add(request);
+  expiries.set(request, expiresAt);
 }
 
 function requestedTopics({ params, query }: FastifyRequest): string[] {

@@ -96,7 +96,7 @@ test('a ticket of a user who needs no login is valid on all brokers', async () =
 
   const ticket = await issuer.issue({ topics: ['orders'], authorization: undefined }, now + minuteMs);
 
-  expect(await other.open(ticket)).toEqual({ topics: ['orders'], authorization: undefined });
+  expect(await other.open(ticket)).toMatchObject({ topics: ['orders'], authorization: undefined });
 });
 
 test.each([

@@ -53,7 +53,7 @@ export class Tickets {
   }
 
   /** Decrypts a ticket. @throws HttpProblem 401 if it has expired or was not created by this cluster */
-  async open(text: string): Promise<Ticket> {
+  async open(text: string): Promise<Ticket & { readonly expiresAt: number }> {
     const { jwtDecrypt } = await import('jose');
     try {
       const { payload, protectedHeader } = await jwtDecrypt(text, ({ kid }) => (kid === openKeyId ? this.#openKey : this.#key()), {
@@ -68,7 +68,7 @@ export class Tickets {
         throw new TypeError('the ticket has other fields');
       // The password in a ticket is not subject to the limit for guesses, so it needs the secret key.
       if (authorization !== undefined && protectedHeader.kid === openKeyId) throw new TypeError('the ticket is forged');
-      return { topics, authorization };
+      return { topics, authorization, expiresAt: payload.exp! * 1000 };
     } catch (error) {
       throw ticketError(
         (error as { code?: string }).code === 'ERR_JWT_EXPIRED'

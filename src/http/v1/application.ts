@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import { type Logger, TimeSlice } from '#platform';
-import { acceptsLogins, isLoginValid } from '../authentication.ts';
+import { acceptsLogins } from '../authentication.ts';
 import { serveConsole } from '../console/serve-console.ts';
 import { parseJson } from '../input.ts';
 import { HttpProblem, httpProblemOfException } from '../problem.ts';
@@ -35,7 +35,7 @@ const style: ApplicationStyle = {
 
 /** Builds the application of the HTTP API v1 from its route table. */
 export async function buildV1Application(contextOf: ContextFactory, options: ApplicationOptions): Promise<FastifyInstance> {
-  const { limits, log, memory, tickets, schemas, logins, controls } = options;
+  const { limits, log, memory, tickets, schemas, controls } = options;
   const slice = new TimeSlice(options.clock);
   const application = fastify({
     // On a busy machine, loading may take longer than the default of 10 s.
@@ -52,7 +52,7 @@ export async function buildV1Application(contextOf: ContextFactory, options: App
   const validator = new InputValidator();
   const served = routes.filter(({ feature }) => feature !== 'faults' || controls !== undefined);
   const createContext = (request: FastifyRequest): V1Context => {
-    const client = callerOf(request.socket, request.principal);
+    const client = callerOf(request.socket, request.login);
     const context = contextOf(client);
     const { router, clock, retryTimeouts } = context;
     return {
@@ -64,7 +64,6 @@ export async function buildV1Application(contextOf: ContextFactory, options: App
       acceptsLogins: acceptsLogins(request),
       controls,
       schemas,
-      isLoginValid: () => isLoginValid(request, logins),
       cluster: new RouterCluster({ router, clock, retryTimeoutMs: retryTimeouts.leaderMs }),
     };
   };

@@ -22,6 +22,4 @@ export interface V1Context extends RouteContext {
   readonly controls: ClusterControls | undefined;
   /** Undefined if no registry is configured. */
   readonly schemas: SchemaRegistry | undefined;
-  /** Verifies the login of the client again. Long responses end if it is no longer valid. Never rejects. */
-  isLoginValid(): Promise<boolean>;
 }

@@ -71,7 +71,6 @@ function connect(host = '10.0.0.1') {
     principal: anonymous,
     trusted: false,
     restricted: true,
-    isRevoked: false,
     closed: false,
     sendsFiles: false,
     isEnding: false,

@@ -4,7 +4,16 @@ import { type ErrorName, KafkaError } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
-import { brokerIdOf, type ClientConnection, type Principal, type ResponseOrPromise, usesSasl } from '#transport';
+import {
+  brokerIdOf,
+  type ClientConnection,
+  expiringLogin,
+  type LiveLogin,
+  type Principal,
+  permanentLogin,
+  type ResponseOrPromise,
+  usesSasl,
+} from '#transport';
 import type { AuditLog } from '../audit-log.ts';
 import type { BrokerAuthenticator, RequiredLogin } from '../broker-authenticator.ts';
 import { networkOf } from '../ip-address.ts';
@@ -12,7 +21,7 @@ import type { ListenerLogins } from './listener-logins.ts';
 import { type LoginAttempt, LoginLimiter, TooManyLoginsError } from './login-limiter.ts';
 import { LoginSlots } from './login-slots.ts';
 import { PasswordSessions } from './password-sessions.ts';
-import { type LoginLimits, loginError, type SaslServer, type SaslStep, type VerifiedUser } from './sasl-server.ts';
+import { type LoginLimits, loginError, type SaslServer, type SaslStep, userPrincipal, type VerifiedUser } from './sasl-server.ts';
 import type { SaslMechanism } from './sasl-settings.ts';
 
 /** Minimum time between two logins on a connection, as in Kafka. */
@@ -145,7 +154,7 @@ export class ClientLogins {
    * @param isRenewal whether the client has logged in with this password before, as a ticket proves
    * @throws KafkaError SASL_AUTHENTICATION_FAILED; TooManyLoginsError
    */
-  async verifyPassword(user: string, password: string, connection: ClientConnection, isRenewal = false): Promise<Principal> {
+  async verifyPassword(user: string, password: string, connection: ClientConnection, isRenewal = false): Promise<LiveLogin> {
     const { listener, remote } = connection;
     const { clock, listeners } = this.#options;
     const logins = listeners.get(listener.name)!;
@@ -154,7 +163,7 @@ export class ClientLogins {
       const attempt = { user, password, source: networkOf(remote.host), connection, isRenewal };
       const verified = await this.#limit(attempt, (schedule) => logins.verifyPassword(user, password, schedule));
       if (verified === undefined) throw loginError('The user name or password is wrong');
-      return verified.principal;
+      return this.#passwordSessions.loginOf(verified);
     } catch (error) {
       throw await this.#fail(error, { user, mechanism: 'HTTP Basic' }, remote.host, startedAt, logins);
     }
@@ -164,11 +173,12 @@ export class ClientLogins {
    * Verifies the access token of an HTTP request.
    * @throws KafkaError SASL_AUTHENTICATION_FAILED
    */
-  async verifyToken(token: string, { listener, remote }: ClientConnection): Promise<Principal> {
+  async verifyToken(token: string, { listener, remote }: ClientConnection): Promise<LiveLogin> {
     const logins = this.#options.listeners.get(listener.name)!;
     const startedAt = this.#options.clock.monotonic();
     const valid = await logins.validateToken(token);
-    if (valid !== undefined) return { type: 'User', name: valid.subject };
+    if (valid !== undefined)
+      return expiringLogin(permanentLogin(userPrincipal(valid.subject)), 'access token', valid.expiresAt, this.#options.clock);
     const error = loginError(
       logins.settings.tokens === undefined
         ? 'This listener accepts no access tokens: OAUTHBEARER is not enabled'
@@ -254,6 +264,8 @@ export class ClientLogins {
       expiresAt: now + lifetimeMs,
       renewalStartedAt: previous?.renewalStartedAt ?? Number.NEGATIVE_INFINITY,
     });
+    const { whyInvalid } = this.#passwordSessions.loginOf(user);
+    connection.login = { principal, whyInvalid: () => (clock.monotonic() < now + lifetimeMs ? whyInvalid() : 'The session has expired') };
     connection.principal = broker ?? principal;
     connection.trusted = true;
     connection.restricted = lifetimeMs < Number.POSITIVE_INFINITY;

@@ -1,5 +1,5 @@
 import { emptyImage, type ScramCredentialsImage } from '#metadata';
-import type { ClientConnection } from '#transport';
+import { type ClientConnection, type LiveLogin, permanentLogin } from '#transport';
 import type { VerifiedUser } from './sasl-server.ts';
 
 /**
@@ -29,6 +29,18 @@ export class PasswordSessions {
     return true;
   }
 
+  /** Returns a login that is valid as long as the stored password that has verified the user. */
+  loginOf({ principal, storedKey }: VerifiedUser): LiveLogin {
+    if (storedKey === undefined) return permanentLogin(principal);
+    let validIn: ScramCredentialsImage | undefined;
+    const whyInvalid = () => {
+      if (validIn !== this.#credentials && !this.#isValid(principal.name, storedKey)) return 'The user was removed, or has a new password';
+      validIn = this.#credentials;
+      return undefined;
+    };
+    return { principal, whyInvalid };
+  }
+
   /** Ends the sessions whose credential was removed or changed. Called with each new metadata image. */
   apply(credentials: ScramCredentialsImage): void {
     const before = this.#credentials;
@@ -37,9 +49,7 @@ export class PasswordSessions {
     for (const [user, connections] of this.#byUser) {
       if (credentials.of(user) === before.of(user)) continue;
       for (const [connection, storedKey] of connections) {
-        if (this.#isValid(user, storedKey)) continue;
-        connection.isRevoked = true;
-        connection.closeAfterResponses();
+        if (!this.#isValid(user, storedKey)) connection.closeAfterResponses();
       }
     }
   }

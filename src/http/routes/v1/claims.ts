@@ -94,6 +94,8 @@ export const claimRoutes: readonly Route[] = [
       });
       reply.header('content-type', jsonContentType).header('cache-control', 'no-store');
       if (claimed === undefined) return reply.send('{"records":[],"claim":null,"lockMs":0}');
+      context.caller.authorize('read', { group: groupId });
+      for (const topic of names) context.caller.authorize('read', { topic });
       const records = claimed.records.map(
         ({ topic, partition, record, deliveryCount }) =>
           `${recordAsJson(JSON.stringify(topic), partition, record).slice(0, -1)},"deliveryCount":${deliveryCount}}`,

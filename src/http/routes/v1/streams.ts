@@ -49,7 +49,7 @@ export const streamRoutes: readonly Route[] = [
     requests: anyBody,
     responses: anyBody,
     async handle({ params: { name }, headers }, context, request, reply) {
-      const { isNew, state } = await streamsFor(name, context).create(
+      const { isNew, state } = await streamsFor(name, context, request).create(
         name,
         parseCreateRequest(headers, await readWithinQuota(request, context)),
       );
@@ -69,7 +69,7 @@ export const streamRoutes: readonly Route[] = [
     async handle({ params: { name }, headers }, context, request, reply) {
       await afterEarlierRequests(request.raw);
       const append = parseAppendRequest(headers, await readWithinQuota(request, context));
-      const { state, isDuplicate, producerSequence } = await streamsFor(name, context).append(name, append);
+      const { state, isDuplicate, producerSequence } = await streamsFor(name, context, request).append(name, append);
       const producer = append.producer !== undefined &&
         producerSequence !== undefined && { 'producer-epoch': append.producer.epoch, 'producer-seq': producerSequence };
       const status = append.producer === undefined || isDuplicate || append.body.length === 0 ? 204 : 200;
@@ -89,7 +89,7 @@ export const streamRoutes: readonly Route[] = [
       rejectTopicParameters(query);
       const quota = new ReadQuota(context);
       quota.check();
-      const streams = streamsFor(name, context);
+      const streams = streamsFor(name, context, request);
       let stream = await streams.open(name);
       if (startOf(query, stream.state) > stream.state.tail) {
         // This broker may not know yet that the stream has another leader.
@@ -100,7 +100,15 @@ export const streamRoutes: readonly Route[] = [
       const from = startOf(query, stream.state);
       if (from > stream.state.tail) throw new HttpProblem(400, 'OFFSET_OUT_OF_RANGE', 'The offset is after the end of the stream');
       await streams.renew(stream);
-      const reader = new StreamReader({ streams, name, stream, quota, clock: context.clock, signal: signalOf(reply, context) });
+      const reader = new StreamReader({
+        streams,
+        caller: context.caller,
+        name,
+        stream,
+        quota,
+        clock: context.clock,
+        signal: signalOf(reply, context),
+      });
       if (query.live === 'sse') return sendEvents(reply, stream.state, Readable.from(reader.events(from, query.cursor)));
       if (query.live === 'long-poll')
         return sendLongPoll(reply, reader, { from, cursor: query.cursor, contentType: stream.state.contentType }, context);
@@ -121,8 +129,8 @@ export const streamRoutes: readonly Route[] = [
     summary: 'Delete a durable stream',
     description: 'Forks of the stream keep the messages that they have inherited.',
     responses: {},
-    async handle({ params: { name } }, context, _, reply) {
-      await streamsFor(name, context).delete(name);
+    async handle({ params: { name } }, context, request, reply) {
+      await streamsFor(name, context, request).delete(name);
       return send(reply, 204, {});
     },
   }),
@@ -147,10 +155,11 @@ type Headers = Readonly<Record<string, string | number>>;
 function streamsFor(
   name: string,
   { cluster, retryTimeouts, streams, isReadOnly, client: { principal, remote } }: V1Context,
+  { headers }: FastifyRequest,
 ): DurableStreams {
   if (name === '__ds' || name.startsWith('__ds/'))
     throw new HttpProblem(501, 'SUBSCRIPTIONS_UNSUPPORTED', 'Subscriptions of Durable Streams are not supported');
-  const client = JSON.stringify([principal, remote?.host]);
+  const client = JSON.stringify([principal, remote?.host, headers.authorization]);
   return new DurableStreams({ cluster, retryTimeouts, shared: streams, client, isReadOnly });
 }
 

@@ -1,0 +1,30 @@
+import type { RequestRouter } from '#broker';
+import type { AclOperation, Resource } from '#protocol';
+import { checkLogin, type LiveLogin } from '#transport';
+import { httpProblemOfException } from './problem.ts';
+
+/**
+ * The current rights of an HTTP client. A request can run for hours, and its access can be revoked at any time. So every reader and writer
+ * of records requires a caller, and asks it for each batch: right before the write, and after the last wait before the delivery.
+ */
+export interface LiveCaller {
+  /**
+   * Checks the login and the ACLs as they are now. In a gateway, it checks only the login, because the brokers check the ACLs.
+   * @throws HttpProblem 401 or 403
+   */
+  authorize(operation: AclOperation, resource: Resource): void;
+}
+
+/** @param router the router that sends the requests of this client */
+export function createLiveCaller(router: Pick<RequestRouter, 'caller'>, login: LiveLogin | undefined): LiveCaller {
+  return {
+    authorize(operation, resource) {
+      try {
+        checkLogin(login);
+        router.caller.authorize(operation, resource);
+      } catch (error) {
+        throw httpProblemOfException(error, 'read', 'this broker');
+      }
+    },
+  };
+}
