@@ -2,23 +2,26 @@ import { checkBrokerProperties, EffectiveConfigs, emptyImage, isInternalTopic } 
 import type { Logger, Platform } from '#platform';
 import { produce } from '#protocol/apis/produce.ts';
 import { metadataLogConfig, metadataTopicName, Raft } from '#raft';
-import type { BrokerCredentials } from '#security';
+import type { AuditLog, BrokerCredentials } from '#security';
 import { LogDirectory } from '#storage';
-import { BrokerClient, type KafkaServer, type KafkaServerOptions, MemoryBudget, type TlsChoices } from '#transport';
+import { BrokerClient, type ClientConnection, type KafkaServer, type KafkaServerOptions, MemoryBudget, type TlsChoices } from '#transport';
 import { ClientProblems } from './activity/client-problems.ts';
 import type { BrokerOptions } from './broker-options.ts';
 import type { BrokerConfig, Endpoint } from './config.ts';
 import { describeListeners } from './listeners/describe-listeners.ts';
 import { loadInterBrokerTls } from './listeners/inter-broker-tls.ts';
-import { advertisedEndpoints, openListeners } from './listeners/listeners.ts';
+import { listenerSecurityOf } from './listeners/listener-protocol.ts';
+import { advertisedEndpoints, listenersOf, openListeners } from './listeners/listeners.ts';
 import { createBrokerCredentials } from './membership/create-broker-credentials.ts';
 import { Identity } from './membership/identity.ts';
 import { ClientQuotas } from './quotas/client-quotas.ts';
+import { createAuditLog } from './requests/create-authorizer.ts';
 import { readStartupSettings, type StartupSettings } from './settings.ts';
 
 /** The parts of a broker that are created before the broker itself. */
 export interface BrokerParts {
   readonly log: Logger;
+  readonly audit: AuditLog;
   readonly configs: EffectiveConfigs;
   readonly settings: StartupSettings;
   readonly memory: MemoryBudget;
@@ -72,6 +75,8 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
     });
     const quotas = new ClientQuotas({ clock, configs, network, log });
     const problems = new ClientProblems(clock);
+    const listeners = listenersOf(config).map(({ name }) => listenerSecurityOf(name, config.properties));
+    const audit = createAuditLog(platform, { nodeId: config.nodeId, configs, listeners });
     const memory = new MemoryBudget(settings.memory.requestBytes, () => clock.nextTurn());
     const servers = await openListeners(config, {
       network,
@@ -82,6 +87,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
       limits: settings.limits,
       memory,
       delayOf: (listener, host) => quotas.connectionRates.admit(listener, host),
+      onCertificate: (connection) => auditCertificate(audit, connection),
       onClientError: (remote, reason) => problems.addRefusal(remote, reason),
       // The log copies the records, so the memory of a Produce request can be freed. A test that intercepts requests may keep them.
       isDisposable: (frame) => frame.readInt16BE(0) === produce.key && options.intercept === undefined,
@@ -113,6 +119,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
     });
     return {
       log,
+      audit,
       configs,
       settings,
       memory,
@@ -161,4 +168,12 @@ function openLogDirectory(
     journalFileBytes: platform.disk.isPersistent ? Number(configs.broker(emptyImage, 'log.journal.file.bytes')) : 0,
     ...memory.storage,
   });
+}
+
+/** Logs the login of a client on a listener with SSL. */
+function auditCertificate(audit: AuditLog, { principal, certificateUser, peerCertificate, remote: { host } }: ClientConnection): void {
+  const mechanism = 'TLS certificate';
+  const reason = 'no rule in ssl.principal.mapping.rules matches';
+  if (certificateUser === undefined) audit.failedLogin({ user: peerCertificate!.distinguishedName, host, mechanism, reason });
+  else audit.login({ principal, host }, mechanism);
 }

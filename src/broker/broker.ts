@@ -37,7 +37,7 @@ import { CatchUpGate } from './requests/catch-up-gate.ts';
 import type { Services } from './requests/context.ts';
 import { ControllerChannel } from './requests/controller-channel.ts';
 import { allocateProducerIdBlock, forwardToController } from './requests/controller-requests.ts';
-import { createAuditLog, createAuthorizer } from './requests/create-authorizer.ts';
+import { createAuthorizer } from './requests/create-authorizer.ts';
 import { createClientLogins } from './requests/create-client-logins.ts';
 import { Dispatcher } from './requests/dispatcher.ts';
 import { FetchSessions } from './requests/fetch-sessions.ts';
@@ -65,6 +65,7 @@ export class Broker {
   readonly #config: BrokerConfig;
   readonly #log: Logger;
   readonly #configs: EffectiveConfigs;
+  readonly #audit: BrokerParts['audit'];
   readonly #logDirectory: LogDirectory;
   readonly #client: BrokerClient;
   readonly #servers: readonly KafkaServer[];
@@ -144,6 +145,7 @@ export class Broker {
     this.#config = config;
     this.#log = log;
     this.#configs = configs;
+    this.#audit = parts.audit;
     this.#logDirectory = logDirectory;
     this.#client = client;
     this.#servers = parts.servers;
@@ -460,6 +462,7 @@ export class Broker {
     await this.raft.shutdown();
     await this.#http?.close();
     await Promise.all(this.#servers.map((server) => server.close({ graceMs: 1000 })));
+    this.#audit.flush();
     this.#controller.close();
     this.#coordination.close();
     await this.replicaManager.close();
@@ -472,7 +475,7 @@ export class Broker {
     const { configs, settings, memory } = parts;
     const broker = this;
     const { clock, random } = this.#platform;
-    const audit = createAuditLog(configs, { ...this.#platform, log: this.#log });
+    const { audit } = parts;
     const image = () => this.#loader.image;
     const brokers = createBrokerAuthenticator(this.#platform, this.#config, parts, image);
     const { coordinators, groups, share, producerIds, transactions } = this.#coordination;

@@ -220,7 +220,7 @@ export class TestBroker {
     this.catchUpGate = new CatchUpGate(clock);
     this.catchUpGate.open();
     this.newTopics = new NewTopics({ clock, confirm: (names) => this.onConfirm(names) });
-    const audit = createAuditLog(configs, this.platform);
+    const audit = createAuditLog(this.platform, { nodeId, configs, listeners: [loginListener] });
     const problems = new ClientProblems(clock);
     const brokers = {
       selectMechanism: () => false,

@@ -11,6 +11,7 @@ import {
   type Platform,
   pinoLogger,
   releaseIdleMemory,
+  stderrAuditOutput,
 } from '#platform';
 import { KafkaError } from '#protocol';
 import { ClusterMismatchError } from '#raft';
@@ -114,6 +115,7 @@ function createPlatform(
   const network = supervisor?.network;
   return {
     ...platform,
+    auditOutput: stderrAuditOutput(),
     ...(directory === undefined && { disk: memoryDisk(), settingsDisk: platform.disk }),
     ...(network !== undefined && { network: advertisesLocalAddress ? network : connectOnLoopback(network, advertisedHost) }),
   };

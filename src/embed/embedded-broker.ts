@@ -10,6 +10,7 @@ import {
   type Logger,
   type Network,
   NetworkError,
+  NodeDisk,
   type Random,
   type ReservedPort,
 } from '#platform';
@@ -126,7 +127,7 @@ export class EmbeddedBroker {
     this.#applyFaults();
     try {
       const broker = await Broker.start({
-        platform: process.platform,
+        platform: { ...process.platform, settingsDisk: new NodeDisk() },
         config: {
           nodeId: this.id,
           port: this.address.port,

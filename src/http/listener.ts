@@ -6,6 +6,7 @@ import type { ServerRouter } from '#broker';
 import type { Clock, Logger } from '#platform';
 import type { MemoryBudget } from '#transport';
 import type { HttpAccess } from './access.ts';
+import type { HttpAudit } from './audit-logins.ts';
 import type { HttpLogins } from './authentication.ts';
 import type { ClusterControls } from './cluster-controls.ts';
 import type { HttpLimits } from './http-limits.ts';
@@ -39,6 +40,8 @@ export interface HttpListenerOptions {
   memory?: MemoryBudget;
   /** Verifies the logins of clients. Default: the users of the broker. */
   logins?: HttpLogins | undefined;
+  /** Receives the logins of clients. Default: the audit log of the broker. */
+  audit?: HttpAudit['log'];
   /** Host names and browser origins that requests may use, in addition to the defaults. */
   access?: HttpAccess;
   /** Lets users stop and isolate brokers. By default, the HTTP API has no routes for this. */

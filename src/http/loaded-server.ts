@@ -58,6 +58,7 @@ export async function loadServer(listenerOptions: HttpListenerOptions, closing: 
   const { router, clock, log, access = { hosts: [], origins: [] }, gate } = listenerOptions;
   const { buildApplication } = await loadInTurns(clock, applicationParts, () => import('./application.ts'));
   const times = new HttpLatencies();
+  const audit = listenerOptions.audit ?? router.telemetry?.services.audit;
   const options: ApplicationOptions = {
     limits: { ...defaultHttpLimits, ...listenerOptions.limits },
     clock,
@@ -70,6 +71,7 @@ export async function loadServer(listenerOptions: HttpListenerOptions, closing: 
     memory: (listenerOptions.memory ?? router.telemetry?.services.memory ?? new MemoryBudget(defaultMemoryBytes)).http,
     gate,
     logins: listenerOptions.logins ?? router.telemetry?.services.clientLogins,
+    audit: audit && { log: audit, hasWrongLogins: listenerOptions.logins === undefined },
     tickets: new Tickets({ clock, secret: access.ticketSecret }),
     isReadOnly: access.isReadOnly ?? false,
     controls: listenerOptions.controls,

@@ -2,6 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { FastifyInstance } from 'fastify';
 import type { Clock, Logger } from '#platform';
 import type { MemoryAccount } from '#transport';
+import { auditLogins, type HttpAudit } from './audit-logins.ts';
 import { authenticateRequests, type HttpLogins } from './authentication.ts';
 import { limitBodyMemory } from './body-memory.ts';
 import type { ClusterControls } from './cluster-controls.ts';
@@ -27,6 +28,7 @@ export interface ApplicationOptions {
   /** Each request waits for this promise before it runs. */
   readonly gate?: (() => Promise<void>) | undefined;
   readonly logins: HttpLogins | undefined;
+  readonly audit: HttpAudit | undefined;
   readonly tickets: Tickets;
   /** Whether requests that would change something are rejected. */
   readonly isReadOnly: boolean;
@@ -75,6 +77,7 @@ export function addRequestHooks(application: FastifyInstance, options: Applicati
   });
   if (style.acceptsTickets) acceptTickets(application, tickets);
   authenticateRequests(application, logins, clock);
+  if (options.audit !== undefined) auditLogins(application, options.audit);
   if (isReadOnly) rejectChanges(application);
   limitBodyMemory(application, { memory, clock, limits, problems: style.problems });
 }

@@ -21,6 +21,11 @@ export interface Disk {
   /** Reads a whole file synchronously. Only for small files, because it blocks the event loop. @throws DiskError ENOENT */
   readFile(path: string): Buffer;
   /**
+   * Appends to a file, and creates it if it is missing. Several processes may append to the same file. Does not sync.
+   * @throws DiskError ENOENT, EACCES, ENOSPC, ...
+   */
+  append(path: string, bytes: Uint8Array): void;
+  /**
    * Replaces the content of a file atomically: writes and syncs `path.tmp`, renames it to `path` and syncs the directory. The new content
    * is durable when the promise resolves. If the process crashes earlier, the file has either the old or the new content.
    * @param mode 'create-private' for secrets: only the user of this process can read the file. Default: 'create'

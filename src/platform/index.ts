@@ -2,6 +2,8 @@
  * The only access to the operating system: clock, random numbers, disk, network and log output. Each interface has a Node and a simulated
  * implementation, and the same tests run on both. No other code in src/ may use node:fs, node:net, Date.now, Math.random or timers.
  */
+
+export { type AuditLine, type AuditOutput, formatAuditLine } from './audit-output.ts';
 export { awaitLater } from './await-later.ts';
 export { type Clock, sleep, type Timer } from './clock.ts';
 export { escapeControlCharacters, escapeTerminalSequences } from './control-characters.ts';
@@ -35,7 +37,7 @@ export { EventLoopIdleness } from './node/event-loop.ts';
 export { findProgram } from './node/find-program.ts';
 export { NodeNetwork } from './node/network.ts';
 export { requiredNodeVersion } from './node/node-version.ts';
-export { type LineDestination, pinoLogger } from './node/pino-logger.ts';
+export { type LineDestination, pinoLogger, stderrAuditOutput } from './node/pino-logger.ts';
 export { nodePlatform } from './node/platform.ts';
 export { SystemRandom } from './node/random.ts';
 export { releaseIdleMemory } from './node/release-idle-memory.ts';

@@ -1,3 +1,4 @@
+import type { AuditOutput } from './audit-output.ts';
 import type { Clock } from './clock.ts';
 import type { Disk } from './disk.ts';
 import type { Logger } from './log.ts';
@@ -16,6 +17,8 @@ export interface Platform {
   readonly settingsDisk?: Disk;
   readonly network: Network;
   readonly log: Logger;
+  /** Receives the audit log, unless it has a file. Default: `log`, for a program that embeds the broker. */
+  readonly auditOutput?: AuditOutput;
   /** Memory limit of the container, or memory of the machine, in bytes. Undefined if it is unknown. */
   readonly memoryBytes?: number;
 }

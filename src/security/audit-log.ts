@@ -1,5 +1,6 @@
-import type { Clock, Disk, DiskFile, Logger } from '#platform';
-import { type Principal, RepeatLimiter } from '#transport';
+import type { AuditLine, AuditOutput, Clock } from '#platform';
+import type { Principal } from '#transport';
+import { DenialSummaries } from './denial-summaries.ts';
 import { networkOf } from './ip-address.ts';
 import type { DecidingRule, Denial } from './standard-authorizer.ts';
 
@@ -10,37 +11,38 @@ export interface AuditedClient {
   readonly host: string | undefined;
 }
 
-/** Field of all audit lines. */
-const marker = { log: 'audit' } as const;
-/** The same denial is logged at most once per second, because clients retry denied requests. */
-const denialIntervalMs = 1_000;
-const maxRememberedDenials = 10_000;
-/**
- * Maximum number of lines per second about the denials of a user, and about the failed logins from a network. Clients choose the names in
- * these lines, and could otherwise fill the disk.
- */
-const maxDenialsPerSecond = 100;
-const maxFailedLoginsPerSecond = 10;
-/** Maximum length of a name from a client. Longer names are truncated. A topic name has at most 249 characters. */
+/** Maximum length of a name in a denial. Longer names are truncated. A topic name has at most 249 characters. */
 const maxNameLength = 250;
+/** Length of the changes after which a new line starts. Log collectors split or drop long lines. */
+const maxChangesLength = 2_000;
 
 /**
- * Logs who logged in, who was denied access, and who changed the security of the cluster. The lines have the field `log: audit`. They never
- * contain passwords, keys, tokens or config values.
+ * Logs who logged in, who joined the cluster, who changed it, and who was denied access. The lines have the field `log: audit`. They never
+ * contain passwords, keys, tokens or config values. Only attempts that had no effect are summarized: see {@link DenialSummaries}.
  */
 export class AuditLog {
-  readonly #log: Logger;
   readonly #clock: Clock;
-  readonly #file: DiskFile | undefined;
-  readonly #denials = new RepeatLimiter({ intervalMs: denialIntervalMs, maxKeys: maxRememberedDenials });
-  readonly #denialLines = new LineBudget(maxDenialsPerSecond);
-  readonly #failedLoginLines = new LineBudget(maxFailedLoginsPerSecond);
+  readonly #output: AuditOutput;
+  readonly #fields: object;
+  /** Denied requests and rejected changes, by user and network. */
+  readonly #denials: DenialSummaries;
+  /** Failed logins and joins, by network. Anybody can cause them, so their limit is lower. */
+  readonly #failedLogins: DenialSummaries;
 
-  /** @param options.path file for the lines; undefined or empty for the log of the broker, which suppresses similar lines */
-  constructor({ log, clock, disk, path }: { log: Logger; clock: Clock; disk: Disk; path?: string | null }) {
-    this.#log = log.child(marker);
+  /** @param options.fields fields of all lines, such as the id of the broker */
+  constructor({ clock, output, fields = {} }: { clock: Clock; output: AuditOutput; fields?: object }) {
     this.#clock = clock;
-    this.#file = path ? disk.open(path, 'append-or-create') : undefined;
+    this.#output = output;
+    this.#fields = fields;
+    const writeOmitted = (event: string, what: string) => (client: string, omitted: number) =>
+      this.#write('warn', { event, client, omitted }, `omitted ${omitted} ${what} ${client}`);
+    this.#denials = new DenialSummaries({ clock, burst: 1_000, linesPerSecond: 10, writeOmitted: writeOmitted('denial', 'denials of') });
+    this.#failedLogins = new DenialSummaries({
+      clock,
+      burst: 100,
+      linesPerSecond: 1,
+      writeOmitted: writeOmitted('failed-login', 'failed logins from'),
+    });
   }
 
   login(client: AuditedClient, mechanism: string): void {
@@ -49,10 +51,8 @@ export class AuditLog {
 
   /** @param user the name that the client claims, if it sent one */
   failedLogin({ user, host, mechanism, reason }: { user?: string; host: string; mechanism: string; reason: string }): void {
-    const omitted = this.#failedLoginLines.take(networkOf(host), this.#clock.monotonic());
-    if (omitted === undefined) return;
-    const fields = { event: 'failed-login', user: user && shorten(user), host, mechanism, reason: shorten(reason), ...omitted };
-    this.#write('warn', fields, `login from ${host} failed: ${fields.reason}`);
+    const fields = { event: 'failed-login', user: user && shorten(user), host, mechanism: shorten(mechanism), reason: shorten(reason) };
+    this.#summarize(this.#failedLogins, networkOf(host), 'warn', fields, `login from ${host} failed: ${fields.reason}`);
   }
 
   /**
@@ -65,97 +65,57 @@ export class AuditLog {
 
   /** Logs a rejected attempt to join. It shares its limit with the failed logins from the same network. */
   failedJoin({ host, reason }: { host: string; reason: string }): void {
-    const omitted = this.#failedLoginLines.take(networkOf(host), this.#clock.monotonic());
-    if (omitted === undefined) return;
-    this.#write(
-      'warn',
-      { event: 'failed-join', host, reason: shorten(reason), ...omitted },
-      `join from ${host} failed: ${shorten(reason)}`,
-    );
+    const fields = { event: 'failed-join', host, reason: shorten(reason) };
+    this.#summarize(this.#failedLogins, networkOf(host), 'warn', fields, `join from ${host} failed: ${fields.reason}`);
   }
 
   denial({ principal, host, operation, resourceType, resourceName: fullName, rule }: Denial): void {
     const client = { principal, host };
     const resourceName = shorten(fullName);
-    const now = this.#clock.monotonic();
-    // Check this first, because it is fast: a single request can contain 100,000 names.
-    if (this.#denialLines.isUsedUp(nameOf(client), now)) return;
-    const repeated = this.#denials.admit(`${nameOf(client)} ${resourceType} ${resourceName}`, now);
-    if (repeated === undefined) return;
-    const omitted = this.#denialLines.take(nameOf(client), now);
-    if (omitted === undefined) return;
-    this.#write(
-      'info',
-      { event: 'denial', ...fieldsOf(client), operation, resourceType, resourceName, rule: describeRule(rule), repeated, ...omitted },
-      `${nameOf(client)} may not ${operation} ${resourceType} ${resourceName}`,
-    );
+    const message = `${nameOf(client)} may not ${operation} ${resourceType} ${resourceName}`;
+    // A request can contain 100,000 names, so the fields are created only for a line.
+    this.#denials.add(userAndNetworkOf(client), {
+      key: `${host} ${message}`,
+      write: (repeated) => {
+        const fields = { event: 'denial', ...fieldsOf(client), operation, resourceType, resourceName, rule: describeRule(rule), repeated };
+        this.#write('info', fields, message);
+      },
+    });
   }
 
   /**
-   * Logs changes to ACLs, users, quotas or configs that took effect, or that may have taken effect because the request timed out.
+   * Logs changes that took effect, or that may have taken effect. Many changes get several lines.
    * @param api the Kafka API that made the change
    * @param changes one text per change, without secrets
    */
   change(client: AuditedClient, api: string, changes: readonly string[]): void {
-    this.#write(
-      'info',
-      { event: 'change', ...fieldsOf(client), api, changes },
-      `${nameOf(client)} requested ${api}: ${changes.join('; ')}`,
-    );
+    for (let start = 0; start < changes.length; ) {
+      let end = start + 1;
+      for (let length = changes[start]!.length; end < changes.length && (length += changes[end]!.length) <= maxChangesLength; ) end++;
+      const fields = { event: 'change', ...fieldsOf(client), api, changes: changes.slice(start, end) };
+      this.#write('info', fields, `${nameOf(client)} requested ${api}`);
+      start = end;
+    }
   }
 
-  /** Logs changes that the controller has rejected. They did not take effect. */
+  /** Logs changes that the cluster has rejected. They did not take effect, so they count as denials. */
   rejectedChange(client: AuditedClient, api: string, changes: readonly string[], reason: string): void {
-    const error = shorten(reason);
-    this.#write(
-      'info',
-      { event: 'rejected-change', ...fieldsOf(client), api, changes, error },
-      `${api} of ${nameOf(client)} was rejected: ${error}`,
-    );
+    const fields = { event: 'rejected-change', ...fieldsOf(client), api, changes: changes.map(shorten), error: shorten(reason) };
+    this.#summarize(this.#denials, userAndNetworkOf(client), 'info', fields, `${api} of ${nameOf(client)} was rejected: ${fields.error}`);
   }
 
-  #write(level: 'info' | 'warn', fields: object, message: string): void {
-    const file = this.#file;
-    if (file === undefined) {
-      this.#log[level](fields, message);
-      return;
-    }
-    const time = new Date(this.#clock.now()).toISOString();
-    try {
-      file.write([Buffer.from(`${JSON.stringify({ level, time, ...marker, ...fields, message })}\n`)], file.size);
-    } catch (error) {
-      this.#log.error({ ...fields, error: String(error) }, 'could not write to the audit log file');
-    }
-  }
-}
-
-/** Limits the number of lines per second and client. */
-class LineBudget {
-  readonly #maxPerSecond: number;
-  readonly #clients = new Map<string, { readonly since: number; lines: number }>();
-
-  constructor(maxPerSecond: number) {
-    this.#maxPerSecond = maxPerSecond;
+  /** Writes the counts of repeated denials that are not in the log yet. Call it before the process stops. */
+  flush(): void {
+    this.#denials.flush();
+    this.#failedLogins.flush();
   }
 
-  /** Whether the client gets no more lines in this second. If so, counts the line as omitted. */
-  isUsedUp(client: string, now: number): boolean {
-    const current = this.#clients.get(client);
-    if (current === undefined || now - current.since >= 1_000 || current.lines < this.#maxPerSecond) return false;
-    current.lines++;
-    return true;
+  #summarize(summaries: DenialSummaries, client: string, level: AuditLine['level'], fields: object, message: string): void {
+    summaries.add(client, { key: JSON.stringify(fields), write: (repeated) => this.#write(level, { ...fields, repeated }, message) });
   }
 
-  /** Returns undefined if a line must be omitted. Otherwise returns how many were omitted in the client's last second, if any. */
-  take(client: string, now: number): { readonly omitted?: number } | undefined {
-    const current = this.#clients.get(client);
-    if (current !== undefined && now - current.since < 1_000) return ++current.lines <= this.#maxPerSecond ? {} : undefined;
-    // Delete the client first, so that it moves to the end of the map. Eviction removes the client at the start of the map.
-    this.#clients.delete(client);
-    if (this.#clients.size >= maxRememberedDenials) this.#clients.delete(this.#clients.keys().next().value!);
-    this.#clients.set(client, { since: now, lines: 1 });
-    const omitted = (current?.lines ?? 0) - this.#maxPerSecond;
-    return omitted > 0 ? { omitted } : {};
+  #write(level: AuditLine['level'], fields: object, message: string): void {
+    this.#output({ level, time: new Date(this.#clock.now()).toISOString(), log: 'audit', ...this.#fields, ...fields, message });
   }
 }
 
@@ -166,6 +126,10 @@ function shorten(text: string): string {
 
 function nameOf({ principal }: AuditedClient): string {
   return `${principal.type}:${principal.name}`;
+}
+
+function userAndNetworkOf(client: AuditedClient): string {
+  return client.host ? `${nameOf(client)} from ${networkOf(client.host)}` : nameOf(client);
 }
 
 function fieldsOf(client: AuditedClient) {

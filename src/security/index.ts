@@ -12,7 +12,8 @@ export {
   toAclCreation,
   toUserPrincipal,
 } from './acl-rules.ts';
-export { AuditLog } from './audit-log.ts';
+export { type AuditedClient, AuditLog } from './audit-log.ts';
+export { auditOutputOf, createAuditWriter } from './audit-writer.ts';
 export { type Authorizer, openAuthorizer } from './authorizer.ts';
 export { BrokerAuthenticator } from './broker-authenticator.ts';
 export { BrokerCredentials } from './broker-credentials.ts';

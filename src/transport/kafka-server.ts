@@ -56,6 +56,8 @@ export interface KafkaServerOptions {
   delayOf?(listenerName: string, host: string): ConnectionDelay | undefined;
   /** Called for each connection that is refused or closed because of an error of the client. @param reason also says how to fix it, if known */
   onClientError?(remote: Address, reason: string): void;
+  /** Called for each client that logs in with its certificate, even if the certificate belongs to no user. */
+  onCertificate?(connection: ClientConnection): void;
   /** Called with the socket of each HTTP connection, before any byte was read. If undefined, HTTP connections are closed. */
   onHttp?(socket: HttpSocket): void;
 }
@@ -108,6 +110,7 @@ export class KafkaServer {
       handleRequest: (frame, connection) => this.#handleRequest(frame, connection),
       isDisposable: options.isDisposable ?? (() => false),
       passToHttp: (socket, connection) => this.#passToHttp(socket, connection),
+      onCertificate: (connection) => options.onCertificate?.(connection),
       logClientError: (kind, connection, message) => this.#logClientError(kind, connection.remote, message),
       connectionClosed: (connection) => this.#connectionClosed(connection),
     };

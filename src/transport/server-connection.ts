@@ -36,6 +36,8 @@ export interface ServerConnectionOwner {
   readonly supportsHttp: boolean;
   /** Hands over the socket of an HTTP connection to the HTTP server. */
   passToHttp(socket: HttpSocket, connection: ServerConnection): void;
+  /** Called when a client logs in with its certificate. */
+  onCertificate(connection: ServerConnection): void;
   /** Logs an error that a client has caused, with a rate limit. */
   logClientError(kind: string, connection: ServerConnection, message: string): void;
   /** Called when the connection is closed. */
@@ -306,6 +308,7 @@ export class ServerConnection implements ClientConnection {
         this,
         `has the certificate ${distinguishedName}, but no rule in ssl.principal.mapping.rules matches`,
       );
+    this.#owner.onCertificate(this);
     return name !== undefined;
   }
 

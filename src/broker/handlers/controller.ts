@@ -5,7 +5,6 @@ import { createPartitions } from '#protocol/apis/create-partitions.ts';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { deleteTopics } from '#protocol/apis/delete-topics.ts';
 import { type IncrementalAlterConfigsRequest, incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
-import { auditChanges, describeAuditedChanges } from '../requests/audited-changes.ts';
 import { handler } from '../requests/handler.ts';
 import { checkItemCount } from '../requests/item-limit.ts';
 import { alterLogLevels, isForLoggers } from '../requests/log-levels.ts';
@@ -39,20 +38,11 @@ export const controllerHandlers = controllerApis.map((definition) => {
       context.deadBrokerDetector.heartbeatReceived(request as BrokerHeartbeatRequest, context.caller.connection);
     if (sender === 'client') checkItemCount(api, request as object);
     return withAuthorizedItems(api, request, context, (allowed) => {
-      const changes = describeAuditedChanges(api, allowed);
       if (api.key === incrementalAlterConfigs.key && isForLoggers(allowed as IncrementalAlterConfigsRequest))
-        return auditChanges(
-          context,
-          api,
-          changes ?? [],
-          Promise.resolve(alterLogLevels(allowed as IncrementalAlterConfigsRequest, context)),
-        );
+        return Promise.resolve(alterLogLevels(allowed as IncrementalAlterConfigsRequest, context));
       const strictSince = strictQuotaVersions.get(api.key);
       const quota = strictSince === undefined ? undefined : context.quotas.mutations(context.apiVersion >= strictSince, context.caller);
-      if (quota === undefined) {
-        const response = context.controller.handle(definition, allowed, context.apiVersion);
-        return changes === undefined ? response : auditChanges(context, api, changes, response);
-      }
+      if (quota === undefined) return context.controller.handle(definition, allowed, context.apiVersion);
       return context.controller
         .handle(definition, allowed, context.apiVersion, quota)
         .then((response) => ({ ...(response as object), throttleTimeMs: quota.finish() }));

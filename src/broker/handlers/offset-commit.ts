@@ -2,6 +2,8 @@ import type { CommittedTopic, TopicToCommit } from '#coordinators';
 import type { TopicImage } from '#metadata';
 import { asKafkaError, type ErrorName } from '#protocol';
 import { type OffsetCommitRequest, type OffsetCommitResponseInput, offsetCommit } from '#protocol/apis/offset-commit.ts';
+import { auditChanges } from '../requests/audited-changes.ts';
+import { offsetResets } from '../requests/change-descriptions.ts';
 import type { Context } from '../requests/context.ts';
 import { handler } from '../requests/handler.ts';
 import { resolveTopic } from '../topics/topics.ts';
@@ -27,12 +29,22 @@ export const handleOffsetCommit = handler(
     context.caller.authorize('read', { group: groupId });
     if (groupId === '')
       context.log.warn({ remote: context.caller.remote }, 'a client commits offsets with an empty group id; set group.id');
-    const topics = await commitExistingPartitions(request.topics, context.apiVersion >= 10, context, (existing) =>
-      context.groups.run('read', groupId, context, (groups, scope) =>
-        groups.offsets.commit(groupId, committer, existing, { retentionMs }, scope),
-      ),
-    );
-    return { throttleTimeMs: 0, topics };
+    let isReset = false;
+    let topics: TopicResponse[] | undefined;
+    try {
+      topics = await commitExistingPartitions(request.topics, context.apiVersion >= 10, context, (existing) =>
+        context.groups.run('read', groupId, context, (groups, scope) => {
+          isReset = groups.offsets.isReset(groupId, committer, existing);
+          return groups.offsets.commit(groupId, committer, existing, { retentionMs }, scope);
+        }),
+      );
+      return { throttleTimeMs: 0, topics };
+    } catch (error) {
+      topics = request.topics.map((topic) => topicErrorResponse(topic, asKafkaError(error).errorName));
+      throw error;
+    } finally {
+      if (isReset) auditChanges(offsetCommit, offsetResets(request, topics!, context), context);
+    }
   },
 );
 

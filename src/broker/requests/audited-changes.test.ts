@@ -1,74 +1,79 @@
 import { expect, test } from 'vitest';
-import { KafkaError, withDefaults } from '#protocol';
+import { type Api, type RequestInput, withDefaults } from '#protocol';
 import { createAcls } from '#protocol/apis/create-acls.ts';
-import { deleteAcls } from '#protocol/apis/delete-acls.ts';
+import { deleteGroups } from '#protocol/apis/delete-groups.ts';
 import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
-import { auditChanges, describeAuditedChanges } from './audited-changes.ts';
+import { createHandlers } from '../handlers/index.ts';
+import { auditResponse, isAudited } from './audited-changes.ts';
 
-test('a client with access to one topic cannot write megabytes to the audit log', () => {
-  const configs = Array.from({ length: 10 }, (_, index) => ({ name: `${index}`.padEnd(30_000, 'x'), configOperation: 0, value: 'secret' }));
-  const resources = Array.from({ length: 1_002 }, () => ({ resourceType: 2, resourceName: 'orders', configs }));
-  const request = withDefaults(incrementalAlterConfigs.request, { resources, validateOnly: false });
+/** The APIs that are not in `changesByApi`, by the reason. Names that start with Describe or List only read. */
+const unaudited = {
+  'only reads': 'ApiVersions Fetch OffsetFetch OffsetForLeaderEpoch ConsumerGroupDescribe ShareGroupDescribe StreamsGroupDescribe',
+  'writes its own lines': 'OffsetCommit SaslHandshake SaslAuthenticate Metadata FindCoordinator',
+  'is the work of a producer': 'Produce InitProducerId AddPartitionsToTxn AddOffsetsToTxn EndTxn TxnOffsetCommit',
+  'is the work of a consumer': `JoinGroup SyncGroup Heartbeat LeaveGroup ConsumerGroupHeartbeat ShareGroupHeartbeat ShareFetch ShareAcknowledge
+    StreamsGroupHeartbeat StreamsGroupTopologyDescriptionUpdate`,
+  'reports metrics': 'GetTelemetrySubscriptions PushTelemetry',
+  'has no effect here': 'AlterReplicaLogDirs CreateDelegationToken RenewDelegationToken ExpireDelegationToken',
+};
 
-  const changes = describeAuditedChanges(incrementalAlterConfigs, request as never)!;
+test('each API that clients can send is audited, or is known to need no audit line', () => {
+  const handlers = createHandlers(() => undefined as never);
 
-  expect(changes).toHaveLength(1_001);
-  expect(changes[0]!.length).toBeLessThan(1_100);
-  expect(changes.at(-1)).toBe('configs of 2 more resources');
+  const others = handlers.filter(({ api, access }) => access !== 'broker' && !isAudited(api) && !/^(Describe|List)/.test(api.name));
+
+  expect(others.map(({ api }) => api.name).sort()).toEqual(Object.values(unaudited).join(' ').split(/\s+/).sort());
 });
 
-test('long names in an ACL filter are cut in the audit log, and only the first 2 MB of the changes are logged', () => {
-  const filter = { resourceTypeFilter: 2, resourceNameFilter: 'x'.repeat(32_767), operation: 3, permissionType: 3 };
-  const request = withDefaults(deleteAcls.request, { filters: Array.from({ length: 3_000 }, () => filter) } as never);
-
-  const changes = describeAuditedChanges(deleteAcls, request as never)!;
-
-  expect(changes.join().length).toBeLessThan(2_100_000);
-  expect(changes[0]!.length).toBeLessThan(1_100);
-  expect(changes.at(-1)).toMatch(/^\d+ more changes$/);
-});
-
-const rejected = { errorCode: 'INVALID_REQUEST', errorMessage: 'the name is empty' };
+function linesOf<A extends Api>(api: A, request: RequestInput<A>, response: object): string[] {
+  const lines: string[] = [];
+  const audit = {
+    change: (_client: unknown, _api: string, changes: string[]) => lines.push(`${changes}`),
+    rejectedChange: (_client: unknown, _api: string, changes: string[], reason: string) => lines.push(`rejected ${changes}: ${reason}`),
+  };
+  auditResponse(api, withDefaults(api.request, request) as never, response as never, { audit, caller: {} } as never);
+  return lines;
+}
 
 test.each([
-  {
-    because: 'all were accepted',
-    response: async () => ({ results: [{ errorCode: 'NONE' }, { errorCode: 'NONE' }] }),
-    lines: ['change a,b'],
-  },
-  {
-    because: 'one was rejected',
-    response: async () => ({ results: [{ errorCode: 'NONE' }, rejected] }),
-    lines: ['change a', 'rejected b: the name is empty'],
-  },
-  {
-    because: 'the request failed',
-    response: () => Promise.reject(new KafkaError('SECURITY_DISABLED', 'no authorizer')),
-    lines: ['rejected a,b: no authorizer'],
-  },
-  {
-    because: 'the change may still take effect',
-    response: async () => ({ results: [{ errorCode: 'REQUEST_TIMED_OUT' }, { errorCode: 'REQUEST_TIMED_OUT' }] }),
-    lines: ['change a,b'],
-  },
-])('the audit log separates rejected changes: $because', async ({ response, lines }) => {
-  const seen: string[] = [];
-  const audit = {
-    change: (_client: unknown, _api: string, changes: string[]) => seen.push(`change ${changes}`),
-    rejectedChange: (_client: unknown, _api: string, changes: string[], reason: string) => seen.push(`rejected ${changes}: ${reason}`),
-  };
+  { errorCode: 'NONE', lines: ['delete group a,delete group b'] },
+  { errorCode: 'NON_EMPTY_GROUP', lines: ['delete group a', 'rejected delete group b: NON_EMPTY_GROUP'] },
+  { errorCode: 'REQUEST_TIMED_OUT', lines: ['delete group a,delete group b (unconfirmed: REQUEST_TIMED_OUT)'] },
+  { errorCode: 'GROUP_AUTHORIZATION_FAILED', lines: ['delete group a'] },
+])('a change with the result $errorCode is logged as $lines, in whatever order the response has it', ({ errorCode, lines }) => {
+  const results = [
+    { groupId: 'b', errorCode },
+    { groupId: 'a', errorCode: 'NONE' },
+  ];
 
-  await auditChanges({ audit, caller: {} } as never, createAcls, ['a', 'b'], response() as Promise<unknown>).catch(() => {});
-
-  expect(seen).toEqual(lines);
+  expect(linesOf(deleteGroups, { groupsNames: ['a', 'b'] }, { results })).toEqual(lines);
 });
 
-test('the time to log rejected changes grows linearly with their number', async () => {
-  const changes = Array.from({ length: 60_000 }, (_, index) => `change ${index}`);
-  const response = Promise.resolve({ results: [...changes, 'one more'].map(() => rejected) });
-  const startedAt = performance.now();
+test('a rejected duplicate does not hide a change, and the value of a config is not logged', () => {
+  const resource = { resourceType: 2, resourceName: 'orders', configs: [{ name: 'retention.ms', configOperation: 0, value: 'secret' }] };
+  const responses = ['INVALID_REQUEST', 'NONE', 'INVALID_REQUEST'].map((errorCode) => ({ ...resource, errorCode }));
 
-  await auditChanges({ audit: { rejectedChange: () => {} }, caller: {} } as never, createAcls, changes, response);
+  const lines = linesOf(incrementalAlterConfigs, { resources: [resource], validateOnly: false }, { responses });
 
-  expect(performance.now() - startedAt).toBeLessThan(2_000);
+  expect(lines).toEqual(['change the configs of topic orders: set retention.ms']);
+  expect(linesOf(incrementalAlterConfigs, { resources: [resource], validateOnly: true }, { responses })).toEqual([]);
+});
+
+test('a long name is cut, and its hash tells it from other names with the same start', () => {
+  const acl = { resourceType: 2, resourcePatternType: 3, principal: 'User:bob', host: '*', operation: 3, permissionType: 3 };
+  const [first, second] = ['a', 'b'].flatMap((end) =>
+    linesOf(createAcls, { creations: [{ ...acl, resourceName: 'x'.repeat(32_000) + end }] }, { results: [{ errorCode: 'NONE' }] }),
+  );
+
+  expect(first!.length).toBeLessThan(1_200);
+  expect(first).not.toBe(second);
+});
+
+test('a request with thousands of rejected changes gets one short line', () => {
+  const groupsNames = Array.from({ length: 60_000 }, (_, index) => `${index}`);
+  const results = groupsNames.map((groupId) => ({ groupId, errorCode: 'GROUP_ID_NOT_FOUND' }));
+
+  const lines = linesOf(deleteGroups, { groupsNames }, { results });
+
+  expect(lines).toEqual([expect.stringMatching(/^.{1,300},59990 more changes: GROUP_ID_NOT_FOUND$/)]);
 });

@@ -1,10 +1,16 @@
 import { type EffectiveConfigs, emptyImage, type MetadataImage } from '#metadata';
 import type { Platform } from '#platform';
-import { AuditLog, type Authorizer, openAuthorizer, StandardAuthorizer } from '#security';
+import { AuditLog, type Authorizer, createAuditWriter, openAuthorizer, StandardAuthorizer } from '#security';
+import type { ListenerSecurity } from '#transport';
 
-/** Creates the audit log. It writes to `audit.log.file` if that is set, otherwise to the broker's log. */
-export function createAuditLog(configs: EffectiveConfigs, platform: Pick<Platform, 'log' | 'clock' | 'disk'>): AuditLog {
-  return new AuditLog({ ...platform, path: configs.broker(emptyImage, 'audit.log.file') });
+/** Creates the audit log. It writes to `audit.log.file` if that is set, otherwise to the broker's output. @throws DiskError */
+export function createAuditLog(
+  platform: Platform,
+  { nodeId, configs, listeners }: { nodeId: number; configs: EffectiveConfigs; listeners: readonly ListenerSecurity[] },
+): AuditLog {
+  const isOpen = !configs.broker(emptyImage, 'authorizer.class.name') && listeners.every(({ protocol }) => protocol === 'PLAINTEXT');
+  const output = createAuditWriter(platform, { path: configs.broker(emptyImage, 'audit.log.file'), isOpen });
+  return new AuditLog({ clock: platform.clock, output, fields: { broker: nodeId } });
 }
 
 /** Creates the authorizer that `authorizer.class.name` selects. It uses the ACLs in the latest metadata image. */

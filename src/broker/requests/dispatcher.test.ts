@@ -169,7 +169,7 @@ describe('List of handlers', () => {
       .dispatch(encodeRequestFrame(createTopics, 2, createOrdersRequest), broker.client);
 
     expect(decodeFrame(createTopics, 2, await result).topics[0]).toMatchObject({ name: 'orders', errorCode: 'UNKNOWN_SERVER_ERROR' });
-    expect(broker.lines).toEqual(['could not encode the response of CreateTopics v2']);
+    expect(broker.lines).toEqual(['could not describe a change for the audit log', 'could not encode the response of CreateTopics v2']);
   });
 });
 

@@ -22,6 +22,7 @@ import type { Authorizer } from '#security';
 import { type ClientConnection, type Principal, RequestCounts, type ResponseOrPromise } from '#transport';
 import { findErrors } from '../activity/find-errors.ts';
 import { unsupportedApiVersions } from '../handlers/api-versions.ts';
+import { auditResponse, isAudited } from './audited-changes.ts';
 import { Caller, hasValidLogin } from './caller.ts';
 import type { CatchUpGate } from './catch-up-gate.ts';
 import { type Context, createContextFactory, type Services } from './context.ts';
@@ -143,8 +144,18 @@ export class Dispatcher {
     return response;
   }
 
-  /** Calls the handler of a request. Converts a thrown error to the error response of the API. */
+  /** Calls the handler of a request, and writes its changes to the audit log. Converts a thrown error to the error response of the API. */
   run<A extends Api>(handler: Handler<A>, request: RequestOf<A>, context: Context): HandlerResult<A> | Promise<HandlerResult<A>> {
+    const result = this.#callHandler(handler, request, context);
+    if (!isAudited(handler.api)) return result;
+    const audit = (response: HandlerResult<A>) => {
+      auditResponse(handler.api, request, response, context);
+      return response;
+    };
+    return result instanceof Promise ? result.then(audit) : audit(result);
+  }
+
+  #callHandler<A extends Api>(handler: Handler<A>, request: RequestOf<A>, context: Context): HandlerResult<A> | Promise<HandlerResult<A>> {
     try {
       context.caller.authorizeApi(handler.access);
       const sender = handler.sender?.(request, context);

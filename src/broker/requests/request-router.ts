@@ -4,12 +4,13 @@ import { type Api, asKafkaError, KafkaError, type RequestInput, type ResponseOf,
 import { fetch } from '#protocol/apis/fetch.ts';
 import { shareFetch } from '#protocol/apis/share-fetch.ts';
 import { openAuthorizer } from '#security';
-import { type BrokerClient, brokerPrincipal, checkLogin, type LiveLogin } from '#transport';
+import { type BrokerClient, brokerPrincipal, checkLogin, isAnonymous, type LiveLogin } from '#transport';
 import type { ActivityReports, BrokerActivity } from '../activity/activity.ts';
 import { requestReport } from '../activity/report-request.ts';
 import type { ClusterHealth } from '../membership/cluster-health.ts';
 import type { QuorumStatus } from '../membership/quorum-status.ts';
 import type { Telemetry } from '../telemetry.ts';
+import { isAudited } from './audited-changes.ts';
 import { Caller, type CallerIdentity } from './caller.ts';
 import type { ControllerChannel } from './controller-channel.ts';
 import { sendToBrokerForCaller, sendToControllerForCaller } from './controller-requests.ts';
@@ -220,8 +221,9 @@ export class LocalRouter implements BrokerRouter {
     if (address === undefined)
       throw new KafkaError('BROKER_NOT_AVAILABLE', `cannot send ${api.name} to broker ${to}: the broker is not registered`);
     const { client, dispatcher } = this.#options;
-    // Without an authorizer, the other broker does not need the client's principal, so the request needs no Envelope.
-    if (this.#caller.brokerId === undefined && dispatcher.authorizer !== openAuthorizer)
+    // The other broker needs the client's principal only for its authorizer and its audit log. Otherwise, the request needs no Envelope.
+    const needsPrincipal = dispatcher.authorizer !== openAuthorizer || !isAnonymous(this.#caller.principal) || isAudited(api);
+    if (this.#caller.brokerId === undefined && needsPrincipal)
       return sendToBrokerForCaller(this.#caller, { api, version: dispatcher.versionOf(api) }, request, { client, address, timeoutMs });
     return client.send(address, api, request, { channel: `http-${channel}`, timeoutMs });
   }

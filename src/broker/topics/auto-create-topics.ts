@@ -1,5 +1,7 @@
+import type { ResponseOf } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { createInternalTopic } from '../coordination/internal-topics.ts';
+import { auditedClient } from '../requests/audited-changes.ts';
 import type { Context } from '../requests/context.ts';
 import { createTopicsOnce } from './pending-topic-creations.ts';
 
@@ -31,6 +33,12 @@ export function mayCreateTopic(topic: string, { caller }: Context): boolean {
   return caller.mayAsFilter('create', 'cluster') || caller.may('create', { topic });
 }
 
+/** Logs the client for which this broker has created topics. The line of the controller names only this broker. */
+export function auditAutoCreation(topics: ResponseOf<typeof createTopics>['topics'], { audit, caller }: Context): void {
+  const created = topics.flatMap(({ name, errorCode }) => (errorCode === 'NONE' ? [`auto-create topic ${name}`] : []));
+  audit.change(auditedClient(caller), createTopics.name, created);
+}
+
 async function createTopicsWithDefaults(names: readonly string[], context: Context): Promise<void> {
   const request = {
     topics: names.map((name) => ({ name, numPartitions: -1, replicationFactor: -1, assignments: [], configs: [] })),
@@ -38,6 +46,7 @@ async function createTopicsWithDefaults(names: readonly string[], context: Conte
   };
   try {
     const { topics } = await context.sendToController(createTopics, request);
+    auditAutoCreation(topics, context);
     for (const { name: topic, errorCode: error, errorMessage: why } of topics) {
       if (error !== 'NONE' && error !== 'TOPIC_ALREADY_EXISTS') context.log.warn({ topic, error, why }, 'could not auto-create a topic');
     }

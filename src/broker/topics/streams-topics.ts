@@ -2,7 +2,7 @@ import type { TopicToCreate } from '#coordinators';
 import { asKafkaError } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import type { Context } from '../requests/context.ts';
-import { mayCreateTopic } from './auto-create-topics.ts';
+import { auditAutoCreation, mayCreateTopic } from './auto-create-topics.ts';
 import { createTopicsOnce } from './pending-topic-creations.ts';
 
 /**
@@ -20,6 +20,7 @@ export async function createStreamsTopics(topics: readonly TopicToCreate[], cont
     try {
       quota?.charge(wanted.reduce((sum, { numPartitions }) => sum + numPartitions, 0));
       const response = await context.sendToController(createTopics, { topics: wanted, timeoutMs: 5000 });
+      auditAutoCreation(response.topics, context);
       for (const { name, errorCode, errorMessage } of response.topics)
         if (errorCode !== 'NONE' && errorCode !== 'TOPIC_ALREADY_EXISTS') problems.push(`${name}: ${errorMessage ?? errorCode}`);
     } catch (error) {

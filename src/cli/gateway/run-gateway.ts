@@ -1,7 +1,7 @@
 import { ListenerCertificates } from '#broker';
 import { Gateway } from '#http/gateway/index.ts';
 import { checkBrokerProperties, EffectiveConfigs } from '#metadata';
-import { NetworkError, nodePlatform, type Platform, pinoLogger } from '#platform';
+import { NetworkError, nodePlatform, type Platform, pinoLogger, stderrAuditOutput } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ListenerTls } from '#transport';
 import { parseLogLevel } from '../broker-options.ts';
@@ -18,7 +18,7 @@ const readinessTimeoutMs = 3_000;
 
 /** Runs a gateway until it is stopped by a signal. */
 export async function runGateway(flags: GatewayFlags): Promise<ExitCode> {
-  const platform = nodePlatform({ log: pinoLogger({ level: parseLogLevel(flags.logLevel) }) });
+  const platform = { ...nodePlatform({ log: pinoLogger({ level: parseLogLevel(flags.logLevel) }) }), auditOutput: stderrAuditOutput() };
   const settings = await readGatewaySettings(flags, hostEnvironment(), platform.disk);
   const releaseProcess = keepProcessAlive();
   try {

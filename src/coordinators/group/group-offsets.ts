@@ -42,6 +42,21 @@ export class GroupOffsets {
   }
 
   /**
+   * Whether a commit resets offsets. Admins commit without a member id, like consumers that assign their partitions themselves. But these
+   * consumers use groups that never had members, and their offsets advance.
+   */
+  isReset(groupId: string, { generationIdOrMemberEpoch }: OffsetCommitter, topics: readonly TopicToCommit[]): boolean {
+    const group = generationIdOrMemberEpoch < 0 ? this.#groups.get(groupId) : undefined;
+    if (group === undefined) return false;
+    const movesBack = ({ name, partitions }: TopicToCommit) =>
+      partitions.some(({ partitionIndex, committedOffset }) => {
+        const current = this.#groups.offsets.get(groupId, name, partitionIndex);
+        return current !== undefined && committedOffset < current.offset;
+      });
+    return Boolean(group.protocolType) || topics.some(movesBack);
+  }
+
+  /**
    * Fetches the committed offsets of a group.
    * @param topics null for all topics
    * @throws KafkaError if the request has a member id or member epoch that the group does not accept

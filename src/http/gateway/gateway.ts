@@ -3,6 +3,7 @@ import { RemoteCluster } from '#client';
 import { type Address, type ClientTls, type Platform, programVersion } from '#platform';
 import { KafkaError } from '#protocol';
 import { metadata } from '#protocol/apis/metadata.ts';
+import { AuditLog, auditOutputOf } from '#security';
 import {
   BrokerClient,
   connectionOf,
@@ -36,7 +37,7 @@ export interface GatewayCluster {
 }
 
 export interface GatewayOptions {
-  readonly platform: Pick<Platform, 'clock' | 'random' | 'network' | 'log'>;
+  readonly platform: Pick<Platform, 'clock' | 'random' | 'network' | 'log' | 'auditOutput'>;
   readonly cluster: GatewayCluster;
   readonly hosts: readonly string[];
   /** Port to listen on. 0 selects a free port. */
@@ -56,6 +57,7 @@ export class Gateway {
   readonly #router: RemoteRouter;
   readonly #probe: ClusterProbe;
   readonly #logins: UserLogins | undefined;
+  readonly #audit: AuditLog;
   readonly #http: HttpListener;
   readonly #warnings = new RepeatLimiter({ intervalMs: warningIntervalMs, maxKeys: 1_000 });
   #server!: KafkaServer;
@@ -104,7 +106,8 @@ export class Gateway {
           createClient: (sasl) => this.#createClient(sasl),
         })
       : undefined;
-    this.#http = createHttpListener({ router: this.#router, clock, log, access, logins: this.#logins });
+    this.#audit = new AuditLog({ clock, output: auditOutputOf(platform) });
+    this.#http = createHttpListener({ router: this.#router, clock, log, access, audit: this.#audit, logins: this.#logins });
   }
 
   get port(): number {
@@ -125,6 +128,7 @@ export class Gateway {
     const closing = this.#server.close({ graceMs: 0 });
     await this.#http.close();
     await closing;
+    this.#audit.flush();
     this.#closeClients();
   }
 

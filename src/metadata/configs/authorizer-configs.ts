@@ -28,6 +28,6 @@ export const authorizerConfigs: readonly ConfigDefinition[] = [
     'audit.log.file',
     'string',
     '',
-    'File for the audit log, with one JSON object per line: logins, denials, and changes to ACLs, users, quotas and configs. By default, the audit log is part of the broker log. Apache Kafka does not have this config.',
+    'File for the audit log, with one JSON object per line: logins, joins, changes and denials. It can be rotated at any time. By default, the broker prints the audit log. Apache Kafka does not have this config.',
   ),
 ];

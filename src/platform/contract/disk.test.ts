@@ -62,6 +62,16 @@ describe.each(disksUnderTest)('disk of the $name platform', ({ run }) => {
     expect(disk.stat(`${directory}/log`)?.size).toBe(0);
   });
 
+  testDisk('append creates a missing file, also after the file was renamed', async (disk, directory) => {
+    const path = `${directory}/file`;
+    for (const part of ['a', 'b']) disk.append(path, text(part));
+    disk.rename(path, `${path}.1`);
+    disk.append(path, text('c'));
+
+    expect([`${path}.1`, path].map((each) => disk.readFile(each).toString())).toEqual(['ab', 'c']);
+    expect(diskErrorCodeOf(() => disk.append(`${directory}/missing/file`, text('')))).toBe('ENOENT');
+  });
+
   testDisk(
     'open creates a missing file only in the modes create and append-or-create, and truncates only in the mode create',
     async (disk, directory) => {

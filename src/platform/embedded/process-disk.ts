@@ -55,6 +55,11 @@ export class ProcessDisk implements Disk {
     return this.#disk.readFile(path);
   }
 
+  append(path: string, bytes: Uint8Array): void {
+    this.#assertAlive(path);
+    this.#disk.append(path, bytes);
+  }
+
   replace(path: string, bytes: Uint8Array, mode?: 'create' | 'create-private'): Promise<void> {
     this.#assertAlive(path);
     return this.#settleWrite(this.#disk.replace(path, bytes, mode));

@@ -51,6 +51,10 @@ export class NodeDisk implements Disk {
     return runDiskOperation(path, 'read', () => this.#openFiles.open(() => fs.readFileSync(path)));
   }
 
+  append(path: string, bytes: Uint8Array): void {
+    runDiskOperation(path, 'write', () => this.#openFiles.open(() => fs.appendFileSync(path, bytes, { mode: fileMode })));
+  }
+
   replace(path: string, bytes: Uint8Array, mode?: 'create' | 'create-private'): Promise<void> {
     return this.#replacer.replace(path, bytes, mode);
   }

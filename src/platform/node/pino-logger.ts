@@ -1,4 +1,5 @@
 import { createRequire } from 'node:module';
+import { type AuditOutput, formatAuditLine } from '../audit-output.ts';
 import type { Clock } from '../clock.ts';
 import type { Logger } from '../log.ts';
 import { NodeClock } from './clock.ts';
@@ -25,8 +26,7 @@ export function pinoLogger(
     clock?: Clock;
   } = {},
 ): Logger {
-  // pino is loaded when the first logger is created, so that an embedded cluster without a logger starts faster.
-  const { pino } = createRequire(import.meta.url)('pino') as typeof import('pino');
+  const pino = loadPino();
   const format = options.format ?? (process.stderr.isTTY ? 'human' : 'json');
   const destination = options.destination ?? openStderr(pino);
   const limiter = new LogLineLimiter(options.clock ?? new NodeClock());
@@ -52,6 +52,17 @@ export function pinoLogger(
     },
     format === 'json' ? destination : { write: (line: string) => destination.write(formatLogLine(line)) },
   );
+}
+
+/** Writes audit lines to stderr, synchronously and in the default format of {@link pinoLogger}. */
+export function stderrAuditOutput(): AuditOutput {
+  const destination = openStderr(loadPino());
+  return (line) => destination.write(process.stderr.isTTY ? formatLogLine(JSON.stringify(line)) : formatAuditLine(line));
+}
+
+/** pino is loaded when the first logger is created, so that an embedded cluster without a logger starts faster. */
+function loadPino(): typeof import('pino').pino {
+  return (createRequire(import.meta.url)('pino') as typeof import('pino')).pino;
 }
 
 /** Maximum number of buffered bytes while stderr cannot be written, for example because the disk is full. Further log lines are dropped. */

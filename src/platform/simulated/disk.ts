@@ -50,6 +50,15 @@ export class SimulatedDisk implements Disk {
     });
   }
 
+  append(path: string, bytes: Uint8Array): void {
+    const file = this.open(path, 'append-or-create');
+    try {
+      file.write([bytes], file.size);
+    } finally {
+      file.close();
+    }
+  }
+
   readFile(path: string): Buffer {
     const file = this.open(path, 'read');
     try {

@@ -145,6 +145,8 @@ export class ClientLogins {
     } catch (error) {
       // Each attempt must cost the client a new connection, because checking a join token takes a millisecond.
       connection.closeAfterResponses();
+      if (error instanceof KafkaError && error.errorName === 'SASL_AUTHENTICATION_FAILED' && connection.listener.protocol !== 'PLAINTEXT')
+        this.#options.audit.failedLogin({ host: connection.remote.host, mechanism: 'broker', reason: error.message });
       throw error;
     }
   }
@@ -218,6 +220,8 @@ export class ClientLogins {
     } else if (brokerIdOf(connection.principal) !== undefined) {
       connection.restricted = false;
       connection.trusted = true;
+      if (usesSasl(connection.listener))
+        this.#options.audit.login({ principal: connection.principal, host: connection.remote.host }, 'broker');
     }
     return authBytes;
   }

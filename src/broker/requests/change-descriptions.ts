@@ -1,0 +1,315 @@
+import { hash } from 'node:crypto';
+import { brokerLoggerCode, toConfigResource } from '#metadata';
+import {
+  type Api,
+  aclOperationCodes,
+  aclPatternTypeCodes,
+  aclPermissionCodes,
+  aclResourceTypeCodes,
+  type ErrorName,
+  namesOfCodes,
+  type RequestOf,
+  type ResponseInput,
+} from '#protocol';
+import { addRaftVoter } from '#protocol/apis/add-raft-voter.ts';
+import { alterClientQuotas } from '#protocol/apis/alter-client-quotas.ts';
+import { alterConfigs } from '#protocol/apis/alter-configs.ts';
+import { alterPartitionReassignments } from '#protocol/apis/alter-partition-reassignments.ts';
+import { alterShareGroupOffsets } from '#protocol/apis/alter-share-group-offsets.ts';
+import { alterUserScramCredentials } from '#protocol/apis/alter-user-scram-credentials.ts';
+import { brokerRegistration } from '#protocol/apis/broker-registration.ts';
+import { createAcls } from '#protocol/apis/create-acls.ts';
+import { createPartitions } from '#protocol/apis/create-partitions.ts';
+import { createTopics } from '#protocol/apis/create-topics.ts';
+import { deleteAcls } from '#protocol/apis/delete-acls.ts';
+import { deleteGroups } from '#protocol/apis/delete-groups.ts';
+import { deleteRecords } from '#protocol/apis/delete-records.ts';
+import { deleteShareGroupOffsets } from '#protocol/apis/delete-share-group-offsets.ts';
+import { deleteTopics } from '#protocol/apis/delete-topics.ts';
+import { electLeaders } from '#protocol/apis/elect-leaders.ts';
+import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
+import type { OffsetCommitRequest, OffsetCommitResponseInput } from '#protocol/apis/offset-commit.ts';
+import { offsetDelete } from '#protocol/apis/offset-delete.ts';
+import { removeRaftVoter } from '#protocol/apis/remove-raft-voter.ts';
+import { unregisterBroker } from '#protocol/apis/unregister-broker.ts';
+import { unregisterController } from '#protocol/apis/unregister-controller.ts';
+import { updateFeatures } from '#protocol/apis/update-features.ts';
+import { writeTxnMarkers } from '#protocol/apis/write-txn-markers.ts';
+import type { Context } from './context.ts';
+
+/** Maximum length of a name. A longer name is cut, and followed by its hash. */
+const maxNameLength = 1_000;
+/** Maximum length of a name that a change repeats for each partition or config. A topic name has at most 249 characters. */
+const maxRepeatedNameLength = 250;
+/** Operations in IncrementalAlterConfigs requests, by their code. */
+const configOperations = ['set', 'delete', 'append to', 'subtract from'];
+
+/** The part of a response with the result of a change. */
+export interface Outcome {
+  readonly errorCode?: ErrorName | undefined;
+  readonly errorMessage?: string | null | undefined;
+}
+
+/** A change that a client has requested. */
+export interface Change {
+  readonly outcome: Outcome;
+  /** Returns the text for the audit log. It has no values of configs and credentials, because these can be secret. */
+  readonly describe: () => string;
+}
+
+type Describe<A extends Api> = (request: RequestOf<A>, response: ResponseInput<A>, context: Context) => Iterable<Change>;
+
+const operationOf = namesOfCodes(aclOperationCodes);
+const permissionOf = namesOfCodes(aclPermissionCodes);
+const patternTypeOf = namesOfCodes(aclPatternTypeCodes);
+const resourceTypeOf = namesOfCodes(aclResourceTypeCodes);
+
+/** The APIs that change the cluster, by key. A test checks that each other API is known to change nothing that the audit log contains. */
+export const changesByApi: ReadonlyMap<number, Describe<Api>> = new Map([
+  entry(createAcls, ({ creations }, response) =>
+    creations.map((acl, index) => ({
+      outcome: response.results?.[index] ?? (response as Outcome),
+      describe: () => describeAcl({ ...acl, patternType: acl.resourcePatternType }),
+    })),
+  ),
+  entry(deleteAcls, ({ filters }, response) =>
+    filters.flatMap(({ principalFilter, resourceNameFilter }, index): Change[] => {
+      const result = response.filterResults?.[index];
+      const outcome: Outcome = result ?? (response as Outcome);
+      if (outcome.errorCode === 'NONE')
+        return result!.matchingAcls.map((acl) => ({ outcome: acl, describe: () => `delete ACL ${describeAcl(acl)}` }));
+      const describe = () =>
+        `delete ACLs of ${cut(principalFilter ?? 'every principal')} on ${cut(resourceNameFilter ?? 'every resource')}`;
+      return [{ outcome, describe }];
+    }),
+  ),
+  entry(alterUserScramCredentials, ({ deletions, upsertions }, response) => {
+    const outcomeOf = outcomes(response, response.results, ({ user }) => user);
+    const changes = (verb: string, users: readonly { name: string; mechanism: number }[]) =>
+      users.map(({ name, mechanism }) => ({
+        outcome: outcomeOf(name),
+        describe: () => `${verb} the credentials of ${cut(name)} (SCRAM-SHA-${mechanism === 1 ? 256 : 512})`,
+      }));
+    return [...changes('delete', deletions), ...changes('set', upsertions)];
+  }),
+  entry(alterClientQuotas, ({ entries }, response) => {
+    const nameOf = ({ entity }: { readonly entity: readonly { readonly entityType: string; readonly entityName?: string | null }[] }) =>
+      entity
+        .map(({ entityType, entityName }) => `${entityType} ${entityName ?? '(default)'}`)
+        .sort()
+        .join(', ');
+    const outcomeOf = outcomes(response, response.entries, nameOf);
+    return entries.map((each) => ({
+      outcome: outcomeOf(nameOf(each)),
+      describe: () =>
+        `quotas of ${cut(nameOf(each))}: ${cut(each.ops.map(({ key, value, remove }) => (remove ? `remove ${key}` : `${key}=${value}`)).join(', '))}`,
+    }));
+  }),
+  entry(alterConfigs, ({ resources }, response) => configChanges('replace', resources, response)),
+  entry(incrementalAlterConfigs, ({ resources }, response) => configChanges('change', resources, response)),
+  entry(createTopics, ({ topics }, response) => {
+    const outcomeOf = outcomes(response, response.topics, ({ name }) => name);
+    return topics.map(({ name, configs }) => ({
+      outcome: outcomeOf(name),
+      describe: () =>
+        `create topic ${cut(name)}${configs.length > 0 ? ` with ${configs.map((each) => cutShort(each.name)).join(', ')}` : ''}`,
+    }));
+  }),
+  entry(createPartitions, ({ topics }, response) => {
+    const outcomeOf = outcomes(response, response.results, ({ name }) => name);
+    return topics.map(({ name, count }) => ({
+      outcome: outcomeOf(name),
+      describe: () => `grow topic ${cut(name)} to ${count} partitions`,
+    }));
+  }),
+  // Only the response has the name of a topic that the request identifies by its id.
+  entry(deleteTopics, (_, { responses = [] }) =>
+    responses.map((row) => ({ outcome: row, describe: () => `delete topic ${cut(row.name ?? row.topicId ?? '')}` })),
+  ),
+  entry(deleteRecords, ({ topics }, response) =>
+    partitionChanges(topics, response, response.topics, (partition, { offset }) =>
+      offset === -1n ? `delete all records of ${partition}` : `delete the records of ${partition} before offset ${offset}`,
+    ),
+  ),
+  entry(alterPartitionReassignments, ({ topics }, response) =>
+    partitionChanges(topics, response, response.responses, (partition, { replicas }) =>
+      replicas === null ? `cancel the reassignment of ${partition}` : `reassign ${partition} to the brokers ${cut(replicas.join(','))}`,
+    ),
+  ),
+  entry(electLeaders, ({ electionType }, response) => {
+    const elect = `elect ${electionType === 0 ? 'the preferred' : 'an unclean'} leader`;
+    if (hasFailed(response)) return [{ outcome: response, describe: () => elect }];
+    return response.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
+      partitionResult
+        .filter(({ errorCode }) => errorCode !== 'ELECTION_NOT_NEEDED')
+        .map((row) => ({ outcome: row, describe: () => `${elect} of ${cutShort(topic)}-${row.partitionId}` })),
+    );
+  }),
+  entry(deleteGroups, ({ groupsNames }, response) => {
+    const outcomeOf = outcomes(response, response.results, ({ groupId }) => groupId);
+    return groupsNames.map((name) => ({ outcome: outcomeOf(name), describe: () => `delete group ${cut(name)}` }));
+  }),
+  entry(offsetDelete, ({ groupId, topics }, response) => {
+    const group = cutShort(groupId);
+    return partitionChanges(topics, response, response.topics, (partition) => `delete the offset of group ${group} for ${partition}`);
+  }),
+  entry(alterShareGroupOffsets, ({ groupId, topics }, response) => {
+    const group = cutShort(groupId);
+    const named = <T extends { readonly topicName: string }>(topic: T) => ({ ...topic, name: topic.topicName });
+    return partitionChanges(
+      topics.map(named),
+      response,
+      response.responses?.map(named),
+      (partition, { startOffset }) => `reset the offset of share group ${group} for ${partition} to ${startOffset}`,
+    );
+  }),
+  entry(deleteShareGroupOffsets, ({ groupId, topics }, response) => {
+    const group = cutShort(groupId);
+    const outcomeOf = outcomes(response, response.responses, ({ topicName }) => topicName);
+    return topics.map(({ topicName }) => ({
+      outcome: outcomeOf(topicName),
+      describe: () => `delete the offsets of share group ${group} for ${cut(topicName)}`,
+    }));
+  }),
+  // Brokers end every transaction with this request. Admins use it to abort a hanging one.
+  entry(writeTxnMarkers, ({ markers }, response, { caller }) =>
+    (caller.brokerId === undefined ? markers : []).flatMap(({ producerId, transactionResult, topics }, index) =>
+      partitionChanges(
+        topics.map(({ name, partitionIndexes }) => ({ name, partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex })) })),
+        response,
+        response.markers[index]?.topics,
+        (partition) => `${transactionResult ? 'commit' : 'abort'} the transaction of producer ${producerId} in ${partition}`,
+      ),
+    ),
+  ),
+  entry(updateFeatures, ({ featureUpdates }, response) => {
+    const outcomeOf = outcomes(response, response.results, ({ feature }) => feature);
+    return featureUpdates.map(({ feature, maxVersionLevel }) => ({
+      outcome: outcomeOf(feature),
+      describe: () => `set feature ${cut(feature)} to level ${maxVersionLevel}`,
+    }));
+  }),
+  entry(addRaftVoter, ({ voterId }, outcome) => [{ outcome, describe: () => `add voter ${voterId}` }]),
+  entry(removeRaftVoter, ({ voterId }, outcome) => [{ outcome, describe: () => `remove voter ${voterId}` }]),
+  entry(unregisterBroker, ({ brokerId }, outcome) => [{ outcome, describe: () => `unregister broker ${brokerId}` }]),
+  entry(unregisterController, ({ controllerId }, outcome) => [{ outcome, describe: () => `unregister controller ${controllerId}` }]),
+  // A broker repeats this request until it finds the controller.
+  entry(brokerRegistration, ({ brokerId, listeners }, outcome) => {
+    const describe = () => `register broker ${brokerId} at ${cut(listeners.map(({ host, port }) => `${host}:${port}`).join(', '))}`;
+    return outcome.errorCode === 'NOT_CONTROLLER' ? [] : [{ outcome, describe }];
+  }),
+]);
+
+/** The changes of an OffsetCommit request that resets offsets. Only the group coordinator can tell it from the commit of a consumer. */
+export function offsetResets(
+  { groupId, topics }: OffsetCommitRequest,
+  results: OffsetCommitResponseInput['topics'],
+  { image }: Context,
+): Change[] {
+  const group = cutShort(groupId);
+  const named = <T extends { readonly name?: string; readonly topicId?: string }>(topic: T) => ({
+    ...topic,
+    name: topic.name || (image.topics.byId(topic.topicId!)?.name ?? topic.topicId!),
+  });
+  return partitionChanges(
+    topics.map(named),
+    {},
+    results.map(named),
+    (partition, { committedOffset }) => `reset the offset of group ${group} for ${partition} to ${committedOffset}`,
+  );
+}
+
+function entry<A extends Api>(api: A, describe: Describe<A>): [number, Describe<Api>] {
+  return [api.key, describe as unknown as Describe<Api>];
+}
+
+function hasFailed({ errorCode = 'NONE' }: Outcome): boolean {
+  return errorCode !== 'NONE';
+}
+
+/**
+ * Returns a function that finds the outcome of an item by its key. An item without a row has the outcome of the whole response. If a key has
+ * several rows, a success counts, so that a client cannot hide a change behind an invalid duplicate.
+ */
+function outcomes<Row extends Outcome>(response: object, rows: readonly Row[] | undefined, keyOf: (row: Row) => string) {
+  const byKey = new Map<string, Outcome>();
+  for (const row of rows ?? []) {
+    const key = cut(keyOf(row));
+    if (!byKey.has(key) || !hasFailed(row)) byKey.set(key, row);
+  }
+  return (key: string): Outcome => byKey.get(cut(key)) ?? response;
+}
+
+interface TopicWith<Partition> {
+  readonly name: string;
+  readonly partitions: readonly (Partition & { readonly partitionIndex: number })[];
+}
+
+function partitionChanges<Partition>(
+  topics: readonly TopicWith<Partition>[],
+  response: object,
+  results: readonly TopicWith<Outcome>[] | undefined,
+  describe: (name: string, partition: Partition) => string,
+): Change[] {
+  const flatten = <Item>(list: readonly TopicWith<Item>[]) =>
+    list.flatMap(({ name, partitions }) => {
+      const topic = cutShort(name);
+      return partitions.map((item) => ({ ...item, name: `${topic}-${item.partitionIndex}` }));
+    });
+  const outcomeOf = outcomes(response, flatten(results ?? []), ({ name }) => name);
+  return flatten(topics).map((partition) => ({ outcome: outcomeOf(partition.name), describe: () => describe(partition.name, partition) }));
+}
+
+interface ConfigResource {
+  readonly resourceType: number;
+  readonly resourceName: string;
+}
+
+interface ChangedConfig {
+  readonly name: string;
+  readonly value: string | null;
+  readonly configOperation?: number;
+}
+
+function configChanges(
+  verb: string,
+  resources: readonly (ConfigResource & { readonly configs: readonly ChangedConfig[] })[],
+  response: { readonly responses?: readonly (ConfigResource & Outcome)[] },
+): Change[] {
+  const nameOf = ({ resourceType, resourceName }: ConfigResource) => {
+    const type = resourceType === brokerLoggerCode ? 'the loggers of broker' : (toConfigResource(resourceType) ?? `type ${resourceType}`);
+    return type === 'broker' && resourceName === '' ? 'all brokers' : `${type} ${resourceName}`;
+  };
+  const outcomeOf = outcomes(response, response.responses, nameOf);
+  return resources.map((resource) => {
+    const describeConfig = ({ name, value, configOperation = 0 }: ChangedConfig) => {
+      const level = resource.resourceType === brokerLoggerCode && value !== null ? `=${cutShort(value)}` : '';
+      return `${configOperations[configOperation] ?? 'change'} ${cutShort(name)}${level}`;
+    };
+    return {
+      outcome: outcomeOf(nameOf(resource)),
+      describe: () => `${verb} the configs of ${cut(nameOf(resource))}: ${resource.configs.map(describeConfig).join(', ')}`,
+    };
+  });
+}
+
+function describeAcl(acl: {
+  readonly permissionType: number;
+  readonly principal: string;
+  readonly host: string;
+  readonly operation: number;
+  readonly patternType?: number;
+  readonly resourceType: number;
+  readonly resourceName: string;
+}): string {
+  const resource = `${patternTypeOf(acl.patternType ?? aclPatternTypeCodes.literal)} ${resourceTypeOf(acl.resourceType)} ${cut(acl.resourceName)}`;
+  return `${permissionOf(acl.permissionType)} ${cut(acl.principal)} from ${cut(acl.host)}: ${operationOf(acl.operation)} on ${resource}`;
+}
+
+function cut(name: string, maxLength = maxNameLength): string {
+  return name.length <= maxLength ? name : `${name.slice(0, maxLength)}... (SHA-256 ${hash('sha256', name)})`;
+}
+
+function cutShort(name: string): string {
+  return cut(name, maxRepeatedNameLength);
+}

@@ -1,0 +1,18 @@
+import { escapeControlCharacters } from './control-characters.ts';
+
+/** A line of the audit log. It has the fields of a line of the broker's log. */
+export interface AuditLine {
+  readonly level: 'info' | 'warn';
+  /** ISO 8601. */
+  readonly time: string;
+  readonly message: string;
+  readonly [field: string]: unknown;
+}
+
+/** Writes a line of the audit log. Unlike a logger, it has no level, and neither suppresses nor shortens lines. */
+export type AuditOutput = (line: AuditLine) => void;
+
+/** Formats a line as JSON with a line feed. Escapes the control characters that JSON allows too, because terminals interpret them. */
+export function formatAuditLine(line: AuditLine): string {
+  return `${escapeControlCharacters(JSON.stringify(line))}\n`;
+}

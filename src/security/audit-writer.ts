@@ -1,0 +1,41 @@
+import { type AuditOutput, DiskError, formatAuditLine, levelsOf, type Platform } from '#platform';
+
+export interface AuditWriterOptions {
+  /** `audit.log.file`; undefined or empty for the output of the process. */
+  readonly path?: string | null | undefined;
+  /** Whether there are no logins, TLS or ACLs. The output then has audit lines only at the log levels info and debug. */
+  readonly isOpen: boolean;
+}
+
+/** Returns the output of the process for audit lines. In an embedded cluster, that is the logger of the program. */
+export function auditOutputOf({ log, auditOutput }: Pick<Platform, 'log' | 'auditOutput'>): AuditOutput {
+  return auditOutput ?? (({ level, time: _, message, ...fields }) => log[level](fields, message));
+}
+
+/**
+ * Creates the writer of the audit log. It opens the file for each line, so the file can be rotated at any time, and several brokers can
+ * share it. While the file cannot be written, the lines go to the output of the process.
+ * @throws DiskError if the file cannot be created
+ */
+export function createAuditWriter(
+  platform: Pick<Platform, 'log' | 'disk' | 'settingsDisk' | 'auditOutput'>,
+  { path, isOpen }: AuditWriterOptions,
+): AuditOutput {
+  const { log, disk, settingsDisk = disk } = platform;
+  const output = auditOutputOf(platform);
+  if (!path) return isOpen ? (line) => levelsOf(log)?.isEnabled(undefined, 'info') !== false && output(line) : output;
+  settingsDisk.append(path, Buffer.alloc(0));
+  let hasFailed = false;
+  return (line) => {
+    try {
+      // The failed write may have left the start of a line.
+      settingsDisk.append(path, Buffer.from(`${hasFailed ? '\n' : ''}${formatAuditLine(line)}`));
+      hasFailed = false;
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      if (!hasFailed) log.error({ path, error: error.message }, 'could not write to audit.log.file, printing the audit log instead');
+      hasFailed = true;
+      output(line);
+    }
+  };
+}
