@@ -178,3 +178,12 @@ test('a client that closes its connection during the login still has its address
 
   expect([users, hosts]).toEqual([['alice'], ['127.0.0.1']]);
 });
+
+test('a browser without a login gets from / to the console, but other clients need a login there', async () => {
+  const url = `http://127.0.0.1:${await listen('SASL_PLAINTEXT')}/`;
+
+  const page = await fetch(url, { headers: { accept: 'text/html' }, redirect: 'manual' });
+
+  expect([page.status, page.headers.get('location')]).toEqual([302, '/console/']);
+  expect((await fetch(url)).status).toBe(401);
+});

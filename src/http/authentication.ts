@@ -15,6 +15,7 @@ import {
 } from '#transport';
 import { HttpProblem, httpProblemOfErrorCode } from './problem.ts';
 import { ticketExpiryOf } from './tickets/accept-tickets.ts';
+import { wantsConsole } from './routes/entry-points.ts';
 
 declare module 'fastify' {
   interface FastifyRequest {
@@ -42,6 +43,11 @@ const openRoutes: ReadonlySet<string | undefined> = new Set([
   '/openapi.json',
 ]);
 
+/** Whether a request needs no login. At `/`, a browser is only redirected to the console. */
+function isOpen({ routeOptions: { url }, headers }: FastifyRequest): boolean {
+  return openRoutes.has(url) || (url === '/' && wantsConsole(headers.accept ?? ''));
+}
+
 /**
  * Identifies the user of each HTTP request before its body is read. If Kafka clients must log in on a port, HTTP clients must log in too:
  * with a password (Basic), an access token (Bearer) or a client certificate. Browsers may add a remembered password to the requests of any
@@ -52,7 +58,7 @@ export function authenticateRequests(application: FastifyInstance, logins: HttpL
   application.addHook('onRequest', (request, _reply, done) => {
     request.login = anonymousLogin;
     const connection = connectionOf(request.socket);
-    if (connection === undefined || openRoutes.has(request.routeOptions.url)) {
+    if (connection === undefined || isOpen(request)) {
       done();
       return;
     }
