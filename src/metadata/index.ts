@@ -51,6 +51,8 @@ export {
 export { initialMetadataVersion, kafkaReleaseOf } from './image/metadata-versions.ts';
 export { encodeRecord, metadataVersionOf } from './image/records.ts';
 export {
+  isSharedPassword,
+  markAsSharedPassword,
   type ScramCredential,
   type ScramCredentialsImage,
   type ScramMechanism,

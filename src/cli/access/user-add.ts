@@ -10,7 +10,6 @@ import { promptPassword } from '../prompt-password.ts';
 import { ownLoginLast, readOwnLogin } from './own-login.ts';
 
 const passwordVariable = 'KAFKA_LITE_NEW_PASSWORD';
-const saltBytes = 24;
 
 export interface UserAddFlags extends AdminFlags {
   passwordFile?: string;
@@ -31,10 +30,8 @@ export async function userAdd(user: string, flags: UserAddFlags): Promise<ExitCo
       mechanisms.map((mechanism) => ({ name: user, mechanism })),
       readOwnLogin(flags),
     );
-    for (const { mechanism } of changes) {
-      const salt = nodePlatform().random.bytes(saltBytes);
-      await setPassword(cluster, { user, password, mechanism, iterations, salt });
-    }
+    const { random } = nodePlatform();
+    await setPassword(cluster, { user, password, mechanisms: changes.map(({ mechanism }) => mechanism), iterations, random });
     if (flags.json) print(`${JSON.stringify({ user, created: !existed, mechanisms })}\n`);
     else print(existed ? `Changed the password of ${user}.\n` : `Added ${user}.\n`);
   });

@@ -1,4 +1,5 @@
 import type { BrokerRouter } from '#broker';
+import { markAsSharedPassword } from '#metadata';
 import { type Clock, type Random, sleep } from '#platform';
 import { KafkaError } from '#protocol';
 import { alterUserScramCredentials } from '#protocol/apis/alter-user-scram-credentials.ts';
@@ -29,7 +30,7 @@ export async function createFirstAdmin(
   }
   for (const mechanism of mechanisms) {
     if (router.image.scramCredentials.get(admin.user, mechanism) !== undefined) continue;
-    const upsertion = await createScramUpsertion({ ...admin, mechanism, iterations, salt: random.bytes(saltBytes) });
+    const upsertion = await createScramUpsertion({ ...admin, mechanism, iterations, salt: markAsSharedPassword(random.bytes(saltBytes)) });
     // One request per mechanism, because a request may contain each user only once.
     const { results } = await router.send(alterUserScramCredentials, { deletions: [], upsertions: [upsertion] }, 'controller');
     const [result] = results;

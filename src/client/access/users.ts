@@ -1,10 +1,13 @@
-import type { ScramMechanism } from '#metadata';
+import { markAsSharedPassword, type ScramMechanism } from '#metadata';
+import type { Random } from '#platform';
 import { alterUserScramCredentials } from '#protocol/apis/alter-user-scram-credentials.ts';
 import { describeUserScramCredentials } from '#protocol/apis/describe-user-scram-credentials.ts';
-import { createScramUpsertion, type ScramPassword } from '#security';
+import { createScramUpsertion } from '#security';
 import { sendToController } from '../admin/controller.ts';
 import { createRequestError } from '../admin/request-error.ts';
 import type { Cluster } from '../cluster.ts';
+
+const saltBytes = 24;
 
 /** The SCRAM mechanisms. The index plus one is Kafka's code. */
 export const scramMechanisms: readonly ScramMechanism[] = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];
@@ -36,12 +39,29 @@ export async function findUsers(cluster: Cluster, names: readonly string[]): Pro
   return found.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/**
- * Adds a user, or changes the password for one mechanism. A request must not contain a user twice, so each mechanism needs its own request.
- */
-export async function setPassword(cluster: Cluster, options: ScramPassword & { readonly user: string }): Promise<void> {
-  const upsertion = await createScramUpsertion(options);
-  await alterCredentials(cluster, options.user, { deletions: [], upsertions: [upsertion] });
+interface NewPassword {
+  readonly user: string;
+  readonly password: string;
+  /** In the order in which they are changed. */
+  readonly mechanisms: readonly ScramMechanism[];
+  readonly iterations: number;
+  readonly random: Random;
+}
+
+/** Adds a user, or changes the password. A request must not contain a user twice, so each mechanism needs its own request. */
+export async function setPassword(cluster: Cluster, { user, password, mechanisms, iterations, random }: NewPassword): Promise<void> {
+  const isShared = scramMechanisms.every((mechanism) => mechanisms.includes(mechanism));
+  for (const mechanism of mechanisms) {
+    const salt = random.bytes(saltBytes);
+    const upsertion = await createScramUpsertion({
+      user,
+      password,
+      mechanism,
+      iterations,
+      salt: isShared ? markAsSharedPassword(salt) : salt,
+    });
+    await alterCredentials(cluster, user, { deletions: [], upsertions: [upsertion] });
+  }
 }
 
 /** Removes the credential of a user for one mechanism. @param code of the mechanism */

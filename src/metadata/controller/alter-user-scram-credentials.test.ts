@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { markAsSharedPassword } from '../image/scram-credentials.ts';
 import { alterUserScramCredentials } from './alter-user-scram-credentials.ts';
 import { TestCluster } from './testing.ts';
 
@@ -58,4 +59,28 @@ test('deleting a SCRAM credential that does not exist returns RESOURCE_NOT_FOUND
   alter(cluster, [{ name: 'alice' }]);
 
   expect(alter(cluster, [], [{ name: 'alice', mechanism: 2 }])).toEqual({ alice: 'RESOURCE_NOT_FOUND' });
+});
+
+test.each([
+  { first: 'shared', changes: [[1, 'own']], left: ['SCRAM-SHA-256'], because: 'the other credential has the old password' },
+  { first: 'shared', changes: [[2, 'own']], left: ['SCRAM-SHA-512'], because: 'the other credential has the old password' },
+  {
+    first: 'shared',
+    changes: [
+      [1, 'own'],
+      [2, 'own'],
+    ],
+    left: ['SCRAM-SHA-256', 'SCRAM-SHA-512'],
+    because: 'a tool sets one after the other',
+  },
+  { first: 'shared', changes: [[1, 'shared']], left: ['SCRAM-SHA-256', 'SCRAM-SHA-512'], because: 'the client changes the other one next' },
+  { first: 'own', changes: [[2, 'own']], left: ['SCRAM-SHA-256', 'SCRAM-SHA-512'], because: 'they are independent, as in Kafka' },
+] as const)('a user with $first passwords has $left after the changes $changes, because $because', ({ first, changes, left }) => {
+  const cluster = new TestCluster();
+  const salts = { own: credential.salt, shared: markAsSharedPassword(credential.salt) };
+  for (const mechanism of [1, 2]) alter(cluster, [{ name: 'alice', mechanism, salt: salts[first] }]);
+
+  for (const [mechanism, kind] of changes) alter(cluster, [{ name: 'alice', mechanism, salt: salts[kind] }]);
+
+  expect([...cluster.image.scramCredentials.of('alice')!.keys()].sort()).toEqual(left);
 });

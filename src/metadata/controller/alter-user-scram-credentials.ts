@@ -5,7 +5,14 @@ import {
   alterUserScramCredentials as api,
 } from '#protocol/apis/alter-user-scram-credentials.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
-import { type ScramMechanism, scramCredentialRecord, scramKeysOf, toScramMechanism } from '../image/scram-credentials.ts';
+import {
+  isSharedPassword,
+  type ScramMechanism,
+  scramCredentialRecord,
+  scramKeysOf,
+  scramMechanismCodes,
+  toScramMechanism,
+} from '../image/scram-credentials.ts';
 import { changedScramCredentials, defineControllerApi, errorFields, withErrorIfSuccessful } from './controller-api.ts';
 import type { ControllerState, Decision } from './state.ts';
 
@@ -21,17 +28,17 @@ export function alterUserScramCredentials(
   state: ControllerState,
   { deletions, upsertions }: AlterUserScramCredentialsRequest,
 ): Decision<AlterUserScramCredentialsResponseInput> {
-  const outcomes = new Map<string, MetadataRecord | KafkaError>();
-  const change = (user: string, createRecord: () => MetadataRecord) => {
+  const outcomes = new Map<string, MetadataRecord[] | KafkaError>();
+  const change = (user: string, createRecords: () => MetadataRecord[]) => {
     const earlier = outcomes.get(user);
     if (earlier instanceof KafkaError) return;
-    if (earlier === undefined) outcomes.set(user, recordOrError(createRecord));
+    if (earlier === undefined) outcomes.set(user, recordsOrError(createRecords));
     else outcomes.set(user, new KafkaError('DUPLICATE_RESOURCE', 'a request can change only one credential of a user'));
   };
-  for (const deletion of deletions) change(deletion.name, () => deletionRecord(state, deletion));
-  for (const upsertion of upsertions) change(upsertion.name, () => upsertionRecord(upsertion));
+  for (const deletion of deletions) change(deletion.name, () => [deletionRecord(state, deletion)]);
+  for (const upsertion of upsertions) change(upsertion.name, () => [upsertionRecord(upsertion), ...endSharedPassword(state, upsertion)]);
   return {
-    records: [...outcomes.values()].flatMap((outcome) => (outcome instanceof KafkaError ? [] : [outcome])),
+    records: [...outcomes.values()].flatMap((outcome) => (outcome instanceof KafkaError ? [] : outcome)),
     response: {
       throttleTimeMs: 0,
       results: Array.from(outcomes, ([user, outcome]) => ({
@@ -42,9 +49,9 @@ export function alterUserScramCredentials(
   };
 }
 
-function recordOrError(createRecord: () => MetadataRecord): MetadataRecord | KafkaError {
+function recordsOrError(createRecords: () => MetadataRecord[]): MetadataRecord[] | KafkaError {
   try {
-    return createRecord();
+    return createRecords();
   } catch (thrown) {
     return asKafkaError(thrown);
   }
@@ -66,6 +73,21 @@ function upsertionRecord(upsertion: Upsertion): MetadataRecord {
     throw new KafkaError('UNACCEPTABLE_CREDENTIAL', `the number of iterations must be between ${minIterations} and ${maxIterations}`);
   if (saltedPassword.length === 0) throw new KafkaError('UNACCEPTABLE_CREDENTIAL', 'the salted password is empty');
   return scramCredentialRecord(name, mechanism, { salt, iterations, ...scramKeysOf(saltedPassword, mechanism) });
+}
+
+/**
+ * Removes the other credentials of a password that was set for all mechanisms, when a client changes only one. The controller cannot update
+ * them, because it never sees the password. Credentials that were set one by one are independent, as in Kafka.
+ */
+function endSharedPassword({ image }: ControllerState, upsertion: Upsertion): MetadataRecord[] {
+  // This client changes the other mechanisms itself, and may be logged in with one of them.
+  if (isSharedPassword(upsertion)) return [];
+  return [...(image.scramCredentials.of(upsertion.name) ?? [])]
+    .filter(([mechanism, credential]) => scramMechanismCodes[mechanism] !== upsertion.mechanism && isSharedPassword(credential))
+    .map(([mechanism]) => ({
+      name: 'RemoveUserScramCredentialRecord',
+      value: { name: upsertion.name, mechanism: scramMechanismCodes[mechanism] },
+    }));
 }
 
 function checkUserAndMechanism({ name, mechanism: code }: Deletion | Upsertion): ScramMechanism {

@@ -21,6 +21,25 @@ export interface ScramCredential {
   readonly iterations: number;
 }
 
+/**
+ * Starts the salts of a password that was set for all mechanisms at once. Kafka's records have no other place for this mark, and a salt is
+ * not secret.
+ */
+const sharedPasswordMark = Buffer.from('shared:');
+
+/** Whether a credential was created with {@link markAsSharedPassword}. */
+export function isSharedPassword({ salt }: Pick<ScramCredential, 'salt'>): boolean {
+  return salt.subarray(0, sharedPasswordMark.length).equals(sharedPasswordMark);
+}
+
+/**
+ * Marks the salt of a password that the user gets for all mechanisms. The controller removes such a credential when the password of
+ * another mechanism is changed alone, so that the old password does not stay valid unnoticed.
+ */
+export function markAsSharedPassword(salt: Buffer): Buffer<ArrayBuffer> {
+  return Buffer.concat([sharedPasswordMark, salt]);
+}
+
 export interface ScramCredentialsImage {
   get(user: string, mechanism: ScramMechanism): ScramCredential | undefined;
   /** The credentials of a user by mechanism; undefined if the user has none. */

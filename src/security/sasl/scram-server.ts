@@ -1,4 +1,4 @@
-import type { ScramCredential, ScramCredentialsImage, ScramMechanism } from '#metadata';
+import { isSharedPassword, markAsSharedPassword, type ScramCredential, type ScramCredentialsImage, type ScramMechanism } from '#metadata';
 import type { Random } from '#platform';
 import { invalidCredentials, type LoginLimits, loginError, type SaslServer, type SaslStep, userPrincipal } from './sasl-server.ts';
 import { type ClientFirstMessage, parseClientFinal, parseClientFirst } from './scram-messages.ts';
@@ -102,6 +102,7 @@ function createFakeCredential(user: string, mechanism: ScramMechanism, credentia
   }
   const { salt, iterations, serverKey } = example;
   const random = sign(mechanism, serverKey, user);
+  if (isSharedPassword(example)) return { salt: markAsSharedPassword(random).subarray(0, salt.length), iterations };
   // Kafka's tools create salts that consist of digits and small letters.
   const isText = /^[0-9a-z]+$/.test(salt.toString('latin1'));
   const bytes = isText ? Buffer.from(BigInt(`0x${random.toString('hex')}`).toString(36)) : random;

@@ -13,6 +13,7 @@ import {
   setPassword,
 } from '#client';
 import { Transactions } from '#client/producer/transactions.ts';
+import { SystemRandom } from '#platform';
 import { toUserPrincipal } from '#security';
 
 const records = 500;
@@ -63,9 +64,8 @@ export async function createOneOfEverything(cluster: Cluster, name: string, { ha
 
   const offsets = [0, 1, 2].map((partition) => ({ topic: `${name}-records`, partition, offset: BigInt(partition * 10), metadata: name }));
   await commitAsNonMember(cluster, `${name}-group`, offsets);
-  const salt = Buffer.from(name.padEnd(16, '.'));
-  for (const mechanism of ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const)
-    await setPassword(cluster, { user: `${name}-user`, password: name, mechanism, iterations: 4096, salt });
+  const mechanisms = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
+  await setPassword(cluster, { user: `${name}-user`, password: name, mechanisms, iterations: 4096, random: new SystemRandom() });
   await alterQuotas(cluster, [{ entityType: 'user', entityName: `${name}-user` }], {
     producer_byte_rate: 1_000_000,
     request_percentage: 150,

@@ -5,7 +5,6 @@ import { HttpProblem } from '../../problem.ts';
 import { jsonRoute, type Route } from '../../v1/route.ts';
 import { oneOf } from '../../v1/schemas.ts';
 
-const saltBytes = 24;
 const minIterations = 4096;
 const mechanism = oneOf(scramMechanisms);
 
@@ -57,9 +56,7 @@ export const userRoutes: readonly Route[] = [
       const { password, mechanisms = scramMechanisms, iterations = minIterations } = body;
       const user = params['user']!;
       const existed = (await findUsers(cluster, [user])).length > 0;
-      const random = new SystemRandom();
-      for (const each of new Set(mechanisms))
-        await setPassword(cluster, { user, password, mechanism: each, iterations, salt: random.bytes(saltBytes) });
+      await setPassword(cluster, { user, password, mechanisms: [...new Set(mechanisms)], iterations, random: new SystemRandom() });
       return { user, created: !existed, mechanisms: [...new Set(mechanisms)] };
     },
   }),
