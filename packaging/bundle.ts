@@ -10,6 +10,8 @@ const packageJson = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 
 /** Optional dependencies with native code. They are loaded from node_modules at run time if they are installed. */
 const optionalPackages = /^(@node-rs\/crc32|@koromix\/koffi-.*)$/;
+/** The code that loads these packages. */
+const optionalRequires = /createRequire\(import\.meta\.url\)\(['"](@node-rs\/crc32|@koromix\/koffi-[\w-]+)['"]\)/g;
 /**
  * Packages of test runners. The bundle does not contain them, because a project that uses our Vitest or Jest entry point has them
  * installed.
@@ -60,7 +62,9 @@ export async function bundle(entries: Record<string, string>, outDir: string, sh
   const replaced = new Set<string>();
   const plugins = [includeConsole(), includeSearchProgram(), omitUnusedCode(replaced), inlineLazyModules(replaced)];
   if (shape.isOneFile) {
-    await build(configure(entries, outDir, { plugins, minify: true, output: { codeSplitting: false } }));
+    await build(
+      configure(entries, outDir, { plugins: [omitOptionalPackages(), ...plugins], minify: true, output: { codeSplitting: false } }),
+    );
   } else {
     const needsLibrary = Object.keys(entries).some((name) => name !== 'main');
     const needed = needsLibrary ? programModules : programModules.slice(0, 1);
@@ -194,6 +198,20 @@ function includeSearchProgram(): Plugin {
   };
 }
 
+/**
+ * Keeps a single file from loading optional packages. It has no node_modules of its own, so Node would search all directories above the
+ * file, and run what another user has put in /tmp/node_modules.
+ */
+function omitOptionalPackages(): Plugin {
+  return {
+    name: 'omit-optional-packages',
+    transform(code) {
+      const changed = code.replaceAll(optionalRequires, `(() => { throw new Error('the executable does not contain $1'); })()`);
+      return changed === code ? null : { code: changed, map: null };
+    },
+  };
+}
+
 function omitUnusedCode(replaced: Set<string>): Plugin {
   return {
     name: 'omit-unused-code',
@@ -220,7 +238,7 @@ function inlineLazyModules(replaced: Set<string>): Plugin {
           replaced.add(from);
         }
       }
-      const rest = changed.replaceAll(/createRequire\(import\.meta\.url\)\(['"](@node-rs\/crc32|@koromix\/koffi-[\w-]+)['"]\)/g, '');
+      const rest = changed.replaceAll(optionalRequires, '');
       if (rest.includes('import.meta'))
         throw new Error(
           `${id} uses import.meta to load another file, which the bundle does not contain: add the file to packaging/bundle.ts`,

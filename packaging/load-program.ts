@@ -3,15 +3,15 @@
  * run while a module loads. This cache also contains the functions that a starting broker calls, so that clusters start in half the time.
  */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
-import { lstatSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { cachedDataVersionTag } from 'node:v8';
 // Old versions of Node lack some exports of these modules. With default imports, the program can still report that Node is too old.
 import vm from 'node:vm';
 import zlib from 'node:zlib';
+import { openCodeDirectory } from '../src/platform/node/code-directory.ts';
 
 /** The diagnostics channel on which a broker reports that it is running. */
 const brokerRunning = 'kafka-lite-cluster.broker-running';
@@ -132,18 +132,7 @@ function removeIfPossible(path: string): void {
  * @returns undefined if the directory is not safe to use
  */
 function openCacheDirectory(firstFile: string): string | undefined {
-  if (process.env['NODE_DISABLE_COMPILE_CACHE'] !== undefined) return undefined;
   const command = process.argv[2] ?? '';
   const caller = !firstFile.startsWith('cli-') ? 'library' : ['broker', 'up'].includes(command) ? command : 'client';
-  const userId = process.getuid?.();
-  const root = join(tmpdir(), `kafka-lite-cluster-code-${userId ?? ''}`);
-  const path = join(root, `${caller}-${cachedDataVersionTag()}`);
-  try {
-    mkdirSync(path, { recursive: true, mode: 0o700 });
-    // Another user may have created this directory. Never run code that another user could have written.
-    const { uid, mode } = lstatSync(root);
-    return userId === undefined || (uid === userId && (mode & 0o022) === 0) ? path : undefined;
-  } catch {
-    return undefined;
-  }
+  return openCodeDirectory(`${caller}-${cachedDataVersionTag()}`);
 }

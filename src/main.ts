@@ -1,8 +1,10 @@
 import { enableCompileCache } from 'node:module';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { openCodeDirectory } from '#platform/node/code-directory.ts';
 
 // Keep compiled code between runs, so that the next start is faster.
-enableCompileCache();
+const codeDirectory = openCodeDirectory('node');
+if (codeDirectory !== undefined) enableCompileCache(codeDirectory);
 
 // V8 counts the buffers of requests as growth of the heap, and would collect all garbage after every few megabytes of produced records.
 setFlagsFromString('--heap-growing-percent=200');

@@ -17,27 +17,23 @@ const mayImport = layers([
 ]);
 /** For each file directly in src/: the only folder that this file may import. */
 const rootFiles = new Map([
-  ['main.ts', ['cli']],
+  ['main.ts', ['cli', 'platform']],
   ['index.ts', ['embed']],
 ]);
 /**
  * Files that other folders may import directly. All other imports from another folder must use its `index.ts`. The package's types use
  * cluster-controls.ts, and must not need the types of Fastify. Brokers must start fast, so they do not load the gateway. The same applies to
- * the thread that searches records: it loads only parts of the protocol and the client.
+ * the thread that searches records: it loads only parts of the protocol and the client. main.ts opens the directory for compiled code before
+ * it loads anything else.
  */
 const importedByFile =
-  /^#(protocol\/(apis|extensions|stored)\/[a-z0-9-]+|protocol\/records\/index|client\/exact-json|platform\/control-characters|http\/cluster-controls|http\/gateway\/index)\.ts$/;
+  /^#(protocol\/(apis|extensions|stored)\/[a-z0-9-]+|protocol\/records\/index|client\/exact-json|platform\/(control-characters|node\/code-directory)|http\/cluster-controls|http\/gateway\/index)\.ts$/;
 
 /** Test helpers that tests of other folders may import. */
 const testHelperPattern = /\/testing\.ts$/;
 
-/** The platform has no HTTP client, so the simulator cannot see the requests of these files. docs/architecture.md names their targets. */
-const filesThatFetch = [
-  'http/client/requests.ts',
-  'http/schemas/schema-registry.ts',
-  'security/clients/token-endpoint.ts',
-  'security/sasl/token-validator.ts',
-];
+/** The simulator cannot see the requests of these files. docs/architecture.md names their targets. */
+const filesThatFetch = ['http/client/requests.ts', 'http/schemas/schema-registry.ts', 'platform/node/fetch-text.ts'];
 
 /** APIs that only some folders or files may use. The patterns are applied to code without comments and strings. */
 const reservedApis: { what: string; pattern: RegExp; folders: string[]; allowedInTestHelpers?: true }[] = [

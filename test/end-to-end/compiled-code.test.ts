@@ -47,11 +47,15 @@ test('the program deletes compiled code that it could not save completely', asyn
 
 test.skipIf(process.platform === 'win32')('the program does not use compiled code that other users could have written', async () => {
   await printVersion();
-  for (const path of compiledFiles()) rmSync(path);
-  chmodSync(root, 0o777);
+  const entries = () => readdirSync(directory, { recursive: true, withFileTypes: true });
+  for (const entry of entries()) {
+    const path = join(entry.parentPath, entry.name);
+    if (entry.isFile()) rmSync(path);
+    else chmodSync(path, 0o777);
+  }
 
   await printVersion();
 
   expect(existsSync(root)).toBe(true);
-  expect(compiledFiles()).toEqual([]);
+  expect(entries().filter((entry) => entry.isFile())).toEqual([]);
 });

@@ -1,4 +1,4 @@
-import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -8,6 +8,7 @@ import { expectedResponses, runContract } from './contract.ts';
 const root = join(import.meta.dirname, '..', '..', '..');
 const folder = mkdtempSync(join(tmpdir(), 'kafka-lite-executable-'));
 const executable = join(folder, 'kafka-lite-cluster');
+const loadedFile = join(folder, 'foreign-package-was-loaded');
 /** Environment variables with a PATH that contains no programs. */
 const env = { PATH: join(folder, 'no-programs'), HOME: folder };
 
@@ -19,6 +20,11 @@ describe('the single executable', { timeout: 200_000 }, () => {
     const built = await run('npm', ['run', 'executable'], { cwd: root, timeoutMs: 400_000 });
     expect(built.code, `${built.stdout}${built.stderr}`).toBe(0);
     copyFileSync(join(root, 'dist-executable', 'kafka-lite-cluster'), executable);
+    // Another user can create such packages above a program in /tmp.
+    for (const name of ['@node-rs/crc32', `@koromix/koffi-linux-${process.arch}`]) {
+      mkdirSync(join(folder, 'node_modules', name), { recursive: true });
+      writeFileSync(join(folder, 'node_modules', name, 'index.js'), `require('node:fs').writeFileSync(${JSON.stringify(loadedFile)}, '');`);
+    }
   }, 420_000);
 
   test('the single executable returns the documented responses without Node and npm', async () => {
@@ -29,6 +35,7 @@ describe('the single executable', { timeout: 200_000 }, () => {
     expect(responses).toEqual(expectedResponses(port));
     // The executable must write no files except its data.
     expect(readdirSync(cwd)).toEqual(['kafka-lite-data']);
+    expect(existsSync(loadedFile)).toBe(false);
   });
 
   test('the single executable returns the same exit codes as the npm command', async () => {

@@ -1,0 +1,45 @@
+import { lstatSync, mkdirSync, realpathSync } from 'node:fs';
+import { homedir, tmpdir } from 'node:os';
+import { dirname, join, sep } from 'node:path';
+
+const writableByOthers = 0o022;
+const accessibleByOthers = 0o077;
+/** In a directory with this bit, such as /tmp, only the owner of an entry can rename or delete it. */
+const stickyBit = 0o1000;
+
+/**
+ * Creates a directory for compiled code in the system's temporary directory. V8 runs such code without any check, so all caches of code
+ * must get their directory here.
+ * @returns a path without symbolic links. Undefined if another user could write to the directory or replace it, if it cannot be created,
+ * or if NODE_DISABLE_COMPILE_CACHE is set
+ */
+export function openCodeDirectory(name: string): string | undefined {
+  if (process.env['NODE_DISABLE_COMPILE_CACHE'] !== undefined) return undefined;
+  const userId = process.getuid?.();
+  try {
+    const temporary = realpathSync.native(tmpdir());
+    if (!protectsEntries(temporary, userId)) return undefined;
+    const root = join(temporary, `kafka-lite-cluster-code-${userId ?? ''}`);
+    const path = join(root, name);
+    return createPrivateDirectory(root, userId) && createPrivateDirectory(path, userId) ? path : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Whether no other user can replace an entry of a directory, the directory itself, or one of its parents. */
+function protectsEntries(directory: string, userId: number | undefined): boolean {
+  // Node cannot read the permissions of Windows. A user's profile is private there, but C:\Windows\Temp is shared.
+  if (userId === undefined) return directory.startsWith(realpathSync.native(homedir()) + sep);
+  const { uid, mode } = lstatSync(directory);
+  if (uid !== userId && uid !== 0) return false;
+  if ((mode & writableByOthers) !== 0 && (mode & stickyBit) === 0) return false;
+  return dirname(directory) === directory || protectsEntries(dirname(directory), userId);
+}
+
+/** Creates a directory if it is missing. Returns whether only this user can enter it, so that the modes of its files do not matter. */
+function createPrivateDirectory(path: string, userId: number | undefined): boolean {
+  mkdirSync(path, { recursive: true, mode: 0o700 });
+  const status = lstatSync(path);
+  return status.isDirectory() && (userId === undefined || (status.uid === userId && (status.mode & accessibleByOthers) === 0));
+}
