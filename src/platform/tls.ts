@@ -2,7 +2,7 @@ import type { X509Certificate } from 'node:crypto';
 
 /** TLS settings of an outgoing connection. Certificates and keys are in PEM format. */
 export interface ClientTls {
-  /** Certificates of the accepted authorities. Default: the public authorities that Node includes. */
+  /** The trusted certificates: roots, issuing CAs, or the server's own. Default: the public authorities that Node includes. */
   readonly ca?: string | Buffer;
   /** Certificate chain of this client, for mutual TLS. */
   readonly cert?: string | Buffer;
@@ -23,7 +23,7 @@ export interface ServerTls {
   readonly key: string;
   /** Password of `key`. */
   readonly passphrase?: string;
-  /** Certificates of the authorities that issue client certificates. Default: the public authorities that Node includes. */
+  /** The trusted certificates: roots, issuing CAs, or those of the clients. Default: the public authorities that Node includes. */
   readonly ca?: string;
   readonly clientAuth: ClientAuth;
   readonly minVersion: TlsVersion;

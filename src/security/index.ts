@@ -39,6 +39,6 @@ export { LoginSlots } from './sasl/login-slots.ts';
 export { readSaslSettings } from './sasl/sasl-settings.ts';
 export { createScramCredential, createScramUpsertion, type ScramPassword } from './scram.ts';
 export { type DecidingRule, StandardAuthorizer } from './standard-authorizer.ts';
-export { readKeyStores, type SettingReader } from './tls/key-stores.ts';
+export { readClientTls, type SettingReader } from './tls/key-stores.ts';
 export { parsePrincipalMapping } from './tls/principal-mapping.ts';
 export { explainTlsFault, readServerTls } from './tls/server-tls.ts';

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { type EffectiveConfigs, emptyImage } from '#metadata';
 import type { Address, ClientTls, Disk, Logger, Platform } from '#platform';
-import { readKeyStores, type SettingReader } from '#security';
+import { readClientTls, type SettingReader } from '#security';
 import { type TlsChoices, usesTls } from '#transport';
 import type { BrokerConfig } from '../config.ts';
 import { listenerSecurityOf } from './listener-protocol.ts';
@@ -59,12 +59,6 @@ export class InterBrokerTls {
     const paths = [read('ssl.keystore.location'), read('ssl.truststore.location')];
     return Math.max(...paths.map((path) => (path ? (disk.stat(path)?.modifiedMs ?? 0) : 0)));
   }
-}
-
-async function readClientTls({ read, disk }: InterBrokerTlsOptions): Promise<ClientTls> {
-  // Like in Kafka, an empty algorithm disables the check of host names.
-  const verifiesHost = (read('ssl.endpoint.identification.algorithm') ?? 'https') !== '';
-  return { ...(await readKeyStores(read, disk)), verifiesHost };
 }
 
 /** Settings for connections of a broker to itself. They trust only its own certificate, whatever its issuer and its host names are. */

@@ -106,7 +106,7 @@ export function identifiesClients(configs: EffectiveConfigs, listenerName: strin
 }
 
 function readSettings(options: ListenerCertificatesOptions): Promise<ServerTls | undefined> {
-  return readServerTls(settingReader(options), clientAuthOf(options), options.disk);
+  return readServerTls(settingReader(options), clientAuthOf(options), options);
 }
 
 function settingReader({ configs, listener }: ListenerCertificatesOptions): (name: string) => string | null {

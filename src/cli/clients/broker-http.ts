@@ -1,8 +1,7 @@
 import { Agent, type RequestOptions, request } from 'node:http';
 import { request as requestWithTls, Agent as TlsAgent } from 'node:https';
-import { type Address, explainTlsError } from '#platform';
+import { type Address, clientTlsOptions, explainTlsError } from '#platform';
 import type { ClientCredentials } from '#security';
-import { tlsOptions } from './tls-options.ts';
 
 /** The HTTP response of a broker. The body is parsed JSON, or undefined if it is empty or not JSON. Errors in plain text have the field `error`. */
 export interface BrokerResponse {
@@ -53,8 +52,7 @@ export class BrokerHttp {
   constructor({ timeoutMs = 30_000, credentials = {} }: BrokerHttpOptions = {}) {
     this.#timeoutMs = timeoutMs;
     this.#credentials = credentials;
-    this.#agent =
-      credentials.tls === undefined ? new Agent({ keepAlive: true }) : new TlsAgent({ keepAlive: true, ...tlsOptions(credentials.tls) });
+    this.#agent = credentials.tls === undefined ? new Agent({ keepAlive: true }) : new TlsAgent({ keepAlive: true });
   }
 
   get(address: Address, path: string): Promise<BrokerResponse> {
@@ -85,7 +83,7 @@ export class BrokerHttp {
         reject(new NoResponseError(`${host}:${port}`, code, wasNeverSent, tlsReason));
       };
       const options: RequestOptions = { agent: this.#agent, host, port, method, path, headers, timeout: this.#timeoutMs };
-      const outgoing = open(options, (incoming) => {
+      const outgoing = open({ ...options, ...(tls !== undefined && clientTlsOptions(host, tls)) }, (incoming) => {
         const chunks: Buffer[] = [];
         const status = incoming.statusCode ?? 0;
         incoming.on('data', (chunk: Buffer) => chunks.push(chunk));

@@ -1,6 +1,5 @@
 import { connect } from 'node:tls';
-import type { Address, ClientTls, Clock } from '#platform';
-import { tlsOptions } from '../clients/tls-options.ts';
+import { type Address, type ClientTls, type Clock, clientTlsOptions } from '#platform';
 
 /** Returns the time until the certificate of a broker expires, in milliseconds. Returns undefined if the broker does not respond in time. */
 export function certificateRemainingMs(
@@ -10,7 +9,7 @@ export function certificateRemainingMs(
   timeoutMs: number,
 ): Promise<number | undefined> {
   return new Promise((resolve) => {
-    const socket = connect({ host, port, timeout: timeoutMs, ...tlsOptions(tls) }, () => {
+    const socket = connect({ host, port, timeout: timeoutMs, ...clientTlsOptions(host, tls) }, () => {
       resolve(Date.parse(socket.getPeerCertificate().valid_to) - clock.now());
       socket.destroy();
     });

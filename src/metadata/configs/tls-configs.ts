@@ -1,4 +1,4 @@
-import { type ConfigDefinition, defineConfig, listOfWords, oneOf } from './definition.ts';
+import { type ConfigDefinition, defineConfig, oneOf } from './definition.ts';
 
 const withoutEffect = { effect: 'inert' } as const;
 
@@ -19,7 +19,7 @@ export const tlsConfigs: readonly ConfigDefinition[] = [
     'ssl.truststore.location',
     'string',
     null,
-    'PEM or PKCS12 file with the certificates of the authorities that issue certificates for clients and brokers. A changed file is loaded without a restart.',
+    'PEM or PKCS12 file with the trusted certificates for clients and brokers: roots, issuing CAs or single certificates. A changed file is loaded without a restart.',
   ),
   defineConfig('ssl.truststore.password', 'password', null, 'Password of a PKCS12 file in ssl.truststore.location.'),
   defineConfig('ssl.truststore.type', 'string', 'JKS', 'No effect: the format is detected from the content.', withoutEffect),
@@ -43,11 +43,19 @@ export const tlsConfigs: readonly ConfigDefinition[] = [
     false,
     'Whether listeners with TLS also accept connections without TLS and without a login. Use this only while a running cluster changes to TLS.',
   ),
-  defineConfig('ssl.protocol', 'string', 'TLSv1.3', 'Highest TLS version.', { rule: oneOf('TLSv1.3', 'TLSv1.2', 'TLS') }),
-  defineConfig('ssl.enabled.protocols', 'list', 'TLSv1.2,TLSv1.3', 'TLS versions that clients can use. Older versions are not secure.', {
-    rule: listOfWords('TLSv1.2', 'TLSv1.3'),
-  }),
-  defineConfig('ssl.cipher.suites', 'list', '', 'Ciphers that clients can use. By default, all secure ones.'),
+  defineConfig('ssl.protocol', 'string', 'TLSv1.3', 'TLSv1.2 turns off TLS 1.3. Other values have no effect.'),
+  defineConfig(
+    'ssl.enabled.protocols',
+    'list',
+    'TLSv1.2,TLSv1.3',
+    'TLS versions that clients can use. Versions before TLSv1.2 are not secure, and are ignored with a warning.',
+  ),
+  defineConfig(
+    'ssl.cipher.suites',
+    'list',
+    '',
+    'Ciphers that clients can use. By default, all secure ones. Unknown ciphers are ignored with a warning.',
+  ),
   defineConfig(
     'ssl.endpoint.identification.algorithm',
     'string',

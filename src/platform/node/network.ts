@@ -4,11 +4,12 @@ import type { Logger } from '../log.ts';
 import { silentLogger } from '../log.ts';
 import { type Address, type Connection, type ConnectOptions, type Listener, type Network, NetworkError } from '../network.ts';
 import type { ClientTls } from '../tls.ts';
-import { connectTls } from './client-tls.ts';
 import { NodeConnection } from './connection.ts';
 import { descriptorLimits } from './descriptor-limits.ts';
 import { errorCode } from './disk-error.ts';
+import { lazyTls } from './lazy-tls.ts';
 import { toNetworkError } from './network-error.ts';
+import { clientTlsOptions } from './tls-options.ts';
 
 /** Maximum attempts to find a port that is free on all hosts. */
 const maxPortAttempts = 32;
@@ -106,7 +107,7 @@ export class NodeNetwork implements Network {
 function openSocket({ host, port }: Address, tls: ClientTls | undefined): net.Socket {
   try {
     if (host === '') throw new Error('the host is empty'); // net.connect() would connect to localhost
-    if (tls !== undefined) return connectTls({ host, port }, tls, socketOptions);
+    if (tls !== undefined) return lazyTls().connect({ host, port, ...socketOptions, ...clientTlsOptions(host, tls) });
     return net.connect({ host, port, ...socketOptions });
   } catch (error) {
     const message = `connecting to ${JSON.stringify(host)}, port ${port}: not a valid address (ENOTFOUND)`;

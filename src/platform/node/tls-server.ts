@@ -4,7 +4,7 @@ import { NetworkError } from '../network.ts';
 import type { PeerCertificate, ServerTls } from '../tls.ts';
 import { errorCode } from './disk-error.ts';
 import { subjectOf } from './distinguished-name.ts';
-import { lazyTls } from './lazy-tls.ts';
+import { createNodeTlsServer } from './tls-options.ts';
 
 /** A TLS handshake that a {@link TlsServer} performs. */
 export interface Handshake {
@@ -39,12 +39,9 @@ export class TlsServer {
     this.#server.emit('connection', socket);
   }
 
-  #createServer({ clientAuth, ...settings }: ServerTls): tls.Server {
-    const server = lazyTls().createServer({
-      ...settings,
-      requestCert: clientAuth !== 'none',
-      rejectUnauthorized: clientAuth === 'required',
-    });
+  #createServer(settings: ServerTls): tls.Server {
+    const { clientAuth } = settings;
+    const server = createNodeTlsServer(settings);
     server.on('secureConnection', (socket) => {
       const handshake = this.#takeHandshake(socket);
       const x509 = clientAuth === 'none' ? undefined : socket.getPeerX509Certificate();

@@ -4,7 +4,7 @@ import type { ClientTls, Clock, Disk, Random } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ClientSecurity, SaslClient } from '#transport';
 import { type JaasConfig, parseJaasConfig } from '../sasl/jaas-config.ts';
-import { readKeyStores } from '../tls/key-stores.ts';
+import { readClientTls, readProviderTls } from '../tls/key-stores.ts';
 import { oauthClient } from './oauth-client.ts';
 import { plainClient } from './plain-client.ts';
 import { scramClient } from './scram-client.ts';
@@ -59,8 +59,7 @@ async function readTls({ settings, disk }: ClientSettingsOptions): Promise<Clien
     'ssl.keystore.certificate.chain': () => readFile('ssl.certificate.location'),
     'ssl.keystore.key': () => readFile('ssl.key.location'),
   };
-  const stores = await readKeyStores((name) => settings.get(name) ?? librdkafkaSettings[name]?.(), disk);
-  return { ...stores, verifiesHost: settings.get('ssl.endpoint.identification.algorithm')?.trim() !== '' };
+  return readClientTls({ read: (name) => settings.get(name) ?? librdkafkaSettings[name]?.(), disk });
 }
 
 /**
@@ -127,7 +126,8 @@ function tokenSource({ settings, disk, clock }: ClientSettingsOptions, jaas: Jaa
   const clientSecret = read('sasl.oauthbearer.client.credentials.client.secret', 'clientSecret');
   if (clientId === undefined || clientSecret === undefined)
     throw settingError('sasl.oauthbearer.client.credentials.client.id', 'OAUTHBEARER needs a client id and a client secret');
-  const endpoint = new TokenEndpoint({ url, clientId, clientSecret, scope: read('sasl.oauthbearer.scope', 'scope'), clock });
+  const tls = () => readProviderTls(jaas?.options ?? new Map(), disk);
+  const endpoint = new TokenEndpoint({ url, clientId, clientSecret, scope: read('sasl.oauthbearer.scope', 'scope'), tls, clock });
   return () => endpoint.token();
 }
 

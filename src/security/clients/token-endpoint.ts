@@ -1,4 +1,4 @@
-import type { Clock } from '#platform';
+import { type ClientTls, type Clock, fetchText } from '#platform';
 
 const requestTimeoutMs = 10_000;
 /** A token is replaced when this fraction of its lifetime has passed, as in Kafka's clients. */
@@ -10,6 +10,8 @@ export interface TokenEndpointOptions {
   readonly clientId: string;
   readonly clientSecret: string;
   readonly scope?: string | undefined;
+  /** Reads the TLS settings for the identity provider; undefined for the defaults. */
+  tls(): Promise<ClientTls | undefined>;
   readonly clock: Clock;
 }
 
@@ -37,20 +39,27 @@ export class TokenEndpoint {
   }
 
   async #request(): Promise<{ text: string; lifetimeMs: number }> {
-    const { url, clientId, clientSecret, scope } = this.#options;
+    const { url, clientId, clientSecret, scope, tls } = this.#options;
     const credentials = Buffer.from(`${encodeURIComponent(clientId)}:${encodeURIComponent(clientSecret)}`).toString('base64');
-    const response = await fetch(url, {
+    const response = await fetchText(new URL(url), {
       method: 'POST',
-      headers: { authorization: `Basic ${credentials}`, accept: 'application/json' },
-      body: new URLSearchParams({ grant_type: 'client_credentials', ...(scope !== undefined && { scope }) }),
-      signal: AbortSignal.timeout(requestTimeoutMs),
-    }).catch((error: Error) => {
-      throw new Error(`${url} does not respond: ${(error.cause as Error | undefined)?.message ?? error.message}`, { cause: error });
+      headers: { authorization: `Basic ${credentials}`, accept: 'application/json', 'content-type': 'application/x-www-form-urlencoded' },
+      body: String(new URLSearchParams({ grant_type: 'client_credentials', ...(scope !== undefined && { scope }) })),
+      timeoutMs: requestTimeoutMs,
+      tls: await tls(),
     });
-    const answer = (await response.json().catch(() => ({}))) as Partial<Record<string, unknown>>;
-    const { access_token: text, expires_in: lifetimeSeconds, error, error_description: description } = answer;
+    const { access_token: text, expires_in: lifetimeSeconds, error, error_description: description } = parseObject(response.text);
     if (typeof text !== 'string')
       throw new Error(`${url} did not return an access token: ${description ?? error ?? `HTTP status ${response.status}`}`);
     return { text, lifetimeMs: (Number(lifetimeSeconds) || defaultLifetimeSeconds) * 1_000 };
+  }
+}
+
+/** Parses a JSON object. Returns an empty one for other text, such as the error page of a proxy. */
+function parseObject(text: string): Partial<Record<string, unknown>> {
+  try {
+    return JSON.parse(text) ?? {};
+  } catch {
+    return {};
   }
 }

@@ -12,6 +12,8 @@ export interface TokenSettings {
   /** URL of the signing keys (JWKS): http, https or file. Undefined if unsigned tokens are accepted. */
   readonly keysUrl: URL | undefined;
   readonly keysRefreshMs: number;
+  /** The options of `sasl.jaas.config`. Those named `ssl.*` apply to the requests for keys. */
+  readonly jaasOptions: ReadonlyMap<string, string>;
   readonly expectedIssuer: string | undefined;
   readonly expectedAudience: readonly string[];
   /** Name of the claim that contains the user name. */
@@ -55,10 +57,14 @@ export function readSaslSettings(listener: string, setting: (name: string) => st
 }
 
 function readStaticUsers(listener: string, jaasConfig: string | undefined): ReadonlyMap<string, string> {
+  const options = [...readJaasOptions(listener, jaasConfig)];
+  return new Map(options.flatMap(([name, value]) => (name.startsWith('user_') ? [[name.slice('user_'.length), value] as const] : [])));
+}
+
+function readJaasOptions(listener: string, jaasConfig: string | undefined): ReadonlyMap<string, string> {
   if (jaasConfig === undefined || jaasConfig.trim() === '') return new Map();
   try {
-    const options = [...parseJaasConfig(jaasConfig).options];
-    return new Map(options.flatMap(([name, value]) => (name.startsWith('user_') ? [[name.slice('user_'.length), value] as const] : [])));
+    return parseJaasConfig(jaasConfig).options;
   } catch (error) {
     throw invalidSetting(listener, `sasl.jaas.config: ${(error as Error).message}`);
   }
@@ -72,6 +78,7 @@ function readTokenSettings(listener: string, setting: (name: string) => string |
   return {
     keysUrl: text === undefined ? undefined : parseKeysUrl(listener, text, setting('org.apache.kafka.sasl.oauthbearer.allowed.urls')),
     keysRefreshMs: Number(setting('sasl.oauthbearer.jwks.endpoint.refresh.ms') ?? 3_600_000),
+    jaasOptions: readJaasOptions(listener, setting('sasl.jaas.config')),
     expectedIssuer: setting('sasl.oauthbearer.expected.issuer')?.trim() || undefined,
     expectedAudience: splitList(setting('sasl.oauthbearer.expected.audience')),
     subjectClaim: setting('sasl.oauthbearer.sub.claim.name')?.trim() || 'sub',

@@ -11,6 +11,7 @@ const otherKeys = generateKeyPairSync('rsa', { modulusLength: 2048 });
 const settings: TokenSettings = {
   keysUrl: new URL('file:///keys.json'),
   keysRefreshMs: 3_600_000,
+  jaasOptions: new Map(),
   expectedIssuer: 'https://issuer.example',
   expectedAudience: ['kafka'],
   subjectClaim: 'sub',
@@ -37,6 +38,12 @@ test('a valid token identifies its user and expires', async () => {
   const { validator } = await createValidator();
 
   expect(await validator.validate(await sign())).toEqual({ subject: 'alice', expiresAt: 2_000_000 });
+});
+
+test.each([{ aud: ['mail', 'kafka'] }, { exp: 1_480 }, { nbf: 1_520 }, { iat: 1_520 }])('a token with %j is valid', async (changed) => {
+  const { validator } = await createValidator();
+
+  expect(await validator.validate(await sign(changed))).toMatchObject({ subject: 'alice' });
 });
 
 test.each([

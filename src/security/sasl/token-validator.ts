@@ -1,10 +1,11 @@
-import type { JWTPayload, JWTVerifyGetKey, JWTVerifyOptions } from 'jose';
+import type { JWTPayload, JWTVerifyOptions } from 'jose';
 import type { Clock, Disk, Logger } from '#platform';
+import { KafkaError } from '#protocol';
 import { RepeatLimiter } from '#transport';
 import type { TokenSettings } from './sasl-settings.ts';
+import { SigningKeys } from './signing-keys.ts';
 
 const rejectionLogIntervalMs = 10_000;
-const fetchTimeoutMs = 5_000;
 
 export interface ValidToken {
   readonly subject: string;
@@ -12,31 +13,32 @@ export interface ValidToken {
   readonly expiresAt: number;
 }
 
-/**
- * Validates OAuth access tokens (JWT) as Apache Kafka does: signature, expiry, issuer and audience. The keys come from a URL or file
- * (JWKS). Keys from a URL are fetched again after `sasl.oauthbearer.jwks.endpoint.refresh.ms`, and when a token has an unknown key.
- */
+/** Validates OAuth access tokens (JWT) as Apache Kafka does: signature, expiry, issuer and audience. */
 export class TokenValidator {
   readonly #settings: TokenSettings;
   readonly #clock: Clock;
-  readonly #disk: Disk;
   readonly #log: Logger;
   readonly #rejections = new RepeatLimiter({ intervalMs: rejectionLogIntervalMs, maxKeys: 100 });
-  #keys: JWTVerifyGetKey | undefined;
-  #keyFileModifiedMs: number | undefined;
+  /** Undefined if tokens need no signature. */
+  readonly #keys: SigningKeys | undefined;
 
   constructor(options: { settings: TokenSettings; clock: Clock; disk: Disk; log: Logger }) {
     this.#settings = options.settings;
     this.#clock = options.clock;
-    this.#disk = options.disk;
     this.#log = options.log;
+    const { keysUrl: url, keysRefreshMs: refreshMs, jaasOptions } = options.settings;
+    this.#keys = url === undefined ? undefined : new SigningKeys({ ...options, url, refreshMs, jaasOptions });
   }
 
-  /** Returns undefined if the token is invalid, and logs the reason. The log never contains the token. */
+  /**
+   * Returns undefined if the token is invalid, and logs the reason. The log never contains the token.
+   * @throws KafkaError BROKER_NOT_AVAILABLE if the identity provider has not responded since the broker started
+   */
   async validate(token: string): Promise<ValidToken | undefined> {
     try {
       return this.#readClaims(await this.#verify(token));
     } catch (error) {
+      if (error instanceof KafkaError) throw error;
       const { message } = error as Error;
       if (this.#rejections.admit(message, this.#clock.monotonic()) !== undefined)
         this.#log.warn({}, `rejected an access token: ${message}`);
@@ -45,7 +47,7 @@ export class TokenValidator {
   }
 
   async #verify(token: string): Promise<JWTPayload> {
-    const { clockSkewSeconds, expectedIssuer, expectedAudience, keysUrl } = this.#settings;
+    const { clockSkewSeconds, expectedIssuer, expectedAudience } = this.#settings;
     const options: JWTVerifyOptions = {
       clockTolerance: clockSkewSeconds,
       currentDate: new Date(this.#clock.now()),
@@ -53,9 +55,17 @@ export class TokenValidator {
       ...(expectedIssuer !== undefined && { issuer: expectedIssuer }),
       ...(expectedAudience.length > 0 && { audience: [...expectedAudience] }),
     };
-    const { jwtVerify, UnsecuredJWT } = await import('jose');
-    if (keysUrl === undefined) return UnsecuredJWT.decode(token, options).payload;
-    return (await jwtVerify(token, await this.#findKeys(keysUrl), options)).payload;
+    const { decodeProtectedHeader, errors, jwtVerify, UnsecuredJWT } = await import('jose');
+    if (this.#keys === undefined) return UnsecuredJWT.decode(token, options).payload;
+    for await (const key of this.#keys.candidates(decodeProtectedHeader(token).kid)) {
+      try {
+        return (await jwtVerify(token, key, options)).payload;
+      } catch (error) {
+        // jose checks the claims only after the signature. All other errors mean that this is not the key of the token.
+        if (error instanceof errors.JWTClaimValidationFailed || error instanceof errors.JWTExpired) throw error;
+      }
+    }
+    throw new Error('no key of the identity provider matches its signature');
   }
 
   #readClaims(claims: JWTPayload): ValidToken {
@@ -65,20 +75,5 @@ export class TokenValidator {
     const subject = claims[subjectClaim];
     if (typeof subject !== 'string' || subject.trim() === '') throw new Error(`its claim "${subjectClaim}" is missing`);
     return { subject: subject.trim(), expiresAt: claims.exp! * 1000 };
-  }
-
-  async #findKeys(url: URL): Promise<JWTVerifyGetKey> {
-    const { createLocalJWKSet, createRemoteJWKSet } = await import('jose');
-    if (url.protocol !== 'file:') {
-      this.#keys ??= createRemoteJWKSet(url, { cacheMaxAge: this.#settings.keysRefreshMs, timeoutDuration: fetchTimeoutMs });
-      return this.#keys;
-    }
-    const path = decodeURIComponent(url.pathname);
-    const modifiedMs = this.#disk.stat(path)?.modifiedMs;
-    if (this.#keys === undefined || modifiedMs !== this.#keyFileModifiedMs) {
-      this.#keys = createLocalJWKSet(JSON.parse(this.#disk.readFile(path).toString()));
-      this.#keyFileModifiedMs = modifiedMs;
-    }
-    return this.#keys;
   }
 }

@@ -3,8 +3,8 @@ import { X509Certificate } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { NodeDisk, TlsServer } from '#platform';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { NodeDisk, silentLogger, TlsServer } from '#platform';
 import { TestAuthority, type TestCertificate } from '#platform/testing.ts';
 import { readKeyStores } from './key-stores.ts';
 import { explainTlsFault, readServerTls } from './server-tls.ts';
@@ -12,6 +12,7 @@ import { explainTlsFault, readServerTls } from './server-tls.ts';
 const directory = mkdtempSync(join(tmpdir(), 'key-stores-'));
 const path = (name: string) => join(directory, name);
 const disk = new NodeDisk();
+const platform = { disk, log: silentLogger };
 let authority: TestAuthority;
 let broker: TestCertificate;
 
@@ -66,6 +67,22 @@ test('PEM and PKCS12 files contain the same certificates and key', async () => {
   }
 });
 
+test('a PKCS12 truststore with keys contains the trusted entries and the certificates of the keys, but not their issuers, as in Java', async () => {
+  // Written by keytool: the key `leaf` of the CA `ca`, the key `second`, and the trusted entry `third`.
+  const location = join(import.meta.dirname, 'keys-and-trusted-entry.p12');
+  const subjects = (pem: string) => pem.split(/(?=-----BEGIN)/).map((each) => new X509Certificate(each).subject);
+
+  const { cert, ca } = await read({
+    'ssl.keystore.location': location,
+    'ssl.keystore.password': 'secret',
+    'ssl.truststore.location': location,
+    'ssl.truststore.password': 'secret',
+  });
+
+  expect(subjects(cert!)).toEqual(['CN=leaf', 'CN=ca']);
+  expect(subjects(ca!).sort()).toEqual(['CN=leaf', 'CN=second', 'CN=third']);
+});
+
 test('certificates and keys can be set as text in one line', async () => {
   const stores = await read({
     'ssl.keystore.key': readFileSync(path('encrypted.pem'), 'utf8').replaceAll('\n', ' '),
@@ -101,7 +118,7 @@ test('the explanation of a wrong key password names the setting', async () => {
     'ssl.key.password': 'wrong',
     'ssl.enabled.protocols': 'TLSv1.2,TLSv1.3',
   };
-  const tls = await readServerTls((name) => settings[name as keyof typeof settings], 'none', disk);
+  const tls = await readServerTls((name) => settings[name as keyof typeof settings], 'none', platform);
 
   expect(() => {
     try {
@@ -115,6 +132,7 @@ test('the explanation of a wrong key password names the setting', async () => {
 test.each([
   { settings: {}, expected: { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.3' } },
   { settings: { 'ssl.enabled.protocols': 'TLSv1.3' }, expected: { minVersion: 'TLSv1.3', maxVersion: 'TLSv1.3' } },
+  { settings: { 'ssl.enabled.protocols': '' }, expected: { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.3' } },
   { settings: { 'ssl.protocol': 'TLSv1.2' }, expected: { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' } },
   {
     settings: { 'ssl.cipher.suites': 'TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,TLS_RSA_WITH_AES_128_CBC_SHA' },
@@ -128,12 +146,30 @@ test.each([
     ...settings,
   };
 
-  expect(await readServerTls((name) => all[name], 'none', disk)).toMatchObject(expected);
+  expect(await readServerTls((name) => all[name], 'none', platform)).toMatchObject(expected);
+});
+
+test('old TLS versions and unknown ciphers are ignored with a warning, unless nothing else is left', async () => {
+  const warn = vi.fn();
+  const readWith = (settings: Record<string, string>) =>
+    readServerTls((name) => ({ 'ssl.keystore.location': path('broker.pem'), ...settings })[name], 'none', {
+      disk,
+      log: { ...silentLogger, warn },
+    });
+
+  const tls = await readWith({
+    'ssl.enabled.protocols': 'TLSv1.2,TLSv1.1,TLSv1',
+    'ssl.cipher.suites': 'TLS_EMPTY_RENEGOTIATION_INFO_SCSV,TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256',
+  });
+
+  expect(tls).toMatchObject({ minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2', ciphers: 'ECDHE-ECDSA-CHACHA20-POLY1305' });
+  expect(warn.mock.calls.join()).toMatch(/ignoring TLS_EMPTY_RENEGOTIATION_INFO_SCSV .*ignoring TLSv1.1, TLSv1 /);
+  await expect(readWith({ 'ssl.enabled.protocols': 'TLSv1.1' })).rejects.toThrow('ssl.enabled.protocols=TLSv1.1: none of these');
 });
 
 test('client certificates need a truststore, because public authorities issue certificates to everyone', async () => {
   const settings: Record<string, string> = { 'ssl.keystore.location': path('broker.pem') };
 
-  await expect(readServerTls((name) => settings[name], 'required', disk)).rejects.toThrow('ssl.truststore.location is missing');
-  expect((await readServerTls((name) => settings[name], 'optional', disk))!.clientAuth).toBe('none');
+  await expect(readServerTls((name) => settings[name], 'required', platform)).rejects.toThrow('ssl.truststore.location is missing');
+  expect((await readServerTls((name) => settings[name], 'optional', platform))!.clientAuth).toBe('none');
 });

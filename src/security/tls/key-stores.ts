@@ -1,4 +1,4 @@
-import { type Disk, DiskError } from '#platform';
+import { type ClientTls, type Disk, DiskError } from '#platform';
 import { KafkaError } from '#protocol';
 import { normalizePem } from './pem.ts';
 
@@ -12,11 +12,14 @@ export interface KeyStores {
   readonly key?: string;
   /** Password of `key`. */
   readonly passphrase?: string;
-  /** Certificates of the trusted authorities from `ssl.truststore.*`. */
+  /** The trust anchors from `ssl.truststore.*`. */
   readonly ca?: string;
 }
 
+type StoreKind = 'keystore' | 'truststore';
+
 interface StoreContent {
+  /** The certificate chain of a keystore, or the trust anchors of a truststore. */
   readonly cert: string;
   readonly key: string | undefined;
   readonly passphrase?: string | undefined;
@@ -47,6 +50,21 @@ export async function readKeyStores(read: SettingReader, disk: Disk): Promise<Ke
   };
 }
 
+/** Reads the TLS settings of a client. @throws KafkaError INVALID_CONFIG */
+export async function readClientTls({ read, disk }: { readonly read: SettingReader; readonly disk: Disk }): Promise<ClientTls> {
+  // As in Kafka, an empty algorithm disables the check of host names.
+  return { ...(await readKeyStores(read, disk)), verifiesHost: read('ssl.endpoint.identification.algorithm')?.trim() !== '' };
+}
+
+/**
+ * Reads the TLS settings for requests to an identity provider. As in Kafka, they are the `ssl.*` options in `sasl.jaas.config`.
+ * @returns undefined if there are none
+ * @throws KafkaError INVALID_CONFIG
+ */
+export async function readProviderTls(jaasOptions: ReadonlyMap<string, string>, disk: Disk): Promise<ClientTls | undefined> {
+  return [...jaasOptions.keys()].some((name) => name.startsWith('ssl.')) ? readClientTls({ read: (name) => jaasOptions.get(name), disk }) : undefined;
+}
+
 function readInlineKeyStore(setting: (name: string) => string | undefined): StoreContent | undefined {
   const key = setting('ssl.keystore.key');
   const chain = setting('ssl.keystore.certificate.chain');
@@ -56,32 +74,28 @@ function readInlineKeyStore(setting: (name: string) => string | undefined): Stor
   return { cert: normalizePem(chain), key: normalizePem(key), passphrase: setting('ssl.key.password') };
 }
 
-async function readStore(
-  store: 'keystore' | 'truststore',
-  setting: (name: string) => string | undefined,
-  disk: Disk,
-): Promise<StoreContent | undefined> {
+async function readStore(store: StoreKind, setting: (name: string) => string | undefined, disk: Disk): Promise<StoreContent | undefined> {
   const name = `ssl.${store}.location`;
   const path = setting(name);
   if (path === undefined) return undefined;
   const bytes = readFile(name, path, disk);
   const password = setting(`ssl.${store}.password`);
   if (bytes.length >= 4 && bytes.readUInt32BE(0) === jksMagic) throw invalid(name, path, explainJks(name, path));
-  if (bytes[0] === derSequence) return readPkcs12Store(name, path, bytes, password);
+  if (bytes[0] === derSequence) return readPkcs12Store(store, path, bytes, password);
   const pem = normalizePem(bytes.toString('latin1'));
   if (!pem.includes('CERTIFICATE-----')) throw invalid(name, path, 'contains no certificate. Use a PEM or PKCS12 file');
   const key = pem.includes('PRIVATE KEY-----') ? pem : undefined;
   return { cert: pem, key, passphrase: setting('ssl.key.password') ?? password };
 }
 
-async function readPkcs12Store(name: string, path: string, bytes: Buffer, password: string | undefined): Promise<StoreContent> {
+async function readPkcs12Store(store: StoreKind, path: string, bytes: Buffer, password: string | undefined): Promise<StoreContent> {
   const { readPkcs12 } = await import('./pkcs12.ts');
   try {
-    const { certificates, key } = readPkcs12(bytes, password ?? '');
-    return { cert: certificates.join('\n'), key };
+    const { chain, trusted, key } = readPkcs12(bytes, password ?? '');
+    return { cert: (store === 'keystore' ? chain : trusted).join('\n'), key };
   } catch (error) {
-    const problem = `cannot read the PKCS12 file. Check ${name.replace('location', 'password')}`;
-    throw invalid(name, path, problem, error);
+    const problem = `cannot read the PKCS12 file. Check ssl.${store}.password`;
+    throw invalid(`ssl.${store}.location`, path, problem, error);
   }
 }
 

@@ -48,11 +48,27 @@ function toNativeDigest(digest: Digest, rounds: number): Digest {
 
 useNativeKeyDerivation();
 
+/** The attribute with which Java marks a trustedCertEntry. node-forge drops attributes that have no name. */
+const trustedAttribute = 'trustedKeyUsage';
+forge.pki.oids['2.16.840.1.113894.746875.1.1'] = trustedAttribute;
+
+/** The content of a PKCS12 file, as PEM. */
 export interface Pkcs12Content {
-  /** The certificates as PEM. If there is a key, its certificate is the first, followed by its issuers. */
-  readonly certificates: readonly string[];
-  /** The first private key as PEM; undefined for a truststore. */
+  /** The first private key; undefined for a truststore. */
   readonly key: string | undefined;
+  /** The certificate of this key, followed by its issuers. */
+  readonly chain: readonly string[];
+  /**
+   * The certificates that Java trusts if the file is a truststore: the trusted entries, and the certificate of each key without its
+   * issuers. In a file without keys, all certificates count, because OpenSSL does not mark them as trusted.
+   */
+  readonly trusted: readonly string[];
+}
+
+interface StoredCertificate {
+  readonly pem: string;
+  readonly x509: X509Certificate;
+  readonly isTrustedEntry: boolean;
 }
 
 /** Reads a PKCS12 file. Node itself reads only files with a private key. @throws for a wrong password or a corrupt file */
@@ -61,27 +77,34 @@ export function readPkcs12(bytes: Buffer, password: string): Pkcs12Content {
   const store = pkcs12.pkcs12FromAsn1(asn1.fromDer(bytes.toString('latin1')), password);
   const bags = store.safeContents.flatMap(({ safeBags }) => safeBags);
   const toBase64 = (value: forge.asn1.Asn1) => Buffer.from(asn1.toDer(value).getBytes(), 'latin1').toString('base64');
-  const keys = bags.filter(({ type }) => type === pki.oids['pkcs8ShroudedKeyBag'] || type === pki.oids['keyBag']);
   // node-forge parses only RSA keys and certificates. It returns others as ASN.1.
-  const [key] = keys.map(({ key, asn1: encoded }) =>
-    toPem('PRIVATE KEY', toBase64(key == null ? encoded : pki.wrapRsaPrivateKey(pki.privateKeyToAsn1(key)))),
-  );
+  const keys = bags
+    .filter(({ type }) => type === pki.oids['pkcs8ShroudedKeyBag'] || type === pki.oids['keyBag'])
+    .map(({ key, asn1: encoded }) =>
+      toPem('PRIVATE KEY', toBase64(key == null ? encoded : pki.wrapRsaPrivateKey(pki.privateKeyToAsn1(key)))),
+    );
   const certificates = bags
     .filter(({ type }) => type === pki.oids['certBag'])
-    .map(({ cert, asn1: encoded }) => toPem('CERTIFICATE', toBase64(cert == null ? encoded : pki.certificateToAsn1(cert))));
-  return { certificates: key === undefined ? certificates : orderChain(certificates, key), key };
+    .map(({ cert, asn1: encoded, attributes }): StoredCertificate => {
+      const pem = toPem('CERTIFICATE', toBase64(cert == null ? encoded : pki.certificateToAsn1(cert)));
+      return { pem, x509: new X509Certificate(pem), isTrustedEntry: trustedAttribute in attributes };
+    });
+  const chains = keys.map((key) => findChain(certificates, key));
+  const trusted = certificates.filter((each) => keys.length === 0 || each.isTrustedEntry || chains.some(([own]) => own === each));
+  return { key: keys[0], chain: (chains[0] ?? []).map(({ pem }) => pem), trusted: trusted.map(({ pem }) => pem) };
 }
 
-/** Returns the certificate of the key, followed by its issuers. Other certificates are not part of the chain. */
-function orderChain(certificates: readonly string[], key: string): string[] {
+/** Returns the certificate of a key, followed by its issuers. */
+function findChain(certificates: readonly StoredCertificate[], key: string): StoredCertificate[] {
   const privateKey = createPrivateKey(key);
-  const others = certificates.map((pem) => ({ pem, x509: new X509Certificate(pem) }));
-  const chain: string[] = [];
-  let next = others.findIndex(({ x509 }) => x509.checkPrivateKey(privateKey));
-  while (next !== -1) {
-    const [{ pem, x509 }] = others.splice(next, 1) as [(typeof others)[0]];
-    chain.push(pem);
-    next = others.findIndex((other) => x509.checkIssued(other.x509));
+  const chain: StoredCertificate[] = [];
+  let next = certificates.find(({ x509 }) => x509.checkPrivateKey(privateKey));
+  while (next !== undefined) {
+    const { x509 } = next;
+    chain.push(next);
+    // A file can contain a certificate twice, and two CAs with the same subject.
+    const others = certificates.filter((other) => chain.every(({ pem }) => pem !== other.pem));
+    next = others.find((other) => x509.checkIssued(other.x509) && x509.verify(other.x509.publicKey));
   }
   return chain;
 }

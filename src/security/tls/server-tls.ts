@@ -1,21 +1,38 @@
-import type { ClientAuth, Disk, ServerTls } from '#platform';
+import { type ClientAuth, type Disk, isKnownCipher, type Logger, type ServerTls } from '#platform';
 import { KafkaError } from '#protocol';
 import { readKeyStores, type SettingReader } from './key-stores.ts';
 
+const secureVersions: readonly string[] = ['TLSv1.2', 'TLSv1.3'];
+
 /**
- * Reads the TLS settings of a listener. Returns undefined if it has no certificate.
+ * Reads the TLS settings of a listener. Returns undefined if it has no certificate. Warns about TLS versions and ciphers that it ignores.
  * @throws KafkaError INVALID_CONFIG
  */
-export async function readServerTls(read: SettingReader, clientAuth: ClientAuth, disk: Disk): Promise<ServerTls | undefined> {
+export async function readServerTls(
+  read: SettingReader,
+  clientAuth: ClientAuth,
+  { disk, log }: { readonly disk: Disk; readonly log: Logger },
+): Promise<ServerTls | undefined> {
   const { cert, key, passphrase, ca } = await readKeyStores(read, disk);
   if (cert === undefined || key === undefined) return undefined;
   // Without this check, everyone with a certificate of a public authority could log in.
   if (ca === undefined && (clientAuth === 'requested' || clientAuth === 'required'))
     throw new KafkaError('INVALID_CONFIG', `ssl.client.auth=${clientAuth}: ssl.truststore.location is missing`);
-  const ciphers = listOf(read('ssl.cipher.suites'));
-  const versions = listOf(read('ssl.enabled.protocols'));
+  const readSupported = (name: string, isSupported: (value: string) => boolean): string[] => {
+    const values = listOf(read(name));
+    const ignored = values.filter((value) => !isSupported(value));
+    if (ignored.length === 0) return values;
+    if (ignored.length === values.length) throw new KafkaError('INVALID_CONFIG', `${name}=${values.join()}: none of these is supported`);
+    log.warn({}, `${name}: ignoring ${ignored.join(', ')} (insecure or unknown)`);
+    return values.filter(isSupported);
+  };
+  const ciphers = readSupported('ssl.cipher.suites', (name) => isKnownCipher(toOpenSslName(name)));
+  const listed = readSupported('ssl.enabled.protocols', (name) => secureVersions.includes(name));
+  const versions = listed.length === 0 ? secureVersions : listed;
   const allowsNewest =
-    versions.includes('TLSv1.3') && read('ssl.protocol') !== 'TLSv1.2' && (ciphers.length === 0 || ciphers.some(isNewestCipher));
+    versions.includes('TLSv1.3') &&
+    (read('ssl.protocol') !== 'TLSv1.2' || !versions.includes('TLSv1.2')) &&
+    (ciphers.length === 0 || ciphers.some(isNewestCipher));
   return {
     cert,
     key,

@@ -1,0 +1,53 @@
+import type { IncomingMessage } from 'node:http';
+import type { ClientTls } from '../tls.ts';
+import { clientTlsOptions } from './tls-options.ts';
+
+const maxResponseBytes = 1024 * 1024;
+
+export interface TextRequest {
+  readonly method?: 'GET' | 'POST';
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: string;
+  /** Limits the whole exchange, including the body of the response. */
+  readonly timeoutMs: number;
+  /** The truststore and the certificate for an https URL. With them, redirects are not followed. Default: Node's authorities. */
+  readonly tls?: ClientTls | undefined;
+}
+
+/**
+ * Sends an HTTP request to another service, such as an identity provider, and reads a response of at most 1 MiB.
+ * @throws Error with the URL and the reason, if there is no complete response
+ */
+export async function fetchText(url: URL, request: TextRequest): Promise<{ status: number; text: string }> {
+  try {
+    const { status, body } = await send(url, request);
+    const chunks: Uint8Array[] = [];
+    let bytes = 0;
+    for await (const chunk of body ?? []) {
+      bytes += chunk.length;
+      if (bytes > maxResponseBytes) throw new Error('the response is larger than 1 MiB');
+      chunks.push(chunk);
+    }
+    return { status, text: new TextDecoder().decode(Buffer.concat(chunks)) };
+  } catch (error) {
+    const { cause, message } = error as Error;
+    throw new Error(`${url} does not respond: ${(cause as Error | undefined)?.message ?? message}`, { cause: error });
+  }
+}
+
+async function send(
+  url: URL,
+  { method = 'GET', headers, body, timeoutMs, tls }: TextRequest,
+): Promise<{ status: number; body: AsyncIterable<Uint8Array> | null }> {
+  const options = { method, headers, signal: AbortSignal.timeout(timeoutMs) };
+  if (tls === undefined || url.protocol !== 'https:') return await fetch(url, { ...options, body: body ?? null });
+  // Node's fetch has no TLS options.
+  const { request } = process.getBuiltinModule('node:https');
+  const host = url.hostname.replace(/^\[|\]$/g, '');
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    request(url, { ...options, ...clientTlsOptions(host, tls), agent: false }, resolve)
+      .on('error', reject)
+      .end(body);
+  });
+  return { status: response.statusCode!, body: response };
+}

@@ -1,0 +1,147 @@
+import { createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto';
+import { fileURLToPath } from 'node:url';
+import { type Clock, type Disk, fetchText, type Logger, sleep } from '#platform';
+import { KafkaError } from '#protocol';
+import { readProviderTls } from '../tls/key-stores.ts';
+
+const fetchTimeoutMs = 5_000;
+/** Time between two requests that unknown keys or failures cause. Every stranger can send a token with an unknown key. */
+const retryDelayMs = 5_000;
+/** Time between two requests while the broker has no keys, and all logins fail. */
+const minRetryDelayMs = 1_000;
+/** How long logins wait for a scheduled refresh before they use the keys that the broker has. */
+const refreshWaitMs = 500;
+
+/** A public key of the identity provider. */
+interface SigningKey {
+  readonly id: unknown;
+  readonly key: KeyObject;
+}
+
+/** A request for the keys. Its promises never reject. */
+interface Refresh {
+  readonly done: Promise<void>;
+  readonly doneOrSlow: Promise<void>;
+}
+
+export interface SigningKeysOptions {
+  /** http, https or file. */
+  readonly url: URL;
+  readonly refreshMs: number;
+  /** The options of the JAAS settings, which may contain a truststore for the identity provider. */
+  readonly jaasOptions: ReadonlyMap<string, string>;
+  readonly clock: Clock;
+  readonly disk: Disk;
+  readonly log: Logger;
+}
+
+/**
+ * The keys with which an identity provider signs tokens (JWKS). They are fetched again after `refreshMs`, and when a token has an unknown
+ * key. A file is read again when it changes. As in Kafka, only a valid key set replaces the keys, so they outlive an outage.
+ */
+export class SigningKeys {
+  readonly #options: SigningKeysOptions;
+  /** Undefined until the first key set was read. */
+  #keys: readonly SigningKey[] | undefined;
+  /** Monotonic times of the next scheduled refresh, and of the earliest request for an unknown key. */
+  #refreshAt = Number.NEGATIVE_INFINITY;
+  #retryAt = Number.NEGATIVE_INFINITY;
+  #refresh: Refresh | undefined;
+  #isFailing = false;
+  #fileVersion: string | undefined;
+
+  constructor(options: SigningKeysOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Yields the keys that may have signed a token; stop at the right one. A key or a token without an id matches every id.
+   * @throws KafkaError BROKER_NOT_AVAILABLE if the broker has never read a key set, so that it cannot tell whether a token is valid
+   */
+  async *candidates(id: string | undefined): AsyncGenerator<KeyObject> {
+    const { url, clock } = this.#options;
+    const isFile = url.protocol === 'file:';
+    const isDue = !isFile && clock.monotonic() >= this.#refreshAt;
+    if (isFile) this.#readChangedFile();
+    if (isDue) await this.#startRefresh().doneOrSlow;
+    const known = this.#keys;
+    yield* keysWithId(known ?? [], id);
+    // None of the known keys has signed the token. The provider may have a new one.
+    if (this.#refresh !== undefined) await this.#refresh.done;
+    else if (!isFile && !isDue && clock.monotonic() >= this.#retryAt) {
+      this.#retryAt = clock.monotonic() + retryDelayMs;
+      await this.#startRefresh().done;
+    }
+    if (this.#keys === undefined)
+      throw new KafkaError('BROKER_NOT_AVAILABLE', 'cannot read the keys of the identity provider. Retry later');
+    if (this.#keys !== known) yield* keysWithId(this.#keys, id);
+  }
+
+  #startRefresh(): Refresh {
+    if (this.#refresh !== undefined) return this.#refresh;
+    const done = this.#fetchKeys().finally(() => (this.#refresh = undefined));
+    this.#refresh = { done, doneOrSlow: Promise.race([done, sleep(this.#options.clock, refreshWaitMs)]) };
+    return this.#refresh;
+  }
+
+  async #fetchKeys(): Promise<void> {
+    const { url, jaasOptions, refreshMs, clock, disk } = this.#options;
+    try {
+      const headers = { accept: 'application/json, application/jwk-set+json' };
+      const { status, text } = await fetchText(url, { headers, timeoutMs: fetchTimeoutMs, tls: await readProviderTls(jaasOptions, disk) });
+      if (status !== 200) throw new Error(`HTTP status ${status}`);
+      this.#replaceKeys(text);
+      this.#refreshAt = clock.monotonic() + refreshMs;
+    } catch (error) {
+      this.#reportFailure(error as Error);
+      const delayMs = this.#keys === undefined ? minRetryDelayMs : Math.max(minRetryDelayMs, Math.min(refreshMs, retryDelayMs));
+      this.#refreshAt = clock.monotonic() + delayMs;
+      this.#retryAt = this.#refreshAt;
+    }
+  }
+
+  #readChangedFile(): void {
+    const { url, disk } = this.#options;
+    try {
+      const path = fileURLToPath(url);
+      const file = disk.stat(path);
+      const version = `${file?.modifiedMs} ${file?.size}`;
+      if (version === this.#fileVersion && !this.#isFailing) return;
+      this.#fileVersion = version;
+      this.#replaceKeys(disk.readFile(path).toString());
+    } catch (error) {
+      this.#reportFailure(error as Error);
+    }
+  }
+
+  /** @throws Error if the text is not a key set */
+  #replaceKeys(text: string): void {
+    const { keys } = (JSON.parse(text) ?? {}) as { keys?: unknown };
+    if (!Array.isArray(keys)) throw new Error('the JSON has no list "keys"');
+    this.#keys = keys.flatMap(parseKey);
+    if (this.#isFailing) this.#options.log.info({ url: this.#options.url.href }, 'read the keys of the identity provider again');
+    this.#isFailing = false;
+  }
+
+  #reportFailure({ message }: Error): void {
+    const { log, url } = this.#options;
+    const result = this.#keys === undefined ? 'clients cannot log in with tokens' : 'still using the old ones';
+    if (!this.#isFailing) log.warn({ url: url.href }, `cannot read the keys of the identity provider, ${result}: ${message}`);
+    this.#isFailing = true;
+  }
+}
+
+function keysWithId(keys: readonly SigningKey[], id: string | undefined): KeyObject[] {
+  return keys.filter((key) => id === undefined || key.id === undefined || key.id === id).map(({ key }) => key);
+}
+
+/** Parses a member of a key set. Skips keys for encryption and keys of unknown types, as RFC 7517 requires. */
+function parseKey(jwk: JsonWebKey): SigningKey[] {
+  try {
+    const { kid, use = 'sig', key_ops: operations = ['verify'] } = jwk;
+    if (use !== 'sig' || !(operations as string[]).includes('verify')) return [];
+    return [{ id: kid, key: createPublicKey({ key: jwk, format: 'jwk' }) }];
+  } catch {
+    return [];
+  }
+}
