@@ -14,8 +14,8 @@ import {
   usesSasl,
 } from '#transport';
 import { HttpProblem, httpProblemOfErrorCode } from './problem.ts';
-import { ticketExpiryOf } from './tickets/accept-tickets.ts';
 import { wantsConsole } from './routes/entry-points.ts';
+import { ticketExpiryOf } from './tickets/accept-tickets.ts';
 
 declare module 'fastify' {
   interface FastifyRequest {

@@ -62,7 +62,9 @@ export async function readClientTls({ read, disk }: { readonly read: SettingRead
  * @throws KafkaError INVALID_CONFIG
  */
 export async function readProviderTls(jaasOptions: ReadonlyMap<string, string>, disk: Disk): Promise<ClientTls | undefined> {
-  return [...jaasOptions.keys()].some((name) => name.startsWith('ssl.')) ? readClientTls({ read: (name) => jaasOptions.get(name), disk }) : undefined;
+  return [...jaasOptions.keys()].some((name) => name.startsWith('ssl.'))
+    ? readClientTls({ read: (name) => jaasOptions.get(name), disk })
+    : undefined;
 }
 
 function readInlineKeyStore(setting: (name: string) => string | undefined): StoreContent | undefined {
