@@ -1,7 +1,7 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { ScramMechanism } from '#metadata';
 import { nodePlatform } from '#platform';
 import { alterUserScramCredentials } from '#protocol/apis/alter-user-scram-credentials.ts';
@@ -23,7 +23,7 @@ test('a change of one mechanism ends the password of the admin for all logins', 
     await broker.ended;
     rmSync(cwd, { recursive: true, force: true });
   });
-  await broker.until('client.properties');
+  await vi.waitUntil(() => existsSync(join(cwd, 'kafka-lite-data/1/security/client.properties')), 60_000);
   const caPath = join(cwd, 'kafka-lite-data/1/security/ca.pem');
   const address = { host: 'localhost', port };
   const settingsOf = (mechanism: string, password: string) => ({
