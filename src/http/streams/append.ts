@@ -3,10 +3,8 @@ import { HttpProblem } from '../problem.ts';
 import { mediaTypeOf, splitMessages } from './messages.ts';
 import { formatOffset } from './offset.ts';
 import type { ProducerState, StreamState } from './state.ts';
+import { maxProducers } from './stored-state.ts';
 import type { Decision } from './stream-log.ts';
-
-/** Number of idempotent producers that a stream remembers. */
-const maxProducers = 100;
 
 /** The headers Producer-Id, Producer-Epoch and Producer-Seq. */
 export interface ProducerRequest {

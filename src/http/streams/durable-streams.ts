@@ -8,13 +8,16 @@ import { type CreateRequest, defaultContentType, type ForkRequest, findDifferenc
 import { isJson, mediaTypeOf, splitMessages } from './messages.ts';
 import type { SharedStreams } from './shared-streams.ts';
 import type { InheritedMessages, RegisteredFork, StreamState } from './state.ts';
+import { maxSources } from './stored-state.ts';
 import { StreamLog, type Tail } from './stream-log.ts';
 import { StreamTopic } from './stream-topic.ts';
 import { topicOfStream } from './topic-name.ts';
 
-/** Maximum number of streams from which a fork inherits messages. Each append to the fork also stores the list of these streams. */
-const maxSources = 30;
 const retryBackoffMs = 50;
+/** How long a request to create a stream waits while another request may be deleting the previous one. */
+const deletionWaitMs = 2_000;
+/** Maximum number of deleted forks that a read checks to choose between the statuses 404 and 410. */
+const maxForksOfRead = 20;
 
 /** A stream that exists. */
 export interface OpenStream {
@@ -35,11 +38,14 @@ export interface DurableStreamsOptions {
   readonly shared: SharedStreams;
   /** Identifies the principal, host and login of the client. */
   readonly client: string;
-  /** Whether reading must not renew streams, or remove those that have expired. */
+  /** Whether reading must not renew streams. */
   readonly isReadOnly: boolean;
 }
 
-/** Creates, deletes and opens streams for one client. Each stream is a topic with one partition. */
+/**
+ * Creates, deletes and opens streams for one client. Each stream is a topic with one partition. Only {@link delete} deletes a topic on the
+ * word of its client. Other deletions need a proof that writers cannot forge, and reads delete nothing.
+ */
 export class DurableStreams {
   readonly #cluster: Cluster;
   readonly #retryTimeouts: RetryTimeouts;
@@ -60,7 +66,7 @@ export class DurableStreams {
     const log = await this.#find(topicOfStream(name));
     if (log === undefined) throw notFoundError(name);
     const tail = await log.readTail();
-    if (this.#isRemoved(tail)) throw (await this.#tryRemove(log)) === 'deleted' ? deletedError(name) : notFoundError(name);
+    if (this.#isRemoved(tail)) throw (await this.#hasForks(log, tail)) ? deletedError(name) : notFoundError(name);
     return { log, tail, state: this.#checkState(name, tail) };
   }
 
@@ -84,7 +90,8 @@ export class DurableStreams {
   async create(name: string, request: CreateRequest): Promise<{ readonly isNew: boolean; readonly state: StreamState }> {
     const topicName = topicOfStream(name);
     const { clock } = this.#cluster;
-    const deadline = clock.monotonic() + this.#retryTimeouts.outcomeMs;
+    const startedAt = clock.monotonic();
+    const deadline = startedAt + this.#retryTimeouts.outcomeMs;
     for (;;) {
       let log = await this.#find(topicName);
       const tail = await log?.readTail();
@@ -94,12 +101,15 @@ export class DurableStreams {
         return { isNew: false, state: tail.last.state };
       }
       if (tail?.last !== undefined) {
-        if ((await this.#remove(log!)) === 'deleted')
+        if (await this.#hasForks(log!, tail, Number.POSITIVE_INFINITY))
           throw new HttpProblem(
             409,
             'STREAM_GONE',
             'The stream was deleted, but has forks. Delete them before you create the stream again',
           );
+        if (await this.#isRemovalProven(log!)) await this.#remove(log!);
+        else if (clock.monotonic() - startedAt > deletionWaitMs)
+          throw new HttpProblem(409, 'STREAM_GONE', 'The stream has ended, but its topic remains. Send DELETE before you create it again');
       } else {
         const created = await this.#prepare(request);
         log ??= this.#logOf(await StreamTopic.create(this.#cluster, topicName));
@@ -118,10 +128,19 @@ export class DurableStreams {
     }
   }
 
-  /** Deletes a stream. Its messages are kept until its forks are deleted, too. */
+  /**
+   * Deletes a stream. Its messages are kept until its forks are deleted, too. Also deletes the topic of an expired stream.
+   * @throws the same errors as {@link open}
+   */
   async delete(name: string): Promise<void> {
-    const { log } = await this.open(name);
-    await this.#remove(log);
+    const log = await this.#find(topicOfStream(name));
+    const tail = await log?.readTail();
+    if (log === undefined || tail?.last === undefined) throw notFoundError(name);
+    const wasRemoved = this.#isRemoved(tail);
+    const removal = await this.#remove(log);
+    // Without the mark, the topic remains until a client deletes the stream again after its last fork.
+    if (removal === 'deleted') await log.topic.markForDeletion().catch(orElse(undefined));
+    if (wasRemoved) throw removal === 'deleted' ? deletedError(name) : notFoundError(name);
   }
 
   /**
@@ -192,7 +211,7 @@ export class DurableStreams {
       (part): InheritedMessages => ({ ...part, until: Math.min(part.until, offset) }),
     );
     if (inherited.length > maxSources) throw new HttpProblem(400, 'INVALID_REQUEST', `A fork can have at most ${maxSources} sources`);
-    const { ttl, expiresAt } = state;
+    const { ttl, expiresAt } = await log.expiryAsCreated();
     const forkedFrom = { stream: fork.stream, offset, subOffset };
     return { state: { contentType: state.contentType, tail: offset, base: offset, inherited, ttl, expiresAt, forkedFrom }, messages };
   }
@@ -228,16 +247,21 @@ export class DurableStreams {
    * @returns `gone` if the topic was deleted
    */
   async #remove(log: StreamLog): Promise<'deleted' | 'gone'> {
+    const deadline = this.#cluster.clock.monotonic() + this.#retryTimeouts.outcomeMs;
+    let previous: StreamState['removal'];
     for (;;) {
       const state = (await log.readTail()).last?.state;
       if (state === undefined) return 'gone';
       if (state.removal === 'gone') {
-        await this.#deleteTopic(log, state);
+        await this.#deleteTopic(log, state, previous);
         return 'gone';
       }
-      const lastFork = await this.#findFork(log, state.lastFork);
+      previous = state.removal;
+      const lastFork = await this.#findFork(log, state.lastFork, Number.POSITIVE_INFINITY);
       const removal = lastFork === undefined ? 'gone' : 'deleted';
       if (removal === state.removal) return removal;
+      if (this.#cluster.clock.monotonic() > deadline)
+        throw new HttpProblem(503, 'CONCURRENT_CHANGES', 'Other clients keep changing the stream. Retry later');
       await log.append(({ last }) => {
         // If a fork was registered or the stream was removed in the meantime, check again.
         const isCurrent = last?.state.lastFork?.topicId === state.lastFork?.topicId && last?.state.removal === state.removal;
@@ -246,40 +270,62 @@ export class DurableStreams {
     }
   }
 
-  async #deleteTopic(log: StreamLog, { inherited }: StreamState): Promise<void> {
+  /** @param removal the state of the stream before it was marked as gone */
+  async #deleteTopic(log: StreamLog, { inherited }: StreamState, removal: StreamState['removal']): Promise<void> {
     try {
       await log.topic.delete();
     } catch (error) {
       // The client may write to the topic, but not delete it. Undo the removal.
       if (error instanceof KafkaError && error.errorName === 'TOPIC_AUTHORIZATION_FAILED')
-        await log.append(({ last }) => ({ append: { state: { ...last!.state, removal: undefined }, messages: [] }, result: undefined }));
+        await log.append(({ last }) => ({ append: { state: { ...last!.state, removal }, messages: [] }, result: undefined }));
       throw error;
     }
     const part = inherited?.at(-1);
-    const source = part && (await this.#find(part.topic));
-    if (source?.topic.id !== part?.topicId || source === undefined) return;
-    if ((await source.readTail()).last?.state.removal === 'deleted') await this.#tryRemove(source);
+    if (part !== undefined) await this.#removeUnusedSource(part).catch(orElse(undefined));
   }
 
-  /** Removes a stream if the client is authorized to delete its topic. Otherwise, a later request of another client removes it. */
-  async #tryRemove(log: StreamLog): Promise<'deleted' | 'gone'> {
-    try {
-      if (!this.#isReadOnly) return await this.#remove(log);
-      return (await log.readTail()).last?.state.removal === 'deleted' ? 'deleted' : 'gone';
-    } catch (error) {
-      if (!(error instanceof KafkaError || error instanceof NetworkError || error instanceof HttpProblem)) throw error;
-      return 'deleted';
-    }
+  /** Deletes the source of a deleted fork, if it was kept only for this fork. */
+  async #removeUnusedSource({ topic, topicId }: InheritedMessages): Promise<void> {
+    const source = await this.#find(topic);
+    if (source?.topic.id !== topicId) return;
+    const tail = await source.readTail();
+    if (!this.#isRemoved(tail) || (await this.#hasForks(source, tail, Number.POSITIVE_INFINITY))) return;
+    if (await this.#isRemovalProven(source)) await this.#remove(source);
   }
 
-  /** Finds the last registered fork that still exists. */
-  async #findFork(log: StreamLog, from: RegisteredFork | undefined): Promise<RegisteredFork | undefined> {
-    for (let fork = from; fork !== undefined; ) {
-      if ((await StreamTopic.find(this.#cluster, fork.topic))?.id === fork.topicId) return fork;
+  /** Whether a stream has ended on the word of its creator, or of a client that may change its configs. */
+  async #isRemovalProven(log: StreamLog): Promise<boolean> {
+    return (await log.hasExpiredAsCreated().catch(orElse(false))) || log.topic.isMarkedForDeletion().catch(orElse(false));
+  }
+
+  /** Whether a stream may still have forks. True if the client may not see them. */
+  async #hasForks(log: StreamLog, { last }: Tail, maxForks = maxForksOfRead): Promise<boolean> {
+    const { lastFork, removal } = last!.state;
+    return removal !== 'gone' && this.#findFork(log, lastFork, maxForks).then((fork) => fork !== undefined, orElse(true));
+  }
+
+  /**
+   * Finds the last registered fork that still exists. A writer can forge a list of any length, so the search ends after `maxForks` or a
+   * timeout. It then returns the next fork, which may exist.
+   */
+  async #findFork(log: StreamLog, from: RegisteredFork | undefined, maxForks: number): Promise<RegisteredFork | undefined> {
+    const { clock } = this.#cluster;
+    const deadline = clock.monotonic() + this.#retryTimeouts.leaderMs;
+    let fork = from;
+    for (let count = 0; fork !== undefined && count < maxForks && clock.monotonic() < deadline; count++) {
+      if (fork.topicId !== log.topic.id && (await StreamTopic.find(this.#cluster, fork.topic))?.id === fork.topicId) break;
       fork = fork.previous === undefined ? undefined : (await log.batchAt(fork.previous))?.state.lastFork;
     }
-    return undefined;
+    return fork;
   }
+}
+
+/** Returns an error handler that replaces a failed request to the cluster with a value. */
+function orElse<T>(value: T): (error: unknown) => T {
+  return (error) => {
+    if (error instanceof KafkaError || error instanceof NetworkError || error instanceof HttpProblem) return value;
+    throw error;
+  };
 }
 
 /** Reads the first `count` messages (JSON) or bytes of the append at `offset`. @throws HttpProblem 400 if the append is shorter */

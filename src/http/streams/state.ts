@@ -1,6 +1,7 @@
-import type { LogRecord, RecordBatch, RecordInput } from '#protocol';
+import { KafkaError, type LogRecord, type RecordBatch, type RecordInput } from '#protocol';
 import { maxDecompressedBytes } from '../records/search-batches.ts';
 import type { Position } from './offset.ts';
+import { parseStoredState } from './stored-state.ts';
 
 /** Messages that a fork inherits, in the topic of another stream. */
 export interface InheritedMessages {
@@ -26,6 +27,9 @@ export type ProducerState = readonly [key: string, epoch: number, sequence: numb
 /**
  * State of a stream between requests. Each append writes the new state together with its messages, so the last batch of the topic contains
  * the current state. Servers keep no state.
+ *
+ * Every client with WRITE on the topic can forge a state. So a state is never enough reason to delete anything, and the topics that it names
+ * are accessed only with the rights of the current client.
  */
 export interface StreamState {
   readonly contentType: string;
@@ -88,24 +92,30 @@ export function encodeStreamBatch(options: {
 }
 
 /**
- * Decodes a batch. Returns undefined if it is not part of the stream, because another server appended first or another Kafka client wrote
- * it.
+ * Decodes a batch. Returns undefined if it is not part of the stream, because another server appended first, another Kafka client wrote
+ * it, or its state is invalid.
  */
 export function decodeStreamBatch(batch: RecordBatch): StreamBatch | undefined {
-  if (batch.isControl) return undefined;
-  const records = [...batch.records(batch.content(maxDecompressedBytes))];
-  const first = records[0];
-  const state = first && textOfHeader(first, stateHeader);
-  if (state === undefined || textOfHeader(first!, offsetHeader) !== String(first!.offset)) return undefined;
-  const { writer, ...rest } = JSON.parse(state) as StreamState & { writer: string };
-  return {
-    offset: Number(first!.offset),
-    end: Number(batch.lastOffset) + 1,
-    writtenAt: Number(first!.timestamp),
-    writer,
-    state: rest,
-    messages: records.flatMap(({ offset, value }) => (value === null ? [] : [{ offset: Number(offset), value }])),
-  };
+  const records = batch.isControl ? [] : recordsOf(batch);
+  const [first] = records;
+  const text = first && textOfHeader(first, stateHeader);
+  if (text === undefined || textOfHeader(first!, offsetHeader) !== String(first!.offset)) return undefined;
+  const [offset, end] = [Number(first!.offset), Number(batch.lastOffset) + 1];
+  const stored = parseStoredState(text, { offset, end });
+  if (stored === undefined) return undefined;
+  const { writer, ...state } = stored;
+  const messages = records.flatMap(({ offset, value }) => (value === null ? [] : [{ offset: Number(offset), value }]));
+  return { offset, end, writtenAt: Number(first!.timestamp), writer, state, messages };
+}
+
+/** Returns no records if they are too large after decompression. A server never writes such a batch. */
+function recordsOf(batch: RecordBatch): LogRecord[] {
+  try {
+    return [...batch.records(batch.content(maxDecompressedBytes))];
+  } catch (error) {
+    if (error instanceof KafkaError && error.errorName === 'MESSAGE_TOO_LARGE') return [];
+    throw error;
+  }
 }
 
 function textOfHeader({ headers }: LogRecord, key: string): string | undefined {

@@ -12,6 +12,8 @@ const retryBackoffMs = 20;
 const [minWaitMs, maxWaitMs] = [100, 5_000];
 /** Maximum pause of a server after it appended first, so that other servers can append. */
 const maxYieldMs = 50;
+/** Each message counts as at least this size, so that a page cannot have any number of empty ones. */
+const minMessageBytes = 16;
 const random = new SystemRandom();
 let appendCount = 0;
 
@@ -52,13 +54,18 @@ export class StreamLog {
     this.#options = options;
   }
 
-  async readTail(): Promise<Tail> {
+  /** @param known an earlier tail. The records before its end are not read again */
+  async readTail(known: Tail = { end: 0, last: undefined }): Promise<Tail> {
     const end = await this.topic.offsetOf('end');
+    if (end < known.end) return this.readTail();
     // The last batch contains the state, unless it is not part of the stream. In that case, look further back.
     let last: StreamBatch | undefined;
-    for (let distance = 1; last === undefined && distance < end * 8; distance *= 8)
-      for await (const batch of readBatches(this.topic, Math.max(0, end - distance), end, true)) last = batch;
-    return { end, last };
+    for (let until = end, distance = 1; last === undefined && until > known.end; distance *= 8) {
+      const from = Math.max(known.end, end - distance);
+      for await (const batch of readBatches(this.topic, from, until, true)) last = batch;
+      until = from;
+    }
+    return { end, last: last ?? known.last };
   }
 
   /** Waits a few seconds for new records, and then reads the tail again. */
@@ -66,13 +73,27 @@ export class StreamLog {
     // Wait for a quarter of the idle time (TTL) at most, so that readers can renew the stream before it expires.
     const { ttl = maxWaitMs } = last!.state;
     await this.topic.waitFor(end, Math.min(maxWaitMs, Math.max(minWaitMs, ttl * 250)));
-    return this.readTail();
+    return this.readTail({ end, last });
   }
 
   /** Returns the batch at an offset, or undefined if the batch there is not part of the stream. */
   async batchAt(offset: number): Promise<StreamBatch | undefined> {
     const [batch] = await this.topic.read(offset);
     return batch && decodeStreamBatch(batch);
+  }
+
+  /** The expiry in the first batch, which later writers cannot forge. There is none if that batch was deleted. */
+  async expiryAsCreated(): Promise<Pick<StreamState, 'ttl' | 'expiresAt'>> {
+    const first = (await this.topic.offsetOf('start')) === 0 ? await this.batchAt(0) : undefined;
+    return { ttl: first?.state.ttl, expiresAt: first?.state.expiresAt };
+  }
+
+  /** Whether {@link expiryAsCreated} is over. A writer can delay this, but not hasten it, because the latest timestamp counts. */
+  async hasExpiredAsCreated(): Promise<boolean> {
+    const { expiresAt, ttl } = await this.expiryAsCreated();
+    const now = this.#options.clock.now();
+    if (expiresAt !== undefined) return now > expiresAt;
+    return ttl !== undefined && (await this.topic.offsetOf(Math.max(0, now - ttl * 1000))) < 0;
   }
 
   /**
@@ -147,7 +168,7 @@ export class StreamLog {
     if (from >= base + last!.offset) page.add(last!, own);
     for (const source of [...(state.inherited ?? []), own]) {
       if (page.next >= source.until) continue;
-      const topic = await this.#open(source);
+      const topic = source === own ? this.topic : await this.#open(source);
       for await (const batch of readBatches(topic, page.next - source.base, source.until - source.base, from === 0)) {
         page.add(batch, source);
         if (page.bytes >= maxBytes) return page;
@@ -157,11 +178,12 @@ export class StreamLog {
     return page;
   }
 
-  async #open({ topic: name, topicId }: InheritedMessages): Promise<StreamTopic> {
-    if (topicId === this.topic.id) return this.topic;
+  async #open({ topic: name, topicId, base, until }: InheritedMessages): Promise<StreamTopic> {
     const topic = await this.#options.findTopic(name);
     if (topic?.id !== topicId)
       throw new HttpProblem(410, 'STREAM_GONE', `The stream inherits messages from topic ${name}, which was deleted`);
+    if (until - base > (await topic.offsetOf('end')))
+      throw new HttpProblem(410, 'STREAM_GONE', `The stream inherits more messages than topic ${name} has`);
     return topic;
   }
 }
@@ -202,8 +224,9 @@ class Page {
     for (const { offset, value } of batch.messages) {
       const position = base + offset;
       if (position < this.next || position >= until) continue;
-      this.messages.push(value);
-      this.bytes += value.length;
+      // Copy the value. Otherwise, a short message would keep the whole Fetch response in memory.
+      this.messages.push(Buffer.from(value));
+      this.bytes += Math.max(value.length, minMessageBytes);
       this.next = position + 1;
     }
   }

@@ -1,5 +1,7 @@
 import {
+  alterSettings,
   type Cluster,
+  describeSettings,
   earliestTimestamp,
   fetchFrom,
   type KnownPartition,
@@ -28,6 +30,13 @@ const configs = [
   { name: 'retention.ms', value: '-1' },
   { name: 'retention.bytes', value: '-1' },
 ];
+
+/**
+ * The config of a topic whose stream was deleted, but still has forks. A record would not do, because every writer could forge it. A client
+ * that may change configs could also delete all records with `retention.ms`. Kafka rejects unknown configs, so this is an unusual value of
+ * one that affects only compacted topics.
+ */
+const deletionMark = { name: 'delete.retention.ms', value: '410' };
 
 /** The topic of a stream, with one partition. Sends Kafka requests to the leader, and retries reads after the leader has moved. */
 export class StreamTopic {
@@ -78,9 +87,23 @@ export class StreamTopic {
       throw new KafkaError(errorCode, errorMessage || `could not delete topic ${this.name}: ${errorSentence(errorCode)}`);
   }
 
-  /** Returns the offset of the first record, or the offset after the last committed record. */
-  offsetOf(end: 'start' | 'end'): Promise<number> {
-    const timestamp = end === 'start' ? earliestTimestamp : latestTimestamp;
+  /** Records that a client wants this topic deleted as soon as no fork needs it. @throws KafkaError TOPIC_AUTHORIZATION_FAILED */
+  markForDeletion(): Promise<void> {
+    return alterSettings(this.#cluster, { kind: 'topic', name: this.name }, { [deletionMark.name]: deletionMark.value });
+  }
+
+  /** @throws KafkaError TOPIC_AUTHORIZATION_FAILED */
+  async isMarkedForDeletion(): Promise<boolean> {
+    const settings = await describeSettings(this.#cluster, { kind: 'topic', name: this.name });
+    return settings.some(({ name, value }) => name === deletionMark.name && value === deletionMark.value);
+  }
+
+  /**
+   * Returns the offset of the first record, or the offset after the last committed record.
+   * @param at a timestamp selects the first record from that time on. The result is -1 if there is none
+   */
+  offsetOf(at: 'start' | 'end' | number): Promise<number> {
+    const timestamp = typeof at === 'number' ? BigInt(Math.floor(at)) : at === 'start' ? earliestTimestamp : latestTimestamp;
     return this.#send(async ({ leader, leaderEpoch }) => {
       const topics = [{ name: this.name, partitions: [{ partitionIndex: 0, currentLeaderEpoch: leaderEpoch, timestamp }] }];
       const response = await this.#cluster.send(leader, listOffsets, { replicaId: -1, isolationLevel: 0, topics });

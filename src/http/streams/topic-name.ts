@@ -17,6 +17,9 @@ export function topicOfStream(stream: string): string {
   return `${topic.slice(0, keptLength)}_h${createHash('sha256').update(stream).digest('hex').slice(0, 40)}`;
 }
 
+/** Matches the names that {@link topicOfStream} returns. */
+export const streamTopicPattern = `^${prefix}[\\w-]{0,${maxTopicLength - prefix.length}}$`;
+
 function escapeBytes(character: string): string {
   return Array.from(Buffer.from(character), (byte) => `_${byte.toString(16).toUpperCase().padStart(2, '0')}`).join('');
 }

@@ -1,6 +1,8 @@
 /** Durable streams, with requests to two brokers at the same time. `npm run campaign durable-streams` runs the conformance suite of the protocol. */
 import { EventSourceParserStream } from 'eventsource-parser/stream';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { buildRecordBatch } from '#protocol';
+import { produce } from '#protocol/apis/produce.ts';
 import { BrokersInProcess } from '../../support/brokers-in-process.ts';
 import { codeBlocksOf } from '../../support/pages.ts';
 import { runSuccessfully } from '../../support/processes.ts';
@@ -124,6 +126,68 @@ describe('forks', () => {
     expect((await send('DELETE', 'fork')).status).toBe(204);
     expect((await send('HEAD', 'source')).status).toBe(404);
     expect((await send('PUT', 'source')).status).toBe(201);
+  });
+});
+
+describe('expiry and forged state', () => {
+  const hasTopic = async (stream: string) => (await fetch(cluster.url(cluster.controller, `/v1/topics/stream-${stream}`))).ok;
+
+  /** Appends a state as a Kafka client with only WRITE could. */
+  async function forge(stream: string, offset: number, changes: object, timestamp = Date.now()): Promise<void> {
+    const { router } = cluster.brokers[cluster.controller]!;
+    const { name, id: topicId, partitions } = router.image.topics.byName(`stream-${stream}`)!;
+    const state = JSON.stringify({ writer: 'forger', contentType: 'text/plain', tail: 1, ...changes });
+    const headers = Object.entries({ offset: String(offset), stream: state }).map(([key, value]) => ({ key, value }));
+    const partitionData = [{ index: 0, records: buildRecordBatch({ records: [{ value: null, timestamp, headers }] }) }];
+    const request = { transactionalId: null, acks: -1, timeoutMs: 10_000, topicData: [{ name, topicId, partitionData }] };
+    const { responses } = await router.send(produce, request, partitions[0]!.leader);
+    expect(responses[0]!.partitionResponses[0]).toMatchObject({ errorCode: 'NONE', baseOffset: BigInt(offset) });
+  }
+
+  test('reading an expired stream keeps its topic, and PUT and DELETE remove it', async () => {
+    await send('PUT', 'replaced', { 'stream-ttl': '0', body: 'old' });
+    await send('PUT', 'expired', { 'stream-expires-at': '2020-01-01T00:00:00Z' });
+
+    expect([(await send('GET', 'replaced')).status, await hasTopic('replaced')]).toEqual([404, true]);
+    expect([(await send('PUT', 'replaced', { body: 'new' })).status, await read('replaced')]).toEqual([201, 'new']);
+    expect([(await send('DELETE', 'expired')).status, await hasTopic('expired')]).toEqual([404, false]);
+  });
+
+  test.concurrent.for([
+    { stream: 'gone', changes: { removal: 'gone' } },
+    { stream: 'deleted', changes: { removal: 'deleted' } },
+    { stream: 'past', changes: { expiresAt: 1 } },
+    { stream: 'idle', changes: { ttl: 3_600 } },
+  ])('after the forged state $changes, only DELETE deletes the topic', async ({ stream, changes }, { expect }) => {
+    await send('PUT', stream, { body: 'entry', 'stream-ttl': '3600' });
+    await forge(stream, 1, changes, stream === 'idle' ? 1 : Date.now());
+
+    const statuses = [];
+    for (const method of ['GET', 'HEAD', 'PUT']) statuses.push((await send(method, stream)).status);
+
+    expect([statuses, await hasTopic(stream)]).toEqual([[404, 404, 409], true]);
+    await send('DELETE', stream);
+    expect(await hasTopic(stream)).toBe(false);
+  });
+
+  test('a fork does not inherit a forged expiry', async () => {
+    await send('PUT', 'lasting', { body: 'entry' });
+    await forge('lasting', 1, { ttl: 60 });
+
+    await send('PUT', 'heir', { 'stream-forked-from': '/v1/stream/lasting' });
+
+    const { status, headers } = await send('HEAD', 'heir');
+    expect([status, headers.get('stream-ttl')]).toEqual([200, null]);
+  });
+
+  test('deleting a fork does not delete a source whose deletion was forged', async () => {
+    await send('PUT', 'ledger', { body: 'entry' });
+    await send('PUT', 'copy', { 'stream-forked-from': '/v1/stream/ledger' });
+    await forge('ledger', 2, { removal: 'deleted' });
+
+    expect((await send('DELETE', 'copy')).status).toBe(204);
+
+    expect(await hasTopic('ledger')).toBe(true);
   });
 });
 

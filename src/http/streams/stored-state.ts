@@ -1,0 +1,70 @@
+import { Ajv, type ValidateFunction } from 'ajv';
+import Type from 'typebox';
+import type { StreamState } from './state.ts';
+import { streamTopicPattern } from './topic-name.ts';
+
+/** Maximum number of streams from which a fork inherits messages. Each append to the fork also stores the list of these streams. */
+export const maxSources = 30;
+/** Number of idempotent producers that a stream remembers. */
+export const maxProducers = 100;
+/** Maximum length of the JSON. Its long values come from HTTP headers, which are much shorter. */
+const maxLength = 256 * 1024;
+/** The range of a JavaScript date, in milliseconds. */
+const maxTime = 8.64e15;
+
+type StoredState = StreamState & { readonly writer: string };
+
+const count = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
+/** Leaves room for the offsets of the topic, so that positions stay exact. */
+const base = Type.Integer({ minimum: 0, maximum: 2 ** 50 });
+const topic = { topic: Type.String({ pattern: streamTopicPattern }), topicId: Type.String({ maxLength: 36 }) };
+const closed = { additionalProperties: false };
+
+const schema = Type.Object(
+  {
+    writer: Type.String(),
+    /** Responses have it as a header. */
+    contentType: Type.String({ pattern: '^[\\t\\x20-\\x7e\\x80-\\xff]+$' }),
+    tail: count,
+    isClosed: Type.Optional(Type.Literal(true)),
+    ttl: Type.Optional(count),
+    expiresAt: Type.Optional(Type.Integer({ minimum: -maxTime, maximum: maxTime })),
+    sequence: Type.Optional(Type.String()),
+    producers: Type.Optional(Type.Array(Type.Tuple([Type.String({ maxLength: 16 }), count, count]), { maxItems: maxProducers })),
+    forkedFrom: Type.Optional(Type.Object({ stream: Type.String(), offset: count, subOffset: count }, closed)),
+    base: Type.Optional(base),
+    inherited: Type.Optional(Type.Array(Type.Object({ ...topic, base, until: base }, closed), { maxItems: maxSources })),
+    lastFork: Type.Optional(Type.Object({ ...topic, previous: Type.Optional(count) }, closed)),
+    removal: Type.Optional(Type.Union([Type.Literal('deleted'), Type.Literal('gone')])),
+  },
+  closed,
+);
+
+let validate: ValidateFunction<StoredState> | undefined;
+
+/**
+ * Parses the header with the state of a stream, which any Kafka client may have written. Drops unknown fields.
+ * @param batch the offset of the first record of the header's batch, and the offset after its last record
+ * @returns undefined if no server could have written this state there
+ */
+export function parseStoredState(text: string, batch: { readonly offset: number; readonly end: number }): StoredState | undefined {
+  if (text.length > maxLength) return undefined;
+  let state: unknown;
+  try {
+    state = JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+  validate ??= new Ajv({ removeAdditional: true, strict: false, meta: false, validateSchema: false }).compile<StoredState>(schema);
+  return validate(state) && hasValidPositions(state, batch) ? state : undefined;
+}
+
+/** Checks that readers find a record for each position, and that the list of forks ends. */
+function hasValidPositions({ base = 0, tail, inherited = [], lastFork }: StreamState, batch: { offset: number; end: number }): boolean {
+  let position = 0;
+  for (const part of inherited) {
+    if (part.until < position || (part.until > position && part.base !== position)) return false;
+    position = part.until;
+  }
+  return position === base && tail >= base && tail <= base + batch.end && (lastFork?.previous ?? -1) < batch.offset;
+}
