@@ -204,6 +204,7 @@ export class Broker {
       replicaManager: this.replicaManager,
       memory: createCoordinatorMemory(settings.memory.coordinatorBytes, clock, log),
       image: () => this.#loader.image,
+      authorizer: () => this.#dispatcher.authorizer,
       allocateProducerIds: () => allocateProducerIdBlock(channel, { brokerId: config.nodeId, brokerEpoch: this.#brokerEpoch }),
       send: (api, request, to, sendOptions) => this.router.send(api, request, to, sendOptions),
       onRebalance: (groupId, generation, members) => this.#events.addRebalance(groupId, generation, members),

@@ -307,6 +307,7 @@ export class TestBroker {
       replicaManager: this.replicaManager,
       memory: options.memory ?? new StateMemory(),
       image: () => this.image,
+      authorizer: () => this.services.authorizer,
       allocateProducerIds: options.allocate ?? allocateBlock,
       // This broker coordinates all groups and transactions, and leads all partitions.
       send: async (api, request, to) => {

@@ -3,6 +3,7 @@ import type { EffectiveConfigs, MetadataDelta, MetadataImage } from '#metadata';
 import type { Clock, Logger, Random } from '#platform';
 import { writeTxnMarkers } from '#protocol/apis/write-txn-markers.ts';
 import type { ReplicaManager } from '#replication';
+import type { Authorizer } from '#security';
 import { ShareGroups } from '../share/share-groups.ts';
 import type { ShareStateClientOptions } from '../share/share-state-client.ts';
 import { Coordinators } from './coordinators.ts';
@@ -21,6 +22,7 @@ export interface CoordinatorServicesOptions extends Pick<GroupServiceOptions, 'o
   /** Limits the state of all groups and transactions together. */
   readonly memory: StateMemory;
   readonly image: () => MetadataImage;
+  readonly authorizer: () => Authorizer;
   /** Requests a block of producer ids from the controller. */
   readonly allocateProducerIds: () => Promise<ProducerIdBlock>;
   readonly onFatalError: ((error: unknown) => void) | undefined;
@@ -43,7 +45,7 @@ export class CoordinatorServices {
     this.coordinators = new Coordinators(replicaManager);
     const shared = { ...common, coordinators: this.coordinators, onFatalError };
     this.groups = new GroupService(shared);
-    this.share = new ShareGroups({ ...shared, partitions, send });
+    this.share = new ShareGroups({ ...shared, partitions, send, authorizer: options.authorizer });
     this.producerIds = new ProducerIdManager(allocateProducerIds);
     this.transactions = startTransactionCoordinator({
       ...shared,

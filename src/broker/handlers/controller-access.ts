@@ -1,3 +1,4 @@
+import { toConfigResource } from '#metadata';
 import { type Api, KafkaError, type RequestOf, type ResponseInput, zeroUuid } from '#protocol';
 import { alterConfigs } from '#protocol/apis/alter-configs.ts';
 import { createPartitions } from '#protocol/apis/create-partitions.ts';
@@ -7,6 +8,7 @@ import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-config
 import type { Caller } from '../requests/caller.ts';
 import { configAccessResource } from '../requests/config-access.ts';
 import type { Context } from '../requests/context.ts';
+import { authorizeDeadLetterTopic } from '../share/dead-letter-access.ts';
 
 /** A request for the controller after authorization. */
 interface AuthorizedRequest<A extends Api> {
@@ -126,12 +128,13 @@ function deniedDeletion({ name, topicId }: { readonly name: string | null; reado
 
 function authorizeConfigs<A extends typeof alterConfigs | typeof incrementalAlterConfigs>(
   { resources, ...request }: RequestOf<A>,
-  { caller }: Context,
+  context: Context,
 ): AuthorizedRequest<A> {
   const errors = new Map<object, KafkaError>();
   for (const resource of resources) {
     try {
-      caller.authorize('alter-configs', configAccessResource(resource));
+      context.caller.authorize('alter-configs', configAccessResource(resource));
+      if (toConfigResource(resource.resourceType) === 'group') authorizeDeadLetterTopic(resource.resourceName, resource.configs, context);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       errors.set(resource, error);

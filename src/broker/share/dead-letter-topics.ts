@@ -13,6 +13,8 @@ import {
 } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { produce } from '#protocol/apis/produce.ts';
+import type { Authorizer } from '#security';
+import { findIndirectReader } from './dead-letter-access.ts';
 import type { ShareStateClientOptions } from './share-state-client.ts';
 
 const requestTimeoutMs = 10_000;
@@ -25,6 +27,7 @@ export interface DeadLetterTopicsOptions {
   readonly logger: Logger;
   readonly configs: EffectiveConfigs;
   readonly image: () => MetadataImage;
+  readonly authorizer: () => Authorizer;
   readonly send: ShareStateClientOptions['send'];
 }
 
@@ -90,9 +93,9 @@ export class DeadLetterTopics {
     const { partition: index, leader } = topic.partitions[partition % topic.partitions.length]!;
     if (leader === -1) throw new KafkaError('LEADER_NOT_AVAILABLE', `${topic.name}-${index} has no leader`);
     const maxBytes = configs.topicNumber(image(), topic.name, 'max.message.bytes');
-    const mayCopy = configs.group(image(), groupId, 'errors.deadletterqueue.copy.record.enable') === 'true';
-    const contents = mayCopy ? await readContents(source, letters, maxBytes) : { byOffset: new Map(), count: letters.length };
     const origin = { groupId, topic: image().topics.byId(topicId)?.name ?? topicId, partition };
+    const mayCopy = this.#mayCopy(groupId, origin.topic, topic.name);
+    const contents = mayCopy ? await readContents(source, letters, maxBytes) : { byOffset: new Map(), count: letters.length };
     const encode = (count: number, hasContents: boolean) =>
       buildRecordBatch({
         records: letters
@@ -110,6 +113,19 @@ export class DeadLetterTopics {
     const result = responses[0]?.partitionResponses[0];
     if (result?.errorCode !== 'NONE') throw new KafkaError(result?.errorCode ?? 'UNKNOWN_SERVER_ERROR', result?.errorMessage ?? undefined);
     return count;
+  }
+
+  /** Whether dead letters get the keys and values of their records. */
+  #mayCopy(groupId: string, source: string, target: string): boolean {
+    const { configs, image, authorizer, logger } = this.#options;
+    if (configs.group(image(), groupId, 'errors.deadletterqueue.copy.record.enable') !== 'true') return false;
+    const principal = findIndirectReader(authorizer(), image().acls, { groupId, source, target });
+    if (principal === undefined) return true;
+    logger.warn(
+      { group: groupId, topic: source, deadLetterTopic: target, principal },
+      'writing dead letters without keys and values, because a user may configure the group and read them, but may not read their topic',
+    );
+    return false;
   }
 
   /** Finds the dead-letter topic of a group, and creates it if that is allowed. @throws KafkaError INVALID_CONFIG */

@@ -1,12 +1,14 @@
 import type { MetadataDelta, MetadataImage } from '#metadata';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
-import { DeadLetterTopics } from './dead-letter-topics.ts';
+import { DeadLetterTopics, type DeadLetterTopicsOptions } from './dead-letter-topics.ts';
 import { type ShareCoordinatorOptions, ShareCoordinatorService } from './share-coordinator-service.ts';
 import { SharePartitions } from './share-partitions.ts';
 import { ShareSessions } from './share-sessions.ts';
 import { nextTimeoutMs, ShareStateClient, type ShareStateClientOptions } from './share-state-client.ts';
 
-export type ShareGroupsOptions = ShareCoordinatorOptions & Pick<ShareStateClientOptions, 'send'>;
+export type ShareGroupsOptions = ShareCoordinatorOptions &
+  Pick<ShareStateClientOptions, 'send'> &
+  Pick<DeadLetterTopicsOptions, 'authorizer'>;
 
 /** Serves the partitions and the stored state of share groups on this broker. The group coordinator manages their members. */
 export class ShareGroups {
@@ -20,7 +22,7 @@ export class ShareGroups {
   readonly #options: ShareGroupsOptions;
 
   constructor(options: ShareGroupsOptions) {
-    const { clock, configs, image, send, logger, memory } = options;
+    const { clock, configs, image, send, memory } = options;
     this.#options = options;
     this.coordinator = new ShareCoordinatorService(options);
     this.states = new ShareStateClient({ clock, image, send });
@@ -30,7 +32,7 @@ export class ShareGroups {
       image,
       states: this.states,
       memory,
-      deadLetters: new DeadLetterTopics({ clock, logger, configs, image, send }),
+      deadLetters: new DeadLetterTopics(options),
     });
     this.sessions = new ShareSessions(
       {

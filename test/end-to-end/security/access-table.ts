@@ -14,7 +14,7 @@ const describeCluster: RequiredAccess = { needs: ['describe cluster'] };
 const readGroup: RequiredAccess = { needs: ['read group'] };
 const alterConfigs: RequiredAccess = {
   needs: ['alter-configs topic'],
-  note: 'For group configs, the same on the group. For broker configs, on the cluster.',
+  note: 'For group configs, the same on the group, and WRITE on a new dead-letter topic. For broker configs, on the cluster.',
 };
 const ownToken: RequiredAccess = { needs: [], note: 'Clients manage their own tokens.' };
 
