@@ -82,7 +82,7 @@ export async function runBroker(settings: BrokerSettings, { asJson = false, cert
         supervisor?.notifyListening();
         void supervisor?.reportReadiness(() => broker.status.readiness());
         if (settings.directory !== undefined)
-          saveSettings(platform.disk, settings.directory, settings.properties).catch((error: unknown) =>
+          saveSettings(platform.disk, settings.directory, settings).catch((error: unknown) =>
             logger.warn({ error: String(error) }, 'could not save the settings of this broker for `graduate`'),
           );
         // Scripts send requests as soon as they see the "running" line, so wait until the broker is ready. Wait only 1.5 s, because the

@@ -11,7 +11,7 @@ export { ignoredConfigs } from './configs/kafka-only-configs.ts';
 export { isMissingInKafka } from './configs/missing-in-kafka.ts';
 export { findSimilarNames } from './configs/similar-names.ts';
 export { topicConfigs } from './configs/topic-configs.ts';
-export { checkBrokerProperties, findMisspelledBrokerConfig } from './configs/validate.ts';
+export { checkBrokerProperties, findMisspelledBrokerConfig, listenerConfigDefinition } from './configs/validate.ts';
 export { controllerApis } from './controller/apis.ts';
 export type { PartitionQuota } from './controller/controller-api.ts';
 export { ControllerService } from './controller/controller-service.ts';

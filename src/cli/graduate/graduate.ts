@@ -9,7 +9,7 @@ import {
   shareVersionFeature,
   streamsVersionFeature,
 } from '#metadata';
-import { nodePlatform } from '#platform';
+import { type Disk, nodePlatform } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { formatProperties } from '#security';
 import { formatAddress, parsePort } from '../addresses.ts';
@@ -21,10 +21,11 @@ import { print, printExplanation, printNotice } from '../print.ts';
 import { quoteForShell } from '../quote-for-shell.ts';
 import { checkClientPorts, chooseAddresses } from './choose-addresses.ts';
 import { checkMemory, findKafka, type KafkaInstallation } from './kafka-installation.ts';
-import { type KafkaBroker, kafkaProperties } from './kafka-properties.ts';
+import { clientEndpoints, type KafkaBroker, kafkaProperties } from './kafka-properties.ts';
 import { runKafka } from './run-kafka.ts';
-import { kafkaFile, settingsForKafka } from './saved-settings.ts';
-import { type StoppedCluster, withStoppedCluster } from './stopped-cluster.ts';
+import { kafkaFile, readListenHosts, readOwnSecuritySettings, settingsForKafka } from './saved-settings.ts';
+import { findTokenOnlySettings, hiddenValue, securityForKafka } from './security-settings.ts';
+import { type StoppedBroker, type StoppedCluster, withStoppedCluster } from './stopped-cluster.ts';
 
 export interface GraduateFlags {
   readonly controllerPort?: string;
@@ -72,6 +73,7 @@ async function prepare(
 ): Promise<PreparedData> {
   const level = metadataVersionOf(image);
   const release = kafkaReleaseOf(level);
+  const ownSecurity = brokers.map((broker) => convertSecurity(disk, broker));
   const planned = await chooseAddresses(brokers, firstPort);
   if (kafka !== undefined) {
     if (compareReleases(kafka.version, release) < 0)
@@ -86,19 +88,48 @@ async function prepare(
   await quorum.change((id) => planned.find((broker) => broker.id === id)!.controller, records);
   let clientSettings: string | undefined;
   for (const [index, broker] of planned.entries()) {
-    const { security } = brokers[index]!;
+    const { security, directory } = brokers[index]!;
     await security?.moveFor('Apache Kafka');
     if (security?.find('clientSettings') !== undefined) clientSettings ??= security.path('clientSettings');
     const settings = settingsForKafka(disk, broker.directory, level);
-    const properties = kafkaProperties({ broker, all: planned, settings, security, hasAcls: image.acls.size > 0 });
+    const properties = kafkaProperties({
+      broker,
+      all: planned,
+      settings,
+      security,
+      ownSecurity: ownSecurity[index]!,
+      hostsOf: (listener) => readListenHosts(disk, directory, listener),
+      hasAcls: image.acls.size > 0,
+    });
     await disk.replace(
       fileOf(broker),
       Buffer.from(`# Written by kafka-lite-cluster graduate\n${formatProperties(Object.fromEntries(properties))}`),
+      // The user may have added passwords.
+      security === undefined ? undefined : 'create-private',
     );
   }
   if (image.acls.size > 0 && brokers.every(({ security }) => security === undefined))
     printNotice('note: Apache Kafka will not enforce the ACLs. Without logins, it cannot tell clients from brokers.');
   return { brokers: planned, release, clientSettings };
+}
+
+/** Converts the user's security settings, and lists those that are removed. @throws CliError if Apache Kafka would need one that is lost */
+function convertSecurity(disk: Disk, broker: StoppedBroker): ReadonlyMap<string, string> {
+  const own = readOwnSecuritySettings(disk, broker);
+  const { settings, removed } = securityForKafka(own, clientEndpoints(broker));
+  const secrets = [...settings].filter(([, value]) => value === hiddenValue).map(([name]) => name);
+  if (secrets.length > 0)
+    throw new CliError(
+      `Broker ${broker.id} has secret settings, which are not saved. Add them to ${fileOf(broker)}, and run this command again: ${secrets.join(', ')}`,
+    );
+  const [tokensOnly] = findTokenOnlySettings(settings);
+  if (tokensOnly !== undefined)
+    throw new CliError(
+      `Broker ${broker.id} accepts only access tokens, but this command converts only logins with passwords. To allow them, add ${tokensOnly}=SCRAM-SHA-512 to ${fileOf(broker)}.`,
+    );
+  for (const name of removed)
+    printNotice(`note: Removed the setting ${name} from broker ${broker.id}. Clients that depend on it cannot connect to Apache Kafka.`);
+  return settings;
 }
 
 /**
@@ -121,7 +152,7 @@ function recordsForKafka(image: MetadataImage, level: number): MetadataRecord[] 
   return records;
 }
 
-function fileOf({ directory }: KafkaBroker): string {
+function fileOf({ directory }: Pick<KafkaBroker, 'directory'>): string {
   return `${directory}/${kafkaFile}`;
 }
 

@@ -1,14 +1,15 @@
 import type { BrokerImage, EndpointImage } from '#metadata';
-import type { Address } from '#platform';
+import { type Address, isLoopback } from '#platform';
 import { brokerDistinguishedName, type SecurityFiles } from '#security';
 import { formatAddress, loopbackHosts } from '../addresses.ts';
+import { wildcardAddresses } from '../listeners.ts';
 
 /** The security protocols of Kafka, in the order of their codes. */
-const protocols = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const;
+export const protocols = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const;
 const controllerListener = 'CONTROLLER';
 /** The listener for connections between the brokers of a secure cluster. The other listeners need a password, which brokers do not have. */
 const brokerListener = 'BROKERS';
-const scramMechanisms = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];
+export const scramMechanisms = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];
 const scramLogin = 'org.apache.kafka.common.security.scram.ScramLoginModule required;';
 const standardAuthorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
 
@@ -33,6 +34,10 @@ export interface KafkaPropertiesOptions {
   readonly settings: ReadonlyMap<string, string>;
   /** The certificates of a secure broker. */
   readonly security: SecurityFiles | undefined;
+  /** The user's own security settings, converted for Apache Kafka. They override the generated ones. */
+  readonly ownSecurity: ReadonlyMap<string, string>;
+  /** Returns the addresses on which a listener has accepted connections; empty if they are unknown. */
+  hostsOf(listener: string): readonly string[];
   readonly hasAcls: boolean;
 }
 
@@ -47,13 +52,23 @@ export function isSecured({ securityProtocol }: EndpointImage): boolean {
 }
 
 /** Builds the settings with which Apache Kafka starts on the data of a broker. */
-export function kafkaProperties({ broker, all, settings, security, hasAcls }: KafkaPropertiesOptions): Map<string, string> {
+export function kafkaProperties({
+  broker,
+  all,
+  settings,
+  security,
+  ownSecurity,
+  hostsOf,
+  hasAcls,
+}: KafkaPropertiesOptions): Map<string, string> {
   const { id, directory, endpoints, controller, brokers } = broker;
   const listeners = [
     ...endpoints.map(({ name, host, port, securityProtocol }) => ({ name, host, port, protocol: protocols[securityProtocol]! })),
     ...(brokers === undefined ? [] : [{ name: brokerListener, ...brokers, protocol: 'SSL' }]),
     { name: controllerListener, ...controller, protocol: security === undefined ? 'PLAINTEXT' : 'SSL' },
   ];
+  // The added listeners use the addresses of the first one.
+  const hostsOfListener = (name: string) => hostsOf(endpoints.some((endpoint) => endpoint.name === name) ? name : endpoints[0]!.name);
   const hasAuthorizer = security !== undefined || hasAcls || settings.has('authorizer.class.name');
   return new Map([
     ...Object.entries(replicationSettings(all.length)),
@@ -65,9 +80,10 @@ export function kafkaProperties({ broker, all, settings, security, hasAcls }: Ka
     ['controller.listener.names', controllerListener],
     ['inter.broker.listener.name', brokers === undefined ? endpoints[0]!.name : brokerListener],
     ['listener.security.protocol.map', listeners.map(({ name, protocol }) => `${name}:${protocol}`).join()],
-    ['listeners', listeners.map(({ name, host, port }) => `${name}://${listenHost(host)}:${port}`).join()],
+    ['listeners', listeners.map(({ name, host, port }) => `${name}://${listenHost(host, hostsOfListener(name))}:${port}`).join()],
     ['advertised.listeners', listeners.map((listener) => `${listener.name}://${formatAddress(listener)}`).join()],
     ...(security === undefined ? [] : securitySettings(security, endpoints)),
+    ...ownSecurity,
     ...(hasAuthorizer ? accessSettings(settings, security) : []),
   ]);
 }
@@ -98,12 +114,19 @@ export function withoutBrokers(superUsers: string): string {
     .join(';');
 }
 
-/** Returns the address to listen on; empty for all addresses. A broker on a loopback address must stay unreachable from other machines. */
-function listenHost(host: string): string {
-  return host === 'localhost' || loopbackHosts.includes(host) ? formatAddress({ host, port: 0 }).slice(0, -2) : '';
+/**
+ * Returns the address to listen on; empty for all addresses. A listener must stay unreachable from the networks that could not reach it.
+ * @param hosts the addresses on which it has listened so far. Apache Kafka accepts only one
+ */
+function listenHost(advertised: string, hosts: readonly string[]): string {
+  const isLocal = advertised === 'localhost' || loopbackHosts.includes(advertised);
+  if (!isLocal && (hosts.length === 0 || hosts.some((host) => wildcardAddresses.includes(host)))) return '';
+  const host = isLocal || hosts.includes(advertised) ? advertised : (hosts.find((each) => !isLoopback(each)) ?? hosts[0]!);
+  return formatAddress({ host, port: 0 }).slice(0, -2);
 }
 
-function securitySettings(files: SecurityFiles, endpoints: readonly EndpointImage[]): [string, string][] {
+/** The settings with which Apache Kafka uses the certificates and users of `--secure`. */
+export function securitySettings(files: SecurityFiles, endpoints: readonly EndpointImage[]): [string, string][] {
   const logins = endpoints.flatMap(({ name }) =>
     scramMechanisms.map((mechanism): [string, string] => [
       `listener.name.${name.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`,

@@ -145,7 +145,7 @@ function checkValue(definition: ConfigDefinition, value: string): void {
  * Finds the definition of a config for one listener, such as `listener.name.internal.ssl.client.auth`. The name may also contain a SASL
  * mechanism. Returns undefined for other names.
  */
-function listenerConfigDefinition(name: string): ConfigDefinition | undefined {
+export function listenerConfigDefinition(name: string): ConfigDefinition | undefined {
   if (!name.startsWith('listener.name.')) return undefined;
   const parts = name.split('.').slice(3);
   for (; parts.length > 0; parts.shift()) {

@@ -1,0 +1,101 @@
+/**
+ * Carries the security settings that a user has added to those of `--secure` to Apache Kafka and back. Each setting is either passed on or
+ * reported, so that no listener becomes easier to enter unnoticed.
+ */
+import { basename } from 'node:path';
+import type { EndpointImage } from '#metadata';
+import { isSecured, protocols, scramMechanisms } from './kafka-properties.ts';
+
+type Settings = ReadonlyMap<string, string>;
+
+/** Stands for the value of a secret in the saved settings. */
+export const hiddenValue = '[hidden]';
+
+const mechanismsSetting = 'sasl.enabled.mechanisms';
+/** Settings that decide who a client is. In Apache Kafka, the general ones are taken, because its brokers and controllers need them. */
+const clientIdentitySettings = /^ssl\.(keystore\.|truststore\.|key\.password|principal\.mapping\.rules)/;
+/** Settings of PLAIN, of OAUTHBEARER, and of the logins of brokers. Without them, fewer clients can log in. */
+const otherLoginSettings = /(^|\.)sasl\.(?!enabled\.mechanisms|server\.max\.receive\.size)/;
+
+/** The result of a conversion. */
+export interface ConvertedSettings {
+  readonly settings: Map<string, string>;
+  /** The settings that are not passed on. Without them, fewer clients can connect, never more. */
+  readonly removed: string[];
+}
+
+/** Whether a setting belongs to TLS, to logins, or to a single listener. */
+export function isSecuritySetting(name: string): boolean {
+  return /^(ssl|sasl|listener\.name)\./.test(name);
+}
+
+/** Returns the security settings that differ from the generated ones. Generated files are recognized wherever their directory is. */
+export function changedSettings(settings: Settings, generated: Settings): Map<string, string> {
+  const isGenerated = (name: string, value: string): boolean => {
+    const expected = generated.get(name);
+    if (expected === undefined) return false;
+    return value === expected || (name.endsWith('.location') && value.replaceAll('\\', '/').endsWith(`/security/${basename(expected)}`));
+  };
+  return new Map([...settings].filter(([name, value]) => isSecuritySetting(name) && !isGenerated(name, value)));
+}
+
+/** Converts the security settings of a user to those with which Apache Kafka applies the same rules to the same listeners. */
+export function securityForKafka(own: Settings, endpoints: readonly EndpointImage[]): ConvertedSettings {
+  const settings = new Map<string, string>();
+  const removed: string[] = [];
+  const secured = endpoints.filter(isSecured);
+  for (const [name, value] of own) {
+    const { listener, setting } = splitName(name);
+    const hasListener = listener === undefined ? secured.length > 0 : endpoints.some((each) => each.name.toLowerCase() === listener);
+    if (!hasListener || otherLoginSettings.test(setting)) removed.push(name);
+    else if (setting === mechanismsSetting) settings.set(name, mechanismsForKafka(value).join());
+    else if (listener === undefined && clientIdentitySettings.test(setting)) {
+      for (const target of secured.map((each) => nameFor(each.name, setting))) settings.set(target, own.get(target) ?? value);
+    } else if (name !== 'ssl.client.auth') settings.set(name, value); // Apache Kafka gets the strictest value of this one.
+  }
+  // This program detects the format of a file. Only PKCS12 files have a password.
+  for (const name of [...settings.keys()].filter((each) => /store\.password$/.test(each)))
+    settings.set(name.replace(/password$/, 'type'), 'PKCS12');
+  return { settings, removed };
+}
+
+/**
+ * Converts the security settings of a user to those for the start command of `adopt`, which has only one listener.
+ * @param first the listener that the command starts
+ * @param newName its name from now on
+ */
+export function securityAfterAdopt(own: Settings, first: EndpointImage, newName: string): ConvertedSettings {
+  const settings = new Map<string, string>();
+  const removed: string[] = [];
+  // The new listener has logins, so the general setting no longer applies to it.
+  if (protocols[first.securityProtocol] === 'SSL' && own.get('ssl.client.auth') === 'required')
+    settings.set(nameFor(newName, 'ssl.client.auth'), 'required');
+  for (const [name, value] of own) {
+    const { listener, setting } = splitName(name);
+    if (listener === undefined) settings.set(name, value);
+    else if (listener === first.name.toLowerCase()) settings.set(nameFor(newName, setting), value);
+    else removed.push(name);
+  }
+  return { settings, removed };
+}
+
+/** Apache Kafka checks stored passwords only with SCRAM, so SCRAM replaces PLAIN. Returns nothing if the users have only tokens. */
+function mechanismsForKafka(list: string): string[] {
+  const enabled = list.split(',').map((name) => name.trim());
+  const kept = scramMechanisms.filter((name) => enabled.includes(name));
+  return kept.length === 0 && enabled.includes('PLAIN') ? scramMechanisms : kept;
+}
+
+/** Returns the settings with which Apache Kafka would accept no login at all. */
+export function findTokenOnlySettings(forKafka: Settings): string[] {
+  return [...forKafka].filter(([name, value]) => name.endsWith(mechanismsSetting) && value === '').map(([name]) => name);
+}
+
+function splitName(name: string): { listener: string | undefined; setting: string } {
+  const [, listener, setting = name] = /^listener\.name\.([^.]+)\.(.+)$/.exec(name) ?? [];
+  return { listener: listener?.toLowerCase(), setting };
+}
+
+function nameFor(listener: string, setting: string): string {
+  return `listener.name.${listener.toLowerCase()}.${setting}`;
+}
