@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Address, Platform } from '#platform';
+import type { ClusterCertificates } from '#security';
 import type { Broker } from './broker.ts';
 import type { BrokerConfig } from './config.ts';
 import type { Interceptor } from './requests/interceptor.ts';
@@ -14,6 +15,8 @@ export interface HttpListener {
 export interface BrokerOptions {
   readonly platform: Platform;
   readonly config: BrokerConfig;
+  /** The certificates of a cluster that has its own CA (`--secure`). */
+  readonly certificates?: ClusterCertificates | undefined;
   /** Creates the HTTP listener. If undefined, the broker closes HTTP connections. */
   readonly http?: (router: ServerRouter) => HttpListener;
   /** Called after the broker has opened its data directory, before it contacts other brokers. */

@@ -62,7 +62,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
     const identity = await Identity.load(platform.disk, config.directory, config.nodeId, random);
     const credentials = createBrokerCredentials(platform, config, configs);
     const transport = { ...platform, log: log.child({ part: 'transport' }) };
-    const tlsChoices = await loadInterBrokerTls(transport, config, configs, () => credentials.advertised);
+    const tlsChoices = await loadInterBrokerTls(transport, options, configs, () => credentials.advertised);
     const client = new BrokerClient({
       network,
       clock,
@@ -73,6 +73,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
       sasl: credentials,
       tlsChoices,
     });
+    options.certificates?.onChange(() => client.renewConnections());
     const quotas = new ClientQuotas({ clock, configs, network, log });
     const problems = new ClientProblems(clock);
     const listeners = listenersOf(config).map(({ name }) => listenerSecurityOf(name, config.properties));
@@ -82,6 +83,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
       network,
       disk: platform.settingsDisk ?? platform.disk,
       configs,
+      certificates: options.certificates,
       clock,
       log: transport.log,
       limits: settings.limits,

@@ -286,7 +286,7 @@ export class Broker {
         return channel.send(awaitTopics, request, { channel: awaitTopics.name, refusal: ({ errorCode }) => errorCode });
       },
     });
-    const services = this.#createServices(parts);
+    const services = this.#createServices(options, parts);
     this.#dispatcher = new Dispatcher({
       handlers: createHandlers(() => this.#dispatcher),
       services,
@@ -472,13 +472,13 @@ export class Broker {
     this.#log.info({}, 'stopped');
   }
 
-  #createServices(parts: BrokerParts): Services {
+  #createServices(options: BrokerOptions, parts: BrokerParts): Services {
     const { configs, settings, memory } = parts;
     const broker = this;
     const { clock, random } = this.#platform;
     const { audit } = parts;
     const image = () => this.#loader.image;
-    const brokers = createBrokerAuthenticator(this.#platform, this.#config, parts, image);
+    const brokers = createBrokerAuthenticator({ ...options, audit, image, hasController: () => this.status.hasController }, parts);
     const { coordinators, groups, share, producerIds, transactions } = this.#coordination;
     const fetchSessions = new FetchSessions({
       random: random.fork('fetch-sessions'),
@@ -516,6 +516,7 @@ export class Broker {
       clientMetrics: new ClientMetrics({ clock, random: random.fork('client-metrics'), image, maxBytes: settings.telemetryMaxBytes }),
       authorizer: createAuthorizer(configs, audit, () => this.#loader.image),
       brokerAuthenticator: brokers,
+      certificates: options.certificates,
       clientLogins: createClientLogins(
         this.#platform,
         { ...parts, log: this.#log.child({ part: 'security' }) },

@@ -23,7 +23,7 @@ export function addBrokerCommand(program: Command, done: (code: ExitCode) => voi
       logLevel: 'info',
     },
   )
-    .option('--join <host:port#token>', 'join a secure cluster; the command `join-token` prints the value')
+    .option('--join [file]', 'join a secure cluster with the output of `join-token`, from this file, KAFKA_LITE_JOIN or a prompt')
     .option('--json', 'print one line of JSON when the broker is running, for scripts');
   broker
     .addOption(broker.createOption('--supervised').hideHelp())

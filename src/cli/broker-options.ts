@@ -24,7 +24,7 @@ export interface BrokerFlags {
   supervised?: boolean;
   secure?: boolean;
   insecure?: boolean;
-  join?: string;
+  join?: string | true;
 }
 
 /** The validated settings of a broker, from flags, files and the environment. */

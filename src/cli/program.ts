@@ -14,7 +14,7 @@ import { suggestCorrection, translateKafkaOptions } from './kafka-tool-options.t
 import { CommandParser, translateHelp } from './parser.ts';
 import { printExplanation, printNotice, printNotices } from './print.ts';
 import { addRecordCommands } from './records/commands.ts';
-import { addJoinTokenCommand } from './security/join-token-command.ts';
+import { addJoinTokenCommand } from './security/commands.ts';
 import { StandardOutput } from './standard-output.ts';
 import { addUpCommand } from './up/command.ts';
 

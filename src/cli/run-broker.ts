@@ -58,7 +58,7 @@ export async function runBroker(settings: BrokerSettings, { asJson = false, cert
   const onRejection = createRejectionListener(logger, unhandled.reject);
   process.on('unhandledRejection', onRejection);
   const ending = new Promise<ExitCode>((resolve, reject) => {
-    const starting = startBroker(platform, settings, supervisor, reject);
+    const starting = startBroker(platform, settings, { supervisor, certificates }, reject);
     const stop = (code: ExitCode) => {
       starting
         .then((broker) => broker.stop())
@@ -124,12 +124,13 @@ function createPlatform(
 function startBroker(
   platform: Platform,
   settings: BrokerSettings,
-  supervisor: SupervisorConnection | undefined,
+  { supervisor, certificates }: RunOptions & { supervisor: SupervisorConnection | undefined },
   onFatal: (error: unknown) => void,
 ): Promise<Broker> {
   const { id: nodeId, properties, hosts } = settings;
   return Broker.start({
     platform,
+    certificates: certificates?.cluster,
     config: {
       nodeId,
       port: settings.port,
@@ -148,7 +149,7 @@ function startBroker(
         router,
         clock: platform.clock,
         log: platform.log.child({ part: 'http' }),
-        access: httpAccessOf(settings, hostname()),
+        access: { ...httpAccessOf(settings, hostname()), defaultTicketSecret: () => certificates?.ticketSecret },
         ...(supervisor !== undefined && { controls: supervisor, gate: () => supervisor.network.waitUntilReachable() }),
       }),
     onFatal: (error) => {

@@ -18,6 +18,8 @@ export interface HttpAccess {
   readonly origins: readonly string[];
   /** Secret that encrypts tickets (`http.ticket.secret`). With a ticket, a browser can read topics without an Authorization header. */
   readonly ticketSecret?: string | undefined;
+  /** Returns the current secret of a secure cluster, which applies if `ticketSecret` is undefined. */
+  readonly defaultTicketSecret?: () => string | undefined;
   /** Read-only mode (`http.read.only`): requests that would change something get status 403. */
   readonly isReadOnly?: boolean;
   /** The registry whose schemas clients can read. */

@@ -72,7 +72,7 @@ export async function loadServer(listenerOptions: HttpListenerOptions, closing: 
     gate,
     logins: listenerOptions.logins ?? router.telemetry?.services.clientLogins,
     audit: audit && { log: audit, hasWrongLogins: listenerOptions.logins === undefined },
-    tickets: new Tickets({ clock, secret: access.ticketSecret }),
+    tickets: new Tickets({ clock, secret: () => access.ticketSecret ?? access.defaultTicketSecret?.() }),
     isReadOnly: access.isReadOnly ?? false,
     controls: listenerOptions.controls,
     schemas: access.schemaRegistry && new SchemaRegistry(access.schemaRegistry),

@@ -10,7 +10,7 @@ import {
   hashSecret,
 } from './broker-messages.ts';
 import type { Admission, JoinRequest } from './certificates/admission.ts';
-import type { BrokerCertificates } from './certificates/broker-certificates.ts';
+import type { ClusterCertificates } from './certificates/cluster-certificates.ts';
 import { ClaimQuestions, type ClaimQuestionsOptions } from './claim-questions.ts';
 
 /** Maximum number of claimed addresses to which this broker connects at the same time. Clients can claim any address. */
@@ -41,8 +41,8 @@ export interface BrokerAuthenticatorOptions extends ClaimQuestionsOptions {
   readonly requiresKnownAddress?: boolean;
   /** The addresses of a broker in the metadata and in the voter set. */
   addressesOf(brokerId: number): readonly Address[];
-  /** Recognizes the certificates that the cluster's own CA has issued to brokers. Undefined if the cluster has no CA. */
-  readonly certificates?: BrokerCertificates | undefined;
+  /** With the cluster's own CA (`--secure`), only its certificates prove a claim on a connection with TLS. */
+  readonly certificates?: Pick<ClusterCertificates, 'acceptBroker'> | undefined;
   /** Admits new brokers that have a join token. */
   readonly admission?: Admission | undefined;
 }
@@ -112,9 +112,9 @@ export class BrokerAuthenticator {
   async authenticate(bytes: Buffer, connection: ClientConnection): Promise<BrokerResponse> {
     const message = decodeBrokerMessage(bytes);
     if ('secretHashes' in message) return { authBytes: await this.#answer(message) };
-    if ('joinToken' in message) return { authBytes: this.#admit(message, connection) };
+    if ('joinToken' in message) return { authBytes: await this.#admit(message, connection) };
     try {
-      if (this.#isOwnConnection(message) || this.#hasBrokerCertificate(connection)) this.#remember(message);
+      if (this.#isOwnConnection(message) || this.#hasBrokerCertificate(message, connection)) this.#remember(message);
       else if (this.#hasNoLogins(connection)) await this.#verifyByCallBack(message);
       else return this.#requireLogin(message, connection);
     } catch (error) {
@@ -132,20 +132,11 @@ export class BrokerAuthenticator {
     return [...this.#confirmed.values()].some((claim) => claim.brokerId === brokerId && isSameAddress(claim.address, address));
   }
 
-  /** Responds to a new broker with the CA and the addresses of the cluster. @throws KafkaError SASL_AUTHENTICATION_FAILED */
-  #admit(request: JoinRequest, connection: ClientConnection): Buffer {
-    const { admission, clock, log } = this.#options;
-    // The response contains the CA's key, so it must be encrypted.
-    if (admission === undefined || !usesTls(connection.listener)) throw refusal('this broker does not admit others, because it has no CA');
-    try {
-      const response = admission.admit(request);
-      log.info({ brokerId: response.brokerId, remote: connection.remote }, `broker ${response.brokerId} joins the cluster`);
-      return encodeBrokerMessage(response);
-    } catch (error) {
-      if (this.#refusals.admit(connection.remote.host, clock.monotonic()) !== undefined)
-        log.warn({ remote: connection.remote }, `a broker cannot join the cluster: ${(error as Error).message}`);
-      throw error;
-    }
+  /** Responds to a new broker with its certificate and the addresses of the cluster. @throws KafkaError SASL_AUTHENTICATION_FAILED */
+  async #admit(request: JoinRequest, { listener, remote }: ClientConnection): Promise<Buffer> {
+    const { admission } = this.#options;
+    if (admission === undefined || !usesTls(listener)) throw refusal('this broker does not admit others, because it has no CA');
+    return encodeBrokerMessage(await admission.admit(request, remote.host));
   }
 
   async #answer({ secretHashes, receiver }: ClaimQuestion): Promise<Buffer> {
@@ -179,11 +170,16 @@ export class BrokerAuthenticator {
     );
   }
 
-  #hasBrokerCertificate({ certificateUser, listener, peerCertificate }: ClientConnection): boolean {
+  /** @throws KafkaError SASL_AUTHENTICATION_FAILED if the cluster has its own CA, so that nothing else can prove the claim */
+  #hasBrokerCertificate({ brokerId }: BrokerClaim, connection: ClientConnection): boolean {
+    const { certificateUser, listener, peerCertificate } = connection;
     const { certificates, credentials, superUsers } = this.#options;
-    if (!usesTls(listener) || peerCertificate === undefined) return false;
-    if (certificates?.isBroker(peerCertificate)) return true;
-    if (!isForServers(peerCertificate)) return false;
+    if (!usesTls(listener)) return false;
+    if (certificates !== undefined) {
+      certificates.acceptBroker(brokerId, connection);
+      return true;
+    }
+    if (peerCertificate === undefined || !isForServers(peerCertificate)) return false;
     if (!usesSasl(listener)) return certificateUser !== undefined && this.#hasFullAccess(certificateUser);
     // With SASL, Kafka ignores certificates, and does not start without a login for brokers. Only in that case does a certificate count
     // here. Mapping rules do not apply, because they could give it the name of a user with a password.

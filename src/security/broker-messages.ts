@@ -49,9 +49,12 @@ export function encodeBrokerMessage(
 
 /** @throws KafkaError SASL_AUTHENTICATION_FAILED */
 export function decodeBrokerMessage(bytes: Buffer): BrokerClaim | ClaimQuestion | JoinRequest {
-  const { secretHashes, receiver, joinToken, brokerId, secret, address, logins = {} } = parseObject(bytes);
+  const { secretHashes, receiver, joinToken, clusterId, hosts, publicKey, brokerId, secret, address, logins = {} } = parseObject(bytes);
   if (isTextArray(secretHashes) && (receiver === undefined || isBrokerName(receiver))) return { secretHashes, receiver };
-  if (typeof joinToken === 'string') return { joinToken, brokerId: isBrokerId(brokerId) ? brokerId : undefined };
+  if (typeof joinToken === 'string' && typeof publicKey === 'string' && isTextArray(hosts)) {
+    const ids = { brokerId: isBrokerId(brokerId) ? brokerId : undefined, clusterId: typeof clusterId === 'string' ? clusterId : undefined };
+    return { joinToken, hosts, publicKey, ...ids };
+  }
   if (!isBrokerId(brokerId) || !isSecret(secret) || !isAddress(address) || !isTextRecord(logins)) throw invalidMessage();
   return { brokerId, secret, address: { host: address.host, port: address.port }, logins };
 }
@@ -76,7 +79,7 @@ export function decodeClaimAnswer(bytes: Buffer): ClaimAnswer {
  */
 export function decodeJoinResponse(bytes: Buffer): JoinResponse {
   const response = parseObject(bytes);
-  if (!isBrokerId(response['brokerId']) || response['authority'] === undefined) throw invalidMessage();
+  if (!isBrokerId(response['brokerId']) || response['chain'] === undefined) throw invalidMessage();
   return response as unknown as JoinResponse;
 }
 

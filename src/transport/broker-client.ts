@@ -19,6 +19,8 @@ export type TlsChoices = (to: Address) => readonly (ClientTls | undefined)[];
 export interface BrokerClientOptions extends ClientSecurity {
   /** TLS settings by address, instead of `tls`. After a failed connection attempt, the client tries the next choice. */
   readonly tlsChoices?: TlsChoices;
+  /** Whether a client that is no broker sends the APIs in protocol/extensions/. Default: false. */
+  readonly usesPrivateApis?: boolean | undefined;
   readonly network: Network;
   readonly clock: Clock;
   readonly log: Logger;
@@ -62,6 +64,8 @@ export class BrokerClient {
   readonly #versions = new Map<string, BrokerVersions>();
   /** Index of the TLS choice for the next connection, by address. Default: 0. */
   readonly #tlsChoice = new Map<string, number>();
+  /** Connections that were opened with earlier certificates. */
+  readonly #outdated = new WeakSet<BrokerConnection>();
   /** Reconnect backoffs by broker address. All connections to an address share one backoff. */
   readonly #backoffs = new Map<string, Backoff>();
   #timer: Timer | undefined;
@@ -112,6 +116,11 @@ export class BrokerClient {
     this.#backoffs.delete(`${address.host}:${address.port}`);
   }
 
+  /** Replaces each open connection before its next request, unless it has pending requests. Call this when the certificates have changed. */
+  renewConnections(): void {
+    for (const connection of this.#connections.values()) this.#outdated.add(connection);
+  }
+
   /** Closes all connections. Pending and later requests are rejected. */
   close(): void {
     this.#isClosed = true;
@@ -125,7 +134,8 @@ export class BrokerClient {
     const address = `${to.host}:${to.port}`;
     const key = `${address}/${channel}`;
     const existing = this.#connections.get(key);
-    if (existing !== undefined) return existing;
+    if (existing?.isIdle && this.#outdated.has(existing)) existing.close('ECONNABORTED', 'the certificates have changed');
+    else if (existing !== undefined) return existing;
     const backoff = this.#backoffs.get(address);
     if (backoff !== undefined && now < backoff.until) {
       const remainingMs = Math.ceil(backoff.until - now);
@@ -151,6 +161,7 @@ export class BrokerClient {
       software: this.#software,
       sasl: this.#options.sasl,
       usesTls: tls !== undefined,
+      usesPrivateApis: this.#options.usesPrivateApis,
       log: this.#options.log,
       setupDeadline,
       now: () => this.#options.clock.monotonic(),

@@ -49,6 +49,7 @@ export interface BrokerConnectionOptions {
   /** If undefined, the client does not authenticate. */
   readonly sasl: SaslClient | undefined;
   readonly usesTls: boolean;
+  readonly usesPrivateApis?: boolean | undefined;
   /**
    * API versions of the broker, known from another connection. If they are set, this connection logs in without waiting for the response to
    * ApiVersions. It still sends that request, because the broker may have been updated since.
@@ -166,11 +167,11 @@ export class BrokerConnection {
   }
 
   #sendApiVersions(): void {
-    const { software, sasl } = this.#options;
+    const { software, sasl, usesPrivateApis = false } = this.#options;
     const request = {
       clientSoftwareName: software.name,
       clientSoftwareVersion: software.version,
-      includePrivateApis: sasl?.isInterBroker === true,
+      includePrivateApis: usesPrivateApis || sasl?.isInterBroker === true,
     };
     this.#apiVersionsId = ++this.#correlationId;
     const header = { correlationId: this.#apiVersionsId, clientId: this.#options.clientId };

@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
@@ -43,7 +44,9 @@ test('a secure cluster starts with one command, and a second broker joins it wit
     'Broker 1 running',
   );
 
-  const joinArgs = ['broker', `--port=${otherPort}`, `--join=${await run(first, 'join-token')}`];
+  const token = await run(first, 'join-token');
+  writeFileSync(join(second, 'token'), token);
+  const joinArgs = ['broker', `--port=${otherPort}`, '--join=token'];
   const joined = start(second, joinArgs);
   await joined.until('Broker 2 running');
 
@@ -54,6 +57,10 @@ test('a secure cluster starts with one command, and a second broker joins it wit
   expect(readFileSync(clientSettings, 'utf8')).toContain('password="correct horse"');
   expect(existsSync(join(first, 'kafka-lite-data/1/security/new-admin.json'))).toBe(false);
 
+  expect(existsSync(join(second, 'kafka-lite-data/2/security/ca-key.pem'))).toBe(false);
+  const another = start(newMachine(), ['broker'], { KAFKA_LITE_JOIN: token });
+  expect([await another.ended, another.errors]).toEqual([1, expect.stringContaining('the join token is used up')]);
+
   const stranger = start(first, ['topic', 'list', `--bootstrap-server=localhost:${port}`]);
   expect(await stranger.ended).not.toBe(0);
   expect(stranger.output).not.toContain('orders');
@@ -61,7 +68,10 @@ test('a secure cluster starts with one command, and a second broker joins it wit
   // The same command starts the broker again, although it contains the used token.
   joined.signal('SIGTERM');
   expect(await joined.ended).toBe(0);
-  await start(second, joinArgs).until('Broker 2 running');
+  await start(second, [...joinArgs, '--advertise=127.0.0.2', '--listen=127.0.0.2']).until('Broker 2 running');
+  // The first broker issues a certificate with the new address.
+  const names = async () => new X509Certificate(readFileSync(join(second, 'kafka-lite-data/2/security/broker.pem'))).subjectAltName!;
+  await eventually(names, (text) => text.includes('127.0.0.2'));
 });
 
 test('a broker joins on the same machine without --port, and a failed attempt leaves no files', { timeout: 90_000 }, async () => {
@@ -78,9 +88,9 @@ test('a broker joins on the same machine without --port, and a failed attempt le
   await joined.until('Broker 2 running');
   joined.signal('SIGTERM');
   await joined.ended;
-  const rejected = start(machine, ['broker', `--join=localhost:${port}#${Buffer.alloc(36).toString('base64url')}`]);
-  expect(await rejected.ended).toBe(2);
-  expect(rejected.errors).toContain('kafka-lite-data/2 belongs to another cluster, or the token is invalid');
+  const rejected = start(machine, ['broker', `--join=localhost:${port}#${Buffer.alloc(45).toString('base64url')}`]);
+  expect(await rejected.ended).toBe(1);
+  expect(rejected.errors).toContain('the token is invalid or belongs to another cluster');
 });
 
 test('a secure broker stays secure when it is started without --secure', { timeout: 60_000 }, async () => {
@@ -132,18 +142,19 @@ test('up --secure starts brokers that trust each other, and prints the path of t
   await run(machine, 'topic', 'create', 'orders', '--replication-factor=2', `--command-config=${clientSettings}`);
 });
 
-test('brokers that start at the same time form a secure cluster if they have the same CA', { timeout: 120_000 }, async () => {
-  const [seed, machine] = [newMachine(), newMachine()];
+test.each([
+  { files: 'their own certificates', hosts: ['localhost', 'localhost'], directoryOf: (id: number) => `certificates/broker-${id}` },
+  { files: 'only the CA and its key', hosts: [], directoryOf: () => 'certificates' },
+])('brokers that start at the same time form a secure cluster with $files', { timeout: 120_000 }, async ({ hosts, directoryOf }) => {
+  const machine = newMachine();
   const ports = await freePorts(2);
-  const creator = start(seed, ['broker', '--id=1', `--port=${ports[0]}`, '--secure', '--data=data']);
-  await creator.until('Broker 1 running');
-  creator.signal('SIGTERM');
-  await creator.ended;
+  await run(machine, 'cluster', 'certificates', ...hosts, '--out=certificates');
+  if (hosts.length === 0) rmSync(join(machine, 'certificates/client.properties'));
 
   const brokers = ports.map((port, index) =>
     start(machine, ['broker'], {
       KAFKA_LITE_SECURE: 'true',
-      KAFKA_LITE_CA: join(seed, 'data/security'),
+      KAFKA_LITE_CA: directoryOf(index + 1),
       KAFKA_NODE_ID: String(index + 1),
       KAFKA_LISTENERS: `INSIDE://localhost:${port}`,
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'INSIDE:PLAINTEXT',
@@ -151,17 +162,19 @@ test('brokers that start at the same time form a secure cluster if they have the
     }),
   );
   await Promise.all(brokers.map((broker, index) => broker.until(`Broker ${index + 1} running`)));
-  const clientSettings = join(machine, 'kafka-lite-data/2/security/client.properties');
-  await eventually(async () => existsSync(clientSettings), Boolean);
+  const created = join(machine, 'kafka-lite-data/1/security/client.properties');
+  await eventually(async () => existsSync(created), Boolean);
 
-  await run(machine, 'topic', 'create', 'orders', '--replication-factor=2', `--command-config=${clientSettings}`);
+  const login = [`--command-config=${hosts.length === 0 ? created : 'certificates/client.properties'}`, `--meta=localhost:${ports[0]}`];
+  await run(machine, 'topic', 'create', 'orders', '--replication-factor=2', ...login);
+  expect(existsSync(join(machine, 'kafka-lite-data/2/security/ca-key.pem'))).toBe(hosts.length === 0);
 });
 
 test('a broker that cannot join explains why', { timeout: 60_000 }, async () => {
   const machine = newMachine();
   const [port, otherPort] = (await freePorts(2)) as [number, number];
   await start(machine, ['broker', '--id=1', `--port=${port}`, '--secure']).until('Broker 1 running');
-  const forgedToken = Buffer.alloc(36).toString('base64url');
+  const forgedToken = Buffer.alloc(45).toString('base64url');
 
   const attempts = [`localhost:${port}#abc`, `localhost:${port}#${forgedToken}`, `localhost:${otherPort}#${forgedToken}`].map(
     (invitation) => start(newMachine(), ['broker', '--id=2', `--port=${otherPort}`, `--join=${invitation}`]),

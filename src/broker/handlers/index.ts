@@ -5,6 +5,7 @@ import { handleAddPartitionsToTxn } from './add-partitions-to-txn.ts';
 import { handleAlterReplicaLogDirs } from './alter-replica-log-dirs.ts';
 import { handleApiVersions } from './api-versions.ts';
 import { handleBrokerReport } from './broker-report.ts';
+import { handleAlterCertificates, handleDescribeCertificates, handleIssueCertificate } from './certificates.ts';
 import { handleConsumerGroupDescribe } from './consumer-group-describe.ts';
 import { handleConsumerGroupHeartbeat } from './consumer-group-heartbeat.ts';
 import { controllerHandlers } from './controller.ts';
@@ -58,6 +59,9 @@ export function createHandlers(dispatcher: () => Dispatcher): readonly Handler[]
   const handlers = [
     handleApiVersions(() => dispatcher().handlers),
     handleBrokerReport,
+    handleDescribeCertificates,
+    handleIssueCertificate,
+    handleAlterCertificates,
     handleDeleteRecords,
     handleConsumerGroupDescribe,
     handleConsumerGroupHeartbeat,

@@ -25,11 +25,13 @@ const allowed: Record<string, readonly string[]> = {
   'the handler reads each partition once': ['Fetch'],
   'the work for an element is proportional to its size': [
     'AddRaftVoter',
+    'AlterCertificates',
     'AlterReplicaLogDirs',
     'CreateAcls',
     'CreateDelegationToken',
     'DeleteAcls',
     'DescribeDelegationToken',
+    'IssueCertificate',
     'JoinGroup',
     'LeaveGroup',
     'Produce',

@@ -3,7 +3,7 @@ import { type EffectiveConfigs, emptyImage } from '#metadata';
 import type { Address, ClientTls, Disk, Logger, Platform } from '#platform';
 import { readClientTls, type SettingReader } from '#security';
 import { type TlsChoices, usesTls } from '#transport';
-import type { BrokerConfig } from '../config.ts';
+import type { BrokerOptions } from '../broker-options.ts';
 import { listenerSecurityOf } from './listener-protocol.ts';
 import { brokerListenerNames } from './listeners.ts';
 
@@ -33,18 +33,19 @@ export class InterBrokerTls {
   }
 
   get current(): ClientTls {
-    const modifiedMs = this.#lastModifiedMs();
-    if (modifiedMs !== this.#modifiedMs) {
-      this.#modifiedMs = modifiedMs;
-      readClientTls(this.#options).then(
-        (changed) => {
-          this.#current = changed;
-          this.#own = undefined;
-        },
-        (error: unknown) => this.#options.log.error({ error }, 'cannot read the new certificate for connections to other brokers'),
-      );
-    }
+    if (this.#lastModifiedMs() !== this.#modifiedMs) void this.reload();
     return this.#current;
+  }
+
+  /** Reads the files again. If they are not valid, logs an error and keeps the old certificate. */
+  async reload(): Promise<void> {
+    this.#modifiedMs = this.#lastModifiedMs();
+    try {
+      this.#current = await readClientTls(this.#options);
+      this.#own = undefined;
+    } catch (error) {
+      this.#options.log.error({ error }, 'cannot read the new certificate for connections to other brokers');
+    }
   }
 
   /** The settings for connections of this broker to itself. */
@@ -74,7 +75,7 @@ function trustOwnCertificate(tls: ClientTls): ClientTls {
  */
 export async function loadInterBrokerTls(
   { disk, settingsDisk = disk, log }: Platform,
-  config: BrokerConfig,
+  { config, certificates }: Pick<BrokerOptions, 'config' | 'certificates'>,
   configs: EffectiveConfigs,
   advertised: () => Address,
 ): Promise<TlsChoices> {
@@ -83,6 +84,7 @@ export async function loadInterBrokerTls(
       ? InterBrokerTls.load({ read: (name) => configs.listener(emptyImage, listener, name), disk: settingsDisk, log })
       : undefined;
   const [interBroker, ...controllers] = await Promise.all(brokerListenerNames(config).map(load));
+  for (const tls of [interBroker, ...controllers]) certificates?.onChange(() => tls?.reload());
   // While a cluster changes to TLS, some brokers do not use it yet.
   const fallbacks = configs.broker(emptyImage, 'security.allow.plaintext') === 'true' ? [undefined] : [];
   return (to) => {

@@ -2,13 +2,15 @@ import { X509Certificate } from 'node:crypto';
 import { type EffectiveConfigs, emptyImage } from '#metadata';
 import { type ClientAuth, type Clock, type Disk, type Logger, type ServerTls, type Timer, TlsServer } from '#platform';
 import { KafkaError } from '#protocol';
-import { explainTlsFault, parsePrincipalMapping, readServerTls } from '#security';
+import { type ClusterCertificates, explainTlsFault, parsePrincipalMapping, readServerTls } from '#security';
 import { type ListenerSecurity, type ListenerTls, usesTls } from '#transport';
 
 export interface ListenerCertificatesOptions {
   readonly listener: ListenerSecurity;
   readonly configs: EffectiveConfigs;
   readonly disk: Disk;
+  /** Reports changed files immediately. Without it, the listener notices them within 5 s. */
+  readonly certificates?: Pick<ClusterCertificates, 'onChange'> | undefined;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -53,18 +55,21 @@ export class ListenerCertificates implements ListenerTls {
     this.identifiesClients = identifiesClients(options.configs, options.listener.name);
     this.certificateExpiresAt = expiryOf(settings);
     this.#warnBeforeExpiry();
-    this.#timer = options.clock.every(reloadIntervalMs, () => void this.#reload());
+    this.#timer = options.clock.every(reloadIntervalMs, () => void this.#reloadIfChanged());
+    options.certificates?.onChange(() => this.#reload());
   }
 
   close(): void {
     this.#timer.cancel();
   }
 
-  async #reload(): Promise<void> {
+  async #reloadIfChanged(): Promise<void> {
     this.#warnBeforeExpiry();
-    const versions = this.#readFileVersions();
-    if (versions === this.#fileVersions) return;
-    this.#fileVersions = versions;
+    if (this.#readFileVersions() !== this.#fileVersions) await this.#reload();
+  }
+
+  async #reload(): Promise<void> {
+    this.#fileVersions = this.#readFileVersions();
     const { log, listener } = this.#options;
     try {
       const settings = (await readSettings(this.#options))!;

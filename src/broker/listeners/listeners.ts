@@ -27,7 +27,7 @@ export function advertisedEndpoints(config: BrokerConfig, port: number): [Endpoi
 }
 
 type SharedOptions = Omit<KafkaServerOptions, 'hosts' | 'port' | 'listener' | 'tls'> &
-  Pick<ListenerCertificatesOptions, 'configs' | 'disk'>;
+  Pick<ListenerCertificatesOptions, 'configs' | 'disk' | 'certificates'>;
 
 /** Opens all listeners. If a listener cannot be opened, closes the listeners that are already open, and throws. */
 export async function openListeners(config: BrokerConfig, options: SharedOptions): Promise<KafkaServer[]> {

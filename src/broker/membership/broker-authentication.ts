@@ -1,36 +1,45 @@
 import { emptyImage, type MetadataImage } from '#metadata';
-import type { Address, Platform } from '#platform';
+import type { Address } from '#platform';
 import type { Raft } from '#raft';
-import { Admission, BrokerAuthenticator, BrokerCertificates, SecurityFiles } from '#security';
+import { Admission, type AuditLog, BrokerAuthenticator } from '#security';
+import type { BrokerOptions } from '../broker-options.ts';
 import type { BrokerParts } from '../broker-parts.ts';
-import type { BrokerConfig } from '../config.ts';
 import { identifiesClients } from '../listeners/listener-certificates.ts';
 import { brokerListenerNames } from '../listeners/listeners.ts';
 import { interBrokerAddress } from '../replicas/replication-peers.ts';
 
+export interface BrokerAuthenticationOptions extends Pick<BrokerOptions, 'platform' | 'config' | 'certificates'> {
+  readonly audit: AuditLog;
+  image(): MetadataImage;
+  hasController(): boolean;
+}
+
 /** Creates the authenticator of other brokers. It finds their addresses in the metadata, the voter set and `--peers`. */
 export function createBrokerAuthenticator(
-  { clock, disk, network }: Platform,
-  config: BrokerConfig,
+  { platform, config, certificates, audit, image, hasController }: BrokerAuthenticationOptions,
   { configs, credentials, log, raft, tlsChoices }: BrokerParts,
-  image: () => MetadataImage,
 ): BrokerAuthenticator {
-  const { nodeId: brokerId, peers, directory } = config;
+  const { clock, network } = platform;
+  const { nodeId: brokerId, peers } = config;
   const addressesOf = (id: number) => findBrokerAddresses(id, image(), raft);
-  const files = new SecurityFiles({ disk, clock, dataDirectory: directory });
   const superUsers = (configs.broker(emptyImage, 'super.users') ?? '').split(';').map((name) => name.trim());
-  const certificates = files.exists ? new BrokerCertificates(files.authority().certificate) : undefined;
-  const admission = new Admission({
-    files,
-    now: () => clock.now(),
-    brokerIds: () => [...image().brokers.all(), ...raft.voters].map(({ id }) => id),
-    addresses: () =>
-      image()
-        .brokers.all()
-        .flatMap(({ id }) => interBrokerAddress(id, image()) ?? []),
-    // A broker with --insecure gives every client full access. The new broker must not copy this setting.
-    settings: () => ({ 'super.users': superUsers.filter((name) => name !== 'User:ANONYMOUS').join(';') }),
-  });
+  const admission =
+    certificates &&
+    new Admission({
+      certificates,
+      audit,
+      now: () => clock.now(),
+      clusterId: () => raft.clusterId,
+      brokerIds: () => [brokerId, ...[...image().brokers.all(), ...raft.voters].map(({ id }) => id)],
+      // Without a controller, the metadata still lists brokers that have stopped. One of them may be the missing voter.
+      isRunning: (id) => id === brokerId || (hasController() && image().brokers.get(id)?.fenced === false),
+      addresses: () =>
+        image()
+          .brokers.all()
+          .flatMap(({ id }) => interBrokerAddress(id, image()) ?? []),
+      // A broker with --insecure gives every client full access. The new broker must not copy this setting.
+      settings: () => ({ 'super.users': superUsers.filter((name) => name !== 'User:ANONYMOUS').join(';') }),
+    });
   const hasAuthorizer = Boolean(configs.broker(emptyImage, 'authorizer.class.name'));
   return new BrokerAuthenticator({
     brokerId,

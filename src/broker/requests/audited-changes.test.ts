@@ -9,7 +9,7 @@ import { auditResponse, isAudited } from './audited-changes.ts';
 /** The APIs that are not in `changesByApi`, by the reason. Names that start with Describe or List only read. */
 const unaudited = {
   'only reads': 'ApiVersions Fetch OffsetFetch OffsetForLeaderEpoch ConsumerGroupDescribe ShareGroupDescribe StreamsGroupDescribe',
-  'writes its own lines': 'OffsetCommit SaslHandshake SaslAuthenticate Metadata FindCoordinator',
+  'writes its own lines': 'OffsetCommit SaslHandshake SaslAuthenticate Metadata FindCoordinator IssueCertificate AlterCertificates',
   'is the work of a producer': 'Produce InitProducerId AddPartitionsToTxn AddOffsetsToTxn EndTxn TxnOffsetCommit',
   'is the work of a consumer': `JoinGroup SyncGroup Heartbeat LeaveGroup ConsumerGroupHeartbeat ShareGroupHeartbeat ShareFetch ShareAcknowledge
     StreamsGroupHeartbeat StreamsGroupTopologyDescriptionUpdate`,

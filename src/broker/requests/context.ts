@@ -4,7 +4,7 @@ import type { Address, Clock, Logger, Random } from '#platform';
 import type { Api, RequestInput, ResponseOf } from '#protocol';
 import type { Raft } from '#raft';
 import type { LocalPartitions, ReplicationThrottle } from '#replication';
-import type { AuditLog, Authorizer, BrokerAuthenticator, ClientLogins } from '#security';
+import type { AuditLog, Authorizer, BrokerAuthenticator, ClientLogins, ClusterCertificates } from '#security';
 import type { LogDirectory } from '#storage';
 import type { MemoryBudget } from '#transport';
 import type { BrokerActivity } from '../activity/activity.ts';
@@ -54,6 +54,8 @@ export interface Services {
   readonly clientMetrics: ClientMetrics;
   readonly authorizer: Authorizer;
   readonly brokerAuthenticator: Pick<BrokerAuthenticator, keyof BrokerAuthenticator>;
+  /** Undefined unless the cluster has its own CA (`--secure`). */
+  readonly certificates?: ClusterCertificates | undefined;
   /** Client logins on SASL listeners. */
   readonly clientLogins: ClientLogins;
   /** Verifies with transaction coordinators that partitions were added to transactions. */

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { type ExitCode, exitCodesHelp } from '../exit-codes.ts';
 import { addTopicCopyCommand } from '../records/commands.ts';
+import { addCertificateCommands } from '../security/commands.ts';
 import type { AdminFlags } from './admin-flags.ts';
 import type { ClusterUnregisterFlags } from './cluster-unregister.ts';
 import { addClusterOptions, collectValues, examplesHelp } from './command-help.ts';
@@ -20,7 +21,8 @@ export function addAdminCommands(program: Command, done: (code: ExitCode) => voi
 }
 
 function addClusterCommands(program: Command, done: (code: ExitCode) => void): void {
-  const cluster = program.command('cluster').description('remove brokers from a running cluster');
+  const cluster = program.command('cluster').description('remove brokers, and manage the certificates of a secure cluster');
+  addCertificateCommands(cluster, done);
   cluster.addHelpText('after', examplesHelp('cluster unregister 4'));
   addClusterOptions(cluster.command('unregister <id>').description('remove a stopped broker that will not return'))
     .option('--move-replicas', 'first move its replicas to other brokers, and wait until they have copied the records')

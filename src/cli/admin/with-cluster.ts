@@ -21,10 +21,14 @@ const readinessTimeoutMs = 3_000;
  * Connects to the cluster, and closes the connections when `run` is done.
  * @throws CliError with exit code 4 if no bootstrap server responds
  */
-export async function withCluster<T>(flags: AdminFlags, run: (cluster: Cluster) => Promise<T>): Promise<T> {
+export async function withCluster<T>(
+  flags: AdminFlags,
+  run: (cluster: Cluster) => Promise<T>,
+  { usesPrivateApis = false } = {},
+): Promise<T> {
   const bootstrap = bootstrapServersOf(flags);
   const { tls, sasl, authorization } = await readCredentials(flags);
-  const client = createCommandClient({ ...(tls && { tls }), ...(sasl && { sasl }) });
+  const client = createCommandClient({ usesPrivateApis, ...(tls && { tls }), ...(sasl && { sasl }) });
   const { clock, disk } = nodePlatform({ log: silentLogger });
   const cluster = new RemoteCluster({ client, clock, bootstrap, retryTimeoutMs });
   const releaseProcess = keepProcessAlive();

@@ -1,11 +1,16 @@
-import type { Disk, Platform } from '#platform';
+import type { Clock, Disk, Platform } from '#platform';
 import { SecurityFiles } from '#security';
+import { readMetaProperties } from '#storage';
+import { formatAddress } from '../addresses.ts';
 import { type BrokerFlags, type BrokerSettings, defaultDataDirectory, readBrokerFlags } from '../broker-options.ts';
+import { CliError } from '../cli-error.ts';
+import { exitCodes } from '../exit-codes.ts';
 import type { HostEnvironment } from '../host-environment.ts';
 import { type EnvironmentSettings, parseProperties, readSettings } from '../settings.ts';
 import { BrokerCertificateFiles } from './certificate-files.ts';
-import { createSecurityFiles, memoryError } from './create-security-files.ts';
-import { checkJoinedCluster, joinCluster, readInvitation } from './join-cluster.ts';
+import { certificateHosts } from './certificate-hosts.ts';
+import { createSecurityFiles, memoryError, openSharedFiles } from './create-security-files.ts';
+import { chooseListeners, type Invitation, joinCluster, readInvitation } from './join-cluster.ts';
 import { hasSecureListener, readSecurityFlags, requireSecurityChoice } from './security-choice.ts';
 
 export interface LoadedSettings {
@@ -26,51 +31,112 @@ export async function loadBrokerSettings(
   host: HostEnvironment,
 ): Promise<LoadedSettings> {
   const choice = readSecurityFlags(flags, host.environment);
-  const invitation = readInvitation(flags.join, host.environment, platform.disk);
   const found = findDataDirectory(flags, platform, environment);
   let files = found === undefined ? undefined : new SecurityFiles({ ...platform, dataDirectory: found });
-  if (files?.exists !== true) {
-    if (invitation !== undefined) {
-      if (flags.memory) throw memoryError('--join');
-      const id = readId(flags, platform, environment);
-      // Report invalid flags before the cluster assigns an id and sends the key of its CA.
-      readBrokerFlags({ ...flags, id: id ?? '1', port: flags.port ?? '0' }, platform.disk, environment, host);
-      files = await joinCluster(invitation, { id, directory: found }, platform);
-    } else if (choice.secure) {
-      files = await createSecurityFiles(readBrokerFlags(flags, platform.disk, environment, host), platform, host.environment);
-    } else {
-      const settings = readBrokerFlags(flags, platform.disk, environment, host);
-      requireSecurityChoice(settings, choice, host.args);
-      return { settings, certificates: undefined };
+  const hasJoined = files?.exists === true;
+  const invitation = await readInvitation(flags.join, { environment: host.environment, disk: platform.disk, hasJoined });
+  const read = (own: SecurityFiles, saved: ReadonlyMap<string, string> = parseProperties(own.find('settings') ?? '')) =>
+    readSecureFlags(
+      { ...flags, ...choice, data: own.dataDirectory },
+      new Map([...own.brokerSettings(), ...saved]),
+      platform,
+      environment,
+      host,
+    );
+  if (files !== undefined && hasJoined) {
+    if (invitation !== undefined && needsToken(files, invitation, platform)) {
+      const settings = read(files);
+      const hosts = certificateHosts(settings, host);
+      await joinCluster(invitation, { id: settings.id, directory: found, hosts, settings: new Map() }, platform);
     }
-  } else if (invitation !== undefined) checkJoinedCluster(invitation, files);
-  const settings = readSecureFlags({ ...flags, ...choice }, files, platform, environment, host);
-  const certificates = new BrokerCertificateFiles(files, settings, host);
-  await certificates.renew();
-  return { settings, certificates };
+  } else if (invitation !== undefined) {
+    if (flags.memory) throw memoryError('--join');
+    const settings = new Map([['listeners', await chooseListeners(invitation, platform)]]);
+    // Read the flags first, so that invalid ones do not use up the token.
+    const assumed = new Map([
+      ...settings,
+      ['node.id', '1'],
+      ['super.users', ''],
+      ['controller.quorum.bootstrap.servers', formatAddress(invitation.broker)],
+    ]);
+    const planned = read(files ?? new SecurityFiles({ ...platform, dataDirectory: `${defaultDataDirectory}/new` }), assumed);
+    const id = readId(flags, platform, environment) === undefined ? storedId(found, platform.disk) : planned.id;
+    files = await joinCluster(invitation, { id, directory: found, hosts: certificateHosts(planned, host), settings }, platform);
+  } else if (choice.secure) {
+    files = await createSecurityFiles(readBrokerFlags(flags, platform.disk, environment, host), platform, host.environment);
+  } else {
+    const settings = readBrokerFlags(flags, platform.disk, environment, host);
+    requireSecurityChoice(settings, choice, host.args);
+    return { settings, certificates: undefined };
+  }
+  const settings = read(files);
+  await prepareCertificate(files, settings, platform, host);
+  return { settings, certificates: new BrokerCertificateFiles(files, settings, host) };
+}
+
+/**
+ * Whether a broker that has joined before must use a token: its certificate has expired, or the token names a CA that is new to it. It
+ * ignores other tokens, so that the same command starts it again.
+ */
+function needsToken(files: SecurityFiles, { authorityId }: Invitation, { clock }: Platform): boolean {
+  return !files.hasTrusted(authorityId) || (isExpired(files, clock) && files.tokenIssuer() === undefined);
+}
+
+function isExpired(files: SecurityFiles, clock: Clock): boolean {
+  return files.chain().some(({ validToDate }) => validToDate.getTime() < clock.now());
+}
+
+function storedId(directory: string | undefined, disk: Disk): number | undefined {
+  return directory === undefined ? undefined : readMetaProperties(disk, directory)?.nodeId;
+}
+
+/**
+ * Renews the certificate with the key of the CA, or from `KAFKA_LITE_CA`. If neither is possible, the running broker asks the others.
+ * @throws CliError if the other brokers would reject the certificate
+ */
+async function prepareCertificate(
+  files: SecurityFiles,
+  settings: BrokerSettings,
+  platform: Platform,
+  host: HostEnvironment,
+): Promise<void> {
+  const { id } = settings;
+  const hosts = certificateHosts(settings, host);
+  if (files.explainRenewal(id, hosts) === undefined || (await files.renewCertificate(id, hosts))) return;
+  const shared = openSharedFiles(platform, host.environment);
+  const [offered] = shared?.chain() ?? [];
+  if (offered !== undefined && files.issuerOf(offered) !== undefined) {
+    const problem = shared!.explainRenewal(id, []);
+    if (problem !== undefined && files.chain().length === 0)
+      throw new CliError(`KAFKA_LITE_CA=${shared!.dataDirectory} is not for broker ${id}: ${problem}.`, exitCodes.usage);
+    if (problem === undefined && offered.validFromDate >= (files.chain()[0]?.validFromDate ?? 0))
+      await files.install(...shared!.installed()!);
+  }
+  if (files.hasCertificateFor(id) && !isExpired(files, platform.clock)) return;
+  throw new CliError(
+    `Broker ${id} needs a new certificate, because ${files.explainRenewal(id, [])}. Start it with --join and a new token.`,
+    exitCodes.usage,
+  );
 }
 
 /** Merges the generated settings with those of the user. The user's settings override them, for example to use own certificates. */
 function readSecureFlags(
   flags: BrokerFlags,
-  files: SecurityFiles,
+  generated: Map<string, string>,
   { disk }: Platform,
   environment: EnvironmentSettings,
   host: HostEnvironment,
 ): BrokerSettings {
-  const saved = parseProperties(files.find('settings') ?? '');
-  const generated = new Map([...files.brokerSettings(), ...saved]);
   if (flags.insecure) {
     generated.set('security.allow.plaintext', 'true');
     generated.set('super.users', `${generated.get('super.users')};User:ANONYMOUS`);
   }
   const merged = { ...environment, settings: new Map([...generated, ...environment.settings]) };
-  const own = { ...flags, data: files.dataDirectory };
-  const settings = readBrokerFlags(own, disk, merged, host);
+  const settings = readBrokerFlags(flags, disk, merged, host);
   if (hasSecureListener(settings)) return settings;
   // The user's listeners are all open, as in the settings of a container image. Use TLS and logins for all of them.
   const map = [settings.listenerName, ...settings.moreListeners.map(({ name }) => name)].map((name) => `${name}:SASL_SSL`).join(',');
-  return readBrokerFlags({ ...own, config: [...(flags.config ?? []), `listener.security.protocol.map=${map}`] }, disk, merged, host);
+  return readBrokerFlags({ ...flags, config: [...(flags.config ?? []), `listener.security.protocol.map=${map}`] }, disk, merged, host);
 }
 
 /** Returns the data directory of the broker; undefined if it is not known before the broker joins a cluster and gets an id. */

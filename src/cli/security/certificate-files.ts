@@ -1,57 +1,102 @@
 import type { Broker } from '#broker';
-import type { Platform } from '#platform';
-import { createJoinToken, type SecurityFiles } from '#security';
+import { NetworkError, type Platform, sleep } from '#platform';
+import { KafkaError } from '#protocol';
+import { issueCertificate } from '#protocol/extensions/certificates.ts';
+import { type CertificateRequest, ClusterCertificates, type IssuedCertificate, type SecurityFiles } from '#security';
 import { formatAddress } from '../addresses.ts';
 import type { BrokerSettings } from '../broker-options.ts';
 import type { HostEnvironment } from '../host-environment.ts';
 import { printNotices } from '../print.ts';
 import { certificateHosts } from './certificate-hosts.ts';
-import { clientProperties, explainConnections } from './client-settings.ts';
+import { clientProperties, explainConnections, updateClientSettings } from './client-settings.ts';
 import { createFirstAdmin } from './first-admin.ts';
 
-const renewalCheckIntervalMs = 86_400_000;
+const renewalCheckIntervalMs = 60_000;
+const renewalWarningIntervalMs = 86_400_000;
 
 /** Keeps the certificate of a running broker valid, and prepares a new cluster for its first clients. */
 export class BrokerCertificateFiles {
+  /** Undefined if the user has replaced the certificates with which brokers authenticate each other. */
+  readonly cluster: ClusterCertificates | undefined;
+  readonly #certificates: ClusterCertificates;
   readonly #files: SecurityFiles;
   readonly #settings: BrokerSettings;
-  readonly #host: HostEnvironment;
+  #ticketSecret: string | undefined;
 
   constructor(files: SecurityFiles, settings: BrokerSettings, host: HostEnvironment) {
     this.#files = files;
     this.#settings = settings;
-    this.#host = host;
+    this.#certificates = new ClusterCertificates({ files, brokerId: settings.id, hosts: () => certificateHosts(settings, host) });
+    this.cluster = usesGeneratedKeyStore(settings, files) ? this.#certificates : undefined;
+    this.#ticketSecret = files.find('ticketSecret');
+    this.#certificates.onChange(() => {
+      this.#ticketSecret = files.find('ticketSecret');
+      return updateClientSettings(files);
+    });
   }
 
-  /** Renews the certificate if it expires soon, or if the broker has a new name or address. The broker reloads the changed file. */
-  async renew(): Promise<void> {
-    await this.#files.renewCertificate(certificateHosts(this.#settings, this.#host));
+  /** The secret for tickets of the HTTP API. It changes with the CA, so that a removed broker cannot read new tickets. */
+  get ticketSecret(): string | undefined {
+    return this.#ticketSecret;
   }
 
   /** Call this when the broker has opened its port. Resolves when the admin user can log in. */
   async handleStart(broker: Broker, platform: Platform): Promise<void> {
-    const { clock, log } = platform;
-    clock.every(renewalCheckIntervalMs, () => {
-      this.renew().catch((error: unknown) => log.error({ error }, 'cannot renew the certificate of this broker'));
-    });
+    void this.#keepRenewed(broker, platform);
     const { advertisedHost, advertisedPort, isSupervised } = this.#settings;
     const address = { host: advertisedHost, port: advertisedPort ?? broker.port };
     await this.#files.write('address', formatAddress(address));
-    const admin = await createFirstAdmin(this.#files, broker.router, platform);
+    const isFirstVoter = () => this.#settings.id === Math.min(...broker.raft.voters.map(({ id }) => id));
+    const admin = await createFirstAdmin(this.#files, broker.router, { ...platform, isFirstVoter });
     if (admin === undefined) return;
-    const authority = this.#files.authority();
-    await this.#files.write('clientSettings', clientProperties(address, admin, authority.certificate));
+    await this.#files.write('clientSettings', clientProperties([address], admin, this.#files.find('authority')!));
     // `up` waits until this file is gone.
     this.#files.remove('newAdmin');
     const settingsPath = this.#files.path('clientSettings');
     if (isSupervised) return;
     // Do not write the password to a log file.
     if (!process.stderr.isTTY) {
-      log.info({}, `the cluster is secure; the settings and the password of its admin are in ${settingsPath}`);
+      platform.log.info({}, `the cluster is secure; the settings and the password of its admin are in ${settingsPath}`);
       return;
     }
-    const joinToken = createJoinToken(authority, clock.now());
-    const caPath = this.#files.path('authority');
-    printNotices(explainConnections({ broker: address, credentials: admin, settingsPath, caPath, joinToken }));
+    const paths = { settingsPath, caPath: this.#files.path('authority'), keyPath: this.#files.path('authorityKey') };
+    printNotices(explainConnections({ broker: address, credentials: admin, ...paths }));
   }
+
+  /** Renews the certificate when it expires soon, or when it lacks a name of the broker. */
+  async #keepRenewed(broker: Broker, { clock, log }: Platform): Promise<void> {
+    for (let warnedAt = Number.NEGATIVE_INFINITY; ; await sleep(clock, renewalCheckIntervalMs)) {
+      try {
+        const reason = this.#certificates.explainRenewal();
+        if (reason === undefined || !(await broker.whenReady(renewalCheckIntervalMs))) continue;
+        if (await this.#certificates.renew((authorityId, request) => askBrokers(broker, authorityId, request))) continue;
+        if (clock.now() - warnedAt < renewalWarningIntervalMs) continue;
+        warnedAt = clock.now();
+        log.warn(
+          {},
+          `this broker needs a new certificate, because ${reason}, but no running broker has the key of the CA. Start the broker that has ca-key.pem, copy that file to ${this.#files.path('authorityKey')}, or run \`cluster rotate-ca\``,
+        );
+      } catch (error) {
+        log.error({ error }, 'cannot renew the certificate of this broker');
+      }
+    }
+  }
+}
+
+/** Asks one running broker after another for a certificate. Returns undefined if none has the key of the CA. */
+async function askBrokers({ router }: Broker, authorityId: string, request: CertificateRequest): Promise<IssuedCertificate | undefined> {
+  const { nodeId: brokerId } = router;
+  for (const { id } of router.image.brokers.all().filter(({ id, fenced }) => id !== brokerId && !fenced)) {
+    const response = await router.send(issueCertificate, { ...request, brokerId, authorityId }, id).catch((error: unknown) => {
+      if (!(error instanceof NetworkError || error instanceof KafkaError)) throw error;
+    });
+    if (response?.errorCode === 'NONE') return response;
+  }
+  return undefined;
+}
+
+/** Whether the inter-broker listener uses the certificate that `--secure` has created. */
+function usesGeneratedKeyStore({ properties, listenerName }: BrokerSettings, files: SecurityFiles): boolean {
+  const name = 'ssl.keystore.location';
+  return (properties.get(`listener.name.${listenerName.toLowerCase()}.${name}`) ?? properties.get(name)) === files.path('keyStore');
 }

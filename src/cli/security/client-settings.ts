@@ -1,17 +1,34 @@
 import { type Address, isLoopback } from '#platform';
-import { type Credentials, formatJaasConfig, formatProperties } from '#security';
+import { type Credentials, formatJaasConfig, formatProperties, parseJaasConfig, type SecurityFiles } from '#security';
 import { formatAddress } from '../addresses.ts';
+import { parseProperties } from '../settings.ts';
 
 /** Client settings for Java clients and Kafka's tools. The file contains the CA, so clients on other machines need only this file. */
-export function clientProperties(broker: Address, { user, password }: Credentials, ca: string): string {
+export function clientProperties(brokers: readonly Address[], { user, password }: Credentials, ca: string): string {
   return formatProperties({
-    'bootstrap.servers': formatAddress(broker),
+    'bootstrap.servers': brokers.map(formatAddress).join(),
     'security.protocol': 'SASL_SSL',
     'sasl.mechanism': 'SCRAM-SHA-512',
     'sasl.jaas.config': formatJaasConfig('SCRAM-SHA-512', { username: user, password }),
     'ssl.truststore.type': 'PEM',
     'ssl.truststore.certificates': ca.trim(),
   });
+}
+
+/** Reads the login from the text of a `client.properties`; undefined if it has none. */
+export function credentialsIn(text: string | undefined): Credentials | undefined {
+  const jaas = parseProperties(text ?? '').get('sasl.jaas.config');
+  const options = jaas === undefined ? undefined : parseJaasConfig(jaas).options;
+  const [user, password] = [options?.get('username'), options?.get('password')];
+  return user === undefined || password === undefined ? undefined : { user, password };
+}
+
+/** Copies the trusted CAs to the client settings of the first user, if the directory has them. */
+export async function updateClientSettings(files: SecurityFiles): Promise<void> {
+  const settings = parseProperties(files.find('clientSettings') ?? '');
+  const [name, authorities] = ['ssl.truststore.certificates', files.find('authority')!.trim()];
+  if (settings.has(name) && settings.get(name) !== authorities)
+    await files.write('clientSettings', formatProperties({ ...Object.fromEntries(settings), [name]: authorities }));
 }
 
 export interface ClientExample {
@@ -21,14 +38,15 @@ export interface ClientExample {
   readonly settingsPath: string;
   /** Path of the CA's certificate. */
   readonly caPath: string;
-  readonly joinToken: string;
+  /** Path of the CA's key. */
+  readonly keyPath: string;
 }
 
 /**
  * Explains how clients and other brokers connect to a new secure cluster. The librdkafka example uses PLAIN, because versions before 2.6.1
  * cannot log in with SCRAM, neither here nor to a current Apache Kafka broker.
  */
-export function explainConnections({ broker, credentials: { user, password }, settingsPath, caPath, joinToken }: ClientExample): string {
+export function explainConnections({ broker, credentials: { user, password }, settingsPath, caPath, keyPath }: ClientExample): string {
   const address = formatAddress(broker);
   return `
 The cluster is secure: clients need TLS and a password.
@@ -48,8 +66,8 @@ kafkajs:
 curl:
   curl --cacert ${caPath} -u '${user}:${password}' https://${address}/list-topics
 
-To add brokers within the next 30 minutes, run this on ${isLoopback(broker.host) ? 'this machine' : 'other machines'}:
-  kafka-lite-cluster broker --join=${address}#${joinToken}
+To add a broker, run \`kafka-lite-cluster join-token\` here, and \`kafka-lite-cluster broker --join\` on its machine.
+That needs ${keyPath}, so back up this file, and keep it secret.
 ${isLoopback(broker.host) ? 'Other machines cannot connect. To allow this, restart the broker with --listen=0.0.0.0.\n' : ''}\
 Add at least two: a cluster of two brokers cannot make changes while one of them is down.
 `;

@@ -1,15 +1,25 @@
 import { type Disk, DiskError, type Platform } from '#platform';
-import { type Credentials, SecurityFiles } from '#security';
+import { type Authority, type Credentials, SecurityFiles } from '#security';
 import type { BrokerSettings } from '../broker-options.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { HostEnvironment } from '../host-environment.ts';
+import { credentialsIn } from './client-settings.ts';
 
 type Environment = HostEnvironment['environment'];
 
+const passwordBytes = 18;
+
+/** The first user of a cluster, until it exists. */
+export interface NewAdmin extends Credentials {
+  /** Whether the broker may be an addition to an older cluster. It must not bring back a user who was removed there. */
+  readonly onlyIfNoUsers?: boolean;
+  /** Whether other brokers have chosen other passwords at the same time. The voter with the lowest id then creates the user. */
+  readonly onlyOnFirstVoter?: boolean;
+}
+
 /**
- * Creates the CA and the admin user of a secure cluster. `KAFKA_LITE_CA` names a directory with an existing `ca.pem` and `ca-key.pem`, for
- * brokers that start at the same time. `KAFKA_LITE_ADMIN` or `KAFKA_LITE_ADMIN_FILE` sets the admin's name and password.
+ * Creates the CA and the admin user of a secure cluster. Brokers that start at the same time share the CA in `KAFKA_LITE_CA`.
  * @throws CliError
  */
 export async function createSecurityFiles(
@@ -18,30 +28,72 @@ export async function createSecurityFiles(
   environment: Environment,
 ): Promise<SecurityFiles> {
   if (directory === undefined) throw memoryError('--secure');
-  const shared = environment['KAFKA_LITE_CA'];
+  const shared = openSharedFiles(platform, environment);
+  const isNewPeer = peers.length > 0 && platform.disk.stat(`${directory}/meta.properties`) === undefined;
   // Each broker would create its own CA, and the brokers could not connect to each other. A broker with data is already in a cluster.
-  if (shared === undefined && peers.length > 0 && platform.disk.stat(`${directory}/meta.properties`) === undefined)
+  if (shared === undefined && isNewPeer)
     throw new CliError(
-      '--secure creates a new cluster, so it cannot be combined with --peers. Start the first broker without --peers, and the others with --join instead of --secure. To start all at the same time, give them the same CA in KAFKA_LITE_CA.',
+      '--secure creates a new cluster, so it cannot be combined with --peers. Start the first broker without --peers, and the others with --join instead of --secure. To start all at the same time, set KAFKA_LITE_CA to the output of `kafka-lite-cluster cluster certificates`.',
       exitCodes.usage,
     );
+  const given = readAdmin(environment, platform.disk) ?? credentialsIn(shared?.find('clientSettings'));
+  const admin: NewAdmin = {
+    ...(given ?? randomAdmin(platform)),
+    onlyIfNoUsers: isNewPeer,
+    onlyOnFirstVoter: shared !== undefined && given === undefined,
+  };
   const files = new SecurityFiles({ ...platform, dataDirectory: directory });
-  const authority =
-    shared === undefined
-      ? undefined
-      : {
-          certificate: readFile(platform.disk, `${shared}/ca.pem`, 'KAFKA_LITE_CA'),
-          key: readFile(platform.disk, `${shared}/ca-key.pem`, 'KAFKA_LITE_CA'),
-        };
-  await files.create({ authority, admin: readAdmin(environment, platform.disk) });
+  await files.write('newAdmin', JSON.stringify(admin));
+  await files.write('settings', `super.users=User:${admin.user}\n`);
+  await (shared === undefined ? files.createAuthority() : files.trust(shared.authorities()));
   return files;
+}
+
+/** Opens the directory in `KAFKA_LITE_CA`; undefined if the variable is not set. @throws CliError */
+export function openSharedFiles(platform: Platform, environment: Environment): SecurityFiles | undefined {
+  const directory = environment['KAFKA_LITE_CA'];
+  return directory ? openCertificates(directory, 'KAFKA_LITE_CA', platform) : undefined;
+}
+
+/**
+ * Opens the output of `cluster certificates`, or the directory of one broker in it.
+ * @param setting the flag or variable that names the directory
+ * @throws CliError if the directory has no CA, or neither the CA's key nor the certificate of a broker
+ */
+export function openCertificates(directory: string, setting: string, platform: Platform): SecurityFiles {
+  const files = SecurityFiles.inDirectory(directory, platform);
+  readFile(platform.disk, files.path('authority'), setting);
+  let problem: string | undefined;
+  try {
+    problem = explainUnusable(files.authorities(), files.chain().length > 0);
+  } catch (error) {
+    problem = error instanceof DiskError ? `cannot read a file in it (${error.code})` : 'a certificate or key in it is not valid PEM';
+  }
+  if (problem === undefined) return files;
+  throw new CliError(
+    `${setting}=${directory}: ${problem}. Use the output of \`kafka-lite-cluster cluster certificates\`.`,
+    exitCodes.usage,
+  );
+}
+
+function explainUnusable([authority]: readonly Authority[], hasCertificate: boolean): string | undefined {
+  if (authority === undefined) return 'ca.pem contains no certificate';
+  if (authority.key === undefined) return hasCertificate ? undefined : 'it contains neither broker.pem nor the key of the CA in ca-key.pem';
+  return authority.x509.publicKey.asymmetricKeyDetails?.namedCurve === 'prime256v1' ? undefined : 'the key of the CA is not ECDSA P-256';
 }
 
 export function memoryError(flag: string): UsageError {
   return new UsageError('--memory', 'true', `cannot be combined with ${flag}, because certificates are stored on disk`, 'Remove --memory');
 }
 
-function readAdmin(environment: Environment, disk: Disk): Credentials | undefined {
+/** The user `admin` with a random password. */
+export function randomAdmin({ random }: Pick<Platform, 'random'>): Credentials {
+  // Only letters and digits, so that no shell and no option parser changes the password.
+  return { user: 'admin', password: random.bytes(passwordBytes).toString('hex') };
+}
+
+/** Reads the first user from `KAFKA_LITE_ADMIN` or `KAFKA_LITE_ADMIN_FILE`; undefined if neither is set. @throws CliError */
+export function readAdmin(environment: Environment, disk: Disk): Credentials | undefined {
   const path = environment['KAFKA_LITE_ADMIN_FILE'];
   const text = environment['KAFKA_LITE_ADMIN'] ?? (path === undefined ? undefined : readFile(disk, path, 'KAFKA_LITE_ADMIN_FILE'));
   if (text === undefined) return undefined;

@@ -3,21 +3,24 @@ import type { BrokerRouter } from '#broker';
 import { SimulatedWorld } from '#platform';
 import { SecurityFiles } from '#security';
 import { scramUsers } from '#security/sasl/testing.ts';
+import type { NewAdmin } from './create-security-files.ts';
 import { createFirstAdmin } from './first-admin.ts';
 
-test.each<{ existing: Record<string, string>; created: string[]; because: string }>([
+test.each<{ existing: Record<string, string>; rules?: Partial<NewAdmin>; created: string[]; because: string }>([
   { existing: {}, created: ['SCRAM-SHA-256', 'SCRAM-SHA-512'], because: 'the cluster is new' },
   { existing: { admin: 'first' }, created: ['SCRAM-SHA-512'], because: 'another broker is creating the user' },
   { existing: { admin: 'changed' }, created: [], because: 'the first password is no longer valid' },
-])('a new broker creates the admin for $created, because $because', async ({ existing, created }) => {
+  { existing: { alice: 'a' }, rules: { onlyIfNoUsers: true }, created: [], because: 'the user was removed before this broker was added' },
+  { existing: {}, rules: { onlyOnFirstVoter: true }, created: [], because: 'another broker has chosen another password' },
+])('a new broker creates the admin for $created, because $because', async ({ existing, rules, created }) => {
   const world = new SimulatedWorld({ seed: 1 });
   const { platform } = world.node('a');
   const files = new SecurityFiles({ ...platform, dataDirectory: '/data' });
-  await world.finish(files.create({ authority: { certificate: '', key: '' }, admin: { user: 'admin', password: 'first' } }));
+  await world.finish(files.write('newAdmin', JSON.stringify({ user: 'admin', password: 'first', ...rules })));
   const send = vi.fn(async (..._request: unknown[]) => ({ results: [{ errorCode: 'NONE' }] }));
   const router = { whenReady: async () => true, image: { scramCredentials: await scramUsers(existing) }, send };
 
-  const admin = await createFirstAdmin(files, router as unknown as BrokerRouter, platform);
+  const admin = await createFirstAdmin(files, router as unknown as BrokerRouter, { ...platform, isFirstVoter: () => false });
 
   expect(send.mock.calls).toHaveLength(created.length);
   expect(admin?.user).toBe(created.length === 0 ? undefined : 'admin');

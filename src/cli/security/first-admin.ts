@@ -4,6 +4,7 @@ import { type Clock, type Random, sleep } from '#platform';
 import { KafkaError } from '#protocol';
 import { alterUserScramCredentials } from '#protocol/apis/alter-user-scram-credentials.ts';
 import { type Credentials, createScramCredential, createScramUpsertion, type SecurityFiles } from '#security';
+import type { NewAdmin } from './create-security-files.ts';
 
 const iterations = 4096;
 const saltBytes = 24;
@@ -18,13 +19,15 @@ const mechanisms = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
 export async function createFirstAdmin(
   files: SecurityFiles,
   router: BrokerRouter,
-  { clock, random }: { readonly clock: Clock; readonly random: Random },
+  { clock, random, isFirstVoter }: { readonly clock: Clock; readonly random: Random; isFirstVoter(): boolean },
 ): Promise<Credentials | undefined> {
   const text = files.find('newAdmin');
   if (text === undefined) return undefined;
-  const admin = JSON.parse(text) as Credentials;
+  const { onlyIfNoUsers, onlyOnFirstVoter, ...admin } = JSON.parse(text) as NewAdmin;
   while (!(await router.whenReady(60_000))) await sleep(clock, retryDelayMs);
-  if (await hasOtherPassword(admin, router)) {
+  const { scramCredentials } = router.image;
+  const wasRemoved = onlyIfNoUsers && scramCredentials.users().length > 0 && scramCredentials.of(admin.user) === undefined;
+  if (wasRemoved || (onlyOnFirstVoter && !isFirstVoter()) || (await hasOtherPassword(admin, router))) {
     files.remove('newAdmin');
     return undefined;
   }

@@ -2,7 +2,6 @@ import type { Platform } from '#platform';
 import { SecurityFiles } from '#security';
 import type { HostEnvironment } from '../host-environment.ts';
 import { createSecurityFiles, memoryError } from '../security/create-security-files.ts';
-import { parseProperties } from '../settings.ts';
 import type { PlannedBroker } from './up-options.ts';
 
 /**
@@ -25,6 +24,10 @@ export async function secureCluster(
   let secure = all.find((files) => files.exists);
   if (secure === undefined && !wantsSecurity) return undefined;
   secure ??= await createSecurityFiles({ directory: firstDirectory, peers: [] }, platform, environment);
-  for (const files of all) if (!files.exists) await files.save(secure.authority(), parseProperties(secure.find('settings') ?? ''));
+  // All brokers run as the same user, so each could read the key of the CA anyway.
+  for (const files of all.filter(({ exists }) => !exists)) {
+    await files.write('settings', secure.find('settings') ?? '');
+    await files.trust(secure.authorities());
+  }
   return secure;
 }

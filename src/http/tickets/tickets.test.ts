@@ -15,7 +15,7 @@ beforeEach(() => {
 
 const clock = { now: () => now };
 /** The tickets of one broker. */
-const broker = (ownSecret: string | undefined = secret) => new Tickets({ clock, secret: ownSecret });
+const broker = (ownSecret: string | undefined = secret) => new Tickets({ clock, secret: () => ownSecret });
 
 /** Sends a request to a server that returns the query parameters and the login that its routes receive. */
 async function get(url: string, { tickets = broker(), headers = {}, method = 'GET' as 'GET' | 'POST' } = {}) {
@@ -83,7 +83,7 @@ test.each([
   { because: 'another cluster created it', secrets: [secret, 'the secret of another cluster'] },
   { because: 'no secret is configured and another broker created it', secrets: [undefined, undefined] },
 ])('a ticket is invalid if $because', async ({ secrets: [first, second] }) => {
-  const [issuer, other] = [new Tickets({ clock, secret: first }), new Tickets({ clock, secret: second })];
+  const [issuer, other] = [new Tickets({ clock, secret: () => first }), new Tickets({ clock, secret: () => second })];
   const ticket = await issuer.issue({ topics: ['orders'], authorization: 'Basic YTpi' }, now + minuteMs);
 
   await expect(other.open(ticket)).rejects.toMatchObject({ status: 401 });
@@ -92,7 +92,7 @@ test.each([
 });
 
 test('a ticket of a user who needs no login is valid on all brokers', async () => {
-  const [issuer, other] = [new Tickets({ clock, secret: undefined }), new Tickets({ clock, secret })];
+  const [issuer, other] = [new Tickets({ clock, secret: () => undefined }), new Tickets({ clock, secret: () => secret })];
 
   const ticket = await issuer.issue({ topics: ['orders'], authorization: undefined }, now + minuteMs);
 

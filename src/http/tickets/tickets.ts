@@ -21,16 +21,16 @@ const openKeyId = 'open';
  */
 export class Tickets {
   readonly #clock: Pick<Clock, 'now'>;
-  readonly #secret: string | undefined;
-  #secretKey: Uint8Array | undefined;
+  readonly #secret: () => string | undefined;
+  #randomKey: Uint8Array | undefined;
   /**
    * The key for tickets that contain no login. It is not secret, because such a ticket gives no access: the same topics can be read without
    * a ticket. So these tickets are valid on all brokers, even if no secret is configured.
    */
   readonly #openKey = hash('no login');
 
-  /** @param options.secret the setting `http.ticket.secret`. Without it, only this process accepts its tickets for users with a login */
-  constructor(options: { readonly clock: Pick<Clock, 'now'>; readonly secret: string | undefined }) {
+  /** @param options.secret returns the secret that the brokers share. Without it, only this process accepts its tickets for users with a login */
+  constructor(options: { readonly clock: Pick<Clock, 'now'>; readonly secret: () => string | undefined }) {
     this.#clock = options.clock;
     this.#secret = options.secret;
   }
@@ -79,8 +79,10 @@ export class Tickets {
   }
 
   #key(): Uint8Array {
-    this.#secretKey ??= this.#secret === undefined ? generateKeySync('hmac', { length: 256 }).export() : hash(`secret ${this.#secret}`);
-    return this.#secretKey;
+    const secret = this.#secret();
+    if (secret !== undefined) return hash(`secret ${secret}`);
+    this.#randomKey ??= generateKeySync('hmac', { length: 256 }).export();
+    return this.#randomKey;
   }
 }
 

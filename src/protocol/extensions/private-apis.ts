@@ -1,6 +1,9 @@
 import type { Api } from '../schema/index.ts';
 import { awaitTopics } from './await-topics.ts';
 import { brokerReport } from './broker-report.ts';
+import { alterCertificates, describeCertificates, issueCertificate } from './certificates.ts';
 
 /** The APIs that only this project has, by key. Their keys start at 10,000, far above Kafka's. See docs/reference/protocol-extensions.md. */
-export const privateApis: ReadonlyMap<number, Api> = new Map([brokerReport, awaitTopics].map((api: Api) => [api.key, api]));
+export const privateApis: ReadonlyMap<number, Api> = new Map(
+  [brokerReport, awaitTopics, describeCertificates, issueCertificate, alterCertificates].map((api: Api) => [api.key, api]),
+);

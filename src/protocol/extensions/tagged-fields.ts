@@ -9,7 +9,7 @@ export const firstPrivateTag = 10_000;
 
 /** Fields of an ApiVersions request. */
 export const apiVersionsRequestExtensions = {
-  /** Asks for the private APIs in addition to Kafka's. Only brokers set this field, so that no client sees an unknown API key. */
+  /** Asks for the private APIs in addition to Kafka's. Only brokers and `cluster rotate-ca` set it, so that no client sees an unknown key. */
   includePrivateApis: bool({ versions: '3+', tag: 10_000, default: false }),
 };
 

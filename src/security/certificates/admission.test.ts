@@ -1,100 +1,134 @@
-import { X509Certificate } from 'node:crypto';
-import { beforeAll, expect, test } from 'vitest';
+import { beforeEach, expect, test, vi } from 'vitest';
 import { memoryDisk, SimulatedWorld, silentLogger } from '#platform';
 import type { ClientConnection } from '#transport';
 import { BrokerAuthenticator } from '../broker-authenticator.ts';
 import { BrokerCredentials } from '../broker-credentials.ts';
 import { decodeJoinResponse, encodeBrokerMessage } from '../broker-messages.ts';
-import { Admission } from './admission.ts';
-import { createAuthority, issueBrokerCertificate, type KeyPair } from './authority.ts';
-import { BrokerCertificates } from './broker-certificates.ts';
+import { Admission, type JoinRequest } from './admission.ts';
+import { ClusterCertificates } from './cluster-certificates.ts';
 import { createJoinToken } from './join-token.ts';
-import { brokerDistinguishedName } from './names.ts';
+import { createKey, parseCertificates } from './keys.ts';
+import { brokerDistinguishedName, brokerIdIn } from './names.ts';
 import { SecurityFiles } from './security-files.ts';
 
 const { clock, network, random } = new SimulatedWorld({ seed: 1 }).node('host-1').platform;
 const address = { host: 'host-1', port: 9092 };
-const claim = encodeBrokerMessage({ logins: {}, brokerId: 2, address, secret: 'x'.repeat(43) });
-let authority: KeyPair;
+const { publicKey } = createKey();
+const audit = { join: vi.fn(), failedJoin: vi.fn() };
+let files: SecurityFiles;
 let authenticator: BrokerAuthenticator;
 
-beforeAll(async () => {
-  authority = await createAuthority(clock.now());
-  const files = new SecurityFiles({ disk: memoryDisk(), clock, dataDirectory: '/data' });
-  await files.create({ authority });
+async function createFiles(): Promise<SecurityFiles> {
+  const created = new SecurityFiles({ disk: memoryDisk(), clock, dataDirectory: '/data' });
+  await created.createAuthority();
+  await created.renewCertificate(1, ['localhost']);
+  return created;
+}
+
+/** Starts broker 1 on its files. Broker 4 is running, and broker 3 has stopped. */
+function startBroker(): void {
+  const certificates = new ClusterCertificates({ files, brokerId: 1, hosts: () => [] });
+  const credentials = new BrokerCredentials({ brokerId: 1, random });
+  const admission = new Admission({
+    certificates,
+    audit,
+    now: () => clock.now(),
+    clusterId: () => 'ours',
+    brokerIds: () => [1, 3, 4],
+    isRunning: (id) => id !== 3 && id <= 4,
+    addresses: () => [address],
+    settings: () => ({ 'super.users': 'User:admin' }),
+  });
+  const superUsers = new Set(['User:admin', `User:${brokerDistinguishedName}`]);
+  const others = { listeners: new Set(['SASL_SSL']), peers: [], addressesOf: () => [], superUsers };
   authenticator = new BrokerAuthenticator({
     brokerId: 1,
-    credentials: new BrokerCredentials({ brokerId: 1, random }),
+    credentials,
     network,
     clock,
     log: silentLogger,
-    listeners: new Set(['SASL_SSL']),
-    peers: [],
-    addressesOf: () => [],
-    superUsers: new Set(['User:CN=kafka-2,O=Example']),
-    certificates: new BrokerCertificates(authority.certificate),
-    admission: new Admission({
-      files,
-      now: () => clock.now(),
-      brokerIds: () => [1, 4],
-      addresses: () => [address],
-      settings: () => ({ 'super.users': 'User:admin' }),
-    }),
+    certificates,
+    admission,
+    ...others,
   });
+}
+
+beforeEach(async () => {
+  vi.clearAllMocks();
+  files = await createFiles();
+  startBroker();
 });
 
 /** A connection of a client whose certificate the TLS server has verified. */
-async function connect(distinguishedName?: string, issuer = authority): Promise<ClientConnection> {
-  const issued = await issueBrokerCertificate(issuer, ['localhost'], clock.now());
-  const peerCertificate = distinguishedName && { distinguishedName, x509: new X509Certificate(issued.certificate) };
-  return {
-    remote: { host: 'client', port: 1 },
-    listener: { name: 'SASL_SSL', protocol: 'SASL_SSL' },
-    peerCertificate,
-  } as unknown as ClientConnection;
+function connect(chain?: string, protocol = 'SASL_SSL'): ClientConnection {
+  const peerCertificate = chain && { distinguishedName: brokerDistinguishedName, x509: parseCertificates(chain)[0] };
+  const listener = { name: 'SASL_SSL', protocol };
+  return { remote: { host: 'client', port: 1 }, listener, peerCertificate, onClose() {} } as unknown as ClientConnection;
 }
 
-test.each([
-  { owner: 'a broker of this cluster', name: brokerDistinguishedName },
-  { owner: 'a super user', name: 'CN=kafka-2,O=Example' },
-])('with TLS, the certificate of $owner proves the claim to be a broker', async ({ name }) => {
-  const connection = await connect(name);
+async function claim(brokerId: number, connection: ClientConnection) {
+  const message = encodeBrokerMessage({ logins: { SASL_SSL: 'PLAIN' }, brokerId, address, secret: 'x'.repeat(43) });
+  await authenticator.authenticate(message, connection);
+  return connection.principal;
+}
 
-  await authenticator.authenticate(claim, connection);
+function createToken({ maxJoins = 1, ageMs = 0 } = {}): string {
+  return createJoinToken(files.tokenIssuer()!, { maxJoins, now: clock.now() - ageMs, random });
+}
 
-  expect(connection.principal).toEqual({ type: 'Broker', name: '2' });
+async function join(joinToken: string, request: Partial<JoinRequest> = {}, connection = connect()) {
+  const message = encodeBrokerMessage({ joinToken, brokerId: undefined, clusterId: undefined, hosts: ['new'], publicKey, ...request });
+  return decodeJoinResponse((await authenticator.authenticate(message, connection)).authBytes);
+}
+
+test('a new broker with a token gets an unused id and a certificate for it, but no key', async () => {
+  const response = await join(createToken());
+
+  expect(response).toMatchObject({ brokerId: 5, peers: [address], settings: { 'super.users': 'User:admin' } });
+  expect(brokerIdIn(parseCertificates(response.chain)[0]!)).toBe(5);
+  expect(JSON.stringify(response)).not.toContain('PRIVATE KEY');
+  expect(audit.join.mock.calls).toEqual([[{ brokerId: 5, host: 'client', tokenId: expect.stringMatching(/^[0-9a-f]{16}$/) }]]);
 });
 
-test('with TLS, a client without the certificate of a broker cannot claim to be one', async () => {
-  const foreign = await createAuthority(clock.now());
+test('a certificate proves only the broker id for which it was issued', async () => {
+  const { chain } = await join(createToken());
 
-  await expect(authenticator.authenticate(claim, await connect())).rejects.toThrow('has no certificate that this broker trusts');
-  await expect(authenticator.authenticate(claim, await connect('CN=alice'))).rejects.toThrow('add User:CN=alice to super.users');
-  await expect(authenticator.authenticate(claim, await connect(brokerDistinguishedName, foreign))).rejects.toThrow(
-    'not belong to a broker',
-  );
+  expect(await claim(5, connect(chain))).toEqual({ type: 'Broker', name: '5' });
+  await expect(claim(4, connect(chain))).rejects.toThrow('its certificate belongs to broker 5');
 });
 
-test('a new broker with a token gets the CA, an unused id and the addresses of the cluster', async () => {
-  const request = encodeBrokerMessage({ joinToken: createJoinToken(authority, clock.now()), brokerId: undefined });
-  const connection = await connect();
+test('neither the login of a super user nor the certificate of another CA proves a claim', async () => {
+  const foreign = (await createFiles()).find('keyStore');
 
-  const responses = [await authenticator.authenticate(request, connection), await authenticator.authenticate(request, connection)];
-
-  expect(responses.map(({ authBytes }) => decodeJoinResponse(authBytes))).toEqual([
-    { brokerId: 5, authority, peers: [address], settings: { 'super.users': 'User:admin' } },
-    expect.objectContaining({ brokerId: 6 }),
-  ]);
-  expect(connection.principal).toBeUndefined();
+  await expect(claim(2, connect())).rejects.toThrow('it has no broker certificate of the current CA');
+  await expect(claim(1, connect(foreign))).rejects.toThrow('it has no broker certificate of the current CA');
 });
 
-test('a broker does not send the key of the CA to a client with an expired token, or without TLS', async () => {
-  const join = (token: string) => encodeBrokerMessage({ joinToken: token, brokerId: 2 });
-  const expired = join(createJoinToken(authority, clock.now() - 31 * 60_000));
-  const plaintext = { ...(await connect()), listener: { name: 'PLAINTEXT', protocol: 'PLAINTEXT' } } as ClientConnection;
+test('a token works for its number of joins, even if they arrive at the same time or after a restart', async () => {
+  const token = createToken({ maxJoins: 2 });
 
-  await expect(authenticator.authenticate(expired, await connect())).rejects.toThrow('the join token is not valid: it has expired');
-  await expect(authenticator.authenticate(join(createJoinToken(authority, clock.now())), plaintext)).rejects.toThrow(
-    'does not admit others',
-  );
+  const results = await Promise.allSettled([join(token), join(token), join(token)]);
+  startBroker();
+
+  expect(results.map((result) => (result.status === 'fulfilled' ? result.value.brokerId : undefined))).toEqual([5, 6, undefined]);
+  await expect(join(token)).rejects.toThrow('the join token is used up');
+  expect((await join(createToken())).brokerId).toBe(7);
+});
+
+test.each<{ request: Partial<JoinRequest>; error: string }>([
+  { request: { brokerId: 4 }, error: 'broker 4 is running' },
+  { request: { brokerId: 3, clusterId: 'theirs' }, error: 'belongs to another cluster' },
+  { request: { publicKey: 'no key' }, error: 'cannot issue a certificate' },
+])('a join is rejected with "$error", and does not use up the token', async ({ request, error }) => {
+  const token = createToken();
+
+  await expect(join(token, request)).rejects.toThrow(error);
+
+  expect(audit.failedJoin).toHaveBeenCalledOnce();
+  expect((await join(token, { brokerId: 3, clusterId: 'ours' })).brokerId).toBe(3);
+});
+
+test('a token does not work after 30 minutes, or without TLS', async () => {
+  await expect(join(createToken({ ageMs: 31 * 60_000 }))).rejects.toThrow('the join token has expired');
+  await expect(join(createToken(), {}, connect(undefined, 'PLAINTEXT'))).rejects.toThrow('does not admit others');
 });

@@ -1,58 +1,111 @@
 import type { Address } from '#platform';
 import { KafkaError } from '#protocol';
-import type { KeyPair } from './authority.ts';
-import { explainInvalidToken } from './join-token.ts';
-import type { SecurityFiles } from './security-files.ts';
+import type { AuditLog } from '../audit-log.ts';
+import type { ClusterCertificates } from './cluster-certificates.ts';
+import { type JoinToken, verifyJoinToken } from './join-token.ts';
+import type { IssuedCertificate } from './security-files.ts';
 
-/** A new broker asks for the CA and the addresses of the cluster. */
+/** A new broker asks for a certificate and the addresses of the cluster. */
 export interface JoinRequest {
   readonly joinToken: string;
   /** The id of the new broker; undefined if the cluster chooses it. */
   readonly brokerId: number | undefined;
+  /** The cluster to which the data of the broker belongs; undefined if it has no data. */
+  readonly clusterId: string | undefined;
+  readonly hosts: readonly string[];
+  /** As PEM. */
+  readonly publicKey: string;
 }
 
-/** CA, addresses and settings that a new broker needs to join the cluster. */
-export interface JoinResponse {
+/** Certificate, addresses and settings that a new broker needs to join the cluster. It contains no key. */
+export interface JoinResponse extends IssuedCertificate {
   readonly brokerId: number;
-  readonly authority: KeyPair;
+  /** The certificates of the CAs to trust, oldest first, as PEM. */
+  readonly authorities: readonly string[];
   readonly peers: readonly Address[];
   /** Broker settings that are the same on all brokers, such as `super.users`. */
   readonly settings: Readonly<Record<string, string>>;
 }
 
 export interface AdmissionOptions {
-  readonly files: SecurityFiles;
-  readonly now: () => number;
+  readonly certificates: Pick<ClusterCertificates, 'files' | 'inOrder'>;
+  readonly audit: Pick<AuditLog, 'join' | 'failedJoin'>;
+  now(): number;
+  clusterId(): string | undefined;
   /** The ids of all brokers in the metadata and in the voter set. */
-  readonly brokerIds: () => Iterable<number>;
+  brokerIds(): Iterable<number>;
+  isRunning(brokerId: number): boolean;
   /** The inter-broker addresses of all brokers. */
-  readonly addresses: () => readonly Address[];
-  readonly settings: () => Readonly<Record<string, string>>;
+  addresses(): readonly Address[];
+  settings(): Readonly<Record<string, string>>;
 }
 
-/** Admits new brokers that have a join token. */
+/** The content of the file `joins.json`. */
+interface Joins {
+  /** The highest id that has joined here. That broker may not have registered yet. */
+  readonly highestBrokerId: number;
+  /** The tokens that were used and have not expired, by id. */
+  readonly tokens: Readonly<Record<string, { readonly expiresAt: number; readonly joins: number }>>;
+}
+
+/** Admits new brokers that have a join token of this broker. */
 export class Admission {
   readonly #options: AdmissionOptions;
-  /** Ids that were given to brokers which may not have registered yet. */
-  readonly #assignedIds = new Set<number>();
 
   constructor(options: AdmissionOptions) {
     this.#options = options;
   }
 
-  /** @throws KafkaError SASL_AUTHENTICATION_FAILED for a token that is not valid */
-  admit({ joinToken, brokerId }: JoinRequest): JoinResponse {
-    const { files, now, addresses, settings } = this.#options;
-    if (!files.exists) throw new KafkaError('SASL_AUTHENTICATION_FAILED', 'this broker was not started with --secure');
-    const authority = files.authority();
-    const fault = explainInvalidToken(joinToken, authority, now());
-    if (fault !== undefined) throw new KafkaError('SASL_AUTHENTICATION_FAILED', `the join token is not valid: ${fault}`);
-    return { brokerId: brokerId ?? this.#assignId(), authority, peers: addresses(), settings: settings() };
+  /**
+   * Issues the certificate of a new broker. The join is on disk before the response, so a restart does not make a used token valid again.
+   * @param host the address of the new broker, for the audit log
+   * @throws KafkaError SASL_AUTHENTICATION_FAILED
+   */
+  async admit(request: JoinRequest, host: string): Promise<JoinResponse> {
+    const { audit, certificates } = this.#options;
+    try {
+      const token = this.#verify(request.joinToken);
+      const response = await certificates.inOrder(() => this.#admit(request, token));
+      audit.join({ brokerId: response.brokerId, host, tokenId: token.id });
+      return response;
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      audit.failedJoin({ host, reason: error.message });
+      throw refusal(error.message);
+    }
   }
 
-  #assignId(): number {
-    const id = Math.max(0, ...this.#options.brokerIds(), ...this.#assignedIds) + 1;
-    this.#assignedIds.add(id);
-    return id;
+  #verify(text: string): JoinToken {
+    const issuer = this.#options.certificates.files.tokenIssuer();
+    const token = issuer && verifyJoinToken(text, issuer);
+    if (token === undefined) throw refusal('the join token is invalid, or another broker has created it');
+    if (token.expiresAt < this.#options.now()) throw refusal('the join token has expired');
+    return token;
   }
+
+  async #admit({ brokerId: requestedId, clusterId, hosts, publicKey }: JoinRequest, token: JoinToken): Promise<JoinResponse> {
+    const { certificates, now, addresses, settings } = this.#options;
+    const { files } = certificates;
+    const { highestBrokerId = 0, tokens = {} } = JSON.parse(files.find('joins') ?? '{}') as Partial<Joins>;
+    const joins = (tokens[token.id]?.joins ?? 0) + 1;
+    if (joins > token.maxJoins) throw refusal('the join token is used up');
+    if (clusterId !== undefined && clusterId !== this.#options.clusterId())
+      throw refusal('the data of the broker belongs to another cluster');
+    if (requestedId !== undefined && this.#options.isRunning(requestedId))
+      throw refusal(`broker ${requestedId} is running, or stopped a few seconds ago: each broker needs a unique id`);
+    const brokerId = requestedId ?? Math.max(highestBrokerId, ...this.#options.brokerIds()) + 1;
+    const issued = await files.issue(token.authorityId, { brokerId, hosts, publicKey });
+    const unexpired = Object.entries(tokens).filter(([, { expiresAt }]) => expiresAt >= now());
+    const changed: Joins = {
+      highestBrokerId: Math.max(highestBrokerId, brokerId),
+      tokens: { ...Object.fromEntries(unexpired), [token.id]: { expiresAt: token.expiresAt, joins } },
+    };
+    await files.write('joins', JSON.stringify(changed));
+    const authorities = files.authorities().map(({ certificate }) => certificate);
+    return { ...issued, brokerId, authorities, peers: addresses(), settings: settings() };
+  }
+}
+
+function refusal(reason: string): KafkaError {
+  return new KafkaError('SASL_AUTHENTICATION_FAILED', reason);
 }

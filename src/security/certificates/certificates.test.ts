@@ -1,93 +1,89 @@
-import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { beforeAll, beforeEach, expect, test } from 'vitest';
-import { memoryDisk } from '#platform';
-import { createAuthority, type KeyPair } from './authority.ts';
-import { createJoinToken, explainInvalidToken, isJoinToken, isPinnedAuthority } from './join-token.ts';
+import { beforeEach, expect, test } from 'vitest';
+import { memoryDisk, SeededRandom } from '#platform';
+import { createJoinToken, parseJoinToken, verifyJoinToken } from './join-token.ts';
+import { createKey, parseCertificates, parseKeys } from './keys.ts';
+import { brokerIdIn } from './names.ts';
 import { SecurityFiles } from './security-files.ts';
 
-const minuteMs = 60_000;
-const dayMs = 24 * 60 * minuteMs;
+const dayMs = 86_400_000;
 const start = Date.parse('2026-01-01');
 const hosts = ['localhost', '127.0.0.1', '::1', 'kafka-1.example.org'];
 let now: number;
-let authority: KeyPair;
 let files: SecurityFiles;
 
-beforeAll(async () => {
-  authority = await createAuthority(start);
-});
+async function createBroker(): Promise<SecurityFiles> {
+  const created = new SecurityFiles({ disk: memoryDisk(), clock: { now: () => now }, dataDirectory: '/data' });
+  await created.createAuthority();
+  await created.renewCertificate(1, hosts);
+  return created;
+}
 
 beforeEach(async () => {
   now = start;
-  files = new SecurityFiles({ disk: memoryDisk(), clock: { now: () => now }, dataDirectory: '/data' });
-  await files.create({ authority });
+  files = await createBroker();
 });
 
-/** The private key and the certificates in the key store of the broker. */
-function readKeyStore(disk: { readFile(path: string): Buffer }, path = '/data/security/broker.pem') {
-  const [key, ...certificates] = disk
-    .readFile(path)
-    .toString()
-    .match(/-----BEGIN.*?-----END [A-Z ]+-----/gs)!;
-  return { key: createPrivateKey(key!), certificates: certificates.map((pem) => new X509Certificate(pem)) };
-}
+test('the certificate of a broker contains its id, names and addresses, and the CA has signed it', () => {
+  const [certificate, issuer] = files.chain();
 
-test('the certificate of a broker contains all of its names and addresses, and the CA has signed it', async () => {
-  const disk = memoryDisk();
-  const own = new SecurityFiles({ disk, clock: { now: () => now }, dataDirectory: '/data' });
-  await own.create({ authority });
-
-  await own.renewCertificate(hosts);
-
-  const { key, certificates } = readKeyStore(disk);
-  const [certificate, issuer] = certificates;
-  expect(certificate!.checkPrivateKey(key)).toBe(true);
-  expect([certificate!.checkIssued(issuer!), certificate!.verify(issuer!.publicKey), issuer!.ca, certificate!.ca]).toEqual([
-    true,
-    true,
-    true,
-    false,
-  ]);
-  expect(certificate!.subjectAltName).toBe('DNS:localhost, IP Address:127.0.0.1, IP Address:0:0:0:0:0:0:0:1, DNS:kafka-1.example.org');
+  expect(certificate!.checkPrivateKey(parseKeys(files.find('keyStore')!)[0]!)).toBe(true);
+  expect(certificate!.checkIssued(issuer!) && certificate!.verify(issuer!.publicKey)).toBe(true);
+  expect([issuer!.ca, certificate!.ca]).toEqual([true, false]);
+  expect(certificate!.subjectAltName).toBe(
+    'URI:urn:kafka-lite-cluster:broker:1, DNS:localhost, IP Address:127.0.0.1, IP Address:0:0:0:0:0:0:0:1, DNS:kafka-1.example.org',
+  );
 });
 
 test.each([
-  { change: 'nothing changes', days: 0, wanted: hosts, isRenewed: false },
-  { change: 'a name is no longer used', days: 0, wanted: ['localhost'], isRenewed: false },
-  { change: 'a name is added', days: 0, wanted: [...hosts, 'kafka.example.org'], isRenewed: true },
-  { change: 'an address is added', days: 0, wanted: [...hosts, '10.0.0.7'], isRenewed: true },
-  { change: 'the certificate expires in 80 days', days: 285, wanted: hosts, isRenewed: true },
-])('when $change, a certificate is renewed: $isRenewed', async ({ days, wanted, isRenewed }) => {
-  await files.renewCertificate(hosts);
+  { change: 'nothing changes', days: 0, id: 1, wanted: hosts, reason: undefined },
+  { change: 'a name is no longer used', days: 0, id: 1, wanted: ['localhost'], reason: undefined },
+  { change: 'a name is added', days: 0, id: 1, wanted: [...hosts, 'kafka'], reason: 'its certificate does not contain kafka' },
+  { change: 'an address is added', days: 0, id: 1, wanted: ['10.0.0.7'], reason: 'its certificate does not contain 10.0.0.7' },
+  { change: 'the id changes', days: 0, id: 2, wanted: hosts, reason: 'its certificate belongs to broker 1' },
+  { change: 'the certificate expires in 80 days', days: 285, id: 1, wanted: hosts, reason: 'its certificate expires on 2027-01-01' },
+])('when $change, the reason for a renewal is $reason', async ({ days, id, wanted, reason }) => {
   now += days * dayMs;
 
-  expect(await files.renewCertificate(wanted)).toBe(isRenewed);
-  expect(await files.renewCertificate(wanted)).toBe(false);
+  expect(files.explainRenewal(id, wanted)).toBe(reason);
+  expect(await files.renewCertificate(id, wanted)).toBe(true);
+  expect(files.explainRenewal(id, wanted)).toBeUndefined();
 });
 
-test('a certificate is replaced when the broker has joined a cluster with a different CA', async () => {
-  await files.renewCertificate(hosts);
+test('a broker without the key of its CA cannot renew its certificate or create tokens', async () => {
+  await files.trust([{ certificate: files.find('authority')!, key: undefined }]);
 
-  await files.create();
-
-  expect(await files.renewCertificate(hosts)).toBe(true);
+  expect([await files.renewCertificate(1, hosts), files.tokenIssuer(), files.find('authorityKey')]).toEqual([false, undefined, undefined]);
 });
 
-test('a join token names its CA and is valid for 30 minutes', async () => {
-  const token = createJoinToken(authority, start);
-  const other = await createAuthority(start);
+test.each([
+  'a, URI:urn:kafka-lite-cluster:broker:1',
+  'kafka:9092',
+  '',
+  '*.example.org',
+])('a certificate cannot contain "%s"', async (host) => {
+  const request = { brokerId: 2, hosts: [host], publicKey: createKey().publicKey };
 
-  expect([isJoinToken(token), isJoinToken(token.slice(1)), isJoinToken('')]).toEqual([true, false, false]);
-  expect([isPinnedAuthority(token, authority.certificate), isPinnedAuthority(token, other.certificate)]).toEqual([true, false]);
-  expect(explainInvalidToken(token, authority, start + 29 * minuteMs)).toBeUndefined();
-  expect(explainInvalidToken(token, authority, start + 31 * minuteMs)).toBe('it has expired');
-  expect(explainInvalidToken(token, other, start)).toBe('it is invalid or belongs to another cluster');
-  expect(explainInvalidToken(token.slice(0, -1), authority, start)).toBe('it is incomplete');
+  await expect(files.issue(files.issuerOf()!.id, request)).rejects.toThrow('a name of the broker is not valid');
 });
 
-test('a join token with a changed expiry time is rejected', () => {
-  const bytes = Buffer.from(createJoinToken(authority, start), 'base64url');
-  bytes.writeUInt32BE(0xffffffff, 16);
+test('a permanent certificate expires with its CA', async () => {
+  now += 1000 * dayMs;
+  const request = { brokerId: 2, hosts, publicKey: createKey().publicKey, isPermanent: true };
 
-  expect(explainInvalidToken(bytes.toString('base64url'), authority, start)).toBe('it is invalid or belongs to another cluster');
+  const [certificate, issuer] = parseCertificates((await files.issue(files.issuerOf()!.id, request)).chain);
+
+  expect([brokerIdIn(certificate!), certificate!.validTo]).toEqual([2, issuer!.validTo]);
+});
+
+test('only the broker that has created a join token accepts it, and no bit of it can be changed', async () => {
+  const issuer = files.tokenIssuer()!;
+  const token = createJoinToken(issuer, { maxJoins: 2, now, random: new SeededRandom(1) });
+  const bytes = Buffer.from(token, 'base64url');
+  const changed = Array.from(bytes, (byte, index) => Buffer.from(bytes.with(index, byte ^ 1)).toString('base64url'));
+
+  expect(verifyJoinToken(token, issuer)).toMatchObject({ authorityId: issuer.authority.id, maxJoins: 2, expiresAt: start + 30 * 60_000 });
+  expect(verifyJoinToken(token, { ...issuer, brokerId: 2 })).toBeUndefined();
+  expect(verifyJoinToken(token, (await createBroker()).tokenIssuer()!)).toBeUndefined();
+  expect(changed.filter((text) => verifyJoinToken(text, issuer) !== undefined)).toEqual([]);
+  expect([token.slice(2), '', `${token}!`].map(parseJoinToken)).toEqual([undefined, undefined, undefined]);
 });

@@ -1,54 +1,62 @@
-import { createHash, timingSafeEqual, X509Certificate } from 'node:crypto';
-import type { KeyPair } from './authority.ts';
-import { deriveSecret } from './derive-secret.ts';
+import { timingSafeEqual } from 'node:crypto';
+import type { Random } from '#platform';
+import { deriveSecret } from './keys.ts';
 
-const fingerprintBytes = 16;
-const expiryBytes = 4;
-const macBytes = 16;
-const tokenBytes = fingerprintBytes + expiryBytes + macBytes;
+/** Positions in a token: the id of the CA, the id of the token, the expiry time in seconds, the number of joins, and the MAC. */
+const layout = { authorityId: 0, id: 16, expiry: 24, maxJoins: 28, mac: 29, end: 45 } as const;
 const validityMs = 30 * 60_000;
+export const maxJoinsPerToken = 100;
+
+/** The public content of a join token. */
+export interface JoinToken {
+  /** The CA of the cluster. A new broker sends the token only to a broker that has a certificate of this CA. */
+  readonly authorityId: string;
+  /** Random. The audit log contains it. */
+  readonly id: string;
+  /** Milliseconds since 1970. */
+  readonly expiresAt: number;
+  readonly maxJoins: number;
+}
+
+/** The broker that creates a token. No other broker accepts the token, so this broker alone can count its joins. */
+export interface TokenIssuer {
+  readonly brokerId: number;
+  readonly authority: { readonly id: string; readonly key: string };
+}
 
 /**
- * Creates a token with which brokers can join the cluster for 30 minutes. It contains the fingerprint of the CA, the expiry time, and a
- * MAC with the CA's key. So every broker can check the token, and no broker has to store it.
- * @param now milliseconds since 1970
+ * Creates a token with which `maxJoins` brokers can join the cluster within 30 minutes. A MAC with the CA's key protects it, so a command
+ * can create it without the running broker.
+ * @param options.now milliseconds since 1970
  */
-export function createJoinToken(authority: KeyPair, now: number): string {
-  const expiry = Buffer.alloc(expiryBytes);
-  expiry.writeUInt32BE(Math.floor((now + validityMs) / 1000));
-  const content = Buffer.concat([fingerprintOf(authority.certificate), expiry]);
-  return Buffer.concat([content, macOf(content, authority.key)]).toString('base64url');
+export function createJoinToken(issuer: TokenIssuer, options: { maxJoins: number; now: number; random: Random }): string {
+  const content = Buffer.alloc(layout.mac);
+  content.write(issuer.authority.id, layout.authorityId, 'hex');
+  content.set(options.random.bytes(layout.expiry - layout.id), layout.id);
+  content.writeUInt32BE(Math.floor((options.now + validityMs) / 1000), layout.expiry);
+  content.writeUInt8(options.maxJoins, layout.maxJoins);
+  return Buffer.concat([content, macOf(content, issuer)]).toString('base64url');
 }
 
-/** Explains why a token does not allow a broker to join, as the end of an error message. Returns undefined for a valid token. */
-export function explainInvalidToken(token: string, authority: KeyPair, now: number): string | undefined {
-  const bytes = decodeToken(token);
-  if (bytes === undefined) return 'it is incomplete';
-  const content = bytes.subarray(0, fingerprintBytes + expiryBytes);
-  if (!timingSafeEqual(bytes.subarray(content.length), macOf(content, authority.key))) return 'it is invalid or belongs to another cluster';
-  return content.readUInt32BE(fingerprintBytes) * 1000 < now ? 'it has expired' : undefined;
+/** Reads a token without verifying it. Returns undefined if the text does not have the format of a token. */
+export function parseJoinToken(text: string): JoinToken | undefined {
+  const bytes = Buffer.from(text, 'base64url');
+  if (!/^[\w-]+$/.test(text) || bytes.length !== layout.end) return undefined;
+  return {
+    authorityId: bytes.toString('hex', layout.authorityId, layout.id),
+    id: bytes.toString('hex', layout.id, layout.expiry),
+    expiresAt: bytes.readUInt32BE(layout.expiry) * 1000,
+    maxJoins: bytes.readUInt8(layout.maxJoins),
+  };
 }
 
-/** Whether a string has the format of a join token. */
-export function isJoinToken(text: string): boolean {
-  return decodeToken(text) !== undefined;
+/** Returns the content of a token if this broker has created it, even if it has expired. Otherwise returns undefined. */
+export function verifyJoinToken(text: string, issuer: TokenIssuer): JoinToken | undefined {
+  const token = parseJoinToken(text);
+  const bytes = Buffer.from(text, 'base64url');
+  return token && timingSafeEqual(bytes.subarray(layout.mac), macOf(bytes.subarray(0, layout.mac), issuer)) ? token : undefined;
 }
 
-/** Whether a certificate is the CA that the token names. */
-export function isPinnedAuthority(token: string, certificate: string): boolean {
-  const pinned = decodeToken(token)?.subarray(0, fingerprintBytes);
-  return pinned !== undefined && timingSafeEqual(pinned, fingerprintOf(certificate));
-}
-
-function decodeToken(text: string): Buffer | undefined {
-  const bytes = /^[\w-]+$/.test(text) ? Buffer.from(text, 'base64url') : undefined;
-  return bytes?.length === tokenBytes ? bytes : undefined;
-}
-
-function fingerprintOf(certificate: string): Buffer {
-  return createHash('sha256').update(new X509Certificate(certificate).raw).digest().subarray(0, fingerprintBytes);
-}
-
-function macOf(content: Buffer, key: string): Buffer {
-  return deriveSecret(key, 'join token', content).subarray(0, macBytes);
+function macOf(content: Buffer, { brokerId, authority }: TokenIssuer): Buffer {
+  return deriveSecret(authority.key, `join token of broker ${brokerId}`, content).subarray(0, layout.end - layout.mac);
 }

@@ -1,18 +1,28 @@
-import { createHmac, X509Certificate } from 'node:crypto';
-import type { Clock, Disk } from '#platform';
-import type { KeyPair } from './authority.ts';
-import { deriveSecret } from './derive-secret.ts';
-import { isIpAddress } from './names.ts';
+import type { X509Certificate } from 'node:crypto';
+import { type Clock, type Disk, isIpAddress } from '#platform';
+import { KafkaError } from '#protocol';
+import type { CertificateRequest } from './authority.ts';
+import type { TokenIssuer } from './join-token.ts';
+import { authorityIdOf, createKey, deriveSecret, formatKey, parseCertificates, parseKeys } from './keys.ts';
+import { brokerIdIn } from './names.ts';
 
 /** A certificate is replaced when it expires within this time. */
 const renewalPeriodMs = 90 * 86_400_000;
 
 /** The files in `<data directory>/security`. Only the user of the broker can read them. */
 const fileNames = {
+  /** The CAs that this broker trusts, oldest first. During a rotation, there are several. */
   authority: 'ca.pem',
+  /** The keys of these CAs. Most brokers have none. */
   authorityKey: 'ca-key.pem',
-  /** The broker's private key, its certificate and the CA. One file, so that they always match. */
+  /** The ids of the CAs that this broker has trusted before, one per line. */
+  formerAuthorities: 'former-cas',
+  /** The broker's private key and its certificate chain. One file, so that they always match. */
   keyStore: 'broker.pem',
+  /** Encrypts the tickets of the HTTP API. It changes with the CA. */
+  ticketSecret: 'ticket-secret',
+  /** The join tokens that were used at this broker. */
+  joins: 'joins.json',
   /** Broker settings that belong to this cluster, such as the admin user. */
   settings: 'server.properties',
   /** The address at which other brokers connect to this one, as host:port. */
@@ -34,9 +44,34 @@ export interface Credentials {
   readonly password: string;
 }
 
+/** A CA that a broker trusts. */
+export interface Authority {
+  readonly id: string;
+  readonly x509: X509Certificate;
+  /** The certificate as PEM. */
+  readonly certificate: string;
+  /** The private key as PEM; undefined if this broker does not have it. */
+  readonly key: string | undefined;
+}
+
+/** What a broker gets from the holder of the CA's key. */
+export interface IssuedCertificate {
+  /** As PEM: the certificate of the broker, then that of the CA. During a rotation, the old CA has signed the second one. */
+  readonly chain: string;
+  readonly ticketSecret: string;
+}
+
+export interface SecurityFilesOptions {
+  readonly disk: Disk;
+  readonly clock: Pick<Clock, 'now'>;
+  readonly dataDirectory: string;
+}
+
 /**
- * The CA of the cluster and the certificate of this broker, in `<data directory>/security`. All brokers have the key of the CA: each one can
- * renew its own certificate and admit new brokers, even if the first broker is lost.
+ * The CAs that a broker trusts and its own certificate, in `<data directory>/security`.
+ *
+ * Invariant: the broker trusts the CA of its own certificate. Each change replaces one file at a time, in an order that keeps this true
+ * after a crash. Callers must not start a change while another one is running.
  */
 export class SecurityFiles {
   readonly dataDirectory: string;
@@ -44,7 +79,14 @@ export class SecurityFiles {
   readonly #disk: Disk;
   readonly #clock: Pick<Clock, 'now'>;
 
-  constructor(options: { readonly disk: Disk; readonly clock: Pick<Clock, 'now'>; readonly dataDirectory: string }) {
+  /** The same files in a directory that belongs to no broker, such as the output of `cluster certificates`. */
+  static inDirectory(directory: string, options: Omit<SecurityFilesOptions, 'dataDirectory'>): SecurityFiles {
+    const files = new SecurityFiles({ ...options, dataDirectory: directory });
+    files.#directory = directory;
+    return files;
+  }
+
+  constructor(options: SecurityFilesOptions) {
     this.dataDirectory = options.dataDirectory;
     this.#disk = options.disk;
     this.#clock = options.clock;
@@ -54,7 +96,7 @@ export class SecurityFiles {
 
   /** Whether this data directory belongs to a secure broker. */
   get exists(): boolean {
-    return this.#disk.stat(this.path('authorityKey')) !== undefined;
+    return this.#disk.stat(this.path('authority')) !== undefined;
   }
 
   path(file: FileName): string {
@@ -70,41 +112,118 @@ export class SecurityFiles {
     for (const parent of [this.dataDirectory, `${this.dataDirectory}/__cluster_metadata-0`]) await this.#disk.syncDirectory(parent);
   }
 
-  /** Reads the CA and its key. */
-  authority(): KeyPair {
-    return { certificate: this.#read('authority'), key: this.#read('authorityKey') };
+  /** The CAs that this broker trusts, oldest first. */
+  authorities(): Authority[] {
+    const keys = parseKeys(this.find('authorityKey') ?? '');
+    return parseCertificates(this.find('authority') ?? '').map((x509) => {
+      const key = keys.find((each) => x509.checkPrivateKey(each));
+      return { id: authorityIdOf(x509), x509, certificate: x509.toString(), key: key && formatKey(key) };
+    });
+  }
+
+  /** The trusted CAs without their keys, oldest first. */
+  async describeAuthorities(): Promise<{ id: string; certificate: string; hasKey: boolean; canCrossSign: boolean }[]> {
+    const { mayCrossSign } = await import('./authority.ts');
+    return this.authorities().map(({ id, certificate, key }) => {
+      return { id, certificate, hasKey: key !== undefined, canCrossSign: key !== undefined && mayCrossSign(certificate) };
+    });
+  }
+
+  /** The certificate of this broker, and the certificates above it. Empty if it has none. */
+  chain(): X509Certificate[] {
+    return parseCertificates(this.find('keyStore') ?? '');
+  }
+
+  /** The trusted CA that has issued a certificate. Default: the certificate of this broker. */
+  issuerOf(certificate = this.chain()[0]): Authority | undefined {
+    return this.authorities().find(({ x509 }) => certificate?.verify(x509.publicKey));
+  }
+
+  /** This broker as the issuer of join tokens; undefined if it does not have the key of the CA that its certificate comes from. */
+  tokenIssuer(): TokenIssuer | undefined {
+    const [own] = this.chain();
+    const { id, key } = this.issuerOf(own) ?? {};
+    const brokerId = own && brokerIdIn(own);
+    return id === undefined || key === undefined || brokerId === undefined ? undefined : { brokerId, authority: { id, key } };
+  }
+
+  /** Whether this broker trusts a CA, or has trusted it before a rotation. */
+  hasTrusted(authorityId: string): boolean {
+    return this.#trustedIds().includes(authorityId);
+  }
+
+  /** Creates a CA, as the first or the next one. */
+  async createAuthority(): Promise<void> {
+    const { certificate, key } = await (await import('./authority.ts')).createAuthority(this.#clock.now());
+    await this.trust([...this.authorities(), { certificate, key }]);
   }
 
   /**
-   * Creates the files of a new secure cluster.
-   * @param options.authority an existing CA. Default: a new one
-   * @param options.admin the first user. Default: `admin` with a password derived from the CA's key. Brokers that start at the same time with
-   * a shared CA therefore choose the same password
+   * Replaces the trusted CAs, and deletes the keys of all other CAs. Write the other files of a new broker first, because {@link exists} is
+   * true afterwards.
    */
-  async create({ authority, admin }: { authority?: KeyPair | undefined; admin?: Credentials | undefined } = {}): Promise<void> {
-    const ca = authority ?? (await (await import('./authority.ts')).createAuthority(this.#clock.now()));
-    const first = admin ?? { user: 'admin', password: createHmac('sha256', ca.key).update('admin').digest('base64url').slice(0, 24) };
-    await this.write('newAdmin', JSON.stringify(first));
-    await this.save(ca, new Map([['super.users', `User:${first.user}`]]));
-  }
-
-  /** Saves the CA and settings of a cluster. Writes the CA's key last, so that {@link exists} is true only when all files are complete. */
-  async save({ certificate, key }: KeyPair, settings: ReadonlyMap<string, string>): Promise<void> {
-    await this.write('settings', [...settings].map(([name, value]) => `${name}=${value}\n`).join(''));
-    await this.write('authority', certificate);
-    await this.write('authorityKey', key);
+  async trust(authorities: readonly Pick<Authority, 'certificate' | 'key'>[]): Promise<void> {
+    const formerIds = this.#trustedIds();
+    if (formerIds.length > 0) await this.write('formerAuthorities', `${formerIds.join('\n')}\n`);
+    await this.#writeKeys([...this.authorities(), ...authorities]);
+    await this.write('authority', authorities.map(({ certificate }) => certificate).join(''));
+    await this.#writeKeys(authorities);
   }
 
   /**
-   * Issues a new certificate for this broker if it has none, if a host is missing in it, if it expires soon, or if another CA issued it.
+   * Issues a certificate for a broker. If this broker also has the key of the oldest CA, it cross-signs the new CA with it.
+   * @throws KafkaError INVALID_REQUEST if this broker does not have the key of the CA, or if the request is not valid
+   */
+  async issue(authorityId: string, request: CertificateRequest): Promise<IssuedCertificate> {
+    const { certificate, key } = this.authorities().find(({ id }) => id === authorityId) ?? {};
+    if (certificate === undefined || key === undefined)
+      throw new KafkaError('INVALID_REQUEST', `this broker does not have the key of the CA ${authorityId}`);
+    const { issueBrokerCertificate } = await import('./authority.ts');
+    const issued = await issueBrokerCertificate({ certificate, key }, request, this.#clock.now()).catch((error: unknown) => {
+      throw new KafkaError('INVALID_REQUEST', `cannot issue a certificate: ${(error as Error).message}`, { cause: error });
+    });
+    const chain = `${issued}${await this.#certificateForClients(authorityId, certificate)}`;
+    return { chain, ticketSecret: deriveSecret(key, 'http tickets').toString('base64url') };
+  }
+
+  /** Saves the key and the certificate of this broker. */
+  async install(privateKey: string, { chain, ticketSecret }: IssuedCertificate): Promise<void> {
+    await this.write('ticketSecret', ticketSecret);
+    await this.write('keyStore', `${privateKey}${chain}`);
+  }
+
+  /** The key and the certificate of this broker, as arguments of {@link install}; undefined if it has none. */
+  installed(): [privateKey: string, issued: IssuedCertificate] | undefined {
+    const [key] = parseKeys(this.find('keyStore') ?? '');
+    return key && [formatKey(key), { chain: this.chain().join(''), ticketSecret: this.find('ticketSecret') ?? '' }];
+  }
+
+  /** Whether a trusted CA has issued the certificate of this broker for this id. */
+  hasCertificateFor(brokerId: number): boolean {
+    return this.issuerOf() !== undefined && brokerIdIn(this.chain()[0]!) === brokerId;
+  }
+
+  /**
+   * Explains why this broker needs a new certificate, as the end of a sentence. Returns undefined if it needs none.
    * @param hosts the names and addresses under which clients connect
-   * @returns whether the certificate was replaced
    */
-  async renewCertificate(hosts: readonly string[]): Promise<boolean> {
-    if (this.#isCertificateValidFor(hosts)) return false;
-    const authority = this.authority();
-    const issued = await (await import('./authority.ts')).issueBrokerCertificate(authority, hosts, this.#clock.now());
-    await this.write('keyStore', `${issued.key}${issued.certificate}${authority.certificate}`);
+  explainRenewal(brokerId: number, hosts: readonly string[]): string | undefined {
+    const [own] = this.chain();
+    if (own === undefined) return 'it has none';
+    if (this.issuerOf(own) === undefined) return 'its certificate is from another CA';
+    if (brokerIdIn(own) !== brokerId) return `its certificate belongs to broker ${brokerIdIn(own) ?? 'without id'}`;
+    const missing = hosts.filter((host) => (isIpAddress(host) ? own.checkIP(host) : own.checkHost(host)) === undefined);
+    if (missing.length > 0) return `its certificate does not contain ${missing.join(', ')}`;
+    const isFresh = own.validToDate.getTime() - this.#clock.now() > renewalPeriodMs;
+    return isFresh ? undefined : `its certificate expires on ${own.validToDate.toISOString().slice(0, 10)}`;
+  }
+
+  /** Issues a certificate for this broker. Returns false if it does not have the key of its CA. */
+  async renewCertificate(brokerId: number, hosts: readonly string[]): Promise<boolean> {
+    const authority = this.issuerOf() ?? this.authorities()[0];
+    if (authority?.key === undefined) return false;
+    const { privateKey, publicKey } = createKey();
+    await this.install(privateKey, await this.issue(authority.id, { brokerId, hosts, publicKey }));
     return true;
   }
 
@@ -122,13 +241,12 @@ export class SecurityFiles {
       ['sasl.enabled.mechanisms', 'SCRAM-SHA-256,SCRAM-SHA-512,PLAIN'],
       ['authorizer.class.name', 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'],
       ['controller.quorum.auto.join.enable', 'true'],
-      ['http.ticket.secret', deriveSecret(this.#read('authorityKey'), 'http tickets').toString('base64url')],
     ]);
   }
 
   /** Returns the text of a file; undefined if it does not exist. */
   find(file: FileName): string | undefined {
-    return this.#disk.stat(this.path(file)) === undefined ? undefined : this.#read(file);
+    return this.#disk.stat(this.path(file)) === undefined ? undefined : this.#disk.readFile(this.path(file)).toString('utf8');
   }
 
   async write(file: FileName, text: string): Promise<void> {
@@ -140,18 +258,25 @@ export class SecurityFiles {
     this.#disk.remove(this.path(file));
   }
 
-  #isCertificateValidFor(hosts: readonly string[]): boolean {
-    const keyStore = this.find('keyStore');
-    if (keyStore === undefined) return false;
-    const certificate = new X509Certificate(keyStore.slice(keyStore.indexOf('-----BEGIN CERTIFICATE')));
-    return (
-      Date.parse(certificate.validTo) - this.#clock.now() > renewalPeriodMs &&
-      certificate.verify(new X509Certificate(this.#read('authority')).publicKey) &&
-      hosts.every((host) => (isIpAddress(host) ? certificate.checkIP(host) : certificate.checkHost(host)) !== undefined)
-    );
+  /** The certificate of a CA that brokers send after their own. While clients may trust only the old CA, that one has signed it. */
+  async #certificateForClients(authorityId: string, certificate: string): Promise<string> {
+    const [, own] = this.chain();
+    if (own !== undefined && authorityIdOf(own) === authorityId) return own.toString();
+    const oldest = this.authorities()[0]!;
+    const { crossSign, mayCrossSign } = await import('./authority.ts');
+    if (oldest.id === authorityId || oldest.key === undefined || !mayCrossSign(oldest.certificate)) return certificate;
+    return crossSign({ certificate: oldest.certificate, key: oldest.key }, certificate, this.#clock.now());
   }
 
-  #read(file: FileName): string {
-    return this.#disk.readFile(this.path(file)).toString('utf8');
+  #trustedIds(): string[] {
+    const former = this.find('formerAuthorities')?.trim().split('\n') ?? [];
+    return [...new Set([...former, ...this.authorities().map(({ id }) => id)])];
+  }
+
+  async #writeKeys(authorities: readonly Pick<Authority, 'key'>[]): Promise<void> {
+    const keys = [...new Set(authorities.flatMap(({ key }) => key ?? []))].join('');
+    if (keys === (this.find('authorityKey') ?? '')) return;
+    if (keys === '') this.remove('authorityKey');
+    else await this.write('authorityKey', keys);
   }
 }

@@ -1,4 +1,4 @@
-import type { KeyPair } from './authority.ts';
+import { createKey, type KeyPair } from './keys.ts';
 
 /** A certificate authority in memory. Test clusters use it, so that no certificate or key is ever written to disk. */
 export class TestAuthority {
@@ -27,9 +27,7 @@ export class TestAuthority {
    */
   issueForBrokers(hosts: readonly string[]): Promise<KeyPair> {
     const key = hosts.join();
-    const issued =
-      this.#brokerCertificates.get(key) ??
-      import('./authority.ts').then(({ issueBrokerCertificate }) => issueBrokerCertificate(this.#authority, hosts, this.#now));
+    const issued = this.#brokerCertificates.get(key) ?? this.#issueForBrokers(hosts);
     this.#brokerCertificates.set(key, issued);
     return issued;
   }
@@ -37,5 +35,11 @@ export class TestAuthority {
   /** Issues a certificate with the name `CN=user`. */
   async issueForUser(user: string): Promise<KeyPair> {
     return (await import('./authority.ts')).issueClientCertificate(this.#authority, user, this.#now);
+  }
+
+  async #issueForBrokers(hosts: readonly string[]): Promise<KeyPair> {
+    const { issueBrokerCertificate } = await import('./authority.ts');
+    const { privateKey: key, publicKey } = createKey();
+    return { key, certificate: await issueBrokerCertificate(this.#authority, { brokerId: undefined, hosts, publicKey }, this.#now) };
   }
 }

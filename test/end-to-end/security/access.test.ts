@@ -13,6 +13,7 @@ import {
   clusterResourceName,
   decodeResponse,
   encodeRequest,
+  privateApis,
 } from '#protocol';
 import { createAcls } from '#protocol/apis/create-acls.ts';
 import { createTopics } from '#protocol/apis/create-topics.ts';
@@ -93,8 +94,8 @@ const denial = /_AUTHORIZATION_FAILED/;
 const omitting: ReadonlySet<string> = new Set(['ListGroups', 'ListTransactions', 'DescribeLogDirs']);
 
 describe('access to Kafka APIs', () => {
-  test('the table contains every API that clients can use', () => {
-    const forClients = handlers.filter(({ access }) => access !== 'broker').map(({ api }) => api.name);
+  test('the table contains every Kafka API that clients can use', () => {
+    const forClients = handlers.filter(({ api, access }) => access !== 'broker' && !privateApis.has(api.key)).map(({ api }) => api.name);
 
     expect(Object.keys(accessByApi).sort()).toEqual([...forClients].sort());
   });

@@ -43,12 +43,12 @@ describe.runIf(canMakeNamespaces)('a secure cluster on three simulated machines'
 
   test('one command starts the first broker, one adds each further broker, and a client on a fourth machine needs one file', async () => {
     await startOn('machine-1', start).until('Broker 1 running', { timeoutMs: 60_000 });
-    const token = await runOn('machine-1', printToken);
-    expect(token).toMatch(/^10\.0\.0\.1:9092#/);
-    for (const id of [2, 3])
-      await startOn(`machine-${id}`, joinBroker.replace('10.0.0.1:9092#TOKEN', token)).until(`Broker ${id} running on :9092`, {
-        timeoutMs: 60_000,
-      });
+    await runOn('machine-1', printToken);
+    expect(await runOn('machine-1', 'cat join-token')).toMatch(/^10\.0\.0\.1:9092#/);
+    for (const id of [2, 3]) {
+      copyFileSync(join(folder, 'machine-1/join-token'), join(folder, `machine-${id}/join-token`));
+      await startOn(`machine-${id}`, joinBroker).until(`Broker ${id} running on :9092`, { timeoutMs: 60_000 });
+    }
     copyFileSync(join(folder, 'machine-1/kafka-lite-data/1/security/client.properties'), join(folder, 'desk/client.properties'));
 
     await runOn('desk', 'kafka-lite-cluster topic create orders --replication-factor=3 --command-config=client.properties');

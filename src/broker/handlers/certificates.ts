@@ -1,0 +1,45 @@
+import { KafkaError } from '#protocol';
+import { alterCertificates, describeCertificates, issueCertificate } from '#protocol/extensions/certificates.ts';
+import type { ClusterCertificates } from '#security';
+import { usesTls } from '#transport';
+import { auditedClient } from '../requests/audited-changes.ts';
+import type { Context } from '../requests/context.ts';
+import { handler } from '../requests/handler.ts';
+
+/** DescribeCertificates: the state of this broker in a rotation of the CA. */
+export const handleDescribeCertificates = handler(describeCertificates, { versions: '0', access: 'alter cluster' }, (_request, context) =>
+  certificatesForAdmin(context).describe(),
+);
+
+/**
+ * IssueCertificate: an admin gets certificates of any CA for any broker. A broker gets only its own, and only from the CA of its current
+ * certificate. So a removed broker cannot follow a rotation.
+ */
+export const handleIssueCertificate = handler(issueCertificate, { versions: '0', access: 'alter cluster' }, async (request, context) => {
+  const { caller, certificates, audit } = context;
+  const { authorityId, brokerId } = request;
+  const isRenewal = caller.brokerId === brokerId && caller.connection && certificates?.authorityIdOf(caller.connection) === authorityId;
+  const issued = await (isRenewal ? certificates! : certificatesForAdmin(context)).files.issue(authorityId, request);
+  audit.change(auditedClient(caller), issueCertificate.name, [`certificate of CA ${authorityId} for broker ${brokerId}`]);
+  return { errorCode: 'NONE' as const, ...issued };
+});
+
+/** AlterCertificates: one step of `cluster rotate-ca`. */
+export const handleAlterCertificates = handler(alterCertificates, { versions: '0', access: 'alter cluster' }, async (request, context) => {
+  const certificates = certificatesForAdmin(context);
+  await certificates.alter(request);
+  const trusted = certificates.files.authorities().map(({ id }) => id);
+  context.audit.change(auditedClient(context.caller), alterCertificates.name, [
+    `${request.step}; the trusted CAs are now ${trusted.join(', ')}`,
+  ]);
+  return { errorCode: 'NONE' as const };
+});
+
+/** @throws KafkaError unless the cluster has its own CA, and a user has sent the request directly to this broker with TLS */
+function certificatesForAdmin({ caller, certificates }: Context): ClusterCertificates {
+  if (certificates === undefined)
+    throw new KafkaError('INVALID_REQUEST', 'this broker does not use the certificates that --secure creates');
+  if (caller.brokerId !== undefined || caller.connection === undefined || !usesTls(caller.connection.listener))
+    throw new KafkaError('CLUSTER_AUTHORIZATION_FAILED', 'only a user who connects with TLS can manage certificates');
+  return certificates;
+}

@@ -1,0 +1,60 @@
+/** The APIs with which brokers renew their certificates, and with which `cluster rotate-ca` replaces the CA. Certificates and keys are PEM. */
+import { array, bool, defineApi, errorCode, int32, string } from '../schema/index.ts';
+
+const outcome = () => ({ errorCode: errorCode(), errorMessage: string({ nullable: '0+', default: null }) });
+
+/** DescribeCertificates: returns the CAs that a broker trusts, and what its next certificate must contain. */
+export const describeCertificates = defineApi({
+  key: 10_002,
+  name: 'DescribeCertificates',
+  versions: '0',
+  flexible: '0+',
+  listeners: ['broker'],
+  request: {},
+  response: {
+    ...outcome(),
+    brokerId: int32(),
+    /** Oldest first. */
+    authorities: array({ id: string(), certificate: string(), hasKey: bool(), canCrossSign: bool() }),
+    /** The CA that has issued the certificate of the broker. */
+    issuerId: string(),
+    /** Whether clients that trust only the previous CA still accept this broker. */
+    isCrossSigned: bool(),
+    hosts: array(string()),
+    nextPublicKey: string(),
+  },
+});
+
+/** IssueCertificate: a broker that has the key of a CA issues the certificate of a broker. */
+export const issueCertificate = defineApi({
+  key: 10_003,
+  name: 'IssueCertificate',
+  versions: '0',
+  flexible: '0+',
+  listeners: ['broker'],
+  request: { authorityId: string(), brokerId: int32(), hosts: array(string()), publicKey: string() },
+  response: { ...outcome(), chain: string(), ticketSecret: string() },
+});
+
+/** AlterCertificates: carries out one step of a rotation on one broker. */
+export const alterCertificates = defineApi({
+  key: 10_004,
+  name: 'AlterCertificates',
+  versions: '0',
+  flexible: '0+',
+  listeners: ['broker'],
+  request: {
+    /**
+     * - `trust`: adds the CA in `certificates`, with its key in `secret` if this broker is to keep it.
+     * - `install`: uses the chain in `certificates` and the ticket secret in `secret`.
+     * - `retire`: stops trusting all CAs but the newest.
+     * - `finish`: stops sending the cross-signed certificate to clients.
+     */
+    step: string(),
+    /** The CAs of the broker before the step. The step fails if the broker has others. */
+    expectedAuthorityIds: array(string()),
+    certificates: string(),
+    secret: string(),
+  },
+  response: outcome(),
+});

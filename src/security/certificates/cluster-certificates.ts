@@ -1,0 +1,194 @@
+import { X509Certificate } from 'node:crypto';
+import { KafkaError, type RequestOf, type ResponseInput } from '#protocol';
+import type { alterCertificates, describeCertificates } from '#protocol/extensions/certificates.ts';
+import { anonymous, type ClientConnection } from '#transport';
+import type { CertificateRequest } from './authority.ts';
+import { authorityIdOf, createKey, formatKey, type NewKey, parseCertificates, parseKeys } from './keys.ts';
+import { brokerIdIn } from './names.ts';
+import type { Authority, IssuedCertificate, SecurityFiles } from './security-files.ts';
+
+type Change = RequestOf<typeof alterCertificates>;
+
+export interface ClusterCertificatesOptions {
+  readonly files: SecurityFiles;
+  readonly brokerId: number;
+  /** The names and addresses under which clients connect to this broker now. */
+  hosts(): readonly string[];
+}
+
+/**
+ * The certificates of a running broker in a cluster with its own CA (`--secure`). Decides which connections come from brokers, and carries
+ * out the steps of a rotation. Each step is safe to repeat, and the cluster works after any of them. See docs/internals/security.md.
+ */
+export class ClusterCertificates {
+  readonly files: SecurityFiles;
+  readonly #options: ClusterCertificatesOptions;
+  readonly #listeners: (() => Promise<void> | void)[] = [];
+  /** The connections of other brokers, with the id of the CA that has issued their certificate. */
+  readonly #connections = new Map<ClientConnection, string>();
+  #authorities: readonly Authority[];
+  /** The key for the next certificate. It exists only in memory until then. */
+  #nextKey: NewKey | undefined;
+  #lastChange: Promise<unknown> = Promise.resolve();
+
+  constructor(options: ClusterCertificatesOptions) {
+    this.files = options.files;
+    this.#options = options;
+    this.#authorities = options.files.authorities();
+  }
+
+  /** Calls `listener` after each change of the files. The change is complete when the listener is done. */
+  onChange(listener: () => Promise<void> | void): void {
+    this.#listeners.push(listener);
+  }
+
+  /**
+   * Accepts a connection as that of a broker, until its CA is retired. Neither a login nor `super.users` can replace the certificate.
+   * @throws KafkaError SASL_AUTHENTICATION_FAILED unless a trusted CA has issued the certificate of the connection for this broker id
+   */
+  acceptBroker(brokerId: number, connection: ClientConnection): void {
+    const x509 = connection.peerCertificate?.x509;
+    const issuer = this.#authorities.find((authority) => x509?.verify(authority.x509.publicKey));
+    const owner = x509 && brokerIdIn(x509);
+    if (issuer === undefined || owner === undefined)
+      throw refusal(
+        'it has no broker certificate of the current CA. After `cluster rotate-ca`, such a broker needs --join with a new token',
+      );
+    if (owner !== brokerId) throw refusal(`its certificate belongs to broker ${owner}`);
+    this.#connections.set(connection, issuer.id);
+    connection.onClose(() => this.#connections.delete(connection));
+  }
+
+  /** The id of the CA whose certificate has authenticated the connection of a broker; undefined for other connections. */
+  authorityIdOf(connection: ClientConnection): string | undefined {
+    return this.#connections.get(connection);
+  }
+
+  async describe(): Promise<ResponseInput<typeof describeCertificates>> {
+    const [, sent] = this.files.chain();
+    const { hosts, publicKey } = this.#request();
+    return {
+      errorCode: 'NONE',
+      brokerId: this.#options.brokerId,
+      authorities: await this.files.describeAuthorities(),
+      issuerId: this.files.issuerOf()?.id ?? '',
+      isCrossSigned: sent !== undefined && !sent.verify(sent.publicKey),
+      hosts: [...hosts],
+      nextPublicKey: publicKey,
+    };
+  }
+
+  /**
+   * Carries out one step of a rotation.
+   * @throws KafkaError INVALID_REQUEST if the step would cut this broker off, or if another command has changed the CAs in the meantime
+   */
+  alter(change: Change): Promise<void> {
+    return this.#change(async () => {
+      const authorities = this.files.authorities();
+      if (authorities.map(({ id }) => id).join() !== change.expectedAuthorityIds.join())
+        throw invalidStep('another command has changed the CAs of this broker');
+      if (change.step === 'trust') await this.#trust(change, authorities);
+      else if (change.step === 'install') await this.#install({ chain: change.certificates, ticketSecret: change.secret });
+      else if (change.step === 'retire') await this.files.trust([this.#requireNewest(authorities)]);
+      else if (change.step === 'finish') await this.#removeCrossSignature(this.#requireNewest(authorities));
+      else throw invalidStep('the step is unknown');
+    });
+  }
+
+  /** Why this broker needs a new certificate, as the end of a sentence; undefined if it needs none. */
+  explainRenewal(): string | undefined {
+    return this.files.explainRenewal(this.#options.brokerId, this.#options.hosts());
+  }
+
+  /**
+   * Gets a new certificate from the same CA. The broker issues it itself if it has the key.
+   * @param ask asks another broker for the certificate; returns undefined if no broker can issue it
+   * @returns whether the certificate was replaced
+   */
+  renew(ask: (authorityId: string, request: CertificateRequest) => Promise<IssuedCertificate | undefined>): Promise<boolean> {
+    return this.#change(async () => {
+      const { id, key } = this.files.issuerOf()!;
+      const issued = await (key === undefined ? ask(id, this.#request()) : this.files.issue(id, this.#request()));
+      if (issued !== undefined) await this.#install(issued);
+      return issued !== undefined;
+    });
+  }
+
+  /** Runs `work` after all earlier changes of the files, and before later ones. */
+  inOrder<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#lastChange.then(work);
+    this.#lastChange = result.catch(() => {});
+    return result;
+  }
+
+  #change<T>(work: () => Promise<T>): Promise<T> {
+    return this.inOrder(async () => {
+      const result = await work();
+      this.#authorities = this.files.authorities();
+      for (const [connection, issuerId] of this.#connections) {
+        if (this.#authorities.some(({ id }) => id === issuerId)) continue;
+        // A waiting Fetch request must not return later records.
+        connection.principal = anonymous;
+        connection.login = { principal: anonymous, whyInvalid: () => 'The CA of the certificate was replaced' };
+        connection.closeAfterResponses();
+      }
+      for (const listener of this.#listeners) await listener();
+      return result;
+    });
+  }
+
+  #request(): CertificateRequest {
+    this.#nextKey ??= createKey();
+    return { brokerId: this.#options.brokerId, hosts: this.#options.hosts(), publicKey: this.#nextKey.publicKey };
+  }
+
+  /** Makes a CA the newest one. */
+  async #trust({ certificates, secret }: Change, authorities: readonly Authority[]): Promise<void> {
+    const x509 = parsed(() => new X509Certificate(certificates));
+    const [key] = parsed(() => parseKeys(secret));
+    if (!x509.ca || (key !== undefined && !x509.checkPrivateKey(key))) throw invalidStep('the certificate or the key is not that of a CA');
+    const known = authorities.find(({ id }) => id === authorityIdOf(x509));
+    if (known === undefined && this.files.hasTrusted(authorityIdOf(x509))) throw invalidStep('an earlier rotation has retired this CA');
+    const added = { certificate: x509.toString(), key: key === undefined ? known?.key : formatKey(key) };
+    await this.files.trust([...authorities.filter((authority) => authority !== known), added]);
+  }
+
+  async #install(issued: IssuedCertificate): Promise<void> {
+    const [own] = parsed(() => parseCertificates(issued.chain));
+    const { privateKey = '' } = this.#nextKey ?? {};
+    if (own === undefined || this.files.issuerOf(own) === undefined)
+      throw invalidStep('this broker does not trust the CA of the certificate');
+    if (brokerIdIn(own) !== this.#options.brokerId || !parseKeys(privateKey).some((key) => own.checkPrivateKey(key)))
+      throw invalidStep('the certificate is for another broker, or this broker has restarted in the meantime');
+    await this.files.install(privateKey, issued);
+    this.#nextKey = undefined;
+  }
+
+  async #removeCrossSignature({ certificate }: Authority): Promise<void> {
+    const [privateKey, issued] = this.files.installed()!;
+    await this.files.install(privateKey, { ...issued, chain: `${this.files.chain()[0]}${certificate}` });
+  }
+
+  /** Returns the newest CA. @throws KafkaError INVALID_REQUEST if the certificate of this broker is from an older one */
+  #requireNewest(authorities: readonly Authority[]): Authority {
+    const newest = authorities.at(-1)!;
+    if (this.files.issuerOf()?.id !== newest.id) throw invalidStep('this broker has no certificate of the new CA yet');
+    return newest;
+  }
+}
+
+function parsed<T>(parse: () => T): T {
+  try {
+    return parse();
+  } catch {
+    throw invalidStep('a certificate or key is not valid PEM');
+  }
+}
+
+function invalidStep(reason: string): KafkaError {
+  return new KafkaError('INVALID_REQUEST', reason);
+}
+
+function refusal(reason: string): KafkaError {
+  return new KafkaError('SASL_AUTHENTICATION_FAILED', reason);
+}
