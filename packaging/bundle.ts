@@ -179,7 +179,7 @@ function includeSearchProgram(): Plugin {
         root,
         logLevel: 'warn',
         ssr: { noExternal: true, external: [] },
-        plugins: [inlineLazyModules(new Set())],
+        plugins: [omitOptionalPackages(), inlineLazyModules(new Set())],
         build: {
           ssr: join(directory, 'search-thread.ts'),
           write: false,
@@ -200,13 +200,13 @@ function includeSearchProgram(): Plugin {
 
 /**
  * Keeps a single file from loading optional packages. It has no node_modules of its own, so Node would search all directories above the
- * file, and run what another user has put in /tmp/node_modules.
+ * executable or the working directory, and run what another user has put in /tmp/node_modules.
  */
 function omitOptionalPackages(): Plugin {
   return {
     name: 'omit-optional-packages',
     transform(code) {
-      const changed = code.replaceAll(optionalRequires, `(() => { throw new Error('the executable does not contain $1'); })()`);
+      const changed = code.replaceAll(optionalRequires, `(() => { throw new Error('this file does not contain $1'); })()`);
       return changed === code ? null : { code: changed, map: null };
     },
   };

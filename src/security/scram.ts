@@ -5,7 +5,7 @@ import type { AlterUserScramCredentialsRequestInput } from '#protocol/apis/alter
 
 const deriveKey = promisify(pbkdf2);
 
-export interface ScramPassword {
+interface ScramPassword {
   readonly password: string;
   readonly mechanism: ScramMechanism;
   /** Kafka accepts 4096 to 16384. */

@@ -261,7 +261,8 @@ describe('access', () => {
     expect((await request('PUT', '/v1/users/alice', { password: 'other', mechanisms: ['SCRAM-SHA-512'] })).body.created).toBe(false);
 
     const { body } = await request('GET', '/v1/users');
-    const credentials = ['SCRAM-SHA-256', 'SCRAM-SHA-512'].map((mechanism) => ({ mechanism, iterations: 4096 }));
+    // The credential of SCRAM-SHA-256 had the old password.
+    const credentials = [{ mechanism: 'SCRAM-SHA-512', iterations: 4096 }];
     expect(body).toEqual({ users: [{ user: 'alice', credentials }] });
     expect((await request('DELETE', '/v1/users/alice')).status).toBe(204);
     expect(await request('DELETE', '/v1/users/alice')).toMatchObject({ status: 404, body: { detail: 'User "alice" does not exist.' } });
