@@ -4,12 +4,15 @@ import { Agent, type RequestOptions, request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import kafkajs from 'kafkajs';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { createHandlers } from '#broker/handlers/index.ts';
 import { isAudited } from '#broker/requests/audited-changes.ts';
 import { Gateway } from '#http/gateway/index.ts';
 import { type AuditLine, nodePlatform, silentLogger } from '#platform';
+import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
+import { BrokerClient } from '#transport';
 import { type KafkaCluster, startCluster } from '../../../src/index.ts';
+import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { BrokersInProcess } from '../../support/brokers-in-process.ts';
 import { typicalRequest } from '../../support/typical-requests.ts';
 
@@ -181,4 +184,20 @@ test('each audited API writes a line for a typical request', async () => {
   expect(handlers.map(({ api }) => api.name).filter((name) => !logged.has(name))).toEqual([]);
   expect(logged).toContain('BrokerRegistration');
   expect(JSON.stringify(lines)).not.toContain('undefined');
+});
+
+test('a broker with ACLs prints every change, even after its log was turned off', async () => {
+  const configs = ['authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer', 'super.users=User:ANONYMOUS'];
+  const processes = await BrokerProcesses.start(1, { args: configs.flatMap((config) => ['--config', config]) });
+  const client = new BrokerClient({ ...nodePlatform(), clientId: 'test' });
+  onTestFinished(() => processes.stop());
+  onTestFinished(() => client.close());
+  const resources = [{ resourceType: 8, resourceName: '1', configs: [{ name: 'root', configOperation: 0, value: 'OFF' }] }];
+  const acls = Array.from({ length: 300 }, (_, index) => ({ resourceType: 'cluster', principal: `User:u${index}`, operation: 'all' }));
+
+  await client.send({ host: 'localhost', port: processes.port(1) }, incrementalAlterConfigs, { resources, validateOnly: false });
+  await send(processes.url(1, '/v1/acls'), { method: 'POST' }, { acls });
+
+  await expect.poll(() => processes.stderr(1).match(/allow User:u\d+ from/g)?.length, { timeout: 10_000 }).toBe(300);
+  expect(processes.stderr(1)).toContain('change the configs of the loggers of broker 1: set root=OFF');
 });
