@@ -78,10 +78,15 @@ export async function sendToBrokerForCaller<A extends Api>(
   caller: Caller,
   { api, version }: { readonly api: A; readonly version: number },
   request: RequestInput<A>,
-  { client, address, timeoutMs }: { readonly client: BrokerClient; readonly address: Address; readonly timeoutMs: number | undefined },
+  {
+    client,
+    address,
+    channel = api.name,
+    timeoutMs,
+  }: { readonly client: BrokerClient; readonly address: Address } & Pick<RouterSendOptions, 'channel' | 'timeoutMs'>,
 ): Promise<ResponseOf<A>> {
   const response = await client.send(address, envelope, buildEnvelope(encodeFrame(caller, api, version, request), caller), {
-    channel: `http-${api.name}`,
+    channel: `http-${channel}`,
     timeoutMs,
   });
   return decodeResponse(api, version, unwrapResponse(response)).response;

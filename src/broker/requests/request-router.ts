@@ -224,7 +224,12 @@ export class LocalRouter implements BrokerRouter {
     // The other broker needs the client's principal only for its authorizer and its audit log. Otherwise, the request needs no Envelope.
     const needsPrincipal = dispatcher.authorizer !== openAuthorizer || !isAnonymous(this.#caller.principal) || isAudited(api);
     if (this.#caller.brokerId === undefined && needsPrincipal)
-      return sendToBrokerForCaller(this.#caller, { api, version: dispatcher.versionOf(api) }, request, { client, address, timeoutMs });
+      return sendToBrokerForCaller(this.#caller, { api, version: dispatcher.versionOf(api) }, request, {
+        client,
+        address,
+        channel,
+        timeoutMs,
+      });
     return client.send(address, api, request, { channel: `http-${channel}`, timeoutMs });
   }
 
