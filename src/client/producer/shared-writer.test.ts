@@ -1,0 +1,52 @@
+import { beforeEach, expect, test } from 'vitest';
+import { NetworkError, SimulatedWorld } from '#platform';
+import { PartitionWriter } from './partition-writer.ts';
+import { SharedWriter } from './shared-writer.ts';
+import { FakeLeader } from './testing.ts';
+
+let world: SimulatedWorld;
+let leader: FakeLeader;
+let writer: SharedWriter<{ id: string }>;
+let revoked: string | undefined;
+
+beforeEach(() => {
+  world = new SimulatedWorld({ seed: 1 });
+  const { clock } = world.node('client').platform;
+  leader = new FakeLeader(clock);
+  revoked = undefined;
+  const retryTimeouts = { leaderMs: 5_000, outcomeMs: 15_000 };
+  const newIdentity = async () => ({ producerId: 1n, producerEpoch: 0 });
+  writer = new SharedWriter({ clock, leaderMs: 5_000, newWriter: () => new PartitionWriter({ link: leader, retryTimeouts, newIdentity }) });
+});
+
+/** Writes the name of each user. The first one gets its own batch, and the others share the second batch. */
+function writeAs(...users: string[]): Promise<(bigint | 'denied')[]> {
+  const write = (user: string) => {
+    const authorize = () => expect(user).not.toBe(revoked);
+    return writer.write({ id: 'orders' }, 0, [{ value: user, timestamp: 0 }], { authorize }).catch(() => 'denied' as const);
+  };
+  return world.finish(Promise.all(users.map(write)));
+}
+
+test('a batch that waits for a leader is written without the records of a user who has lost access', async () => {
+  leader.intercept = () => {
+    if (leader.sent.length !== 2) return;
+    revoked = 'bob';
+    throw new NetworkError('ECONNREFUSED', 'the leader is down');
+  };
+
+  expect(await writeAs('alice', 'bob', 'carol')).toEqual([0n, 'denied', 1n]);
+  expect(leader.stored).toEqual(['alice', 'carol']);
+});
+
+test('a batch whose response was lost is retried unchanged, so that all its users learn the outcome', async () => {
+  leader.intercept = (sent) => {
+    if (leader.sent.length !== 2) return;
+    leader.append(sent);
+    revoked = 'bob';
+    throw new NetworkError('ECONNRESET', 'reset');
+  };
+
+  expect(await writeAs('alice', 'bob', 'carol')).toEqual([0n, 1n, 2n]);
+  expect(leader.stored).toEqual(['alice', 'bob', 'carol']);
+});

@@ -1,0 +1,25 @@
+/** A user who loses access during an operation writes and reads no further records. revocation.slow.test.ts has all combinations. */
+import { expect, onTestFinished, test } from 'vitest';
+import { createHandlers } from '#broker/handlers/index.ts';
+import { routes as originalRoutes } from '#http/application.ts';
+import { routes } from '#http/v1/routes.ts';
+import { operations, readsThatWaitForLeader, withoutRecords } from './operations.ts';
+import { RevocationCluster } from './revocation-cluster.ts';
+
+test('every route and Kafka API of clients is tested with revoked access, or declared to have no records', () => {
+  const handlers = createHandlers(() => expect.unreachable());
+  // The controller serves no records to clients.
+  const apis = handlers.filter(({ access, location }) => access !== 'broker' && location !== 'controller').map(({ api }) => api.name);
+  const existing = [...originalRoutes.map(({ method, path }) => `${method} ${path}`), ...routes.map(({ id }) => id), ...apis];
+
+  const listed = [...new Set(operations.map(({ covers }) => covers)), ...readsThatWaitForLeader, ...withoutRecords];
+
+  expect(listed.sort()).toEqual(existing.sort());
+});
+
+test('all operations end when their user is removed', async () => {
+  const cluster = await RevocationCluster.start();
+  onTestFinished(() => cluster.close());
+
+  expect(await cluster.findViolations('another broker', 'user removed')).toEqual([]);
+}, 60_000);
