@@ -1,4 +1,5 @@
 import { RaftContext } from '#raft/context.ts';
+import { EpochTrust } from '#raft/epoch-trust.ts';
 import { Leader } from '#raft/leader.ts';
 import { SimulatedLog } from '#raft/simulation/simulated-log.ts';
 import type { Mutation } from '#raft/simulation/simulated-node.ts';
@@ -144,6 +145,27 @@ export const raftMutants: Readonly<Record<string, RaftMutant>> = {
         this.repairTarget = undefined;
         this.emit({ type: 'repaired' });
       };
+    },
+  },
+  'strangers-always-heard': {
+    breaks: 'a node handles the election requests of non-voters like those of voters',
+    plant() {
+      EpochTrust.prototype.isFromKnownSender = () => true;
+    },
+  },
+  'strangers-never-heard': {
+    breaks: 'a lagging node never votes for a new voter that it does not know yet (KIP-853)',
+    plant() {
+      const { admitRequest } = EpochTrust.prototype;
+      EpochTrust.prototype.admitRequest = function (request) {
+        return this.isFromKnownSender(request) ? admitRequest.call(this, request) : 'INCONSISTENT_VOTER_SET';
+      };
+    },
+  },
+  'any-response-counts': {
+    breaks: 'a node enters the epoch in a response of a non-voter',
+    plant() {
+      EpochTrust.prototype.admitResponse = ({ epoch }) => epoch;
     },
   },
   'disk-by-broker-id': {

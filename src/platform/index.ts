@@ -67,4 +67,5 @@ export { finishSteps, type MaybeSteps, type Steps } from './steps.ts';
 export { forEachInTimeSlices, mapInParallel, mapInTimeSlices, runInTimeSlices, TimeSlice } from './time-slice.ts';
 export type { ClientAuth, ClientTls, PeerCertificate, ServerTls, TlsVersion } from './tls.ts';
 export { certificateClock } from './tls.ts';
+export { TokenBucket } from './token-bucket.ts';
 export { programVersion } from './version.ts';

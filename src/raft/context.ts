@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Address, Random } from '#platform';
 import type { ErrorName } from '#protocol';
+import { EpochTrust } from './epoch-trust.ts';
 import type { ClusterFormation } from './formation.ts';
 import { isRepaired } from './repair.ts';
 import type {
@@ -17,14 +18,6 @@ import type {
   Voter,
 } from './types.ts';
 import { findVoter, majorityOf, type VoterHistory, zeroDirectoryId } from './voters.ts';
-
-/**
- * How far the epoch of a request may be ahead of this node's epoch. A cluster does not hold that many elections while a node is down. A
- * node that is further behind learns the epoch from the responses of the voters.
- */
-const maxEpochLead = 1_000_000;
-/** The highest epoch that this node adopts from a response. It leaves room for later elections, because epochs are int32 values. */
-const maxEpoch = 0x7fffffff - maxEpochLead;
 
 /** The leader of the current epoch, as far as this node knows. */
 export interface KnownLeader {
@@ -89,12 +82,10 @@ export class RaftContext {
   readonly log: LogView;
   readonly voters: VoterHistory;
   readonly peers: readonly Address[];
+  readonly trust = new EpochTrust(this);
   now = 0;
-  /**
-   * Latest epoch whose leader has resigned. Other brokers may still name that leader in their responses, but this node no longer follows
-   * it.
-   */
-  resignedEpoch = -1;
+  /** The latest leader that has resigned. Other brokers may still name it in their responses, but this node no longer follows it. */
+  resignedLeader: { readonly id: number; readonly epoch: number } | undefined;
   clusterId: string | undefined;
   highWatermark: bigint;
   /** Whether this node knows that the cluster's first VotersRecord is committed. */
@@ -142,6 +133,12 @@ export class RaftContext {
   /** The latest epoch, vote and leader. They may not be persisted yet. */
   get election(): ElectionState {
     return this.#election;
+  }
+
+  /** The leader of this node's epoch. Undefined while this node observes the leader of an earlier epoch, see Follower. */
+  get leader(): KnownLeader | undefined {
+    const { leader } = this.current;
+    return leader?.id === this.#election.leaderId ? leader : undefined;
   }
 
   emit(effect: RaftEffect): void {
@@ -215,35 +212,9 @@ export class RaftContext {
     return replica.directoryId === zeroDirectoryId || replica.directoryId === this.self.directoryId;
   }
 
-  /**
-   * Whether the epoch in a message is too high to come from a real election. If a node adopted such epochs, it would run out of higher
-   * epochs for later elections.
-   */
-  isImpossibleEpoch(epoch: number, message: 'request' | 'response'): boolean {
-    return epoch > maxEpoch || (message === 'request' && epoch > this.election.epoch + maxEpochLead);
-  }
-
   /** Whether this broker is new and has not joined or formed a cluster yet. */
   get hasNoCluster(): boolean {
     return this.clusterId === undefined && this.voters.latest.length === 0;
-  }
-
-  /**
-   * Whether to ignore vote requests from this replica. Before the cluster is formed, a node accepts vote requests only from brokers that it
-   * found at its `--peers` addresses.
-   */
-  isUnknownReplica(replica: ReplicaKey): boolean {
-    if (this.clusterId !== undefined || this.initialVotersCommitted) return false;
-    return findVoter(this.voters.latest, replica) === undefined && !this.formation.hasFoundReplica(replica);
-  }
-
-  /**
-   * Whether to ignore the leader with this broker id. Before the cluster is formed, a node follows only leaders that it found at its
-   * `--peers` addresses.
-   */
-  isUnknownLeader(id: number): boolean {
-    if (this.clusterId !== undefined || this.initialVotersCommitted) return false;
-    return ![...this.voters.latest, ...this.formation.initialVoters()].some((member) => member.id === id);
   }
 
   send(requester: RequestSender, to: Address, request: RaftRequest, timeoutMs = this.config.requestTimeoutMs): void {

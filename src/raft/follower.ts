@@ -3,7 +3,7 @@ import type { Address } from '#platform';
 import type { RaftContext, RaftState } from './context.ts';
 import { isSameAddress } from './formation.ts';
 import { SnapshotFetch } from './snapshot-fetch.ts';
-import type { BatchInfo, RaftFetchResponse, RaftRequest, RaftResponse, ReplicaKey, SnapshotId, Voter } from './types.ts';
+import type { BatchInfo, RaftFetchResponse, RaftRequest, RaftResponse, ReplicaKey, ResponseBase, SnapshotId, Voter } from './types.ts';
 import { findVoter, isSameReplica } from './voters.ts';
 
 /**
@@ -15,6 +15,9 @@ const reconnectDelayMs = 5;
 /**
  * The follower state: fetches records from the leader, appends them to its own log and flushes the log. The fetch offset tells the leader
  * that this node has flushed all earlier records.
+ *
+ * An observer can be in a later epoch than its leader, because non-voters cannot raise the epoch of the voters. Such a leader may be stale.
+ * So the observer accepts nothing that could replace records of a later leader.
  */
 export class Follower implements RaftState {
   readonly name = 'follower';
@@ -72,7 +75,7 @@ export class Follower implements RaftState {
     if (request.type === 'updateVoter') return;
     this.#fetchPending = false;
     this.#nextFetchAt = this.#context.now;
-    if (!('error' in response) || response.error !== 'NONE') {
+    if (!('error' in response) || response.error !== 'NONE' || this.#isFromStaleLeader(response)) {
       this.#snapshot = undefined;
       this.#scheduleFetchRetry();
       return;
@@ -119,6 +122,14 @@ export class Follower implements RaftState {
   /** Called when a fetched snapshot was corrupt. The next fetch downloads the snapshot again from the first byte. */
   snapshotCorrupt(): void {
     this.#discardSnapshot();
+  }
+
+  /** Whether the response is from the leader of an earlier epoch, and this log has records that a later leader has written or committed. */
+  #isFromStaleLeader(response: RaftResponse & ResponseBase): boolean {
+    const { election, highWatermark, log } = this.#context;
+    if (response.epoch >= election.epoch) return false;
+    const diverging = response.type === 'fetch' ? response.diverging : undefined;
+    return response.epoch < log.lastEpoch || (diverging !== undefined && this.#commonOffset(diverging) < highWatermark);
   }
 
   #discardSnapshot(): void {
@@ -185,7 +196,8 @@ export class Follower implements RaftState {
       return;
     }
     if (response.diverging !== undefined) {
-      this.#truncateToCommonOffset(response.diverging);
+      context.truncate(this.#commonOffset(response.diverging));
+      this.#flushBeforeNextFetch();
       return;
     }
     this.#leaderHighWatermark = response.highWatermark;
@@ -194,19 +206,17 @@ export class Follower implements RaftState {
   }
 
   /**
-   * Truncates the part of this log that is known to diverge from the leader's log. If the logs still diverge after that, the response to
-   * the next fetch causes another truncation (KIP-279).
+   * The offset from which this log is known to diverge from the leader's log. If the logs still diverge after a truncation, the response
+   * to the next fetch causes another truncation (KIP-279).
    */
-  #truncateToCommonOffset(divergingEpoch: { epoch: number; endOffset: bigint }): void {
+  #commonOffset(divergingEpoch: { epoch: number; endOffset: bigint }): bigint {
     const context = this.#context;
     const localEpoch = context.log.endOffsetForEpoch(divergingEpoch.epoch);
     const commonOffset =
       localEpoch.epoch === divergingEpoch.epoch && divergingEpoch.endOffset < localEpoch.endOffset
         ? divergingEpoch.endOffset
         : localEpoch.endOffset;
-    const offset = commonOffset < context.log.endOffset ? commonOffset : context.log.endOffset;
-    context.truncate(offset);
-    this.#flushBeforeNextFetch();
+    return commonOffset < context.log.endOffset ? commonOffset : context.log.endOffset;
   }
 
   #append(batches: readonly BatchInfo[], bytes: Buffer): void {

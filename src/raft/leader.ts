@@ -147,7 +147,7 @@ export class Leader implements RaftState {
     }
 
     if (request.replica.id >= 0) {
-      this.progress.saveFetchOffset(request.replica, request.fetchOffset, log.endOffset, context.now);
+      this.progress.saveFetchOffset(request, log.endOffset, context.now);
       this.#raiseHighWatermark();
       // Advancing the high watermark may have ended this leadership, because a removed leader resigns when its removal is committed.
       if (context.election.epoch !== responseBase.epoch || this.#hasLostLeadership) {
@@ -219,8 +219,10 @@ export class Leader implements RaftState {
     const { log, self, voters } = context;
     const offsets: bigint[] = [];
     for (const voter of voters.latest) {
-      const endOffset = isSameReplica(voter, self) ? log.flushedOffset : this.progress.of(voter)?.endOffset;
-      if (endOffset !== undefined) offsets.push(endOffset);
+      const progress = this.progress.of(voter);
+      if (isSameReplica(voter, self)) offsets.push(log.flushedOffset);
+      // A new voter may have fetched in a later epoch while it was an observer. That fetch acknowledges nothing.
+      else if (progress?.endOffset !== undefined && progress.epoch === context.election.epoch) offsets.push(progress.endOffset);
     }
     offsets.sort((a, b) => (a > b ? -1 : a < b ? 1 : 0));
     const offset = offsets[context.quorumSize() - 1];

@@ -83,22 +83,6 @@ test.each([
   expect(node.core.epoch).toBe(1);
 });
 
-test('a node that is many epochs behind adopts the epoch from the response of a voter, unless it is the highest possible epoch', () => {
-  const { node, fetchId } = follower();
-  const respond = (requestId: number, epoch: number) =>
-    node.step({
-      type: 'response',
-      requestId,
-      response: { type: 'fetch', ...responseBase(epoch, 3), highWatermark: 0n, logStartOffset: 0n },
-    });
-
-  const next = sent(respond(fetchId, 5_000_000), 'fetch')[0]!;
-  expect(node.core.epoch).toBe(5_000_000);
-  respond(next.requestId, 2_147_483_647);
-
-  expect(node.core.epoch).toBe(5_000_000);
-});
-
 test('a voter grants its vote to only one candidate per epoch, even after a restart (R2)', () => {
   const node = new TestNode();
   node.request(vote(2, 2));

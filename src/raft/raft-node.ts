@@ -163,6 +163,7 @@ export class RaftNode {
   step(event: RaftEvent, now: number): readonly RaftEffect[] {
     const context = this.#context;
     context.now = Math.max(context.now, now);
+    context.trust.observeProgress();
     if (event.type === 'tick') this.#tick();
     else if (event.type === 'request') handleRequest(context, this.#state, event.requestId, event.request);
     else if (event.type === 'response') this.#handleResponse(event.requestId, event.response);
@@ -205,7 +206,7 @@ export class RaftNode {
     const outstanding = this.#context.removeOutstandingRequest(requestId);
     if (outstanding === undefined) return;
     const { requester, request, to } = outstanding;
-    if ('epoch' in response) this.#observeLeader(response);
+    if ('epoch' in response) this.#observeLeader(response, to);
     if (requester === this.#state || requester === this.#context.formation) requester.handleResponse(request, response, to);
   }
 
@@ -217,24 +218,26 @@ export class RaftNode {
   }
 
   /** Enters the epoch in a response if that epoch is newer. Follows the leader in the response if this node knows no leader yet. */
-  #observeLeader({ epoch, error, leaderAddress, leaderId }: ResponseBase): void {
+  #observeLeader(response: RaftResponse & ResponseBase, from: Address): void {
+    const { epoch, error, leaderAddress, leaderId } = response;
     const context = this.#context;
+    if (error === 'INCONSISTENT_CLUSTER_ID' || this.#shuttingDown) return;
     const own = context.election.epoch;
-    if (error === 'INCONSISTENT_CLUSTER_ID' || epoch < own || context.isImpossibleEpoch(epoch, 'response') || this.#shuttingDown) return;
     const leader =
       leaderId >= 0 && leaderId !== context.self.id && leaderAddress !== undefined ? { id: leaderId, address: leaderAddress } : undefined;
-    if (leader !== undefined && context.isUnknownLeader(leader.id)) return;
-    if (epoch > own) {
-      if (leader !== undefined) this.#becomeFollower(epoch, leader);
-      else this.#becomeUnattached(epoch);
-    } else if (
-      leader !== undefined &&
-      this.#state.leader === undefined &&
-      this.#state.name !== 'resigned' &&
-      epoch !== context.resignedEpoch
-    ) {
-      this.#becomeFollower(epoch, leader);
+    if (epoch < own) {
+      // The leader of an earlier epoch serves a fetch only if this node is not one of its voters.
+      const isServed = response.type === 'fetch' && error === 'NONE' && epoch >= context.log.lastEpoch;
+      if (isServed && leader !== undefined && this.#state.name === 'unattached') this.#becomeFollower(epoch, leader);
+      return;
     }
+    const admitted = context.trust.admitResponse(response, from);
+    if (admitted === undefined) return;
+    if (admitted === epoch && leader !== undefined) {
+      const hasResigned = context.resignedLeader?.epoch === epoch && context.resignedLeader.id === leader.id;
+      const lacksLeader = context.leader === undefined && this.#state.name !== 'resigned' && !hasResigned;
+      if (epoch > own || lacksLeader) this.#becomeFollower(epoch, leader);
+    } else if (admitted > own) this.#becomeUnattached(admitted);
   }
 
   #handleResign(epoch: number | undefined, shutdown: boolean): void {
@@ -284,16 +287,16 @@ export class RaftNode {
       this.#becomeUnattached(epoch);
       return;
     }
-    const votedFor = this.#votedForIn(epoch);
-    this.#context.persistElection({ epoch, leaderId: leader.id, votedFor });
+    // A node keeps its epoch and vote when it observes the leader of an earlier epoch (R3).
+    if (epoch >= this.epoch) this.#context.persistElection({ epoch, leaderId: leader.id, votedFor: this.#votedForIn(epoch) });
     this.#context.electionEnded();
-    const follower = new Follower(this.#context, leader, votedFor);
+    const follower = new Follower(this.#context, leader, this.#context.election.votedFor);
     this.#transitionTo(follower);
     follower.start();
   }
 
   #becomeProspective(): void {
-    const prospective = new Prospective(this.#context, this.#state.leader, this.#votedForIn(this.epoch));
+    const prospective = new Prospective(this.#context, this.#context.leader, this.#votedForIn(this.epoch));
     this.#transitionTo(prospective);
     prospective.start();
   }

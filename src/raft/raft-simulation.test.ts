@@ -36,6 +36,11 @@ test('all Raft invariants hold in 60 simulated clusters with corrupt logs and re
   expect(options.filter(({ changes, damage }) => changes && damage).length).toBeGreaterThan(10);
 });
 
+test.each([1, 3, 5])('a hostile non-voter neither deposes a live leader nor uses up the epochs of %i brokers (R15)', (nodes) => {
+  for (let seed = 1; seed <= 8; seed++)
+    expect(simulateWithOptionsInError({ seed, nodes, changes: true, hostile: true }).leader).toBeDefined();
+});
+
 test('a simulation with the same seed is reproducible', () => {
   const traces = [1, 2].map(() => {
     const lines: string[] = [];

@@ -1,4 +1,4 @@
-import type { ReplicaKey, Voter } from './types.ts';
+import type { FetchMessage, ReplicaKey, Voter } from './types.ts';
 import { findVoter, isSameReplica, replicaKeyString } from './voters.ts';
 
 /** Replication progress of one voter or observer, as seen by the leader. */
@@ -6,6 +6,8 @@ export interface Progress {
   readonly replica: ReplicaKey;
   /** All records below this offset are durable on the replica. Undefined until its first valid fetch in this epoch. */
   endOffset: bigint | undefined;
+  /** The replica's epoch at that fetch. A replica in a later epoch than the leader may have voted for another leader. */
+  epoch: number;
   /** Monotonic time of the last fetch. */
   lastFetchMs: number;
   previousFetchMs: number;
@@ -30,19 +32,28 @@ export class ReplicaProgress {
       known.previousFetchMs = known.lastFetchMs;
       known.lastFetchMs = now;
     } else if (replica.id >= 0 && (findVoter(voters, replica) !== undefined || this.#canTrackObserver(voters, now))) {
-      const fresh = { replica, endOffset: undefined, lastFetchMs: now, previousFetchMs: -1, lastCaughtUpMs: -1, leaderEndAtLastFetch: -1n };
+      const fresh = {
+        replica,
+        endOffset: undefined,
+        epoch: -1,
+        lastFetchMs: now,
+        previousFetchMs: -1,
+        lastCaughtUpMs: -1,
+        leaderEndAtLastFetch: -1n,
+      };
       this.#known.set(replicaKeyString(replica), fresh);
     }
   }
 
   /** Saves the fetch offset of a replica whose log matches the leader's log up to that offset. */
-  saveFetchOffset(replica: ReplicaKey, fetchOffset: bigint, leaderEndOffset: bigint, now: number): void {
+  saveFetchOffset({ epoch, fetchOffset, replica }: FetchMessage, leaderEndOffset: bigint, now: number): void {
     const progress = this.of(replica);
     if (progress === undefined) return;
     if (fetchOffset >= leaderEndOffset) progress.lastCaughtUpMs = now;
     else if (progress.leaderEndAtLastFetch >= 0n && fetchOffset >= progress.leaderEndAtLastFetch)
       progress.lastCaughtUpMs = progress.previousFetchMs;
     progress.endOffset = fetchOffset;
+    progress.epoch = epoch;
     progress.leaderEndAtLastFetch = leaderEndOffset;
   }
 

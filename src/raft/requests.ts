@@ -3,6 +3,7 @@ import type { RaftContext, RaftState } from './context.ts';
 import { Leader } from './leader.ts';
 import type {
   BeginQuorumEpochMessage,
+  ElectionRequest,
   EndQuorumEpochMessage,
   FetchMessage,
   FetchSnapshotMessage,
@@ -10,7 +11,7 @@ import type {
   VoteMessage,
 } from './types.ts';
 import { VoteRequestCheck } from './vote-request-check.ts';
-import { isSameReplica } from './voters.ts';
+import { findVoter, isSameReplica } from './voters.ts';
 
 /** Handles a request from another replica or an admin tool, in any state of this node. */
 export function handleRequest(context: RaftContext, state: RaftState, requestId: number, request: RaftRequest): void {
@@ -22,20 +23,8 @@ export function handleRequest(context: RaftContext, state: RaftState, requestId:
     respondWithoutData(context, requestId, request, 'INCONSISTENT_CLUSTER_ID');
     return;
   }
-  if (isElectionRequest(request) && context.isImpossibleEpoch(request.epoch, 'request')) {
-    respondWithoutData(context, requestId, request, 'INVALID_REQUEST');
-    return;
-  }
-  if (request.type === 'vote') {
-    handleVote(context, requestId, request);
-    return;
-  }
-  if (request.type === 'beginQuorumEpoch') {
-    handleBeginQuorumEpoch(context, requestId, request);
-    return;
-  }
-  if (request.type === 'endQuorumEpoch') {
-    handleEndQuorumEpoch(context, requestId, request);
+  if (request.type === 'vote' || request.type === 'beginQuorumEpoch' || request.type === 'endQuorumEpoch') {
+    handleElectionRequest(context, requestId, request);
     return;
   }
   if (!(state instanceof Leader)) {
@@ -58,11 +47,6 @@ export function handleRequest(context: RaftContext, state: RaftState, requestId:
   state.changeVoters(requestId, request);
 }
 
-/** Whether the receiver of this request adopts the epoch in it. */
-function isElectionRequest(request: RaftRequest): request is VoteMessage | BeginQuorumEpochMessage | EndQuorumEpochMessage {
-  return request.type === 'vote' || request.type === 'beginQuorumEpoch' || request.type === 'endQuorumEpoch';
-}
-
 function handleDiscovery(context: RaftContext, requestId: number): void {
   context.emit({
     type: 'respond',
@@ -76,35 +60,40 @@ function handleDiscovery(context: RaftContext, requestId: number): void {
   });
 }
 
-function handleVote(context: RaftContext, requestId: number, request: VoteMessage): void {
-  const response = (error: ErrorName, granted: boolean) => {
-    context.emit({
-      type: 'respond',
-      requestId,
-      response: { type: 'vote', ...context.responseBase(error, context.current.leader), granted },
-    });
-  };
-  if (!context.isThisReplica(request.voter)) {
-    response('INVALID_VOTER_KEY', false);
+/** Handles the requests that can change the epoch, the vote or the leader. EpochTrust must admit each of them. */
+function handleElectionRequest(context: RaftContext, requestId: number, request: ElectionRequest): void {
+  if (request.type !== 'endQuorumEpoch' && !context.isThisReplica(request.voter)) {
+    respondWithoutData(context, requestId, request, 'INVALID_VOTER_KEY');
     return;
   }
   if (request.epoch < context.election.epoch) {
-    response('FENCED_LEADER_EPOCH', false);
+    respondWithoutData(context, requestId, request, 'FENCED_LEADER_EPOCH');
     return;
   }
-  if (context.isUnknownReplica(request.candidate)) {
+  const error = context.trust.admitRequest(request);
+  if (error === 'INCONSISTENT_VOTER_SET') {
     context.formation.discoverNow();
-    response('NONE', false);
-    return;
-  }
-  if (request.epoch > context.election.epoch) context.transitionTo.unattached(request.epoch);
+    // A denied vote is no error. AutoJoin relies on this response to find a replica that does not know the leader yet.
+    respondWithoutData(context, requestId, request, request.type === 'vote' ? 'NONE' : error);
+  } else if (error !== 'NONE') respondWithoutData(context, requestId, request, error);
+  else if (request.type === 'vote') handleVote(context, requestId, request);
+  else if (request.type === 'beginQuorumEpoch') handleBeginQuorumEpoch(context, requestId, request);
+  else handleEndQuorumEpoch(context, requestId, request);
+}
+
+function handleVote(context: RaftContext, requestId: number, request: VoteMessage): void {
+  const response = (granted: boolean) => {
+    context.emit({ type: 'respond', requestId, response: { type: 'vote', ...context.responseBase('NONE', context.leader), granted } });
+  };
+  const entersEpoch = request.epoch > context.election.epoch && (!request.preVote || context.trust.isFromKnownSender(request));
+  if (entersEpoch) context.transitionTo.unattached(request.epoch);
   const check = new VoteRequestCheck(context, request);
   if (!check.canVote || !check.isLogUpToDate) {
-    response('NONE', false);
+    response(false);
     return;
   }
   if (request.preVote) {
-    response('NONE', context.current.grantsPreVote);
+    response(context.current.grantsPreVote);
     return;
   }
   const granted = check.canVoteForCandidate;
@@ -113,45 +102,29 @@ function handleVote(context: RaftContext, requestId: number, request: VoteMessag
     // Restarts this node's election timeout, so that the candidate has time to win the election.
     context.transitionTo.unattached(request.epoch);
   }
-  response('NONE', granted);
+  response(granted);
 }
 
 function handleBeginQuorumEpoch(context: RaftContext, requestId: number, request: BeginQuorumEpochMessage): void {
   const { leaderAddress, leaderId } = request;
-  if (!context.isThisReplica(request.voter)) {
-    respondWithoutData(context, requestId, request, 'INVALID_VOTER_KEY');
-    return;
-  }
-  if (request.epoch < context.election.epoch) {
-    respondWithoutData(context, requestId, request, 'FENCED_LEADER_EPOCH');
-    return;
-  }
-  if (context.isUnknownLeader(leaderId)) {
-    context.formation.discoverNow();
-    respondWithoutData(context, requestId, request, 'INCONSISTENT_VOTER_SET');
-    return;
-  }
-  const known = context.current.leader?.id ?? (request.epoch === context.election.epoch ? context.election.leaderId : -1);
-  const isOther = request.epoch === context.election.epoch && known >= 0 && known !== leaderId;
+  const known = request.epoch === context.election.epoch ? context.election.leaderId : -1;
+  // An epoch has only one leader. But if the known leader is no voter, its claim may have been false.
+  const isOther = known !== leaderId && context.voters.latest.some(({ id }) => id === known);
   if (isOther || leaderId === context.self.id || leaderAddress === undefined) {
     respondWithoutData(context, requestId, request, 'INVALID_REQUEST');
     return;
   }
-  const isFollower = request.epoch === context.election.epoch && context.current.name === 'follower';
+  const isFollower = known === leaderId && context.current.name === 'follower' && context.leader !== undefined;
   if (!isFollower) context.transitionTo.follower(request.epoch, { id: leaderId, address: leaderAddress });
   respondWithoutData(context, requestId, request, 'NONE');
 }
 
 function handleEndQuorumEpoch(context: RaftContext, requestId: number, request: EndQuorumEpochMessage): void {
-  if (request.epoch < context.election.epoch) {
-    respondWithoutData(context, requestId, request, 'FENCED_LEADER_EPOCH');
-    return;
-  }
   if (request.leaderId === context.self.id) {
     respondWithoutData(context, requestId, request, 'INVALID_REQUEST');
     return;
   }
-  context.resignedEpoch = request.epoch;
+  context.resignedLeader = { id: request.leaderId, epoch: request.epoch };
   const position = request.preferred.findIndex((replica) => isSameReplica(replica, context.self));
   const canStartElection =
     context.current.name === 'follower' || context.current.name === 'unattached' || request.epoch > context.election.epoch;
@@ -168,7 +141,8 @@ function handleFetch(context: RaftContext, leader: Leader, requestId: number, re
     respondWithoutData(context, requestId, request, 'FENCED_LEADER_EPOCH');
     return;
   }
-  if (request.epoch > context.election.epoch) {
+  // An observer cannot raise the leader's epoch. The leader serves it anyway, because it would otherwise never get records again.
+  if (request.epoch > context.election.epoch && findVoter(context.voters.latest, request.replica) !== undefined) {
     respondWithoutData(context, requestId, request, 'UNKNOWN_LEADER_EPOCH');
     return;
   }
@@ -183,7 +157,7 @@ function respondWithoutData(
   request: Exclude<RaftRequest, { type: 'discover' }>,
   error: ErrorName,
 ): void {
-  const responseBase = context.responseBase(error, context.current.leader);
+  const responseBase = context.responseBase(error, context.leader);
   const respond = (response: Parameters<RaftContext['emit']>[0] & { type: 'respond' }) => context.emit(response);
   if (request.type === 'vote') respond({ type: 'respond', requestId, response: { type: 'vote', ...responseBase, granted: false } });
   else if (request.type === 'fetch') {

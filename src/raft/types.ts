@@ -109,6 +109,9 @@ export interface EndQuorumEpochMessage extends ClusterRequest {
   readonly preferred: readonly ReplicaKey[];
 }
 
+/** A request that can change the epoch, the vote or the leader of its receiver. */
+export type ElectionRequest = VoteMessage | BeginQuorumEpochMessage | EndQuorumEpochMessage;
+
 export interface FetchMessage extends ClusterRequest {
   readonly type: 'fetch';
   readonly replica: ReplicaKey;

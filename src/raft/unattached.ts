@@ -13,6 +13,8 @@ export class Unattached implements RaftState {
   readonly #electionAt: number;
   #nextSearchAt: number;
   #searching = false;
+  /** Address of the leader of an earlier epoch, from the last response. This node may be one of its observers. */
+  #earlierLeader: Address | undefined;
 
   constructor(context: RaftContext, votedFor: ReplicaKey | undefined, electionAt: number) {
     this.#context = context;
@@ -42,12 +44,15 @@ export class Unattached implements RaftState {
     else if (!this.#searching && context.now >= this.#nextSearchAt) this.#searchLeader();
   }
 
-  handleResponse(_request: RaftRequest, _response: RaftResponse, _from: Address): void {
-    // If the response contained the leader, this node is already in the follower state.
+  handleResponse(_request: RaftRequest, response: RaftResponse): void {
+    // If the response contained the leader of this epoch or a later one, this node is already in the follower state.
+    const namesEarlierLeader = response.type === 'fetch' && response.epoch < this.#context.election.epoch;
+    this.#earlierLeader = namesEarlierLeader && this.#earlierLeader === undefined ? response.leaderAddress : undefined;
     this.#scheduleSearch();
   }
 
   handleFailure(): void {
+    this.#earlierLeader = undefined;
     this.#scheduleSearch();
   }
 
@@ -67,7 +72,7 @@ export class Unattached implements RaftState {
   #searchLeader(): void {
     const context = this.#context;
     const addresses = this.#searchAddresses();
-    const address = addresses[context.random.below(Math.max(1, addresses.length))];
+    const address = this.#earlierLeader ?? addresses[context.random.below(Math.max(1, addresses.length))];
     if (address === undefined) return;
     this.#searching = true;
     context.send(this, address, {

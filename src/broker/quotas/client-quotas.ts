@@ -1,5 +1,5 @@
 import { type ClientQuotasImage, type EffectiveConfigs, emptyImage, type MetadataImage } from '#metadata';
-import type { Clock } from '#platform';
+import { type Clock, TokenBucket } from '#platform';
 import { type Api, decodeResponse } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { produce } from '#protocol/apis/produce.ts';
@@ -12,7 +12,6 @@ import { ControllerMutations } from './controller-mutations.ts';
 import { HostQuotas, type HostQuotasOptions } from './host-quotas.ts';
 import { MeteredRequest } from './metered-request.ts';
 import { Quota, type QuotaUse } from './quota.ts';
-import { TokenBucket } from './token-bucket.ts';
 import { WindowedRate } from './windowed-rate.ts';
 
 /** The part of a {@link Caller} that selects its quotas. */

@@ -1,8 +1,7 @@
 import type { PartitionQuota } from '#metadata';
-import type { Clock } from '#platform';
+import type { Clock, TokenBucket } from '#platform';
 import { KafkaError } from '#protocol';
 import type { QuotaUse } from './quota.ts';
-import type { TokenBucket } from './token-bucket.ts';
 
 /**
  * The quota for the partitions that one request creates or deletes (KIP-599). Clients that know the error THROTTLING_QUOTA_EXCEEDED get it

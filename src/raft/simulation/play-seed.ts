@@ -20,6 +20,7 @@ function runSimulation(cluster: SimulatedCluster): void {
     returnPreviousDisk(cluster);
     replaceAllDisks(cluster);
   }
+  if (cluster.isAttacked) keepLeaderUnderAttack(cluster);
   commitLastRecord(cluster);
 }
 
@@ -65,6 +66,7 @@ export function optionsForSeed(seed: number): SimulationOptions & { readonly nod
     damage: random.below(3) > 0,
     faultsMs: 10_000 + random.below(20_000),
     replaceAllDisks: random.below(3) === 0,
+    hostile: random.below(3) === 0,
   };
 }
 
@@ -119,6 +121,23 @@ function replaceAllDisks(cluster: SimulatedCluster): void {
   const remaining = cluster.leader!.core.voters.map(({ id }) => id);
   if (!voters.every((id) => remaining.includes(id)))
     throw new Error(`after replacing all disks, the voters are ${remaining} instead of ${voters} (L1)`);
+}
+
+/** Checks that a hostile non-voter does not depose a live leader, not even through a follower that restarts (R15). */
+function keepLeaderUnderAttack(cluster: SimulatedCluster): void {
+  // Late messages and automatic voter changes may still cause an election.
+  cluster.run(cluster.now + 3000);
+  waitForConvergence(cluster);
+  const leader = cluster.leader!;
+  const { epoch } = leader.core;
+  const follower = cluster.runningNodes.find((node) => node !== leader);
+  if (follower !== undefined) {
+    cluster.crash(follower.self.address.port);
+    cluster.start(follower.self.address.port);
+  }
+  cluster.run(cluster.now + 8000);
+  if (cluster.leader !== leader || leader.core.epoch !== epoch)
+    throw new Error(`a non-voter has deposed leader ${leader.self.id} of epoch ${epoch} (R15):\n${cluster.describe()}`);
 }
 
 function commitLastRecord(cluster: SimulatedCluster): void {

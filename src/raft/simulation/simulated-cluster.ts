@@ -3,6 +3,7 @@ import { type Random, SeededRandom } from '#platform';
 import { defaultRaftConfig, type RaftRequest, type RaftResponse, type SnapshotId, type Voter } from '../types.ts';
 import { findVoter, majorityOf, votingMembers } from '../voters.ts';
 import { ActionQueue } from './action-queue.ts';
+import { HostileBroker, hostileAddress } from './hostile-broker.ts';
 import { InvariantChecker } from './invariant-checker.ts';
 import type { SimulatedBatch, SimulatedSnapshot } from './simulated-log.ts';
 import { emptyDisk, type Mutation, type SimulatedDisk, type SimulatedEnvironment, SimulatedNode } from './simulated-node.ts';
@@ -22,6 +23,8 @@ export interface SimulationOptions {
   readonly damage?: boolean;
   /** Whether to replace all disks, one at a time, after the faults have ended. */
   readonly replaceAllDisks?: boolean;
+  /** Whether a hostile non-voter sends requests to all nodes, also after the other faults have ended. */
+  readonly hostile?: boolean;
   /** Receives one line per event. */
   readonly trace?: ((line: string) => void) | undefined;
 }
@@ -45,7 +48,9 @@ export class SimulatedCluster implements SimulatedEnvironment {
   /** Batches that were on deleted logs and replaced disks, by directory id. */
   readonly #lostBatches = new Map<string, SimulatedBatch[]>();
   readonly #pending = new Map<number, { readonly from: SimulatedNode; readonly requestId: number; readonly to: number }>();
+  readonly #hostileBroker: HostileBroker;
   #nextPending = 1;
+  #starts = 0;
   #replaced = 0;
   #content = 0;
   #lossPercent = 0;
@@ -55,6 +60,7 @@ export class SimulatedCluster implements SimulatedEnvironment {
   constructor(options: SimulationOptions) {
     this.#options = options;
     this.random = new SeededRandom(options.seed);
+    this.#hostileBroker = new HostileBroker(this.random);
     this.nodes = Array.from({ length: options.nodes }, () => undefined);
     this.#disks = Array.from({ length: options.nodes }, (_, index) => emptyDisk(`directory-of-${index + 1}`));
   }
@@ -75,6 +81,7 @@ export class SimulatedCluster implements SimulatedEnvironment {
 
   start(index: number): void {
     if (this.nodes[index]?.alive === true) return;
+    this.#starts++;
     const disk = this.#disks[index]!;
     this.trace(() => `${index + 1} starts on ${disk.directoryId}${disk.repairTarget === undefined ? '' : ', with a log to repair'}`);
     const others = this.#addresses().filter((address) => address.port !== index);
@@ -218,9 +225,28 @@ export class SimulatedCluster implements SimulatedEnvironment {
       this.append();
       this.after(random.below(400), write);
     };
+    if (this.isAttacked) this.attack();
     this.after(200, act);
     this.after(200, write);
     this.run(faultsMs);
+  }
+
+  /** Sends requests of a hostile non-voter to all nodes from now on, and checks that the epochs grow only slowly (R15). */
+  attack(): void {
+    // Each start allows one jump by a stranger and one skip. After that, each node allows 10 epochs per second. Elections add a few more.
+    const maxEpoch = this.#starts * 11_000 + (this.now / 1000) * 20 * this.nodes.length;
+    // A node cannot tell the attacker from a voter that it does not know. An election that needs such a node completes without the attack.
+    const voterSets = new Set(this.runningNodes.map(({ core }) => core.voters.map(({ id }) => id).join()));
+    const pauses = this.#hasHealed && this.leader === undefined && voterSets.size > 1;
+    for (const node of pauses ? [] : this.runningNodes) {
+      assert(node.core.epoch <= maxEpoch, `a non-voter has raised the epoch of broker ${node.self.id} to ${node.core.epoch} (R15)`);
+      node.handle({ type: 'request', requestId: this.#nextPending++, request: this.#hostileBroker.requestFor(node) });
+    }
+    this.after(1 + this.random.below(100), () => this.attack());
+  }
+
+  get isAttacked(): boolean {
+    return this.#options.hostile === true;
   }
 
   /** Adds or removes a voter, and then often crashes a node. */
@@ -252,18 +278,21 @@ export class SimulatedCluster implements SimulatedEnvironment {
     return this.runningNodes.filter((node) => node.core.isEstablishedLeader).sort((a, b) => b.core.epoch - a.core.epoch)[0];
   }
 
-  /** Whether all running nodes are in the same epoch and have the same, fully committed log. */
+  /** Whether all running nodes follow one leader and have the same, fully committed log. Only observers may be in a later epoch. */
   get hasConverged(): boolean {
     const { leader } = this;
     if (leader === undefined) return false;
-    return this.runningNodes.every(
-      ({ core, log }) =>
+    return this.runningNodes.every(({ core, log, self }) => {
+      // Such an observer cannot finish a repair either, because a repair ends with a leader of the node's epoch.
+      const isObserverInLaterEpoch = core.epoch > leader.core.epoch && findVoter(leader.core.voters, self) === undefined;
+      return (
         core.clusterId !== undefined &&
-        core.repairTarget === undefined &&
-        core.epoch === leader.core.epoch &&
+        core.leader?.id === leader.self.id &&
+        (isObserverInLaterEpoch || (core.epoch === leader.core.epoch && core.repairTarget === undefined)) &&
         core.highWatermark === leader.log.endOffset &&
-        log.endOffset === leader.log.endOffset,
-    );
+        log.endOffset === leader.log.endOffset
+      );
+    });
   }
 
   /** Describes the state of all nodes, for error messages. */
@@ -286,6 +315,10 @@ export class SimulatedCluster implements SimulatedEnvironment {
   }
 
   #deliver(from: SimulatedNode, requestId: number, to: number, request: RaftRequest): void {
+    if (to === hostileAddress.port) {
+      if (request.type === 'fetch') from.handle({ type: 'response', requestId, response: this.#hostileBroker.responseFor(from) });
+      return;
+    }
     const node = this.nodes[to];
     if (node?.alive !== true) {
       this.after(this.#randomDelay(), () => from.handle({ type: 'failed', requestId, refused: true }));

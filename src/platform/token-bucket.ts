@@ -1,28 +1,26 @@
-/**
- * Token bucket for controller mutations (KIP-599): each created or deleted partition takes a token. A request may overdraw the bucket. The
- * next request is then throttled until the bucket is refilled.
- */
+/** Token bucket that starts full. A caller may overdraw it, and is then throttled until the bucket is refilled. */
 export class TokenBucket {
   readonly #burstSeconds: number;
   #tokens: number | undefined;
   #refilledAt = 0;
 
-  /** @param burstSeconds the bucket holds the tokens of this many seconds: controller.quota.window.num * controller.quota.window.size.seconds */
+  /** @param burstSeconds the bucket holds the tokens of this many seconds */
   constructor(burstSeconds: number) {
     this.#burstSeconds = burstSeconds;
   }
 
   /** Takes tokens, even if there are too few. A negative number returns tokens. @param limit tokens per second */
   take(count: number, limit: number, now: number): void {
-    this.#tokens = Math.min(this.#burstSeconds * limit, this.#refill(limit, now) - count);
+    this.#tokens = Math.min(this.#burstSeconds * limit, this.available(limit, now) - count);
   }
 
   /** How long until the bucket is no longer overdrawn; 0 if it is not. */
   throttleMs(limit: number, now: number): number {
-    return Math.max(0, Math.round((-this.#refill(limit, now) * 1000) / limit));
+    return Math.max(0, Math.round((-this.available(limit, now) * 1000) / limit));
   }
 
-  #refill(limit: number, now: number): number {
+  /** Number of tokens in the bucket; negative if it is overdrawn. */
+  available(limit: number, now: number): number {
     const burst = this.#burstSeconds * limit;
     this.#tokens = Math.min(burst, (this.#tokens ?? burst) + (limit * (now - this.#refilledAt)) / 1000);
     this.#refilledAt = now;
