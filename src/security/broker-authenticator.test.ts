@@ -58,7 +58,40 @@ test('a client that claims the address of a broker is rejected, because the brok
   await expect(impostor.connectTo(second)).rejects.toThrow('the broker at this address has not opened the connection');
 });
 
-test('a broker with ACLs accepts other brokers without TLS only from known addresses', async () => {
+test.each([
+  { where: 'in the metadata', isPeer: false, saysId: 99 },
+  { where: 'in the metadata, and that says it is the receiver,', isPeer: false, saysId: 2 },
+  { where: 'in --peers', isPeer: true, saysId: 99 },
+])('a stranger whose address is $where cannot replay the claim of a broker', async ({ isPeer, saysId }) => {
+  const stranger = await startBroker(saysId, { host: 'elsewhere' });
+  const [first, second] = [await startBroker(1, { peers: isPeer ? [stranger.address] : [] }), await startBroker(2)];
+  registered.set(1, first.address).set(2, second.address).set(99, stranger.address);
+  await first.connectTo(stranger).catch(() => {});
+  const claim = JSON.parse(stranger.received.find((message) => message.includes('"secret"'))!);
+  const connection = { remote: stranger.address, listener: plaintextListener } as ClientConnection;
+
+  for (const { authenticator } of [second, first])
+    for (const address of [first.address, stranger.address]) {
+      const replay = authenticator.authenticate(Buffer.from(JSON.stringify({ ...claim, address })), connection);
+      await expect(world.finish(replay)).rejects.toThrow(/has not opened the connection|broker 1 is running at/);
+    }
+});
+
+test.each(['--peers', 'the metadata'])('a broker is accepted at an address in %s that the receiver does not advertise', async (where) => {
+  const second = await startBroker(2, { advertised: { host: 'behind-nat', port: 19092 } });
+  const first = await startBroker(1, { peers: where === '--peers' ? [second.address] : [] });
+  if (where === 'the metadata') registered.set(2, second.address);
+
+  expect(await first.connectTo(second)).toBe('Broker:1');
+});
+
+test('a broker is accepted at an alias of its own address in --peers', async () => {
+  const broker = await startBroker(1, { advertised: { host: 'behind-nat', port: 19092 }, peers: [{ host: 'host-1', port: 9092 }] });
+
+  expect(await broker.connectTo(broker)).toBe('Broker:1');
+});
+
+test('a broker with ACLs accepts other brokers without a login only from known addresses', async () => {
   const [known, stranger, broker] = [await startBroker(1), await startBroker(2), await startBroker(3, { requiresKnownAddress: true })];
   registered.set(1, known.address);
 
@@ -145,6 +178,7 @@ test.each([
 
 interface StartOptions {
   readonly requiresKnownAddress?: boolean;
+  readonly peers?: readonly Address[];
   readonly host?: string;
   readonly log?: Logger;
   readonly advertised?: Address;
@@ -173,6 +207,7 @@ async function startBroker(
     addressesOf,
     ...rules,
   });
+  const received: string[] = [];
   let accepted = 0;
   let principal = '';
   const onRequest = async (frame: Buffer, connection: ClientConnection) => {
@@ -196,6 +231,7 @@ async function startBroker(
     }
     if (apiKey === saslAuthenticate.key) {
       const { authBytes } = decodeRequest(saslAuthenticate, apiVersion, frame, bodyOffset);
+      received.push(authBytes.toString());
       const respond = (errorCode: 'NONE' | 'SASL_AUTHENTICATION_FAILED', errorMessage: string | null, bytes: Buffer = Buffer.alloc(0)) =>
         encodeResponse(saslAuthenticate, apiVersion, correlationId, { errorCode, errorMessage, authBytes: bytes });
       if (!acceptsBrokers) return respond('SASL_AUTHENTICATION_FAILED', 'unknown mechanism');
@@ -213,6 +249,8 @@ async function startBroker(
   return {
     address,
     authenticator,
+    /** The SASL messages that have arrived. */
+    received,
     accepted: () => accepted,
     lastPrincipal: () => principal,
     send,

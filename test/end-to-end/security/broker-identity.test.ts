@@ -1,62 +1,85 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, describe, expect, test } from 'vitest';
-import { Broker } from '#broker';
-import { type Address, type ClientTls, memoryDisk, nodePlatform } from '#platform';
-import { type Api, decodeRequest, decodeRequestHeader, encodeResponse, type RequestInput } from '#protocol';
-import { apiVersions } from '#protocol/apis/api-versions.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import type { Address, ClientTls } from '#platform';
+import { brokerMechanism as mechanism, type RequestInput } from '#protocol';
 import { fetch } from '#protocol/apis/fetch.ts';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
-import { BrokerCredentials, brokerDistinguishedName, plainClient, TestAuthority } from '#security';
-import { BrokerClient, KafkaServer } from '#transport';
-import { freePorts } from '../../support/ports.ts';
+import { BrokerCredentials, plainClient } from '#security';
+import { type Certificate, createCertificate, keyStores } from './broker-certificates.ts';
+import { acls, createClient, host, listenAsBroker, login, platform, type Settings, startBrokers, strangerId } from './broker-fixtures.ts';
 
-type Settings = Readonly<Record<string, string>>;
+const authority = createCertificate('/CN=root');
+const certificates = keyStores(createCertificate('/CN=kafka', { issuer: authority }), authority);
 
-const platform = nodePlatform();
-const host = '127.0.0.1';
-const mechanism = 'KAFKA-LITE-BROKER';
-const strangerId = 99;
-const acls = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' };
-const authority = await TestAuthority.create(Date.now());
-const brokerCertificate = await authority.issueForBrokers([host]);
-const certificates = {
-  'ssl.keystore.type': 'PEM',
-  'ssl.keystore.certificate.chain': brokerCertificate.certificate,
-  'ssl.keystore.key': brokerCertificate.key,
-  'ssl.truststore.type': 'PEM',
-  'ssl.truststore.certificates': authority.certificate,
-};
-const cleanups: (() => unknown)[] = [];
+describe('the certificate CN=admin', () => {
+  const admin = createCertificate('/CN=admin', { issuer: authority });
+  const forClients = createCertificate('/CN=admin', { issuer: authority, usage: 'clientAuth' });
+  const rule = 'RULE:^CN=(.*)$/$1/';
+  const required = { 'ssl.client.auth': 'required' };
+  const byName = { ...acls, 'super.users': 'User:CN=admin' };
+  const byRule = { ...acls, 'super.users': 'User:admin', 'ssl.principal.mapping.rules': rule };
+  const otherAuthority = createCertificate('/CN=other root');
 
-afterEach(() => Promise.all(cleanups.splice(0).map((cleanup) => cleanup())));
+  /** Claims to be a broker with a certificate, and without a login or a call-back. */
+  async function claimWith({ cert, key }: Certificate, protocol: string, settings: Settings): Promise<string> {
+    const [broker] = await startBrokers(1, { BROKERS: protocol }, () => ({ ...certificates, ...settings }));
+    await broker!.broker.whenReady(20_000);
+    const credentials = new BrokerCredentials({ brokerId: strangerId, random: platform.random });
+    credentials.advertise({ host, port: 1 });
+    return fetchAs(credentials, broker!.BROKERS, { ca: authority.cert, cert, key });
+  }
 
-describe.each([
-  { access: 'no authorizer', settings: {}, superUsers: '' },
-  { access: 'ACLs', settings: acls, superUsers: '' },
-  { access: 'ANONYMOUS as a super user', settings: acls, superUsers: ';User:ANONYMOUS' },
-])('with $access, a stranger who confirms its claim to be a broker at its own port', ({ settings, superUsers }) => {
-  test.each([
-    { listener: 'CLIENTS', protocol: 'SASL_PLAINTEXT' },
-    { listener: 'CLIENTS', protocol: 'SASL_SSL' },
-    { listener: 'CLIENTS', protocol: 'SSL' },
-    { listener: 'BROKERS', protocol: 'SASL_PLAINTEXT' },
-    { listener: 'BROKERS', protocol: 'SASL_SSL' },
-    { listener: 'BROKERS', protocol: 'SSL' },
-    { listener: 'CONTROLLER', protocol: 'SASL_PLAINTEXT' },
-  ] as const)('is rejected on the $protocol listener $listener', async ({ listener, protocol }) => {
-    const stranger = await listenAsBroker();
-    const all = { ...settings, ...certificates, 'super.users': `User:${brokerDistinguishedName}${superUsers}` };
-    const [broker] = await startBrokers(1, { [listener]: protocol }, () => ({ ...all, 'ssl.client.auth': 'required' }));
-    const { certificate: cert, key } = await authority.issueForUser('alice');
-    const tls = protocol.endsWith('SSL') ? { ca: authority.certificate, verifiesHost: false, cert, key } : undefined;
+  test.each<[string, string, Settings]>([
+    ['SSL', 'there is no authorizer', required],
+    ['SSL', 'it is a super user', { ...required, ...byName }],
+    ['SSL', 'it is a super user, and certificates are optional', { 'ssl.client.auth': 'requested', ...byName }],
+    [
+      'SSL',
+      'the rules of this listener make it a super user',
+      { ...required, ...acls, 'super.users': 'User:admin', 'listener.name.brokers.ssl.principal.mapping.rules': rule },
+    ],
+    ['SASL_SSL', 'it is a super user, and brokers have no login', byName],
+  ])('belongs to a broker on an %s listener if %s', async (protocol, _when, settings) => {
+    expect(await claimWith(admin, protocol, settings)).toBe('NONE');
+  });
 
-    await expect(fetchAs(stranger.credentials(), broker![listener], tls)).rejects.toThrow(
-      listener === 'CLIENTS' ? 'this port does not accept brokers' : /requires a login|does not belong to a broker/,
-    );
-    expect(stranger.received).toEqual([]);
+  test.each<[string, string, Settings, string, Certificate?]>([
+    ['SSL', 'it is no super user', { ...required, ...acls }, 'add User:CN=admin to super.users'],
+    [
+      'SSL',
+      'only allow.everyone.if.no.acl.found gives it access',
+      { ...required, ...acls, 'allow.everyone.if.no.acl.found': 'true' },
+      'add User:CN=admin to super.users',
+    ],
+    ['SSL', 'it is only for clients', { ...required, ...byName }, 'lacks the extended key usage serverAuth', forClients],
+    [
+      'SSL',
+      'only the rules of other listeners make it a super user',
+      { ...required, ...byRule, 'listener.name.brokers.ssl.principal.mapping.rules': 'DEFAULT' },
+      'add User:CN=admin to super.users',
+    ],
+    [
+      'SSL',
+      'only other listeners trust its issuer',
+      {
+        ...byName,
+        'ssl.client.auth': 'requested',
+        'ssl.truststore.certificates': otherAuthority.cert,
+        'listener.name.brokers.ssl.truststore.certificates': authority.cert,
+      },
+      'was not sent',
+      createCertificate('/CN=admin', { issuer: otherAuthority }),
+    ],
+    ['SSL', 'the listener ignores certificates', byName, 'only from known addresses'],
+    ['SASL_SSL', 'brokers have a login', { ...byName, ...required, ...login('BROKERS', 'PLAIN') }, 'requires a login'],
+    ['SASL_SSL', 'a rule gives it the name of a super user with a password', byRule, 'does not belong to a broker'],
+    ['SASL_SSL', 'there is no authorizer', {}, 'does not belong to a broker'],
+  ])('does not belong to a broker on an %s listener if %s', async (protocol, _when, settings, error, certificate = admin) => {
+    await expect(claimWith(certificate, protocol, settings)).rejects.toThrow(error);
   });
 });
 
@@ -127,6 +150,31 @@ describe('on an inter-broker listener with logins and ACLs', () => {
 
     expect((await client.send(address, saslAuthenticate, { authBytes })).errorMessage).toContain('requires a login');
   });
+});
+
+test('a broker sends its login for a listener with TLS only over TLS', () => {
+  const logins = new Map([['BROKERS', { sasl: plainClient('broker', 'secret'), needsTls: true }]]);
+  const credentials = new BrokerCredentials({ brokerId: 1, random: platform.random, logins });
+  credentials.advertise({ host, port: 1 });
+  const loginRequest = Buffer.from('{"listener":"BROKERS"}');
+
+  expect(String(credentials.start({ host, port: 2 }, true).next(loginRequest))).toContain('secret');
+  expect(() => credentials.start({ host, port: 2 }, false).next(loginRequest)).toThrow('only over TLS');
+});
+
+test('a broker logs in again when its session expires, and a session that is not renewed ends', async () => {
+  const settings = { ...login('BROKERS', 'PLAIN'), 'connections.max.reauth.ms': '500' };
+  const address = (await startBrokers(1, { BROKERS: 'SASL_PLAINTEXT' }, () => settings))[0]!.BROKERS;
+  const credentials = (await listenAsBroker()).credentials('broker', 'secret');
+  const [renewing, expiring] = [createClient({ sasl: credentials }), createClient()];
+  await claimOn(address, (await credentials.start(address).next(undefined))!, expiring);
+  await expiring.send(address, saslAuthenticate, { authBytes: Buffer.from('\0broker\0secret') });
+  await renewing.send(address, fetch, followerFetch);
+
+  await sleep(550);
+
+  expect((await renewing.send(address, fetch, followerFetch)).errorCode).toBe('NONE');
+  await expect(expiring.send(address, fetch, followerFetch)).rejects.toThrow('closed the connection');
 });
 
 test('a broker whose listeners all require a login sends no request to a port that asks for none', async () => {
@@ -200,106 +248,14 @@ test.each<{ listener: string; settings: Settings; fix: string }>([
   await expect(starting).rejects.toThrow(fix);
 });
 
-/** Kafka's settings for the login of a broker, with the password "secret". */
-function login(listener: 'BROKERS' | 'CONTROLLER', saslMechanism: string, user = 'broker', moreOptions = ''): Settings {
-  return {
-    [listener === 'BROKERS' ? 'sasl.mechanism.inter.broker.protocol' : 'sasl.mechanism.controller.protocol']: saslMechanism,
-    [`listener.name.${listener}.${saslMechanism}.sasl.jaas.config`.toLowerCase()]: `LoginModule required username="${user}" password="secret" ${moreOptions};`,
-  };
-}
-
 /** Writes an unsigned access token to a file, and returns its path. */
 function writeToken(subject: string): string {
   const directory = mkdtempSync(join(tmpdir(), 'token-'));
-  cleanups.push(() => rmSync(directory, { recursive: true }));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
   const now = Math.floor(Date.now() / 1000);
   const parts = [{ alg: 'none' }, { sub: subject, iat: now, exp: now + 3600 }];
   writeFileSync(join(directory, 'token'), `${parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.')}.`);
   return join(directory, 'token');
-}
-
-/**
- * Starts brokers with the listeners BROKERS, CONTROLLER and CLIENTS. As with Kafka's settings, they find each other at the controller
- * listener.
- * @param protocols by listener name. Default: PLAINTEXT
- */
-async function startBrokers(
-  count: number,
-  protocols: Settings,
-  settings = (_id: number): Settings => ({}),
-  { peers = [] as Address[] } = {},
-) {
-  const addresses = (await freePorts(3 * count)).map((port) => ({ host, port }));
-  const all = Array.from({ length: count }, (_, index) => ({
-    BROKERS: addresses[3 * index]!,
-    CONTROLLER: addresses[3 * index + 1]!,
-    CLIENTS: addresses[3 * index + 2]!,
-  }));
-  const protocolMap = Object.keys(all[0]!).map((name) => `${name}:${protocols[name] ?? 'PLAINTEXT'}`);
-  return Promise.all(
-    all.map(async (own, index) => {
-      const broker = await Broker.start({
-        platform: { ...nodePlatform(), disk: memoryDisk(), settingsDisk: platform.disk },
-        config: {
-          nodeId: index + 1,
-          listenerName: 'BROKERS',
-          hosts: [host],
-          advertisedHost: host,
-          port: own.BROKERS.port,
-          moreListeners: [
-            { name: 'CONTROLLER', hosts: [host], port: own.CONTROLLER.port, advertised: undefined },
-            { name: 'CLIENTS', hosts: [host], port: own.CLIENTS.port, advertised: own.CLIENTS },
-          ],
-          peers: [...peers, ...all.filter((other) => other !== own).map(({ CONTROLLER }) => CONTROLLER)],
-          directory: '/data',
-          properties: new Map([
-            ['listener.security.protocol.map', protocolMap.join()],
-            ['controller.listener.names', 'CONTROLLER'],
-            ...Object.entries(settings(index + 1)),
-          ]),
-        },
-      });
-      cleanups.push(() => broker.stop());
-      return { ...own, broker };
-    }),
-  );
-}
-
-/** Listens on a port, confirms every call-back as broker 99, and accepts every claim. */
-async function listenAsBroker() {
-  const received: string[] = [];
-  const onRequest = (frame: Buffer) => {
-    const { apiKey, apiVersion, correlationId, bodyOffset } = decodeRequestHeader(frame);
-    const respond = (api: Api, response: object) =>
-      encodeResponse(api, apiVersion, correlationId, { errorCode: 'NONE', ...response } as never);
-    const apiKeys = [saslHandshake, saslAuthenticate].map(({ key }) => ({ apiKey: key, minVersion: 1, maxVersion: 1 }));
-    if (apiKey === apiVersions.key) return respond(apiVersions, { apiKeys });
-    if (apiKey === saslHandshake.key) return respond(saslHandshake, { mechanisms: [mechanism] });
-    received.push(decodeRequest(saslAuthenticate, apiVersion, frame, bodyOffset).authBytes.toString());
-    const { secretHashes: confirmed } = JSON.parse(received.at(-1)!);
-    return respond(saslAuthenticate, { authBytes: Buffer.from(confirmed ? JSON.stringify({ brokerId: strangerId, confirmed }) : '') });
-  };
-  const server = await KafkaServer.listen({ ...platform, hosts: [host], port: 0, onRequest });
-  cleanups.push(() => server.close({ graceMs: 0 }));
-  const address = { host, port: server.port };
-  return {
-    address,
-    /** The SASL messages that have arrived. */
-    received,
-    /** Claims to be broker 99 at this port, optionally with a PLAIN login for the listener BROKERS. */
-    credentials(user?: string, password = '') {
-      const logins = new Map(user === undefined ? [] : [['BROKERS', { sasl: plainClient(user, password) }]]);
-      const credentials = new BrokerCredentials({ brokerId: strangerId, random: platform.random, logins });
-      credentials.advertise(address);
-      return credentials;
-    },
-  };
-}
-
-function createClient(security: Pick<ConstructorParameters<typeof BrokerClient>[0], 'sasl' | 'tls'> = {}): BrokerClient {
-  const client = new BrokerClient({ ...platform, clientId: 'stranger', ...security });
-  cleanups.push(() => client.close());
-  return client;
 }
 
 const followerFetch: RequestInput<typeof fetch> = {
