@@ -7,7 +7,7 @@ import type { BrokerOptions } from '../broker-options.ts';
 import { listenerSecurityOf } from './listener-protocol.ts';
 import { brokerListenerNames } from './listeners.ts';
 
-export interface InterBrokerTlsOptions {
+interface InterBrokerTlsOptions {
   /** Reads a setting of the listener to which this broker connects. */
   readonly read: SettingReader;
   readonly disk: Disk;
@@ -15,7 +15,7 @@ export interface InterBrokerTlsOptions {
 }
 
 /** The certificate with which this broker connects to other brokers. A changed file is used for the next connections. */
-export class InterBrokerTls {
+class InterBrokerTls {
   readonly #options: InterBrokerTlsOptions;
   #current: ClientTls;
   #own: ClientTls | undefined;
