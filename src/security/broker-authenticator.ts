@@ -62,6 +62,11 @@ export interface RequiredLogin {
    * @throws KafkaError SASL_AUTHENTICATION_FAILED if the user is not a broker
    */
   accept(user: Principal): Principal;
+  /**
+   * Finds a known address of brokers that confirms the claim. That proves nothing, but it tells the login of a broker from the guesses of
+   * a stranger on the same machine.
+   */
+  findSender(): Promise<Address | undefined>;
 }
 
 /**
@@ -206,7 +211,18 @@ export class BrokerAuthenticator {
       this.#remember(claim);
       return brokerPrincipal(claim.brokerId);
     };
-    return { authBytes: encodeBrokerMessage({ listener: listener.name }), login: { mechanism: claim.logins[listener.name]!, accept } };
+    const login = { mechanism: claim.logins[listener.name]!, accept, findSender: () => this.#findSender(claim) };
+    return { authBytes: encodeBrokerMessage({ listener: listener.name }), login };
+  }
+
+  #findSender({ brokerId, secret }: BrokerClaim): Promise<Address | undefined> {
+    const secretHash = hashSecret(secret);
+    const answers = [...this.#options.addressesOf(brokerId), ...this.#options.peers].map(async (address) => {
+      const result = await this.#questions.ask(address, secretHash);
+      if (result === 'unreachable' || !result.confirmed.includes(secretHash)) throw refusal('this address has not sent the claim');
+      return address;
+    });
+    return Promise.any(answers).catch(() => undefined);
   }
 
   /** @throws KafkaError SASL_AUTHENTICATION_FAILED if the broker at the claimed address did not make the claim */

@@ -1,4 +1,6 @@
-import { type Agent, get } from 'node:http';
+import { once } from 'node:events';
+import { type Agent, get, type IncomingMessage } from 'node:http';
+import { text } from 'node:stream/consumers';
 import { SystemRandom } from '#platform';
 import { decodeResponse, encodeRequest } from '#protocol';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
@@ -20,20 +22,12 @@ export interface Attempt {
 export type Outcome = 'accepted' | 'wrong' | 'retry';
 
 /** Logs in with HTTP Basic, by default on a new connection. @throws if the response is none of the outcomes */
-export function tryHttp({ port, user, password, from }: Attempt, agent: Agent | false = false): Promise<Outcome> {
-  return new Promise((resolve, reject) => {
-    get({ host: '127.0.0.1', port, path: '/list-topics', auth: `${user}:${password}`, localAddress: from, agent }, (response) => {
-      const { statusCode, headers } = response;
-      let body = '';
-      response.on('data', (chunk) => (body += chunk));
-      response.on('end', () => {
-        if (statusCode === 200) resolve('accepted');
-        else if (statusCode === 401) resolve(outcomeOfError(body));
-        else if (headers['retry-after'] !== undefined) resolve('retry');
-        else reject(new Error(`status ${statusCode}: ${body}`));
-      });
-    }).on('error', reject);
-  });
+export async function tryHttp({ port, user, password, from }: Attempt, agent: Agent | false = false): Promise<Outcome> {
+  const request = get({ host: '127.0.0.1', port, path: '/list-topics', auth: `${user}:${password}`, localAddress: from, agent });
+  const [response] = (await once(request, 'response')) as [IncomingMessage];
+  const body = await text(response);
+  if (response.statusCode === 200) return 'accepted';
+  return response.headers['retry-after'] === undefined ? outcomeOfError(body) : 'retry';
 }
 
 /** Logs in with PLAIN on a new connection. */

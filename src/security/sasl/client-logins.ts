@@ -198,8 +198,13 @@ export class ClientLogins {
     const session = this.#sessions.get(connection);
     const limits: LoginLimits = {
       onUser: (user) => (login.user = user),
-      run: (claim, check) =>
-        this.#limit({ ...claim, source: networkOf(connection.remote.host), isRenewal: session?.principal.name === claim.user }, check),
+      run: async (claim, check) => {
+        const isRenewal = session?.principal.name === claim.user;
+        const network = networkOf(connection.remote.host);
+        // A known broker gets its own queue, so that strangers at its address cannot keep it out of the cluster.
+        const sender = !isRenewal && this.#limiter.delays(claim.user, network) ? await kind.ofBroker?.findSender() : undefined;
+        return this.#limit({ ...claim, source: sender === undefined ? network : `${sender.host}:${sender.port}`, isRenewal }, check);
+      },
     };
     const server =
       session === undefined || session.mechanism === mechanism

@@ -73,9 +73,13 @@ export class LoginLimiter {
     }
   }
 
+  /** Whether an attempt of this user from this source would have to wait. */
+  delays(user: string, source: string): boolean {
+    return this.#queues.get(keyOf(user, source))?.delays === true;
+  }
+
   #queueOf(user: string, source: string): LoginQueue {
-    // A client may send a name of 512 KiB.
-    const key = `${source} ${hash('sha256', user)}`;
+    const key = keyOf(user, source);
     let queue = this.#queues.get(key);
     if (queue === undefined) {
       queue = new LoginQueue(this.#clock, () => this.#queues.delete(key));
@@ -83,6 +87,11 @@ export class LoginLimiter {
     }
     return queue;
   }
+}
+
+/** The key contains only a hash of the name, because a client may send 512 KiB. */
+function keyOf(user: string, source: string): string {
+  return `${source} ${hash('sha256', user)}`;
 }
 
 interface Waiter {
@@ -107,6 +116,10 @@ class LoginQueue {
   constructor(clock: Clock, onIdle: () => void) {
     this.#clock = clock;
     this.#onIdle = onIdle;
+  }
+
+  get delays(): boolean {
+    return this.#waiting.length > 0 || this.#nextTokenAt() > this.#clock.monotonic();
   }
 
   async run<T>(guess: string | undefined, check: PasswordCheck<T>): Promise<T | undefined> {
