@@ -3,7 +3,7 @@ import { encodeRequest } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { heartbeat } from '#protocol/apis/heartbeat.ts';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
-import { anonymous, type ClientConnection } from '#transport';
+import { anonymous, brokerPrincipal, type ClientConnection } from '#transport';
 import { FakeClock, settlePromises } from '#transport/testing.ts';
 import { ClientLogins, type ClientLoginsOptions } from './client-logins.ts';
 import { PlainServer } from './plain-server.ts';
@@ -256,6 +256,23 @@ test('a client logs in again without waiting behind guesses, but only as its own
   await clock.advance(3_000);
 
   expect(await asOther).toMatchObject({ errorName: 'THROTTLING_QUOTA_EXCEEDED' });
+});
+
+test.each([
+  { sender: { host: '10.0.0.1', port: 9093 }, status: 'fulfilled' },
+  { sender: undefined, status: 'rejected' },
+])('behind guesses, the login of a claim that $sender confirms is $status', async ({ sender, status }) => {
+  const login = { mechanism: 'PLAIN', accept: () => brokerPrincipal(2), findSender: async () => sender };
+  const authenticate = async () => ({ authBytes: Buffer.alloc(0), login });
+  const [logins, connection] = [createLogins({}, { ...noBrokers, hasSelectedMechanism: () => true, authenticate }), connect()];
+  await attack(logins, 'broker');
+  await logins.authenticate(Buffer.alloc(0), connection);
+
+  const outcome = Promise.allSettled([logins.authenticate(plain('broker'), connection)]);
+  await settlePromises();
+  await clock.advance(3_000);
+
+  expect(await outcome).toMatchObject([{ status }]);
 });
 
 test('a program that cannot authenticate as a broker needs a new connection for each attempt', async () => {

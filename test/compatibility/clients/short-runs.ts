@@ -74,6 +74,12 @@ export const shortenedBenchmarks: readonly ShortRun[] = [
     more: '--readers 20 --seconds 1',
     expectedOutput: /^bare node:http server: 200 of 200 deliveries, 0 wrong/m,
   },
+  {
+    script: 'benchmark guesses',
+    shorter: [],
+    more: '--connections 5 --seconds 1 --attack one-user',
+    expectedOutput: /^one-user, HTTP Basic: [1-9]\.0 guesses\/s/m,
+  },
 ];
 
 /** The rules for the campaigns that the documentation mentions and that no other test runs. */

@@ -1,5 +1,6 @@
 /** What clients, gateways and brokers see while strangers guess passwords. */
 import { Agent } from 'node:http';
+import { setTimeout as pause } from 'node:timers/promises';
 import { afterEach, expect, test, vi } from 'vitest';
 import { Broker } from '#broker';
 import { createHttpListener } from '#http';
@@ -45,6 +46,8 @@ async function attack(connections: number, guess: (password: string, connection:
   let guesses = 0;
   let isOver = false;
   const running = Array.from({ length: connections }, async (_, connection) => {
+    // If all connections started together, they would time out together, and leave a gap in the queue.
+    await pause((connection / connections) * 2_600);
     while (!isOver) outcomes.push(await guess(`guess ${guesses++}`, connection));
   });
   cleanups.push(() => {
