@@ -1,5 +1,6 @@
 import { KafkaError, ProtocolError, type ResponseInput } from '#protocol';
 import { envelope } from '#protocol/apis/envelope.ts';
+import { brokerIdOf } from '#transport';
 import { readClientFromEnvelope } from '../requests/controller-requests.ts';
 import type { Dispatcher } from '../requests/dispatcher.ts';
 import { handler } from '../requests/handler.ts';
@@ -10,10 +11,13 @@ export function handleEnvelope(dispatcher: () => Dispatcher) {
   return handler(
     envelope,
     { versions: '0', access: 'broker', sender: anyBroker },
-    async (request): Promise<ResponseInput<typeof envelope>> => {
+    async (request, { caller }): Promise<ResponseInput<typeof envelope>> => {
       try {
+        const client = readClientFromEnvelope(request);
+        // All brokers have the same access, but each may use only its own id, for example in the Fetch request of a follower.
+        const principal = brokerIdOf(client.principal) === undefined ? client.principal : caller.principal;
         return {
-          responseData: await dispatcher().dispatchForwarded(request.requestData, readClientFromEnvelope(request)),
+          responseData: await dispatcher().dispatchForwarded(request.requestData, { ...client, principal }),
           errorCode: 'NONE',
         };
       } catch (error) {

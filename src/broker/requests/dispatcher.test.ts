@@ -9,6 +9,7 @@ import {
   aclResourceTypeCodes,
   apiByKey,
   decodeResponse,
+  encodeMessage,
   encodeRequest,
   encodeResponse,
   KafkaError,
@@ -24,6 +25,7 @@ import { fetch } from '#protocol/apis/fetch.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
 import { produce } from '#protocol/apis/produce.ts';
 import { vote } from '#protocol/apis/vote.ts';
+import { defaultPrincipalData } from '#protocol/stored/default-principal-data.ts';
 import { openAuthorizer } from '#security';
 import { brokerPrincipal } from '#transport';
 import { buildBatch, decodeFrame, ordersId, TestBroker } from '../testing.ts';
@@ -397,6 +399,22 @@ describe('Envelope', () => {
     const broker = await TestBroker.start();
 
     expect((await broker.send(envelope, 0, wrap(requestData))).errorCode).toBe('INVALID_REQUEST');
+  });
+
+  test.each([
+    { replicaId: 2, expected: 'NONE' },
+    { replicaId: 3, expected: 'CLUSTER_AUTHORIZATION_FAILED' },
+  ])('a Fetch of follower $replicaId in an Envelope of broker 2 gets $expected', async ({ replicaId, expected }) => {
+    const broker = await TestBroker.start();
+    const frame = encodeRequestFrame(fetch, 12, { replicaId, maxWaitMs: 0, minBytes: 0, topics: [], forgottenTopicsData: [] });
+    const principal = encodeMessage(defaultPrincipalData, 0, { type: 'Broker', name: String(replicaId), tokenAuthenticated: false });
+
+    const { responseData } = await broker.send(envelope, 0, {
+      ...wrap(frame),
+      requestPrincipal: Buffer.concat([Buffer.alloc(2), principal]),
+    });
+
+    expect(decodeResponse(fetch, 12, responseData!).response.errorCode).toBe(expected);
   });
 
   test.each([[], [0], [0, 0, 1], [0, 9, 1, 1]])('an Envelope request with the invalid principal %j is rejected', async (...bytes) => {
