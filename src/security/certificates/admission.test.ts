@@ -90,6 +90,13 @@ test('a new broker with a token gets an unused id and a certificate for it, but 
   expect(audit.join.mock.calls).toEqual([[{ brokerId: 5, host: 'client', tokenId: expect.stringMatching(/^[0-9a-f]{16}$/) }]]);
 });
 
+test('after a join with the highest possible id, new brokers get the lowest unused ids', async () => {
+  const token = createToken({ maxJoins: 3 });
+  await join(token, { brokerId: 2 ** 31 - 1 });
+
+  expect([(await join(token)).brokerId, (await join(token)).brokerId]).toEqual([2, 5]);
+});
+
 test('a certificate proves only the broker id for which it was issued', async () => {
   const { chain } = await join(createToken());
 

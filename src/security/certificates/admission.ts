@@ -5,6 +5,8 @@ import type { ClusterCertificates } from './cluster-certificates.ts';
 import { type JoinToken, verifyJoinToken } from './join-token.ts';
 import type { IssuedCertificate } from './security-files.ts';
 
+const maxBrokerId = 2 ** 31 - 1;
+
 /** A new broker asks for a certificate and the addresses of the cluster. */
 export interface JoinRequest {
   readonly joinToken: string;
@@ -42,8 +44,8 @@ export interface AdmissionOptions {
 
 /** The content of the file `joins.json`. */
 interface Joins {
-  /** The highest id that has joined here. That broker may not have registered yet. */
-  readonly highestBrokerId: number;
+  /** The ids that have joined here. These brokers may not have registered yet. */
+  readonly brokerIds: readonly number[];
   /** The tokens that were used and have not expired, by id. */
   readonly tokens: Readonly<Record<string, { readonly expiresAt: number; readonly joins: number }>>;
 }
@@ -86,24 +88,31 @@ export class Admission {
   async #admit({ brokerId: requestedId, clusterId, hosts, publicKey }: JoinRequest, token: JoinToken): Promise<JoinResponse> {
     const { certificates, now, addresses, settings } = this.#options;
     const { files } = certificates;
-    const { highestBrokerId = 0, tokens = {} } = JSON.parse(files.find('joins') ?? '{}') as Partial<Joins>;
+    const { brokerIds = [], tokens = {} } = JSON.parse(files.find('joins') ?? '{}') as Partial<Joins>;
     const joins = (tokens[token.id]?.joins ?? 0) + 1;
     if (joins > token.maxJoins) throw refusal('the join token is used up');
     if (clusterId !== undefined && clusterId !== this.#options.clusterId())
       throw refusal('the data of the broker belongs to another cluster');
     if (requestedId !== undefined && this.#options.isRunning(requestedId))
       throw refusal(`broker ${requestedId} is running, or stopped a few seconds ago: each broker needs a unique id`);
-    const brokerId = requestedId ?? Math.max(highestBrokerId, ...this.#options.brokerIds()) + 1;
+    const brokerId = requestedId ?? chooseBrokerId(new Set([...brokerIds, ...this.#options.brokerIds()]));
     const issued = await files.issue(token.authorityId, { brokerId, hosts, publicKey });
     const unexpired = Object.entries(tokens).filter(([, { expiresAt }]) => expiresAt >= now());
     const changed: Joins = {
-      highestBrokerId: Math.max(highestBrokerId, brokerId),
+      brokerIds: [...new Set([...brokerIds, brokerId])],
       tokens: { ...Object.fromEntries(unexpired), [token.id]: { expiresAt: token.expiresAt, joins } },
     };
     await files.write('joins', JSON.stringify(changed));
     const authorities = files.authorities().map(({ certificate }) => certificate);
     return { ...issued, brokerId, authorities, peers: addresses(), settings: settings() };
   }
+}
+
+/** The id after the highest one. If a broker has the highest possible id, the lowest unused one. */
+function chooseBrokerId(used: ReadonlySet<number>): number {
+  let id = Math.max(0, ...used) + 1;
+  while (id > maxBrokerId || used.has(id)) id = id > maxBrokerId ? 1 : id + 1;
+  return id;
 }
 
 function refusal(reason: string): KafkaError {
