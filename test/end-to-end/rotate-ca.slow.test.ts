@@ -1,4 +1,4 @@
-import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -108,7 +108,8 @@ test('if the key of the CA is lost, the brokers change only after the clients ha
   expect(await run('cluster', 'rotate-ca', login)).toContain('do not use it yet');
   const both = read('kafka-lite-ca.pem');
   expect([await isAccepted(2, old), await isAccepted(2, both)]).toEqual([true, true]);
-  await run('cluster', 'rotate-ca', '--finish', login);
+  const finish = start(['cluster', 'rotate-ca', '--finish', '--without=9', login]);
+  expect([await finish.ended, finish.errors]).toEqual([0, expect.stringContaining('this run continues an earlier one')]);
 
   expect([await isAccepted(2, old), await isAccepted(2, both)]).toEqual([false, true]);
   await joinBroker(3);
@@ -139,6 +140,20 @@ test('a cluster from `cluster certificates` is rotated with that directory, and 
   rmSync(join(directory, 'kafka-lite-data/3'), { recursive: true });
   await (await startContainer(3)).untilError('the cluster is secure', 60_000);
   expect([await isAccepted(3, old), await isAccepted(3, read('files/ca.pem'))]).toEqual([false, true]);
+});
+
+test('--out does not overwrite a file with a password or a key', { timeout: 60_000 }, async () => {
+  await startBroker(1, ['--secure']);
+
+  for (const path of ['client.properties', 'ca-key.pem'].map((name) => `kafka-lite-data/1/security/${name}`)) {
+    await eventually(
+      async () => existsSync(join(directory, path)),
+      (exists) => exists,
+    );
+    const before = read(path);
+    expect(await fail('cluster', 'rotate-ca', `--out=${path}`, login)).toContain('is not a file with only certificates');
+    expect(read(path)).toBe(before);
+  }
 });
 
 test('only a user with ALTER on the cluster can rotate the CA', { timeout: 60_000 }, async () => {

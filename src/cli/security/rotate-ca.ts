@@ -1,10 +1,10 @@
 import { type Cluster, readQuorum } from '#client';
-import { DiskError, nodePlatform } from '#platform';
+import { type Disk, DiskError, nodePlatform } from '#platform';
 import { describeCluster } from '#protocol/apis/describe-cluster.ts';
 import type { SecurityFiles } from '#security';
 import type { AdminFlags } from '../admin/admin-flags.ts';
-import { parseBrokerId } from '../admin/quorum-voters.ts';
 import { withCluster } from '../admin/with-cluster.ts';
+import { parseNodeId } from '../broker-options.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { readCredentials } from '../client-settings.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
@@ -25,13 +25,17 @@ type Outcome = 'awaits clients' | 'replaced' | 'finished';
 
 /** `cluster rotate-ca`: replaces the CA of a running cluster. Each run continues where the last one has stopped. */
 export async function rotateCa(flags: RotateFlags): Promise<ExitCode> {
-  const excluded = flags.without?.split(',').map((text) => parseBrokerId(text.trim())) ?? [];
+  const excluded = flags.without?.split(',').map((text) => parseNodeId('--without', text.trim())) ?? [];
   const directory = flags.ca === undefined ? undefined : openAuthorityDirectory(flags.ca);
   if ((await readCredentials(flags)).tls === undefined)
     throw new CliError('This command needs TLS and the login of an admin. Add --command-config=client.properties.', exitCodes.usage);
   const run = async (cluster: Cluster) => {
     const brokerIds = await chooseBrokers(cluster, excluded);
     const rotation = await Rotation.read({ cluster, brokerIds, directory, report: printNotice });
+    if (rotation.hasNewAuthority && excluded.length > 0)
+      printNotice(
+        'note: --without: this run continues an earlier one. A broker that got a certificate or the key from that run keeps its access. To shut it out, rotate again after --finish.',
+      );
     const outcome = flags.finish ? await finish(rotation) : await replace(rotation, flags.out);
     if (directory !== undefined) await updateClientSettings(directory);
     const result = { state: outcome, brokers: brokerIds, keyHolders: rotation.keyHolders, ca: flags.finish ? undefined : flags.out };
@@ -107,11 +111,23 @@ async function chooseBrokers(cluster: Cluster, excluded: readonly number[]): Pro
 }
 
 async function writeAuthorities({ certificates }: Rotation, path: string): Promise<void> {
+  const { disk } = nodePlatform();
   try {
-    await nodePlatform().disk.replace(path, Buffer.from(certificates));
+    if (!mayReplace(path, disk))
+      throw new UsageError('--out', path, 'it exists, and is not a file with only certificates', 'Use the name of a new file');
+    await disk.replace(path, Buffer.from(certificates));
   } catch (error) {
     throw error instanceof DiskError ? new CliError(`--out=${path}: ${error.message}.`, exitCodes.usage, { cause: error }) : error;
   }
+}
+
+/** Whether a path is unused, or a file with only certificates. Files such as `client.properties` have the only copy of a secret. */
+function mayReplace(path: string, disk: Disk): boolean {
+  // A device such as /dev/null looks like an empty file.
+  if (path.startsWith('/dev/')) return false;
+  const kind = disk.stat(path)?.kind;
+  if (kind !== 'file') return kind === undefined;
+  return /^(\s*-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----)*\s*$/.test(disk.readFile(path).toString());
 }
 
 function explain(outcome: Outcome, { keyHolders }: Rotation, { out, ca }: RotateFlags): string {
