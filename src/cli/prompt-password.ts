@@ -15,7 +15,7 @@ export async function promptPassword(question: string): Promise<string> {
   const readline = createInterface({ input: process.stdin, output: silentOutput, terminal: true, historySize: 0 });
   try {
     return await new Promise((resolve, reject) => {
-      const stop = () => reject(new CliError('No password was entered.', exitCodes.interrupted));
+      const stop = () => reject(new CliError('Nothing was entered.', exitCodes.interrupted));
       readline.on('SIGINT', stop);
       readline.on('close', stop);
       readline.question('', resolve);

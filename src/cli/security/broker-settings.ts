@@ -9,7 +9,7 @@ import type { HostEnvironment } from '../host-environment.ts';
 import { type EnvironmentSettings, parseProperties, readSettings } from '../settings.ts';
 import { BrokerCertificateFiles } from './certificate-files.ts';
 import { certificateHosts } from './certificate-hosts.ts';
-import { createSecurityFiles, memoryError, openSharedFiles } from './create-security-files.ts';
+import { createSecurityFiles, memoryError, openSecurityFiles, openSharedFiles } from './create-security-files.ts';
 import { chooseListeners, type Invitation, joinCluster, readInvitation } from './join-cluster.ts';
 import { hasSecureListener, readSecurityFlags, requireSecurityChoice } from './security-choice.ts';
 
@@ -32,7 +32,7 @@ export async function loadBrokerSettings(
 ): Promise<LoadedSettings> {
   const choice = readSecurityFlags(flags, host.environment);
   const found = findDataDirectory(flags, platform, environment);
-  let files = found === undefined ? undefined : new SecurityFiles({ ...platform, dataDirectory: found });
+  let files = found === undefined ? undefined : openSecurityFiles(found, platform);
   const hasJoined = files?.exists === true;
   const invitation = await readInvitation(flags.join, { environment: host.environment, disk: platform.disk, hasJoined });
   const read = (own: SecurityFiles, saved: ReadonlyMap<string, string> = parseProperties(own.find('settings') ?? '')) =>
@@ -75,11 +75,11 @@ export async function loadBrokerSettings(
 }
 
 /**
- * Whether a broker that has joined before must use a token: its certificate has expired, or the token names a CA that is new to it. It
+ * Whether a broker that has joined before must use a token: its certificate has expired, or the token names a newer CA. It
  * ignores other tokens, so that the same command starts it again.
  */
 function needsToken(files: SecurityFiles, { authorityId }: Invitation, { clock }: Platform): boolean {
-  return !files.hasTrusted(authorityId) || (isExpired(files, clock) && files.tokenIssuer() === undefined);
+  return files.isBehind(authorityId) || (isExpired(files, clock) && files.tokenIssuer() === undefined);
 }
 
 function isExpired(files: SecurityFiles, clock: Clock): boolean {
@@ -102,6 +102,7 @@ async function prepareCertificate(
 ): Promise<void> {
   const { id } = settings;
   const hosts = certificateHosts(settings, host);
+  await catchUpWithSharedFiles(files, platform, host);
   if (files.explainRenewal(id, hosts) === undefined || (await files.renewCertificate(id, hosts))) return;
   const shared = openSharedFiles(platform, host.environment);
   const [offered] = shared?.chain() ?? [];
@@ -114,9 +115,20 @@ async function prepareCertificate(
   }
   if (files.hasCertificateFor(id) && !isExpired(files, platform.clock)) return;
   throw new CliError(
-    `Broker ${id} needs a new certificate, because ${files.explainRenewal(id, [])}. Start it with --join and a new token.`,
+    `Broker ${id} needs a new certificate, because ${files.explainRenewal(id, [])}. Start it with a new token in --join=FILE.`,
     exitCodes.usage,
   );
+}
+
+/** Lets a broker that has missed a rotation return with the new files in `KAFKA_LITE_CA`. Its cluster cannot create a join token. */
+async function catchUpWithSharedFiles(files: SecurityFiles, platform: Platform, { environment }: HostEnvironment): Promise<void> {
+  try {
+    const shared = openSharedFiles(platform, environment);
+    if (shared !== undefined) await files.catchUpWith(shared);
+  } catch (error) {
+    // A broker with a valid certificate does not need the directory.
+    if (!(error instanceof CliError)) throw error;
+  }
 }
 
 /** Merges the generated settings with those of the user. The user's settings override them, for example to use own certificates. */

@@ -85,6 +85,9 @@ async function writeBrokerFiles({ id, hosts: names }: PlannedBroker, root: Secur
   const authorities = root.authorities();
   const hosts = [...new Set([...names, ...localNames])];
   await files.trust(authorities.map(({ certificate }) => ({ certificate, key: undefined })));
+  // A broker that has missed a rotation finds its CA in this list.
+  const former = root.find('formerAuthorities');
+  if (former !== undefined) await files.write('formerAuthorities', former);
   await files.write('clientSettings', root.find('clientSettings')!);
   if (files.explainRenewal(id, hosts) !== undefined) {
     const { privateKey, publicKey } = createKey();

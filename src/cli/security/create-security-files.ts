@@ -49,6 +49,17 @@ export async function createSecurityFiles(
   return files;
 }
 
+/**
+ * Opens the files in a data directory. Without `ca.pem`, a secure broker would otherwise start without logins, or replace the key of its CA.
+ * @throws CliError if a file is missing or not valid
+ */
+export function openSecurityFiles(dataDirectory: string, platform: Pick<Platform, 'disk' | 'clock'>): SecurityFiles {
+  const files = new SecurityFiles({ ...platform, dataDirectory });
+  const problem = files.explainDamage();
+  if (problem === undefined) return files;
+  throw new CliError(`${problem}. Restore it from a backup. All brokers of a cluster have the same ca.pem.`);
+}
+
 /** Opens the directory in `KAFKA_LITE_CA`; undefined if the variable is not set. @throws CliError */
 export function openSharedFiles(platform: Platform, environment: Environment): SecurityFiles | undefined {
   const directory = environment['KAFKA_LITE_CA'];

@@ -9,6 +9,7 @@ const line = `localhost:36110#${token}`;
 async function read(flag: string | true | undefined, { environment = {}, hasJoined = false } = {}) {
   const disk = memoryDisk();
   await disk.replace('/token', Buffer.from(`${line}\n`));
+  await disk.replace('/empty', Buffer.alloc(0));
   return readInvitation(flag, { environment, disk, hasJoined });
 }
 
@@ -25,6 +26,8 @@ test.each([
   { value: 'localhost:36110', error: '--join=localhost:36110: the token is missing' },
   { value: '[::1]:36110', error: 'the token is missing' },
   { value: token, error: '--join=...: the address before the token is missing' },
+  { value: `${token}\r`, error: '--join=...: the address before the token is missing' },
+  { value: `localhost:36110 ${token}`, error: '--join=...: the address before the token is missing' },
   { value: '', error: 'the value is empty' },
   { value: 'token.txt', error: '--join: cannot read the file token.txt (ENOENT).' },
   { value: true as const, error: 'there is no terminal to ask for the token' },
@@ -32,7 +35,7 @@ test.each([
   await expect(read(value)).rejects.toThrow(error);
 });
 
-test.each(['deleted.txt', true as const])('a broker that has joined needs no token for --join=%s', async (value) => {
+test.each(['deleted.txt', '/empty', true as const])('a broker that has joined needs no token for --join=%s', async (value) => {
   expect(await read(value, { hasJoined: true })).toBeUndefined();
 });
 

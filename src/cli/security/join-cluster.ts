@@ -42,8 +42,11 @@ export async function readInvitation(
   if (isAddress(value) && disk.stat(value) === undefined)
     throw new UsageError(source, value, 'the token is missing', 'Use --join without a value, and paste the output of `join-token`');
   // Do not print the token as the name of a file.
-  if (parseJoinToken(value) !== undefined) throw new UsageError(source, '...', 'the address before the token is missing', copyAdvice);
-  return parseInvitation(readFile(disk, value, source), source, false);
+  if (disk.stat(value) === undefined && value.split(/[^\w-]+/).some((word) => parseJoinToken(word) !== undefined))
+    throw new UsageError(source, '...', 'the address before the token is missing', copyAdvice);
+  const text = readFile(disk, value, source);
+  // A pipe is empty when the process restarts itself with a heap limit.
+  return hasJoined && text.trim() === '' ? undefined : parseInvitation(text, source, false);
 }
 
 function promptForToken(): Promise<string> {
@@ -85,6 +88,9 @@ export async function joinCluster(invitation: Invitation, options: JoinOptions, 
   const { id, directory, hosts } = options;
   if (isInArguments) printNotice('note: other users of this machine can see the value of --join. Use --join alone, or --join=FILE.');
   try {
+    // Fail before the token is used up if the directory is not writable.
+    platform.disk.makeDirectory(directory ?? defaultDataDirectory);
+    if (directory !== undefined) platform.disk.lock(directory).release();
     const { privateKey, publicKey } = createKey();
     const clusterId = directory === undefined ? undefined : readMetaProperties(platform.disk, directory)?.clusterId;
     const response = await requestToJoin(broker, { joinToken, brokerId: id, clusterId, hosts, publicKey }, platform);

@@ -1,10 +1,11 @@
 import { nodePlatform } from '#platform';
-import { createJoinToken, maxJoinsPerToken, SecurityFiles } from '#security';
+import { createJoinToken, maxJoinsPerToken } from '#security';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { pluralize } from '../pluralize.ts';
 import { print, printNotice } from '../print.ts';
 import { findSecureBrokers } from './broker-settings.ts';
+import { openSecurityFiles } from './create-security-files.ts';
 
 export interface JoinTokenFlags {
   joins: string;
@@ -18,7 +19,8 @@ export function printJoinToken(flags: JoinTokenFlags): ExitCode {
     throw new UsageError('--joins', flags.joins, `must be an integer from 1 to ${maxJoinsPerToken}`);
   const platform = nodePlatform();
   const dataDirectory = flags.data ?? process.env['KAFKA_LOG_DIRS'];
-  const brokers = dataDirectory === undefined ? findSecureBrokers(platform) : [new SecurityFiles({ ...platform, dataDirectory })];
+  const directories = dataDirectory === undefined ? findSecureBrokers(platform).map((each) => each.dataDirectory) : [dataDirectory];
+  const brokers = directories.map((directory) => openSecurityFiles(directory, platform));
   const files = brokers.find((each) => each.tokenIssuer() !== undefined) ?? brokers[0];
   if (files === undefined) throw new CliError('There is no secure broker in ./kafka-lite-data. Use --data.', exitCodes.usage);
   const address = files.find('address');

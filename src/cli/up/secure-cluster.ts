@@ -1,7 +1,7 @@
 import type { Platform } from '#platform';
-import { SecurityFiles } from '#security';
+import type { SecurityFiles } from '#security';
 import type { HostEnvironment } from '../host-environment.ts';
-import { createSecurityFiles, memoryError } from '../security/create-security-files.ts';
+import { createSecurityFiles, memoryError, openSecurityFiles } from '../security/create-security-files.ts';
 import type { PlannedBroker } from './up-options.ts';
 
 /**
@@ -20,7 +20,7 @@ export async function secureCluster(
     if (wantsSecurity) throw memoryError('--secure');
     return undefined;
   }
-  const all = brokers.map(({ directory }) => new SecurityFiles({ ...platform, dataDirectory: directory! }));
+  const all = brokers.map(({ directory }) => openSecurityFiles(directory!, platform));
   let secure = all.find((files) => files.exists);
   if (secure === undefined && !wantsSecurity) return undefined;
   secure ??= await createSecurityFiles({ directory: firstDirectory, peers: [] }, platform, environment);
@@ -29,5 +29,6 @@ export async function secureCluster(
     await files.write('settings', secure.find('settings') ?? '');
     await files.trust(secure.authorities());
   }
+  for (const files of all) await files.catchUpWith(secure);
   return secure;
 }

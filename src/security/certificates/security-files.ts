@@ -152,6 +152,35 @@ export class SecurityFiles {
     return this.#trustedIds().includes(authorityId);
   }
 
+  /** Whether a CA is new to this broker, or newer than the one that has issued its certificate. */
+  isBehind(authorityId: string): boolean {
+    const ids = this.authorities().map(({ id }) => id);
+    return !this.hasTrusted(authorityId) || ids.indexOf(authorityId) > ids.indexOf(this.issuerOf()?.id ?? '');
+  }
+
+  /** Trusts the CAs of `source` if a rotation has retired the CA of this broker there. The broker then needs a new certificate. */
+  async catchUpWith(source: SecurityFiles): Promise<void> {
+    const id = this.issuerOf()?.id;
+    const authorities = source.authorities();
+    if (id !== undefined && source.hasTrusted(id) && !authorities.some((each) => each.id === id)) await this.trust(authorities);
+  }
+
+  /** Names a file that is missing or not valid, as a sentence without a period. Returns undefined if there is none. */
+  explainDamage(): string | undefined {
+    // A broker writes its address after its first start, when all other files are complete.
+    if (!this.exists) return this.find('address') === undefined ? undefined : `${this.path('authority')} is missing`;
+    for (const file of ['authority', 'authorityKey', 'keyStore'] as const) {
+      const pem = this.find(file) ?? '';
+      try {
+        parseKeys(pem);
+        if (parseCertificates(pem).length === 0 && file === 'authority') return `${this.path(file)} contains no certificate`;
+      } catch {
+        return `${this.path(file)} is not valid PEM`;
+      }
+    }
+    return undefined;
+  }
+
   /** Creates a CA, as the first or the next one. */
   async createAuthority(): Promise<void> {
     const { certificate, key } = await (await import('./authority.ts')).createAuthority(this.#clock.now());
