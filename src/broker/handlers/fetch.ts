@@ -58,13 +58,18 @@ export const handleFetch = handler(
             })),
     }),
   },
-  (request, context) => (isMetadataLogFetch(request) ? context.raft.fetch(request) : fetchRecords(request, context)),
+  (request, context) => (isMetadataLogFetch(request) ? fetchMetadataLog(request, context) : fetchRecords(request, context)),
 );
 
 function isMetadataLogFetch(request: FetchRequest): boolean {
   if (Math.max(request.replicaState.replicaId, request.replicaId) < 0 || request.topics.length !== 1) return false;
   const { topic, topicId } = request.topics[0]!;
   return topicId === metadataTopicId || topic === metadataTopicName;
+}
+
+async function fetchMetadataLog(request: FetchRequest, { raft, apiVersion }: Context): Promise<FetchResponseInput> {
+  const response = await raft.fetch(request);
+  return apiVersion >= 16 ? response : { ...response, nodeEndpoints: [] };
 }
 
 async function fetchRecords(request: FetchRequest, context: Context): Promise<FetchResponseInput> {
