@@ -103,6 +103,10 @@ export class FakeClient implements ClientConnection {
     this.isEnding = true;
   }
 
+  destroy(): void {
+    this.disconnect();
+  }
+
   disconnect(): void {
     this.closed = true;
     for (const callback of this.closeCallbacks.splice(0)) callback();

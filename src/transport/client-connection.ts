@@ -47,6 +47,8 @@ export interface ClientConnection {
   readonly sendsFiles: boolean;
   /** Ignores further requests, and ends the connection after the responses to the requests in progress. */
   closeAfterResponses(): void;
+  /** Closes the connection immediately. */
+  destroy(): void;
   /** Calls `callback` once when the connection is closed, or immediately if it is closed already. */
   onClose(callback: () => void): void;
   /**

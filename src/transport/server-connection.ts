@@ -170,7 +170,6 @@ export class ServerConnection implements ClientConnection {
     else this.#process();
   }
 
-  /** Closes the connection immediately. */
   destroy(): void {
     if (this.#state !== 'gone') this.#connection.destroy();
   }

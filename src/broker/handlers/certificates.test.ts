@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { memoryDisk } from '#platform';
+import { memoryDisk, NodeClock } from '#platform';
 import { ClusterCertificates, createKey, openAuthorizer, SecurityFiles } from '#security';
 import { brokerPrincipal, type ClientConnection, type Principal } from '#transport';
 import { Caller } from '../requests/caller.ts';
@@ -15,7 +15,7 @@ async function contextOf(principal: Principal, protocol: string | undefined) {
   await files.createAuthority();
   await files.renewCertificate(2, []);
   await files.createAuthority();
-  const certificates = new ClusterCertificates({ files, brokerId: 1, hosts: () => [] });
+  const certificates = new ClusterCertificates({ clock: new NodeClock(), files, brokerId: 1, hosts: () => [] });
   const peerCertificate = { x509: files.chain()[0] };
   const connection = { listener: { protocol }, peerCertificate, onClose() {} } as unknown as ClientConnection;
   certificates.acceptBroker(2, connection);

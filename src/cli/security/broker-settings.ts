@@ -71,7 +71,7 @@ export async function loadBrokerSettings(
   }
   const settings = read(files);
   await prepareCertificate(files, settings, platform, host);
-  return { settings, certificates: new BrokerCertificateFiles(files, settings, host) };
+  return { settings, certificates: new BrokerCertificateFiles(files, settings, host, platform) };
 }
 
 /**

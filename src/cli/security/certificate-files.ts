@@ -23,10 +23,10 @@ export class BrokerCertificateFiles {
   readonly #settings: BrokerSettings;
   #ticketSecret: string | undefined;
 
-  constructor(files: SecurityFiles, settings: BrokerSettings, host: HostEnvironment) {
+  constructor(files: SecurityFiles, settings: BrokerSettings, host: HostEnvironment, { clock }: Platform) {
     this.#files = files;
     this.#settings = settings;
-    this.#certificates = new ClusterCertificates({ files, brokerId: settings.id, hosts: () => certificateHosts(settings, host) });
+    this.#certificates = new ClusterCertificates({ clock, files, brokerId: settings.id, hosts: () => certificateHosts(settings, host) });
     this.cluster = usesGeneratedKeyStore(settings, files) ? this.#certificates : undefined;
     this.#ticketSecret = files.find('ticketSecret');
     this.#certificates.onChange(() => {

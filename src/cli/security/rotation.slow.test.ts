@@ -1,13 +1,13 @@
 import type { X509Certificate } from 'node:crypto';
 import { expect, test, vi } from 'vitest';
 import type { Cluster } from '#client';
-import { memoryDisk, NetworkError, SimulatedWorld } from '#platform';
+import { memoryDisk, NetworkError, NodeClock } from '#platform';
 import { type Api, withDefaults } from '#protocol';
 import { ClusterCertificates, createKey, SecurityFiles } from '#security';
 import type { ClientConnection } from '#transport';
 import { Rotation } from './rotation.ts';
 
-const { clock } = new SimulatedWorld({ seed: 1 }).node('desk').platform;
+const clock = new NodeClock();
 const hosts = () => ['localhost'];
 type KeyPlace = 'broker 2' | 'all brokers' | 'a directory' | 'nowhere';
 
@@ -29,7 +29,7 @@ class TestCluster {
       const { privateKey, publicKey } = createKey();
       await files.install(privateKey, await cluster.source.issue(authority!.id, { brokerId, hosts: hosts(), publicKey }));
       await files.trust([{ ...authority!, key: key === 'all brokers' || key === `broker ${brokerId}` ? authority!.key : undefined }]);
-      cluster.brokers.set(brokerId, new ClusterCertificates({ files, brokerId, hosts }));
+      cluster.brokers.set(brokerId, new ClusterCertificates({ clock, files, brokerId, hosts }));
     }
     if (key === 'a directory') cluster.directory = cluster.source;
     return cluster;
@@ -40,7 +40,8 @@ class TestCluster {
   }
 
   restartBrokers(): void {
-    for (const [brokerId, { files }] of this.brokers) this.brokers.set(brokerId, new ClusterCertificates({ files, brokerId, hosts }));
+    for (const [brokerId, { files }] of this.brokers)
+      this.brokers.set(brokerId, new ClusterCertificates({ clock, files, brokerId, hosts }));
   }
 
   read(brokerIds = [...this.brokers.keys()]): Promise<Rotation> {
@@ -72,8 +73,17 @@ function accepts({ publicKey }: X509Certificate, files: SecurityFiles): boolean 
   return own!.verify(publicKey) || (own!.verify(above!.publicKey) && above!.verify(publicKey));
 }
 
+/** A connection with a request that waits forever, so that it does not end after its responses. */
 function connectionOf(files: SecurityFiles) {
-  return { peerCertificate: { x509: files.chain()[0] }, onClose() {}, closeAfterResponses: vi.fn() };
+  const callbacks: (() => void)[] = [];
+  return {
+    peerCertificate: { x509: files.chain()[0] },
+    onClose: (callback: () => void) => callbacks.push(callback),
+    closeAfterResponses: vi.fn(),
+    destroy: vi.fn(() => {
+      for (const callback of callbacks) callback();
+    }),
+  };
 }
 
 test.each<{ key: KeyPlace; holders: number[] }>([
@@ -118,7 +128,8 @@ test('a rotation closes the connections of a removed broker, rejects its certifi
 
   await cluster.rotate([1, 2]);
 
-  expect(open.closeAfterResponses).toHaveBeenCalled();
+  expect(open.closeAfterResponses).toHaveBeenCalledBefore(open.destroy);
+  expect(open.destroy).toHaveBeenCalled();
   expect(() => accept(connectionOf(removed))).toThrow('no broker certificate of the current CA');
   expect(first.find('ticketSecret')).not.toBe(removed.find('ticketSecret'));
   expect(first.find('authorityKey')).not.toContain(removed.find('authorityKey'));

@@ -27,7 +27,7 @@ async function createFiles(): Promise<SecurityFiles> {
 
 /** Starts broker 1 on its files. Broker 4 is running, and broker 3 has stopped. */
 function startBroker(): void {
-  const certificates = new ClusterCertificates({ files, brokerId: 1, hosts: () => [] });
+  const certificates = new ClusterCertificates({ clock, files, brokerId: 1, hosts: () => [] });
   const credentials = new BrokerCredentials({ brokerId: 1, random });
   const admission = new Admission({
     certificates,

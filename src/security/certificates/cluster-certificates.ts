@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto';
+import type { Clock } from '#platform';
 import { KafkaError, type RequestOf, type ResponseInput } from '#protocol';
 import type { alterCertificates, describeCertificates } from '#protocol/extensions/certificates.ts';
 import { anonymous, type ClientConnection } from '#transport';
@@ -9,7 +10,11 @@ import type { Authority, IssuedCertificate, SecurityFiles } from './security-fil
 
 type Change = RequestOf<typeof alterCertificates>;
 
+/** Time for the requests in progress on a connection whose CA is retired. */
+const drainTimeoutMs = 2_000;
+
 export interface ClusterCertificatesOptions {
+  readonly clock: Pick<Clock, 'after'>;
   readonly files: SecurityFiles;
   readonly brokerId: number;
   /** The names and addresses under which clients connect to this broker now. */
@@ -125,16 +130,25 @@ export class ClusterCertificates {
     return this.inOrder(async () => {
       const result = await work();
       this.#authorities = this.files.authorities();
-      for (const [connection, issuerId] of this.#connections) {
-        if (this.#authorities.some(({ id }) => id === issuerId)) continue;
-        // A waiting Fetch request must not return later records.
-        connection.principal = anonymous;
-        connection.login = { principal: anonymous, whyInvalid: () => 'The CA of the certificate was replaced' };
-        connection.closeAfterResponses();
-      }
+      const retired = [...this.#connections].filter(([, issuerId]) => !this.#authorities.some(({ id }) => id === issuerId));
+      const closed = Promise.all(retired.map(([connection]) => this.#close(connection)));
       for (const listener of this.#listeners) await listener();
+      await closed;
       return result;
     });
+  }
+
+  /**
+   * Resolves when the connection is closed. A waiting request must not outlive the rotation: a Fetch request, also in an Envelope or for the
+   * metadata log, would return later records.
+   */
+  async #close(connection: ClientConnection): Promise<void> {
+    connection.principal = anonymous;
+    connection.login = { principal: anonymous, whyInvalid: () => 'The CA of the certificate was replaced' };
+    const timer = this.#options.clock.after(drainTimeoutMs, () => connection.destroy());
+    connection.closeAfterResponses();
+    await new Promise<void>((resolve) => connection.onClose(resolve));
+    timer.cancel();
   }
 
   #request(): CertificateRequest {

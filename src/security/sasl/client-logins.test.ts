@@ -77,6 +77,7 @@ function connect(host = '10.0.0.1') {
     closeAfterResponses: () => {
       connection.isEnding = true;
     },
+    destroy: () => {},
     onClose: () => {},
     mute: () => {},
   };
