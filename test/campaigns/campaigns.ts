@@ -21,6 +21,10 @@ export const campaigns: NamedPrograms = {
   },
   upgrade: { summary: 'upgrade a cluster broker by broker under load', command: ['test/campaigns/upgrade/main.ts'] },
   graduate: { summary: 'move a cluster to Apache Kafka and back under load', command: ['test/campaigns/graduate/main.ts'] },
+  'rotate-ca': {
+    summary: 'replace the CA of a cluster under load, and try the old certificates',
+    command: ['test/campaigns/rotate-ca/main.ts'],
+  },
   raft: { summary: 'simulate Raft alone with many seeds', command: ['simulator/raft/main.ts'] },
   clients: { summary: "run third-party clients and Kafka's tools against three brokers", command: vitestProject('clients') },
   'clients-long': {

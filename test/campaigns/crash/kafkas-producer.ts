@@ -12,6 +12,12 @@ export interface Acknowledgement {
   readonly value: string;
 }
 
+/** The arguments of `java` that run a class of Apache Kafka's tools. */
+export function kafkaToolArguments(className: string): string[] {
+  const jvm = ['-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Dorg.slf4j.simpleLogger.defaultLogLevel=error'];
+  return [...jvm, '-cp', `${thirdParty.kafkaTools}/*`, `org.apache.kafka.tools.${className}`];
+}
+
 /**
  * Runs Kafka's idempotent Java producer (VerifiableProducer) in its own process. It numbers its records and prints each acknowledgement. It
  * keeps running while brokers are killed and restarted. Requires Apache Kafka's jar files, which `thirdParty.kafkaTools` points to.
@@ -21,20 +27,28 @@ export class JavaProducer {
   readonly #stdout: () => string;
   readonly #stderr: () => string;
 
-  constructor(options: { bootstrap: string; topic: string; recordsPerSecond: number; configFile: string }) {
-    writeFileSync(options.configFile, 'enable.idempotence=true\nretries=2147483647\ndelivery.timeout.ms=600000\nlinger.ms=2\n');
-    const jvm = ['-Xmx256m', '-XX:+UseSerialGC', '-Dorg.slf4j.simpleLogger.defaultLogLevel=error', '-cp', `${thirdParty.kafkaTools}/*`];
-    const { bootstrap, topic, recordsPerSecond, configFile } = options;
+  /** @param options.settings more client settings, as the text of a properties file */
+  constructor(options: { bootstrap: string; topic: string; recordsPerSecond: number; configFile: string; settings?: string }) {
+    const { bootstrap, topic, recordsPerSecond, configFile, settings = '' } = options;
+    writeFileSync(configFile, `enable.idempotence=true\nretries=2147483647\ndelivery.timeout.ms=600000\nlinger.ms=2\n${settings}`);
     const args = ['--bootstrap-server', bootstrap, '--topic', topic, '--acks', '-1', '--throughput', String(recordsPerSecond)];
-    this.#child = spawn('java', [...jvm, 'org.apache.kafka.tools.VerifiableProducer', ...args, '--command-config', configFile], {
+    this.#child = spawn('java', [...kafkaToolArguments('VerifiableProducer'), ...args, '--command-config', configFile], {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     this.#stdout = collectOutput(this.#child, 'stdout');
     this.#stderr = collectOutput(this.#child, 'stderr');
   }
 
-  /** Stops the producer after its pending requests have ended. @throws if it has exited early, or got an error that it does not retry */
-  async stop(): Promise<Acknowledgement[]> {
+  kill(): void {
+    this.#child.kill('SIGKILL');
+  }
+
+  /**
+   * Stops the producer after its pending requests have ended.
+   * @returns the acknowledgements, with their time in milliseconds since 1970
+   * @throws if it has exited early, or got an error that it does not retry
+   */
+  async stop(): Promise<(Acknowledgement & { readonly timestamp: number })[]> {
     if (this.#child.exitCode !== null)
       throw new Error(
         `Kafka's producer exited before it was stopped, with ${this.#child.exitCode}\n${this.#stdout().slice(-1000)}\n${this.#stderr()}`,
@@ -44,13 +58,13 @@ export class JavaProducer {
     const lines = this.#stdout()
       .trim()
       .split('\n')
-      .map((line) => JSON.parse(line) as { name: string; partition: number; offset: number; value: string });
+      .map((line) => JSON.parse(line) as { name: string; partition: number; offset: number; value: string; timestamp: number });
     const failed = lines.filter(({ name }) => name === 'producer_send_error');
     if (failed.length > 0)
       throw new Error(`Kafka's producer could not send ${failed.length} records. The first error is ${JSON.stringify(failed[0])}`);
     return lines
       .filter(({ name }) => name === 'producer_send_success')
-      .map(({ partition, offset, value }) => ({ partition, offset: BigInt(offset), value }));
+      .map(({ partition, offset, value, timestamp }) => ({ partition, offset: BigInt(offset), value, timestamp }));
   }
 }
 

@@ -1,0 +1,101 @@
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
+import { type RequestOptions, request } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { credentialsIn } from '#cli/security/client-settings.ts';
+import { mainFile, type Program, runMain } from '#cli/testing.ts';
+import type { Address } from '#platform';
+import type { KafkaClient } from '../../support/kafka-client.ts';
+import { LoadClients } from '../../support/load/clients.ts';
+import { runSuccessfully } from '../../support/processes.ts';
+
+/** The brokers that stay in the cluster. */
+export const brokerIds = [1, 2, 3];
+export const removedId = 4;
+export const timeoutMs = 90_000;
+
+const settings = ['offsets.topic.num.partitions=3', 'leader.imbalance.check.interval.seconds=1'];
+const adminSettings = 'kafka-lite-data/1/security/client.properties';
+
+/** Brokers that are started with `--secure` and `--join`, each in its own process, as the security guide describes. */
+export class SecureCluster {
+  readonly directory = mkdtempSync(join(tmpdir(), 'rotate-ca-'));
+  readonly brokers = new Map<number, Program>();
+  readonly #ports: readonly number[];
+
+  constructor(ports: readonly number[]) {
+    this.#ports = ports;
+    process.on('exit', () => {
+      for (const broker of this.brokers.values()) broker.signal('SIGKILL');
+    });
+  }
+
+  get bootstrap(): string {
+    return brokerIds.map((id) => `localhost:${this.address(id).port}`).join();
+  }
+
+  /** The client settings of the admin. They contain the CAs that the brokers trust now. */
+  get clientSettings(): string {
+    return readFileSync(join(this.directory, adminSettings), 'utf8');
+  }
+
+  address(id: number): Address {
+    return { host: 'localhost', port: this.#ports[id - 1]! };
+  }
+
+  dataDirectoryOf(id: number): string {
+    return join(this.directory, 'kafka-lite-data', String(id));
+  }
+
+  securityFile(id: number, name: 'ca.pem' | 'broker.pem'): string {
+    return readFileSync(join(this.dataDirectoryOf(id), 'security', name), 'utf8');
+  }
+
+  async start(id: number, { joinToken }: { joinToken?: string } = {}): Promise<Program> {
+    const flags = [`--id=${id}`, `--port=${this.address(id).port}`, ...(id === 1 ? ['--secure'] : [])];
+    const args = ['broker', ...flags, ...settings.map((setting) => `--config=${setting}`)];
+    const broker = runMain(args, { cwd: this.directory, env: { KAFKA_LITE_JOIN: joinToken } });
+    this.brokers.set(id, broker);
+    await broker.until(`Broker ${id} running`, { timeoutMs });
+    return broker;
+  }
+
+  async stop(id: number): Promise<void> {
+    const broker = this.brokers.get(id)!;
+    broker.signal('SIGTERM');
+    await broker.ended;
+  }
+
+  /** Runs a command of kafka-lite-cluster as the admin. @returns its standard output */
+  async command(...args: string[]): Promise<string> {
+    const options = { cwd: this.directory, env: { KAFKA_LITE_COMMAND_CONFIG: adminSettings }, timeoutMs };
+    return (await runSuccessfully(process.execPath, [mainFile, ...args], options)).trim();
+  }
+
+  /** Creates a client of the admin that trusts the current CA. */
+  async createClient(): Promise<KafkaClient> {
+    return (await LoadClients.connect(this.bootstrap, join(this.directory, adminSettings))).createKafkaClient();
+  }
+
+  /** Sends an HTTPS request, with `body` as a POST. Default: as the admin, on a new connection that trusts the current CA. */
+  async open(id: number, path: string, { body, ...options }: RequestOptions & { body?: object } = {}): Promise<IncomingMessage> {
+    const { user, password } = credentialsIn(this.clientSettings)!;
+    const defaults = { auth: `${user}:${password}`, ca: this.securityFile(1, 'ca.pem'), agent: false };
+    const post = body && { method: 'POST', headers: { 'content-type': 'application/json' } };
+    const sent = request({ ...this.address(id), path, ...defaults, ...post, ...options }).end(body && JSON.stringify(body));
+    const [response] = (await once(sent, 'response')) as [IncomingMessage];
+    sent.on('error', () => {}); // The response reports later errors.
+    return response;
+  }
+
+  /** Like {@link open}, but returns the body. @throws unless the status is 2xx */
+  async https(...args: Parameters<SecureCluster['open']>): Promise<string> {
+    const response = await this.open(...args);
+    const body = await text(response);
+    if (response.statusCode! >= 300) throw new Error(`broker ${args[0]} responded with ${response.statusCode} ${body}`);
+    return body;
+  }
+}
