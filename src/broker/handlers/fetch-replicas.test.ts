@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest';
 import { newLeaderRecord, partitionChangeRecord, removeTopicRecord, replicatedTopicRecords } from '#metadata/testing.ts';
-import type { RequestInput, ResponseOf } from '#protocol';
+import { KafkaError, type RequestInput, type ResponseOf } from '#protocol';
 import { type FetchRequest, fetch } from '#protocol/apis/fetch.ts';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
 import { offsetForLeaderEpoch } from '#protocol/apis/offset-for-leader-epoch.ts';
@@ -75,6 +75,20 @@ describe('Fetch requests of followers', () => {
     expect(recordTexts(consumer.records)).toEqual([]);
     expect(recordTexts(first.records)).toEqual(['0:a', '1:b']);
     expect([before, broker.leader().highWatermark]).toEqual([0n, 2n]);
+  });
+
+  test('if a broker becomes the leader during a fetch, the next fetch of the session stores the offset of the follower', async () => {
+    const broker = await startLeader();
+    await appendTexts(broker, 'a');
+    vi.spyOn(broker.leader(), 'handleFollowerFetch').mockImplementationOnce(() => {
+      throw new KafkaError('NOT_LEADER_OR_FOLLOWER');
+    });
+    const request = buildFetchRequest({ fetchOffset: 1n, lastFetchedEpoch: 0 }, { replicaState: followerState, sessionEpoch: 0 });
+
+    const { sessionId } = await broker.send(fetch, 18, request);
+    await broker.send(fetch, 18, { ...request, sessionId, sessionEpoch: 1, topics: [] });
+
+    expect(broker.leader().highWatermark).toBe(1n);
   });
 
   test("a follower's fetch of many partitions does not block the event loop", async () => {

@@ -383,8 +383,9 @@ describe('Fetch from the metadata log', () => {
     topic,
     who,
   }) => {
+    const nodeEndpoints = [{ nodeId: 1, host: 'localhost', port: 9092 }];
     const broker = await TestBroker.start({
-      raft: { fetch: async () => ({ throttleTimeMs: 0, errorCode: 'NONE', responses: [], sessionId: 77 }) },
+      raft: { fetch: async () => ({ throttleTimeMs: 0, errorCode: 'NONE', responses: [], sessionId: 77, nodeEndpoints }) },
     });
     broker.isFormed = false;
     const topics = [{ ...topic, partitions: [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1 }] }];

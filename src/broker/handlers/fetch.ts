@@ -97,7 +97,7 @@ async function readUntilDue(
   const { clock } = context;
   let deadline = clock.monotonic() + request.maxWaitMs;
   const { acls } = context.image;
-  if (reader.type === 'follower') await updateFollowerProgress(reader, plan, context);
+  const rejected = reader.type === 'follower' ? await updateFollowerProgress(reader, plan, context) : [];
   for (;;) {
     // First process the produce requests that have arrived meanwhile, so that the follower gets their records with the same response.
     if (reader.type === 'follower') await clock.nextTurn();
@@ -109,6 +109,7 @@ async function readUntilDue(
       if (context.image.acls !== acls) await reading.removeForbidden();
       // Keep the connection open, because the client may be about to renew its session (KIP-368).
       if (!context.caller.hasValidLogin) reading.removeRecords();
+      for (const target of rejected) if (plan.targets.has(target)) plan.targets.markChanged(target);
       const throttleTimeMs = quotasFor(reader, context)?.countFetched(reading.bytes, context.caller) ?? 0;
       if (throttleTimeMs > 0) return { throttleTimeMs, errorCode: 'NONE', sessionId: plan.throttled(reading.reads), responses: [] };
       countTraffic(reading.reads, reader, context);
@@ -138,15 +139,16 @@ function fetchSenderOf(request: FetchRequest): FetchSender {
 }
 
 /**
- * Stores the fetch offsets of a follower, which can advance the high watermark. Errors are ignored here, because {@link readPartition}
- * finds the same errors and returns them to the follower.
+ * Stores the fetch offsets of a follower, which can advance the high watermark. {@link readPartition} returns the errors to the follower.
+ * @returns the partitions with an error. The next fetch must store their offsets, because the error may be gone before they are read.
  */
 async function updateFollowerProgress(
   { replicaId, brokerEpoch }: FetchSender & { type: 'follower' },
   { session, targets }: FetchContext,
   context: Context,
-): Promise<void> {
+): Promise<CachedPartition[]> {
   const slice = new TimeSlice(context.clock);
+  const rejected: CachedPartition[] = [];
   for (const target of targets.changedPartitions) {
     // While this loop was paused, the follower's next fetch may have removed the partition from the fetch session.
     if (!targets.has(target)) continue;
@@ -155,10 +157,12 @@ async function updateFollowerProgress(
       findPartition(requested, context, 'leader').handleFollowerFetch({ replicaId, brokerEpoch, session, ...requested });
     } catch (error) {
       asKafkaError(error);
+      rejected.push(target);
     }
     const pause = slice.pause();
     if (pause !== undefined) await pause;
   }
+  return rejected;
 }
 
 function findPartition(target: RequestedPartition, context: Context, which: 'leader' | 'readable'): Partition {
