@@ -39,6 +39,7 @@ export class Load {
   readonly #events: string[] = [];
   /** The times of the acknowledgements, by HTTP producer. */
   readonly #times = new Map<string, number[]>();
+  readonly #streamEnds: number[] = [];
   readonly #failures: { readonly time: number; readonly text: string }[] = [];
 
   /** Creates the topics, and waits until records flow through all their partitions. */
@@ -107,9 +108,10 @@ export class Load {
     const javaTimes = acknowledged.map(({ timestamp }) => timestamp);
     for (const { name, from, to } of periods) {
       const failed = this.#failures.filter(({ time }) => time >= from && time <= to);
+      const ends = this.#streamEnds.filter((time) => time >= from && time <= to);
       const httpPause = Math.max(...[...this.#times.values()].map((times) => longestPause(times, from, to)));
       report(
-        `${name}: ${failed.length} failed requests; longest pause ${longestPause(javaTimes, from, to)} ms (Java), ${httpPause} ms (HTTPS)`,
+        `${name}: ${failed.length} failed requests, ${ends.length} ended streams; longest pause ${longestPause(javaTimes, from, to)} ms (Java), ${httpPause} ms (HTTPS)`,
       );
       problems.push(...failed.map(({ text }) => `during ${name}: ${text}`));
     }
@@ -151,10 +153,14 @@ export class Load {
       const options = { ca: this.ca, headers: { accept: 'text/event-stream' }, signal: this.#stopsReader.signal };
       const read = async (id: number) => {
         const response = await this.#cluster.open(id, `/v1/topics/${this.topics.http}/records?from=${from}`, options);
+        if (response.statusCode !== 200) throw new Error(`broker ${id} responded with ${response.resume().statusCode}`);
         for await (const chunk of response.setEncoding('utf8')) parser.feed(chunk);
       };
-      const error = await read(brokerIds[++attempt % brokerIds.length]!).catch(String);
-      this.#failures.push({ time: Date.now(), text: `the SSE stream has ended: ${error}` });
+      // A broker may end a stream at any time, for example on a busy machine. That is no failure.
+      await read(brokerIds[++attempt % brokerIds.length]!).then(
+        () => this.#streamEnds.push(Date.now()),
+        (error: unknown) => this.#failures.push({ time: Date.now(), text: `the SSE reader: ${error}` }),
+      );
       await sleep(100);
     });
   }

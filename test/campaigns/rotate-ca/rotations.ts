@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MetricsPage } from '../../support/metrics-page.ts';
 import { freePorts } from '../../support/ports.ts';
@@ -17,11 +16,7 @@ export async function runRotations(rounds: number, report: (line: string) => voi
   const cluster = new SecureCluster(await freePorts(removedId));
   const rotations = new Rotations(cluster, report);
   await rotations.run(rounds).catch((error: Error) => rotations.problems.push(error.stack ?? String(error)));
-  for (const [id, broker] of cluster.brokers) {
-    broker.signal('SIGKILL');
-    await broker.ended;
-    writeFileSync(join(cluster.directory, `broker-${id}.log`), broker.errors);
-  }
+  for (const id of cluster.brokers.keys()) await cluster.stop(id, 'SIGKILL');
   if (rotations.problems.length === 0) rmSync(cluster.directory, { recursive: true });
   else report(`the data and the logs are in ${cluster.directory}`);
   return rotations.problems;

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { type RequestOptions, request } from 'node:https';
 import { tmpdir } from 'node:os';
@@ -63,10 +63,13 @@ export class SecureCluster {
     return broker;
   }
 
-  async stop(id: number): Promise<void> {
+  /** Stops a broker, and appends its log to broker-N.log. */
+  async stop(id: number, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
     const broker = this.brokers.get(id)!;
-    broker.signal('SIGTERM');
+    broker.signal(signal);
     await broker.ended;
+    this.brokers.delete(id);
+    appendFileSync(join(this.directory, `broker-${id}.log`), broker.errors);
   }
 
   /** Runs a command of kafka-lite-cluster as the admin. @returns its standard output */
