@@ -60,6 +60,16 @@ test('a broker that trusts the new CA, but has missed its certificate, uses a to
   await expect(start({}, newer)).rejects.toThrow('Cannot join the cluster at 127.0.0.1:1');
 });
 
+test('a broker replaces a certificate that it has issued while its clock was ahead', async () => {
+  const files = await start({ secure: true });
+  const clock = { now: () => Date.now() + 400 * 86_400_000 };
+  await new SecurityFiles({ ...platform, clock, dataDirectory: '/data' }).renewCertificate(1, localNames);
+
+  await start({});
+
+  expect(files.chain()[0]!.validFromDate.getTime()).toBeLessThan(Date.now());
+});
+
 test('a broker that cannot use its data directory fails before it sends its token', async () => {
   platform.disk.makeDirectory('/data');
   platform.disk.lock('/data');

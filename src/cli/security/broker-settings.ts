@@ -75,15 +75,17 @@ export async function loadBrokerSettings(
 }
 
 /**
- * Whether a broker that has joined before must use a token: its certificate has expired, or the token names a newer CA. It
+ * Whether a broker that has joined before must use a token: its certificate is not valid at this time, or the token names a newer CA. It
  * ignores other tokens, so that the same command starts it again.
  */
 function needsToken(files: SecurityFiles, { authorityId }: Invitation, { clock }: Platform): boolean {
-  return files.isBehind(authorityId) || (isExpired(files, clock) && files.tokenIssuer() === undefined);
+  return files.isBehind(authorityId) || (isOutsideValidity(files, clock) && files.tokenIssuer() === undefined);
 }
 
-function isExpired(files: SecurityFiles, clock: Clock): boolean {
-  return files.chain().some(({ validToDate }) => validToDate.getTime() < clock.now());
+function isOutsideValidity(files: SecurityFiles, clock: Clock): boolean {
+  return files
+    .chain()
+    .some(({ validFromDate, validToDate }) => clock.now() < validFromDate.getTime() || validToDate.getTime() < clock.now());
 }
 
 function storedId(directory: string | undefined, disk: Disk): number | undefined {
@@ -113,9 +115,9 @@ async function prepareCertificate(
     if (problem === undefined && offered.validFromDate >= (files.chain()[0]?.validFromDate ?? 0))
       await files.install(...shared!.installed()!);
   }
-  if (files.hasCertificateFor(id) && !isExpired(files, platform.clock)) return;
+  if (files.hasCertificateFor(id) && !isOutsideValidity(files, platform.clock)) return;
   throw new CliError(
-    `Broker ${id} needs a new certificate, because ${files.explainRenewal(id, [])}. Start it with a new token in --join=FILE.`,
+    `Broker ${id} needs a new certificate, because ${files.explainRenewal(id, []) ?? 'its CA is not valid at this time'}. Check the clock, or start it with a new token in --join=FILE.`,
     exitCodes.usage,
   );
 }

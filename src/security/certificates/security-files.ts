@@ -243,6 +243,8 @@ export class SecurityFiles {
     if (brokerIdIn(own) !== brokerId) return `its certificate belongs to broker ${brokerIdIn(own) ?? 'without id'}`;
     const missing = hosts.filter((host) => (isIpAddress(host) ? own.checkIP(host) : own.checkHost(host)) === undefined);
     if (missing.length > 0) return `its certificate does not contain ${missing.join(', ')}`;
+    // The clock of the issuer may have been ahead.
+    if (own.validFromDate.getTime() > this.#clock.now()) return `its certificate is not valid before ${own.validFromDate.toISOString()}`;
     const isFresh = own.validToDate.getTime() - this.#clock.now() > renewalPeriodMs;
     return isFresh ? undefined : `its certificate expires on ${own.validToDate.toISOString().slice(0, 10)}`;
   }
