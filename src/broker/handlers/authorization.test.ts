@@ -13,6 +13,7 @@ import { createTopics } from '#protocol/apis/create-topics.ts';
 import { describeGroups } from '#protocol/apis/describe-groups.ts';
 import { fetch } from '#protocol/apis/fetch.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
+import { produce } from '#protocol/apis/produce.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { offsetsTopic } from '../coordination/internal-topics.ts';
 import { CatchUpGate } from '../requests/catch-up-gate.ts';
@@ -153,5 +154,48 @@ describe('a fetch that waits for fetch.min.bytes and already holds records', () 
 
     const [partition] = decodeFrame(fetch, 13, await broker.done(response)).responses[0]!.partitions;
     expect(partition!.records!.length).toBeGreaterThan(0);
+  });
+});
+
+describe.each([
+  { waitsFor: 'its validation', records: buildBatch(Array(30_000).fill('x')) },
+  {
+    waitsFor: 'the transaction coordinator',
+    records: buildBatch(['x'], { producerId: 7n, producerEpoch: 0, baseSequence: 0, isTransactional: true }),
+  },
+])('a produced batch that waits for $waitsFor', ({ records }) => {
+  async function produceAnd(change: (broker: TestBroker, alice: FakeClient) => void) {
+    const broker = await TestBroker.start({ properties });
+    await broker.createTopic('orders', ordersId);
+    broker.commitMetadata(allow('1', 'topic', 'orders', 'write'), allow('2', 'transactionalId', 'payments', 'write'));
+    const verification = Promise.withResolvers<void>();
+    broker.onTransaction = () => verification.promise;
+    const alice = clientOf('alice');
+    const topicData = [{ name: 'orders', partitionData: [{ index: 0, records }] }];
+    const response = broker.dispatch(produce, 11, { transactionalId: 'payments', acks: 1, timeoutMs: 30_000, topicData }, alice);
+    change(broker, alice);
+    verification.resolve();
+    const [partition] = decodeFrame(produce, 11, await broker.done(Promise.resolve(response))).responses[0]!.partitionResponses;
+    return [partition!.errorCode, broker.services.partitions.leader('orders', 0, -1).log.logEndOffset > 0n];
+  }
+
+  test('is appended if the user still has access', async () => {
+    expect(await produceAnd(() => {})).toEqual(['NONE', true]);
+  });
+
+  test('is not appended if the user has lost access to the topic', async () => {
+    const id = Buffer.from('1'.padEnd(16)).toString('base64url');
+
+    const result = await produceAnd((broker) => broker.commitMetadata({ name: 'RemoveAccessControlEntryRecord', value: { id } }));
+
+    expect(result).toEqual(['TOPIC_AUTHORIZATION_FAILED', false]);
+  });
+
+  test('is not appended if the login has ended, and the producer may retry after a new login', async () => {
+    const result = await produceAnd((_, alice) => {
+      alice.login = { principal: alice.principal, whyInvalid: () => 'The user was removed' };
+    });
+
+    expect(result).toEqual(['NOT_ENOUGH_REPLICAS', false]);
   });
 });

@@ -137,8 +137,7 @@ function appendToPartition(
       connection,
       () => batchValidator.validate(batch, partition.log.config),
       (records) => {
-        // The ACLs may have changed while the batch was waiting for its validation.
-        context.caller.authorize('write', { topic: name });
+        authorizeAgain(name, context);
         if (batch.isTransactional)
           return partition.appendTransactional(
             records,
@@ -157,6 +156,16 @@ function appendToPartition(
     if (traffic !== undefined) traffic.failedProduceRequests++;
     return { index, traffic, committed: undefined, response: partitionErrorResponse(index, error, request, context) };
   }
+}
+
+/**
+ * Checks the login and the ACLs after a batch has waited. A client can pipeline batches that wait for seconds.
+ * @throws KafkaError TOPIC_AUTHORIZATION_FAILED; NOT_ENOUGH_REPLICAS if the login has ended. All producers retry after this error, so a
+ * session that is renewed late (KIP-368) loses no records
+ */
+function authorizeAgain(topic: string, { caller }: Context): void {
+  if (!caller.hasValidLogin) throw new KafkaError('NOT_ENOUGH_REPLICAS', 'the login ended before the batch was appended; log in again');
+  caller.authorize('write', { topic });
 }
 
 /** Decodes the records of one partition. Checks that they are a single batch of the current format, with a valid header and checksum. */
@@ -208,10 +217,14 @@ function buildVerification(
   const { producerId, producerEpoch } = batch;
   const { apiVersion } = context;
   const adds = apiVersion >= 12;
-  const verify = () =>
-    context.transactionVerifier.verify({ transactionalId, producerId, producerEpoch, topic, partition, adds }).catch((thrown: unknown) => {
-      throw convertVerificationError(asKafkaError(thrown), apiVersion);
-    });
+  const verify = async () => {
+    await context.transactionVerifier
+      .verify({ transactionalId, producerId, producerEpoch, topic, partition, adds })
+      .catch((thrown: unknown) => {
+        throw convertVerificationError(asKafkaError(thrown), apiVersion);
+      });
+    authorizeAgain(topic, context);
+  };
   return { adds, verify };
 }
 
