@@ -29,12 +29,13 @@ const keySet = (...keys: unknown[]): Answer => ({ status: 200, body: JSON.string
 
 /** Starts an identity provider, and a validator of its tokens. */
 async function start(answer: Answer, tls?: { cert: string; key: string; jaasOptions: string }) {
-  const provider = { answer, requests: 0 };
+  const provider = { answer: answer as Answer | Promise<Answer>, requests: 0 };
   const server =
     tls === undefined ? process.getBuiltinModule('node:http').createServer() : process.getBuiltinModule('node:https').createServer(tls);
-  server.on('request', (_request, response) => {
+  server.on('request', async (_request, response) => {
     provider.requests++;
-    if (provider.answer !== undefined) response.writeHead(provider.answer.status).end(provider.answer.body);
+    const ready = await provider.answer;
+    if (ready !== undefined) response.writeHead(ready.status).end(ready.body);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   cleanups.push(() => server.close().closeAllConnections());
@@ -77,6 +78,21 @@ test('logins wait at most 0.5 s for an identity provider that does not respond',
   await clock.advance(500);
 
   expect([await first, await accepts(current.sign()), provider.requests]).toEqual([true, true, 2]);
+});
+
+test('after a long time without logins, a withdrawn key does not work while a slow identity provider responds', async () => {
+  const { provider, clock, accepts } = await start(keySet(current.jwk));
+  await accepts(current.sign());
+  const slow = Promise.withResolvers<Answer>();
+  provider.answer = slow.promise;
+  await clock.advance(2 * refreshMs);
+
+  const isAccepted = accepts(current.sign());
+  await vi.waitUntil(() => provider.requests === 2, 4_000);
+  await clock.advance(1_000);
+  slow.resolve(keySet(next.jwk));
+
+  expect(await isAccepted).toBe(false);
 });
 
 test.each([[[next.jwk]], [[]]])('a withdrawn key stops working at the first refresh after an outage', async (remaining) => {

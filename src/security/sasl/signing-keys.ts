@@ -59,11 +59,13 @@ export class SigningKeys {
    * @throws KafkaError BROKER_NOT_AVAILABLE if the broker has never read a key set, so that it cannot tell whether a token is valid
    */
   async *candidates(id: string | undefined): AsyncGenerator<KeyObject> {
-    const { url, clock } = this.#options;
+    const { url, clock, refreshMs } = this.#options;
     const isFile = url.protocol === 'file:';
     const isDue = !isFile && clock.monotonic() >= this.#refreshAt;
     if (isFile) this.#readChangedFile();
-    if (isDue) await this.#startRefresh().doneOrSlow;
+    // Only logins start a refresh, so an idle broker can have keys that the provider withdrew long ago.
+    const isOverdue = clock.monotonic() >= this.#refreshAt + refreshMs;
+    if (isDue) await (isOverdue ? this.#startRefresh().done : this.#startRefresh().doneOrSlow);
     const known = this.#keys;
     yield* keysWithId(known ?? [], id);
     // None of the known keys has signed the token. The provider may have a new one.
