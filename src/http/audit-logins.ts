@@ -3,7 +3,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { AuditLog } from '#security';
 import { connectionOf, isAnonymous, usesSasl } from '#transport';
 import { HttpProblem } from './problem.ts';
-import { ticketExpiryOf } from './tickets/accept-tickets.ts';
+import { hasRejectedTicket, ticketExpiryOf } from './tickets/accept-tickets.ts';
 
 /** Maximum number of remembered logins of a connection. A proxy can send the requests of many users on one connection. */
 const maxLoginsOfConnection = 100;
@@ -33,8 +33,7 @@ export function auditLogins(application: FastifyInstance, { log, hasWrongLogins 
     const host = connectionOf(request.socket)?.remote.host;
     if (host !== undefined && error instanceof HttpProblem && error.status === 401) {
       const reason = error.message;
-      if (ticketExpiryOf(request) === undefined && /[?&]ticket=/.test(request.url))
-        log.failedLogin({ host, mechanism: 'HTTP ticket', reason });
+      if (hasRejectedTicket(request)) log.failedLogin({ host, mechanism: 'HTTP ticket', reason });
       else if (!hasWrongLogins && request.headers.authorization !== undefined)
         log.failedLogin({ ...claimedUser(request.headers.authorization), host, mechanism: mechanismOf(request), reason });
     }

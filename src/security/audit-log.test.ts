@@ -162,3 +162,16 @@ test('a stranger gets two lines per second after the first hundred, and does not
   expect(lines().reduce((sum, { omitted = 1 }) => sum + omitted, 0)).toBe(6_001);
   expect(lines()).toContainEqual(expect.objectContaining({ user: 'bob' }));
 });
+
+test('a stranger who repeats all earlier failed logins does not get more lines over time', async () => {
+  const { world, audit, lines } = openAuditLog();
+
+  for (let second = 0; second < 600; second++) {
+    for (let i = 0; i < 2 * second; i++) audit.failedLogin({ ...wrongPassword, user: `${i >> 1}` });
+    await world.run({ forMs: 1_000 });
+  }
+
+  const all = lines();
+  const lastMinute = all.filter(({ time }) => Date.parse(time) > Date.parse(all.at(-1).time) - 60_000);
+  expect(lastMinute.length).toBeLessThanOrEqual(3 * 60);
+});

@@ -27,6 +27,7 @@ export interface SummarizedDenial {
 }
 
 interface Repetitions {
+  readonly client: string;
   readonly denial: SummarizedDenial;
   count: number;
   intervalSeconds: number;
@@ -57,16 +58,14 @@ export class DenialSummaries {
       known.count++;
       return;
     }
-    const name = this.#clients.size < maxClients || this.#clients.has(client) ? client : otherClients;
-    const usage = this.#clients.get(name) ?? { lines: 0, omitted: 0 };
-    this.#clients.set(name, usage);
+    const usage = this.#usageOf(client);
     if (usage.lines >= this.#options.burst) {
       usage.omitted++;
       return;
     }
     usage.lines++;
     if (this.#repetitions.size < maxRememberedDenials)
-      this.#repetitions.set(denial.key, { denial, count: 0, intervalSeconds: 1, remainingSeconds: 1 });
+      this.#repetitions.set(denial.key, { client, denial, count: 0, intervalSeconds: 1, remainingSeconds: 1 });
     denial.write();
   }
 
@@ -79,6 +78,13 @@ export class DenialSummaries {
     this.#stopTimer();
   }
 
+  #usageOf(client: string): { lines: number; omitted: number } {
+    const name = this.#clients.size < maxClients || this.#clients.has(client) ? client : otherClients;
+    const usage = this.#clients.get(name) ?? { lines: 0, omitted: 0 };
+    this.#clients.set(name, usage);
+    return usage;
+  }
+
   #tick(): void {
     for (const [key, repetitions] of this.#repetitions) {
       if (--repetitions.remainingSeconds > 0) continue;
@@ -87,6 +93,9 @@ export class DenialSummaries {
         continue;
       }
       repetitions.denial.write(repetitions.count);
+      // Summaries use up the limit too. Otherwise, a client could keep thousands of denials repeating. The cap lets the limit recover soon.
+      const usage = this.#usageOf(repetitions.client);
+      usage.lines = Math.min(usage.lines + 1, 2 * this.#options.burst);
       repetitions.count = 0;
       repetitions.intervalSeconds = Math.min(maxSummarySeconds, repetitions.intervalSeconds * 2);
       repetitions.remainingSeconds = repetitions.intervalSeconds;

@@ -59,6 +59,16 @@ test('a rejected duplicate does not hide a change, and the value of a config is 
   expect(linesOf(incrementalAlterConfigs, { resources: [resource], validateOnly: true }, { responses })).toEqual([]);
 });
 
+test('a rejected change is logged without its error message, which can quote the value of a config', () => {
+  const [name, value] = ['schema.registry.url', 'https://user:secret@registry'];
+  const resource = { resourceType: 4, resourceName: '', configs: [{ name, configOperation: 0, value }] };
+  const responses = [{ ...resource, errorCode: 'INVALID_CONFIG', errorMessage: `${name}=${value}: must have no password` }];
+
+  const lines = linesOf(incrementalAlterConfigs, { resources: [resource], validateOnly: false }, { responses });
+
+  expect(lines).toEqual(['rejected change the configs of all brokers: set schema.registry.url: INVALID_CONFIG']);
+});
+
 test('a long name is cut, and its hash tells it from other names with the same start', () => {
   const acl = { resourceType: 2, resourcePatternType: 3, principal: 'User:bob', host: '*', operation: 3, permissionType: 3 };
   const [first, second] = ['a', 'b'].flatMap((end) =>

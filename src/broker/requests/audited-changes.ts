@@ -1,7 +1,7 @@
 import type { Api, ErrorName, RequestOf, ResponseInput } from '#protocol';
 import type { AuditedClient } from '#security';
 import type { Caller } from './caller.ts';
-import { type Change, changesByApi, type Outcome } from './change-descriptions.ts';
+import { type Change, changesByApi } from './change-descriptions.ts';
 import type { Context } from './context.ts';
 
 /** Maximum number of rejected changes of a request that its line names. Further ones are counted. */
@@ -49,20 +49,20 @@ export function auditChanges(api: Api, changes: Iterable<Change>, { audit, calle
   const accepted: string[] = [];
   const rejected: string[] = [];
   let rejectedCount = 0;
-  let rejection: Outcome | undefined;
+  // An error message can quote the value of a config, so only the code is logged.
+  let rejection: ErrorName | undefined;
   for (const { outcome, describe } of changes) {
     const { errorCode = 'NONE' } = outcome;
     if (errorCode === 'NONE') accepted.push(describe());
     else if (uncertainErrors.has(errorCode)) accepted.push(`${describe()} (unconfirmed: ${errorCode})`);
     else if (!errorCode.endsWith('AUTHORIZATION_FAILED')) {
-      rejection ??= outcome;
+      rejection ??= errorCode;
       if (++rejectedCount <= maxRejectedChanges) rejected.push(describe());
     }
   }
   if (accepted.length > 0) audit.change(auditedClient(caller), api.name, accepted);
   if (rejectedCount > maxRejectedChanges) rejected.push(`${rejectedCount - maxRejectedChanges} more changes`);
-  if (rejection !== undefined)
-    audit.rejectedChange(auditedClient(caller), api.name, rejected, rejection.errorMessage || rejection.errorCode!);
+  if (rejection !== undefined) audit.rejectedChange(auditedClient(caller), api.name, rejected, rejection);
 }
 
 /** The client of a request, as audit lines name it. */

@@ -45,9 +45,8 @@ const maxRepeatedNameLength = 250;
 const configOperations = ['set', 'delete', 'append to', 'subtract from'];
 
 /** The part of a response with the result of a change. */
-export interface Outcome {
+interface Outcome {
   readonly errorCode?: ErrorName | undefined;
-  readonly errorMessage?: string | null | undefined;
 }
 
 /** A change that a client has requested. */

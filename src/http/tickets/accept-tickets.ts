@@ -9,6 +9,12 @@ const ticketRoutes: ReadonlySet<string | undefined> = new Set(['/v1/topics/:topi
 const ticketHeaders = { 'referrer-policy': 'no-referrer', 'cache-control': 'no-store' };
 
 const expiries = new WeakMap<object, number>();
+const rejected = new WeakSet<object>();
+
+/** Whether a request has failed because of its ticket. */
+export function hasRejectedTicket(request: object): boolean {
+  return rejected.has(request);
+}
 
 /** Returns when the ticket of a request expires, in milliseconds since 1970. Undefined if the request has no ticket. */
 export function ticketExpiryOf(request: object): number | undefined {
@@ -31,7 +37,10 @@ export function acceptTickets(application: FastifyInstance, tickets: Tickets): v
     reply.headers(ticketHeaders);
     useTicket(String(ticket), request, tickets).then(
       () => done(),
-      (error: unknown) => done(error as Error),
+      (error: unknown) => {
+        rejected.add(request);
+        done(error as Error);
+      },
     );
   });
 }

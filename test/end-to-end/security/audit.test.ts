@@ -131,6 +131,19 @@ test('an HTTP login is logged once per connection and credential', async () => {
   expect(JSON.stringify(lines)).not.toMatch(/hunter2|forged/);
 });
 
+test('only a rejected ticket is logged as one, however the URL spells the parameter', async () => {
+  const lines = await linesDuring(async () => {
+    await send(urlOf(2, '/v1/topics?ticket=1'), { auth: 'carol:wrong' });
+    await send(urlOf(2, '/v1/records?topic=watched&%74icket=1'), {});
+  });
+
+  const failures = lines.filter(({ event }) => event === 'failed-login');
+  expect(failures.map(({ user, mechanism, reason }) => [user, mechanism, String(reason).slice(0, 10)])).toEqual([
+    ['carol', 'HTTP Basic', 'The user n'],
+    [undefined, 'HTTP ticket', 'The ticket'],
+  ]);
+});
+
 test('a gateway logs the logins of its clients, and the brokers log their changes', async () => {
   const printed: AuditLine[] = [];
   const [host, port] = cluster.broker(1).address.split(':');
