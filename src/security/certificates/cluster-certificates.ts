@@ -57,7 +57,7 @@ export class ClusterCertificates {
     const owner = x509 && brokerIdIn(x509);
     if (issuer === undefined || owner === undefined)
       throw refusal(
-        'it has no broker certificate of the current CA. After `cluster rotate-ca`, such a broker needs a new token in --join=FILE',
+        'it has no broker certificate of the current CA. If one of the two brokers has missed `cluster rotate-ca`, it needs a new token in --join=FILE',
       );
     if (owner !== brokerId) throw refusal(`its certificate belongs to broker ${owner}`);
     this.#connections.set(connection, issuer.id);
