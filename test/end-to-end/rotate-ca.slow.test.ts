@@ -142,6 +142,25 @@ test('a cluster from `cluster certificates` is rotated with that directory, and 
   expect([await isAccepted(3, old), await isAccepted(3, read('files/ca.pem'))]).toEqual([false, true]);
 });
 
+test('an omitted broker with the key of the old CA returns with a token from the same machine', { timeout: 180_000 }, async () => {
+  const first = await startBroker(1, ['--secure']);
+  await joinBroker(2);
+  await joinBroker(3);
+  await eventually(
+    async () => first.errors,
+    (log) => log.includes('add voter 3'),
+  );
+  await run('cluster', 'rotate-ca', '--without=1', login);
+  await run('cluster', 'rotate-ca', '--without=1', '--finish', login, `--meta=localhost:${ports[1]}`);
+  await stop(first);
+
+  await joinBroker(1);
+
+  expect(await isAccepted(1, read('kafka-lite-data/2/security/ca.pem'))).toBe(true);
+  expect(existsSync(join(directory, 'kafka-lite-data/1/security/ca-key.pem'))).toBe(false);
+  await run('topic', 'list', login);
+});
+
 test('--out does not overwrite a file with a password or a key', { timeout: 60_000 }, async () => {
   await startBroker(1, ['--secure']);
 

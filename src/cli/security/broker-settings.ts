@@ -9,6 +9,7 @@ import type { HostEnvironment } from '../host-environment.ts';
 import { type EnvironmentSettings, parseProperties, readSettings } from '../settings.ts';
 import { BrokerCertificateFiles } from './certificate-files.ts';
 import { certificateHosts } from './certificate-hosts.ts';
+import { updateClientSettings } from './client-settings.ts';
 import { createSecurityFiles, memoryError, openSecurityFiles, openSharedFiles } from './create-security-files.ts';
 import { chooseListeners, type Invitation, joinCluster, readInvitation } from './join-cluster.ts';
 import { hasSecureListener, readSecurityFlags, requireSecurityChoice } from './security-choice.ts';
@@ -71,6 +72,7 @@ export async function loadBrokerSettings(
   }
   const settings = read(files);
   await prepareCertificate(files, settings, platform, host);
+  await updateClientSettings(files);
   return { settings, certificates: new BrokerCertificateFiles(files, settings, host, platform) };
 }
 

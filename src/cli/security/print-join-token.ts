@@ -1,5 +1,5 @@
 import { nodePlatform } from '#platform';
-import { createJoinToken, maxJoinsPerToken } from '#security';
+import { createJoinToken, maxJoinsPerToken, type SecurityFiles } from '#security';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { pluralize } from '../pluralize.ts';
@@ -21,7 +21,10 @@ export function printJoinToken(flags: JoinTokenFlags): ExitCode {
   const dataDirectory = flags.data ?? process.env['KAFKA_LOG_DIRS'];
   const directories = dataDirectory === undefined ? findSecureBrokers(platform).map((each) => each.dataDirectory) : [dataDirectory];
   const brokers = directories.map((directory) => openSecurityFiles(directory, platform));
-  const files = brokers.find((each) => each.tokenIssuer() !== undefined) ?? brokers[0];
+  // A broker that has missed a rotation may still have the key of the old CA.
+  const holders = brokers.filter((each) => each.tokenIssuer() !== undefined);
+  const createdAt = (holder: SecurityFiles) => holder.issuerOf()!.x509.validFromDate.getTime();
+  const files = holders.sort((a, b) => createdAt(b) - createdAt(a))[0] ?? brokers[0];
   if (files === undefined) throw new CliError('There is no secure broker in ./kafka-lite-data. Use --data.', exitCodes.usage);
   const address = files.find('address');
   if (address === undefined)
