@@ -45,6 +45,8 @@ const jsonCases: { args: string; input?: string; response?: object; error?: { co
   { args: 'graduate ./missing', error: { code: 2, message: 'contains no data directory of a broker' } },
   { args: 'adopt ./missing', error: { code: 2, message: 'contains no data directory of a broker' } },
   { args: 'cluster unregister 9', error: { code: 3, message: 'broker 9' } },
+  { args: 'cluster certificates kafka:9092', error: { code: 2, message: 'without ports' } },
+  { args: 'cluster rotate-ca', error: { code: 2, message: 'needs TLS and the login of an admin' } },
   { args: 'user add alice', response: { user: 'alice', created: true } },
   { args: 'user list', response: [{ user: 'alice' }] },
   { args: 'user remove alice', response: { removed: ['alice'] } },

@@ -82,6 +82,7 @@ test('a rotation shuts out a broker that it omits, and clients keep working unti
   expect(await fail('cluster', 'rotate-ca', '--without=3', login)).toContain('the last rotation is not finished');
   const shutOut = await startBroker(3);
   await shutOut.untilError('no broker certificate of the current CA', 60_000);
+  await shutOut.untilError('has a certificate of another CA', 60_000);
   expect(await fail('cluster', 'rotate-ca', '--finish', login)).toContain('Broker 3 is not running');
 
   await stop(shutOut);
@@ -112,11 +113,12 @@ test('if the key of the CA is lost, the brokers change only after the clients ha
   expect([await finish.ended, finish.errors]).toEqual([0, expect.stringContaining('this run continues an earlier one')]);
 
   expect([await isAccepted(2, old), await isAccepted(2, both)]).toEqual([false, true]);
+  expect(read('kafka-lite-ca.pem')).toBe(read('kafka-lite-data/2/security/ca.pem'));
   await joinBroker(3);
 });
 
 test('a cluster from `cluster certificates` is rotated with that directory, and no broker gets the key', { timeout: 180_000 }, async () => {
-  const create = () => run('cluster', 'certificates', 'localhost', 'localhost', 'localhost', '--out=files');
+  const create = () => run('cluster', 'certificates', 'localhost', 'localhost', 'localhost', 'removed', '--out=files');
   const peers = `--peers=${ports.map((port) => `localhost:${port}`).join()}`;
   const startContainer = (id: number) => startBroker(id, [peers, '--secure'], { KAFKA_LITE_CA: `files/broker-${id}` });
   const admin = ['--command-config=files/client.properties', `--meta=localhost:${ports[0]}`];
@@ -126,7 +128,12 @@ test('a cluster from `cluster certificates` is rotated with that directory, and 
   expect(read('files/broker-3/broker.pem')).toBe(certificate);
   cpSync(join(directory, 'files'), join(directory, 'stale'), { recursive: true });
   const brokers = await Promise.all([1, 2, 3].map(startContainer));
-  for (const broker of brokers) await broker.untilError('the cluster is secure', 60_000);
+  await brokers[0]!.untilError('the cluster is secure', 60_000);
+  await eventually(
+    () => start(['topic', 'create', 'orders', '--replication-factor=3', ...admin]).ended,
+    (code) => code === 0,
+  );
+  expect([1, 2].map((id) => existsSync(join(directory, `files/broker-${id}/client.properties`)))).toEqual([true, false]);
 
   expect(JSON.parse(await run('cluster', 'rotate-ca', '--ca=files', '--json', ...admin))).toMatchObject({
     state: 'replaced',
@@ -135,10 +142,15 @@ test('a cluster from `cluster certificates` is rotated with that directory, and 
   await run('cluster', 'rotate-ca', '--finish', ...admin);
   expect(await fail('cluster', 'rotate-ca', '--ca=stale', ...admin)).toContain('the cluster does not use the CA in this directory');
 
-  await create();
   await stop(brokers[2]!);
   rmSync(join(directory, 'kafka-lite-data/3'), { recursive: true });
-  await (await startContainer(3)).untilError('the cluster is secure', 60_000);
+  await startContainer(3);
+  await eventually(
+    () => start(['topic', 'create', 'payments', '--replication-factor=3', ...admin]).ended,
+    (code) => code === 0,
+  );
+  // The directory of a broker that is not in the cluster gets no new certificate.
+  expect(read('files/broker-4/ca.pem')).toBe(old);
   expect([await isAccepted(3, old), await isAccepted(3, read('files/ca.pem'))]).toEqual([false, true]);
 });
 

@@ -82,12 +82,15 @@ export const changesByApi: ReadonlyMap<number, Describe<Api>> = new Map([
       return [{ outcome, describe }];
     }),
   ),
-  entry(alterUserScramCredentials, ({ deletions, upsertions }, response) => {
+  entry(alterUserScramCredentials, ({ deletions, upsertions }, response, context) => {
     const outcomeOf = outcomes(response, response.results, ({ user }) => user);
+    // Changing one mechanism of a shared password removes the other one.
+    const remaining = (name: string) => [...(context.image.scramCredentials.of(name)?.keys() ?? [])].join(' and ') || 'none';
     const changes = (verb: string, users: readonly { name: string; mechanism: number }[]) =>
       users.map(({ name, mechanism }) => ({
         outcome: outcomeOf(name),
-        describe: () => `${verb} the credentials of ${cut(name)} (SCRAM-SHA-${mechanism === 1 ? 256 : 512})`,
+        describe: () =>
+          `${verb} the credentials of ${cut(name)} (SCRAM-SHA-${mechanism === 1 ? 256 : 512}); the user now has ${remaining(name)}`,
       }));
     return [...changes('delete', deletions), ...changes('set', upsertions)];
   }),

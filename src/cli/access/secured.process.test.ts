@@ -102,7 +102,7 @@ test.each([
     settingsFlag('frank', loginAs('frank', password).replace(/^sasl\.mechanism=.*$/m, `sasl.mechanism=${mechanism}`));
 
   const change = ['user', 'add', 'frank', `--password-file=${directory}/new-password`, await loginWith('secret')];
-  expect(await runInProcess(change)).toMatchObject({ code: 0, errors: '' });
+  expect(await runInProcess(change)).toMatchObject({ code: 0, errors: expect.stringContaining('Write the new password') });
   const remove = ['user', 'remove', 'frank', await loginWith('changed')];
   expect(await runInProcess(remove)).toMatchObject({ code: 2, errors: expect.stringContaining('frank is the user of this command') });
 

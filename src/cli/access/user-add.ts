@@ -5,7 +5,7 @@ import type { AdminFlags } from '../admin/admin-flags.ts';
 import { withCluster } from '../admin/with-cluster.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
-import { print } from '../print.ts';
+import { print, printNotice } from '../print.ts';
 import { promptPassword } from '../prompt-password.ts';
 import { ownLoginLast, readOwnLogin } from './own-login.ts';
 
@@ -34,6 +34,7 @@ export async function userAdd(user: string, flags: UserAddFlags): Promise<ExitCo
     await setPassword(cluster, { user, password, mechanisms: changes.map(({ mechanism }) => mechanism), iterations, random });
     if (flags.json) print(`${JSON.stringify({ user, created: !existed, mechanisms })}\n`);
     else print(existed ? `Changed the password of ${user}.\n` : `Added ${user}.\n`);
+    if (readOwnLogin(flags).user === user) printNotice('This command logs in as this user. Write the new password to its client settings.');
   });
   return exitCodes.ok;
 }

@@ -1,5 +1,6 @@
+import { X509Certificate } from 'node:crypto';
 import type { Broker } from '#broker';
-import { NetworkError, type Platform, sleep } from '#platform';
+import { NetworkError, type Platform, readServerCertificates, sleep } from '#platform';
 import { KafkaError } from '#protocol';
 import { issueCertificate } from '#protocol/extensions/certificates.ts';
 import { type CertificateRequest, ClusterCertificates, type IssuedCertificate, type SecurityFiles } from '#security';
@@ -12,6 +13,7 @@ import { clientProperties, explainConnections, updateClientSettings } from './cl
 import { createFirstAdmin } from './first-admin.ts';
 
 const renewalCheckIntervalMs = 60_000;
+const peerCheckDelayMs = 5_000;
 const renewalWarningIntervalMs = 86_400_000;
 
 /** Keeps the certificate of a running broker valid, and prepares a new cluster for its first clients. */
@@ -43,6 +45,7 @@ export class BrokerCertificateFiles {
   /** Call this when the broker has opened its port. Resolves when the admin user can log in. */
   async handleStart(broker: Broker, platform: Platform): Promise<void> {
     void this.#keepRenewed(broker, platform);
+    void this.#reportReplacedAuthority(broker, platform);
     const { advertisedHost, advertisedPort, isSupervised } = this.#settings;
     const address = { host: advertisedHost, port: advertisedPort ?? broker.port };
     await this.#files.write('address', formatAddress(address));
@@ -61,6 +64,19 @@ export class BrokerCertificateFiles {
     }
     const paths = { settingsPath, caPath: this.#files.path('authority'), keyPath: this.#files.path('authorityKey') };
     printNotices(explainConnections({ broker: address, credentials: admin, ...paths }));
+  }
+
+  /** Explains why a broker that has missed a rotation does not become ready. Its TLS errors do not show that. */
+  async #reportReplacedAuthority(broker: Broker, { log }: Platform): Promise<void> {
+    if (this.cluster === undefined || (await broker.whenReady(peerCheckDelayMs))) return;
+    for (const peer of [...this.#settings.peers, ...broker.raft.voters.map(({ address }) => address)]) {
+      const [pem] = await readServerCertificates(peer, peerCheckDelayMs).catch(() => []);
+      if (pem === undefined || this.#files.issuerOf(new X509Certificate(pem)) !== undefined) continue;
+      const advice =
+        'If `cluster rotate-ca` has replaced the CA, start this broker with --join and a new token, or with new files in KAFKA_LITE_CA';
+      log.error({}, `the broker at ${formatAddress(peer)} has a certificate of another CA. ${advice}`);
+      return;
+    }
   }
 
   /** Renews the certificate when it expires soon, or when it lacks a name of the broker. */

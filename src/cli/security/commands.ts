@@ -33,7 +33,7 @@ export function addCertificateCommands(cluster: Command, done: (code: ExitCode) 
       'after',
       `
 Give each broker as [ID=]HOST[,HOST...], with all names under which clients connect to it. Ids start at 1. Each broker gets a directory
-with only its own certificate. Mount it, and set KAFKA_LITE_CA to its path.
+with its own certificate, and the first one with the admin's password. Mount it, and set KAFKA_LITE_CA to its path.
 Without brokers, mount the whole directory instead. Each broker then has the key of the CA, and issues its own certificate.
 
 Examples:

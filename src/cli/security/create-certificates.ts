@@ -1,11 +1,11 @@
 import { DiskError, nodePlatform, type Platform } from '#platform';
-import { createKey, explainInvalidName, SecurityFiles } from '#security';
+import { createKey, explainInvalidName, namesIn, SecurityFiles } from '#security';
 import { parseNodeId } from '../broker-options.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
 import { localNames } from './certificate-hosts.ts';
-import { clientProperties } from './client-settings.ts';
+import { clientProperties, credentialsIn, updateClientSettings } from './client-settings.ts';
 import { openCertificates, randomAdmin, readAdmin } from './create-security-files.ts';
 
 /** The port in the client settings. The container image uses it. */
@@ -16,7 +16,7 @@ export interface CertificatesFlags {
   json?: boolean;
 }
 
-interface PlannedBroker {
+export interface PlannedBroker {
   readonly id: number;
   readonly hosts: readonly string[];
 }
@@ -31,7 +31,12 @@ export async function createCertificates(specifications: readonly string[], { ou
   const platform = nodePlatform();
   try {
     const root = await prepareAuthority(out, brokers, platform);
+    if (brokers.length === 0 && hasBrokerDirectories(root, platform))
+      throw new CliError(`${out} has directories for single brokers. Name the brokers to add or renew, as in 4=kafka-4.`, exitCodes.usage);
     const directories = [];
+    // The first broker creates the admin, so only that broker needs the password.
+    const firstId = hasBrokerDirectories(root, platform) ? undefined : brokers[0]?.id;
+    if (firstId !== undefined) await brokerFiles(firstId, root, platform).write('clientSettings', root.find('clientSettings')!);
     for (const broker of brokers) directories.push({ id: broker.id, directory: await writeBrokerFiles(broker, root, platform) });
     const result = { ca: root.path('authority'), key: root.path('authorityKey'), clientSettings: root.path('clientSettings') };
     print(json ? `${JSON.stringify({ ...result, brokers: directories })}\n` : explainFiles(root, directories));
@@ -79,16 +84,33 @@ async function prepareAuthority(directory: string, brokers: readonly PlannedBrok
   return root;
 }
 
+/** Renews the directories of these brokers after a rotation. Those of removed brokers must keep their old certificates. */
+export async function renewBrokerDirectories(root: SecurityFiles, brokers: readonly PlannedBroker[], platform: Platform): Promise<void> {
+  for (const { id, hosts } of brokers) {
+    const [old] = brokerFiles(id, root, platform).chain();
+    if (old !== undefined) await writeBrokerFiles({ id, hosts: [...namesIn(old), ...hosts] }, root, platform);
+  }
+}
+
+function hasBrokerDirectories(root: SecurityFiles, { disk }: Platform): boolean {
+  return disk.list(root.dataDirectory).some((name) => /^broker-\d+$/.test(name));
+}
+
+function brokerFiles(id: number, root: SecurityFiles, platform: Platform): SecurityFiles {
+  return SecurityFiles.inDirectory(`${root.dataDirectory}/broker-${id}`, platform);
+}
+
 /** Writes the directory of one broker. It does not contain the key of the CA. @returns its path */
 async function writeBrokerFiles({ id, hosts: names }: PlannedBroker, root: SecurityFiles, platform: Platform): Promise<string> {
-  const files = SecurityFiles.inDirectory(`${root.dataDirectory}/broker-${id}`, platform);
+  const files = brokerFiles(id, root, platform);
   const authorities = root.authorities();
   const hosts = [...new Set([...names, ...localNames])];
   await files.trust(authorities.map(({ certificate }) => ({ certificate, key: undefined })));
   // A broker that has missed a rotation finds its CA in this list.
   const former = root.find('formerAuthorities');
   if (former !== undefined) await files.write('formerAuthorities', former);
-  await files.write('clientSettings', root.find('clientSettings')!);
+  await files.write('settings', `super.users=User:${credentialsIn(root.find('clientSettings'))?.user ?? 'admin'}\n`);
+  await updateClientSettings(files);
   if (files.explainRenewal(id, hosts) !== undefined) {
     const { privateKey, publicKey } = createKey();
     await files.install(privateKey, await root.issue(authorities[0]!.id, { brokerId: id, hosts, publicKey, isPermanent: true }));

@@ -4,6 +4,7 @@ import type { BrokerSettings } from '../broker-options.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { HostEnvironment } from '../host-environment.ts';
+import { parseProperties } from '../settings.ts';
 import { credentialsIn } from './client-settings.ts';
 
 type Environment = HostEnvironment['environment'];
@@ -43,8 +44,10 @@ export async function createSecurityFiles(
     onlyOnFirstVoter: shared !== undefined && given === undefined,
   };
   const files = new SecurityFiles({ ...platform, dataDirectory: directory });
-  await files.write('newAdmin', JSON.stringify(admin));
-  await files.write('settings', `super.users=User:${admin.user}\n`);
+  // The directory of a further broker names the admin, but has no password. The first broker creates the user.
+  const superUsers = given === undefined ? parseProperties(shared?.find('settings') ?? '').get('super.users') : undefined;
+  if (superUsers === undefined) await files.write('newAdmin', JSON.stringify(admin));
+  await files.write('settings', `super.users=${superUsers ?? `User:${admin.user}`}\n`);
   await (shared === undefined ? files.createAuthority() : files.trust(shared.authorities()));
   return files;
 }

@@ -10,6 +10,7 @@ import { readCredentials } from '../client-settings.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printNotice } from '../print.ts';
 import { updateClientSettings } from './client-settings.ts';
+import { renewBrokerDirectories } from './create-certificates.ts';
 import { openCertificates } from './create-security-files.ts';
 import { Rotation } from './rotation.ts';
 
@@ -36,9 +37,10 @@ export async function rotateCa(flags: RotateFlags): Promise<ExitCode> {
       printNotice(
         'note: --without: this run continues an earlier one. A broker that got a certificate or the key from that run keeps its access. To shut it out, rotate again after --finish.',
       );
-    const outcome = flags.finish ? await finish(rotation) : await replace(rotation, flags.out);
+    const outcome = flags.finish ? await finish(rotation, flags.out) : await replace(rotation, flags.out);
     if (directory !== undefined) await updateClientSettings(directory);
-    const result = { state: outcome, brokers: brokerIds, keyHolders: rotation.keyHolders, ca: flags.finish ? undefined : flags.out };
+    if (directory?.authorities().length === 1) await renewBrokerDirectories(directory, rotation.brokers, nodePlatform());
+    const result = { state: outcome, brokers: brokerIds, keyHolders: rotation.keyHolders, ca: flags.out };
     print(flags.json ? `${JSON.stringify(result)}\n` : explain(outcome, rotation, flags));
   };
   await withCluster(flags, run, { usesPrivateApis: true });
@@ -62,12 +64,14 @@ async function replace(rotation: Rotation, out: string): Promise<Outcome> {
   return 'replaced';
 }
 
-async function finish(rotation: Rotation): Promise<Outcome> {
+async function finish(rotation: Rotation, out: string): Promise<Outcome> {
+  await writeAuthorities(rotation, out);
   if (rotation.isInProgress) {
     if (!rotation.hasNewAuthority)
       throw new CliError('No running broker has the key of the new CA. Add --ca, or run this command without --finish.');
     await rotation.trustNewAuthority();
     await rotation.switchBrokers();
+    await writeAuthorities(rotation, out);
   }
   await rotation.finish();
   return 'finished';
@@ -130,17 +134,16 @@ function mayReplace(path: string, disk: Disk): boolean {
   return /^(\s*-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----)*\s*$/.test(disk.readFile(path).toString());
 }
 
-function explain(outcome: Outcome, { keyHolders }: Rotation, { out, ca }: RotateFlags): string {
-  if (outcome === 'finished') return 'The rotation is finished. Brokers and clients need the new CA.\n';
+function explain(outcome: Outcome, { keyHolders }: Rotation, { out, ca, without }: RotateFlags): string {
+  if (outcome === 'finished')
+    return `The rotation is finished. ${out} contains only the new CA. Remove the old CA from all clients that still trust it.\n`;
   const state =
     outcome === 'replaced'
       ? 'Replaced the CA. Brokers with older certificates are shut out. Clients with the old CA still work.'
       : 'The brokers trust a new CA, but do not use it yet: without the key of the old CA, clients would reject them. Old certificates still work.';
   const holders = [...(ca === undefined ? [] : [ca]), ...keyHolders.map((id) => `the security directory of broker ${id}`)];
-  const refresh =
-    ca === undefined ? '' : `After the rotation, run \`cluster certificates\` again to renew the directories of the brokers in ${ca}.\n`;
   return `${state}
-Give ${out} to all clients, then run this command with --finish.
+Give ${out} to all clients and gateways, then run this command with --finish${without === undefined ? '' : ` --without=${without}`}.
 Back up the new ca-key.pem from ${holders[0]}.
-${refresh}`;
+`;
 }

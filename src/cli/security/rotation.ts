@@ -76,6 +76,11 @@ export class Rotation {
     return [...new Set(this.#states.flatMap(({ authorities }) => authorities.map(({ certificate }) => certificate)))].join('');
   }
 
+  /** The brokers, with the names for their certificates. */
+  get brokers(): { id: number; hosts: readonly string[] }[] {
+    return this.#states.map(({ brokerId, hosts }) => ({ id: brokerId, hosts }));
+  }
+
   /** The ids of the brokers that have the key of their newest CA. */
   get keyHolders(): number[] {
     return this.#states.filter(({ authorities }) => authorities.at(-1)!.hasKey).map(({ brokerId }) => brokerId);

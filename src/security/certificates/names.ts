@@ -18,6 +18,11 @@ export function brokerIdIn({ subjectAltName = '' }: X509Certificate): number | u
   return id === undefined ? undefined : Number(id);
 }
 
+/** The host names and IP addresses in the certificate of a broker. */
+export function namesIn({ subjectAltName = '' }: X509Certificate): string[] {
+  return Array.from(subjectAltName.matchAll(/(?:DNS|IP Address):([^,]+)/g), ([, name]) => name!.toLowerCase());
+}
+
 /** Explains why a certificate cannot contain a name or IP address. Returns undefined if it can. */
 export function explainInvalidName(host: string): string | undefined {
   return explainInvalidHost(host) ?? (/[:%]/.test(host) && !isIpAddress(host) ? 'it is neither a host name nor an IP address' : undefined);
