@@ -73,7 +73,7 @@ export class BrokerCertificateFiles {
       const [pem] = await readServerCertificates(peer, peerCheckDelayMs).catch(() => []);
       if (pem === undefined || this.#files.issuerOf(new X509Certificate(pem)) !== undefined) continue;
       const advice =
-        'If `cluster rotate-ca` has replaced the CA, start this broker with --join and a new token, or with new files in KAFKA_LITE_CA';
+        'If `cluster rotate-ca` has replaced the CA, start this broker with a new token in --join=FILE, or with new files in KAFKA_LITE_CA';
       log.error({}, `the broker at ${formatAddress(peer)} has a certificate of another CA. ${advice}`);
       return;
     }

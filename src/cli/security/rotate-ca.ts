@@ -22,7 +22,7 @@ export interface RotateFlags extends AdminFlags {
 }
 
 /** Where a rotation stands after the command. */
-type Outcome = 'awaits clients' | 'replaced' | 'finished';
+type Outcome = 'awaits clients' | 'replaced' | 'finished' | 'unchanged';
 
 /** `cluster rotate-ca`: replaces the CA of a running cluster. Each run continues where the last one has stopped. */
 export async function rotateCa(flags: RotateFlags): Promise<ExitCode> {
@@ -66,6 +66,7 @@ async function replace(rotation: Rotation, out: string): Promise<Outcome> {
 
 async function finish(rotation: Rotation, out: string): Promise<Outcome> {
   await writeAuthorities(rotation, out);
+  if (!rotation.isInProgress && !rotation.isCrossSigned) return 'unchanged';
   if (rotation.isInProgress) {
     if (!rotation.hasNewAuthority)
       throw new CliError('No running broker has the key of the new CA. Add --ca, or run this command without --finish.');
@@ -135,6 +136,7 @@ function mayReplace(path: string, disk: Disk): boolean {
 }
 
 function explain(outcome: Outcome, { keyHolders }: Rotation, { out, ca, without }: RotateFlags): string {
+  if (outcome === 'unchanged') return `No rotation is in progress. ${out} contains the current CA.\n`;
   if (outcome === 'finished')
     return `The rotation is finished. ${out} contains only the new CA. Remove the old CA from all clients that still trust it.\n`;
   const state =
