@@ -93,3 +93,27 @@ scenario(
     expect(new Set(seen)).toEqual(new Set(['idempotent-1:1:after']));
   },
 );
+
+scenario('a broker that crashes right after its registration stays an eligible leader replica', { brokers: 5 }, async (cluster) => {
+  await cluster.createTopic('orders', { replicationFactor: 3, configs: { 'min.insync.replicas': '2' } });
+  await cluster.produce('orders', 'idempotent-1:0:paid');
+  const [first, second] = cluster.followersOf('orders') as [string, string];
+  const brokerId = cluster.cluster.nodeIdOf(second);
+  const epoch = () => cluster.cluster.latestImage!.brokers.get(brokerId)!.epoch;
+  const register = async () => {
+    const before = epoch();
+    cluster.start(second);
+    await cluster.waitUntil(() => epoch() > before);
+  };
+  cluster.crash(first);
+  await cluster.waitUntil(() => cluster.partitionImage('orders').isr.length === 2);
+  cluster.crash(second);
+  await cluster.waitUntil(() => cluster.partitionImage('orders').elr.includes(brokerId));
+
+  await register();
+  cluster.cutPower(second);
+  await register();
+
+  const { isr, elr } = cluster.partitionImage('orders');
+  expect([...isr, ...elr]).toContain(brokerId);
+});

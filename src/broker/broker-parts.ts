@@ -28,6 +28,8 @@ export interface BrokerParts {
   readonly quotas: ClientQuotas;
   readonly problems: ClientProblems;
   readonly identity: Identity;
+  /** Identifies this run of the broker. */
+  readonly incarnationId: string;
   readonly logDirectory: LogDirectory;
   readonly credentials: BrokerCredentials;
   readonly tlsChoices: TlsChoices;
@@ -55,7 +57,14 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
   const configs = new EffectiveConfigs({ nodeId: config.nodeId, properties });
   const settings = readStartupSettings(configs, platform.memoryBytes);
   Identity.check(platform.disk, config.directory, config.nodeId);
-  const logDirectory = await openLogDirectory({ ...platform, log: log.child({ part: 'storage' }) }, config, configs, settings);
+  const incarnationId = platform.random.uuid();
+  const logDirectory = await openLogDirectory(
+    { ...platform, log: log.child({ part: 'storage' }) },
+    config,
+    configs,
+    settings,
+    incarnationId,
+  );
   const closing: Pick<BrokerParts, 'logDirectory'> & Partial<BrokerParts> = { logDirectory };
   try {
     const { clock, random, network } = platform;
@@ -126,6 +135,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
       settings,
       memory,
       identity,
+      incarnationId,
       logDirectory,
       credentials,
       tlsChoices,
@@ -159,10 +169,12 @@ function openLogDirectory(
   config: BrokerConfig,
   configs: EffectiveConfigs,
   { memory }: StartupSettings,
+  incarnationId: string,
 ): Promise<LogDirectory> {
   return LogDirectory.open({
     platform,
     path: config.directory,
+    incarnationId,
     config: configs.logConfig(emptyImage, ''),
     configFor: (topic) => (topic === metadataTopicName ? metadataLogConfig : configs.logConfig(emptyImage, topic)),
     usesReserve: (topic) => topic === metadataTopicName || isInternalTopic(topic),

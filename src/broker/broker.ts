@@ -175,7 +175,7 @@ export class Broker {
       ...(options.addressNow === undefined ? {} : { settings: { addressNow: options.addressNow } }),
     });
     const channel = new ControllerChannel({ client, clock, finder: { controllerAddress: () => raft.leader.address } });
-    this.#incarnationId = random.uuid();
+    this.#incarnationId = parts.incarnationId;
     const throttled = { leader: new ThrottledReplicas(configs, 'leader'), follower: new ThrottledReplicas(configs, 'follower') };
     this.replicaManager = new ReplicaManager({
       nodeId: config.nodeId,
@@ -239,6 +239,7 @@ export class Broker {
       })),
       previousBrokerEpoch: logDirectory.lastCleanShutdown?.brokerEpoch ?? -1n,
       storedBrokerEpoch: logDirectory.lastBrokerEpoch,
+      laterIncarnationIds: logDirectory.laterIncarnationIds,
       heartbeatIntervalMs: settings.heartbeatIntervalMs,
       sessionTimeoutMs: settings.sessionTimeoutMs,
       channel,

@@ -71,6 +71,7 @@ class LifecycleTest {
       onRegister: () => {},
       onRegistered: () => {},
       storedBrokerEpoch: -1n,
+      laterIncarnationIds: [],
     });
   }
 

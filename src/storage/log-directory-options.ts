@@ -6,6 +6,8 @@ import type { SegmentCheckOptions } from './segment-check.ts';
 export interface LogDirectoryOptions {
   platform: Pick<Platform, 'disk' | 'clock' | 'log' | 'random'>;
   path: string;
+  /** Identifies this run of the broker. The directory remembers it until the broker has stored its next epoch. */
+  incarnationId?: string;
   /** Configuration of topics for which {@link configFor} returns undefined. */
   config?: Partial<LogConfig>;
   /**

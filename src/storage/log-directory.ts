@@ -47,7 +47,7 @@ import { limitProducers } from './producer-limit.ts';
 import { ReadAhead } from './read-ahead.ts';
 import type { RecoveredLog } from './recovery.ts';
 import { RetentionClock } from './retention-clock.ts';
-import { outdatedBrokerEpoch, readRunMarker, removeRunMarker, writeRunMarker } from './run-marker.ts';
+import { outdatedBrokerEpoch, type RunMarker, readRunMarker, removeRunMarker, writeRunMarker } from './run-marker.ts';
 import { SegmentCheck } from './segment-check.ts';
 import { TailCache } from './tail-cache.ts';
 import { VerificationQueue } from './verification-queue.ts';
@@ -108,7 +108,7 @@ export class LogDirectory {
   #isClosing = false;
   #closed = false;
   #lastShutdown: { brokerEpoch: bigint } | undefined;
-  #lastBrokerEpoch = -1n;
+  #runMarker: RunMarker = { brokerEpoch: -1n, laterIncarnationIds: [] };
 
   private constructor(options: LogDirectoryOptions, lock: DiskLock) {
     const { disk, clock, log, random } = options.platform;
@@ -248,14 +248,21 @@ export class LogDirectory {
    * higher epoch since then, the directory is an older copy. The epoch is 0n if partition directories or recovery points have disappeared.
    */
   get lastBrokerEpoch(): bigint {
-    return this.#lastBrokerEpoch;
+    return this.#runMarker.brokerEpoch;
+  }
+
+  /** The runs on this data directory since {@link lastBrokerEpoch} was stored, including this one. */
+  get laterIncarnationIds(): readonly string[] {
+    return this.#runMarker.laterIncarnationIds;
   }
 
   /** Saves the epoch of a new registration for {@link lastBrokerEpoch}, in the background. */
   saveBrokerEpoch(brokerEpoch: bigint): void {
     if (this.#isClosing) return;
     // An error takes the data directory offline.
-    void this.#health.runDiskOperation(() => writeRunMarker(this.#host.disk, this.path, brokerEpoch)).catch(() => {});
+    void this.#health
+      .runDiskOperation(() => writeRunMarker(this.#host.disk, this.path, { brokerEpoch, laterIncarnationIds: [] }))
+      .catch(() => {});
   }
 
   /** Registers a callback for when the data directory goes offline. It is called at most once. */
@@ -539,7 +546,7 @@ export class LogDirectory {
       throw new LogDirectoryError(this.path, message);
     }
     await forEachInTimeSlices(clock, logs, (log) => loader.restoreHighWatermark(log));
-    if ((await loader.saveRecovered()) && !trustsCheckpoints) await writeRunMarker(disk, this.path, this.#lastBrokerEpoch);
+    if ((await loader.saveRecovered()) && !trustsCheckpoints) await writeRunMarker(disk, this.path, this.#runMarker);
     // A log that cannot be read now may still have records to write again at the next start.
     if (hadFailure && this.#failed.size === 0) removeDiskFailureMarker(disk, this.path);
     this.#journal?.start(unfinished);
@@ -563,8 +570,11 @@ export class LogDirectory {
     const { recoveryPoints } = this.#checkpoints;
     // Without the recovery points, missing partitions cannot be detected.
     const mayLackRecords = missing.length > 0 || (lastRun !== undefined && recoveryPoints.file.wasMissing);
-    this.#lastBrokerEpoch = mayLackRecords ? outdatedBrokerEpoch : (lastRun?.brokerEpoch ?? -1n);
-    this.#lastShutdown = shutdown && { brokerEpoch: this.#lastBrokerEpoch };
+    const brokerEpoch = mayLackRecords ? outdatedBrokerEpoch : (lastRun?.brokerEpoch ?? -1n);
+    const { incarnationId } = this.#options;
+    const earlierIds = mayLackRecords || shutdown !== undefined ? [] : (crash?.laterIncarnationIds ?? []);
+    this.#runMarker = { brokerEpoch, laterIncarnationIds: incarnationId === undefined ? earlierIds : [...earlierIds, incarnationId] };
+    this.#lastShutdown = shutdown && { brokerEpoch };
     // This program saves the recovery point of the metadata log with each flush. A file without it was emptied, or written by Kafka.
     const { isStrict = isMetadataTopic } = this.#options;
     const lacksStrictLog = names
@@ -572,7 +582,7 @@ export class LogDirectory {
       .some(({ topic, partition }) => isStrict(topic) && recoveryPoints.find(topic, partition) === undefined);
     const trustsCheckpoints = lastRun !== undefined && !recoveryPoints.file.wasMissing && !lacksStrictLog;
     // If recovery is interrupted, the next start must not trust the checkpoints either.
-    if (trustsCheckpoints) await writeRunMarker(disk, this.path, this.#lastBrokerEpoch);
+    if (trustsCheckpoints) await writeRunMarker(disk, this.path, this.#runMarker);
     else removeRunMarker(disk, this.path);
     removeCleanShutdownMarker(disk, this.path);
     // After a crash of the broker, the checkpoint files may be only in the page cache, too.

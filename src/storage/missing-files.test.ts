@@ -121,6 +121,23 @@ describe.each(['kill', 'shutdown'] as const)('after a %s', (end) => {
   });
 });
 
+test('a data directory remembers the runs that have crashed before they stored a broker epoch', async () => {
+  const { world } = await createStoppedLog([[0n]], 'shutdown');
+  const ids = ['B', 'C', 'D'].map((letter) => `${letter.repeat(21)}A`);
+  const restart = (incarnationId: string) => {
+    world.disk = world.disk.restart();
+    return openDirectory(world, { incarnationId });
+  };
+
+  await restart(ids[0]!);
+  const second = await restart(ids[1]!);
+  expect([second.lastBrokerEpoch, second.laterIncarnationIds]).toEqual([7n, ids.slice(0, 2)]);
+  second.saveBrokerEpoch(9n);
+
+  const third = await restart(ids[2]!);
+  expect([third.lastBrokerEpoch, third.laterIncarnationIds]).toEqual([9n, [ids[2]]]);
+});
+
 test('a broker that stops before it has registered keeps the broker epoch of its last clean shutdown', async () => {
   const { world } = await createStoppedLog([[0n]], 'shutdown');
 

@@ -2,31 +2,44 @@ import { type Disk, DiskError } from '#platform';
 
 const fileName = '.broker-epoch';
 /** The file always has this size, so that it can be overwritten on a full disk. */
-const fileBytes = 20;
+const fileBytes = 256;
+const maxIncarnations = 10;
 
 /** A broker epoch below that of every registration. It marks a data directory that is known to have lost records. */
 export const outdatedBrokerEpoch = 0n;
 
+/** What a data directory knows about its last registration. */
+export interface RunMarker {
+  /** -1n if it is unknown. */
+  readonly brokerEpoch: bigint;
+  /** The runs that have started since, oldest first. One of them may have registered, and crashed before it has stored its epoch. */
+  readonly laterIncarnationIds: readonly string[];
+}
+
 /**
  * Reads the file that a running broker keeps in its data directory. A clean shutdown deletes it, so it shows that this program, and not
  * Apache Kafka, has crashed. It also has the broker epoch, which tells the controller if the directory is an older copy.
- * @returns undefined if there is no such file. The broker epoch is -1n if it is unknown
+ * @returns undefined if there is no such file
  */
-export function readRunMarker(disk: Disk, directory: string): { brokerEpoch: bigint } | undefined {
+export function readRunMarker(disk: Disk, directory: string): RunMarker | undefined {
   const path = `${directory}/${fileName}`;
   if (disk.stat(path) === undefined) return undefined;
-  const text = disk.readFile(path).toString('latin1').trim();
-  return { brokerEpoch: /^\d{1,19}$/.test(text) ? BigInt(text) : -1n };
+  const [epoch = '', ...ids] = disk.readFile(path).toString('latin1').trim().split(' ');
+  return {
+    brokerEpoch: /^\d{1,19}$/.test(epoch) ? BigInt(epoch) : -1n,
+    laterIncarnationIds: ids.filter((id) => /^[\w-]{21}[AQgw]$/.test(id)),
+  };
 }
 
 /** Writes the file of {@link readRunMarker}, unless the disk is full. Durable when the promise resolves. */
-export async function writeRunMarker(disk: Disk, directory: string, brokerEpoch: bigint): Promise<void> {
+export async function writeRunMarker(disk: Disk, directory: string, { brokerEpoch, laterIncarnationIds }: RunMarker): Promise<void> {
+  const text = [brokerEpoch, ...laterIncarnationIds.slice(-maxIncarnations)].join(' ');
   const path = `${directory}/${fileName}`;
   const isNew = disk.stat(path) === undefined;
   try {
     const file = disk.open(path, isNew ? 'create' : 'write');
     try {
-      file.write([Buffer.from(`${String(brokerEpoch).padEnd(fileBytes - 1)}\n`)], 0);
+      file.write([Buffer.from(`${text.padEnd(fileBytes - 1)}\n`)], 0);
       await file.sync();
     } finally {
       file.close();

@@ -29,6 +29,8 @@ export interface LifecycleOptions {
   readonly previousBrokerEpoch: bigint;
   /** Broker epoch that the data directory has stored last, even before a crash; -1 if it is unknown. */
   readonly storedBrokerEpoch: bigint;
+  /** The runs on the data directory since it has stored that epoch. */
+  readonly laterIncarnationIds: readonly string[];
   readonly heartbeatIntervalMs: number;
   /** The broker config broker.session.timeout.ms. */
   readonly sessionTimeoutMs: number;
@@ -210,6 +212,7 @@ export class BrokerLifecycle {
         logDirs: [directoryId],
         previousBrokerEpoch,
         storedBrokerEpoch,
+        laterIncarnationIds: this.#options.laterIncarnationIds,
       },
       { timeoutMs: 2000, refusal: (result) => result.errorCode },
     );

@@ -42,7 +42,9 @@ export function newIncarnationRecords(view: MetadataView, request: BrokerRegistr
 /** Whether a broker registers with a data directory from before its last registration, such as a backup. */
 export function hasOlderCopy(known: BrokerImage | undefined, request: BrokerRegistrationRequest): boolean {
   const storedEpoch = request.storedBrokerEpoch >= 0n ? request.storedBrokerEpoch : request.previousBrokerEpoch;
-  return known !== undefined && storedEpoch >= 0n && storedEpoch < known.epoch;
+  if (known === undefined || storedEpoch < 0n) return false;
+  // A broker can crash after its registration, before it has stored the epoch.
+  return storedEpoch < known.epoch && !request.laterIncarnationIds.includes(known.incarnationId);
 }
 
 function isDirectoryReplaced({ replicas, directories }: PartitionImage, brokerId: number, present: readonly string[]): boolean {

@@ -48,6 +48,7 @@ export function createRegistration(
     logDirs: [createUuid(5000 + brokerId)],
     previousBrokerEpoch: -1n,
     storedBrokerEpoch: -1n,
+    laterIncarnationIds: [],
     ...changes,
   };
 }
