@@ -251,7 +251,7 @@ export class LogDirectory {
     return this.#runMarker.brokerEpoch;
   }
 
-  /** The runs on this data directory since {@link lastBrokerEpoch} was stored, including this one. */
+  /** The incarnations since {@link lastBrokerEpoch} was stored, including this one. */
   get laterIncarnationIds(): readonly string[] {
     return this.#runMarker.laterIncarnationIds;
   }

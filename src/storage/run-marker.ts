@@ -8,11 +8,11 @@ const maxIncarnations = 10;
 /** A broker epoch below that of every registration. It marks a data directory that is known to have lost records. */
 export const outdatedBrokerEpoch = 0n;
 
-/** What a data directory knows about its last registration. */
+/** The last broker registration that a data directory has stored. */
 export interface RunMarker {
   /** -1n if it is unknown. */
   readonly brokerEpoch: bigint;
-  /** The runs that have started since, oldest first. One of them may have registered, and crashed before it has stored its epoch. */
+  /** The incarnations since that epoch, oldest first. One of them may have registered, and crashed before it has stored its epoch. */
   readonly laterIncarnationIds: readonly string[];
 }
 

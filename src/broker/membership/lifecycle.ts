@@ -29,7 +29,7 @@ export interface LifecycleOptions {
   readonly previousBrokerEpoch: bigint;
   /** Broker epoch that the data directory has stored last, even before a crash; -1 if it is unknown. */
   readonly storedBrokerEpoch: bigint;
-  /** The runs on the data directory since it has stored that epoch. */
+  /** The incarnations since that epoch was stored. */
   readonly laterIncarnationIds: readonly string[];
   readonly heartbeatIntervalMs: number;
   /** The broker config broker.session.timeout.ms. */

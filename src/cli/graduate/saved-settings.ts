@@ -8,7 +8,7 @@ import { clientEndpoints, securitySettings } from './kafka-properties.ts';
 import { changedSettings, hiddenValue, isSecuritySetting, securityForKafka } from './security-settings.ts';
 import type { StoppedBroker } from './stopped-cluster.ts';
 
-/** The settings of the broker's last start. Of secrets, it has at most the names. */
+/** The settings of the broker's last start. The values of secrets are not saved. */
 const savedFile = 'broker.properties';
 /** The settings for Apache Kafka that `graduate` writes. */
 export const kafkaFile = 'server.properties';

@@ -1,6 +1,6 @@
 /**
- * Carries the security settings that a user has added to those of `--secure` to Apache Kafka and back. Each setting is either passed on or
- * reported, so that no listener becomes easier to enter unnoticed.
+ * Converts the user's own security settings for `graduate` and `adopt`. Each setting is either copied or reported, so that no listener
+ * silently loses its authentication.
  */
 import { basename } from 'node:path';
 import type { EndpointImage } from '#metadata';

@@ -21,7 +21,7 @@ export interface RotateFlags extends AdminFlags {
   ca?: string;
 }
 
-/** Where a rotation stands after the command. */
+/** The state of a rotation after the command. */
 type Outcome = 'awaits clients' | 'replaced' | 'finished' | 'unchanged';
 
 /** `cluster rotate-ca`: replaces the CA of a running cluster. Each run continues where the last one has stopped. */

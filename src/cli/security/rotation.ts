@@ -35,7 +35,7 @@ export class Rotation {
   readonly #brokers = new Map<number, BrokerState>();
   #target: NewAuthority | undefined;
 
-  /** Reads where each broker stands. @throws KafkaError, NetworkError */
+  /** Reads the state of each broker. @throws KafkaError, NetworkError */
   static async read(options: RotationOptions): Promise<Rotation> {
     const rotation = new Rotation(options);
     for (const id of options.brokerIds) await rotation.#describe(id);

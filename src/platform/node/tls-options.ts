@@ -52,7 +52,7 @@ function contextOf(settings: ClientTls): tls.SecureContext {
   return context;
 }
 
-/** Whether OpenSSL has a cipher. @param name in the notation of OpenSSL */
+/** Whether OpenSSL supports a cipher suite. @param name the OpenSSL name, such as ECDHE-RSA-AES256-GCM-SHA384 */
 export function isKnownCipher(name: string): boolean {
   return lazyTls().getCiphers().includes(name.toLowerCase());
 }

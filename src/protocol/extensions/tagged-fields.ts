@@ -20,7 +20,7 @@ export const brokerRegistrationRequestExtensions = {
    * crash. A lower epoch than that of the last registration shows that the directory is an older copy.
    */
   storedBrokerEpoch: int64({ versions: '0+', tag: 10_000, default: -1n }),
-  /** The runs on the data directory since it has stored that epoch. If one of them has registered last, the directory is no older copy. */
+  /** The incarnations since that epoch was stored. If one of them has registered last, the directory is no older copy. */
   laterIncarnationIds: array(uuid(), { versions: '0+', tag: 10_001 }),
 };
 

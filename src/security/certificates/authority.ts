@@ -22,7 +22,7 @@ import { isIpAddress } from '#platform';
 import { createKey, type KeyPair } from './keys.ts';
 import { brokerDistinguishedName, brokerUri, explainInvalidName } from './names.ts';
 
-/** What the certificate of a broker states. */
+/** The identity and public key in a broker certificate. */
 export interface CertificateRequest {
   /** Undefined for a certificate that all brokers of a test cluster share. */
   readonly brokerId: number | undefined;

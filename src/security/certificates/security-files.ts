@@ -54,7 +54,7 @@ export interface Authority {
   readonly key: string | undefined;
 }
 
-/** What a broker gets from the holder of the CA's key. */
+/** A newly issued certificate chain, and the ticket secret of its CA. */
 export interface IssuedCertificate {
   /** As PEM: the certificate of the broker, then that of the CA. During a rotation, the old CA has signed the second one. */
   readonly chain: string;

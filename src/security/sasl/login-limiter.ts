@@ -22,7 +22,7 @@ export interface LoginAttempt {
   readonly user: string;
   /** Undefined with SCRAM, where the client does not send it. */
   readonly password?: string;
-  /** Where the attempt comes from: usually `networkOf` the client's address. */
+  /** The client's network, usually from `networkOf`. */
   readonly source: string;
   /** The connection of an HTTP request. Its next request does not wait if it repeats an accepted password. */
   readonly connection?: object;
