@@ -6,7 +6,7 @@ import { parseArgs } from 'node:util';
 import { NodeClock } from '#platform';
 import { buildRecordBatch, type Codec, RecordBatch } from '#protocol';
 import { defaultLogConfig } from '#storage';
-import { BatchValidator } from '../src/storage/batch-validator.ts';
+import { BatchValidator } from '../src/storage/log/batch-validator.ts';
 import { jsonRecord } from './json-record.ts';
 
 const codecs: readonly Codec[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];

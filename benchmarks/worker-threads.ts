@@ -7,7 +7,7 @@ import { parseArgs } from 'node:util';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import { buildRecordBatch, crc32c, loadCrc32c, RecordBatch } from '#protocol';
 import { defaultLogConfig } from '#storage';
-import { validateProducerBatch } from '../src/storage/producer-batch.ts';
+import { validateProducerBatch } from '../src/storage/log/producer-batch.ts';
 import { jsonRecord } from './json-record.ts';
 
 /** A producer has at most five requests in flight. */

@@ -3,7 +3,7 @@ import { crc32c, RecordBatch } from '#protocol';
 import { LogDirectory, PartitionLog } from '#storage';
 import { DiskReport } from '../../src/broker/membership/disk-report.ts';
 import { Journal } from '../../src/storage/journal/journal.ts';
-import { ProducerStates } from '../../src/storage/producer-state.ts';
+import { ProducerStates } from '../../src/storage/producers/producer-state.ts';
 import { type Mutant, replaceGetter, replaceMethod } from './mutant.ts';
 
 export const storageMutants: Readonly<Record<string, Mutant>> = {

@@ -8,7 +8,7 @@ import { MarkerSender } from '../../src/coordinators/transaction/marker-sender.t
 import type { TransactionRecord } from '../../src/coordinators/transaction/transaction.ts';
 import { TransactionCoordinator } from '../../src/coordinators/transaction/transaction-coordinator.ts';
 import { TransactionalAppends } from '../../src/replication/transactional-appends.ts';
-import { ProducerStates } from '../../src/storage/producer-state.ts';
+import { ProducerStates } from '../../src/storage/producers/producer-state.ts';
 import { type Mutant, replaceGetter, replaceMethod } from './mutant.ts';
 
 export const transactionMutants: Readonly<Record<string, Mutant>> = {

@@ -2,9 +2,11 @@
  * Partition logs in Kafka's file format: segments, indexes, leader epochs, producer states, retention, compaction and recovery. A
  * `LogDirectory` is one data directory (log.dirs) with the logs of its partitions.
  */
-export type { AppendInfo, AppendOptions } from './append.ts';
+
 export type { CleanerSettings } from './cleaner/log-cleaner.ts';
-export type { DiskMonitor } from './disk-monitor.ts';
+export { LogDirectory } from './directory/log-directory.ts';
+export type { LogDirectoryOptions } from './directory/log-directory-options.ts';
+export type { DiskMonitor } from './disk/disk-monitor.ts';
 export {
   CorruptLogError,
   InvalidRecordsError,
@@ -12,11 +14,10 @@ export {
   LogStartWithinBatchError,
   NoSpaceError,
   OffsetGapError,
-} from './errors.ts';
-export type { FileBatches } from './file-batches.ts';
-export { assertLastEpochAtMost } from './last-epoch.ts';
-export { defaultLogConfig, type LogConfig } from './log-config.ts';
-export { LogDirectory } from './log-directory.ts';
-export type { LogDirectoryOptions } from './log-directory-options.ts';
-export { checkMetaProperties, type MetaProperties, readMetaProperties, writeMetaProperties } from './meta-properties.ts';
-export { PartitionLog } from './partition-log.ts';
+} from './format/errors.ts';
+export { defaultLogConfig, type LogConfig } from './format/log-config.ts';
+export { checkMetaProperties, type MetaProperties, readMetaProperties, writeMetaProperties } from './format/meta-properties.ts';
+export type { AppendInfo, AppendOptions } from './log/append.ts';
+export { assertLastEpochAtMost } from './log/last-epoch.ts';
+export { PartitionLog } from './log/partition-log.ts';
+export type { FileBatches } from './read/file-batches.ts';

@@ -1,8 +1,8 @@
 /** Test helpers for storage: a simulated disk that can crash, a manual clock, and functions to create and read logs. */
 import { type Clock, type Logger, SeededRandom, SimulatedDisk, silentLogger, type Timer } from '#platform';
 import { batchesIn, buildRecordBatch, type RecordBatchInput } from '#protocol';
+import { defaultLogConfig, type LogConfig } from './format/log-config.ts';
 import { LogDirectory, type LogDirectoryOptions, type PartitionLog } from './index.ts';
-import { defaultLogConfig, type LogConfig } from './log-config.ts';
 
 export const topicId = 'dGhlLW9yZGVycy10b3BpYw';
 

@@ -1,6 +1,6 @@
 import { buildRecordBatch, type LogRecord, type RecordBatch } from '#protocol';
-import type { ProducerState } from '../producer-state.ts';
-import type { AbortedTransaction } from '../transaction-index.ts';
+import type { AbortedTransaction } from '../format/transaction-index.ts';
+import type { ProducerState } from '../producers/producer-state.ts';
 import type { OffsetMap } from './offset-map.ts';
 import type { TransactionTracker } from './transaction-tracker.ts';
 

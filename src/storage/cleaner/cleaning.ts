@@ -1,14 +1,14 @@
 import { DiskError } from '#platform';
 import type { RecordBatch } from '#protocol';
-import type { LogHost } from '../log-host.ts';
-import type { PartitionLog } from '../partition-log.ts';
-import type { Segment } from '../segment.ts';
+import type { LogHost } from '../log/log-host.ts';
+import type { PartitionLog } from '../log/partition-log.ts';
+import type { Segment } from '../segment/segment.ts';
+import { type WalkOptions, walkSegment } from '../segment/segment-walk.ts';
+import { Throttler } from '../segment/throttler.ts';
 import { type CleaningRules, cleanBatch, removeAllRecords } from './clean-batch.ts';
 import { canMergeInto, type DirtySection } from './dirty-section.ts';
 import { bytesPerKey, OffsetMap } from './offset-map.ts';
 import { SegmentCopy } from './segment-copy.ts';
-import { type WalkOptions, walkSegment } from './segment-walk.ts';
-import { Throttler } from './throttler.ts';
 import { TransactionTracker } from './transaction-tracker.ts';
 
 export interface CleanerSettings {

@@ -1,5 +1,5 @@
-import type { LogConfig } from '../log-config.ts';
-import type { Segment } from '../segment.ts';
+import type { LogConfig } from '../format/log-config.ts';
+import type { Segment } from '../segment/segment.ts';
 import type { LogCompaction } from './log-compaction.ts';
 
 /** The properties of a log that determine which part of it must be compacted. */

@@ -1,8 +1,8 @@
 import type { Timer } from '#platform';
-import { CorruptLogError, NoSpaceError } from '../errors.ts';
-import { isCompacted } from '../log-config.ts';
-import type { LogHost } from '../log-host.ts';
-import type { PartitionLog } from '../partition-log.ts';
+import { CorruptLogError, NoSpaceError } from '../format/errors.ts';
+import { isCompacted } from '../format/log-config.ts';
+import type { LogHost } from '../log/log-host.ts';
+import type { PartitionLog } from '../log/partition-log.ts';
 import { type CleanerSettings, Cleaning, CleaningAbortedError } from './cleaning.ts';
 import { type DirtySection, findDirtySection } from './dirty-section.ts';
 

@@ -1,6 +1,6 @@
-import type { LogFiles } from '../log-files.ts';
-import type { LogHost } from '../log-host.ts';
-import type { Segment } from '../segment.ts';
+import type { LogHost } from '../log/log-host.ts';
+import type { LogFiles } from '../segment/log-files.ts';
+import type { Segment } from '../segment/segment.ts';
 import { PurgedTombstones } from './purged-tombstones.ts';
 
 export interface LogCompactionOptions {

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { buildEndTransactionMarker, buildRecordBatch, RecordBatch, type RecordInput } from '#protocol';
 import { defaultLogConfig, type LogDirectory, type PartitionLog } from '../index.ts';
-import { ProducerStates } from '../producer-state.ts';
+import { ProducerStates } from '../producers/producer-state.ts';
 import { createLog, openDirectory, startWorld, topicId } from '../testing.ts';
 import { compactedTopicConfig, latestValues, readAllBatches, readCommittedRecords } from './testing.ts';
 

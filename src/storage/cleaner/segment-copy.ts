@@ -1,9 +1,9 @@
 import { DiskError, type DiskFile } from '#platform';
 import { RecordBatch } from '#protocol';
-import { cleanedSuffix } from '../file-names.ts';
-import type { LogConfig } from '../log-config.ts';
-import type { LogHost } from '../log-host.ts';
-import { Segment } from '../segment.ts';
+import { cleanedSuffix } from '../format/file-names.ts';
+import type { LogConfig } from '../format/log-config.ts';
+import type { LogHost } from '../log/log-host.ts';
+import { Segment } from '../segment/segment.ts';
 
 const writeBufferBytes = 256 * 1024;
 

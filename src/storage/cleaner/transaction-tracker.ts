@@ -1,5 +1,5 @@
 import { type RecordBatch, readEndTransactionMarker } from '#protocol';
-import type { AbortedTransaction } from '../transaction-index.ts';
+import type { AbortedTransaction } from '../format/transaction-index.ts';
 
 /** A transaction whose transaction marker was found in the log. */
 export interface EndedTransaction {

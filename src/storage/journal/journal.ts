@@ -1,6 +1,6 @@
 import { type Clock, type Disk, type DurationHistogram, forEachInTimeSlices, SingleFlight } from '#platform';
 import type { KafkaError } from '#protocol';
-import type { NoSpaceError } from '../errors.ts';
+import type { NoSpaceError } from '../format/errors.ts';
 import { entriesOf, FrameBuilder } from './frame.ts';
 import { JournalFile, maxParallelSyncs, minGrowthBytes } from './journal-file.ts';
 import type { JournaledPartition } from './kept-entries.ts';

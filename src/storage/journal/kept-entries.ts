@@ -1,5 +1,5 @@
 import { type Disk, DiskError } from '#platform';
-import { LogDirectoryError } from '../errors.ts';
+import { LogDirectoryError } from '../format/errors.ts';
 import { entriesOf, FrameBuilder, type JournalEntry } from './frame.ts';
 import { openIfExists, readFrames } from './read-journal.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type CrashMode, SeededRandom } from '#platform';
+import { defaultLogConfig } from '../format/log-config.ts';
 import type { LogDirectory, PartitionLog } from '../index.ts';
-import { defaultLogConfig } from '../log-config.ts';
 import { batchOf, contentOf, openDirectory, startWorld, topicId, type World } from '../testing.ts';
 
 const config = { ...defaultLogConfig, segmentBytes: 12_000, indexIntervalBytes: 200 };

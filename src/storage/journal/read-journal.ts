@@ -1,5 +1,5 @@
 import { type Disk, DiskError, type DiskFile } from '#platform';
-import { fsync, LogDirectoryError } from '../errors.ts';
+import { fsync, LogDirectoryError } from '../format/errors.ts';
 import { entriesOf, frameHeaderBytes, isIntactFrame, type JournalEntry, readFrameHeader, roundUpToBlocks } from './frame.ts';
 
 export const journalFileNames = ['journal.0', 'journal.1'] as const;

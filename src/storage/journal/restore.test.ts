@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { BackgroundWrites } from '../background-writes.ts';
-import type { BufferedFile } from '../buffered-file.ts';
+import { BackgroundWrites } from '../disk/background-writes.ts';
+import type { BufferedFile } from '../disk/buffered-file.ts';
 import { type LogDirectory, LogDirectoryError } from '../index.ts';
 import { batchOf, contentOf, openDirectory, startWorld, topicId, type World, waitForDisk } from '../testing.ts';
 import { contentAfterPowerFailure, delaySyncs, journaledLog, produce, producer } from './testing.ts';

@@ -1,7 +1,7 @@
 import { type Clock, type Disk, DiskError, forEachInTimeSlices, type Logger, TimeSlice } from '#platform';
 import { batchesIn } from '#protocol';
-import type { BackgroundWrites } from '../background-writes.ts';
-import { LogDirectoryError, NoSpaceError } from '../errors.ts';
+import type { BackgroundWrites } from '../disk/background-writes.ts';
+import { LogDirectoryError, NoSpaceError } from '../format/errors.ts';
 import type { JournalEntry } from './frame.ts';
 import { type FailedLog, hasKeptEntries, type JournaledPartition, keepEntriesOf, readKeptEntries } from './kept-entries.ts';
 import { journalFileNames, readJournal, removeJournal, rewriteJournal, shrinkJournal } from './read-journal.ts';

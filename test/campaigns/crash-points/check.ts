@@ -1,7 +1,7 @@
 import { SeededRandom, type SimulatedDisk, silentLogger } from '#platform';
 import { batchesIn, type RecordBatch } from '#protocol';
 import { defaultLogConfig, type LogConfig, LogDirectory, type PartitionLog } from '#storage';
-import { ProducerStates } from '#storage/producer-state.ts';
+import { ProducerStates } from '#storage/producers/producer-state.ts';
 import { batchOf, ManualClock } from '#storage/testing.ts';
 import { type ExpectedState, findMatchingHistories, type LogHistory, type PossibleLog } from './expectations.ts';
 

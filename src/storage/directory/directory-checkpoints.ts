@@ -1,0 +1,153 @@
+import { type Clock, type Disk, forEachInTimeSlices, mapInTimeSlices, SingleFlight } from '#platform';
+import {
+  cleanedOffsetFile,
+  highWatermarkFile,
+  logStartOffsetFile,
+  type PartitionOffset,
+  purgedTombstonesFile,
+  recoveryPointFile,
+} from '../format/checkpoint-files.ts';
+import { partitionDirectoryName } from '../format/file-names.ts';
+import type { PartitionLog } from '../log/partition-log.ts';
+import { OffsetCheckpoint } from './offset-checkpoint.ts';
+
+export interface DirectoryCheckpointsOptions {
+  readonly disk: Disk;
+  readonly clock: Clock;
+  /** Path of the data directory. */
+  readonly path: string;
+  /** Returns all logs of the data directory, except those of corrupt partitions. */
+  readonly logs: () => readonly PartitionLog[];
+  /** Runs a disk operation. If it fails, takes the data directory offline. */
+  readonly runDiskOperation: (act: () => Promise<void>) => Promise<void>;
+}
+
+interface DirectoryCheckpointOptions extends Pick<DirectoryCheckpointsOptions, 'clock' | 'logs' | 'runDiskOperation'> {
+  readonly file: OffsetCheckpoint;
+  /** Returns the offset to save for a log; undefined if the checkpoint file needs no entry for the log. */
+  readonly offsetOf: (log: PartitionLog) => bigint | undefined;
+  /** Called before the checkpoint file is written, to fsync other files that must be on disk first. */
+  readonly prepare?: () => Promise<void>;
+}
+
+/** One checkpoint file of a data directory. If {@link save} is called several times during a write, a single further write follows. */
+class DirectoryCheckpoint {
+  readonly file: OffsetCheckpoint;
+  readonly #options: DirectoryCheckpointOptions;
+  readonly #save = new SingleFlight(() => this.#write());
+  /**
+   * The latest checkpoint entry of each log. An entry object is reused until its offset changes, so that unchanged entries are cheap to
+   * compare.
+   */
+  readonly #entries = new WeakMap<PartitionLog, PartitionOffset>();
+
+  constructor(options: DirectoryCheckpointOptions) {
+    this.file = options.file;
+    this.#options = options;
+  }
+
+  /** The offset of a partition in the checkpoint file when the data directory was opened. */
+  find(topic: string, partition: number): bigint | undefined {
+    return this.file.find(topic, partition);
+  }
+
+  /** Writes and fsyncs the checkpoint with the current offsets of all logs. */
+  save(): Promise<void> {
+    return this.#save.run();
+  }
+
+  async #write(): Promise<void> {
+    const { clock, logs, offsetOf, runDiskOperation: guarded, prepare } = this.#options;
+    const collected = await mapInTimeSlices(clock, logs(), (log) => {
+      const offset = offsetOf(log);
+      return offset === undefined ? undefined : { log, entry: this.#entryOf(log, offset) };
+    });
+    await prepare?.();
+    await guarded(() => {
+      // Leave out logs that were deleted in the meantime, because there may already be a new partition with the same name.
+      const existing = new Set(logs());
+      return this.file.write(collected.flatMap((each) => (each && existing.has(each.log) ? each.entry : [])));
+    });
+  }
+
+  #entryOf(log: PartitionLog, offset: bigint): PartitionOffset {
+    let entry = this.#entries.get(log);
+    if (entry?.offset !== offset) this.#entries.set(log, (entry = { topic: log.topic, partition: log.partition, offset }));
+    return entry;
+  }
+}
+
+/** All checkpoint files of a data directory. Each contains one offset per partition. */
+export class DirectoryCheckpoints {
+  readonly recoveryPoints: DirectoryCheckpoint;
+  readonly logStartOffsets: DirectoryCheckpoint;
+  readonly highWatermarks: DirectoryCheckpoint;
+  readonly cleanedOffsets: DirectoryCheckpoint;
+  readonly purgedTombstones: DirectoryCheckpoint;
+
+  constructor({ disk, clock, path, logs, runDiskOperation: guarded }: DirectoryCheckpointsOptions) {
+    const saved = (name: string, offsetOf: DirectoryCheckpointOptions['offsetOf'], prepare?: () => Promise<void>) =>
+      new DirectoryCheckpoint({
+        file: new OffsetCheckpoint(disk, `${path}/${name}`),
+        clock,
+        logs,
+        runDiskOperation: guarded,
+        offsetOf,
+        ...(prepare && { prepare }),
+      });
+    this.recoveryPoints = saved(
+      recoveryPointFile,
+      (log) => (log.hasFiles ? log.recoveryPoint : undefined),
+      async () => {
+        const changed = logs().filter((log) => log.hasUnsavedEpochs);
+        await forEachInTimeSlices(clock, changed, (log) => guarded(() => log.saveEpochs()));
+      },
+    );
+    this.logStartOffsets = saved(logStartOffsetFile, (log) => undefinedIfZero(log.logStartOffset));
+    this.highWatermarks = saved(highWatermarkFile, (log) => (log.hasFiles ? log.highWatermark : undefined));
+    this.cleanedOffsets = saved(cleanedOffsetFile, (log) => log.compaction.cleanedOffset);
+    this.purgedTombstones = saved(purgedTombstonesFile, (log) => undefinedIfZero(log.compaction.purgedTombstones.endOffset));
+  }
+
+  /** Writes all checkpoint files except the one for removed tombstones, which is written whenever compaction removes tombstones. */
+  async save(): Promise<void> {
+    await Promise.all([this.recoveryPoints.save(), this.logStartOffsets.save(), this.highWatermarks.save(), this.cleanedOffsets.save()]);
+  }
+
+  /**
+   * Removes the entries of a deleted partition from all checkpoints. Otherwise recovery would report a new partition with the same name as
+   * corrupt, because the new log ends below the old recovery point.
+   */
+  async removePartition(topic: string, partition: number): Promise<void> {
+    for (const checkpoint of this.#all) if (checkpoint.file.has(topic, partition)) await checkpoint.save();
+  }
+
+  /**
+   * Finds partitions that had flushed records, but whose directories are gone. The broker itself renames a directory to `-delete` first.
+   * @param names the names of all files in the data directory at startup
+   */
+  findMissingPartitions(names: readonly string[]): string[] {
+    const present = new Set(names.map((name) => name.replace(/\.[^.]+-delete$/, '')));
+    return [...this.recoveryPoints.file.entriesAtStartup]
+      .flatMap(({ topic, partition, offset }) => (offset > 0n ? partitionDirectoryName(topic, partition) : []))
+      .filter((name) => !present.has(name));
+  }
+
+  /** Keeps the entries of a corrupt partition as they were at startup; see {@link OffsetCheckpoint.preserveEntry}. */
+  preserveEntries(topic: string, partition: number): void {
+    for (const { file } of this.#all) file.preserveEntry(topic, partition);
+  }
+
+  /** Stops keeping the old entries of a corrupt partition, because its log was deleted or renamed. */
+  stopPreservingEntries(topic: string, partition: number): void {
+    for (const { file } of this.#all) file.stopPreservingEntry(topic, partition);
+  }
+
+  get #all(): DirectoryCheckpoint[] {
+    return [this.recoveryPoints, this.logStartOffsets, this.highWatermarks, this.cleanedOffsets, this.purgedTombstones];
+  }
+}
+
+function undefinedIfZero(offset: bigint): bigint | undefined {
+  return offset > 0n ? offset : undefined;
+}

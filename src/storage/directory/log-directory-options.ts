@@ -1,0 +1,55 @@
+import type { Platform } from '#platform';
+import type { CleanerSettings } from '../cleaner/log-cleaner.ts';
+import type { SegmentCheckOptions } from '../cleaner/segment-check.ts';
+import type { LogConfig } from '../format/log-config.ts';
+
+export interface LogDirectoryOptions {
+  platform: Pick<Platform, 'disk' | 'clock' | 'log' | 'random'>;
+  path: string;
+  /** Identifies this run of the broker. The directory remembers it until the broker has stored its next epoch. */
+  incarnationId?: string;
+  /** Configuration of topics for which {@link configFor} returns undefined. */
+  config?: Partial<LogConfig>;
+  /**
+   * Returns the configuration of a topic whose partitions were found on disk at startup. The broker later updates the configuration with
+   * {@link PartitionLog.updateConfig}.
+   */
+  configFor?: (topic: string) => LogConfig | undefined;
+  /** Size of the cache for the latest batches, which all partitions share. An eighth of it is for records that are read ahead. */
+  tailCacheBytes?: number;
+  /** Maximum number of large compressed batches that are validated at the same time. Each can need 100 times `max.message.bytes`. */
+  parallelValidations?: number;
+  /** Whether Apache Kafka opens the directory next; see {@link LogHost.savesRecentBatches}. */
+  savesRecentBatches?: boolean;
+  /** Maximum number of producer states. Above it, the states of idle producers expire before producer.id.expiration.ms. */
+  maxProducers?: number;
+  /** Maximum number of logs that are flushed at the same time. */
+  parallelSyncs?: number;
+  /**
+   * Size of each of the two files of the {@link Journal}, at most 1/64 of the volume. 0: no journal, so that each log fsyncs its own files.
+   * If undefined, there is no journal either, and opening fails unless the log files have space for all records in the journal of the last
+   * run. Programs that need complete log files use this.
+   */
+  journalFileBytes?: number;
+  /**
+   * Returns true if each flush of the topic must also save the recovery point, which costs two more fsyncs. With the latest recovery point,
+   * recovery can always distinguish corrupt records from an interrupted write. Default: true only for the metadata log.
+   */
+  isStrict?: (topic: string) => boolean;
+  /**
+   * Returns true if the topic may use the disk space that is reserved for metadata and committed offsets. Default: true only for the
+   * metadata log.
+   */
+  usesReserve?: (topic: string) => boolean;
+}
+
+export interface HousekeepingOptions {
+  /** How often retention runs, and how often segments older than segment.ms are rolled. */
+  retentionCheckMs?: number;
+  /** How often the recovery points and high watermarks are written to disk. */
+  checkpointMs?: number;
+  /** Returns the settings of the log cleaner. Called before each compaction. Default: no compaction. */
+  cleaner?: () => CleanerSettings;
+  /** Settings of the background task that searches inactive segments for corruption. Default: no check. */
+  segmentCheck?: SegmentCheckOptions;
+}

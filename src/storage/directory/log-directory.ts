@@ -1,0 +1,747 @@
+import assert from 'node:assert/strict';
+import {
+  awaitLater,
+  type Disk,
+  DiskError,
+  type DiskLock,
+  forEachInTimeSlices,
+  type Logger,
+  SingleFlight,
+  sleep,
+  type Timer,
+  TimeSlice,
+} from '#platform';
+import { KafkaError } from '#protocol';
+import { type CleanerSettings, LogCleaner } from '../cleaner/log-cleaner.ts';
+import { SegmentCheck } from '../cleaner/segment-check.ts';
+import { BackgroundWrites } from '../disk/background-writes.ts';
+import { DelayedRemovals } from '../disk/delayed-removals.ts';
+import { DirectoryHealth } from '../disk/directory-health.ts';
+import { hasDiskFailureMarker, markDiskFailure, removeDiskFailureMarker } from '../disk/disk-failure.ts';
+import { DiskMonitor } from '../disk/disk-monitor.ts';
+import { Flusher } from '../durability/flusher.ts';
+import { readCleanShutdownMarker, removeCleanShutdownMarker, writeCleanShutdownMarker } from '../format/clean-shutdown.ts';
+import { fsync, LogDirectoryError, NoSpaceError } from '../format/errors.ts';
+import {
+  deletedPartitionDirectoryName,
+  isDeletedPartitionDirectoryName,
+  parsePartitionDirectoryName,
+  partitionDirectoryName,
+  partitionOfStrayDirectory,
+  strayPartitionDirectoryName,
+} from '../format/file-names.ts';
+import { defaultLogConfig, isCompacted, type LogConfig } from '../format/log-config.ts';
+import { type MetaProperties, readMetaProperties } from '../format/meta-properties.ts';
+import { syncPartitionMetadata } from '../format/partition-metadata.ts';
+import { outdatedBrokerEpoch, type RunMarker, readRunMarker, removeRunMarker, writeRunMarker } from '../format/run-marker.ts';
+import { Journal } from '../journal/journal.ts';
+import { forgetKeptEntriesOf, type JournaledPartition } from '../journal/kept-entries.ts';
+import { hasJournal, restoreFromJournal } from '../journal/restore.ts';
+import { BatchValidator } from '../log/batch-validator.ts';
+import type { LogHost } from '../log/log-host.ts';
+import { PartitionLog } from '../log/partition-log.ts';
+import { limitProducers } from '../producers/producer-limit.ts';
+import { ReadAhead } from '../read/read-ahead.ts';
+import { TailCache } from '../read/tail-cache.ts';
+import { VerificationQueue } from '../read/verification-queue.ts';
+import { prepareCopiedDirectory } from '../recovery/copied-directory.ts';
+import type { RecoveredLog } from '../recovery/recovery.ts';
+import { RetentionClock } from '../segment/retention-clock.ts';
+import { DirectoryCheckpoints } from './directory-checkpoints.ts';
+import { lockDataDirectory } from './lock-directory.ts';
+import type { HousekeepingOptions, LogDirectoryOptions } from './log-directory-options.ts';
+import { type FailedPartition, PartitionLoader, type PartitionProperties } from './partition-loader.ts';
+
+const diskCheckMs = 250;
+/** Interval between two runs of retention while the disk is full. Otherwise the interval is log.retention.check.interval.ms. */
+const retentionCheckWhileFullMs = 5000;
+/** Interval of {@link LogDirectory.saveIdleLogs}. A log without appends for this long is saved in the background. */
+const idleCheckMs = 30_000;
+/** Interval of {@link LogDirectory.forgetEvictedRecords}. */
+const evictionCheckMs = 60_000;
+/** Pause after saving an idle log, as a multiple of the time that this took. So saving takes at most a quarter of the time. */
+const idleSavePause = 3;
+
+/**
+ * One data directory (log.dirs) and the logs in it. The directory is locked, so that no other process can open it. The first failed write
+ * or fsync takes the directory offline until the broker restarts, because data that was written earlier may be lost too. A full disk does
+ * not take the directory offline.
+ */
+export class LogDirectory {
+  readonly path: string;
+  readonly flusher: Flusher;
+  readonly monitor: DiskMonitor;
+  readonly retentionClock: RetentionClock;
+  readonly segmentCheck: SegmentCheck;
+  readonly batchValidator: BatchValidator;
+  readonly #options: LogDirectoryOptions;
+  readonly #config: LogConfig;
+  readonly #logger: Logger;
+  readonly #lock: DiskLock;
+  readonly #host: LogHost;
+  readonly #health: DirectoryHealth;
+  readonly #partitions = new Map<string, PartitionLog>();
+  /** The logs on which periodic tasks have something to do. */
+  readonly #usedLogs = new Set<PartitionLog>();
+  readonly #failed = new Map<string, FailedPartition>();
+  /** Names of the partitions that were corrupt at startup. */
+  readonly #failedAtStartup = new Set<string>();
+  /** New logs of partitions that were corrupt at startup. */
+  readonly #replacements: JournaledPartition[] = [];
+  readonly #replacementUpdate = new SingleFlight(() =>
+    this.#health.runDiskOperation(() => forgetKeptEntriesOf(this.#replacements, this.#host.disk, this.path)),
+  );
+  /** Partition directories that are being renamed because of a deletion, until the new name is on disk. */
+  readonly #renaming = new Map<string, Promise<void>>();
+  /** The `-stray` directories of corrupt partitions, by the regular directory name of the partition. */
+  readonly #strays = new Map<string, string[]>();
+  readonly #removals: DelayedRemovals;
+  readonly #checkpoints: DirectoryCheckpoints;
+  readonly #directorySync = new SingleFlight(() => this.#syncDirectory());
+  readonly #idleSaving = new SingleFlight(() => this.saveIdleLogs());
+  readonly #evictionCheck = new SingleFlight(() => this.forgetEvictedRecords());
+  readonly #cleaner: LogCleaner;
+  readonly #journal: Journal | undefined;
+  readonly #writes: BackgroundWrites;
+  readonly #creations: TimeSlice;
+  #timers: Timer[] = [];
+  #isClosing = false;
+  #closed = false;
+  #lastShutdown: { brokerEpoch: bigint } | undefined;
+  #runMarker: RunMarker = { brokerEpoch: -1n, laterIncarnationIds: [] };
+
+  private constructor(options: LogDirectoryOptions, lock: DiskLock) {
+    const { disk, clock, log, random } = options.platform;
+    this.#options = options;
+    this.path = options.path;
+    this.#config = { ...defaultLogConfig, ...options.config };
+    this.#lock = lock;
+    this.#logger = log.child({ logDirectory: options.path });
+    this.batchValidator = new BatchValidator(clock, options.parallelValidations);
+    this.retentionClock = new RetentionClock(clock, this.#logger);
+    this.monitor = new DiskMonitor({ disk, path: this.path, clock, random, logger: this.#logger });
+    this.#health = new DirectoryHealth({
+      path: this.path,
+      logger: this.#logger,
+      full: () => this.monitor.reportDiskFull(),
+      failed: (failure) => {
+        this.flusher.fail(failure);
+        this.#journal?.fail(failure);
+        void this.#writes.stop();
+        this.#stopTimers();
+        markDiskFailure(disk, this.path);
+      },
+    });
+    this.#removals = new DelayedRemovals({ disk, clock });
+    this.#creations = new TimeSlice(clock);
+    this.#checkpoints = new DirectoryCheckpoints({
+      disk,
+      clock,
+      path: this.path,
+      logs: () => [...this.#usedLogs],
+      runDiskOperation: (act) => this.#health.runDiskOperation(() => this.monitor.trackSync(act)),
+    });
+    this.flusher = new Flusher({
+      limit: options.parallelSyncs ?? 4,
+      clock,
+      track: (sync) => this.monitor.trackSync(sync),
+      onFailure: (error) => this.#health.handleDiskError(error, this.path),
+    });
+    const cacheBytes = options.tailCacheBytes ?? 64 * 1024 * 1024;
+    const readAheadBytes = cacheBytes / 8;
+    const volumeBytes = disk.totalBytes(this.path) ?? Number.POSITIVE_INFINITY;
+    const configuredBytes = options.journalFileBytes ?? 0;
+    const fileBytes = Math.min(configuredBytes, Math.floor(volumeBytes / 64));
+    const journalOptions = { disk, clock, directory: this.path, fileBytes, configuredBytes, syncTimes: this.flusher.syncTimes };
+    const handleError = (error: unknown) => this.#health.handleDiskError(error, this.path);
+    // A journal without space for new records keeps those of the last run, if the disk is too full to write them to the log files.
+    if (fileBytes > 0 || (options.journalFileBytes !== undefined && hasJournal(disk, this.path)))
+      this.#journal = new Journal({ ...journalOptions, track: (sync) => this.monitor.trackSync(sync), handleError });
+    this.#writes = new BackgroundWrites({
+      clock,
+      maxBytes: cacheBytes / 2,
+      hasSpace: () => this.monitor.hasAmpleSpace,
+      hasSpaceFor: (bytes) => this.monitor.hasSpaceFor(bytes),
+      failed: (error) => void this.#health.handleDiskError(error, this.path),
+    });
+    this.#host = {
+      disk,
+      path: this.path,
+      clock,
+      retentionClock: this.retentionClock,
+      random,
+      logger: this.#logger,
+      flusher: this.flusher,
+      journal: this.#journal,
+      writes: this.#writes,
+      cache: new TailCache(cacheBytes - readAheadBytes),
+      readAhead: new ReadAhead(clock, readAheadBytes),
+      verifications: new VerificationQueue(),
+      monitor: this.monitor,
+      savesRecentBatches: options.savesRecentBatches ?? false,
+      assertOnline: () => this.#health.assertOnline(),
+      handleDiskError: (error, path) => this.#health.handleDiskError(error, path),
+      saveRecoveryPoints: () => this.#checkpoints.recoveryPoints.save(),
+      hasRecoveryPoint: ({ topic, partition }) => this.#checkpoints.recoveryPoints.file.hasPositive(topic, partition),
+      saveLogStartOffsets: () => this.#checkpoints.logStartOffsets.save(),
+      makePartitionDurable: async (directory) => {
+        await this.monitor.trackSync(async () => {
+          await syncPartitionMetadata(directory, { disk, copy: false });
+          await fsync(directory, () => disk.syncDirectory(directory));
+        });
+        await this.#directorySync.run();
+      },
+      removeLater: (paths, delayMs, isWanted) => {
+        const failed = (error: unknown) => void this.#health.handleDiskError(error, this.path);
+        for (const path of paths) this.#removals.add({ path, delayMs, isWanted, failed });
+      },
+      addUsedLog: (log) => this.#usedLogs.add(log),
+      saveHighWatermarks: () => this.#checkpoints.highWatermarks.save(),
+      saveCleanedOffsets: () => this.#checkpoints.cleanedOffsets.save(),
+      savePurgedTombstones: () => this.#checkpoints.purgedTombstones.save(),
+    };
+    this.#cleaner = new LogCleaner(this.#host, () => [...this.#usedLogs]);
+    this.segmentCheck = new SegmentCheck({ clock, logger: this.#logger, logs: () => [...this.#usedLogs] });
+  }
+
+  /**
+   * Opens a data directory, or creates it. Locks it, deletes the clean shutdown marker, and loads all partitions. A corrupt partition does
+   * not prevent other partitions from loading; see {@link failedPartitions}.
+   * @throws LogDirectoryError if another process has locked the directory
+   */
+  static async open(options: LogDirectoryOptions): Promise<LogDirectory> {
+    await makeDirectoryDurably(options.platform.disk, options.path);
+    const lock = lockDataDirectory(options.platform.disk, options.path);
+    if (lock.isCopyOfLocked) await prepareCopy(options, lock);
+    const directory = new LogDirectory(options, lock);
+    try {
+      await directory.#load();
+      return directory;
+    } catch (error) {
+      directory.halt();
+      throw error;
+    }
+  }
+
+  /** 'offline' after a failed write or fsync. While the data directory is offline, all reads and writes fail. */
+  get state(): 'online' | 'offline' {
+    return this.#health.failure ? 'offline' : 'online';
+  }
+
+  /** The error that took the data directory offline; undefined while it is online. */
+  get offlineReason(): KafkaError | undefined {
+    return this.#health.failure;
+  }
+
+  /** Current content of `meta.properties`. */
+  get metaProperties(): MetaProperties | undefined {
+    return readMetaProperties(this.#host.disk, this.path);
+  }
+
+  /** Broker epoch that the last clean shutdown has stored; undefined if the last shutdown was unclean. */
+  get lastCleanShutdown(): { brokerEpoch: bigint } | undefined {
+    return this.#lastShutdown;
+  }
+
+  /**
+   * Broker epoch of the last run in this directory, even if that run has crashed; -1n if it is unknown. If the broker has registered with a
+   * higher epoch since then, the directory is an older copy. The epoch is 0n if partition directories or recovery points have disappeared.
+   */
+  get lastBrokerEpoch(): bigint {
+    return this.#runMarker.brokerEpoch;
+  }
+
+  /** The incarnations since {@link lastBrokerEpoch} was stored, including this one. */
+  get laterIncarnationIds(): readonly string[] {
+    return this.#runMarker.laterIncarnationIds;
+  }
+
+  /** Saves the epoch of a new registration for {@link lastBrokerEpoch}, in the background. */
+  saveBrokerEpoch(brokerEpoch: bigint): void {
+    if (this.#isClosing) return;
+    // An error takes the data directory offline.
+    void this.#health
+      .runDiskOperation(() => writeRunMarker(this.#host.disk, this.path, { brokerEpoch, laterIncarnationIds: [] }))
+      .catch(() => {});
+  }
+
+  /** Registers a callback for when the data directory goes offline. It is called at most once. */
+  onOffline(callback: (error: KafkaError) => void): void {
+    this.#health.onOffline(callback);
+  }
+
+  partition(topic: string, partition: number): PartitionLog | undefined {
+    return this.#partitions.get(partitionDirectoryName(topic, partition));
+  }
+
+  /** The logs of all partitions, except those in {@link failedPartitions}. */
+  partitions(): PartitionLog[] {
+    return [...this.#partitions.values()];
+  }
+
+  /**
+   * Partitions whose files were corrupt at startup. To replace a corrupt log with a new one, call {@link renameToStray} first. To delete
+   * the corrupt files, call {@link deletePartition}.
+   */
+  failedPartitions(): FailedPartition[] {
+    return [...this.#failed.values()];
+  }
+
+  /** Finds a corrupt partition in {@link failedPartitions}; undefined if the partition is not corrupt. */
+  failedPartition(topic: string, partition: number): FailedPartition | undefined {
+    return this.#failed.get(partitionDirectoryName(topic, partition));
+  }
+
+  /**
+   * Creates the empty log of a partition. The log has no files until its first records, so an unused partition does not exist after a
+   * restart. The broker then creates it again from the metadata.
+   * @throws KafkaError INVALID_TOPIC_EXCEPTION; TOPIC_ALREADY_EXISTS; KAFKA_STORAGE_ERROR, a {@link NoSpaceError} if the disk is full
+   */
+  async createPartition(topic: string, partition: number, topicId: string, config?: LogConfig): Promise<PartitionLog> {
+    this.#health.assertOnline();
+    const name = partitionDirectoryName(topic, partition);
+    if (parsePartitionDirectoryName(name) === undefined) throw new KafkaError('INVALID_TOPIC_EXCEPTION');
+    await this.#renaming.get(name);
+    await this.#journal?.commitDeletions({ topicId, partition });
+    const failed = this.#failed.get(name);
+    if (failed) throw failed.failure;
+    const path = `${this.path}/${name}`;
+    if (this.#partitions.has(name)) throw new KafkaError('TOPIC_ALREADY_EXISTS', `the partition directory ${path} already exists`);
+    if (this.#failedAtStartup.has(name)) {
+      this.#replacements.push({ topicId, partition });
+      await this.#replacementUpdate.run();
+    }
+    let log: PartitionLog | undefined;
+    try {
+      await this.#checkpoints.removePartition(topic, partition);
+      await this.#creations.waitForSlice();
+      const logConfig = config ?? this.#configOf(topic);
+      log = this.#createLog({ topic, partition, topicId, config: logConfig });
+      // The metadata log must be durable before the broker takes part in Raft.
+      if (log.strict) await log.makeDurable();
+      this.#partitions.set(name, log);
+      // Before the log gets its first offset gap, save that it may have gaps. Otherwise recovery would report the gaps as corruption.
+      if (isCompacted(logConfig)) await log.compaction.allowOffsetGaps();
+      return log;
+    } catch (error) {
+      if (log) this.#drop(name, log);
+      const failure = error instanceof KafkaError ? error : this.#health.handleDiskError(error, path);
+      if (!this.#health.failure && log?.hasFiles) this.#host.disk.removeDirectory(path);
+      throw failure;
+    }
+  }
+
+  /**
+   * Deletes a partition. Renames its directory immediately. Removes the renamed directory after file.delete.delay.ms, even if the broker
+   * restarts in the meantime. The deletion is durable when the promise resolves.
+   */
+  async deletePartition(topic: string, partition: number): Promise<void> {
+    this.#health.assertOnline();
+    const name = partitionDirectoryName(topic, partition);
+    const log = this.#partitions.get(name);
+    if (log || this.#failed.has(name)) {
+      const deleted = deletedPartitionDirectoryName(topic, partition, this.#host.random.bytes(16).toString('hex'));
+      const hasFiles = log?.hasFiles ?? true;
+      await this.#closeAndRename(topic, partition, deleted);
+      if (hasFiles) this.#removeDirectoryLater(deleted, log?.config.fileDeleteDelayMs ?? this.#config.fileDeleteDelayMs);
+    } else {
+      await this.#renaming.get(name);
+    }
+    this.#removeStrays(name);
+  }
+
+  /**
+   * Renames the directory of a corrupt partition to `-stray`, so that {@link createPartition} can create an empty log in its place. The
+   * broker never loads a `-stray` directory, but an operator can examine the files. Deletes older `-stray` directories of the partition.
+   * The rename is durable when the promise resolves.
+   * @param found the error that describes the corruption; needed only if neither {@link failedPartitions} nor the `failure` of the log
+   * contains it
+   * @returns the new path
+   */
+  async renameToStray(topic: string, partition: number, found?: KafkaError): Promise<string> {
+    this.#health.assertOnline();
+    const name = partitionDirectoryName(topic, partition);
+    const failure = this.#partitions.get(name)?.failure ?? this.#failed.get(name)?.failure ?? found;
+    assert(failure, `${this.path}/${name} cannot be renamed to -stray, because its log is not corrupt`);
+    const stray = strayPartitionDirectoryName(topic, partition, this.#host.random.bytes(4).toString('hex'));
+    await this.#closeAndRename(topic, partition, stray);
+    this.#logger.warn(
+      { partition: name, directory: `${this.path}/${stray}` },
+      `renamed the directory of a corrupt partition to -stray: ${failure.message}`,
+    );
+    this.#removeStrays(name);
+    this.#strays.set(name, [stray]);
+    return `${this.path}/${stray}`;
+  }
+
+  /** Starts the periodic tasks: retention, rolling old segments, checkpoints, compaction, and monitoring the disk. */
+  startHousekeeping({ retentionCheckMs = 300_000, checkpointMs = 1000, cleaner, segmentCheck }: HousekeepingOptions = {}): void {
+    if (cleaner) this.#cleaner.start(cleaner);
+    if (segmentCheck) this.segmentCheck.start(segmentCheck);
+    this.#timers.push(
+      this.#host.clock.every(retentionCheckMs, () => void this.applyRetention()),
+      this.#host.clock.every(checkpointMs, () => void this.checkpoint().catch(() => {})),
+      this.#host.clock.every(diskCheckMs, () => this.monitor.check()),
+      this.#host.clock.every(diskCheckMs, () => this.#host.readAhead.expire()),
+      this.#host.clock.every(retentionCheckWhileFullMs, () => void (this.monitor.isFull && this.applyRetention())),
+      this.#host.clock.every(idleCheckMs, () => void this.#idleSaving.run().catch(() => {})),
+      this.#host.clock.every(evictionCheckMs, () => void this.#evictionCheck.run().catch(() => {})),
+    );
+    this.monitor.check();
+  }
+
+  /**
+   * Deletes segments that exceed the retention, and rolls active segments that are older than segment.ms. When the promise resolves, the
+   * rolled segments are on disk and can be compacted.
+   */
+  async applyRetention(): Promise<void> {
+    const slice = new TimeSlice(this.#host.clock);
+    const rolled: Promise<void>[] = [];
+    for (const log of [...this.#usedLogs]) {
+      await slice.pause();
+      if (this.#health.failure || this.#closed) return;
+      try {
+        const now = this.retentionClock.now();
+        if (log.rollIfDue(now)) rolled.push(awaitLater(log.syncFiles()));
+        await log.applyRetention(now);
+      } catch (error) {
+        this.#logger.warn(
+          { partition: log.name, error: String(error) },
+          'could not delete old segments of a partition: retrying at the next retention check',
+        );
+      }
+    }
+    const { maxProducers = Number.POSITIVE_INFINITY } = this.#options;
+    await limitProducers([...this.#usedLogs], maxProducers, { now: this.#host.clock.now(), clock: this.#host.clock });
+    await Promise.allSettled(rolled);
+  }
+
+  /**
+   * Saves idle logs in advance: fsyncs the files of all logs without new records since the last call, one log after another. A clean
+   * shutdown then has to save only the logs that were written recently.
+   */
+  async saveIdleLogs(): Promise<void> {
+    const { clock } = this.#host;
+    const slice = new TimeSlice(clock);
+    for (const log of [...this.#usedLogs]) {
+      await slice.pause();
+      if (this.#health.failure || this.#isClosing || this.monitor.isFull) return;
+      const startedAt = clock.monotonic();
+      if (await log.saveIfIdle()) await sleep(clock, idleSavePause * (clock.monotonic() - startedAt));
+    }
+  }
+
+  /**
+   * Finds the records that the operating system has evicted from the page cache. They must be verified again before they are sent, even if
+   * another program, such as a backup, has read them from the disk.
+   */
+  async forgetEvictedRecords(): Promise<void> {
+    const slice = new TimeSlice(this.#host.clock);
+    for (const log of [...this.#usedLogs]) {
+      await slice.pause();
+      if (this.#health.failure || this.#isClosing) return;
+      await log.forgetEvicted(slice);
+    }
+  }
+
+  /** Compacts logs until none exceeds min.cleanable.dirty.ratio or max.compaction.lag.ms. */
+  async clean(settings?: Partial<CleanerSettings>): Promise<void> {
+    while (!this.#health.failure && !this.#closed && (await this.#cleaner.cleanDirtiestLog(settings)));
+  }
+
+  /** Writes the checkpoint files whose offsets have changed: recovery points, log start offsets, high watermarks and cleaned offsets. */
+  async checkpoint(): Promise<void> {
+    if (this.#health.failure || this.#closed) return;
+    await this.#checkpoints.save();
+  }
+
+  /**
+   * Closes the data directory: flushes all logs and releases the lock. Writes the clean shutdown marker, unless there was an error or a log
+   * is corrupt.
+   * @param options.brokerEpoch is stored in the marker (KIP-966). Without a registration, the marker keeps the epoch that it had
+   */
+  async close({ brokerEpoch = -1n }: { brokerEpoch?: bigint } = {}): Promise<void> {
+    if (this.#closed) return;
+    this.#isClosing = true;
+    this.#stopTimers();
+    await Promise.all([this.#cleaner.stop(), this.#removals.stop()]);
+    this.monitor.close();
+    try {
+      if (!this.#health.failure) await this.#saveAll(brokerEpoch >= 0n ? brokerEpoch : (this.#lastShutdown?.brokerEpoch ?? -1n));
+    } catch (error) {
+      const failure = error instanceof KafkaError ? error : this.#health.handleDiskError(error, this.path);
+      if (!(failure instanceof NoSpaceError)) throw failure;
+      // The disk is full, but all flushed records are on disk. The next start recovers the logs, as after a crash.
+      this.#logger.warn(
+        { error: failure.message },
+        'the disk is full: could not save checkpoints and the clean shutdown marker. No acknowledged record is lost; the next start recovers the logs',
+      );
+    } finally {
+      await this.#writes.stop();
+      this.halt();
+    }
+  }
+
+  async #saveAll(brokerEpoch: bigint): Promise<void> {
+    const logs = this.partitions();
+    let isIntact = this.#failed.size === 0;
+    await this.checkpoint();
+    // Close all logs even if one fails. On a full disk, closing the other logs may still succeed.
+    const failures: unknown[] = [];
+    const close = (log: PartitionLog) => {
+      if (log.failure) isIntact = false;
+      return log.close().catch((error) => failures.push(error));
+    };
+    await forEachInTimeSlices(this.#host.clock, logs, close, { parallel: 64 });
+    if (failures.length > 0) throw failures[0];
+    await this.checkpoint();
+    await this.#directorySync.run();
+    // A corrupt log was not flushed, so the next start may need the journal.
+    if (!isIntact || this.#health.failure) return;
+    await this.#journal?.remove();
+    removeRunMarker(this.#host.disk, this.path);
+    await writeCleanShutdownMarker(this.#host.disk, this.path, brokerEpoch);
+  }
+
+  /** Closes the data directory without writing anything, like a crash, and releases the lock. */
+  halt(): void {
+    if (this.#closed) return;
+    this.#isClosing = true;
+    this.#closed = true;
+    this.#stopTimers();
+    const error = new KafkaError('KAFKA_STORAGE_ERROR', `The data directory ${this.path} is closed`);
+    this.flusher.fail(error);
+    this.#journal?.fail(error);
+    void this.#writes.stop();
+    for (const log of this.#partitions.values()) log.halt();
+    this.#health.close(error);
+    this.#lock.release();
+  }
+
+  async #load(): Promise<void> {
+    const { disk, clock } = this.#host;
+    const started = clock.monotonic();
+    const names = disk.list(this.path);
+    const { clean, trustsCheckpoints } = await this.#readLastRun(names);
+    const hadFailure = hasDiskFailureMarker(disk, this.path);
+    if (hadFailure) this.#logger.warn({}, 'the last run ended after a disk error: replacing all files that may not be on disk');
+    const loader = new PartitionLoader({
+      host: this.#host,
+      path: this.path,
+      clean,
+      trustsCheckpoints,
+      hadFailure,
+      health: this.#health,
+      checkpoints: this.#checkpoints,
+      configOf: (topic) => this.#configOf(topic),
+      createLog: (partition, recovered) => this.#createLog(partition, recovered),
+    });
+    await forEachInTimeSlices(clock, names, (name) => this.#loadEntry(name, loader));
+    const logs = this.partitions();
+    this.monitor.measureFreeSpace();
+    const restoration = { disk, clock, logger: this.#logger, directory: this.path, clean, logs, failed: this.failedPartitions() };
+    const unfinished = await restoreFromJournal({ ...restoration, writes: this.#writes, isOpen: () => this.state === 'online' });
+    if (unfinished && !this.#journal) {
+      const message = `The disk of ${this.path} is full, so acknowledged records cannot be restored from the journal. Free some space and try again.`;
+      throw new LogDirectoryError(this.path, message);
+    }
+    await forEachInTimeSlices(clock, logs, (log) => loader.restoreHighWatermark(log));
+    if ((await loader.saveRecovered()) && !trustsCheckpoints) await writeRunMarker(disk, this.path, this.#runMarker);
+    // A log that cannot be read now may still have records to write again at the next start.
+    if (hadFailure && this.#failed.size === 0) removeDiskFailureMarker(disk, this.path);
+    this.#journal?.start(unfinished);
+    this.#writes.start();
+    const ms = Math.round(clock.monotonic() - started);
+    this.#logger.info({ partitions: this.#partitions.size, failed: this.#failed.size, clean, ms }, 'data directory loaded');
+  }
+
+  /** Finds out how the last run has ended, and durably replaces the clean shutdown marker with the run marker. */
+  async #readLastRun(names: readonly string[]): Promise<{ clean: boolean; trustsCheckpoints: boolean }> {
+    const { disk } = this.#host;
+    const shutdown = readCleanShutdownMarker(disk, this.path);
+    const crash = readRunMarker(disk, this.path);
+    const missing = this.#checkpoints.findMissingPartitions(names);
+    if (missing.length > 0)
+      this.#logger.warn(
+        { partitions: missing.length, first: missing[0] },
+        'partition directories have disappeared: unless their topics were deleted, the records are copied from other replicas',
+      );
+    const lastRun = shutdown ?? crash;
+    const { recoveryPoints } = this.#checkpoints;
+    // Without the recovery points, missing partitions cannot be detected.
+    const mayLackRecords = missing.length > 0 || (lastRun !== undefined && recoveryPoints.file.wasMissing);
+    const brokerEpoch = mayLackRecords ? outdatedBrokerEpoch : (lastRun?.brokerEpoch ?? -1n);
+    const { incarnationId } = this.#options;
+    const earlierIds = mayLackRecords || shutdown !== undefined ? [] : (crash?.laterIncarnationIds ?? []);
+    this.#runMarker = { brokerEpoch, laterIncarnationIds: incarnationId === undefined ? earlierIds : [...earlierIds, incarnationId] };
+    this.#lastShutdown = shutdown && { brokerEpoch };
+    // This program saves the recovery point of the metadata log with each flush. A file without it was emptied, or written by Kafka.
+    const { isStrict = isMetadataTopic } = this.#options;
+    const lacksStrictLog = names
+      .flatMap((name) => parsePartitionDirectoryName(name) ?? [])
+      .some(({ topic, partition }) => isStrict(topic) && recoveryPoints.find(topic, partition) === undefined);
+    const trustsCheckpoints = lastRun !== undefined && !recoveryPoints.file.wasMissing && !lacksStrictLog;
+    // If recovery is interrupted, the next start must not trust the checkpoints either.
+    if (trustsCheckpoints) await writeRunMarker(disk, this.path, this.#runMarker);
+    else removeRunMarker(disk, this.path);
+    removeCleanShutdownMarker(disk, this.path);
+    // After a crash of the broker, the checkpoint files may be only in the page cache, too.
+    // They must be on disk before recovery removes the files of deleted segments.
+    await disk.syncDirectory(this.path);
+    return { clean: shutdown !== undefined, trustsCheckpoints };
+  }
+
+  async #loadEntry(name: string, loader: PartitionLoader): Promise<void> {
+    const { disk } = this.#host;
+    const path = `${this.path}/${name}`;
+    if (name.endsWith('.tmp')) disk.remove(path);
+    if (disk.stat(path)?.kind !== 'directory') return;
+    if (isDeletedPartitionDirectoryName(name)) this.#removeDirectoryLater(name, this.#config.fileDeleteDelayMs);
+    const partitionName = partitionOfStrayDirectory(name);
+    if (partitionName !== undefined) this.#strays.set(partitionName, [...(this.#strays.get(partitionName) ?? []), name]);
+    const parsed = parsePartitionDirectoryName(name);
+    if (!parsed) return;
+    const loaded = await loader.load(parsed.topic, parsed.partition);
+    if (loaded === 'never flushed') await this.#renameNeverFlushed(name, parsed.topic, parsed.partition);
+    else if (loaded instanceof PartitionLog) this.#partitions.set(name, loaded);
+    else if (loaded) {
+      this.#failed.set(name, loaded);
+      this.#failedAtStartup.add(name);
+    }
+  }
+
+  /**
+   * Renames the directory of a new partition to `-stray`, because a power failure has removed the topic id or the first segment, but not
+   * all of the unflushed records.
+   */
+  async #renameNeverFlushed(name: string, topic: string, partition: number): Promise<void> {
+    const stray = strayPartitionDirectoryName(topic, partition, this.#host.random.bytes(4).toString('hex'));
+    this.#rename(name, stray);
+    await this.#directorySync.run();
+    this.#strays.set(name, [...(this.#strays.get(name) ?? []), stray]);
+    this.#logger.warn(
+      { partition: name, directory: `${this.path}/${stray}` },
+      'renamed a partition directory to -stray, because a power failure has removed its topic id or first segment. Its records were never flushed',
+    );
+  }
+
+  #createLog(partition: PartitionProperties, recovered?: RecoveredLog): PartitionLog {
+    const strict = (this.#options.isStrict ?? isMetadataTopic)(partition.topic);
+    const usesReserve = strict || this.#options.usesReserve?.(partition.topic) === true;
+    const compaction = { cleanedOffset: undefined, purgedTombstonesBefore: 0n };
+    // Treat an empty log as not durable, because it may never have been flushed.
+    const isDurable = recovered !== undefined && recovered.logEndOffset > 0n;
+    return new PartitionLog({ ...compaction, ...partition, host: this.#host, strict, usesReserve, isDurable }, recovered);
+  }
+
+  #configOf(topic: string): LogConfig {
+    return this.#options.configFor?.(topic) ?? this.#config;
+  }
+
+  #drop(name: string, log: PartitionLog): void {
+    log.halt();
+    this.#partitions.delete(name);
+    this.#usedLogs.delete(log);
+  }
+
+  /**
+   * Closes the log of a partition and renames its directory. Durable when the promise resolves. If the disk has no space for the new name,
+   * the log stays open, so that the caller can try again.
+   */
+  async #closeAndRename(topic: string, partition: number, newName: string): Promise<void> {
+    const name = partitionDirectoryName(topic, partition);
+    const log = this.#partitions.get(name);
+    const hasFiles = log?.hasFiles ?? true;
+    if (hasFiles) this.#rename(name, newName);
+    if (log) this.#drop(name, log);
+    this.#failed.delete(name);
+    this.#checkpoints.stopPreservingEntries(topic, partition);
+    if (!hasFiles) return;
+    const renaming = this.#directorySync
+      .run()
+      .then(() => log?.deleted())
+      .finally(() => {
+        if (this.#renaming.get(name) === renaming) this.#renaming.delete(name);
+      });
+    this.#renaming.set(name, renaming);
+    await renaming;
+  }
+
+  /** Renames a partition directory, without an fsync. @throws KafkaError KAFKA_STORAGE_ERROR */
+  #rename(name: string, newName: string): void {
+    const rename = () => this.#host.disk.rename(`${this.path}/${name}`, `${this.path}/${newName}`);
+    try {
+      rename();
+    } catch (error) {
+      const failure = this.#health.handleDiskError(error, this.path);
+      if (!(failure instanceof NoSpaceError)) throw failure;
+      // Deleting a topic must work on a full disk. The monitor has just deleted the ballast file, so there may be enough space now.
+      try {
+        rename();
+      } catch (retryError) {
+        throw this.#health.handleDiskError(retryError, this.path);
+      }
+    }
+  }
+
+  /** Removes the `-stray` directories of a partition. @param partitionName the regular directory name, such as `orders-3` */
+  #removeStrays(partitionName: string): void {
+    for (const stray of this.#strays.get(partitionName) ?? []) this.#removeDirectoryLater(stray, 0);
+    this.#strays.delete(partitionName);
+  }
+
+  #syncDirectory(): Promise<void> {
+    const sync = () => this.#host.disk.syncDirectory(this.path);
+    return this.#health.runDiskOperation(() => this.monitor.trackSync(() => fsync(this.path, sync)));
+  }
+
+  #removeDirectoryLater(name: string, delayMs: number): void {
+    const failed = (error: unknown) =>
+      this.#logger.warn(
+        { directory: name, error: String(error) },
+        'could not remove the directory of a deleted partition: will retry when the broker restarts',
+      );
+    this.#removals.add({ path: `${this.path}/${name}`, delayMs: this.monitor.isFull ? 0 : delayMs, failed });
+  }
+
+  #stopTimers(): void {
+    for (const timer of this.#timers.splice(0)) timer.cancel();
+    this.segmentCheck.stop();
+    void this.#removals.stop();
+  }
+}
+
+async function prepareCopy(
+  { platform: { disk, log }, path, isStrict = isMetadataTopic }: LogDirectoryOptions,
+  lock: DiskLock,
+): Promise<void> {
+  log.warn(
+    { logDirectory: path },
+    'this data directory is a copy that was made while its broker was running, or after a crash. If the broker was running, the copy may lack records, and some partitions may be corrupt. Stop the broker before you copy its data directory, or use a snapshot of the file system',
+  );
+  try {
+    await prepareCopiedDirectory(disk, path, isStrict);
+  } catch (error) {
+    lock.release();
+    throw error;
+  }
+}
+
+/**
+ * Creates the data directory and its parent directories, and fsyncs them. Also fsyncs existing parent directories, because a broker that
+ * was killed may have created them without an fsync. Skips parent directories that the broker has no permission to open.
+ */
+async function makeDirectoryDurably(disk: Disk, path: string): Promise<void> {
+  disk.makeDirectory(path);
+  for (let slash = path.lastIndexOf('/'); ; slash = path.lastIndexOf('/', slash - 1)) {
+    const parent = slash < 0 ? '.' : path.slice(0, slash) || '/';
+    await disk.syncDirectory(parent).catch((error: unknown) => {
+      if (!(error instanceof DiskError && (error.code === 'EACCES' || error.code === 'EPERM'))) throw error;
+    });
+    if (slash <= 0) return;
+  }
+}
+
+function isMetadataTopic(topic: string): boolean {
+  return topic === '__cluster_metadata';
+}

@@ -1,0 +1,76 @@
+import type { Clock, Disk, Timer } from '#platform';
+import { firstIndexWhere } from '../format/first-index.ts';
+
+export interface PendingRemoval {
+  /** Path of a file, or of a directory that is removed with its content. */
+  readonly path: string;
+  readonly delayMs: number;
+  /** Called right before the removal. The file stays if this returns false. */
+  readonly isWanted?: () => boolean;
+  readonly failed: (error: unknown) => void;
+}
+
+interface ScheduledRemoval extends PendingRemoval {
+  readonly dueAt: number;
+}
+
+/**
+ * Removes the files of deleted partitions and segments after file.delete.delay.ms. Removes one file at a time without blocking the event
+ * loop, so that deleting a topic with thousands of partitions does not delay other topics. If the broker stops earlier, the files are
+ * removed after its next start.
+ */
+export class DelayedRemovals {
+  readonly #disk: Pick<Disk, 'removeInBackground'>;
+  readonly #clock: Clock;
+  /** Removals that wait for the end of their delay, the earliest first. */
+  #waiting: ScheduledRemoval[] = [];
+  #timer: Timer | undefined;
+  #running: Promise<void> | undefined;
+  #stopped = false;
+
+  constructor({ disk, clock }: { disk: Pick<Disk, 'removeInBackground'>; clock: Clock }) {
+    this.#disk = disk;
+    this.#clock = clock;
+  }
+
+  add(removal: PendingRemoval): void {
+    if (this.#stopped) return;
+    const dueAt = this.#clock.monotonic() + removal.delayMs;
+    const index = firstIndexWhere(this.#waiting.length, (at) => this.#waiting[at]!.dueAt > dueAt);
+    this.#waiting.splice(index, 0, { ...removal, dueAt });
+    if (index === 0 && this.#running === undefined) this.#wait();
+  }
+
+  /** Stops removing files. Resolves when the removal that is in progress has finished. */
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    this.#timer?.cancel();
+    this.#waiting = [];
+    await this.#running;
+  }
+
+  #wait(): void {
+    this.#timer?.cancel();
+    const [next] = this.#waiting;
+    if (next === undefined || this.#stopped) return;
+    this.#timer = this.#clock.after(Math.max(0, next.dueAt - this.#clock.monotonic()), () => {
+      this.#running = this.#removeDue().finally(() => {
+        this.#running = undefined;
+        this.#wait();
+      });
+    });
+  }
+
+  async #removeDue(): Promise<void> {
+    const now = this.#clock.monotonic();
+    while (this.#waiting.length > 0 && this.#waiting[0]!.dueAt <= now) {
+      const { path, isWanted, failed } = this.#waiting.shift()!;
+      if (isWanted?.() === false) continue;
+      try {
+        await this.#disk.removeInBackground(path);
+      } catch (error) {
+        failed(error);
+      }
+    }
+  }
+}

@@ -1,0 +1,36 @@
+import { type Disk, DiskError } from '#platform';
+import { type RewriteOptions, rewriteFile } from '../recovery/rewrite.ts';
+import { parseProperties } from './meta-properties.ts';
+
+const partitionMetadataFileName = 'partition.metadata';
+
+/** Reads the topic id from `partition.metadata`; undefined if the file is missing or invalid. */
+export function readPartitionMetadata(disk: Disk, directory: string): string | undefined {
+  try {
+    const lines = disk.readFile(`${directory}/${partitionMetadataFileName}`).toString('utf8');
+    const properties = parseProperties(lines);
+    const topicId = properties.get('topic_id');
+    return properties.get('version') === '0' && topicId !== undefined && /^[A-Za-z0-9_-]{22}$/.test(topicId) ? topicId : undefined;
+  } catch (error) {
+    if (error instanceof DiskError && error.code === 'ENOENT') return undefined;
+    throw error;
+  }
+}
+
+/** Creates `partition.metadata` for a new partition, without an fsync. */
+export function createPartitionMetadata(disk: Disk, directory: string, topicId: string): void {
+  const file = disk.open(`${directory}/${partitionMetadataFileName}`, 'create');
+  try {
+    file.write([Buffer.from(`version: 0\ntopic_id: ${topicId}`)], 0);
+  } finally {
+    file.close();
+  }
+}
+
+/**
+ * Fsyncs an existing `partition.metadata`. Writes it again before, because an earlier fsync may have failed.
+ * @throws DiskError if the file cannot be opened
+ */
+export async function syncPartitionMetadata(directory: string, options: RewriteOptions): Promise<void> {
+  await rewriteFile(`${directory}/${partitionMetadataFileName}`, options);
+}

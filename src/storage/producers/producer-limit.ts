@@ -1,0 +1,29 @@
+import { type Clock, TimeSlice } from '#platform';
+import type { PartitionLog } from '../log/partition-log.ts';
+
+const longestIdleMs = 24 * 3_600_000;
+/**
+ * Producer states are never removed before this idle time, because the producer may still retry a batch. The default of delivery.timeout.ms
+ * is 2 minutes.
+ */
+const shortestIdleMs = 5 * 60_000;
+
+/**
+ * Removes the states of the producers that have been idle for the longest time, if the logs have more than `maxCount` of these states. Each
+ * state takes a few hundred bytes until producer.id.expiration.ms has passed, and clients can create an unlimited number of producers.
+ */
+export async function limitProducers(
+  logs: readonly Pick<PartitionLog, 'expireProducers'>[],
+  maxCount: number,
+  { now, clock }: { now: number; clock: Clock },
+): Promise<void> {
+  const slice = new TimeSlice(clock);
+  for (let idleMs = Number.POSITIVE_INFINITY; ; idleMs = Math.max(shortestIdleMs, Math.min(idleMs / 2, longestIdleMs))) {
+    let count = 0;
+    for (const log of logs) {
+      count += log.expireProducers(now, idleMs);
+      await slice.pause();
+    }
+    if (count <= maxCount || idleMs === shortestIdleMs) return;
+  }
+}

@@ -1,0 +1,309 @@
+import { KafkaError, type RecordBatch } from '#protocol';
+import type { ProducerSnapshotEntry } from '../format/producer-snapshot.ts';
+import type { AbortedTransaction } from '../format/transaction-index.ts';
+
+/** Number of recent batches per producer that are remembered to detect duplicates, as in Kafka. */
+const maxRecentBatches = 5;
+const maximumSequence = 0x7fffffff;
+const noSequence = -1;
+const noProducerEpoch = -1;
+
+/** Source of the appended records, which determines how they are validated. */
+export type AppendOrigin = 'client' | 'coordinator' | 'raft-leader' | 'replication';
+
+export interface ProducerBatch {
+  lastSequence: number;
+  lastOffset: bigint;
+  offsetDelta: number;
+  timestamp: bigint;
+}
+
+/** The state of one idempotent or transactional producer in one partition. */
+export interface ProducerState {
+  readonly producerId: bigint;
+  producerEpoch: number;
+  /** Epoch of the coordinator that wrote the last transaction marker; -1 if there was none. */
+  coordinatorEpoch: number;
+  /** Timestamp of the producer's last batch or transaction marker. */
+  lastTimestamp: bigint;
+  /**
+   * Wall clock time of the producer's last append. The state expires producer.id.expiration.ms after this time. Record timestamps cannot be
+   * used instead, because producers may set them to any value.
+   */
+  lastSeenMs: number;
+  /** The first offset of the open transaction; -1n when none is open. */
+  currentTxnFirstOffset: bigint;
+  /** The last batches of the current producer epoch, oldest first. */
+  batches: ProducerBatch[];
+}
+
+interface CompletedTransaction {
+  firstOffset: bigint;
+  lastOffset: bigint;
+}
+
+/** The states of all idempotent and transactional producers of one partition, built from its log (Kafka's ProducerStateManager). */
+export class ProducerStates {
+  readonly #producers = new Map<bigint, ProducerState>();
+  /** Maps the first offset of each open transaction to its producer id. */
+  readonly #ongoing = new Map<bigint, bigint>();
+  /** Transactions whose marker may still be above the high watermark. */
+  #completed: CompletedTransaction[] = [];
+  /**
+   * Offset of the producer snapshot from which the states were loaded. A snapshot contains only open transactions, so completed
+   * transactions below this offset are unknown.
+   */
+  knowsTransactionsFrom = 0n;
+  /** The states include all batches below this offset. */
+  endOffset = 0n;
+
+  get producers(): Iterable<ProducerState> {
+    return this.#producers.values();
+  }
+
+  get count(): number {
+    return this.#producers.size;
+  }
+
+  get(producerId: bigint): ProducerState | undefined {
+    return this.#producers.get(producerId);
+  }
+
+  /** Finds the recent batch of which `batch` is a duplicate; undefined if there is none. */
+  duplicateOf(batch: RecordBatch): ProducerBatch | undefined {
+    const state = this.#producers.get(batch.producerId);
+    if (!state || state.producerEpoch !== batch.producerEpoch) return undefined;
+    const { baseSequence, lastSequence } = batch;
+    return state.batches.find((known) => known.lastSequence === lastSequence && firstSequence(known) === baseSequence);
+  }
+
+  /**
+   * Checks whether the producer epoch, sequence number and transaction state allow an append of the batch.
+   * @throws KafkaError INVALID_PRODUCER_EPOCH, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_TXN_STATE, TRANSACTION_COORDINATOR_FENCED
+   */
+  check(batch: RecordBatch, origin: AppendOrigin, transactionVersion = 0): void {
+    const state = this.#producers.get(batch.producerId);
+    if (!state || origin === 'replication') return;
+    if (batch.isControl) validateMarker(batch, state, transactionVersion);
+    else validateDataBatch(batch, state, origin);
+  }
+
+  /** Updates the producer states after a batch was appended. @returns the aborted transaction if the batch is an abort marker */
+  apply(batch: RecordBatch, now: number): AbortedTransaction | undefined {
+    this.endOffset = batch.lastOffset + 1n;
+    if (batch.producerId < 0n) return undefined;
+    const state = this.#producers.get(batch.producerId) ?? this.#add(newProducerState(batch.producerId));
+    state.lastSeenMs = now;
+    if (batch.isControl) return this.#applyMarker(batch, state);
+    if (batch.producerEpoch !== state.producerEpoch) {
+      state.producerEpoch = batch.producerEpoch;
+      state.batches = [];
+    }
+    const { lastOffset, lastSequence } = batch;
+    state.lastTimestamp = batch.maxTimestamp;
+    const appended = { lastSequence, lastOffset, offsetDelta: batch.lastOffsetDelta, timestamp: batch.maxTimestamp };
+    // Many producers send a single batch. A list that grows by push() would reserve memory for 17 of them.
+    if (state.batches.length === 0) state.batches = [appended];
+    else state.batches.push(appended);
+    if (state.batches.length > maxRecentBatches) state.batches.shift();
+    if (batch.isTransactional && state.currentTxnFirstOffset < 0n) {
+      state.currentTxnFirstOffset = batch.baseOffset;
+      this.#ongoing.set(batch.baseOffset, state.producerId);
+    }
+    return undefined;
+  }
+
+  /**
+   * First offset of the oldest transaction that has no marker yet, or whose marker is not below the high watermark; undefined if there is
+   * none.
+   */
+  firstUnstableOffset(highWatermark: bigint): bigint | undefined {
+    this.#completed = this.#completed.filter((transaction) => transaction.lastOffset >= highWatermark);
+    let first: bigint | undefined;
+    for (const offset of this.#ongoing.keys()) if (first === undefined || offset < first) first = offset;
+    for (const { firstOffset } of this.#completed) if (first === undefined || firstOffset < first) first = firstOffset;
+    return first;
+  }
+
+  /** Removes the states of producers that have been idle for `expirationMs` and have no open transaction. */
+  expire(now: number, expirationMs: number): void {
+    for (const state of this.#producers.values()) {
+      if (isExpired(state, now, expirationMs)) this.#producers.delete(state.producerId);
+    }
+  }
+
+  snapshot(): ProducerSnapshotEntry[] {
+    return Array.from(this.#producers.values(), (state) => {
+      const last = state.batches.at(-1);
+      return {
+        producerId: state.producerId,
+        producerEpoch: state.producerEpoch,
+        lastSequence: last?.lastSequence ?? noSequence,
+        lastOffset: last?.lastOffset ?? -1n,
+        offsetDelta: last?.offsetDelta ?? 0,
+        timestamp: state.lastTimestamp,
+        coordinatorEpoch: state.coordinatorEpoch,
+        currentTxnFirstOffset: state.currentTxnFirstOffset,
+      };
+    });
+  }
+
+  /**
+   * Returns a snapshot that ends before the recent batches. Apache Kafka reads the batches after a snapshot from the log, so that it can
+   * detect duplicates of all of them. A snapshot for the end of the log contains only the last batch of each producer.
+   */
+  snapshotBeforeRecentBatches(): { readonly offset: bigint; readonly entries: ProducerSnapshotEntry[] } {
+    let offset = this.endOffset;
+    for (const { batches } of this.#producers.values()) {
+      const first = batches.length > 1 ? firstOffset(batches[0]!) : offset;
+      if (first < offset) offset = first;
+    }
+    const entries: ProducerSnapshotEntry[] = [];
+    for (const entry of this.snapshot()) {
+      const last = this.#producers.get(entry.producerId)!.batches.findLast((batch) => batch.lastOffset < offset);
+      const { lastSequence, lastOffset, offsetDelta } = last ?? { lastSequence: noSequence, lastOffset: -1n, offsetDelta: 0 };
+      const currentTxnFirstOffset = entry.currentTxnFirstOffset < offset ? entry.currentTxnFirstOffset : -1n;
+      // Other producers are restored from the batches after the offset.
+      if (last === undefined && currentTxnFirstOffset < 0n && entry.coordinatorEpoch < 0) continue;
+      entries.push({ ...entry, lastSequence, lastOffset, offsetDelta, currentTxnFirstOffset });
+    }
+    return { offset, entries };
+  }
+
+  /** Replaces all producer states with those of a producer snapshot at `offset`. Without `entries`, removes all producer states. */
+  reset(offset: bigint, now: number, entries: readonly ProducerSnapshotEntry[] = []): void {
+    this.#producers.clear();
+    this.#ongoing.clear();
+    this.#completed = [];
+    this.endOffset = offset;
+    this.knowsTransactionsFrom = entries.some(({ coordinatorEpoch }) => coordinatorEpoch >= 0) ? offset : 0n;
+    for (const entry of entries) {
+      const { lastSequence, lastOffset, offsetDelta, timestamp } = entry;
+      const state = this.#add(newProducerState(entry.producerId));
+      state.producerEpoch = entry.producerEpoch;
+      state.coordinatorEpoch = entry.coordinatorEpoch;
+      state.lastTimestamp = timestamp;
+      state.lastSeenMs = now;
+      state.currentTxnFirstOffset = entry.currentTxnFirstOffset;
+      if (lastOffset >= 0n) state.batches.push({ lastSequence, lastOffset, offsetDelta, timestamp });
+      if (entry.currentTxnFirstOffset >= 0n) this.#ongoing.set(entry.currentTxnFirstOffset, entry.producerId);
+    }
+  }
+
+  /**
+   * Adds earlier batches of each producer, so that retries of these batches are detected as duplicates. A producer snapshot contains only
+   * the last batch of each producer.
+   * @param earlier batches in log order, by producer id
+   */
+  addEarlierBatches(earlier: ReadonlyMap<bigint, readonly (ProducerBatch & { producerEpoch: number })[]>): void {
+    for (const [producerId, batches] of earlier) {
+      const state = this.#producers.get(producerId);
+      const first = state?.batches[0];
+      if (!state || !first) continue;
+      const earlierBatches = batches.filter((batch) => batch.producerEpoch === state.producerEpoch && batch.lastOffset < first.lastOffset);
+      state.batches = [...earlierBatches.map(({ producerEpoch: _, ...batch }) => batch), ...state.batches].slice(-maxRecentBatches);
+    }
+  }
+
+  #add(state: ProducerState): ProducerState {
+    this.#producers.set(state.producerId, state);
+    return state;
+  }
+
+  #applyMarker(batch: RecordBatch, state: ProducerState): AbortedTransaction | undefined {
+    const marker = readMarker(batch);
+    if (!marker) return undefined;
+    if (batch.producerEpoch !== state.producerEpoch) {
+      state.producerEpoch = batch.producerEpoch;
+      state.batches = [];
+    }
+    state.coordinatorEpoch = Math.max(state.coordinatorEpoch, marker.coordinatorEpoch);
+    state.lastTimestamp = batch.maxTimestamp;
+    const firstOffset = state.currentTxnFirstOffset;
+    if (firstOffset < 0n) return undefined;
+    state.currentTxnFirstOffset = -1n;
+    this.#ongoing.delete(firstOffset);
+    this.#completed.push({ firstOffset, lastOffset: batch.lastOffset });
+    if (marker.commit) return undefined;
+    let lastStableOffset = batch.lastOffset + 1n;
+    for (const offset of this.#ongoing.keys()) if (offset < lastStableOffset) lastStableOffset = offset;
+    return { producerId: state.producerId, firstOffset, lastOffset: batch.lastOffset, lastStableOffset };
+  }
+}
+
+function validateDataBatch(batch: RecordBatch, state: ProducerState, origin: AppendOrigin): void {
+  const { producerId, producerEpoch, baseSequence } = batch;
+  if (producerEpoch < state.producerEpoch) {
+    throw new KafkaError(
+      'INVALID_PRODUCER_EPOCH',
+      `Epoch ${producerEpoch} of producer ${producerId} is fenced; the current epoch is ${state.producerEpoch}`,
+    );
+  }
+  if (origin === 'client') {
+    const last = state.batches.at(-1)?.lastSequence ?? noSequence;
+    const isNewProducer = state.producerEpoch === noProducerEpoch;
+    const expected = producerEpoch !== state.producerEpoch || last === maximumSequence ? 0 : last + 1;
+    if (!isNewProducer && baseSequence !== expected) {
+      throw new KafkaError(
+        'OUT_OF_ORDER_SEQUENCE_NUMBER',
+        `Producer ${producerId} with epoch ${producerEpoch} sent sequence ${baseSequence}, expected ${expected}`,
+      );
+    }
+  }
+  if (state.currentTxnFirstOffset >= 0n && !batch.isTransactional) {
+    throw new KafkaError('INVALID_TXN_STATE', `Producer ${producerId} has an open transaction and cannot send non-transactional batches`);
+  }
+}
+
+function validateMarker(batch: RecordBatch, state: ProducerState, transactionVersion: number): void {
+  const { producerId, producerEpoch } = batch;
+  const isDuplicate = producerEpoch === state.producerEpoch && state.currentTxnFirstOffset < 0n;
+  const isStale = transactionVersion >= 2 ? producerEpoch <= state.producerEpoch && !isDuplicate : producerEpoch < state.producerEpoch;
+  if (isStale) {
+    throw new KafkaError(
+      'INVALID_PRODUCER_EPOCH',
+      `The epoch ${producerEpoch} in a marker of producer ${producerId} is too low; the current epoch is ${state.producerEpoch}`,
+    );
+  }
+  const marker = readMarker(batch);
+  if (marker && marker.coordinatorEpoch < state.coordinatorEpoch) {
+    throw new KafkaError(
+      'TRANSACTION_COORDINATOR_FENCED',
+      `A marker of producer ${producerId} has coordinator epoch ${marker.coordinatorEpoch}, below the current ${state.coordinatorEpoch}`,
+    );
+  }
+}
+
+/** Decodes a transaction marker; undefined for other control records, and for a marker that compaction has removed. */
+function readMarker(batch: RecordBatch): { commit: boolean; coordinatorEpoch: number } | undefined {
+  for (const { key, value } of batch.records()) {
+    if (!key || key.length < 4 || !value || value.length < 6) return undefined;
+    const type = key.readInt16BE(2);
+    return type === 0 || type === 1 ? { commit: type === 1, coordinatorEpoch: value.readInt32BE(2) } : undefined;
+  }
+  return undefined;
+}
+
+function firstSequence({ lastSequence, offsetDelta }: ProducerBatch): number {
+  return lastSequence >= offsetDelta ? lastSequence - offsetDelta : maximumSequence - (offsetDelta - lastSequence) + 1;
+}
+
+function firstOffset({ lastOffset, offsetDelta }: ProducerBatch): bigint {
+  return lastOffset - BigInt(offsetDelta);
+}
+
+function isExpired(state: ProducerState, now: number, expirationMs: number): boolean {
+  return state.currentTxnFirstOffset < 0n && now - state.lastSeenMs >= expirationMs;
+}
+
+function newProducerState(producerId: bigint): ProducerState {
+  return {
+    producerId,
+    producerEpoch: noProducerEpoch,
+    coordinatorEpoch: -1,
+    lastTimestamp: -1n,
+    lastSeenMs: 0,
+    currentTxnFirstOffset: -1n,
+    batches: [],
+  };
+}

@@ -1,0 +1,137 @@
+import type { FileRange } from '#platform';
+import { RecordBatch, recordBatchHeaderSize } from '#protocol';
+import { batchSizeAt, describeInvalidHeader } from '../format/batch-scan.ts';
+import { firstIndexWhere } from '../format/first-index.ts';
+import type { Segment } from '../segment/segment.ts';
+
+/** Fewer bytes are read into memory, because then a response needs only one write. */
+export const minFileBatchesBytes = 64 * 1024;
+/** How much to read at once when searching for the first batch. */
+const searchedBytes = 8 * 1024;
+
+/** The log that contains some {@link FileBatches}. */
+export interface FileBatchesOwner {
+  /**
+   * Whether the log is open and still has the segment up to a file position. If not, the file name of the segment may belong to another
+   * file: a newer compacted copy, or the log of a new topic with the same name.
+   */
+  contains(segment: Segment, endPosition: number): boolean;
+  /** Reads and verifies a part of a log file that is no longer in the page cache. */
+  readAgain(segment: Segment, position: number, length: number): Promise<Buffer>;
+}
+
+/** Whole batches in the log file of a segment, which a connection can send directly from the page cache. */
+export class FileBatches implements FileRange {
+  readonly length: number;
+  /** All records of the batches are below this offset. */
+  readonly endOffset: bigint;
+  readonly #segment: Segment;
+  readonly #position: number;
+  readonly #owner: FileBatchesOwner;
+
+  constructor(segment: Segment, part: { from: number; to: number; endOffset: bigint }, owner: FileBatchesOwner) {
+    this.#segment = segment;
+    this.#owner = owner;
+    this.#position = part.from;
+    this.length = part.to - part.from;
+    this.endOffset = part.endOffset;
+  }
+
+  open(): void {
+    // Batches are never appended to a truncated segment, so the bytes at a position of a segment never change.
+    if (!this.#owner.contains(this.#segment, this.#position + this.length))
+      throw new Error(`${this.#segment.path('.log')} was truncated or deleted`);
+    this.#segment.open();
+  }
+
+  isInPageCache(start: number, length: number): boolean {
+    return this.#segment.openFile!.isVerifiedInPageCache(this.#position + start, length);
+  }
+
+  sendTo(socketDescriptor: number, start: number, length: number): number {
+    return this.#segment.openFile!.sendTo(socketDescriptor, this.#position + start, length);
+  }
+
+  readNow(start: number, length: number): Buffer {
+    return this.#segment.openFile!.readNow(this.#position + start, length);
+  }
+
+  read(start: number, length: number): Promise<Buffer> {
+    return this.#owner.readAgain(this.#segment, this.#position + start, length);
+  }
+
+  close(): void {
+    this.#segment.release();
+  }
+}
+
+/**
+ * Finds the batches from `fetchOffset` on if they can be sent directly from the page cache. This requires that their checksums were verified
+ * before, because nobody verifies them while they are sent.
+ * @param upTo only batches that end before this offset are returned
+ * @returns undefined if the batches must be read into memory instead
+ */
+export function findFileBatches(
+  segments: readonly Segment[],
+  { fetchOffset, maxBytes, upTo }: { fetchOffset: bigint; maxBytes: number; upTo: bigint },
+  owner: FileBatchesOwner,
+): FileBatches | undefined {
+  if (maxBytes < minFileBatchesBytes) return undefined;
+  const start = findStart(segments, fetchOffset);
+  if (start === undefined) return undefined;
+  const { segment, position, nextBaseOffset } = start;
+  const end = findEnd(segment, nextBaseOffset, { upTo, maxPosition: position + maxBytes });
+  if (end.position - position < minFileBatchesBytes) return undefined;
+  const file = segment.open();
+  try {
+    if (!file.isVerifiedInPageCache(position, end.position - position)) return undefined;
+    const from = findBatch(file, { from: position, to: end.position, fetchOffset });
+    if (from === undefined || end.position - from < minFileBatchesBytes) return undefined;
+    return new FileBatches(segment, { from, to: end.position, endOffset: end.offset }, owner);
+  } finally {
+    segment.release();
+  }
+}
+
+/** Finds the last position in an offset index before the batch with `fetchOffset`; undefined if there is no index that can be trusted. */
+export function findStart(
+  segments: readonly Segment[],
+  fetchOffset: bigint,
+): { segment: Segment; position: number; nextBaseOffset: bigint | undefined } | undefined {
+  const next = firstIndexWhere(segments.length, (index) => segments[index]!.baseOffset > fetchOffset);
+  const segment = segments[next - 1];
+  if (segment === undefined || !segment.indexesVerified) return undefined;
+  const { position } = segment.offsetIndex.lookup(segment.relative(fetchOffset));
+  return { segment, position, nextBaseOffset: segments[next]?.baseOffset };
+}
+
+/** Finds the last start of a batch at or before `maxPosition` that the index contains, so that all batches before it end before `upTo`. */
+function findEnd(
+  segment: Segment,
+  nextBaseOffset: bigint | undefined,
+  { upTo, maxPosition }: { upTo: bigint; maxPosition: number },
+): { position: number; offset: bigint } {
+  if (nextBaseOffset !== undefined && nextBaseOffset <= upTo && segment.size <= maxPosition)
+    return { position: segment.size, offset: nextBaseOffset };
+  const { position, lastOffset } = segment.offsetIndex.lastWithin(segment.relative(upTo), maxPosition);
+  return { position, offset: segment.baseOffset + BigInt(lastOffset) };
+}
+
+/** Returns the position of the first batch that ends at or after `fetchOffset`; undefined if it is not found, or if the log is corrupt. */
+function findBatch(
+  file: { readNow(position: number, length: number): Buffer },
+  { from, to, fetchOffset }: { from: number; to: number; fetchOffset: bigint },
+): number | undefined {
+  for (let position = from; position < to; ) {
+    const bytes = file.readNow(position, Math.min(searchedBytes, to - position));
+    let at = 0;
+    for (; bytes.length - at >= recordBatchHeaderSize; at += batchSizeAt(bytes, at)) {
+      if (describeInvalidHeader(bytes, at, to - position - at) !== undefined) return undefined;
+      const batch = new RecordBatch(bytes, at);
+      if (batch.lastOffset >= fetchOffset) return position + at;
+    }
+    if (at === 0) return undefined;
+    position += at;
+  }
+  return undefined;
+}

@@ -1,0 +1,132 @@
+import { type Disk, DiskError, type DiskFile, type PlatformFile } from '#platform';
+import { scanBatches } from '../format/batch-scan.ts';
+import { FailedWriteError, fsync } from '../format/errors.ts';
+import { temporarySuffix } from '../format/file-names.ts';
+import type { Segment } from '../segment/segment.ts';
+
+const copiedAtOnce = 1024 * 1024;
+
+export interface RewriteOptions {
+  readonly disk: Disk;
+  /**
+   * Whether to replace the file with a copy, because the last run ended after a disk error. After a failed write, ext4 may keep the blocks of
+   * a file marked as unwritten. Even if the same bytes are written again and fsynced, they then read as zeros after a power failure. A new
+   * file gets new blocks.
+   */
+  readonly copy: boolean;
+}
+
+/**
+ * Writes the records of a segment again that may not be on disk. Call this after a crash, before the file is fsynced.
+ *
+ * After a failed fsync, Linux marks the pages as clean although they are not on disk ("fsyncgate"). A restarted broker can still read them,
+ * but its fsync would succeed without writing them. Writing the same bytes again makes the pages dirty, so that the next fsync writes them.
+ * @param segment a recovered segment whose log file is closed
+ * @param from all records below this offset were fsynced
+ * @throws FailedWriteError
+ * @throws Error if a batch has changed since recovery, because the operating system has evicted it from the page cache
+ */
+export async function rewriteRecords(segment: Segment, from: bigint, { disk, copy }: RewriteOptions): Promise<void> {
+  const start = segment.positionBefore(from);
+  if (copy && (await replaceWithCopy(segment, start, disk))) return;
+  const file = segment.open();
+  try {
+    rewriteBatches(segment, { start, from }, (bytes, position) => overwrite(file, bytes, position));
+  } finally {
+    segment.release();
+  }
+}
+
+/** Writes the content of a small file again, and fsyncs it; see {@link rewriteRecords}. */
+export async function rewriteFile(path: string, { disk, copy }: RewriteOptions): Promise<void> {
+  const file = disk.open(path, 'write');
+  try {
+    const bytes = file.readNow(0, file.size);
+    if (copy && (await succeedsUnlessFull(path, () => disk.replace(path, bytes)))) return;
+    overwrite(file, bytes, 0);
+    await fsync(path, () => file.sync());
+  } finally {
+    file.close();
+  }
+}
+
+/** Passes all batches that end at or above `from` to `write`. Batches that are next to each other need only one write. */
+function rewriteBatches(
+  segment: Segment,
+  { start, from }: { start: number; from: bigint },
+  write: (bytes: Buffer, position: number) => void,
+): void {
+  const file = segment.open();
+  let pending: { bytes: Buffer; readonly position: number } | undefined;
+  const writePending = () => pending && write(pending.bytes, pending.position);
+  try {
+    const scan = { from: start, to: segment.size, expectedOffset: segment.baseOffset, checkCrc: true, gaps: true };
+    const { position, fault } = scanBatches(file, scan, (batch, at) => {
+      if (batch.lastOffset < from) return undefined;
+      const { buffer: next } = batch;
+      const bytes = pending?.bytes;
+      if (bytes?.buffer === next.buffer && bytes.byteOffset + bytes.length === next.byteOffset) {
+        pending!.bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length + next.length);
+      } else {
+        writePending();
+        pending = { bytes: next, position: at };
+      }
+      return undefined;
+    });
+    writePending();
+    if (fault) throw new Error(`${file.path} has changed at byte ${position} since it was recovered: ${fault}. Start the broker again`);
+  } finally {
+    segment.release();
+  }
+}
+
+function overwrite(file: DiskFile, bytes: Buffer, position: number): void {
+  try {
+    file.write([bytes], position);
+  } catch (error) {
+    // Some file systems need free space even to overwrite bytes. The broker must start on a full disk, so it relies on the fsync alone.
+    if (!(error instanceof DiskError && error.isDiskFull)) throw new FailedWriteError(file.path, error);
+  }
+}
+
+/** Copies a log file, and verifies the batches from file position `start` on. @returns false if the disk is full */
+async function replaceWithCopy(segment: Segment, start: number, disk: Disk): Promise<boolean> {
+  const path = segment.path('.log');
+  const temporary = path + temporarySuffix;
+  const isReplaced = await succeedsUnlessFull(path, async () => {
+    const file = segment.open();
+    const copy = disk.open(temporary, 'create');
+    try {
+      await copyBytes(file, copy, start);
+      rewriteBatches(segment, { start, from: segment.baseOffset }, (bytes, position) => copy.write([bytes], position));
+      await copy.sync();
+    } finally {
+      copy.close();
+      segment.release();
+    }
+    disk.rename(temporary, path);
+  });
+  if (!isReplaced) disk.remove(temporary);
+  return isReplaced;
+}
+
+/** Copies the first `length` bytes of a file. */
+async function copyBytes(from: DiskFile, to: PlatformFile, length: number): Promise<void> {
+  while (to.size < length) {
+    const bytes = await from.read(to.size, Math.min(copiedAtOnce, length - to.size));
+    if (bytes.length === 0) return;
+    await to.writeInBackground([bytes], to.size);
+  }
+}
+
+/** @returns false if the disk is full @throws FailedWriteError for any other error of the disk */
+async function succeedsUnlessFull(path: string, write: () => Promise<void>): Promise<boolean> {
+  try {
+    await write();
+    return true;
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    if (error.isDiskFull) return false;
+    throw new FailedWriteError(path, error);
+  }
+}
