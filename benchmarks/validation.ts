@@ -1,12 +1,12 @@
 /**
- * Measures the CPU time to validate produced record batches, for each codec: decompression, and the check of all records. Each batch has 16 kB
- * of JSON records before compression, like the batches of a producer with the default batch.size.
+ * Measures the CPU time to validate produced record batches, for each codec: the checksum, decompression, and the check of all records. Each
+ * batch has 16 kB of JSON records before compression, like the batches of a producer with the default batch.size.
  */
 import { parseArgs } from 'node:util';
 import { NodeClock } from '#platform';
-import { buildRecordBatch, type Codec, RecordBatch } from '#protocol';
+import { buildRecordBatch, type Codec } from '#protocol';
 import { defaultLogConfig } from '#storage';
-import { BatchValidator } from '../src/storage/log/batch-validator.ts';
+import { BatchValidator } from '../src/broker/produce/batch-validator.ts';
 import { jsonRecord } from './json-record.ts';
 
 const codecs: readonly Codec[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
@@ -42,7 +42,7 @@ function measure(batch: Buffer, seconds: number): { cpuMs: number; batches: numb
   const before = process.cpuUsage();
   const end = performance.now() + seconds * 1000;
   let batches = 0;
-  for (; performance.now() < end; batches++) validator.validate(new RecordBatch(batch), defaultLogConfig);
+  for (; performance.now() < end; batches++) validator.validate(batch, defaultLogConfig, { apiVersion: 13 });
   const { user, system } = process.cpuUsage(before);
   return { cpuMs: (user + system) / 1000, batches };
 }

@@ -5,14 +5,16 @@
 import { createCipheriv, randomBytes } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
-import { buildRecordBatch, crc32c, loadCrc32c, RecordBatch } from '#protocol';
+import { NodeClock } from '#platform';
+import { buildRecordBatch, crc32c, loadCrc32c } from '#protocol';
 import { defaultLogConfig } from '#storage';
-import { validateProducerBatch } from '../src/storage/log/producer-batch.ts';
+import { BatchValidator } from '../src/broker/produce/batch-validator.ts';
 import { jsonRecord } from './json-record.ts';
 
 /** A producer has at most five requests in flight. */
 const maxInFlight = 5;
 const [key, nonce] = [randomBytes(16), randomBytes(12)];
+const validator = new BatchValidator(new NodeClock());
 
 const tasks = {
   checksum: { codec: 'none', run: (batch: Buffer) => crc32c(batch) },
@@ -38,7 +40,7 @@ if (isMainThread) {
 }
 
 function validate(batch: Buffer): void {
-  validateProducerBatch(new RecordBatch(batch), defaultLogConfig, Date.now());
+  validator.validate(batch, defaultLogConfig, { apiVersion: 13 });
 }
 
 async function compare(name: TaskName, seconds: number): Promise<void> {

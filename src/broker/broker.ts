@@ -29,6 +29,7 @@ import { DiskReport } from './membership/disk-report.ts';
 import { BrokerLifecycle } from './membership/lifecycle.ts';
 import { ReadinessLogger } from './membership/readiness-logger.ts';
 import { StallDetector } from './membership/stall-detector.ts';
+import { BatchValidator } from './produce/batch-validator.ts';
 import { MetadataChangeCounter } from './replicas/metadata-change-counter.ts';
 import { staysWritableWithoutReplica } from './replicas/replaceable-replica.ts';
 import { clearBackoffOfRegisteredBrokers, createReplicationPeers, interBrokerAddress } from './replicas/replication-peers.ts';
@@ -530,6 +531,7 @@ export class Broker {
           loader: this.#loader,
         },
       ),
+      batchValidator: new BatchValidator(clock, settings.memory.parallelValidations),
       transactionVerifier: new TransactionVerifier({
         clock,
         image: () => this.#loader.image,

@@ -18,10 +18,12 @@ export interface MemoryLimits {
   /** Memory for requests and responses, including those of the HTTP API. */
   readonly requestBytes: number;
   /**
-   * Size of the cache for the latest record batches, maximum number of large compressed batches that are validated at the same time, and
-   * maximum number of producer states. If there are more, the states of idle producers expire early.
+   * Size of the cache for the latest record batches, and maximum number of producer states. If there are more, the states of idle producers
+   * expire early.
    */
-  readonly storage: { readonly tailCacheBytes: number; readonly parallelValidations: number; readonly maxProducers: number };
+  readonly storage: { readonly tailCacheBytes: number; readonly maxProducers: number };
+  /** Maximum number of large compressed batches that are validated at the same time. Each can need 100 times `max.message.bytes`. */
+  readonly parallelValidations: number;
   /** Maximum total number of partitions in all fetch sessions. */
   readonly sessionPartitions: number;
   /** Memory for the state of groups and transactions. */
@@ -40,9 +42,9 @@ export function readMemoryLimits(configs: EffectiveConfigs, availableBytes: numb
     requestBytes: queuedBytes > 0 ? queuedBytes : Math.max(minRequestBytes, Math.min((totalBytes - idleBytes) / 4, maxRequestBytes)),
     storage: {
       tailCacheBytes: Math.min(totalBytes / 16, maxTailCacheBytes),
-      parallelValidations: totalBytes < 1024 * MiB ? 1 : 2,
       maxProducers: Math.min(Math.floor(totalBytes / (4 * 1024)), maxProducers),
     },
+    parallelValidations: totalBytes < 1024 * MiB ? 1 : 2,
     sessionPartitions: Math.min(Math.floor(totalBytes / (8 * 1024)), maxSessionPartitions),
     coordinatorBytes: Math.min(totalBytes / 8, maxCoordinatorBytes),
   };

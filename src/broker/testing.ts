@@ -28,7 +28,8 @@ import {
 import { type WriteTxnMarkersRequestInput, type WriteTxnMarkersResponse, writeTxnMarkers } from '#protocol/apis/write-txn-markers.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { Raft } from '#raft';
-import { type LocalPartitions, type Partition, ReplicaManager, type ReplicationPeers } from '#replication';
+import { type LocalPartitions, type Partition, ReplicaManager, type ReplicationPeers, type ValidatedBatch } from '#replication';
+import { assumeValid } from '#replication/testing.ts';
 import { LogDirectory } from '#storage';
 import {
   anonymous,
@@ -51,6 +52,7 @@ import { offsetsTopic } from './coordination/internal-topics.ts';
 import type { TransactionCheck } from './coordination/transaction-verifier.ts';
 import { createHandlers } from './handlers/index.ts';
 import { DeadBrokerDetector } from './membership/dead-broker-detector.ts';
+import { BatchValidator } from './produce/batch-validator.ts';
 import { ClientQuotas } from './quotas/client-quotas.ts';
 import { ThrottledReplicas } from './replicas/throttled-replicas.ts';
 import { Caller } from './requests/caller.ts';
@@ -272,6 +274,7 @@ export class TestBroker {
         { log: silentLogger, configs, servers },
         { audit, problems, brokers, brokerLogins: new Map(), catchUpGate: this.catchUpGate, loader: this.loader },
       ),
+      batchValidator: new BatchValidator(clock),
       transactionVerifier: { verify: (check) => this.onTransaction(check) },
       transactions,
       pendingTopicCreations: new Map(),
@@ -423,7 +426,7 @@ export class TestBroker {
 
   /** Appends record batches to orders-0, and waits until they are committed. */
   async appendCommitted(...batches: readonly Buffer[]): Promise<void> {
-    for (const batch of batches) await this.done(this.leader().append(batch, -1, 60_000).committed!);
+    for (const batch of batches) await this.done(this.leader().append(assumeValid(batch), -1, 60_000).committed!);
   }
 
   /**
@@ -493,8 +496,8 @@ export function fenceBrokerRecord(id: number): MetadataRecord {
   return { name: 'FenceBrokerRecord', value: { id, epoch: BigInt(id) } };
 }
 
-export function buildBatch(texts: readonly string[], options: Partial<RecordBatchInput> = {}): Buffer {
-  return buildRecordBatch({ records: texts.map((value) => ({ value })), timestamp: startTimeMs, ...options });
+export function buildBatch(texts: readonly string[], options: Partial<RecordBatchInput> = {}): ValidatedBatch {
+  return assumeValid(buildRecordBatch({ records: texts.map((value) => ({ value })), timestamp: startTimeMs, ...options }));
 }
 
 /** Returns `offset:text` for each record in the batches. */

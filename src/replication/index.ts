@@ -12,3 +12,4 @@ export type { ReplicationThrottle, ThrottleSettings } from './replication-thrott
 export { TopicTraffic } from './topic-traffic.ts';
 export type { TransactionVerification } from './transactional-appends.ts';
 export { endOffsetForEpoch, findDivergingEpoch } from './truncation.ts';
+export type { ValidatedBatch } from './validated-batch.ts';

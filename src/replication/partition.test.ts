@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { buildEndTransactionMarker, KafkaError } from '#protocol';
 import type { Partition } from './partition.ts';
-import { batchOf, Host, nodeId, ObservedPromise, readOptions, soleReplicaLeadership, textsOf } from './testing.ts';
+import { assumeValid, batchOf, Host, nodeId, ObservedPromise, readOptions, soleReplicaLeadership, textsOf } from './testing.ts';
 
 const all = -1;
 const minuteMs = 60_000;
@@ -319,7 +319,7 @@ describe('DeleteRecords', () => {
 
 async function createLeaderWithBatches(host: Host, batches: readonly Buffer[]): Promise<Partition> {
   const partition = await host.leader();
-  for (const batch of batches) await host.finish(partition.append(batch, all, minuteMs).committed!);
+  for (const batch of batches) await host.finish(partition.append(assumeValid(batch), all, minuteMs).committed!);
   return partition;
 }
 

@@ -11,6 +11,7 @@ import { findInPageCache, loadIntoPageCache, type ReadOptions, type ReadResult, 
 import type { TopicTraffic } from './topic-traffic.ts';
 import type { TransactionalProducer, TransactionVerification } from './transactional-appends.ts';
 import { findDivergingEpoch } from './truncation.ts';
+import type { ValidatedBatch } from './validated-batch.ts';
 
 /** Result of an append to the log of the leader. */
 export interface AppendResult {
@@ -209,14 +210,13 @@ export class Partition {
 
   /**
    * Appends a batch of a client to the log. The batch is not flushed to disk yet when this method returns.
-   * @param isValidated whether a `BatchValidator` has validated the batch; otherwise, the log validates it
    * @param acks if -1, the caller must wait for `committed` before it responds to the client; if 0 or 1, the caller does not wait
    * @param timeoutMs after this time `committed` rejects with REQUEST_TIMED_OUT, although the batch may still be committed
-   * @throws KafkaError NOT_ENOUGH_REPLICAS, or another error if the batch is invalid or the disk is full. In all these cases, nothing was
+   * @throws KafkaError NOT_ENOUGH_REPLICAS, or another error if the log rejects the batch or the disk is full. In all these cases, nothing was
    * appended.
    */
-  append(records: Buffer, acks: number, timeoutMs: number, isValidated = false): AppendResult {
-    return this.#append(records, acks, timeoutMs, { origin: 'client', isValidated });
+  append(records: ValidatedBatch, acks: number, timeoutMs: number): AppendResult {
+    return this.#append(records, acks, timeoutMs, { origin: 'client' });
   }
 
   /**
@@ -225,14 +225,13 @@ export class Partition {
    * @throws KafkaError as {@link append}, or an error of the transaction coordinator. The returned promise can reject with the same errors.
    */
   appendTransactional(
-    records: Buffer,
+    records: ValidatedBatch,
     acks: number,
     timeoutMs: number,
     verification: TransactionVerification,
-    isValidated = false,
   ): AppendResult | Promise<AppendResult> {
     this.checkLeader();
-    const append = () => this.append(records, acks, timeoutMs, isValidated);
+    const append = () => this.append(records, acks, timeoutMs);
     return this.#writes.transactional.append(new RecordBatch(records, 0), verification, this.#now, append);
   }
 
@@ -425,7 +424,7 @@ export class Partition {
     records: Buffer,
     acks: number,
     timeoutMs: number | undefined,
-    how: Pick<AppendOptions, 'origin' | 'transactionVersion' | 'isValidated'>,
+    how: Pick<AppendOptions, 'origin' | 'transactionVersion'>,
   ): AppendResult {
     this.checkLeader();
     const leader = this.#leader!;

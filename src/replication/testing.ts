@@ -1,4 +1,5 @@
 /** Test helpers for replication: a broker with a simulated disk, and a metadata log that commits batch by batch. */
+
 import { encodeRecord, initialMetadataVersion, MetadataLoader } from '#metadata';
 import { type Platform, SimulatedWorld, silentLogger } from '#platform';
 import { batchesIn, buildRecordBatch, KafkaError, type RecordBatchInput } from '#protocol';
@@ -10,6 +11,7 @@ import type { IsolationLevel, ReadOptions } from './read-log.ts';
 import { ReplicaManager, type ReplicaManagerOptions } from './replica-manager.ts';
 import { unthrottled } from './replication-throttle.ts';
 import { TopicTraffic } from './topic-traffic.ts';
+import type { ValidatedBatch } from './validated-batch.ts';
 
 export const ordersId = 'b3JkZXJzLW9yZGVycy1vcg';
 export const recreatedOrdersId = 'b3JkZXJzLWFnYWluLW9yZA';
@@ -178,8 +180,13 @@ export class TestMetadataLog {
   }
 }
 
-export function batchOf(texts: readonly string[], options: Partial<RecordBatchInput> = {}): Buffer {
-  return buildRecordBatch({ records: texts.map((value) => ({ value })), timestamp: Date.UTC(2026, 0, 1), ...options });
+/** Lets a test append a batch that it has built itself, without the broker's validation. */
+export function assumeValid(batch: Buffer): ValidatedBatch {
+  return batch as ValidatedBatch;
+}
+
+export function batchOf(texts: readonly string[], options: Partial<RecordBatchInput> = {}): ValidatedBatch {
+  return assumeValid(buildRecordBatch({ records: texts.map((value) => ({ value })), timestamp: Date.UTC(2026, 0, 1), ...options }));
 }
 
 /** Returns `offset:text` for each record. */

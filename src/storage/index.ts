@@ -9,7 +9,6 @@ export type { LogDirectoryOptions } from './directory/log-directory-options.ts';
 export type { DiskMonitor } from './disk/disk-monitor.ts';
 export {
   CorruptLogError,
-  InvalidRecordsError,
   LogDirectoryError,
   LogStartWithinBatchError,
   NoSpaceError,
@@ -18,6 +17,7 @@ export {
 export { defaultLogConfig, type LogConfig } from './format/log-config.ts';
 export { checkMetaProperties, type MetaProperties, readMetaProperties, writeMetaProperties } from './format/meta-properties.ts';
 export type { AppendInfo, AppendOptions } from './log/append.ts';
+export { checkBatchSize } from './log/append-checks.ts';
 export { assertLastEpochAtMost } from './log/last-epoch.ts';
 export { PartitionLog } from './log/partition-log.ts';
 export type { FileBatches } from './read/file-batches.ts';

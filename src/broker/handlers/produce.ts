@@ -1,24 +1,16 @@
 import { AssertionError } from 'node:assert/strict';
 import { isInternalTopic } from '#metadata';
 import { awaitLater, TimeSlice } from '#platform';
-import {
-  asKafkaError,
-  type ErrorName,
-  expectedEndOffsetOf,
-  KafkaError,
-  RecordBatch,
-  type ResponseInput,
-  recordBatchHeaderSize,
-} from '#protocol';
+import { asKafkaError, type ErrorName, expectedEndOffsetOf, KafkaError, RecordBatch, type ResponseInput } from '#protocol';
 import { type ProduceRequest, produce } from '#protocol/apis/produce.ts';
 import type { AppendResult, Partition, TopicTraffic, TransactionVerification } from '#replication';
 import type { ClientConnection } from '#transport';
-import { runBeforeLaterAppends, validateAndAppend } from '../requests/append-order.ts';
+import { runBeforeLaterAppends, validateAndAppend } from '../produce/append-order.ts';
+import { listInvalidRecords } from '../produce/record-errors.ts';
 import type { Context } from '../requests/context.ts';
 import { type HandlerResult, handler } from '../requests/handler.ts';
 import { currentLeaderOf, nodeEndpointsOf } from '../requests/leader-hints.ts';
 import { resolveTopic } from '../topics/topics.ts';
-import { listInvalidRecords } from './record-errors.ts';
 
 type RequestedTopic = ProduceRequest['topicData'][number];
 type RequestedPartition = RequestedTopic['partitionData'][number];
@@ -130,24 +122,18 @@ function appendToPartition(
     const partition = context.partitions.leader(name, index, -1, id);
     traffic = partition.traffic;
     traffic.produceRequests++;
-    const batch = decodeBatch(requested.records, context);
     const timeoutMs = Math.max(request.timeoutMs, 1);
-    const { batchValidator } = context.logDirectory;
+    const source = { apiVersion: context.apiVersion, onLogAppendTime: () => warnAboutTimestampType(context) };
     const appended = validateAndAppend(
       connection,
-      () => batchValidator.validate(batch, partition.log.config),
+      () => context.batchValidator.validate(requested.records, partition.log.config, source),
       (records) => {
         authorizeAgain(name, context);
+        const batch = new RecordBatch(records);
         if (batch.isTransactional)
-          return partition.appendTransactional(
-            records,
-            request.acks,
-            timeoutMs,
-            buildVerification(name, index, batch, request, context),
-            true,
-          );
+          return partition.appendTransactional(records, request.acks, timeoutMs, buildVerification(name, index, batch, request, context));
         if (batch.baseOffset !== 0n) checkCondition(partition, batch);
-        return partition.append(records, request.acks, timeoutMs, true);
+        return partition.append(records, request.acks, timeoutMs);
       },
     );
     if (appended instanceof Promise) return appendLater(index, traffic, appended);
@@ -168,22 +154,8 @@ function authorizeAgain(topic: string, { caller }: Context): void {
   caller.authorize('write', { topic });
 }
 
-/** Decodes the records of one partition. Checks that they are a single batch of the current format, with a valid header and checksum. */
-function decodeBatch(records: Buffer | null, { apiVersion, caller, log }: Context): RecordBatch {
-  if (records === null || records.length < recordBatchHeaderSize)
-    throw new KafkaError(
-      'INVALID_RECORD',
-      `the produce request has no complete record batch for this partition, only ${records?.length ?? 0} bytes`,
-    );
-  const batch = new RecordBatch(records, 0);
-  batch.validateForProduce();
-  if (batch.baseOffset !== 0n && (expectedEndOffsetOf(batch.baseOffset) === undefined || batch.isTransactional))
-    throw new KafkaError('INVALID_RECORD', `the base offset of a produced record batch must be 0, not ${batch.baseOffset}`);
-  if (batch.compression === 'zstd' && apiVersion < 7)
-    throw new KafkaError('UNSUPPORTED_COMPRESSION_TYPE', 'zstd compression needs Produce version 7 or later: upgrade the client');
-  if (batch.timestampType === 'CreateTime') return batch;
+function warnAboutTimestampType({ caller, log }: Context): void {
   log.warn({ remote: caller.remote }, 'a producer has set the timestamp type LogAppendTime; the type of the topic applies instead');
-  return batch.withCreateTime();
 }
 
 /**

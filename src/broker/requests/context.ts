@@ -15,6 +15,7 @@ import type { GroupService } from '../coordination/group-service.ts';
 import type { ProducerIdManager } from '../coordination/producer-id-manager.ts';
 import type { TransactionVerifier } from '../coordination/transaction-verifier.ts';
 import type { DeadBrokerDetector } from '../membership/dead-broker-detector.ts';
+import type { BatchValidator } from '../produce/batch-validator.ts';
 import type { ClientQuotas } from '../quotas/client-quotas.ts';
 import type { ShareGroups } from '../share/share-groups.ts';
 import type { NewTopics } from '../topics/new-topics.ts';
@@ -34,6 +35,7 @@ export interface Services {
   /** The replication quota for records that this broker sends to followers (KIP-73). */
   readonly replicationThrottle: ReplicationThrottle;
   readonly logDirectory: LogDirectory;
+  readonly batchValidator: BatchValidator;
   readonly controller: ControllerService;
   readonly raft: Raft;
   readonly coordinators: Coordinators;

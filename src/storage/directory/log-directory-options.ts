@@ -17,8 +17,6 @@ export interface LogDirectoryOptions {
   configFor?: (topic: string) => LogConfig | undefined;
   /** Size of the cache for the latest batches, which all partitions share. An eighth of it is for records that are read ahead. */
   tailCacheBytes?: number;
-  /** Maximum number of large compressed batches that are validated at the same time. Each can need 100 times `max.message.bytes`. */
-  parallelValidations?: number;
   /** Whether Apache Kafka opens the directory next; see {@link LogHost.savesRecentBatches}. */
   savesRecentBatches?: boolean;
   /** Maximum number of producer states. Above it, the states of idle producers expire before producer.id.expiration.ms. */

@@ -386,23 +386,22 @@ describe('retention of a log', () => {
   });
 });
 
-describe('validation of produced batches', () => {
+describe('the topic configuration of a log', () => {
   test.each([
-    { config: { maxMessageBytes: 100 }, texts: ['x'.repeat(200)], timestamp: 0, error: 'MESSAGE_TOO_LARGE' },
-    { config: {}, texts: ['a'], timestamp: 1_700_000_000_000 + 3_600_001, error: 'INVALID_TIMESTAMP' },
-    { config: { messageTimestampBeforeMaxMs: 1000n }, texts: ['a'], timestamp: 1_700_000_000_000 - 1001, error: 'INVALID_TIMESTAMP' },
-    { config: { cleanupPolicy: ['compact' as const] }, texts: ['a'], timestamp: 0, error: 'INVALID_RECORD' },
-    { config: { segmentBytes: 100 }, texts: ['x'.repeat(200)], timestamp: 0, error: 'RECORD_LIST_TOO_LARGE' },
-  ])('with the topic configuration $config, an invalid batch is rejected with $error', async ({ config, texts, timestamp, error }) => {
+    { config: { maxMessageBytes: 100 }, origin: 'coordinator', error: 'MESSAGE_TOO_LARGE' },
+    { config: { segmentBytes: 100 }, origin: 'client', error: 'RECORD_LIST_TOO_LARGE' },
+  ] as const)('with $config, a larger batch of a $origin is rejected with $error', async ({ config, origin, error }) => {
     const { log } = await createLog(startWorld(), config);
 
-    expect(() => log.append(batchOf(texts, { timestamp }), producerAppend)).toThrow(expect.objectContaining({ errorName: error }));
+    expect(() => log.append(batchOf(['x'.repeat(200)]), { ...producerAppend, origin })).toThrow(
+      expect.objectContaining({ errorName: error }),
+    );
     expect(log.logEndOffset).toBe(0n);
   });
 
-  test('compression.type recompresses batches, and LogAppendTime replaces their timestamps', async () => {
+  test('LogAppendTime replaces the timestamps of a batch', async () => {
     const world = startWorld();
-    const { log } = await createLog(world, { compressionType: 'zstd', messageTimestampType: 'LogAppendTime' });
+    const { log } = await createLog(world, { messageTimestampType: 'LogAppendTime' });
 
     const info = log.append(
       batchOf(['a', 'b'], { compression: 'gzip', producerId: 4n, producerEpoch: 1, baseSequence: 9 }),
@@ -412,7 +411,6 @@ describe('validation of produced batches', () => {
     expect(info.logAppendTimeMs).toBe(world.clock.now());
     const bytes = await log.read(0n, 1000, 2n);
     expect(textsOf(bytes)).toEqual(['0:a', '1:b']);
-    expect(bytes.readInt16BE(21) & 7).toBe(4);
     expect(log.activeProducers()).toMatchObject([{ producerId: 4n, producerEpoch: 1, lastTimestamp: BigInt(world.clock.now()) }]);
   });
 });

@@ -37,7 +37,6 @@ import { outdatedBrokerEpoch, type RunMarker, readRunMarker, removeRunMarker, wr
 import { Journal } from '../journal/journal.ts';
 import { forgetKeptEntriesOf, type JournaledPartition } from '../journal/kept-entries.ts';
 import { hasJournal, restoreFromJournal } from '../journal/restore.ts';
-import { BatchValidator } from '../log/batch-validator.ts';
 import type { LogHost } from '../log/log-host.ts';
 import { PartitionLog } from '../log/partition-log.ts';
 import { limitProducers } from '../producers/producer-limit.ts';
@@ -73,7 +72,6 @@ export class LogDirectory {
   readonly monitor: DiskMonitor;
   readonly retentionClock: RetentionClock;
   readonly segmentCheck: SegmentCheck;
-  readonly batchValidator: BatchValidator;
   readonly #options: LogDirectoryOptions;
   readonly #config: LogConfig;
   readonly #logger: Logger;
@@ -117,7 +115,6 @@ export class LogDirectory {
     this.#config = { ...defaultLogConfig, ...options.config };
     this.#lock = lock;
     this.#logger = log.child({ logDirectory: options.path });
-    this.batchValidator = new BatchValidator(clock, options.parallelValidations);
     this.retentionClock = new RetentionClock(clock, this.#logger);
     this.monitor = new DiskMonitor({ disk, path: this.path, clock, random, logger: this.#logger });
     this.#health = new DirectoryHealth({

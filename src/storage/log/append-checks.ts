@@ -53,16 +53,6 @@ export function splitFetchedBatches(
   return batches;
 }
 
-/**
- * Checks that no batch of a group or transaction coordinator exceeds max.message.bytes.
- * @returns `records`, unchanged
- * @throws KafkaError MESSAGE_TOO_LARGE
- */
-export function checkBatchSizes(records: Buffer, batches: readonly RecordBatch[], config: LogConfig): Buffer {
-  for (const { sizeInBytes } of batches) if (sizeInBytes > config.maxMessageBytes) throwMessageTooLarge(sizeInBytes, config);
-  return records;
-}
-
 /** Asserts that batches with assigned offsets start at the log end offset and have no offset gaps. */
 export function assertContiguousOffsets(batches: readonly RecordBatch[], logEndOffset: bigint): void {
   let expected = logEndOffset;
@@ -72,7 +62,8 @@ export function assertContiguousOffsets(batches: readonly RecordBatch[], logEndO
   }
 }
 
-/** @throws KafkaError MESSAGE_TOO_LARGE */
-export function throwMessageTooLarge(bytes: number, { maxMessageBytes }: LogConfig): never {
-  throw new KafkaError('MESSAGE_TOO_LARGE', `The record batch has ${bytes} bytes, but max.message.bytes allows only ${maxMessageBytes}`);
+/** Checks the size of a batch against max.message.bytes. @throws KafkaError MESSAGE_TOO_LARGE */
+export function checkBatchSize(bytes: number, { maxMessageBytes }: LogConfig): void {
+  if (bytes > maxMessageBytes)
+    throw new KafkaError('MESSAGE_TOO_LARGE', `The record batch has ${bytes} bytes, but max.message.bytes allows only ${maxMessageBytes}`);
 }

@@ -8,9 +8,8 @@ import type { PartitionTail } from '../read/tail-cache.ts';
 import type { LogFiles } from '../segment/log-files.ts';
 import type { Segment } from '../segment/segment.ts';
 import type { AppendInfo, AppendOptions } from './append.ts';
-import { assertContiguousOffsets, checkBatchSizes, splitBatches, splitFetchedBatches } from './append-checks.ts';
+import { assertContiguousOffsets, checkBatchSize, splitBatches, splitFetchedBatches } from './append-checks.ts';
 import type { LogHost } from './log-host.ts';
-import { validateProducerBatch } from './producer-batch.ts';
 
 export interface LogAppenderOptions {
   /** Name of the log, such as `orders-3`. */
@@ -38,7 +37,7 @@ export interface LogAppenderOptions {
 
 /**
  * Appends record batches to one log. On the leader, the batches come from producers and coordinators, and get their offsets here. On a
- * follower, the batches were fetched from the leader. Validates the batches, and updates the leader epochs and producer states.
+ * follower, the batches were fetched from the leader. Checks and updates the leader epochs and producer states.
  */
 export class LogAppender {
   /** The offset that the next appended record gets. A truncation lowers it. */
@@ -58,36 +57,27 @@ export class LogAppender {
     const now = host.clock.now();
     const received = splitBatches(records);
     const first = received[0];
-    if (!first) throw new KafkaError('INVALID_RECORD', 'The request contains no record batch');
+    assert(first, 'an append needs a record batch');
     if (origin === 'client') {
-      if (received.length > 1)
-        throw new KafkaError(
-          'INVALID_RECORD',
-          `A produce request must contain one record batch per partition, but contains ${received.length}`,
-        );
+      assert(received.length === 1, 'a producer appends one record batch at a time');
       const duplicate = first.producerId < 0n ? undefined : producers.duplicateOf(first);
       if (duplicate) return this.#duplicateInfo(duplicate);
     }
     for (const batch of received) if (batch.producerId >= 0n) producers.check(batch, origin, options.transactionVersion);
     if (options.hasAssignedOffsets) assertContiguousOffsets(received, this.logEndOffset);
     if (origin === 'client' && !usesReserve) host.monitor.allocateForRecords(records.length);
-    const bytes =
-      origin === 'raft-leader' || options.isValidated
-        ? records
-        : origin === 'client'
-          ? validateProducerBatch(first, config, now)
-          : checkBatchSizes(records, received, config);
-    if (bytes.length > config.segmentBytes) {
+    if (origin === 'coordinator') for (const { sizeInBytes } of received) checkBatchSize(sizeInBytes, config);
+    if (records.length > config.segmentBytes) {
       throw new KafkaError(
         'RECORD_LIST_TOO_LARGE',
-        `The record batches have ${bytes.length} bytes, but segment.bytes allows only ${config.segmentBytes}`,
+        `The record batches have ${records.length} bytes, but segment.bytes allows only ${config.segmentBytes}`,
       );
     }
     if (leaderEpoch < (epochs.latestEpoch ?? -1))
       assert.fail(`${name} already has leader epoch ${epochs.latestEpoch}, so records of leader epoch ${leaderEpoch} cannot be appended`);
     const stampTime = config.messageTimestampType === 'LogAppendTime' && origin !== 'raft-leader';
     const firstOffset = this.logEndOffset;
-    const staged = tail.stage(bytes);
+    const staged = tail.stage(records);
     const batches = splitBatches(staged);
     let offset = firstOffset;
     for (const batch of batches) {

@@ -215,8 +215,8 @@ export class PartitionLog {
 
   /**
    * Appends one batch of a producer, or several batches of a coordinator or of the metadata log's leader. Assigns offsets and the leader
-   * epoch to the batches. The caller must have validated the header of a producer's batch. Copies the buffer `records`.
-   * @throws KafkaError MESSAGE_TOO_LARGE, INVALID_TIMESTAMP, INVALID_RECORD, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH,
+   * epoch to the batches. The caller must have validated a producer's batch. Copies the buffer `records`.
+   * @throws KafkaError MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH,
    * KAFKA_STORAGE_ERROR (a {@link NoSpaceError} if the disk is full) and others. In all cases, nothing was appended
    */
   append(records: Buffer, options: AppendOptions): AppendInfo {

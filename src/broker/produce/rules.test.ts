@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { type Clock, NodeClock } from '#platform';
 import { buildRecordBatch, type Codec, compress, RecordBatch } from '#protocol';
-import { defaultLogConfig } from '../format/log-config.ts';
-import { validateProducerBatch } from './producer-batch.ts';
+import { defaultLogConfig, type LogConfig } from '#storage';
+import { BatchValidator } from './batch-validator.ts';
 
 const now = 1_700_000_000_000;
 const codecs: Codec[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
@@ -22,7 +23,11 @@ function batchOf(records: readonly number[] | Buffer, { count = 1, codec = 'none
   return batch;
 }
 
-const validate = (batch: Buffer, config = {}) => validateProducerBatch(new RecordBatch(batch), { ...defaultLogConfig, ...config }, now);
+/** Validates a small batch. */
+function validate(batch: Buffer, config: Partial<LogConfig> = {}, apiVersion = 13): Buffer {
+  const validator = new BatchValidator({ now: () => now } as Clock);
+  return validator.validate(batch, { ...defaultLogConfig, ...config }, { apiVersion }) as Buffer;
+}
 
 describe.each(codecs)('a produced batch with compression %s', (codec) => {
   test('is stored unchanged if it is valid', () => {
@@ -34,13 +39,21 @@ describe.each(codecs)('a produced batch with compression %s', (codec) => {
   test.each([
     { what: 'more records than its header declares', records: [...recordAt(0), ...recordAt(1)], count: 1 },
     { what: 'fewer records than its header declares', records: recordAt(0), count: 2 },
-    { what: 'one record, declared as 2^31-1', records: recordAt(0), count: 0x7fffffff },
     { what: 'a record that is longer than the batch', records: [0x7e, ...recordAt(0).slice(1)], count: 1 },
     { what: 'a gap in its offsets', records: [...recordAt(0), ...recordAt(2)], count: 2 },
     { what: 'a first offset above 0', records: recordAt(5), count: 1 },
     { what: 'extra bytes after its last record', records: [...recordAt(0), 0], count: 1 },
   ])('is rejected with INVALID_RECORD if it has $what', ({ records, count }) => {
     expect(() => validate(batchOf(records, { codec, count }))).toThrow(expect.objectContaining({ errorName: 'INVALID_RECORD' }));
+  });
+
+  test('is rejected with INVALID_RECORD if it has one record, declared as 2^31-1', async () => {
+    const validator = new BatchValidator(new NodeClock());
+    const batch = batchOf(recordAt(0), { codec, count: 0x7fffffff });
+
+    await expect(async () => validator.validate(batch, defaultLogConfig, { apiVersion: 13 })).rejects.toMatchObject({
+      errorName: 'INVALID_RECORD',
+    });
   });
 
   test('gets the highest timestamp of its records in the header, and the original batch is not changed', () => {
@@ -84,4 +97,47 @@ test('a record above max.decompressed.message.bytes is rejected only in a compre
 
   expect(() => validate(build('gzip'), config)).toThrow(expect.objectContaining({ errorName: 'INVALID_RECORD' }));
   expect(() => validate(build('none'), config)).not.toThrow();
+});
+
+test.each([
+  { config: { maxMessageBytes: 60 }, timestamp: now, error: 'MESSAGE_TOO_LARGE' },
+  { config: {}, timestamp: now + 3_600_001, error: 'INVALID_TIMESTAMP' },
+  { config: { messageTimestampBeforeMaxMs: 1000n }, timestamp: now - 1001, error: 'INVALID_TIMESTAMP' },
+  { config: { cleanupPolicy: ['compact' as const] }, timestamp: now, error: 'INVALID_RECORD' },
+])('with the topic configuration $config, a record at $timestamp is rejected with $error', ({ config, timestamp, error }) => {
+  const batch = buildRecordBatch({ records: [{ value: 'a', timestamp }] });
+
+  expect(() => validate(batch, config)).toThrow(expect.objectContaining({ errorName: error }));
+});
+
+test('a batch that violates several rules is rejected with the error of the first one', () => {
+  const batch = buildRecordBatch({ records: [{ value: 'a', timestamp: now }], compression: 'zstd' });
+  const withOffset = buildRecordBatch({ records: [{ value: 'a', timestamp: now }], compression: 'zstd', baseOffset: 5n });
+  const config = { maxMessageBytes: 60, maxDecompressedMessageBytes: 1, cleanupPolicy: ['compact' as const] };
+
+  expect(() => validate(Buffer.from(withOffset).fill(0, 17, 21), config, 6)).toThrow('its CRC is 0');
+  expect(() => validate(withOffset, config, 6)).toThrow('base offset');
+  expect(() => validate(batch, config, 6)).toThrow('needs Produce version 7');
+  expect(() => validate(batch, config)).toThrow('max.message.bytes');
+  expect(() => validate(batch, { ...config, maxMessageBytes: 1000 })).toThrow('max.decompressed.message.bytes');
+});
+
+test('each invalid record is listed once, with the first rule that it violates', () => {
+  const late = now + 3_600_001;
+  const records = [
+    { key: null, value: 'a', timestamp: late },
+    { key: 'k', value: 'b', timestamp: now },
+    { key: 'k', value: 'c', timestamp: late },
+    { key: 'k', value: 'd', timestamp: -1 },
+  ];
+
+  expect(() => validate(buildRecordBatch({ records }), { cleanupPolicy: ['compact'], messageTimestampBeforeMaxMs: 1000n })).toThrow(
+    expect.objectContaining({
+      errorName: 'INVALID_TIMESTAMP',
+      recordErrors: [
+        expect.objectContaining({ batchIndex: 0, errorName: 'INVALID_RECORD' }),
+        expect.objectContaining({ batchIndex: 2, errorName: 'INVALID_TIMESTAMP' }),
+      ],
+    }),
+  );
 });

@@ -7,10 +7,10 @@ const lastAppends = new WeakMap<ClientConnection, Promise<unknown>>();
  * Validates a batch, then appends it. Large batches are validated in the background. Meanwhile, later batches of the same connection wait,
  * so that pipelined requests keep their order.
  */
-export function validateAndAppend<Result>(
+export function validateAndAppend<Batch, Result>(
   connection: ClientConnection | undefined,
-  validate: () => Buffer | Promise<Buffer>,
-  append: (records: Buffer) => Result | Promise<Result>,
+  validate: () => Batch | Promise<Batch>,
+  append: (batch: Batch) => Result | Promise<Result>,
 ): Result | Promise<Result> {
   const earlier = connection && lastAppends.get(connection);
   const validated = earlier === undefined ? validate() : earlier.then(validate);

@@ -1,13 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { NodeClock } from '#platform';
 import { buildRecordBatch, type Codec, compress, RecordBatch } from '#protocol';
-import { defaultLogConfig, type LogConfig } from '../format/log-config.ts';
+import { defaultLogConfig, type LogConfig } from '#storage';
 import { BatchValidator } from './batch-validator.ts';
 
 const codecs = ['gzip', 'snappy', 'lz4', 'zstd'] as const;
 const now = Date.now();
+const source = { apiVersion: 13 };
 const validate = (batch: RecordBatch, config: Partial<LogConfig> = {}) =>
-  new BatchValidator(new NodeClock()).validate(batch, { ...defaultLogConfig, ...config });
+  new BatchValidator(new NodeClock()).validate(batch.buffer, { ...defaultLogConfig, ...config }, source);
 
 /** Builds a batch of 30,000 records with 3 MB of content, which compresses well. */
 function buildLargeBatch(compression: Codec): RecordBatch {
@@ -85,7 +86,7 @@ test('eight concurrent decompression bombs are rejected, and are not all decompr
   const validator = new BatchValidator(new NodeClock());
   const before = process.memoryUsage().rss;
 
-  const results = await Promise.allSettled(Array.from({ length: 8 }, () => validator.validate(bomb, defaultLogConfig)));
+  const results = await Promise.allSettled(Array.from({ length: 8 }, () => validator.validate(bomb.buffer, defaultLogConfig, source)));
 
   expect(results.map((result) => result.status === 'rejected' && result.reason.errorName)).toEqual(Array(8).fill('MESSAGE_TOO_LARGE'));
   expect(process.memoryUsage().rss - before).toBeLessThan(600_000_000);

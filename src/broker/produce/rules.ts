@@ -1,0 +1,135 @@
+/**
+ * The rules for the record batches of producers. They run in the order of their lists, and the first violation decides the error code, as
+ * in Kafka. The log checks the rest, because it depends on the log's state: producer epoch, sequence number and segment.bytes.
+ */
+import {
+  expectedEndOffsetOf,
+  KafkaError,
+  type LogRecord,
+  type RecordBatch,
+  type RecordContent,
+  type RecordSummary,
+  type Steps,
+} from '#protocol';
+import { checkBatchSize, type LogConfig } from '#storage';
+import { InvalidRecordsError, maxListedRecords, type RecordError } from './record-errors.ts';
+
+/** The circumstances in which a batch is produced. */
+export interface RuleContext {
+  /** Configuration of the topic. */
+  readonly config: LogConfig;
+  /** Version of the Produce request. */
+  readonly apiVersion: number;
+  /** Time of the broker, in milliseconds since 1970. */
+  readonly now: number;
+}
+
+/** Checks a batch before its records are decompressed. @throws KafkaError */
+type HeaderRule = (batch: RecordBatch, context: RuleContext) => void;
+
+/** Checks the summary of a batch's records, which are well-formed. @throws KafkaError */
+type SummaryRule = (batch: RecordBatch, summary: RecordSummary, context: RuleContext) => void;
+
+/** Returns the reason why a record is invalid; undefined if the record is valid. */
+type RecordCheck = (record: LogRecord) => Omit<RecordError, 'batchIndex'> | undefined;
+
+/**
+ * Returns a check for each record of a batch. Decoding records is slow, so a rule returns undefined if the topic's configuration or the
+ * summary shows that all records pass.
+ */
+type RecordRule = (summary: RecordSummary, context: RuleContext) => RecordCheck | undefined;
+
+const headerRules: readonly HeaderRule[] = [requireIntactBatch, requireBaseOffsetZero, requireCodecOfApiVersion, limitBatchSize];
+const summaryRules: readonly SummaryRule[] = [requireConsecutiveOffsets, limitDecompressedRecordSize];
+const recordRules: readonly RecordRule[] = [requireKeyInCompactedTopic, limitTimestamp];
+
+/** Applies the header rules. @throws KafkaError CORRUPT_MESSAGE, INVALID_RECORD, UNSUPPORTED_COMPRESSION_TYPE, MESSAGE_TOO_LARGE */
+export function checkHeader(batch: RecordBatch, context: RuleContext): void {
+  for (const rule of headerRules) rule(batch, context);
+}
+
+/**
+ * Checks that all records are well-formed, because a malformed record would stop every consumer of the partition. Then applies the summary
+ * rules and the record rules.
+ * @throws KafkaError INVALID_RECORD, INVALID_TIMESTAMP
+ */
+export function* checkRecords(batch: RecordBatch, content: RecordContent, context: RuleContext): Steps<RecordSummary> {
+  const summary = yield* batch.summarize(content);
+  for (const rule of summaryRules) rule(batch, summary, context);
+  const checks: RecordCheck[] = [];
+  for (const rule of recordRules) {
+    const check = rule(summary, context);
+    if (check !== undefined) checks.push(check);
+  }
+  if (checks.length > 0) yield* checkEachRecord(batch.records(content), checks);
+  return summary;
+}
+
+const recordsPerStep = 1000;
+
+/** Rejects the whole batch if any record is invalid. @throws InvalidRecordsError with the first violation of each record (KIP-467) */
+function* checkEachRecord(records: Iterable<LogRecord>, checks: readonly RecordCheck[]): Steps<void> {
+  const recordErrors: RecordError[] = [];
+  let batchIndex = 0;
+  for (const record of records) {
+    for (const check of checks) {
+      const violation = check(record);
+      if (violation === undefined) continue;
+      recordErrors.push({ batchIndex, ...violation });
+      break;
+    }
+    if (recordErrors.length === maxListedRecords) break;
+    if (++batchIndex % recordsPerStep === 0) yield;
+  }
+  if (recordErrors.length > 0) throw new InvalidRecordsError(recordErrors);
+}
+
+/** The bytes must be exactly one batch of the current format, with a consistent header and a valid checksum. */
+function requireIntactBatch(batch: RecordBatch): void {
+  batch.validateForProduce();
+}
+
+/** Only a conditional append has another base offset. It cannot be part of a transaction. */
+function requireBaseOffsetZero({ baseOffset, isTransactional }: RecordBatch): void {
+  if (baseOffset !== 0n && (expectedEndOffsetOf(baseOffset) === undefined || isTransactional))
+    throw new KafkaError('INVALID_RECORD', `the base offset of a produced record batch must be 0, not ${baseOffset}`);
+}
+
+function requireCodecOfApiVersion({ compression }: RecordBatch, { apiVersion }: RuleContext): void {
+  if (compression === 'zstd' && apiVersion < 7)
+    throw new KafkaError('UNSUPPORTED_COMPRESSION_TYPE', 'zstd compression needs Produce version 7 or later: upgrade the client');
+}
+
+function limitBatchSize({ sizeInBytes }: RecordBatch, { config }: RuleContext): void {
+  checkBatchSize(sizeInBytes, config);
+}
+
+function requireConsecutiveOffsets(_batch: RecordBatch, { hasOffsetGaps }: RecordSummary): void {
+  if (hasOffsetGaps) throw new KafkaError('INVALID_RECORD', 'the offsets of the records are not consecutive');
+}
+
+function limitDecompressedRecordSize({ compression }: RecordBatch, { maxRecordBytes }: RecordSummary, { config }: RuleContext): void {
+  if (compression !== 'none' && maxRecordBytes > config.maxDecompressedMessageBytes)
+    throw new KafkaError(
+      'INVALID_RECORD',
+      `a record has ${maxRecordBytes} uncompressed bytes, but max.decompressed.message.bytes allows only ${config.maxDecompressedMessageBytes}`,
+    );
+}
+
+function requireKeyInCompactedTopic({ hasNullKey }: RecordSummary, { config }: RuleContext): RecordCheck | undefined {
+  if (!hasNullKey || !config.cleanupPolicy.includes('compact')) return undefined;
+  return ({ key }) => (key === null ? { errorName: 'INVALID_RECORD', message: 'Records in a compacted topic must have a key' } : undefined);
+}
+
+/** Applies message.timestamp.before.max.ms and message.timestamp.after.max.ms to the records that have a timestamp. */
+function limitTimestamp({ minTimestamp, maxTimestamp }: RecordSummary, { config, now }: RuleContext): RecordCheck | undefined {
+  if (config.messageTimestampType !== 'CreateTime') return undefined;
+  const earliest = BigInt(now) - config.messageTimestampBeforeMaxMs;
+  const latest = BigInt(now) + config.messageTimestampAfterMaxMs;
+  if (minTimestamp >= earliest && maxTimestamp <= latest) return undefined;
+  return ({ timestamp }) => {
+    if (timestamp < 0n || (timestamp >= earliest && timestamp <= latest)) return undefined;
+    const message = `Timestamp ${timestamp} is outside the allowed range ${earliest}..${latest} (broker time ${now})`;
+    return { errorName: 'INVALID_TIMESTAMP', message };
+  };
+}
