@@ -208,6 +208,13 @@ const logConfigs: readonly ConfigDefinition[] = [
     { rule: between(0, 1024 * 1024 * 1024) },
   ),
   defineConfig(
+    'log.set.aside.bytes',
+    'long',
+    1024 * 1024 * 1024,
+    'Maximum size of the bytes that recovery cannot use and keeps in `-stray` directories, such as corrupt partitions. Above it, the oldest directories are removed. The newest one always stays.',
+    { rule: atLeast(0) },
+  ),
+  defineConfig(
     'log.cleaner.threads',
     'int',
     1,

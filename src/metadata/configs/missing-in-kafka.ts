@@ -31,6 +31,7 @@ const ownConfigs: ReadonlySet<string> = new Set([
   'http.ticket.secret',
   'log.flush.mode',
   'log.segment.check.interval.ms',
+  'log.set.aside.bytes',
   'memory.max.bytes',
   'schema.registry.basic.auth.user.info',
   'schema.registry.url',

@@ -33,6 +33,18 @@ const corruptSegmentCount = defineCounter(
   [],
   'Corrupt segments found by the background check.',
 );
+const setAsideTotal = defineCounter(
+  'kafkalite_set_aside_bytes_total',
+  'broker',
+  [],
+  'Bytes that the broker has set aside since it started, because they are corrupt or incomplete.',
+);
+const setAsideSize = defineGauge(
+  'kafkalite_set_aside_size_bytes',
+  'broker',
+  [],
+  'Size of the bytes that are set aside in the data directory (log.set.aside.bytes). `doctor` lists them.',
+);
 
 /** Metrics of the partition logs and the data directory. */
 export function logCollector(): Collector {
@@ -50,6 +62,8 @@ export function logCollector(): Collector {
       fsyncDuration,
       checkedSegmentBytes,
       corruptSegmentCount,
+      setAsideTotal,
+      setAsideSize,
     ],
     collect: collectLogMetrics,
   };
@@ -63,6 +77,11 @@ async function collectLogMetrics(scrape: ScrapeContext): Promise<void> {
   samples.addHistogram(fsyncDuration, logDirectory.flusher.syncTimes);
   samples.set(checkedSegmentBytes, logDirectory.segmentCheck.checkedBytes);
   samples.set(corruptSegmentCount, logDirectory.segmentCheck.corruptSegments);
+  samples.set(setAsideTotal, logDirectory.setAside.addedBytes);
+  samples.set(
+    setAsideSize,
+    logDirectory.setAside.items.reduce((sum, { bytes }) => sum + bytes, 0),
+  );
   const freeSpace = isOffline ? undefined : free();
   if (freeSpace !== undefined) samples.set(freeDiskBytes, freeSpace);
   if (!isOffline) samples.set(directoryState, 1, logDirectory.monitor.state);

@@ -7,7 +7,6 @@ import {
   purgedTombstonesFile,
   recoveryPointFile,
 } from '../format/checkpoint-files.ts';
-import { partitionDirectoryName } from '../format/file-names.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import { OffsetCheckpoint } from './offset-checkpoint.ts';
 
@@ -120,17 +119,6 @@ export class DirectoryCheckpoints {
    */
   async removePartition(topic: string, partition: number): Promise<void> {
     for (const checkpoint of this.#all) if (checkpoint.file.has(topic, partition)) await checkpoint.save();
-  }
-
-  /**
-   * Finds partitions that had flushed records, but whose directories are gone. The broker itself renames a directory to `-delete` first.
-   * @param names the names of all files in the data directory at startup
-   */
-  findMissingPartitions(names: readonly string[]): string[] {
-    const present = new Set(names.map((name) => name.replace(/\.[^.]+-delete$/, '')));
-    return [...this.recoveryPoints.file.entriesAtStartup]
-      .flatMap(({ topic, partition, offset }) => (offset > 0n ? partitionDirectoryName(topic, partition) : []))
-      .filter((name) => !present.has(name));
   }
 
   /** Keeps the entries of a corrupt partition as they were at startup; see {@link OffsetCheckpoint.preserveEntry}. */

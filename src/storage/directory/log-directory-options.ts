@@ -21,6 +21,8 @@ export interface LogDirectoryOptions {
   savesRecentBatches?: boolean;
   /** Maximum number of producer states. Above it, the states of idle producers expire before producer.id.expiration.ms. */
   maxProducers?: number;
+  /** log.set.aside.bytes: size limit of the bytes that recovery has set aside. */
+  setAsideBytes?: number;
   /** Maximum number of logs that are flushed at the same time. */
   parallelSyncs?: number;
   /**

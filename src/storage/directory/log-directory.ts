@@ -20,20 +20,18 @@ import { DirectoryHealth } from '../disk/directory-health.ts';
 import { hasDiskFailureMarker, markDiskFailure, removeDiskFailureMarker } from '../disk/disk-failure.ts';
 import { DiskMonitor } from '../disk/disk-monitor.ts';
 import { Flusher } from '../durability/flusher.ts';
-import { readCleanShutdownMarker, removeCleanShutdownMarker, writeCleanShutdownMarker } from '../format/clean-shutdown.ts';
+import { writeCleanShutdownMarker } from '../format/clean-shutdown.ts';
 import { fsync, LogDirectoryError, NoSpaceError } from '../format/errors.ts';
 import {
   deletedPartitionDirectoryName,
   isDeletedPartitionDirectoryName,
   parsePartitionDirectoryName,
   partitionDirectoryName,
-  partitionOfStrayDirectory,
-  strayPartitionDirectoryName,
 } from '../format/file-names.ts';
 import { defaultLogConfig, isCompacted, type LogConfig } from '../format/log-config.ts';
 import { type MetaProperties, readMetaProperties } from '../format/meta-properties.ts';
 import { syncPartitionMetadata } from '../format/partition-metadata.ts';
-import { outdatedBrokerEpoch, type RunMarker, readRunMarker, removeRunMarker, writeRunMarker } from '../format/run-marker.ts';
+import { removeRunMarker, writeRunMarker } from '../format/run-marker.ts';
 import { Journal } from '../journal/journal.ts';
 import { forgetKeptEntriesOf, type JournaledPartition } from '../journal/kept-entries.ts';
 import { hasJournal, restoreFromJournal } from '../journal/restore.ts';
@@ -44,7 +42,9 @@ import { ReadAhead } from '../read/read-ahead.ts';
 import { TailCache } from '../read/tail-cache.ts';
 import { VerificationQueue } from '../read/verification-queue.ts';
 import { prepareCopiedDirectory } from '../recovery/copied-directory.ts';
+import { LastRun } from '../recovery/last-run.ts';
 import type { RecoveredLog } from '../recovery/recovery.ts';
+import { defaultSetAsideBytes, SetAside } from '../recovery/set-aside.ts';
 import { RetentionClock } from '../segment/retention-clock.ts';
 import { DirectoryCheckpoints } from './directory-checkpoints.ts';
 import { lockDataDirectory } from './lock-directory.ts';
@@ -72,6 +72,7 @@ export class LogDirectory {
   readonly monitor: DiskMonitor;
   readonly retentionClock: RetentionClock;
   readonly segmentCheck: SegmentCheck;
+  readonly setAside: SetAside;
   readonly #options: LogDirectoryOptions;
   readonly #config: LogConfig;
   readonly #logger: Logger;
@@ -91,8 +92,6 @@ export class LogDirectory {
   );
   /** Partition directories that are being renamed because of a deletion, until the new name is on disk. */
   readonly #renaming = new Map<string, Promise<void>>();
-  /** The `-stray` directories of corrupt partitions, by the regular directory name of the partition. */
-  readonly #strays = new Map<string, string[]>();
   readonly #removals: DelayedRemovals;
   readonly #checkpoints: DirectoryCheckpoints;
   readonly #directorySync = new SingleFlight(() => this.#syncDirectory());
@@ -105,8 +104,8 @@ export class LogDirectory {
   #timers: Timer[] = [];
   #isClosing = false;
   #closed = false;
-  #lastShutdown: { brokerEpoch: bigint } | undefined;
-  #runMarker: RunMarker = { brokerEpoch: -1n, laterIncarnationIds: [] };
+  /** Set when the directory is loaded. */
+  #lastRun!: LastRun;
 
   private constructor(options: LogDirectoryOptions, lock: DiskLock) {
     const { disk, clock, log, random } = options.platform;
@@ -130,6 +129,15 @@ export class LogDirectory {
       },
     });
     this.#removals = new DelayedRemovals({ disk, clock });
+    this.setAside = new SetAside({
+      disk,
+      clock,
+      random,
+      logger: this.#logger,
+      path: this.path,
+      maxBytes: options.setAsideBytes ?? defaultSetAsideBytes,
+      remove: (path) => this.#removeDirectoryLater(path.slice(this.path.length + 1), 0),
+    });
     this.#creations = new TimeSlice(clock);
     this.#checkpoints = new DirectoryCheckpoints({
       disk,
@@ -237,7 +245,7 @@ export class LogDirectory {
 
   /** Broker epoch that the last clean shutdown has stored; undefined if the last shutdown was unclean. */
   get lastCleanShutdown(): { brokerEpoch: bigint } | undefined {
-    return this.#lastShutdown;
+    return this.#lastRun.clean ? { brokerEpoch: this.lastBrokerEpoch } : undefined;
   }
 
   /**
@@ -245,12 +253,12 @@ export class LogDirectory {
    * higher epoch since then, the directory is an older copy. The epoch is 0n if partition directories or recovery points have disappeared.
    */
   get lastBrokerEpoch(): bigint {
-    return this.#runMarker.brokerEpoch;
+    return this.#lastRun.marker.brokerEpoch;
   }
 
   /** The incarnations since {@link lastBrokerEpoch} was stored, including this one. */
   get laterIncarnationIds(): readonly string[] {
-    return this.#runMarker.laterIncarnationIds;
+    return this.#lastRun.marker.laterIncarnationIds;
   }
 
   /** Saves the epoch of a new registration for {@link lastBrokerEpoch}, in the background. */
@@ -341,15 +349,15 @@ export class LogDirectory {
       const hasFiles = log?.hasFiles ?? true;
       await this.#closeAndRename(topic, partition, deleted);
       if (hasFiles) this.#removeDirectoryLater(deleted, log?.config.fileDeleteDelayMs ?? this.#config.fileDeleteDelayMs);
+      this.setAside.removeItemsOf(name);
     } else {
       await this.#renaming.get(name);
     }
-    this.#removeStrays(name);
   }
 
   /**
-   * Renames the directory of a corrupt partition to `-stray`, so that {@link createPartition} can create an empty log in its place. The
-   * broker never loads a `-stray` directory, but an operator can examine the files. Deletes older `-stray` directories of the partition.
+   * Renames the directory of a corrupt partition to `-stray`, so that {@link createPartition} can create an empty log in its place. See
+   * {@link SetAside}.
    * The rename is durable when the promise resolves.
    * @param found the error that describes the corruption; needed only if neither {@link failedPartitions} nor the `failure` of the log
    * contains it
@@ -360,15 +368,9 @@ export class LogDirectory {
     const name = partitionDirectoryName(topic, partition);
     const failure = this.#partitions.get(name)?.failure ?? this.#failed.get(name)?.failure ?? found;
     assert(failure, `${this.path}/${name} cannot be renamed to -stray, because its log is not corrupt`);
-    const stray = strayPartitionDirectoryName(topic, partition, this.#host.random.bytes(4).toString('hex'));
+    const stray = this.setAside.nameFor({ topic, partition });
     await this.#closeAndRename(topic, partition, stray);
-    this.#logger.warn(
-      { partition: name, directory: `${this.path}/${stray}` },
-      `renamed the directory of a corrupt partition to -stray: ${failure.message}`,
-    );
-    this.#removeStrays(name);
-    this.#strays.set(name, [stray]);
-    return `${this.path}/${stray}`;
+    return this.setAside.added(`${this.path}/${stray}`, failure.message).path;
   }
 
   /** Starts the periodic tasks: retention, rolling old segments, checkpoints, compaction, and monitoring the disk. */
@@ -464,7 +466,7 @@ export class LogDirectory {
     await Promise.all([this.#cleaner.stop(), this.#removals.stop()]);
     this.monitor.close();
     try {
-      if (!this.#health.failure) await this.#saveAll(brokerEpoch >= 0n ? brokerEpoch : (this.#lastShutdown?.brokerEpoch ?? -1n));
+      if (!this.#health.failure) await this.#saveAll(brokerEpoch >= 0n ? brokerEpoch : (this.lastCleanShutdown?.brokerEpoch ?? -1n));
     } catch (error) {
       const failure = error instanceof KafkaError ? error : this.#health.handleDiskError(error, this.path);
       if (!(failure instanceof NoSpaceError)) throw failure;
@@ -519,7 +521,13 @@ export class LogDirectory {
     const { disk, clock } = this.#host;
     const started = clock.monotonic();
     const names = disk.list(this.path);
-    const { clean, trustsCheckpoints } = await this.#readLastRun(names);
+    const { incarnationId, isStrict = isMetadataTopic } = this.#options;
+    const { file } = this.#checkpoints.recoveryPoints;
+    const recoveryPoints = file.wasMissing ? undefined : [...file.entriesAtStartup];
+    this.#lastRun = new LastRun({ disk, logger: this.#logger, path: this.path, recoveryPoints, isStrict, incarnationId });
+    const { clean, trustsCheckpoints } = this.#lastRun;
+    await this.#lastRun.startRecovery();
+    this.setAside.load();
     const hadFailure = hasDiskFailureMarker(disk, this.path);
     if (hadFailure) this.#logger.warn({}, 'the last run ended after a disk error: replacing all files that may not be on disk');
     const loader = new PartitionLoader({
@@ -543,7 +551,7 @@ export class LogDirectory {
       throw new LogDirectoryError(this.path, message);
     }
     await forEachInTimeSlices(clock, logs, (log) => loader.restoreHighWatermark(log));
-    if ((await loader.saveRecovered()) && !trustsCheckpoints) await writeRunMarker(disk, this.path, this.#runMarker);
+    if (await loader.saveRecovered()) await this.#lastRun.finishRecovery();
     // A log that cannot be read now may still have records to write again at the next start.
     if (hadFailure && this.#failed.size === 0) removeDiskFailureMarker(disk, this.path);
     this.#journal?.start(unfinished);
@@ -552,50 +560,12 @@ export class LogDirectory {
     this.#logger.info({ partitions: this.#partitions.size, failed: this.#failed.size, clean, ms }, 'data directory loaded');
   }
 
-  /** Finds out how the last run has ended, and durably replaces the clean shutdown marker with the run marker. */
-  async #readLastRun(names: readonly string[]): Promise<{ clean: boolean; trustsCheckpoints: boolean }> {
-    const { disk } = this.#host;
-    const shutdown = readCleanShutdownMarker(disk, this.path);
-    const crash = readRunMarker(disk, this.path);
-    const missing = this.#checkpoints.findMissingPartitions(names);
-    if (missing.length > 0)
-      this.#logger.warn(
-        { partitions: missing.length, first: missing[0] },
-        'partition directories have disappeared: unless their topics were deleted, the records are copied from other replicas',
-      );
-    const lastRun = shutdown ?? crash;
-    const { recoveryPoints } = this.#checkpoints;
-    // Without the recovery points, missing partitions cannot be detected.
-    const mayLackRecords = missing.length > 0 || (lastRun !== undefined && recoveryPoints.file.wasMissing);
-    const brokerEpoch = mayLackRecords ? outdatedBrokerEpoch : (lastRun?.brokerEpoch ?? -1n);
-    const { incarnationId } = this.#options;
-    const earlierIds = mayLackRecords || shutdown !== undefined ? [] : (crash?.laterIncarnationIds ?? []);
-    this.#runMarker = { brokerEpoch, laterIncarnationIds: incarnationId === undefined ? earlierIds : [...earlierIds, incarnationId] };
-    this.#lastShutdown = shutdown && { brokerEpoch };
-    // This program saves the recovery point of the metadata log with each flush. A file without it was emptied, or written by Kafka.
-    const { isStrict = isMetadataTopic } = this.#options;
-    const lacksStrictLog = names
-      .flatMap((name) => parsePartitionDirectoryName(name) ?? [])
-      .some(({ topic, partition }) => isStrict(topic) && recoveryPoints.find(topic, partition) === undefined);
-    const trustsCheckpoints = lastRun !== undefined && !recoveryPoints.file.wasMissing && !lacksStrictLog;
-    // If recovery is interrupted, the next start must not trust the checkpoints either.
-    if (trustsCheckpoints) await writeRunMarker(disk, this.path, this.#runMarker);
-    else removeRunMarker(disk, this.path);
-    removeCleanShutdownMarker(disk, this.path);
-    // After a crash of the broker, the checkpoint files may be only in the page cache, too.
-    // They must be on disk before recovery removes the files of deleted segments.
-    await disk.syncDirectory(this.path);
-    return { clean: shutdown !== undefined, trustsCheckpoints };
-  }
-
   async #loadEntry(name: string, loader: PartitionLoader): Promise<void> {
     const { disk } = this.#host;
     const path = `${this.path}/${name}`;
     if (name.endsWith('.tmp')) disk.remove(path);
     if (disk.stat(path)?.kind !== 'directory') return;
     if (isDeletedPartitionDirectoryName(name)) this.#removeDirectoryLater(name, this.#config.fileDeleteDelayMs);
-    const partitionName = partitionOfStrayDirectory(name);
-    if (partitionName !== undefined) this.#strays.set(partitionName, [...(this.#strays.get(partitionName) ?? []), name]);
     const parsed = parsePartitionDirectoryName(name);
     if (!parsed) return;
     const loaded = await loader.load(parsed.topic, parsed.partition);
@@ -612,13 +582,12 @@ export class LogDirectory {
    * all of the unflushed records.
    */
   async #renameNeverFlushed(name: string, topic: string, partition: number): Promise<void> {
-    const stray = strayPartitionDirectoryName(topic, partition, this.#host.random.bytes(4).toString('hex'));
+    const stray = this.setAside.nameFor({ topic, partition });
     this.#rename(name, stray);
     await this.#directorySync.run();
-    this.#strays.set(name, [...(this.#strays.get(name) ?? []), stray]);
-    this.#logger.warn(
-      { partition: name, directory: `${this.path}/${stray}` },
-      'renamed a partition directory to -stray, because a power failure has removed its topic id or first segment. Its records were never flushed',
+    this.setAside.added(
+      `${this.path}/${stray}`,
+      'a power failure has removed the topic id or first segment of a log that was never flushed',
     );
   }
 
@@ -679,12 +648,6 @@ export class LogDirectory {
         throw this.#health.handleDiskError(retryError, this.path);
       }
     }
-  }
-
-  /** Removes the `-stray` directories of a partition. @param partitionName the regular directory name, such as `orders-3` */
-  #removeStrays(partitionName: string): void {
-    for (const stray of this.#strays.get(partitionName) ?? []) this.#removeDirectoryLater(stray, 0);
-    this.#strays.delete(partitionName);
   }
 
   #syncDirectory(): Promise<void> {

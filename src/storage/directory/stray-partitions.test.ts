@@ -52,7 +52,7 @@ describe('a partition with corrupt files', () => {
 
     const path = await directory.renameToStray('orders', 0);
 
-    expect(path).toMatch(/^\/data\/orders-0\.[0-9a-f]{8}-stray$/);
+    expect(path).toMatch(/^\/data\/orders-0\.[0-9a-f]{16}-stray$/);
     expect(directory.failedPartitions()).toEqual([]);
     expect(world.disk.readFile(`${path}/00000000000000000000.log`)).toEqual(before);
     await expectEmptyLog(directory);
@@ -118,10 +118,10 @@ describe('a partition with corrupt files', () => {
     expect(directory.state).toBe('online');
   });
 
-  test('only the latest -stray directory of a partition is kept, until the partition is deleted', async () => {
+  test('the -stray directories of a partition are kept until the partition is deleted', async () => {
     const world = await createCorruptPartition();
     const directory = await openDirectory(world);
-    await directory.renameToStray('orders', 0);
+    const first = await directory.renameToStray('orders', 0);
     const log = await directory.createPartition('orders', 0, topicId, { ...defaultLogConfig, segmentBytes: 200 });
     for (const text of ['a', 'b', 'c']) log.append(batchOf([text.repeat(80)]), producerAppend);
     await log.flush();
@@ -134,7 +134,11 @@ describe('a partition with corrupt files', () => {
 
     const path = await second.renameToStray('orders', 0);
 
-    expect(await listStrayDirectories(world)).toEqual(['more.orders-0.00000000-stray', path.slice('/data/'.length)]);
+    expect(await listStrayDirectories(world)).toEqual([
+      'more.orders-0.00000000-stray',
+      ...[first, path].map((each) => each.slice('/data/'.length)),
+    ]);
+    await second.createPartition('orders', 0, topicId);
     await second.deletePartition('orders', 0);
     expect(await listStrayDirectories(world)).toEqual(['more.orders-0.00000000-stray']);
   });

@@ -65,15 +65,16 @@ export function isDeletedPartitionDirectoryName(name: string): boolean {
 }
 
 /**
- * Returns the name for the directory of a partition that is corrupt but not deleted: `orders-3.<uniqueId>-stray`. Kafka and this broker
- * ignore such directories. A long topic name is shortened to fit into a file name.
+ * Returns the name for a directory with bytes of a partition that were set aside: `orders-3.<uniqueId>-stray`. Neither Kafka nor this
+ * broker serves such directories. A long topic name is shortened to fit into a file name.
  */
 export function strayPartitionDirectoryName(topic: string, partition: number, uniqueId: string): string {
   const ending = `-${partition}.${uniqueId}-stray`;
   return topic.slice(0, maxFileNameLength - ending.length) + ending;
 }
 
-/** Parses the name of a `-stray` directory and returns the name of its partition, such as `orders-3`; undefined for any other name. */
-export function partitionOfStrayDirectory(name: string): string | undefined {
-  return /^(.+)\.[0-9a-f]+-stray$/.exec(name)?.[1];
+/** Parses the name of a `-stray` directory of this program; undefined for any other name. The ids of Apache Kafka are longer. */
+export function parseStrayDirectoryName(name: string): { partition: string; uniqueId: string } | undefined {
+  const match = /^(.+)\.([0-9a-f]{8,16})-stray$/.exec(name);
+  return match ? { partition: match[1]!, uniqueId: match[2]! } : undefined;
 }

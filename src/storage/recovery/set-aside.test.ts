@@ -1,0 +1,54 @@
+import { expect, test } from 'vitest';
+import { openDirectory, startWorld, type World } from '../testing.ts';
+
+const owner = { topic: 'orders', partition: 0 };
+
+async function createFile({ disk }: World, content: string): Promise<string> {
+  await disk.replace('/file', Buffer.from(content));
+  return '/file';
+}
+
+test('files and parts of files that are set aside survive a power failure, and the next start lists them', async () => {
+  const world = startWorld();
+  const { setAside } = await openDirectory(world);
+  await world.disk.replace('/data/other', Buffer.from('whole'));
+  const ranges = [{ path: await createFile(world, 'head tail'), from: 5, to: 9 }];
+
+  const item = (await setAside.add(owner, 'a test', { files: ['/data/other'], ranges }))!;
+
+  expect(setAside.addedBytes).toBe(9);
+  world.disk = world.disk.restart();
+  expect((await openDirectory(world)).setAside.items).toEqual([{ ...item, partition: 'orders-0', bytes: 9, reason: 'a test' }]);
+  world.disk = world.disk.crash('strict');
+  expect(world.disk.readFile(`${item.path}/file.from-byte-5`).toString()).toBe('tail');
+  expect(world.disk.readFile(`${item.path}/other.from-byte-0`).toString()).toBe('whole');
+  expect(world.disk.stat('/data/other')).toBeUndefined();
+});
+
+test('above the size limit the oldest directories are removed, but never the newest one or those of Apache Kafka', async () => {
+  const world = startWorld();
+  const ofKafka = `orders-0.${'0'.repeat(32)}-stray`;
+  world.disk.makeDirectory(`/data/${ofKafka}`);
+  const { setAside } = await openDirectory(world, { setAsideBytes: 10 });
+  const add = async (bytes: number) => {
+    await setAside.add(owner, 'a test', { files: [await createFile(world, 'x'.repeat(bytes))] });
+    await world.clock.advance(1);
+    return setAside.items.map((item) => item.bytes);
+  };
+
+  expect([await add(4), await add(5), await add(3), await add(50)]).toEqual([[4], [4, 5], [5, 3], [50]]);
+
+  const newest = setAside.items[0]!.path.slice('/data/'.length);
+  expect(world.disk.list('/data').filter((name) => name.endsWith('-stray'))).toEqual([ofKafka, newest]);
+});
+
+test('on a full disk, nothing of an incomplete copy remains', async () => {
+  const world = startWorld();
+  const { setAside } = await openDirectory(world);
+  const ranges = [{ path: await createFile(world, 'x'.repeat(100)), from: 0, to: 100 }];
+  world.disk.setFreeBytes(50);
+
+  expect(await setAside.add(owner, 'a test', { ranges })).toBeUndefined();
+
+  expect(world.disk.list('/data').filter((name) => name.endsWith('-stray'))).toEqual([]);
+});

@@ -1,0 +1,213 @@
+import { type Clock, type Disk, DiskError, type Logger, type Random } from '#platform';
+import { fsync } from '../format/errors.ts';
+import { parseStrayDirectoryName, strayPartitionDirectoryName } from '../format/file-names.ts';
+
+/** Default of log.set.aside.bytes. */
+export const defaultSetAsideBytes = 1024 * 1024 * 1024;
+/** The owner of journal bytes. Apache Kafka accepts only directories that are named after a partition. */
+export const journalOwner = { topic: '__journal', partition: 0 };
+
+const reasonFile = 'reason.txt';
+const copiedAtOnce = 1024 * 1024;
+/** The id of a directory starts with the time in milliseconds, as this many hexadecimal digits. */
+const timeDigits = 12;
+
+/** One `-stray` directory. */
+export interface SetAsideItem {
+  readonly path: string;
+  /** The partition that the bytes belonged to, such as `orders-3`. */
+  readonly partition: string;
+  readonly bytes: number;
+  /** Wall clock time at which the bytes were set aside. */
+  readonly timeMs: number;
+  /** Empty if the disk had no space for it. */
+  readonly reason: string;
+}
+
+/** A part of a file that is copied. The file itself does not change. */
+export interface ByteRange {
+  readonly path: string;
+  readonly from: number;
+  readonly to: number;
+}
+
+interface Owner {
+  readonly topic: string;
+  readonly partition: number;
+}
+
+export interface SetAsideOptions {
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** Path of the data directory. */
+  readonly path: string;
+  /** log.set.aside.bytes */
+  readonly maxBytes: number;
+  /** Removes a directory in the background. */
+  readonly remove: (path: string) => void;
+}
+
+/**
+ * Bytes that the broker cannot use, and keeps for an operator: invalid tails, segments after lost records, corrupt partitions, journal
+ * frames. Each incident gets a directory `orders-3.<id>-stray` in the data directory. Apache Kafka starts with such directories.
+ *
+ * Above the size limit, the oldest directories are removed. The newest one always stays, because it may be the only copy of a large log.
+ */
+export class SetAside {
+  /** Bytes that were set aside since the broker started. */
+  addedBytes = 0;
+  readonly #options: SetAsideOptions;
+  #items: SetAsideItem[] = [];
+
+  constructor(options: SetAsideOptions) {
+    this.#options = options;
+  }
+
+  /** Oldest first. Omits the directories that an operator has deleted. */
+  get items(): readonly SetAsideItem[] {
+    this.#items = this.#items.filter(({ path }) => exists(this.#options.disk, path));
+    return this.#items;
+  }
+
+  /** Finds the directories of earlier runs. Call this before anything is set aside. */
+  load(): void {
+    this.#items = listSetAside(this.#options.disk, this.#options.path);
+    this.#applyLimit();
+  }
+
+  /**
+   * Moves whole files, and copies parts of files, into a new directory. Durable when the promise resolves.
+   * @param content.files are moved in this order, after the ranges are copied. The caller shortens or overwrites the files of the ranges
+   * @returns undefined if the disk is full. Some of the files may have been moved
+   * @throws DiskError, FailedWriteError
+   */
+  async add(
+    owner: Owner,
+    reason: string,
+    { files = [], ranges = [] }: { files?: readonly string[]; ranges?: readonly ByteRange[] },
+  ): Promise<SetAsideItem | undefined> {
+    const { disk } = this.#options;
+    const path = `${this.#options.path}/${this.nameFor(owner)}`;
+    let moved = 0;
+    try {
+      disk.makeDirectory(path);
+      for (const range of ranges) await copyRange(disk, range, `${path}/${baseName(range.path)}.from-byte-${range.from}`);
+      // The directory must be on disk before files are moved into it.
+      await this.#sync(this.#options.path);
+      // The suffix keeps Apache Kafka from loading the files, and from truncating them.
+      for (; moved < files.length; moved++) disk.rename(files[moved]!, `${path}/${baseName(files[moved]!)}.from-byte-0`);
+    } catch (error) {
+      if (moved === 0) disk.removeDirectory(path);
+      else this.added(path, reason);
+      if (error instanceof DiskError && error.isDiskFull) return undefined;
+      throw error;
+    }
+    for (const directory of new Set([path, ...files.map((file) => file.slice(0, file.lastIndexOf('/')))])) await this.#sync(directory);
+    return this.added(path, reason);
+  }
+
+  /** Returns an unused name for a directory. To set a whole partition aside, durably rename its directory, then call {@link added}. */
+  nameFor({ topic, partition }: Owner): string {
+    const { clock, random } = this.#options;
+    // The order of the ids stays right if the clock is set back.
+    const timeMs = Math.max(Math.trunc(clock.now()), (this.#items.at(-1)?.timeMs ?? 0) + 1);
+    return strayPartitionDirectoryName(topic, partition, timeMs.toString(16).padStart(timeDigits, '0') + random.bytes(2).toString('hex'));
+  }
+
+  /** Logs and counts a directory with a name from {@link nameFor}. */
+  added(path: string, reason: string): SetAsideItem {
+    const { disk, logger } = this.#options;
+    const item = { ...readItem(disk, path)!, reason };
+    writeReason(disk, path, reason);
+    this.#items.push(item);
+    this.addedBytes += item.bytes;
+    logger.warn({ partition: item.partition, directory: path, bytes: item.bytes }, `set aside bytes that cannot be used: ${reason}`);
+    this.#applyLimit();
+    return item;
+  }
+
+  /** Removes everything of a deleted partition. @param partition such as `orders-3` */
+  removeItemsOf(partition: string): void {
+    for (const item of this.#items) if (item.partition === partition) this.#options.remove(item.path);
+    this.#items = this.#items.filter((item) => item.partition !== partition);
+  }
+
+  #applyLimit(): void {
+    const { logger, maxBytes, remove } = this.#options;
+    let bytes = this.items.reduce((sum, item) => sum + item.bytes, 0);
+    while (bytes > maxBytes && this.#items.length > 1) {
+      const oldest = this.#items.shift()!;
+      bytes -= oldest.bytes;
+      logger.warn({ directory: oldest.path, bytes: oldest.bytes }, 'removing the oldest bytes that were set aside: log.set.aside.bytes');
+      remove(oldest.path);
+    }
+  }
+
+  #sync(directory: string): Promise<void> {
+    return fsync(directory, () => this.#options.disk.syncDirectory(directory));
+  }
+}
+
+/** Lists what this program has set aside in a data directory, oldest first. Ignores the `-stray` directories of Apache Kafka. */
+export function listSetAside(disk: Disk, dataDirectory: string): SetAsideItem[] {
+  const items = disk.list(dataDirectory).flatMap((name) => readItem(disk, `${dataDirectory}/${name}`) ?? []);
+  return items.sort((a, b) => a.timeMs - b.timeMs);
+}
+
+function readItem(disk: Disk, path: string): SetAsideItem | undefined {
+  const name = parseStrayDirectoryName(baseName(path));
+  const stat = name && disk.stat(path);
+  if (!name || stat?.kind !== 'directory') return undefined;
+  const timeMs = name.uniqueId.length > timeDigits ? Number.parseInt(name.uniqueId.slice(0, timeDigits), 16) : Math.trunc(stat.modifiedMs);
+  const item = { path, partition: name.partition, timeMs, bytes: 0, reason: '' };
+  try {
+    for (const file of disk.list(path)) {
+      if (file === reasonFile) item.reason = disk.readFile(`${path}/${file}`).toString('utf8').trim();
+      else item.bytes += disk.stat(`${path}/${file}`)?.size ?? 0;
+    }
+  } catch (error) {
+    // A partition may have been set aside because its directory cannot be read.
+    if (!(error instanceof DiskError)) throw error;
+  }
+  return item;
+}
+
+/** Ignores errors, because the log of the broker has the reason too. */
+function writeReason(disk: Disk, directory: string, reason: string): void {
+  try {
+    disk.append(`${directory}/${reasonFile}`, Buffer.from(`${reason}\n`));
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+  }
+}
+
+async function copyRange(disk: Disk, { path, from, to }: ByteRange, copyPath: string): Promise<void> {
+  const source = disk.open(path, 'read');
+  try {
+    const copy = disk.open(copyPath, 'create');
+    try {
+      for (let at = from; at < to; at += copiedAtOnce) copy.write([await source.read(at, Math.min(copiedAtOnce, to - at))], copy.size);
+      await fsync(copyPath, () => copy.sync());
+    } finally {
+      copy.close();
+    }
+  } finally {
+    source.close();
+  }
+}
+
+/** True if a failing disk cannot tell. */
+function exists(disk: Disk, path: string): boolean {
+  try {
+    return disk.stat(path) !== undefined;
+  } catch (error) {
+    if (error instanceof DiskError) return true;
+    throw error;
+  }
+}
+
+function baseName(path: string): string {
+  return path.slice(path.lastIndexOf('/') + 1);
+}
