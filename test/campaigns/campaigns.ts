@@ -12,6 +12,10 @@ export const campaigns: NamedPrograms = {
     command: ['test/campaigns/crash/kill-all.ts'],
   },
   'crash-points': { summary: 'recover from every state that a power failure can leave', command: ['test/campaigns/crash-points/main.ts'] },
+  'power-cut': {
+    summary: 'shut down real file systems without a flush, and check every acknowledged record (needs root)',
+    command: ['test/campaigns/power-cut/main.ts'],
+  },
   follow: { summary: 'follow a topic over HTTP while brokers are killed', command: ['test/campaigns/follow/main.ts'] },
   fuzz: { summary: 'send hostile requests to a cluster under load', command: ['test/campaigns/fuzz/main.ts'] },
   queues: { summary: 'work through a queue with a share group while brokers are killed', command: ['test/campaigns/queues/main.ts'] },

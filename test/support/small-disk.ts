@@ -1,14 +1,35 @@
-import { spawnSync } from 'node:child_process';
-import { closeSync, mkdirSync, openSync, rmSync, statfsSync, truncateSync } from 'node:fs';
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import {
+  closeSync,
+  existsSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  statfsSync,
+  truncateSync,
+} from 'node:fs';
 import { join } from 'node:path';
+import { requireKoffi } from '#platform/node/libc.ts';
 
-/** A small file system in an image file, which a test can fill without affecting the machine's disk. */
+/** The ioctl EXT4_IOC_SHUTDOWN, and its flag EXT4_GOING_FLAGS_NOLOGFLUSH. */
+const shutdownRequest = 0x8004587d;
+const withoutFlush = 2;
+
+/** A small file system in an image file, which a test can fill or cut off without affecting the machine's disk. */
 export interface SmallDisk {
   readonly directory: string;
   /** Fills the file system until only `freeBytes` are free. Can be called again with another number. */
   fill(freeBytes: number): void;
   /** Frees the space that {@link fill} has used. */
   empty(): void;
+  /** Shuts the file system down without a flush. Data and metadata that are only in memory are lost, and all further calls fail. */
+  cutPower(): void;
+  /** Mounts the file system again after {@link cutPower}. No process may have open files in it. */
+  restorePower(): void;
   /** Unmounts the file system, and leaves an empty directory. With `keep`, the image file stays next to the directory. */
   remove(options?: { keep?: boolean }): void;
 }
@@ -43,11 +64,45 @@ export function mountSmallDisk(directory: string, bytes: number): SmallDisk | un
     empty() {
       rmSync(ballast, { force: true });
     },
+    cutPower() {
+      shutDown(directory, image);
+    },
+    restorePower() {
+      execFileSync('umount', [directory]);
+      execFileSync('mount', ['-o', 'loop', image, directory]);
+    },
     remove({ keep = false } = {}) {
       runs('umount', '--lazy', directory); // --lazy, because a process that was just killed may still have open files
       if (!keep) rmSync(image, { force: true });
     },
   };
+}
+
+function shutDown(directory: string, image: string): void {
+  const koffi = requireKoffi();
+  assert(koffi !== undefined, `cannot call ioctl on ${process.arch}`);
+  const ioctl = koffi.load(null).func('ioctl', 'int', ['int', 'unsigned long', 'void *']);
+  const descriptor = openSync(directory, 'r');
+  try {
+    // Without the mount, the directory belongs to the machine's own file system, and the ioctl would shut that down.
+    assert.equal(imageOf(descriptor), realpathSync(image), `refusing to shut down ${directory}, because ${image} is not mounted there`);
+    assert.equal(
+      ioctl(descriptor, shutdownRequest, Uint32Array.of(withoutFlush)),
+      0,
+      `cannot shut down ${directory}: errno ${koffi.errno()}`,
+    );
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+/** Finds the image file behind the file system of an open file. Returns undefined if the file system is not on a loop device. */
+function imageOf(descriptor: number): string | undefined {
+  const { dev } = fstatSync(descriptor, { bigint: true });
+  const major = (dev >> 8n) & 0xfffn;
+  const minor = (dev & 0xffn) | ((dev >> 12n) & 0xfff00n);
+  const path = `/sys/dev/block/${major}:${minor}/loop/backing_file`;
+  return existsSync(path) ? readFileSync(path, 'utf8').trimEnd() : undefined;
 }
 
 function runs(command: string, ...args: string[]): boolean {

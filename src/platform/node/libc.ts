@@ -103,7 +103,7 @@ function bindLibc(): Libc | undefined {
  * Loads the native part of koffi for this platform. The main package would run a script when it is installed, about which npm warns.
  * Other platforms either have no `sendfile`, or one with other parameters.
  */
-function requireKoffi(): Koffi | undefined {
+export function requireKoffi(): Koffi | undefined {
   if (process.platform !== 'linux') return undefined;
   if (process.arch === 'x64') return createRequire(import.meta.url)('@koromix/koffi-linux-x64') as Koffi;
   if (process.arch === 'arm64') return createRequire(import.meta.url)('@koromix/koffi-linux-arm64') as Koffi;

@@ -10,6 +10,18 @@ import { type BatchOutcomeLog, recordValueFor, type SentBatch } from './history.
 const maxBatchesInFlight = 5;
 const codecs: readonly Codec[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 
+/** The content of a batch: one padding for the value of each record, and the codec. */
+export interface BatchPlan {
+  readonly paddings: readonly string[];
+  readonly compression: Codec;
+}
+
+/** Plans a batch of up to 30 records of up to 400 bytes, with any codec. */
+export function planSmallBatch(random: Random): BatchPlan {
+  const paddings = Array.from({ length: 1 + random.below(30) }, () => random.bytes(random.below(200)).toString('hex'));
+  return { paddings, compression: codecs[random.below(codecs.length)]! };
+}
+
 interface BatchInFlight {
   readonly sent: SentBatch;
   readonly records: Buffer;
@@ -36,6 +48,7 @@ export class IdempotentProducer {
   readonly #stream: string;
   readonly #partition: number;
   readonly #pauseMs: number;
+  readonly #planBatch: (random: Random) => BatchPlan;
   #next = 0;
   #id: ProducerSession | undefined;
   /** Batches in flight, in ascending order of sequence numbers. */
@@ -45,7 +58,10 @@ export class IdempotentProducer {
   /** Errors that a correct broker never returns. */
   readonly problems: string[] = [];
 
-  /** @param options.pauseMs pause between groups of batches; by default there is none */
+  /**
+   * @param options.pauseMs pause between groups of batches; by default there is none
+   * @param options.planBatch called once for each new batch; default: {@link planSmallBatch}
+   */
   constructor(options: {
     client: KafkaClient;
     history: BatchOutcomeLog;
@@ -54,6 +70,7 @@ export class IdempotentProducer {
     stream: string;
     partition: number;
     pauseMs?: number;
+    planBatch?: (random: Random) => BatchPlan;
   }) {
     this.#client = options.client;
     this.#history = options.history;
@@ -62,6 +79,7 @@ export class IdempotentProducer {
     this.#stream = options.stream;
     this.#partition = options.partition;
     this.#pauseMs = options.pauseMs ?? 0;
+    this.#planBatch = options.planBatch ?? planSmallBatch;
   }
 
   /** Starts writing records, until {@link stop} is called. */
@@ -164,15 +182,15 @@ export class IdempotentProducer {
   }
 
   #nextBatch(id: ProducerSession): BatchInFlight {
-    const count = 1 + this.#random.below(30);
+    const { paddings, compression } = this.#planBatch(this.#random);
+    const count = paddings.length;
     const sent = this.#history.sent(this.#stream, this.#partition, this.#next, count);
-    const records = Array.from({ length: count }, (_, i) => ({
+    const records = paddings.map((padding, i) => ({
       key: this.#stream,
-      value: recordValueFor(this.#stream, this.#partition, sent.first + i, this.#random.bytes(this.#random.below(200)).toString('hex')),
+      value: recordValueFor(this.#stream, this.#partition, sent.first + i, padding),
       timestamp: Date.now(),
     }));
     const { producerId, producerEpoch, sequence } = id;
-    const compression = codecs[this.#random.below(codecs.length)]!;
     const batch = buildRecordBatch({ records, producerId, producerEpoch, baseSequence: sequence, compression });
     this.#next += count;
     id.sequence = addToSequence(sequence, count);

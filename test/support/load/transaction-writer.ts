@@ -88,7 +88,8 @@ export class TransactionWriter {
   }
 
   async #run(): Promise<void> {
-    while (!this.#isStopped && this.problems.length === 0) {
+    // A failed transaction may be open until the next producer starts its first one. So the writer never stops after a failure.
+    while ((!this.#isStopped || this.#outcomes.at(-1) === 'unknown') && this.problems.length === 0) {
       const number = this.#outcomes.length;
       this.#outcomes.push('unknown');
       try {
