@@ -42,13 +42,22 @@ describe('fetch requests of a follower', () => {
     const { leader, host, partition } = await startFetcher();
     const response = { records: Buffer.concat([buildLogBatch(['a'], 3n), buildLogBatch(['b'], 9n)]), highWatermark: 10n };
 
-    // After the first response, the follower saves that its log may have gaps.
-    for (let fetches = 0; fetches < 2; fetches++) {
-      leader.send(response);
-      await host.advance(100);
-    }
+    leader.send(response);
+    await host.advance(100);
 
     expect(textsOf((await host.finish(partition.read(readOptions(0n)))).records)).toEqual(['3:a', '9:b']);
+  });
+
+  test('a follower copies a log that starts within a batch and has offset gaps', async () => {
+    const { leader, host, partition } = await startFetcher();
+    leader.send({ errorCode: 'OFFSET_OUT_OF_RANGE', logStartOffset: 4n });
+    await host.advance(100);
+
+    const records = Buffer.concat([buildLogBatch(['deleted', 'a'], 3n), buildLogBatch(['b'], 9n)]);
+    leader.send({ records, logStartOffset: 4n, highWatermark: 10n });
+    await host.advance(100);
+
+    expect(partition.log).toMatchObject({ logStartOffset: 4n, logEndOffset: 10n });
   });
 
   test('a follower flushes fetched records before its next fetch, because the fetch offset acknowledges them (P1)', async () => {

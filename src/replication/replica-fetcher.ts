@@ -4,7 +4,7 @@ import { asKafkaError, KafkaError } from '#protocol';
 import type { FetchRequestInput, FetchResponse } from '#protocol/apis/fetch.ts';
 import { CorruptLogError, LogStartWithinBatchError, NoSpaceError, OffsetGapError } from '#storage';
 import { type FetchPosition, FetchSession } from './fetch-session.ts';
-import { CommittedRecordsMissingError, type Follower } from './follower.ts';
+import { CommittedRecordsMissingError, type FetchedRecords, type Follower } from './follower.ts';
 import type { LogChanges } from './log-changes.ts';
 import type { Partition } from './partition.ts';
 import type { ReplicationThrottle } from './replication-throttle.ts';
@@ -352,16 +352,21 @@ async function applyFetchResponse(
     highWatermark: response.highWatermark,
     logStartOffset: response.logStartOffset,
   };
+  await appendFetched(partition, follower, fetched);
+}
+
+/** Appends fetched records. If the log is not prepared for them, prepares it and tries again. */
+async function appendFetched(partition: Partition, follower: Follower, fetched: FetchedRecords): Promise<void> {
   try {
     follower.append(fetched);
+    partition.traffic.replicationBytesIn += fetched.records.length;
   } catch (error) {
-    // The leader has compacted its log, possibly under an earlier cleanup.policy. The next fetch returns the same batches.
-    if (error instanceof OffsetGapError) return partition.log.compaction.allowOffsetGaps();
+    // The leader has compacted its log, possibly under an earlier cleanup.policy.
+    if (error instanceof OffsetGapError) await partition.log.compaction.allowOffsetGaps();
     // After DeleteRecords, the leader's log can start within a batch. This follower copies the whole batch, so its log starts earlier.
-    if (!(error instanceof LogStartWithinBatchError)) throw error;
-    await follower.restartLogAt(error.baseOffset);
-    if (partition.following !== follower) return;
-    follower.append(fetched);
+    else if (error instanceof LogStartWithinBatchError) await follower.restartLogAt(error.baseOffset);
+    else throw error;
+    // Do not fetch the records again: the log may now end below the leader's log start offset.
+    if (partition.following === follower) await appendFetched(partition, follower, fetched);
   }
-  partition.traffic.replicationBytesIn += fetched.records.length;
 }
