@@ -11,7 +11,7 @@ import { workloadKinds } from './plan/plan.ts';
 import { readPlan } from './plan/plan-file.ts';
 
 const usage = `npm run simulate -- [options]
-  --workload KIND        what the clients do: records (default), transactions, groups or queues
+  --workload KIND        what the clients do: records (default), transactions, groups, queues or storage
   --seeds N              run N seeds (default 100)
   --hours H              run seeds for H hours
   --from S               first seed (default 1)

@@ -38,13 +38,15 @@ export class PlanRun {
     this.#plan = plan;
     this.#world = world;
     this.#timeline = timeline;
-    this.#checkers = new RunningCheckers({ timeline, mayLose: plan.mayLose, cluster: () => this.#cluster });
-    const { topology, configuration, faults } = plan;
+    const { topology, configuration, faults, mayLose } = plan;
+    const areLogsIntact = plan.workload.kind === 'storage';
+    this.#checkers = new RunningCheckers({ timeline, mayLose, areLogsIntact, cluster: () => this.#cluster });
     this.#cluster = new SimulatedCluster({
       world,
       brokers: topology.brokers,
       timeline,
       properties: configuration.properties,
+      memoryBytes: configuration.memoryBytes,
       observers: this.#checkers.observers,
     });
     this.#operator = new ClusterAdmin(this.#createClient('operator'), this.#cluster);
@@ -55,6 +57,7 @@ export class PlanRun {
       faults,
       operator: this.#operator,
       workload: plan.workload.kind,
+      clients: this.workload.restorable,
     });
   }
 
@@ -117,6 +120,7 @@ export class PlanRun {
     };
     switch (plan.workload.kind) {
       case 'records':
+      case 'storage':
         return new RecordsWorkload(context, this.#checkers.committed);
       case 'transactions':
         return new TransactionsWorkload(context);
@@ -202,7 +206,7 @@ export class PlanRun {
       () => findUnconvergedPartition(this.#cluster) ?? '',
       () => findUnconvergedPartition(this.#cluster) === undefined,
     );
-    compareReplicas(this.#cluster);
+    compareReplicas(this.#cluster, (topicId) => this.workload.wasCompacted?.(topicId) ?? false);
     await this.workload.verifyResults();
   }
 

@@ -36,10 +36,11 @@ export function runSeed(seed: number, options: RunOptions & { readonly workload?
  */
 export async function runPlan(plan: Plan, options: RunOptions = {}): Promise<RunResult> {
   await preloadHttpServer();
+  const { syncMs, readMs = 0.1 } = plan.configuration;
   let timeline: Timeline | undefined;
   const world = new SimulatedWorld({
     seed: plan.seed,
-    disk: { syncDelay: { minMs: 0.2, meanMs: plan.configuration.syncMs } },
+    disk: { syncDelay: { minMs: 0.2, meanMs: syncMs }, readDelay: { minMs: 0.05, meanMs: readMs } },
     log: (name) => timelineLogger(name, () => timeline!, options.trace === undefined ? 'warn' : 'debug'),
   });
   timeline = new Timeline(() => world.nowMs, options.trace);

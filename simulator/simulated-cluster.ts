@@ -3,13 +3,13 @@ import { createHttpListener, type HttpListener } from '#http';
 import type { MetadataImage } from '#metadata';
 import type { Address, CrashMode, Logger, SimulatedWorld } from '#platform';
 import type { Raft } from '#raft';
+import { copyFiles, dataDirectory, type Files, writeFile } from './data-files.ts';
 import type { BrokerPlan } from './plan/plan.ts';
 import { reportSurvivedViolations } from './survived-violations.ts';
 import { findSyncedLogFiles, type SyncedLogFile } from './synced-log-files.ts';
 import type { Timeline } from './timeline.ts';
 
 export const brokerPort = 9092;
-const dataDirectory = '/data';
 
 /** A simulated host and the broker that runs on it. */
 export interface SimulatedHost {
@@ -33,6 +33,10 @@ export interface ClusterObserver {
    * brokers.
    */
   afterEvent?(cluster: SimulatedCluster, member: SimulatedHost | undefined): void;
+  /** Called when a host's disk was restored from a backup, so that its broker forgets what it has promised since then. */
+  diskRestored?(name: string): void;
+  /** Called at a backup of all brokers. Returns a function that forgets all later events, for when the cluster is restored. */
+  backUp?(): () => void;
 }
 
 export interface SimulatedClusterOptions {
@@ -40,6 +44,8 @@ export interface SimulatedClusterOptions {
   readonly brokers: readonly BrokerPlan[];
   readonly timeline: Timeline;
   readonly properties?: Readonly<Record<string, string>>;
+  /** The memory of each host. */
+  readonly memoryBytes?: number | undefined;
   readonly observers?: readonly ClusterObserver[];
 }
 
@@ -179,7 +185,8 @@ export class SimulatedCluster {
     this.onStarted?.(name);
     const node = this.world.node(name);
     const log = reportSurvivedViolations(node.platform.log, (violation) => this.#brokerFailed(member, incarnation, violation));
-    const platform = { ...node.platform, log };
+    const { memoryBytes } = this.#options;
+    const platform = { ...node.platform, log, ...(memoryBytes === undefined ? {} : { memoryBytes }) };
     member.processId = node.processId;
     this.#byProcess.set(node.processId!, member);
     const properties = new Map(Object.entries(this.#options.properties ?? {}));
@@ -247,10 +254,32 @@ export class SimulatedCluster {
     for (const copy of this.damagedReplicas) if (copy.startsWith(`${name}:`)) this.damagedReplicas.delete(copy);
   }
 
+  /** Replaces a host's disk with one that has these files. The host must be down. */
+  restoreDisk(name: string, files: Files): void {
+    this.replaceDisk(name);
+    const { disk } = this.world.node(name);
+    for (const [path, content] of files) writeFile(disk, path, content);
+    disk.syncAll();
+    for (const observer of this.#options.observers ?? []) observer.diskRestored?.(name);
+  }
+
+  /**
+   * Copies the disks of all hosts, and the state of the checkers. Returns a function that restores both. All hosts must be down at both
+   * times.
+   */
+  backUp(): () => void {
+    const disks = this.names.map((name) => ({ name, files: copyFiles(this.world.node(name).disk) }));
+    const observers = (this.#options.observers ?? []).map((observer) => observer.backUp?.());
+    return () => {
+      for (const { name, files } of disks) this.restoreDisk(name, files);
+      for (const restore of observers) restore?.();
+    };
+  }
+
   /** Flips one bit in the flushed records of a partition. Returns the partition, or undefined if there are no flushed records yet. */
   flipBit(name: string, where: number): string | undefined {
     const { disk } = this.world.node(name);
-    const files = disk.stat(dataDirectory) === undefined ? [] : findSyncedLogFiles(disk, dataDirectory);
+    const files = disk.stat(dataDirectory) === undefined ? [] : findSyncedLogFiles(disk);
     const total = files.reduce((sum, { size }) => sum + size, 0);
     let position = Math.floor(where * total);
     const file = files.find(({ size }) => {
@@ -264,7 +293,7 @@ export class SimulatedCluster {
   /** Flips a bit in the last byte of a fully flushed log. This kind of corruption is the hardest to distinguish from a torn write. */
   flipLastBit(name: string, where: number): string | undefined {
     const { disk } = this.world.node(name);
-    const files = disk.stat(dataDirectory) === undefined ? [] : findSyncedLogFiles(disk, dataDirectory);
+    const files = disk.stat(dataDirectory) === undefined ? [] : findSyncedLogFiles(disk);
     const whole = files.filter(({ path, size }) => disk.stat(path)!.size === size);
     const file = whole[Math.floor(where * whole.length)];
     return file === undefined ? undefined : this.#flipBitIn(name, file, file.size - 1);

@@ -24,9 +24,11 @@ test.each([77])('two runs of the same seed have the same events (records workloa
   });
 });
 
-const coordinatorSeeds = (['transactions', 'groups', 'queues'] as const).flatMap((workload) => [1, 2].map((seed) => ({ workload, seed })));
+const otherSeeds = (['transactions', 'groups', 'queues', 'storage'] as const).flatMap((workload) =>
+  [1, 2].map((seed) => ({ workload, seed })),
+);
 
-test.each(coordinatorSeeds)('the cluster recovers from all faults, and clients get correct results ($workload workload, seed $seed)', {
+test.each(otherSeeds)('the cluster recovers from all faults, and clients get correct results ($workload workload, seed $seed)', {
   timeout: 60_000,
 }, async ({ workload, seed }) => {
   const { failure, timeline, acknowledged } = await runSeed(seed, { workload });
@@ -36,7 +38,7 @@ test.each(coordinatorSeeds)('the cluster recovers from all faults, and clients g
   expect(acknowledged).toBeGreaterThan(0);
 });
 
-test.each(['transactions', 'groups', 'queues'] as const)('two runs of the same seed have the same events (%s workload)', {
+test.each(['transactions', 'groups', 'queues', 'storage'] as const)('two runs of the same seed have the same events (%s workload)', {
   timeout: 60_000,
 }, async (workload) => {
   const once = await runSeed(7, { workload });

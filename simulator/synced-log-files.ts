@@ -1,7 +1,6 @@
 import type { SimulatedDisk } from '#platform';
+import { dataDirectory, metadataPartition, readCheckpoint } from './data-files.ts';
 
-const checkpointFile = 'recovery-point-offset-checkpoint';
-const metadataDirectory = '__cluster_metadata-0';
 /** The size of the base offset and length fields of a batch. The length field counts only the bytes after it. */
 const batchPrefixBytes = 12;
 
@@ -16,30 +15,18 @@ export interface SyncedLogFile {
  * Finds the log files of all partitions except the metadata log, and how many bytes of each file are below the recovery point. A flipped
  * bit above the recovery point would look like a torn write, so faults flip bits only below it.
  */
-export function findSyncedLogFiles(disk: SimulatedDisk, directory: string): SyncedLogFile[] {
-  const recoveryPoints = readRecoveryPoints(disk, `${directory}/${checkpointFile}`);
-  return disk.list(directory).flatMap((partition) => {
+export function findSyncedLogFiles(disk: SimulatedDisk): SyncedLogFile[] {
+  const recoveryPoints = readCheckpoint(disk, 'recovery-point-offset-checkpoint');
+  return disk.list(dataDirectory).flatMap((partition) => {
     const recoveryPoint = recoveryPoints.get(partition);
-    if (recoveryPoint === undefined || partition === metadataDirectory) return [];
+    if (recoveryPoint === undefined || partition === metadataPartition) return [];
     return disk
-      .list(`${directory}/${partition}`)
+      .list(`${dataDirectory}/${partition}`)
       .filter((name) => name.endsWith('.log'))
-      .map((name) => `${directory}/${partition}/${name}`)
+      .map((name) => `${dataDirectory}/${partition}/${name}`)
       .map((path) => ({ partition, path, size: sizeBelowOffset(disk.contentOf(path), recoveryPoint) }))
       .filter(({ size }) => size > 0);
   });
-}
-
-/** Reads the recovery point of each partition from the checkpoint file. */
-function readRecoveryPoints(disk: SimulatedDisk, path: string): Map<string, bigint> {
-  if (disk.stat(path) === undefined) return new Map();
-  const [, , ...lines] = disk.contentOf(path).toString().trim().split('\n');
-  return new Map(
-    lines.map((line) => {
-      const [topic, partition, offset] = line.split(' ');
-      return [`${topic}-${partition}`, BigInt(offset!)];
-    }),
-  );
 }
 
 /** Returns the size of the batches below an offset. */

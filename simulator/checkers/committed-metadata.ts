@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Broker } from '#broker';
 import type { ClusterObserver } from '../simulated-cluster.ts';
 import { Violation } from '../violation.ts';
+import { backUpMap } from './back-up-map.ts';
 
 interface AppliedBatches {
   /** The offset after the last metadata batch that the broker has applied. */
@@ -19,6 +20,15 @@ export class CommittedMetadataChecker implements ClusterObserver {
   /** The offset after the last metadata record that any broker has applied. */
   get committedEndOffset(): bigint {
     return this.#end;
+  }
+
+  backUp(): () => void {
+    const end = this.#end;
+    const restoreBatches = backUpMap(this.#batches);
+    return () => {
+      this.#end = end;
+      restoreBatches();
+    };
   }
 
   brokerOpened(name: string, { raft }: Broker): void {

@@ -1,3 +1,5 @@
+import { backUpMap } from './back-up-map.ts';
+
 /**
  * Stores the highest high watermark that each partition has ever had. All records below this offset are committed, and must not be lost.
  */
@@ -11,6 +13,14 @@ export class CommittedOffsets {
     if (offset < this.highWatermarkOf(topicId, partition)) return true;
     this.readHighWatermarks();
     return offset < this.highWatermarkOf(topicId, partition);
+  }
+
+  /** Returns a function that forgets all later commits. */
+  backUp(): () => void {
+    const restores = [this.#ends, ...this.#ends.values()].map((map) => backUpMap<unknown, unknown>(map));
+    return () => {
+      for (const restore of restores) restore();
+    };
   }
 
   highWatermarkOf(topicId: string, partition: number): bigint {

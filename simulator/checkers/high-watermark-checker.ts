@@ -3,6 +3,7 @@ import type { MetadataImage } from '#metadata';
 import type { Partition } from '#replication';
 import type { ClusterObserver, SimulatedCluster, SimulatedHost } from '../simulated-cluster.ts';
 import { Violation } from '../violation.ts';
+import { backUpMap } from './back-up-map.ts';
 import type { CommittedOffsets } from './committed-offsets.ts';
 import { checkIsrCandidate } from './isr-candidates.ts';
 import { effectiveMinInsyncReplicas } from './min-isr.ts';
@@ -67,6 +68,13 @@ export class HighWatermarkChecker implements ClusterObserver {
       this.#lastFlushed.set(`${name} ${topicId} ${index}`, log.flushedOffset);
     }
     this.#watched.delete(broker);
+  }
+
+  backUp(): () => void {
+    const restores = [this.#committed.backUp(), backUpMap(this.#lastFlushed)];
+    return () => {
+      for (const restore of restores) restore();
+    };
   }
 
   afterEvent(cluster: SimulatedCluster, member: SimulatedHost | undefined): void {

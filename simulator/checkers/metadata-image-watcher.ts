@@ -54,6 +54,13 @@ export class MetadataImageWatcher implements ClusterObserver {
     for (const checker of this.#checkers) checker.check(image, changed);
   }
 
+  backUp(): () => void {
+    const latest = this.#latest;
+    return () => {
+      this.#latest = latest;
+    };
+  }
+
   brokerClosed(_name: string, broker: Broker): void {
     this.#seen.delete(broker);
   }

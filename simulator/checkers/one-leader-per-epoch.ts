@@ -1,5 +1,6 @@
 import type { ClusterObserver, SimulatedCluster } from '../simulated-cluster.ts';
 import { Violation } from '../violation.ts';
+import { backUpMap } from './back-up-map.ts';
 
 /** Checks that at most one broker leads the metadata log in each epoch, even if brokers restart (R1). */
 export class OneLeaderPerEpochChecker implements ClusterObserver {
@@ -7,6 +8,10 @@ export class OneLeaderPerEpochChecker implements ClusterObserver {
 
   get electionCount(): number {
     return this.#leaders.size;
+  }
+
+  backUp(): () => void {
+    return backUpMap(this.#leaders);
   }
 
   afterEvent(cluster: SimulatedCluster): void {

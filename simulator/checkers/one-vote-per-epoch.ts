@@ -24,6 +24,11 @@ export class OneVotePerEpochChecker implements ClusterObserver {
     };
   }
 
+  diskRestored(name: string): void {
+    this.#epochs.delete(name);
+    for (const key of this.#votes.keys()) if (key.startsWith(`${name}/`)) this.#votes.delete(key);
+  }
+
   #checkEpoch(name: string, epoch: number): void {
     const known = this.#epochs.get(name) ?? -1;
     if (epoch < known) throw new Violation('R3', `${name} responds with epoch ${epoch}, lower than epoch ${known} in an earlier response`);

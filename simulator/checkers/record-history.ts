@@ -1,12 +1,17 @@
+import { keyOf } from '../clients/record-keys.ts';
 import { Violation } from '../violation.ts';
 import type { CommittedOffsets } from './committed-offsets.ts';
 
 interface PartitionHistory {
+  readonly topicId: string;
+  readonly partition: number;
   /** The value at each offset, as read or acknowledged with acks=all. These values must never change. */
   readonly byOffset: Map<bigint, string>;
   readonly offsetOf: Map<string, bigint>;
   readonly acknowledged: Map<bigint, string>;
   readonly attempted: Set<string>;
+  /** The attempted values, by key. */
+  readonly sentByKey: Map<string, string[]>;
   /** Rejected values, with the error that proves that they were not appended. */
   readonly rejections: Map<string, string>;
   /** Values acknowledged with acks=1, with their offsets in the leader's log. */
@@ -34,6 +39,8 @@ export class RecordHistory {
   readonly #partitions = new Map<string, PartitionHistory>();
   /** Topics for which retention.ms or retention.bytes was set. */
   readonly #withRetention = new Set<string>();
+  /** Topics whose cleanup.policy has included `compact` at some time. */
+  readonly #withCompaction = new Set<string>();
   readonly #mayLose: boolean;
   readonly #committed: CommittedOffsets | undefined;
   acknowledgedCount = 0;
@@ -52,6 +59,9 @@ export class RecordHistory {
   recordSend(topicId: string, partition: number, value: string): bigint {
     const history = this.#of(topicId, partition);
     history.attempted.add(value);
+    const key = keyOf(value);
+    if (!history.sentByKey.has(key)) history.sentByKey.set(key, []);
+    history.sentByKey.get(key)!.push(value);
     return history.highestAcknowledged;
   }
 
@@ -115,6 +125,58 @@ export class RecordHistory {
     this.#withRetention.add(topicId);
   }
 
+  /** Call this before a topic's cleanup.policy includes `compact`. All of its records must have the keys of {@link keyOf}. */
+  allowCompaction(topicId: string): void {
+    this.#withCompaction.add(topicId);
+  }
+
+  mayBeCompacted(topicId: string): boolean {
+    return this.#withCompaction.has(topicId);
+  }
+
+  /** Call this when a fetch skips the offsets from `start` to before `end`. Only compaction may remove records (P2, S10). */
+  recordGap(topicId: string, partition: number, start: bigint, end: bigint): void {
+    const where = `${topicId}-${partition}`;
+    if (!this.mayBeCompacted(topicId)) throw new Violation('P2', `${where} has offset ${end}, expected ${start}`);
+    const { byOffset, offsetOf, sentByKey } = this.#of(topicId, partition);
+    for (let offset = start; offset < end; offset++) {
+      const value = byOffset.get(offset);
+      // A value without a known offset may be anywhere in the log.
+      if (value === undefined || sentByKey.get(keyOf(value))!.findLast((other) => (offsetOf.get(other) ?? end) > offset)) continue;
+      throw new Violation('S10', `${where}@${offset} is skipped, but is the newest record with the key ${keyOf(value)}`);
+    }
+  }
+
+  /**
+   * Call this at a backup of all brokers. Returns a function for when the cluster is restored. Records that were committed at the backup
+   * must then be back, even if they were acknowledged or deleted later. Records that were sent after the backup must be gone.
+   */
+  backUp(): () => void {
+    const saved = new Map(
+      [...this.#partitions].map(([key, { topicId, partition, attempted, deletedBelow }]) => [
+        key,
+        { sent: new Set(attempted), deletedBelow, committed: this.#committed!.highWatermarkOf(topicId, partition) },
+      ]),
+    );
+    return () => {
+      const histories = [...this.#partitions];
+      this.#partitions.clear();
+      for (const [key, { topicId, partition, byOffset, acknowledged, rejections }] of histories) {
+        const { sent = [], deletedBelow = 0n, committed = 0n } = saved.get(key) ?? {};
+        const history = this.#of(topicId, partition);
+        history.deletedBelow = deletedBelow;
+        for (const value of sent) this.recordSend(topicId, partition, value);
+        for (const [value, why] of rejections) history.rejections.set(value, why);
+        for (const [offset, value] of byOffset) {
+          if (offset >= committed) continue;
+          this.#recordOffset(topicId, partition, offset, value, 'restored');
+          if (acknowledged.has(offset)) history.acknowledged.set(offset, value);
+        }
+        history.highestAcknowledged = committed - 1n;
+      }
+    };
+  }
+
   /**
    * Checks all records of a partition at the end of the run, when all faults are over.
    * @param records the records from the log start offset on
@@ -125,14 +187,18 @@ export class RecordHistory {
     if (logStartOffset > history.deletedBelow && !this.#withRetention.has(topicId))
       throw new Violation('P1', `${where} begins at ${logStartOffset}, but clients requested deletion only below ${history.deletedBelow}`);
     const found = new Map<bigint, string>();
+    const isCompacted = this.mayBeCompacted(topicId);
+    const newestOfKey = new Map<string, bigint>();
     let next = logStartOffset;
     for (const { offset, value } of records) {
-      if (offset !== next) throw new Violation('P2', `${where} has offset ${offset}, expected ${next}`);
+      if (offset < next || (offset > next && !isCompacted)) throw new Violation('P2', `${where} has offset ${offset}, expected ${next}`);
+      if (isCompacted) newestOfKey.set(keyOf(value), offset);
       next = offset + 1n;
       found.set(offset, value);
     }
     for (const [offset, value] of history.acknowledged) {
       if (offset < logStartOffset || found.get(offset) === value) continue;
+      if (!found.has(offset) && (newestOfKey.get(keyOf(value)) ?? -1n) > offset) continue;
       const now = found.has(offset) ? `holds "${found.get(offset)}"` : 'holds no record';
       throw new Violation('P1', `${where}@${offset} was acknowledged as "${value}" but now ${now}`);
     }
@@ -191,6 +257,9 @@ export class RecordHistory {
     let history = this.#partitions.get(key);
     if (history === undefined) {
       history = {
+        topicId,
+        partition,
+        sentByKey: new Map(),
         byOffset: new Map(),
         offsetOf: new Map(),
         acknowledged: new Map(),

@@ -1,9 +1,8 @@
 import { createHash } from 'node:crypto';
 import { batchesIn, type RecordBatch } from '#protocol';
+import { dataDirectory } from '../data-files.ts';
 import type { SimulatedCluster } from '../simulated-cluster.ts';
 import { Violation } from '../violation.ts';
-
-const dataDirectory = '/data';
 
 /**
  * Describes the first partition whose replicas have not converged (L3). Replicas have converged when all of them are in the ISR, with the
@@ -34,10 +33,10 @@ export function findUnconvergedPartition(cluster: SimulatedCluster): string | un
  * topics, only the records are compared, because each broker compacts its log independently. Replicas with a flipped bit are skipped until
  * the broker has detected the corruption.
  */
-export function compareReplicas(cluster: SimulatedCluster): void {
+export function compareReplicas(cluster: SimulatedCluster, wasCompacted: (topicId: string) => boolean = () => false): void {
   const image = cluster.running[0]!.broker.router.image;
-  for (const { name: topic, partitions } of image.topics.all()) {
-    const isCompacted = image.configs.of('topic', topic).get('cleanup.policy')?.includes('compact') ?? false;
+  for (const { name: topic, id: topicId, partitions } of image.topics.all()) {
+    const isCompacted = wasCompacted(topicId) || (image.configs.of('topic', topic).get('cleanup.policy')?.includes('compact') ?? false);
     for (const { partition, replicas } of partitions) {
       const seen = new Map<bigint, { digest: string; by: string }>();
       for (const id of replicas) {

@@ -3,6 +3,7 @@ import type { Timeline } from '../timeline.ts';
 import { CommittedMetadataChecker } from './committed-metadata.ts';
 import { CommittedOffsets } from './committed-offsets.ts';
 import { HighWatermarkChecker } from './high-watermark-checker.ts';
+import { IntactLogsChecker } from './intact-logs.ts';
 import { IsrAndElrChecker } from './isr-and-elr-checker.ts';
 import { LeaderCandidateChecker } from './leader-candidates.ts';
 import { MetadataImageWatcher } from './metadata-image-watcher.ts';
@@ -16,12 +17,22 @@ export class RunningCheckers {
   readonly images: MetadataImageWatcher;
   readonly observers: readonly ClusterObserver[];
 
-  /** @param options.mayLose true if power failures may lose committed records */
-  constructor(options: { timeline: Timeline; mayLose: boolean; cluster: () => SimulatedCluster }) {
+  /**
+   * @param options.mayLose true if power failures may lose committed records
+   * @param options.areLogsIntact true if no fault corrupts a log
+   */
+  constructor(options: { timeline: Timeline; mayLose: boolean; areLogsIntact?: boolean; cluster: () => SimulatedCluster }) {
     const { timeline, mayLose, cluster } = options;
     const candidates = mayLose ? [] : [new LeaderCandidateChecker(cluster, this.committed)];
     this.images = new MetadataImageWatcher(timeline, [new IsrAndElrChecker(), ...candidates]);
     const partitions = new HighWatermarkChecker({ committed: this.committed, latestImage: () => this.images.latest, mayLose });
-    this.observers = [this.leaders, new OneVotePerEpochChecker(), new CommittedMetadataChecker(), this.images, partitions];
+    this.observers = [
+      this.leaders,
+      new OneVotePerEpochChecker(),
+      new CommittedMetadataChecker(),
+      this.images,
+      partitions,
+      ...(options.areLogsIntact ? [new IntactLogsChecker()] : []),
+    ];
   }
 }

@@ -1,6 +1,6 @@
+import { dataDirectory } from '../data-files.ts';
 import type { SimulatedCluster } from '../simulated-cluster.ts';
 
-const dataDirectory = '/data';
 const partitionDirectoryPattern = /^(.+)-(\d+)$/;
 
 /**

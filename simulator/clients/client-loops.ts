@@ -4,13 +4,17 @@ import { CliProducer } from './cli-producer.ts';
 import { EmbeddedProducer } from './embedded-producer.ts';
 import { HttpProducer, HttpReader } from './http-clients.ts';
 import { IdempotentProducer } from './idempotent-producer.ts';
+import { LogStartReader } from './log-start-reader.ts';
 import { NonIdempotentProducer } from './plain-producer.ts';
 import { RandomReader } from './random-reader.ts';
 import type { SimulatedClient } from './simulated-client.ts';
 import { TailReader } from './tail-reader.ts';
 import type { TopicAdmin } from './topic-admin.ts';
 
-/** Runs a client of the records workload until it is stopped. */
+/** Gives about 400 KB per second. V8 hashes longer strings than 16,383 characters only by their length, which slows the checkers down. */
+const maxBulkPaddingBytes = 12_000;
+
+/** Runs a client of the records or storage workload until it is stopped. */
 export function runRecordsClient(
   { kind }: ClientPlan,
   client: SimulatedClient,
@@ -24,6 +28,10 @@ export function runRecordsClient(
   switch (kind) {
     case 'idempotent':
       return new IdempotentProducer(client, history, mayLose).run(usable);
+    case 'idempotent-bulk':
+      return new IdempotentProducer(client, history, mayLose, maxBulkPaddingBytes).run(usable);
+    case 'log-start-reader':
+      return new LogStartReader(client, history).run(usable);
     case 'acks-all':
       return new NonIdempotentProducer(client, history, -1).run(usable);
     case 'acks-1':

@@ -3,6 +3,7 @@ import { initProducerId } from '#protocol/apis/init-producer-id.ts';
 import { produce } from '#protocol/apis/produce.ts';
 import type { RecordHistory } from '../checkers/record-history.ts';
 import { Violation } from '../violation.ts';
+import { keyOf } from './record-keys.ts';
 import type { SimulatedClient } from './simulated-client.ts';
 
 interface PartitionSequence {
@@ -22,15 +23,22 @@ export class IdempotentProducer {
    * then continues with a new producer id.
    */
   readonly #mayLose: boolean;
+  readonly #maxPaddingBytes: number;
   readonly #states = new Map<string, PartitionSequence>();
   #producerId = -1n;
   #counter = 0;
   #incarnations = 1;
 
-  constructor(client: SimulatedClient, history: Pick<RecordHistory, 'recordSend' | 'recordAcknowledgement'>, mayLose: boolean) {
+  constructor(
+    client: SimulatedClient,
+    history: Pick<RecordHistory, 'recordSend' | 'recordAcknowledgement'>,
+    mayLose: boolean,
+    maxPaddingBytes = 300,
+  ) {
     this.#client = client;
     this.#history = history;
     this.#mayLose = mayLose;
+    this.#maxPaddingBytes = maxPaddingBytes;
   }
 
   /** Writes to the topics that `topics` returns, until the client is stopped. */
@@ -66,7 +74,11 @@ export class IdempotentProducer {
     state.pending ??= this.#newBatch(state);
     const { values, acknowledgedBefore } = state.pending;
     const records = buildRecordBatch({
-      records: values.map((value) => ({ value: Buffer.from(value), timestamp: BigInt(this.#client.clock.now()) })),
+      records: values.map((value) => ({
+        key: Buffer.from(keyOf(value)),
+        value: Buffer.from(value),
+        timestamp: BigInt(this.#client.clock.now()),
+      })),
       producerId: this.#producerId,
       producerEpoch: 0,
       baseSequence: state.sequence,
@@ -106,7 +118,7 @@ export class IdempotentProducer {
   #newBatch({ topicId, partition }: PartitionSequence): NonNullable<PartitionSequence['pending']> {
     const values = Array.from(
       { length: 1 + this.#client.random.below(5) },
-      () => `${this.#client.name}.${this.#incarnations}:${this.#counter++}:${'x'.repeat(this.#client.random.below(300))}`,
+      () => `${this.#client.name}.${this.#incarnations}:${this.#counter++}:${'x'.repeat(this.#client.random.below(this.#maxPaddingBytes))}`,
     );
     const acknowledgedBefore = values.map((value) => this.#history.recordSend(topicId, partition, value))[0]!;
     return { values, acknowledgedBefore };

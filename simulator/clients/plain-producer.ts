@@ -1,6 +1,7 @@
 import { buildRecordBatch, type ErrorName } from '#protocol';
 import { produce } from '#protocol/apis/produce.ts';
 import type { RecordHistory } from '../checkers/record-history.ts';
+import { keyOf } from './record-keys.ts';
 import type { SimulatedClient } from './simulated-client.ts';
 
 /** Errors that prove that the records were not appended. After any other error, the log may or may not contain the records. */
@@ -44,7 +45,11 @@ export class NonIdempotentProducer {
     const values = Array.from({ length: 1 + this.#client.random.below(3) }, () => `${this.#client.name}:${this.#counter++}:`);
     const acknowledgedBefore = values.map((value) => this.#history.recordSend(found.topicId, partition, value))[0]!;
     const records = buildRecordBatch({
-      records: values.map((value) => ({ value: Buffer.from(value), timestamp: BigInt(this.#client.clock.now()) })),
+      records: values.map((value) => ({
+        key: Buffer.from(keyOf(value)),
+        value: Buffer.from(value),
+        timestamp: BigInt(this.#client.clock.now()),
+      })),
     });
     const sent = this.#client.send(leader, produce, {
       transactionalId: null,

@@ -38,25 +38,26 @@ export class RandomReader {
 
   /** Reads a whole partition, from its log start offset to its high watermark. Returns undefined if a fetch fails. */
   async readAll(
-    leader: Address,
+    replica: Address,
     topicId: string,
     partition: number,
   ): Promise<{ logStartOffset: bigint; records: OffsetAndValue[] } | undefined> {
-    const first = await fetchRecords(this.#client, leader, { topicId, partition, fetchOffset: 0n });
+    const at = { topicId, partition, rackId: 'elsewhere' };
+    const first = await fetchRecords(this.#client, this.#history, replica, { ...at, fetchOffset: 0n });
     if (first === undefined || (first.errorCode !== 'NONE' && first.errorCode !== 'OFFSET_OUT_OF_RANGE')) return undefined;
     const { logStartOffset } = first;
     const records: OffsetAndValue[] = [];
-    for (;;) {
-      const next = logStartOffset + BigInt(records.length);
-      const found = await fetchRecords(this.#client, leader, { topicId, partition, fetchOffset: next });
+    for (let next = logStartOffset; ; ) {
+      const found = await fetchRecords(this.#client, this.#history, replica, { ...at, fetchOffset: next });
       if (found === undefined || found.errorCode !== 'NONE') return undefined;
       records.push(...found.records);
-      if (logStartOffset + BigInt(records.length) >= found.highWatermark) return { logStartOffset, records };
+      next = found.nextOffset;
+      if (next >= found.highWatermark) return { logStartOffset, records };
     }
   }
 
   async #fetch(from: Address, topicId: string, partition: number, fetchOffset: bigint) {
-    const found = await fetchRecords(this.#client, from, { topicId, partition, fetchOffset, rackId: 'elsewhere' });
+    const found = await fetchRecords(this.#client, this.#history, from, { topicId, partition, fetchOffset, rackId: 'elsewhere' });
     if (found === undefined || (found.errorCode !== 'NONE' && found.errorCode !== 'OFFSET_OUT_OF_RANGE')) return undefined;
     for (const { offset, value } of found.records) this.#history.recordRead(topicId, partition, offset, value);
     return found;

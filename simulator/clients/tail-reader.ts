@@ -55,7 +55,7 @@ export class TailReader {
     if (position === undefined) this.#positions.set(key, (position = { next: 0n, lastEpoch: -1, highWatermark: -1n, epoch: -1 }));
     // Like Kafka's clients, ignore a leader if the last fetch already used a newer leader epoch.
     if (leaderEpoch < position.epoch) return false;
-    const found = await fetchRecords(this.#client, leader!, {
+    const found = await fetchRecords(this.#client, this.#history, leader!, {
       topicId,
       partition,
       fetchOffset: position.next,
@@ -88,11 +88,9 @@ export class TailReader {
       );
     position.epoch = leaderEpoch;
     position.highWatermark = found.highWatermark;
-    for (const { offset, value } of found.records) {
-      this.#history.recordRead(topicId, partition, offset, value);
-      position.next = offset + 1n;
-      position.lastEpoch = found.lastEpoch;
-    }
+    for (const { offset, value } of found.records) this.#history.recordRead(topicId, partition, offset, value);
+    if (found.nextOffset > position.next) position.lastEpoch = found.lastEpoch;
+    position.next = found.nextOffset;
     if (this.#client.random.below(20) === 0)
       await this.#checkEpochFencing(leader!, { topicId, partition, fetchOffset: position.next }, leaderEpoch);
     return true;
@@ -102,7 +100,7 @@ export class TailReader {
   async #checkEpochFencing(leader: Address, at: FetchPosition, leaderEpoch: number): Promise<void> {
     const currentLeaderEpoch = this.#client.random.below(2) === 0 ? leaderEpoch - 1 : leaderEpoch + 1000;
     if (currentLeaderEpoch < 0) return;
-    const found = await fetchRecords(this.#client, leader, { ...at, currentLeaderEpoch });
+    const found = await fetchRecords(this.#client, this.#history, leader, { ...at, currentLeaderEpoch });
     if (found?.errorCode === 'NONE')
       throw new Violation(
         'P11',

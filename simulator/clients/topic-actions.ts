@@ -41,7 +41,7 @@ export const topicActions: Readonly<Record<Exclude<AdminAction, 'delete-topic' |
     const leader = found?.partitions[partition]?.leader;
     if (found === undefined || leader === undefined) return;
     const { topicId } = found;
-    const seen = await fetchRecords(client, leader, { topicId, partition, fetchOffset: 0n });
+    const seen = await fetchRecords(client, history, leader, { topicId, partition, fetchOffset: 0n });
     if (seen === undefined || seen.highWatermark <= 0n) return;
     const offset = BigInt(client.random.below(Number(seen.highWatermark) + 1));
     history.recordDeletion(topicId, partition, offset);
@@ -70,6 +70,14 @@ export const topicActions: Readonly<Record<Exclude<AdminAction, 'delete-topic' |
     if (found === undefined) return;
     history.allowRetention(found.topicId);
     await alterConfig(client, name, 'retention.bytes', String(1000 + client.random.below(20_000)));
+  },
+
+  async 'alter-cleanup-policy'({ name }, { client, history }) {
+    const found = await client.findTopic(name);
+    if (found === undefined) return;
+    const policy = client.chooseOne(['delete', 'delete', 'compact', 'compact,delete']);
+    if (policy.includes('compact')) history.allowCompaction(found.topicId);
+    await alterConfig(client, name, 'cleanup.policy', policy);
   },
 
   async reassign({ name, replicationFactor }, { client, brokers }) {

@@ -26,7 +26,7 @@ interface TrackedTopic extends AdministeredTopic {
  * no others (M2, M3).
  */
 export class TopicAdmin {
-  readonly #client: SimulatedClient;
+  #client: SimulatedClient;
   readonly #history: RecordHistory;
   readonly #topics: TrackedTopic[];
   readonly #actions: readonly AdminAction[];
@@ -61,8 +61,17 @@ export class TopicAdmin {
       .map(({ name }) => name);
   }
 
+  get hasCreatedTopics(): boolean {
+    return this.#topics.every(({ created }) => created === 'yes');
+  }
+
+  /** Continues with a new client, which knows nothing about the cluster. Call {@link run} again afterwards. */
+  restart(client: SimulatedClient): void {
+    this.#client = client;
+  }
+
   async run(): Promise<void> {
-    const waiting = [...this.#topics];
+    const waiting = this.#topics.filter(({ created }) => created === 'unknown');
     while (!this.#client.isStopped) {
       const next =
         waiting.length > 0 && (this.usableTopics().length === 0 || this.#client.random.below(2) === 0) ? waiting.shift() : undefined;
@@ -98,13 +107,23 @@ export class TopicAdmin {
     while (topic.created === 'unknown' && !this.#client.isStopped) {
       const result = await this.#sendCreateTopics(topic);
       if (result?.errorCode === 'NONE') {
-        topic.created = 'yes';
         topic.topicId = result.topicId;
+        this.#markCreated(topic, result.topicId);
         this.#onTopicCreated(topic.name);
-      } else if (result?.errorCode === 'TOPIC_ALREADY_EXISTS')
-        topic.created = 'yes'; // an earlier request created the topic, but its response was lost
-      else await this.#client.pauseRandomly();
+        return;
+      }
+      // An earlier request may have created the topic, although its response was lost.
+      const found = result?.errorCode === 'TOPIC_ALREADY_EXISTS' ? await this.#client.findTopic(topic.name) : undefined;
+      if (found === undefined) await this.#client.pauseRandomly();
+      else this.#markCreated(topic, found.topicId);
     }
+  }
+
+  #markCreated(topic: TrackedTopic, topicId: string): void {
+    const { configs } = topic.plan;
+    topic.created = 'yes';
+    if ('retention.bytes' in configs) this.#history.allowRetention(topicId);
+    if (configs['cleanup.policy']?.includes('compact')) this.#history.allowCompaction(topicId);
   }
 
   async #createExistingTopic(): Promise<void> {

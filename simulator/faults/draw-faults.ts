@@ -1,9 +1,9 @@
 import type { CrashMode, SeededRandom } from '#platform';
-import type { Fault, FaultKind, FaultTarget, TriggeredFaultKind } from './fault.ts';
+import type { Fault, FaultKind, FaultTarget, OperatorFaultKind, TriggeredFaultKind } from './fault.ts';
 
 type DrawFault = (generator: FaultGenerator) => Fault;
 /** Faults that start at a fixed time. Triggered faults wait for a specific situation instead. */
-export type TimedFaultKind = Exclude<FaultKind, TriggeredFaultKind>;
+export type TimedFaultKind = Exclude<FaultKind, TriggeredFaultKind | OperatorFaultKind>;
 
 /** Chooses the parameters of faults at random. The same random sequence gives the same faults. */
 export class FaultGenerator {

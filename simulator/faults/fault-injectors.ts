@@ -1,6 +1,7 @@
 import type { FaultKind, FaultOf } from './fault.ts';
 import { cutBothWays, cutOneWay, isolateHost } from './links.ts';
 import type { FaultScheduler } from './nemesis.ts';
+import { operatorFaultInjectors } from './operator-faults.ts';
 import { cutAllPower } from './power.ts';
 import { triggeredFaultInjectors } from './triggered-faults.ts';
 
@@ -242,6 +243,7 @@ export const faultInjectors: FaultInjectors = {
   },
 
   ...triggeredFaultInjectors,
+  ...operatorFaultInjectors,
 };
 
 function stop(scheduler: FaultScheduler, name: string, downMs: number, then?: () => void): void {

@@ -73,7 +73,42 @@ export type Fault = { readonly atMs: number } & (
       readonly mode: CrashMode;
       readonly downMs: readonly number[];
     }
+  /** The page cache of all hosts is evicted again and again. */
+  | { readonly kind: 'cold-page-cache'; readonly everyMs: number; readonly forMs: number }
+  /**
+   * The brokers are stopped. A share of their hint files is deleted, or replaced with the version from `olderByMs` earlier. If `only` is
+   * set, other files stay unchanged.
+   */
+  | ({
+      readonly kind: 'lose-hints';
+      readonly share: number;
+      readonly only: 'checkpoints' | null;
+      readonly olderByMs: number | null;
+    } & Downtime)
+  /** The brokers are stopped, and their directories are changed to what Apache Kafka leaves after kill -9. */
+  | ({ readonly kind: 'kafka-crash' } & Omit<Downtime, 'how'>)
+  /**
+   * The broker is stopped for a backup. At least `afterMs` later, it starts from this backup. With `restartsOthers`, the other brokers are
+   * killed at that moment too.
+   */
+  | {
+      readonly kind: 'restore-broker';
+      readonly broker: string;
+      readonly how: Downtime['how'];
+      readonly afterMs: number;
+      readonly restartsOthers: boolean;
+      readonly downMs: number;
+    }
+  /** All brokers are stopped for a backup. `afterMs` later, all of them start from this backup, and all clients restart. */
+  | ({ readonly kind: 'restore-cluster'; readonly afterMs: number } & Omit<Downtime, 'brokers'>)
 );
+
+/** How an operator stops brokers to work on their files. */
+export interface Downtime {
+  readonly brokers: readonly string[];
+  readonly how: 'clean-stop' | 'kill';
+  readonly downMs: number;
+}
 
 export type FaultKind = Fault['kind'];
 export type FaultOf<K extends FaultKind> = Extract<Fault, { kind: K }>;
@@ -82,7 +117,10 @@ export type FaultOf<K extends FaultKind> = Extract<Fault, { kind: K }>;
  * Faults that permanently corrupt or delete records of a replica. They affect only one broker per run, and only if other brokers have the
  * same records.
  */
-export const damagingFaultKinds: readonly FaultKind[] = ['bit-flip', 'read-error', 'replace-disk', 'rotten-end'];
+export const damagingFaultKinds: readonly FaultKind[] = ['bit-flip', 'read-error', 'replace-disk', 'rotten-end', 'restore-broker'];
+
+/** The faults that only the storage workload has. */
+export type OperatorFaultKind = 'cold-page-cache' | 'lose-hints' | 'kafka-crash' | 'restore-broker' | 'restore-cluster';
 
 /**
  * Faults that start when a specific situation occurs. Faults that start at random times would hit such a situation only once in thousands

@@ -2,6 +2,7 @@ import type { ClusterAdmin } from '../clients/operator.ts';
 import type { WorkloadKind } from '../plan/plan.ts';
 import type { SimulatedCluster } from '../simulated-cluster.ts';
 import type { Timeline } from '../timeline.ts';
+import type { RestorableClients } from '../workloads/running-workload.ts';
 import { RequestCapture } from './captured-requests.ts';
 import { type Fault, type FaultKind, type FaultTarget, triggeredFaultKinds } from './fault.ts';
 import { faultInjectors, normalNetworkConditions } from './fault-injectors.ts';
@@ -16,14 +17,17 @@ export interface FaultSchedulerOptions {
   /** Sends the administrative requests that some faults need. */
   readonly operator: ClusterAdmin;
   readonly workload: WorkloadKind;
+  readonly clients: RestorableClients | undefined;
 }
 
+const pollMs = 10;
 const faultKindsThatNeedCapture: readonly FaultKind[] = ['replay', ...triggeredFaultKinds];
 
 /** Starts each fault of a plan at its time, and ends it after its duration. {@link endAllFaults} ends all of them early. */
 export class FaultScheduler {
   readonly cluster: SimulatedCluster;
   readonly operator: ClusterAdmin;
+  readonly clients: RestorableClients | undefined;
   readonly activeFaults = new OverlappingFaults();
   /** Hosts whose disk has failed, or will fail at the next operation. */
   readonly failedDisks = new Set<string>();
@@ -43,6 +47,7 @@ export class FaultScheduler {
   constructor(options: FaultSchedulerOptions) {
     this.cluster = options.cluster;
     this.operator = options.operator;
+    this.clients = options.clients;
     this.#timeline = options.timeline;
     this.#faults = options.faults;
     const has = (...kinds: readonly FaultKind[]) => options.faults.some(({ kind }) => kinds.includes(kind));
@@ -96,6 +101,12 @@ export class FaultScheduler {
     this.cluster.world.after(delayMs, () => {
       if (!this.#isOver) action();
     });
+  }
+
+  /** Calls `action` as soon as the condition holds, if that happens within `withinMs` and before the faults end. */
+  waitUntil(holds: () => boolean, withinMs: number, action: () => void): void {
+    if (holds()) action();
+    else if (withinMs > 0) this.runLater(pollMs, () => this.waitUntil(holds, withinMs - pollMs, action));
   }
 
   /**

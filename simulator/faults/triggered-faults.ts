@@ -8,7 +8,6 @@ import { cutAllPower } from './power.ts';
 const [produceKey, alterPartitionKey] = [0, 56];
 /** The delay between resetting the connections to a leader and cutting the link, in milliseconds. */
 const linkCutDelayMs = 3;
-const pollMs = 10;
 
 type TriggeredFaultInjectors = { readonly [K in TriggeredFaultKind]: (fault: FaultOf<K>, scheduler: FaultScheduler) => void };
 
@@ -66,9 +65,9 @@ export const triggeredFaultInjectors: TriggeredFaultInjectors = {
       const epoch = copy(second)?.leaderEpoch;
       return epoch !== undefined && epoch > leaderEpoch! && copy(second)!.log.lastEpoch === epoch;
     };
-    waitUntil(scheduler, isAhead, 450, () => {
+    scheduler.waitUntil(isAhead, 450, () => {
       crashBroker(scheduler, first, downMs[0]);
-      waitUntil(scheduler, hasDiverged, 6000, () => crashBroker(scheduler, second, downMs[1]));
+      scheduler.waitUntil(hasDiverged, 6000, () => crashBroker(scheduler, second, downMs[1]));
     });
   },
 
@@ -100,12 +99,6 @@ function waitForRequest(scheduler: FaultScheduler, apiKey: number, armedMs: numb
     if (scheduler.areFaultsOver || action(request)) stop();
   });
   scheduler.runLater(armedMs, stop);
-}
-
-/** Calls `action` as soon as the condition holds, if that happens within `withinMs`. */
-function waitUntil(scheduler: FaultScheduler, holds: () => boolean, withinMs: number, action: () => void): void {
-  if (holds()) action();
-  else if (withinMs > 0) scheduler.runLater(pollMs, () => waitUntil(scheduler, holds, withinMs - pollMs, action));
 }
 
 /** Returns the hosts of the replicas that a leader has asked the controller to add to the ISR. */

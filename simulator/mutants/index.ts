@@ -1,6 +1,7 @@
 import type { WorkloadKind } from '../plan/plan.ts';
 import { cleanerMutants } from './cleaner.ts';
 import { coordinatorMutants } from './coordinators.ts';
+import { dataLossMutants } from './data-loss.ts';
 import { groupMutants } from './groups.ts';
 import { httpMutants, metadataMutants } from './metadata.ts';
 import type { Mutant } from './mutant.ts';
@@ -16,6 +17,7 @@ import { transactionMutants } from './transactions.ts';
  */
 export const mutants: Readonly<Record<string, Mutant>> = {
   ...storageMutants,
+  ...dataLossMutants,
   ...cleanerMutants,
   ...replicationMutants,
   ...metadataMutants,
@@ -33,4 +35,5 @@ export const mutantsOfWorkload: Readonly<Record<WorkloadKind, readonly string[]>
   transactions: Object.keys({ ...coordinatorMutants, ...transactionMutants, ...cleanerMutants }),
   groups: Object.keys({ ...coordinatorMutants, ...groupMutants, 'newest-goes-too': cleanerMutants['newest-goes-too'] }),
   queues: Object.keys(queueMutants),
+  storage: Object.keys(dataLossMutants),
 };

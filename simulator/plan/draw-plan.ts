@@ -3,6 +3,7 @@ import { drawFaults, faultKinds, type TimedFaultKind } from '../faults/draw-faul
 import { drawTriggeredFaults } from '../faults/draw-triggered-faults.ts';
 import { damagingFaultKinds, type Fault, type FaultKind, triggeredFaultKinds } from '../faults/fault.ts';
 import { drawCoordinatorPlan } from './draw-coordinator-plan.ts';
+import { drawStoragePlan } from './draw-storage-plan.ts';
 import {
   type AdminAction,
   adminActions,
@@ -30,6 +31,7 @@ const commonProperties = { 'log.message.timestamp.after.max.ms': String(Number.M
  * others.
  */
 export function drawPlan(seed: number, kind: WorkloadKind = 'records'): Plan {
+  if (kind === 'storage') return drawStoragePlan(seed);
   if (kind !== 'records') return drawCoordinatorPlan(seed, kind);
   const randomFor = (name: string) => new SeededRandom(seed).fork(`plan ${name}`);
   const topology = drawTopology(randomFor('topology'));

@@ -33,14 +33,18 @@ export interface Configuration {
   readonly properties: Readonly<Record<string, string>>;
   /** The average duration of an fsync in milliseconds. */
   readonly syncMs: number;
+  /** The average duration of a read from the disk in milliseconds. Default: 0.1 */
+  readonly readMs?: number;
+  /** The memory of each host. Brokers derive the size of their caches from it. Default: 1 GiB */
+  readonly memoryBytes?: number;
 }
 
 /**
  * The kinds of workload, which determine what the clients do. `records`: clients write and read records, and an administrator changes
  * topics. `transactions`: clients use transactions. `groups`: clients are members of consumer groups. `queues`: clients are members of
- * share groups.
+ * share groups. `storage`: like `records`, but with retention, compaction, cold caches, and an operator who changes the brokers' files.
  */
-export const workloadKinds = ['records', 'transactions', 'groups', 'queues'] as const;
+export const workloadKinds = ['records', 'transactions', 'groups', 'queues', 'storage'] as const;
 export type WorkloadKind = (typeof workloadKinds)[number];
 
 export interface Workload {
@@ -86,7 +90,10 @@ export type GroupClientKind = (typeof groupClientKinds)[number];
 export const queueClientKinds = ['share-member', 'idempotent'] as const;
 export type QueueClientKind = (typeof queueClientKinds)[number];
 
-export type ClientKind = RecordsClientKind | TransactionClientKind | GroupClientKind | QueueClientKind;
+/** The clients that only the storage workload has. */
+export type StorageClientKind = 'idempotent-bulk' | 'log-start-reader';
+
+export type ClientKind = RecordsClientKind | StorageClientKind | TransactionClientKind | GroupClientKind | QueueClientKind;
 
 export interface ClientPlan {
   readonly name: string;
@@ -100,6 +107,7 @@ export interface ClientPlan {
   readonly protocol?: 'range' | 'cooperative-sticky' | 'consumer';
 }
 
+/** The actions of the records workload. Its producers do not all write keys, so its topics cannot be compacted. */
 export const adminActions = [
   'delete-topic',
   'create-anew',
@@ -112,7 +120,7 @@ export const adminActions = [
   'elect-preferred',
   'elect-unclean',
 ] as const;
-export type AdminAction = (typeof adminActions)[number];
+export type AdminAction = (typeof adminActions)[number] | 'alter-cleanup-policy';
 
 /** The host names of a plan's brokers, in order. */
 export function brokerNames(plan: Pick<Plan, 'topology'>): string[] {

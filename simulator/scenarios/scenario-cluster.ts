@@ -240,7 +240,7 @@ export class ScenarioCluster {
   async fetchOnce(from: string, topic: string, offset: bigint, partition = 0): Promise<string | undefined> {
     const topicId = this.cluster.latestImage!.topics.byName(topic)!.id;
     const at = { topicId, partition, fetchOffset: offset, rackId: 'elsewhere' };
-    const found = await this.waitFor(fetchRecords(this.#client, { host: from, port: brokerPort }, at));
+    const found = await this.waitFor(fetchRecords(this.#client, this.history, { host: from, port: brokerPort }, at));
     for (const record of found?.records ?? []) this.history.recordRead(topicId, partition, record.offset, record.value);
     return found?.records[0]?.value;
   }

@@ -1,3 +1,4 @@
+import type { Address } from '#platform';
 import type { CommittedOffsets } from '../checkers/committed-offsets.ts';
 import { RecordHistory } from '../checkers/record-history.ts';
 import { checkTopicIsServed } from '../checkers/topic-is-served.ts';
@@ -7,17 +8,30 @@ import { RandomReader } from '../clients/random-reader.ts';
 import type { SimulatedClient } from '../clients/simulated-client.ts';
 import { TopicAdmin } from '../clients/topic-admin.ts';
 import type { FaultKind } from '../faults/fault.ts';
-import type { RunningWorkload, WorkloadContext } from './running-workload.ts';
+import type { RestorableClients, RunningWorkload, WorkloadContext } from './running-workload.ts';
 
 const diskFaultKinds: readonly FaultKind[] = ['io-error', 'read-error', 'full-disk', 'bit-flip', 'rotten-end'];
 
-/** The records workload: clients write and read records, while an administrator creates, changes and deletes topics. */
+/** The records and storage workloads: clients write and read records, while an administrator creates, changes and deletes topics. */
 export class RecordsWorkload implements RunningWorkload {
   readonly #context: WorkloadContext;
   readonly #history: RecordHistory;
   readonly #verifier: SimulatedClient;
   readonly #randomReader: RandomReader;
   readonly #admin: TopicAdmin;
+  /** The clients that are running, starting with the administrator. */
+  #clients: SimulatedClient[];
+  /** Set while the clients stop for a restart. */
+  #whileStopped: (() => void) | undefined;
+
+  readonly restorable: RestorableClients = {
+    hasCreatedTopics: () => this.#admin.hasCreatedTopics,
+    backUp: () => this.#history.backUp(),
+    restart: (whileStopped) => {
+      this.#whileStopped = whileStopped;
+      for (const client of this.#clients) client.stop();
+    },
+  };
 
   constructor(context: WorkloadContext, committed: CommittedOffsets) {
     this.#context = context;
@@ -29,7 +43,8 @@ export class RecordsWorkload implements RunningWorkload {
     const disksFail = faults.some(({ kind }) => diskFaultKinds.includes(kind));
     const onTopicCreated = (topic: string) => (disksFail ? undefined : checkTopicIsServed(cluster, topic));
     const brokers = topology.brokers.length;
-    this.#admin = new TopicAdmin({ client: context.client('admin'), history: this.#history, workload, brokers, onTopicCreated });
+    this.#clients = [context.client('admin')];
+    this.#admin = new TopicAdmin({ client: this.#clients[0]!, history: this.#history, workload, brokers, onTopicCreated });
   }
 
   get acknowledgedCount(): number {
@@ -41,11 +56,29 @@ export class RecordsWorkload implements RunningWorkload {
   }
 
   start(): readonly Promise<void>[] {
+    return [this.#runClients('')];
+  }
+
+  /** @param suffix distinguishes the hosts and values of restarted clients from those of earlier ones */
+  async #runClients(suffix: string): Promise<void> {
     const { workload, mayLose } = this.#context.plan;
-    const workers = workload.clients.map((plan) =>
-      runRecordsClient(plan, this.#context.client(plan.name), this.#history, { admin: this.#admin, mayLose }),
-    );
-    return [this.#admin.run(), ...workers];
+    const workers = workload.clients.map((plan) => {
+      const client = this.#context.client(plan.name + suffix);
+      this.#clients.push(client);
+      return runRecordsClient(plan, client, this.#history, { admin: this.#admin, mayLose });
+    });
+    await Promise.all([this.#admin.run(), ...workers]);
+    if (this.#whileStopped === undefined) return;
+    this.#whileStopped();
+    this.#whileStopped = undefined;
+    const nextSuffix = `${suffix}-restarted`;
+    this.#clients = [this.#context.client(`admin${nextSuffix}`)];
+    this.#admin.restart(this.#clients[0]!);
+    await this.#runClients(nextSuffix);
+  }
+
+  wasCompacted(topicId: string): boolean {
+    return this.#history.mayBeCompacted(topicId);
   }
 
   faultsEnded(): void {}
@@ -58,7 +91,11 @@ export class RecordsWorkload implements RunningWorkload {
     const { cluster } = this.#context;
     for (const { name, broker } of cluster.running) this.#admin.checkFinal(name, broker.router.image);
     for (const { name, id, partitions } of cluster.running[0]!.broker.router.image.topics.all()) {
-      for (const { partition } of partitions) await this.#verifyPartition(name, id, partition);
+      for (const { partition, replicas } of partitions) {
+        // Each replica deletes and compacts its own records, so a comparison of their files would not notice a loss.
+        if (this.#context.plan.workload.kind !== 'storage') await this.#verifyPartition(name, id, partition);
+        else for (const nodeId of replicas) await this.#verifyPartition(name, id, partition, cluster.addresses[nodeId - 1]);
+      }
     }
     await this.#context.waitForCondition(
       'M7',
@@ -67,13 +104,14 @@ export class RecordsWorkload implements RunningWorkload {
     );
   }
 
-  async #verifyPartition(topic: string, topicId: string, partition: number): Promise<void> {
+  /** @param replica the broker to read from. Default: the leader */
+  async #verifyPartition(topic: string, topicId: string, partition: number, replica?: Address): Promise<void> {
     let last = 'no leader';
     const attempt = async () => {
       while (!this.#mayBeDeleted(topic)) {
-        const leader = (await this.#verifier.findTopic(topic))?.partitions[partition]?.leader;
-        last = leader === undefined ? 'no leader' : `the leader ${leader.host} returns no records`;
-        const found = leader === undefined ? undefined : await this.#randomReader.readAll(leader, topicId, partition);
+        const broker = replica ?? (await this.#verifier.findTopic(topic))?.partitions[partition]?.leader;
+        last = broker === undefined ? 'no leader' : `${broker.host} returns no records`;
+        const found = broker === undefined ? undefined : await this.#randomReader.readAll(broker, topicId, partition);
         if (found !== undefined) return found;
         await this.#verifier.pauseRandomly();
       }

@@ -20,6 +20,20 @@ export interface RunningWorkload {
    * restart of all brokers.
    */
   verifyResults(): Promise<void>;
+  /** Whether a topic may have been compacted under an earlier cleanup.policy. */
+  wasCompacted?(topicId: string): boolean;
+  /** Undefined if the workload cannot continue after a restore of the whole cluster. */
+  readonly restorable?: RestorableClients;
+}
+
+/** The clients of a workload whose cluster can be restored from a backup. */
+export interface RestorableClients {
+  /** Whether a backup would contain all topics. */
+  hasCreatedTopics(): boolean;
+  /** Called at the backup. Returns a function that forgets what the restore loses. */
+  backUp(): () => void;
+  /** Stops all clients, waits for their requests, calls `whileStopped`, and starts new clients. */
+  restart(whileStopped: () => void): void;
 }
 
 /** Methods and objects of a simulation run that its workload uses. */

@@ -142,6 +142,12 @@ export class DiskImage {
     this.onEvent?.({ kind: 'sync', node: directory, upTo });
   }
 
+  /** Makes all changes durable. */
+  syncAll(): void {
+    for (const file of [...this.#unsyncedFiles]) this.syncFile(file, this.#sequence);
+    for (const change of this.#directoryChanges.splice(0)) applyDurably(change);
+  }
+
   /** Simulates a power failure. Afterwards, the disk contains only the data that survived. */
   crash(mode: CrashMode, random: SeededRandom): void {
     const plan = createCrashPlan(mode, random, this.#oldestUnsynced(), this.#sequence);

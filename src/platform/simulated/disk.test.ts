@@ -140,6 +140,30 @@ test('flipBit changes the data of later reads, even after a crash', async () => 
   expect([...disk.crash('strict').readFile('file')]).toEqual([1, 130, 3]);
 });
 
+test('syncAll makes new files and their content survive a crash', () => {
+  const disk = new SimulatedDisk();
+  disk.makeDirectory('data');
+  disk.append('data/file', Buffer.from('kept'));
+
+  disk.syncAll();
+
+  expect(disk.crash('strict').readFile('data/file').toString()).toBe('kept');
+});
+
+test('evictPages removes synced pages from the page cache, until they are read again', async () => {
+  const disk = new SimulatedDisk();
+  const file = disk.open('file', 'create');
+  file.write([Buffer.alloc(8192)], 0);
+  await file.sync();
+  file.write([Buffer.alloc(8192)], 8192);
+
+  disk.evictPages();
+
+  expect([file.isInPageCache?.(0, 8192), file.isInPageCache?.(8192, 8192)]).toEqual([false, true]);
+  await file.read(0, 1);
+  expect(file.isInPageCache?.(0, 8192)).toBe(true);
+});
+
 test('a disk from memoryDisk() syncs immediately, and its crash() throws an error', async () => {
   const disk = memoryDisk();
   const file = disk.open('file', 'create');

@@ -233,6 +233,16 @@ export class SimulatedDisk implements Disk {
     file.flipBit(position, bit);
   }
 
+  /** Makes all changes durable immediately, like the command `sync`. */
+  syncAll(): void {
+    this.#state.image.syncAll();
+  }
+
+  /** Evicts the synced parts of all files from the page cache. */
+  evictPages(): void {
+    for (const { path } of this.#state.image.files()) (this.#state.image.find(path) as FileImage).evictPages();
+  }
+
   /** Returns the content of a file. Works after the process has ended, and ignores injected faults. */
   contentOf(path: string): Buffer {
     const file = this.#state.image.find(path);

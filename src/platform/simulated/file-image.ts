@@ -122,6 +122,11 @@ export class FileImage {
     return this.content.read(position, length);
   }
 
+  /** Evicts all pages that have no unsynced changes from the page cache. */
+  evictPages(): void {
+    for (let page = 0; (page + 1) * pageSize <= this.syncedBytes; page++) this.#evictedPages.add(page);
+  }
+
   /** Flips a bit on the disk, and evicts its page from the page cache. Otherwise, no process could notice the change. */
   flipBit(position: number, bit: number): void {
     this.#evictedPages.add(Math.floor(position / pageSize));
