@@ -4,7 +4,7 @@
  */
 import { parseArgs } from 'node:util';
 import { NodeClock } from '#platform';
-import { buildRecordBatch, type Codec } from '#protocol';
+import { buildRecordBatch, type Codec, loadCrc32c } from '#protocol';
 import { defaultLogConfig } from '#storage';
 import { BatchValidator } from '../src/broker/produce/batch-validator.ts';
 import { jsonRecord } from './json-record.ts';
@@ -21,6 +21,8 @@ const { values } = parseArgs({
 const recordBytes = Number(values['record-size']);
 const recordCount = Math.max(1, Math.floor(Number(values['batch-size']) / recordBytes));
 const validator = new BatchValidator(new NodeClock());
+// A broker loads the native code after its start, too.
+loadCrc32c();
 
 console.log(`batches of ${recordCount} records of ${recordBytes} bytes: CPU time per GB of uncompressed records`);
 for (const codec of codecs) {

@@ -87,9 +87,10 @@ function respondWhenCommitted(
   context: Context,
 ): HandlerResult<typeof produce> | Promise<HandlerResult<typeof produce>> {
   const respond = () => (request.acks === 0 ? respondWithoutAcks(started, context) : buildResponse(started, context));
-  const waiting = started.flatMap(({ partitions }) => partitions.filter(({ committed }) => committed !== undefined));
-  if (waiting.length === 0) return respond();
-  const commits = waiting.map((partition) => watchCommit(partition, request, context));
+  const commits: Promise<void>[] = [];
+  for (const { partitions } of started)
+    for (const partition of partitions) if (partition.committed !== undefined) commits.push(watchCommit(partition, request, context));
+  if (commits.length === 0) return respond();
   return (commits.length === 1 ? commits[0]! : Promise.all(commits)).then(respond);
 }
 

@@ -124,8 +124,9 @@ function requireKeyInCompactedTopic({ hasNullKey }: RecordSummary, { config }: R
 /** Applies message.timestamp.before.max.ms and message.timestamp.after.max.ms to the records that have a timestamp. */
 function limitTimestamp({ minTimestamp, maxTimestamp }: RecordSummary, { config, now }: RuleContext): RecordCheck | undefined {
   if (config.messageTimestampType !== 'CreateTime') return undefined;
-  const earliest = BigInt(now) - config.messageTimestampBeforeMaxMs;
-  const latest = BigInt(now) + config.messageTimestampAfterMaxMs;
+  const nowMs = BigInt(now);
+  const earliest = nowMs - config.messageTimestampBeforeMaxMs;
+  const latest = nowMs + config.messageTimestampAfterMaxMs;
   if (minTimestamp >= earliest && maxTimestamp <= latest) return undefined;
   return ({ timestamp }) => {
     if (timestamp < 0n || (timestamp >= earliest && timestamp <= latest)) return undefined;

@@ -1,6 +1,7 @@
 import { type Codec, codecById, codecId, decompress, requireCodec } from '../compression/codec.ts';
 import { crc32c } from '../crc32c.ts';
 import { KafkaError } from '../errors.ts';
+import { readInt64, writeInt64 } from './int64.ts';
 import {
   attributeBits,
   batchLengthOverhead,
@@ -47,7 +48,7 @@ export class RecordBatch {
   }
 
   get baseOffset(): bigint {
-    return this.#source.readBigInt64BE(this.position + layout.baseOffset);
+    return readInt64(this.#source, this.position + layout.baseOffset);
   }
 
   /** Size of the batch in bytes, including its header. The buffer may contain only the beginning of the batch. */
@@ -99,11 +100,11 @@ export class RecordBatch {
 
   /** Base of the timestamp deltas: each record stores only the difference from this timestamp. */
   get baseTimestamp(): bigint {
-    return this.#source.readBigInt64BE(this.position + layout.baseTimestamp);
+    return readInt64(this.#source, this.position + layout.baseTimestamp);
   }
 
   get maxTimestamp(): bigint {
-    return this.#source.readBigInt64BE(this.position + layout.maxTimestamp);
+    return readInt64(this.#source, this.position + layout.maxTimestamp);
   }
 
   /**
@@ -116,7 +117,7 @@ export class RecordBatch {
 
   /** -1 for none. */
   get producerId(): bigint {
-    return this.#source.readBigInt64BE(this.position + layout.producerId);
+    return readInt64(this.#source, this.position + layout.producerId);
   }
 
   get producerEpoch(): number {
@@ -222,13 +223,13 @@ export class RecordBatch {
 
   /** Sets the base offset and the leader epoch in the header. The checksum does not cover these fields, so it remains valid. */
   assignOffsets(baseOffset: bigint, leaderEpoch: number): void {
-    this.#source.writeBigInt64BE(baseOffset, this.position + layout.baseOffset);
+    writeInt64(this.#source, this.position + layout.baseOffset, baseOffset);
     this.#source.writeInt32BE(leaderEpoch, this.position + layout.partitionLeaderEpoch);
   }
 
   /** Corrects the maximum timestamp in the header, and updates the checksum. */
   setMaxTimestamp(ms: bigint): void {
-    this.#source.writeBigInt64BE(ms, this.position + layout.maxTimestamp);
+    writeInt64(this.#source, this.position + layout.maxTimestamp, ms);
     this.#source.writeUInt32BE(this.#computeCrc(), this.position + layout.crc);
   }
 

@@ -1,37 +1,41 @@
 /** Maximum number of bytes of a varint that the scan decodes. Longer varints are valid, but rare. */
 const maxVarintBytes = 4;
-/** Returned for a varint that is too long. It is odd, so it is never the length of a key, a value or a record. */
-const tooLong = -1;
+/** Returned for a varint that the scan does not decode. It is odd, so it is never the length of a key, a value or a record. */
+const unusual = -1;
 /** Minimum size of a record in bytes, without its length field. */
 const minRecordLength = 6;
 
 /**
- * Position after the last varint that {@link readZigzag} has read. This is a variable because returning an object would allocate memory.
+ * Reads a varint without its zigzag decoding: the result is twice the number, or an odd number if the number is negative. Decodes only the
+ * shortest encoding of a number, so that {@link sizeOf} the result is the number of bytes read.
  */
-let position = 0;
-
-/** Reads a varint without its zigzag decoding: the result is twice the number, or an odd number if the number is negative. */
 function readZigzag(bytes: Uint8Array, at: number): number {
   const first = bytes[at]!;
-  if (first < 0x80) {
-    position = at + 1;
-    return first;
-  }
-  let zigzag = first & 0x7f;
-  for (let index = 1; index < maxVarintBytes; index++) {
+  if (first < 0x80) return first;
+  const second = bytes[at + 1]!;
+  return second > 0 && second < 0x80 ? (first & 0x7f) | (second << 7) : readLongZigzag(bytes, at);
+}
+
+/** The rare part of {@link readZigzag}. Without it, that function is small enough to be inlined for each field. */
+function readLongZigzag(bytes: Uint8Array, at: number): number {
+  let zigzag = 0;
+  for (let index = 0; index < maxVarintBytes; index++) {
     const byte = bytes[at + index]!;
     zigzag |= (byte & 0x7f) << (7 * index);
-    if (byte < 0x80) {
-      position = at + index + 1;
-      return zigzag;
-    }
+    if (byte < 0x80) return byte === 0 ? unusual : zigzag;
   }
-  return tooLong;
+  return unusual;
+}
+
+/** Size of a varint in bytes. */
+function sizeOf(zigzag: number): number {
+  return zigzag < 0x80 ? 1 : zigzag < 0x4000 ? 2 : zigzag < 0x20_0000 ? 3 : 4;
 }
 
 /**
  * Validates the records of a batch in one pass that allocates no memory per record. The scan accepts only ordinary records: their numbers
- * have at most 28 bits, and their offsets have no gaps. If it stops at a record, {@link readRecords} finds out whether the record is valid.
+ * have at most 28 bits and no padding, and their offsets have no gaps. If it stops at a record, {@link readRecords} finds out whether the
+ * record is valid.
  */
 export class RecordScan {
   readonly #bytes: Uint8Array;
@@ -62,25 +66,28 @@ export class RecordScan {
     for (let index = this.#index; index < count; index++) {
       const size = readZigzag(bytes, at);
       const length = size >>> 1;
-      const end = position + length;
+      at += sizeOf(size);
+      const end = at + length;
       if (size & 1 || length < minRecordLength || end > bytes.length) return false;
       if (length > maxRecordBytes) maxRecordBytes = length;
-      const timestamp = readZigzag(bytes, position + 1); // skip the attributes, which Kafka does not use yet
-      if (timestamp === tooLong) return false;
+      at++; // skip the attributes, which Kafka does not use yet
+      const timestamp = readZigzag(bytes, at);
+      if (timestamp === unusual) return false;
+      at += sizeOf(timestamp);
       const timestampDelta = (timestamp >>> 1) ^ -(timestamp & 1);
       if (timestampDelta > maxTimestampDelta) maxTimestampDelta = timestampDelta;
       if (timestampDelta < minTimestampDelta) minTimestampDelta = timestampDelta;
-      if (readZigzag(bytes, position) !== 2 * index) return false;
-      const key = readZigzag(bytes, position);
+      if (readZigzag(bytes, at) !== 2 * index) return false;
+      at += sizeOf(2 * index);
+      const key = readZigzag(bytes, at);
       if (key === 1) this.hasNullKey = true;
       else if (key & 1) return false;
-      else position += key >>> 1;
-      const value = readZigzag(bytes, position);
-      if ((value & 1) === 0) position += value >>> 1;
-      else if (value !== 1) return false;
-      if (bytes[position] === 0) position++;
-      else if (!skipHeaders(bytes, end)) return false;
-      if (position !== end) return false; // also detects a field that extends beyond the end of the record
+      at += sizeOf(key) + (key >>> 1);
+      const value = readZigzag(bytes, at);
+      if (value & 1 && value !== 1) return false;
+      at += sizeOf(value) + (value >>> 1);
+      // This also detects a field that extends beyond the end of the record.
+      if (bytes[at] === 0 ? at + 1 !== end : !areHeaders(bytes, at, end)) return false;
       at = end;
     }
     this.#at = at;
@@ -92,18 +99,19 @@ export class RecordScan {
   }
 }
 
-/** Advances {@link position} over the headers of a record. Returns false if they are malformed. */
-function skipHeaders(bytes: Uint8Array, end: number): boolean {
-  const count = readZigzag(bytes, position);
+/** Whether `bytes[from..end)` are exactly the headers of a record, with their count. */
+function areHeaders(bytes: Uint8Array, from: number, end: number): boolean {
+  const count = readZigzag(bytes, from);
   if (count & 1) return false;
+  let at = from + sizeOf(count);
   for (let left = count >>> 1; left > 0; left--) {
-    if (position >= end) return false;
-    const key = readZigzag(bytes, position);
+    if (at >= end) return false;
+    const key = readZigzag(bytes, at);
     if (key & 1) return false;
-    position += key >>> 1;
-    const value = readZigzag(bytes, position);
-    if ((value & 1) === 0) position += value >>> 1;
-    else if (value !== 1) return false;
+    at += sizeOf(key) + (key >>> 1);
+    const value = readZigzag(bytes, at);
+    if (value & 1 && value !== 1) return false;
+    at += sizeOf(value) + (value >>> 1);
   }
-  return true;
+  return at === end;
 }

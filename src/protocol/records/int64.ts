@@ -1,0 +1,19 @@
+/**
+ * Reads and writes big-endian int64 fields. `Buffer.readBigInt64BE` computes with several temporary bigints, and a `DataView` is slow to
+ * create. So these functions copy the bytes through one shared `DataView`.
+ */
+const scratch = new DataView(new ArrayBuffer(8));
+
+export function readInt64(bytes: Buffer, at: number): bigint {
+  scratch.setInt32(0, bytes.readInt32BE(at));
+  scratch.setInt32(4, bytes.readInt32BE(at + 4));
+  return scratch.getBigInt64(0);
+}
+
+/** @throws RangeError if the value does not fit into an int64 */
+export function writeInt64(bytes: Buffer, at: number, value: bigint): void {
+  scratch.setBigInt64(0, value);
+  if (scratch.getBigInt64(0) !== value) throw new RangeError(`the value ${value} is out of range for the type int64`);
+  bytes.writeInt32BE(scratch.getInt32(0), at);
+  bytes.writeInt32BE(scratch.getInt32(4), at + 4);
+}
