@@ -1,6 +1,8 @@
-import type { MetadataImage, PartitionImage, TopicImage } from '#metadata';
+import type { MetadataDelta, MetadataImage, PartitionImage, TopicImage } from '#metadata';
 import { type Clock, forEachInTimeSlices, type Logger } from '#platform';
+import { KafkaError } from '#protocol';
 import type { LogConfig, LogDirectory, PartitionLog } from '#storage';
+import { replicaKey } from './local-partitions.ts';
 
 /** Name of the metadata log. Its directory is in the same data directory as those of the topic partitions. */
 const metadataTopic = '__cluster_metadata';
@@ -17,12 +19,24 @@ export interface LocalLogsOptions {
 /**
  * Creates, opens and deletes the logs of this broker's replicas. Uses the topic id to recognize the log of a deleted topic with the same
  * name.
+ *
+ * A log that is missing in the metadata is deleted only if earlier metadata had it. Otherwise the metadata may be older than the log, for
+ * example after a restore or `quorum recover`. Such a log is set aside.
  */
 export class LocalLogs {
   readonly #options: LocalLogsOptions;
+  /** The replicas that any metadata image has assigned to this broker. Undefined when all logs of earlier runs are accounted for. */
+  #assigned: Set<string> | undefined = new Set();
 
   constructor(options: LocalLogsOptions) {
     this.#options = options;
+  }
+
+  /** Call this with every metadata change, including those that the broker replays at startup. */
+  noteAssignments({ topics }: MetadataDelta): void {
+    if (this.#assigned === undefined) return;
+    for (const { topic, partition } of topics.changedPartitions)
+      if (partition.replicas.includes(this.#options.nodeId)) this.#assigned.add(replicaKey(topic.id, partition.partition));
   }
 
   /**
@@ -40,11 +54,11 @@ export class LocalLogs {
       log.updateConfig(config);
       return log;
     }
-    // Keep a corrupt log of this topic, or of an unknown topic, for manual repair. Any other log in the directory is of a deleted topic.
+    // Keep a corrupt log of this topic, or of an unknown topic, for manual repair. Any other log in the directory is of another topic.
     const corruption = this.findCorruption(topic, image.partition);
     if (corruption !== undefined && !mayReplaceCorrupt) throw corruption;
     if (corruption !== undefined) await logDirectory.renameToStray(topic.name, image.partition);
-    else await logDirectory.deletePartition(topic.name, image.partition);
+    else await this.#removeUnassigned(topic.name, image.partition);
     return logDirectory.createPartition(topic.name, image.partition, topic.id, config);
   }
 
@@ -69,20 +83,34 @@ export class LocalLogs {
     return this.#options.logDirectory.deletePartition(topic, index);
   }
 
-  /** Deletes the logs of topics and replicas that were deleted or moved to other brokers while this broker was down. */
+  /** Removes the logs of topics and replicas that were deleted or moved to other brokers while this broker was down. */
   async deleteStrays(image: MetadataImage): Promise<void> {
-    const { logDirectory, nodeId, logger, clock } = this.#options;
+    const { logDirectory, nodeId, clock } = this.#options;
     const logs = [...logDirectory.partitions(), ...logDirectory.failedPartitions()];
     await forEachInTimeSlices(clock, logs, async ({ topic, partition, topicId }) => {
       // Keep a log without a topic id, because it is unknown which topic the log belongs to.
       if (topic === metadataTopic || topicId === undefined) return;
       const partitionImage = image.topics.byId(topicId)?.partitions[partition];
       if (partitionImage?.replicas.includes(nodeId)) return;
-      logger.info(
-        { partition: `${topic}-${partition}`, topicId },
-        'deleting a partition that was deleted or moved while this broker was down',
-      );
-      await logDirectory.deletePartition(topic, partition);
+      await this.#removeUnassigned(topic, partition);
     });
+    this.#assigned = undefined;
+  }
+
+  /** Deletes or sets aside the log in a partition's directory, because the current metadata does not assign the log to this broker. */
+  async #removeUnassigned(topic: string, partition: number): Promise<void> {
+    const { logDirectory, logger } = this.#options;
+    const topicId = (logDirectory.partition(topic, partition) ?? logDirectory.failedPartition(topic, partition))?.topicId;
+    if (topicId === undefined || this.#assigned === undefined) return logDirectory.deletePartition(topic, partition);
+    if (!this.#assigned.has(replicaKey(topicId, partition))) {
+      const reason = `the metadata has no replica of topic id ${topicId} on this broker. It was deleted or moved long ago, or metadata was lost`;
+      await logDirectory.renameToStray(topic, partition, new KafkaError('UNKNOWN_TOPIC_ID', reason));
+      return;
+    }
+    logger.info(
+      { partition: `${topic}-${partition}`, topicId },
+      'deleting a partition that was deleted or moved while this broker was down',
+    );
+    await logDirectory.deletePartition(topic, partition);
   }
 }

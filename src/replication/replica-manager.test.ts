@@ -210,13 +210,35 @@ describe('topic deletion', () => {
   });
 
   test('a topic that was deleted while this broker was down is removed from disk after the broker has caught up (M7)', async () => {
-    const { host } = await startBrokerWithOrdersTopic();
+    const { host, manager } = await startBrokerWithOrdersTopic();
+    await host.finish(manager.partitions.leader('orders', 0).append(batchOf(['deleted']), -1, minuteMs).committed!);
 
-    const restarted = await restart(host);
+    let isRegistered = false;
+    const restarted = await restart(host, undefined, { isCurrentIncarnation: () => isRegistered });
+    restarted.metadata.commit(...topicRecords('orders', ordersId, [nodeId]));
+    restarted.metadata.commit(removeTopicRecord(ordersId));
+    isRegistered = true;
     restarted.metadata.commit(...topicRecords('bills', billsId, [nodeId]));
     await host.finish(restarted.manager.removeDeletedTopics());
 
     expect(host.directory.partitions().map(({ name }) => name)).toEqual(['bills-0']);
+    expect(host.directory.setAside.items).toEqual([]);
+  });
+
+  test.each([
+    { topic: 'bills', topicId: billsId },
+    { topic: 'orders', topicId: recreatedOrdersId },
+  ])('the log of a topic that the metadata never had is set aside, if the metadata has a new topic $topic', async ({ topic, topicId }) => {
+    const { host, manager } = await startBrokerWithOrdersTopic();
+    await host.finish(manager.partitions.leader('orders', 0).append(batchOf(['kept']), -1, minuteMs).committed!);
+
+    const restarted = await restart(host);
+    restarted.metadata.commit(...topicRecords(topic, topicId, [nodeId]));
+    await host.finish(restarted.manager.removeDeletedTopics());
+
+    expect(host.directory.partitions().map((log) => log.topicId)).toEqual([topicId]);
+    const [item] = host.directory.setAside.items;
+    expect(host.disk.readFile(`${item!.path}/00000000000000000000.log`).includes('kept')).toBe(true);
   });
 
   test('a deleted topic is removed from disk even if its log is corrupt', async () => {

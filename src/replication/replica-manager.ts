@@ -147,6 +147,7 @@ export class ReplicaManager {
   /** Queues a new metadata image. Images are applied in order. */
   apply(image: MetadataImage, delta: MetadataDelta): void {
     this.#image = image;
+    this.#logs.noteAssignments(delta);
     for (const role of ['leader', 'follower'] as const) this.throttles[role].settings = this.#options.throttleOf(role, image);
     if (!this.#hasStarted && this.#options.isCurrentIncarnation?.(image) === false) return;
     const work = this.#hasStarted ? () => this.#applyDelta(image, delta) : () => this.#openAllPartitions(image);
