@@ -33,7 +33,11 @@ export function writeFile(disk: SimulatedDisk, path: string, content: Buffer): v
 /** Reads a checkpoint file. The keys are the names of partition directories, such as `orders-3`. A missing file has no entries. */
 export function readCheckpoint(disk: SimulatedDisk, name: string): Map<string, bigint> {
   const path = `${dataDirectory}/${name}`;
-  const [, , ...lines] = disk.stat(path) === undefined ? [] : disk.contentOf(path).toString().trim().split('\n');
+  return disk.stat(path) === undefined ? new Map() : parseCheckpoint(disk.contentOf(path));
+}
+
+export function parseCheckpoint(content: Buffer): Map<string, bigint> {
+  const [, , ...lines] = content.toString().trim().split('\n');
   return new Map(
     lines.map((line) => {
       const [topic, partition, offset] = line.split(' ');

@@ -4,6 +4,7 @@ import { compareReplicas, findUnconvergedPartition } from './checkers/replica-se
 import { RunningCheckers } from './checkers/running-checkers.ts';
 import { ClusterAdmin } from './clients/operator.ts';
 import { SimulatedClient } from './clients/simulated-client.ts';
+import { corruptingFaultKinds } from './faults/fault.ts';
 import { FaultScheduler } from './faults/nemesis.ts';
 import type { Plan } from './plan/plan.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
@@ -39,7 +40,7 @@ export class PlanRun {
     this.#world = world;
     this.#timeline = timeline;
     const { topology, configuration, faults, mayLose } = plan;
-    const areLogsIntact = plan.workload.kind === 'storage';
+    const areLogsIntact = !faults.some(({ kind }) => corruptingFaultKinds.includes(kind));
     this.#checkers = new RunningCheckers({ timeline, mayLose, areLogsIntact, cluster: () => this.#cluster });
     this.#cluster = new SimulatedCluster({
       world,

@@ -33,14 +33,14 @@ export interface FetchedBatches {
 export type IsolationLevel = 'read_uncommitted' | 'read_committed';
 
 /**
- * Fetches batches from one partition of a topic that is not compacted. The offsets in the response must have no gaps (P2) and lie below the
- * high watermark or last stable offset (P10). Returns undefined if there is no response.
+ * Fetches batches from one partition. The offsets in the response must have no gaps, unless the topic is compacted (P2). They must lie
+ * below the high watermark or last stable offset (P10). Returns undefined if there is no response.
  */
 export async function fetchBatches(
   client: SimulatedClient,
   from: Address,
   isolation: IsolationLevel,
-  at: FetchPosition & { readonly maxWaitMs?: number },
+  at: FetchPosition & { readonly maxWaitMs?: number; readonly isCompacted?: boolean },
 ): Promise<FetchedBatches | undefined> {
   const { topicId, partition, fetchOffset, currentLeaderEpoch = -1, lastFetchedEpoch = -1 } = at;
   const response = await client.send(from, fetch, {
@@ -63,7 +63,7 @@ export async function fetchBatches(
     const isAborted = aborted.isAborted({ lastOffset, producerId, isTransactional }, marker);
     const records = isControl ? [] : all.map(({ offset, value }) => ({ offset, value: value!.toString() }));
     const where = `${from.host}: ${topicId}-${partition}`;
-    if (batches.length > 0 && baseOffset !== nextOffset)
+    if (batches.length > 0 && (at.isCompacted ? baseOffset < nextOffset : baseOffset !== nextOffset))
       throw new Violation('P2', `${where} returns a batch at offset ${baseOffset}, expected ${nextOffset}`);
     const end = isolation === 'read_committed' ? lastStableOffset : highWatermark;
     if (lastOffset >= end)

@@ -18,7 +18,8 @@ export function drawOperatorFaults(generator: FaultGenerator, forMs: number): Fa
   return [...generator.chooseOne(kinds)(generator, forMs), ...(random.chance(0.6) ? [cold] : [])];
 }
 
-function drawHintFaults(generator: FaultGenerator, forMs: number): Fault[] {
+/** Generates one to three faults that delete hints, replace them with older ones, or imitate a crash of Apache Kafka. */
+export function drawHintFaults(generator: FaultGenerator, forMs: number): Fault[] {
   const { random, names } = generator;
   return Array.from({ length: generator.chooseNumber(1, 3) }, (): Fault => {
     const atMs = random.below(forMs - 1000);

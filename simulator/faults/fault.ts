@@ -113,11 +113,14 @@ export interface Downtime {
 export type FaultKind = Fault['kind'];
 export type FaultOf<K extends FaultKind> = Extract<Fault, { kind: K }>;
 
+/** Faults after which a broker may report a log as corrupt. */
+export const corruptingFaultKinds: readonly FaultKind[] = ['bit-flip', 'read-error', 'rotten-end'];
+
 /**
  * Faults that permanently corrupt or delete records of a replica. They affect only one broker per run, and only if other brokers have the
  * same records.
  */
-export const damagingFaultKinds: readonly FaultKind[] = ['bit-flip', 'read-error', 'replace-disk', 'rotten-end', 'restore-broker'];
+export const damagingFaultKinds: readonly FaultKind[] = [...corruptingFaultKinds, 'replace-disk', 'restore-broker'];
 
 /** The faults that only the storage workload has. */
 export type OperatorFaultKind = 'cold-page-cache' | 'lose-hints' | 'kafka-crash' | 'restore-broker' | 'restore-cluster';

@@ -1,5 +1,6 @@
 import { SeededRandom } from '#platform';
-import { drawFaults, type TimedFaultKind } from '../faults/draw-faults.ts';
+import { drawFaults, FaultGenerator, type TimedFaultKind } from '../faults/draw-faults.ts';
+import { drawHintFaults } from '../faults/draw-operator-faults.ts';
 import { brokerNames, type ClientKind, type ClientPlan, type Plan, type TopicPlan, type Topology, type Workload } from './plan.ts';
 
 /** The topic to which copiers write the records that they have consumed. */
@@ -94,13 +95,21 @@ export function drawCoordinatorPlan(seed: number, kind: 'transactions' | 'groups
     ...coordinatorFaultKinds.filter(() => random.chance(0.4)),
     ...(offsetsExpire ? (['clock-jump', 'clock-jump'] as const) : []),
   ];
-  const faults = drawFaults({
+  const names = brokerNames({ topology });
+  const forMs = faultMs - firstFaultMs;
+  const timedFaults = drawFaults({
     random,
-    names: brokerNames({ topology }),
+    names,
     kinds: drawn.length > 0 ? drawn : [coordinatorFaultKinds[random.below(coordinatorFaultKinds.length)]!],
-    forMs: faultMs - firstFaultMs,
+    forMs,
     meanGapMs: [400, 900, 2000][random.below(3)]!,
-  }).map((fault) => ({ ...fault, atMs: fault.atMs + firstFaultMs }));
+  });
+  // Only these workloads have transaction indexes, and coordinators that load their state from the logs.
+  const hintRandom = randomFor('hints');
+  const hintFaults = hintRandom.chance(0.25) ? drawHintFaults(new FaultGenerator(hintRandom, names), forMs) : [];
+  const faults = [...timedFaults, ...hintFaults]
+    .map((fault) => ({ ...fault, atMs: fault.atMs + firstFaultMs }))
+    .sort((a, b) => a.atMs - b.atMs);
   return { seed, topology, configuration, workload, faultMs, faults, mayLose: false };
 }
 
