@@ -98,7 +98,14 @@ export class SimulatedConnection implements Connection {
 
   write(parts: readonly (Uint8Array | FileRange)[]): boolean {
     if (this.isClosed || this.#endRequested) return true;
-    const buffers = parts.map((part) => (part instanceof Uint8Array ? part : readRange(part)));
+    let buffers: Uint8Array[];
+    try {
+      buffers = parts.map((part) => (part instanceof Uint8Array ? part : readRange(part)));
+    } catch {
+      // A real connection also closes if a file was deleted or cannot be read.
+      this.destroy();
+      return true;
+    }
     this.#onSend?.(Buffer.concat(buffers));
     if (this.#outgoing) {
       this.#outgoing.write(buffers);

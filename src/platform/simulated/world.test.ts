@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type Connection, sleep } from '../index.ts';
+import { type Connection, type FileRange, sleep } from '../index.ts';
 import { SimulatedWorld } from './world.ts';
 
 /** Creates two hosts: 'b' runs an echo server on port 9092, and 'a' is connected to it. */
@@ -299,4 +299,18 @@ test('setSlowness delays syncs, and the sync of a killed process never resolves'
   void file.sync().then(() => expect.unreachable());
   world.node('a').kill();
   await world.run({ forMs: 1000 });
+});
+
+test('a connection closes if a file that it must send cannot be opened', async () => {
+  const { world, events, accepted } = await createWorldWithEchoServer(1);
+  const deletedFile = {
+    open() {
+      throw new Error('the file was deleted');
+    },
+  };
+
+  accepted[0]!.write([deletedFile as unknown as FileRange]);
+  await world.run({ forMs: 50 });
+
+  expect(events).toEqual(['b closed normally', 'a closed normally']);
 });
