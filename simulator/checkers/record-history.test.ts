@@ -113,3 +113,60 @@ test('duplicate records are a violation, even in runs in which power failures ma
     expect.objectContaining({ invariant: 'I2' }),
   );
 });
+
+/** Returns the history of a compacted topic with the records 0 to 6. Only the records 1 and 6 have the same key. */
+function compactedHistory(): { history: RecordHistory; records: { offset: bigint; value: string }[] } {
+  const history = new RecordHistory();
+  history.allowCompaction(topic);
+  const records = recordsFromOffset0(...Array.from({ length: 7 }, (_, number) => `idempotent-1:${number}:`));
+  for (const { offset, value } of records) writeRecord(history, offset, value);
+  return { history, records };
+}
+
+test('compaction may remove a record whose key has a newer record', () => {
+  const { history, records } = compactedHistory();
+
+  expect(() => history.recordGap(topic, 0, 1n, 2n)).not.toThrow();
+  expect(() => history.checkFinal(topic, 0, 0n, records.toSpliced(1, 1))).not.toThrow();
+});
+
+test.each([0, 2, 6])('compaction must not remove record %i, which is the newest of its key', (number) => {
+  const { history, records } = compactedHistory();
+
+  expect(() => history.recordGap(topic, 0, BigInt(number), BigInt(number + 1))).toThrow('S10');
+  expect(() => history.checkFinal(topic, 0, 0n, records.toSpliced(number, 1))).toThrow('P1');
+});
+
+test('a fetch must not skip offsets of a topic that was never compacted', () => {
+  expect(() => historyOfThreeRecords().recordGap(topic, 0, 1n, 2n)).toThrow('P2');
+});
+
+test.each([
+  { final: ['a:0:', 'a:1:'], logStartOffset: 0n, result: 'passes' },
+  { final: ['a:0:'], logStartOffset: 0n, result: 'passes' },
+  { final: [], logStartOffset: 0n, result: 'P1' },
+  { final: [], logStartOffset: 1n, result: 'P1' },
+  { final: ['a:0:', 'a:1:', 'a:2:'], logStartOffset: 0n, result: 'P13' },
+])('after a restore of the cluster, the check of $final from offset $logStartOffset gives: $result', ({
+  final,
+  logStartOffset,
+  result,
+}) => {
+  const committed = new CommittedOffsets();
+  const history = new RecordHistory({ committed });
+  // At the backup, the first record is committed, and the second one is in flight.
+  writeRecord(history, 0n, 'a:0:');
+  committed.recordHighWatermark(topic, 0, 1n);
+  history.recordSend(topic, 0, 'a:1:');
+  const restore = history.backUp();
+  writeRecord(history, 1n, 'a:1:');
+  writeRecord(history, 2n, 'a:2:');
+  history.recordDeletion(topic, 0, 1n);
+  committed.recordHighWatermark(topic, 0, 3n);
+
+  restore();
+
+  const check = () => history.checkFinal(topic, 0, logStartOffset, recordsFromOffset0(...final));
+  if (result === 'passes') expect(check).not.toThrow();
+  else expect(check).toThrow(`${result}:`);
+});

@@ -45,6 +45,16 @@ test('a plan damages the disk of at most one broker, and only if every acknowled
   }
 });
 
+test('the storage plans cover every operator fault, and a plan that restores data changes no hints', () => {
+  const kindsOfPlans = Array.from({ length: 200 }, (_, seed) => drawPlan(seed, 'storage').faults.map(({ kind }) => kind));
+  const restoring = ['restore-broker', 'restore-cluster', 'replace-disk'];
+  const changingHints = ['lose-hints', 'kafka-crash'];
+
+  expect(kindsOfPlans.flat()).toEqual(expect.arrayContaining([...restoring, ...changingHints, 'cold-page-cache']));
+  for (const kinds of kindsOfPlans.filter((kinds) => kinds.some((kind) => restoring.includes(kind))))
+    expect(kinds.filter((kind) => [...restoring, ...changingHints].includes(kind))).toHaveLength(1);
+});
+
 test.each([
   { workload: 'transactions', kinds: transactionClientKinds },
   { workload: 'groups', kinds: groupClientKinds },
