@@ -88,6 +88,23 @@ describe('import rules between the folders of src/', () => {
   });
 });
 
+test('each folder of storage/ imports only from the folders before it', () => {
+  const order = ['format', 'disk', 'segment', 'producers', 'journal', 'durability', 'read', 'recovery', 'log', 'cleaner', 'directory'];
+  const root = join(import.meta.dirname, '..', 'src', 'storage');
+  const upward = order.flatMap((folder, rank) =>
+    readdirSync(join(root, folder))
+      .filter((name) => !/(\.test|testing)\.ts$/.test(name))
+      .flatMap((name) => {
+        const { code, strings } = removeCommentsAndStrings(readFileSync(join(root, folder, name), 'utf8'));
+        const isAllowed = (specifier: string) => !specifier.startsWith('../') || order.slice(0, rank).includes(specifier.split('/')[1]!);
+        return importsOf(code, strings).flatMap(({ specifier }) => (isAllowed(specifier) ? [] : `${folder}/${name} imports ${specifier}`));
+      }),
+  );
+
+  expect(readdirSync(root).sort()).toEqual([...order, 'index.ts', 'testing.ts'].sort());
+  expect(upward).toEqual([]);
+});
+
 test('the web console runs in browsers, so it imports nothing but the HTTP client and its libraries', () => {
   const root = join(import.meta.dirname, '..', 'src', 'console');
   const names = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter(

@@ -8,7 +8,7 @@ import type { AppendResult } from '../../src/replication/partition.ts';
 import type { EpochEnd } from '../../src/replication/truncation.ts';
 import { type Mutant, replaceGetter, replaceMethod } from './mutant.ts';
 
-const followerLogs = new WeakSet<PartitionLog>();
+const followerLogs = new WeakSet<object>();
 
 export const replicationMutants: Readonly<Record<string, Mutant>> = {
   'read-above-high-watermark': {

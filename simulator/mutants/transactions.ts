@@ -9,6 +9,7 @@ import type { TransactionRecord } from '../../src/coordinators/transaction/trans
 import { TransactionCoordinator } from '../../src/coordinators/transaction/transaction-coordinator.ts';
 import { TransactionalAppends } from '../../src/replication/transactional-appends.ts';
 import { ProducerStates } from '../../src/storage/producers/producer-state.ts';
+import { Segments } from '../../src/storage/segment/segments.ts';
 import { type Mutant, replaceGetter, replaceMethod } from './mutant.ts';
 
 export const transactionMutants: Readonly<Record<string, Mutant>> = {
@@ -35,17 +36,17 @@ export const transactionMutants: Readonly<Record<string, Mutant>> = {
   'no-aborted-list': {
     breaks: 'fetch responses do not list aborted transactions',
     plant() {
-      replaceMethod(PartitionLog.prototype, 'abortedTransactions', () => () => []);
+      replaceMethod(Segments.prototype, 'abortedTransactions', () => () => []);
     },
   },
   'aborted-list-of-the-last-only': {
     breaks: 'fetch responses list only the last aborted transaction (KAFKA-5376)',
     plant() {
       replaceMethod(
-        PartitionLog.prototype,
+        Segments.prototype,
         'abortedTransactions',
         (aborted) =>
-          function (this: PartitionLog, ...args: unknown[]) {
+          function (this: Segments, ...args: unknown[]) {
             return (aborted.apply(this, args) as unknown[]).slice(-1);
           },
       );

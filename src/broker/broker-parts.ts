@@ -180,6 +180,7 @@ function openLogDirectory(
     usesReserve: (topic) => topic === metadataTopicName || isInternalTopic(topic),
     // A disk in memory needs no journal, because nothing on it survives the process.
     journalFileBytes: platform.disk.isPersistent ? Number(configs.broker(emptyImage, 'log.journal.file.bytes')) : 0,
+    maxJournalAppendBytes: Number(configs.broker(emptyImage, 'log.journal.max.append.bytes')),
     setAsideBytes: Number(configs.broker(emptyImage, 'log.set.aside.bytes')),
     ...memory.storage,
   });

@@ -103,8 +103,10 @@ export interface PlatformFile extends DiskFile, Partial<SendableFile> {
   /**
    * Writes all buffers at `position`, which must not exceed `size`, without blocking the event loop. The buffers must not change until the
    * promise settles. After an error, the bytes from `position` on are undefined.
+   * @param options.isWriteThrough also make these bytes durable, but no earlier ones (O_DSYNC). Requires {@link canWriteThrough}
    */
-  writeInBackground(buffers: readonly Uint8Array[], position: number): Promise<void>;
+  writeInBackground(buffers: readonly Uint8Array[], position: number, options?: { isWriteThrough: boolean }): Promise<void>;
+  readonly canWriteThrough: boolean;
 }
 
 /** A file that the operating system can copy to a socket without a copy in this process, which takes a quarter of the CPU time. */

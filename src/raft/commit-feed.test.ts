@@ -25,7 +25,7 @@ beforeEach(() => {
   bytes = log;
   const { clock } = simulatedPlatform(world, 'one');
   feed = new CommitFeed({
-    log: { read: () => bytes } as unknown as PartitionLog,
+    log: { read: () => ({ records: bytes }) } as unknown as PartitionLog,
     position: 0n,
     clock,
     logger: silentLogger,

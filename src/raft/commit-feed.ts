@@ -1,6 +1,6 @@
 import { type Clock, type Logger, mapInTimeSlices, TimeSlice } from '#platform';
 import { batchesIn, type LogRecord, type RecordBatch } from '#protocol';
-import type { PartitionLog } from '#storage';
+import type { Log } from '#storage';
 import type { SnapshotContent } from './snapshot-store.ts';
 
 /** A committed batch of metadata records. */
@@ -53,7 +53,7 @@ const maxRecordsAtOnce = 500;
 
 /** Delivers committed batches, snapshots and leader changes to the listeners, in order. */
 export class CommitFeed {
-  readonly #log: PartitionLog;
+  readonly #log: Log;
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #failed: (error: unknown) => void;
@@ -64,7 +64,7 @@ export class CommitFeed {
   #closed = false;
   #snapshotCount = 0;
 
-  constructor(options: { log: PartitionLog; position: bigint; clock: Clock; logger: Logger; failed: (error: unknown) => void }) {
+  constructor(options: { log: Log; position: bigint; clock: Clock; logger: Logger; failed: (error: unknown) => void }) {
     this.#log = options.log;
     this.#clock = options.clock;
     this.#position = options.position;
@@ -133,10 +133,10 @@ export class CommitFeed {
   /** Reads the next committed batches and delivers them. Returns undefined if they were delivered synchronously. */
   #readNext(upTo: bigint): Promise<void> | undefined {
     const resets = this.#snapshotCount;
-    const read = this.#log.read(this.#position, maxReadBytes, upTo);
-    if (Buffer.isBuffer(read)) return this.#deliverBatches(read);
+    const read = this.#log.read({ fetchOffset: this.#position, maxBytes: maxReadBytes, upTo });
+    if (!(read instanceof Promise)) return this.#deliverBatches(read.records);
     return read.then(
-      (bytes) => (resets === this.#snapshotCount ? this.#deliverBatches(bytes) : undefined),
+      ({ records }) => (resets === this.#snapshotCount ? this.#deliverBatches(records) : undefined),
       (error: unknown) => {
         if (resets === this.#snapshotCount) throw error;
       },

@@ -1,11 +1,11 @@
 import type { Platform } from '#platform';
-import type { PartitionLog } from '#storage';
+import type { Log } from '#storage';
 import { CommitFeed, type RaftListener } from './commit-feed.ts';
 import type { RecoveredRaftState } from './recovery.ts';
 
 /** Delivers the snapshot and the whole log to the listener, including uncommitted records. */
 export function deliverLog(
-  log: PartitionLog,
+  log: Log,
   { loaded }: RecoveredRaftState,
   listener: RaftListener,
   platform: Pick<Platform, 'clock' | 'log'>,

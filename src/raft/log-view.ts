@@ -1,13 +1,13 @@
-import type { PartitionLog } from '#storage';
+import type { Log } from '#storage';
 import type { SnapshotStore } from './snapshot-store.ts';
 import type { EpochEnd, LogView, SnapshotId } from './types.ts';
 
 /** Read-only view of the metadata log and its snapshots for RaftNode, which does no I/O itself. */
 export class PartitionLogView implements LogView {
-  readonly #log: PartitionLog;
+  readonly #log: Log;
   readonly #snapshots: SnapshotStore;
 
-  constructor(log: PartitionLog, snapshots: SnapshotStore) {
+  constructor(log: Log, snapshots: SnapshotStore) {
     this.#log = log;
     this.#snapshots = snapshots;
   }
@@ -39,7 +39,7 @@ export class PartitionLogView implements LogView {
   }
 
   endOffsetForEpoch(epoch: number): EpochEnd {
-    const entries = this.#log.epochEntries;
+    const entries = this.#log.epochs.entries;
     const index = entries.findLastIndex((entry) => entry.epoch <= epoch);
     const entry = entries[index];
     if (entry === undefined) return { epoch: this.epochBeforeStart, endOffset: this.startOffset };

@@ -1,12 +1,12 @@
 import { type Clock, type Logger, sleep } from '#platform';
 import { buildRecordBatch } from '#protocol';
-import { NoSpaceError, type PartitionLog } from '#storage';
+import { type Log, NoSpaceError } from '#storage';
 import { buildRaftBatch, encodeControlRecord } from './control-records.ts';
 import { fullDiskRetryMs, isFullDisk, retryWhileDiskFull } from './full-disk.ts';
 import type { ControlRecord, RaftEffect } from './types.ts';
 
 export interface MetadataLogWriterOptions {
-  readonly log: PartitionLog;
+  readonly log: Log;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Whether this node has left the quorum. If so, a write that failed because the disk was full is no longer retried. */
@@ -22,7 +22,7 @@ export interface MetadataLogWriterOptions {
  */
 export class MetadataLogWriter {
   readonly #options: MetadataLogWriterOptions;
-  readonly #log: PartitionLog;
+  readonly #log: Log;
   #isFlushing = false;
   #isFlushQueued = false;
 

@@ -1,4 +1,4 @@
-import { defaultLogConfig, type LogConfig, type LogDirectory, type PartitionLog } from '#storage';
+import { defaultLogConfig, type Log, type LogConfig, type LogDirectory } from '#storage';
 
 /** Name and id of the metadata topic, as in Kafka. */
 export const metadataTopicName = '__cluster_metadata';
@@ -21,7 +21,7 @@ export const metadataLogConfig: LogConfig = {
  * Opens or creates the metadata log of a data directory.
  * @throws KafkaError if files of the log are corrupt. The files stay unchanged (R13).
  */
-export async function openMetadataLog(logDirectory: LogDirectory): Promise<PartitionLog> {
+export async function openMetadataLog(logDirectory: LogDirectory): Promise<Log> {
   return (
     logDirectory.partition(metadataTopicName, 0) ??
     (await logDirectory.createPartition(metadataTopicName, 0, metadataTopicId, metadataLogConfig))

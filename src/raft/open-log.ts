@@ -1,6 +1,6 @@
 import type { Address, Clock, Disk, Logger } from '#platform';
 import { KafkaError } from '#protocol';
-import { CorruptLogError, type LogDirectory, type PartitionLog } from '#storage';
+import { CorruptLogError, type Log, type LogDirectory } from '#storage';
 import { readFormation, writeFormation } from './formation-file.ts';
 import { metadataTopicName, openMetadataLog } from './metadata-log.ts';
 import { type ElectionFiles, readElection, writeElection } from './quorum-state.ts';
@@ -25,7 +25,7 @@ export interface OpenLogOptions {
 
 /** The durable Raft state of a broker, read at startup. */
 export interface OpenedLog extends RecoveredRaftState {
-  readonly log: PartitionLog;
+  readonly log: Log;
   readonly election: ElectionState;
   readonly formation: FormationState | undefined;
   /**
@@ -36,7 +36,7 @@ export interface OpenedLog extends RecoveredRaftState {
 }
 
 interface IntactLog {
-  readonly log: PartitionLog;
+  readonly log: Log;
   readonly recovered: RecoveredRaftState;
 }
 
@@ -120,7 +120,7 @@ class MetadataLogOpener {
     );
   }
 
-  #checkEpoch(log: PartitionLog, { epoch }: ElectionState): void {
+  #checkEpoch(log: Log, { epoch }: ElectionState): void {
     if (epoch >= (log.lastEpoch ?? 0)) return;
     throw new Error(
       `${this.#electionFiles.directory}/quorum-state is missing or corrupt: it has epoch ${epoch}, but the log has records of epoch ${log.lastEpoch}. Nothing was changed. Restore quorum-state, or start this broker with an empty data directory.`,
@@ -154,7 +154,7 @@ class MetadataLogOpener {
   }
 
   /** Detects missing records between the latest snapshot and the log start offset. */
-  #findGap(log: PartitionLog, { loaded }: RecoveredRaftState): KafkaError | undefined {
+  #findGap(log: Log, { loaded }: RecoveredRaftState): KafkaError | undefined {
     const end = loaded?.id.endOffset ?? 0n;
     if (log.logStartOffset <= end) return undefined;
     const has = loaded === undefined ? 'there is no readable snapshot' : `the latest readable snapshot ends at offset ${end}`;

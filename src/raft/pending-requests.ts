@@ -1,5 +1,5 @@
 import { asKafkaError, KafkaError } from '#protocol';
-import { CorruptLogError, type PartitionLog } from '#storage';
+import { CorruptLogError, type Log } from '#storage';
 import type { SnapshotStore } from './snapshot-store.ts';
 import type { RaftFetchResponse, RaftFetchSnapshotResponse, RaftResponse } from './types.ts';
 
@@ -7,7 +7,7 @@ const maxFetchBytes = 8 * 1024 * 1024;
 const maxSnapshotChunkBytes = 1024 * 1024;
 
 export interface PendingRequestsOptions {
-  readonly log: PartitionLog;
+  readonly log: Log;
   readonly snapshots: SnapshotStore;
   /** Whether this node is still the leader in the given epoch. */
   readonly isLeader: (epoch: number) => boolean;
@@ -61,14 +61,15 @@ export class PendingRequests {
       if (error instanceof CorruptLogError) onCorruption(error);
     };
     try {
-      const read = log.read(readFrom, maxFetchBytes, log.logEndOffset);
-      if (Buffer.isBuffer(read)) {
-        resolve({ ...response, bytes: read });
+      const read = log.read({ fetchOffset: readFrom, maxBytes: maxFetchBytes, upTo: log.logEndOffset });
+      if (!(read instanceof Promise)) {
+        resolve({ ...response, bytes: read.records });
         return;
       }
       // While the log was read, this node may have lost leadership and truncated the log.
       read.then(
-        (bytes) => resolve(isLeader(response.epoch) ? { ...response, bytes } : { ...response, error: 'NOT_LEADER_OR_FOLLOWER' }),
+        ({ records: bytes }) =>
+          resolve(isLeader(response.epoch) ? { ...response, bytes } : { ...response, error: 'NOT_LEADER_OR_FOLLOWER' }),
         failed,
       );
     } catch (error) {

@@ -19,7 +19,7 @@ import type { FetchSnapshotRequest, FetchSnapshotResponseInput } from '#protocol
 import type { RemoveRaftVoterRequest, RemoveRaftVoterResponseInput } from '#protocol/apis/remove-raft-voter.ts';
 import type { UpdateRaftVoterRequest, UpdateRaftVoterResponseInput } from '#protocol/apis/update-raft-voter.ts';
 import type { VoteRequest, VoteResponseInput } from '#protocol/apis/vote.ts';
-import { type LogDirectory, NoSpaceError, type PartitionLog } from '#storage';
+import { type Log, type LogDirectory, NoSpaceError } from '#storage';
 import type { BrokerClient } from '#transport';
 import { ClusterMismatchError } from './cluster-mismatch-error.ts';
 import { CommitFeed, type RaftListener } from './commit-feed.ts';
@@ -86,7 +86,7 @@ export class Raft {
   readonly #options: RaftOptions;
   readonly #config: RaftConfig;
   readonly #self: Voter;
-  readonly #log: PartitionLog;
+  readonly #log: Log;
   readonly #logWriter: MetadataLogWriter;
   readonly #view: PartitionLogView;
   readonly #snapshots: SnapshotStore;
@@ -561,7 +561,7 @@ export class Raft {
     try {
       await this.#snapshots.create(id, { lastContainedLogTimestamp: lastContainedTimestamp, voters, records }, this.#clock);
       const oldest = await this.#snapshots.deleteOldSnapshots();
-      if (oldest !== undefined && oldest.endOffset > this.#log.logStartOffset) await this.#log.deleteRecordsBefore(oldest.endOffset);
+      if (oldest !== undefined && oldest.endOffset > this.#log.logStartOffset) await this.#log.incrementLogStartOffset(oldest.endOffset);
     } catch (error) {
       // No data is lost if the snapshot cannot be written, because old log records are deleted only after a successful snapshot.
       if (!isFullDisk(error)) this.#fail(error);

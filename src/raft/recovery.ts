@@ -1,6 +1,6 @@
 import type { Clock, Disk, Logger } from '#platform';
 import { batchesIn } from '#protocol';
-import type { PartitionLog } from '#storage';
+import type { Log } from '#storage';
 import { readBatchInfos } from './control-records.ts';
 import { type SnapshotContent, SnapshotStore } from './snapshot-store.ts';
 import { VoterHistory } from './voters.ts';
@@ -22,7 +22,7 @@ export interface RecoveredRaftState {
 export async function recoverRaftState(
   disk: Disk,
   directory: string,
-  log: PartitionLog,
+  log: Log,
   logger: Logger,
   clock?: Clock,
 ): Promise<RecoveredRaftState> {
@@ -42,19 +42,20 @@ export async function recoverRaftState(
  * Whether the log diverges from the snapshot. This happens if the broker crashes after it has fetched a snapshot, but before it has
  * replaced its log with the snapshot. The new log may already exist and be empty, while its leader epochs are still those of the old log.
  */
-function hasDiverged(log: PartitionLog, { id }: SnapshotContent): boolean {
+function hasDiverged(log: Log, { id }: SnapshotContent): boolean {
   if (log.logEndOffset === id.endOffset) return (log.lastEpoch ?? id.epoch) !== id.epoch;
-  return log.logStartOffset < id.endOffset && log.epochOf(id.endOffset - 1n) !== id.epoch;
+  return log.logStartOffset < id.endOffset && log.epochs.epochOf(id.endOffset - 1n) !== id.epoch;
 }
 
 /**
  * Reads the voter sets that were appended after the snapshot. Also reads the part of the log before the snapshot, because corruption in any
  * part of the log must be detected (R13).
  */
-async function readVoters(log: PartitionLog, voters: VoterHistory, from: bigint): Promise<void> {
+async function readVoters(log: Log, voters: VoterHistory, from: bigint): Promise<void> {
   let position = log.logStartOffset;
   while (position < log.logEndOffset) {
-    const infos = readBatchInfos(batchesIn(await log.read(position, maxReadBytes, log.logEndOffset)));
+    const { records } = await log.read({ fetchOffset: position, maxBytes: maxReadBytes, upTo: log.logEndOffset });
+    const infos = readBatchInfos(batchesIn(records));
     for (const info of infos) {
       if (info.voters !== undefined && info.baseOffset >= from) voters.append(info.voters.offset, info.voters.voters);
       position = info.lastOffset + 1n;

@@ -1,6 +1,6 @@
 import type { Address, Platform } from '#platform';
 import { buildRecordBatch, KafkaError, zeroUuid } from '#protocol';
-import { defaultLogConfig, LogDirectory, type LogDirectoryOptions, type PartitionLog, readMetaProperties } from '#storage';
+import { defaultLogConfig, type Log, LogDirectory, type LogDirectoryOptions, readMetaProperties } from '#storage';
 import type { RaftListener } from './commit-feed.ts';
 import { buildRaftBatch, encodeControlRecord } from './control-records.ts';
 import { deliverLog } from './deliver-log.ts';
@@ -17,7 +17,7 @@ interface StoppedVoter {
   readonly directoryId: string;
   readonly clusterId: string;
   readonly logDirectory: LogDirectory;
-  readonly log: PartitionLog;
+  readonly log: Log;
   readonly raft: RecoveredRaftState;
   readonly files: ElectionFiles;
 }
@@ -147,15 +147,17 @@ export class StoppedQuorum {
           'INVALID_REQUEST',
           `broker ${nodeId} lags far behind. Start the cluster, wait until all brokers are in sync, and stop it`,
         );
-      while (log.logEndOffset < source.logEndOffset)
-        log.appendAsFollower(Buffer.from(await source.read(log.logEndOffset, copyBytes, source.logEndOffset)));
+      while (log.logEndOffset < source.logEndOffset) {
+        const { records } = await source.read({ fetchOffset: log.logEndOffset, maxBytes: copyBytes, upTo: source.logEndOffset });
+        log.appendAsFollower(records);
+      }
       await log.flush();
     }
   }
 }
 
 /** Whether a log has a later epoch, or more records of the same epoch. */
-function isMoreComplete(a: PartitionLog, b: PartitionLog): boolean {
+function isMoreComplete(a: Log, b: Log): boolean {
   const [epochA, epochB] = [a.lastEpoch ?? -1, b.lastEpoch ?? -1];
   return epochA > epochB || (epochA === epochB && a.logEndOffset > b.logEndOffset);
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Logger } from '#platform';
 import { KafkaError } from '#protocol';
-import { NoSpaceError, type PartitionLog } from '#storage';
+import { NoSpaceError, type ReplicaLog } from '#storage';
 import { type EpochEnd, truncationOffset } from './truncation.ts';
 
 /** The leader's log lacks records that this replica knows to be committed. Nothing was truncated; an operator must decide what to do. */
@@ -17,7 +17,7 @@ export interface FollowerOptions {
   readonly leaderEpoch: number;
   /** Whether this replica is in the ISR. Default: false. */
   readonly isInSync?: boolean;
-  readonly log: PartitionLog;
+  readonly log: ReplicaLog;
   readonly logger: Logger;
   /** The value of unclean.leader.election.enable for this topic. */
   readonly allowsUncleanLeaders: () => boolean;
@@ -40,7 +40,7 @@ export interface FetchedRecords {
 export class Follower {
   readonly leaderId: number;
   readonly leaderEpoch: number;
-  readonly #log: PartitionLog;
+  readonly #log: ReplicaLog;
   readonly #logger: Logger;
   readonly #allowsUncleanLeaders: () => boolean;
   readonly #onHighWatermark: () => void;
@@ -74,7 +74,7 @@ export class Follower {
   }
 
   /**
-   * Appends record batches from the leader. The records are durable only after {@link PartitionLog.flush}.
+   * Appends record batches from the leader. The records are durable only after {@link ReplicaLog.flush}.
    * @throws KafkaError CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR
    */
   append({ records, highWatermark, logStartOffset }: FetchedRecords): void {
@@ -127,7 +127,7 @@ export class Follower {
   /**
    * Copies the leader's whole log again if compaction on the leader has removed tombstones that this replica had not fetched yet. Without
    * these tombstones, this replica would keep records that were deleted on the leader (S10). Also saves `removedBefore`, because this
-   * replica needs that offset if it becomes the leader. See {@link LogCompaction.purgedTombstones}.
+   * replica needs that offset if it becomes the leader. See {@link ReplicaLog.purgedTombstones}.
    * @param compactionNumber sequence number of the leader's latest compaction that removed tombstones above the fetch offset
    * @param removedBefore all tombstones that compaction has removed on the leader were below this offset
    * @returns true if the log was restarted; if false, the caller can append the fetched records
@@ -141,7 +141,7 @@ export class Follower {
       return true;
     }
     if (isEmpty) this.#copiedAfterCompaction = Math.max(this.#copiedAfterCompaction, compactionNumber);
-    if (removedBefore > log.compaction.purgedTombstones.endOffset) await log.compaction.saveTombstonePurge(removedBefore);
+    if (removedBefore > log.purgedTombstones.endOffset) await log.compaction.saveTombstonePurge(removedBefore);
     return false;
   }
 
@@ -163,8 +163,8 @@ export class Follower {
    * because unclean leader elections are enabled or flush.mode is os.
    */
   #checkTruncation(offset: bigint): void {
-    const { name, highWatermark, durability } = this.#log;
-    if (offset >= highWatermark || durability === 'os' || this.#allowsUncleanLeaders()) return;
+    const { name, highWatermark, config } = this.#log;
+    if (offset >= highWatermark || config.flush === 'os' || this.#allowsUncleanLeaders()) return;
     throw new CommittedRecordsMissingError(
       `${name}: the log of its leader, broker ${this.leaderId}, diverges at offset ${offset}, below the high watermark ${highWatermark}: the leader lacks ` +
         'committed records. Nothing was truncated. If you accept losing them, set unclean.leader.election.enable=true for the topic.',

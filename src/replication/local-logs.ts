@@ -1,7 +1,7 @@
 import type { MetadataDelta, MetadataImage, PartitionImage, TopicImage } from '#metadata';
 import { type Clock, forEachInTimeSlices, type Logger } from '#platform';
 import { KafkaError } from '#protocol';
-import type { LogConfig, LogDirectory, PartitionLog } from '#storage';
+import type { LogConfig, LogDirectory, ReplicaLog } from '#storage';
 import { replicaKey } from './local-partitions.ts';
 
 /** Name of the metadata log. Its directory is in the same data directory as those of the topic partitions. */
@@ -45,7 +45,7 @@ export class LocalLogs {
    * id LOST for this replica.
    * @throws KafkaError KAFKA_STORAGE_ERROR if the log is corrupt or the disk is full
    */
-  async open(topic: TopicImage, image: PartitionImage, metadata: MetadataImage, mayReplaceCorrupt: boolean): Promise<PartitionLog> {
+  async open(topic: TopicImage, image: PartitionImage, metadata: MetadataImage, mayReplaceCorrupt: boolean): Promise<ReplicaLog> {
     const { logDirectory, logConfigOf } = this.#options;
     if (logDirectory.offlineReason !== undefined) throw logDirectory.offlineReason;
     const config = logConfigOf(topic.name, metadata);

@@ -209,7 +209,7 @@ describe('leadership changes', () => {
     partition.append(batchOf(['after']), 1, minuteMs);
     await host.finish(waiting);
 
-    expect(partition.log.epochEntries).toEqual([
+    expect(partition.log.epochs.entries).toEqual([
       { epoch: 1, startOffset: 0n },
       { epoch: 2, startOffset: 1n },
     ]);

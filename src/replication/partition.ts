@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import type { Clock, Logger } from '#platform';
 import { KafkaError, RecordBatch } from '#protocol';
-import type { AppendInfo, AppendOptions, FileBatches, PartitionLog } from '#storage';
+import type { AppendInfo, AppendOptions, FlushListener, RecordsFor, ReplicaLog } from '#storage';
 import { Follower } from './follower.ts';
 import type { CommittedIsr, IsrProposal } from './isr-state.ts';
 import { type FollowerFetch, Leader, type LeaderContext, type Leadership } from './leader.ts';
 import { LogChanges } from './log-changes.ts';
 import { PendingWrites } from './pending-writes.ts';
-import { findInPageCache, loadIntoPageCache, type ReadOptions, type ReadResult, readLog } from './read-log.ts';
+import { type FileReadOptions, type ReadResult, readLog } from './read-log.ts';
 import type { TopicTraffic } from './topic-traffic.ts';
 import type { TransactionalProducer, TransactionVerification } from './transactional-appends.ts';
 import { findDivergingEpoch } from './truncation.ts';
@@ -58,11 +58,12 @@ export class Partition {
   readonly topic: string;
   readonly topicId: string;
   readonly index: number;
-  readonly log: PartitionLog;
+  readonly log: ReplicaLog;
   /** Notifies waiting fetches. */
   readonly changes = new LogChanges();
   readonly #host: PartitionDependencies;
   #createdWrites: PendingWrites | undefined;
+  #flushListener: FlushListener | undefined;
   #leader: Leader | undefined;
   #following: Follower | undefined;
   /**
@@ -72,7 +73,7 @@ export class Partition {
   #roleChanges = 0;
   #closed = false;
 
-  constructor(options: { topic: string; topicId: string; index: number; log: PartitionLog; host: PartitionDependencies }) {
+  constructor(options: { topic: string; topicId: string; index: number; log: ReplicaLog; host: PartitionDependencies }) {
     this.topic = options.topic;
     this.topicId = options.topicId;
     this.index = options.index;
@@ -83,10 +84,7 @@ export class Partition {
 
   /** Created for the first write, because thousands of unused partitions would need too much memory. */
   get #writes(): PendingWrites {
-    this.#createdWrites ??= new PendingWrites(this.log, this.#host.clock, {
-      flushed: () => this.#raiseHighWatermark(),
-      failed: (error) => this.#handleFlushFailure(error),
-    });
+    this.#createdWrites ??= new PendingWrites(this.log);
     return this.#createdWrites;
   }
 
@@ -294,7 +292,7 @@ export class Partition {
    * @throws KafkaError OFFSET_OUT_OF_RANGE. On a follower, an offset above the log end offset causes OFFSET_NOT_AVAILABLE instead, because
    * the leader may have more records. If the log was closed, throws the errors of {@link checkReplica}.
    */
-  async read(options: ReadOptions): Promise<ReadResult> {
+  async read<Options extends FileReadOptions>(options: Options): Promise<ReadResult<RecordsFor<Options>>> {
     if (this.#following !== undefined && options.fetchOffset > this.log.logEndOffset)
       throw new KafkaError(
         'OFFSET_NOT_AVAILABLE',
@@ -306,16 +304,6 @@ export class Partition {
       if (this.#closed) this.checkReplica();
       throw error;
     }
-  }
-
-  /** Like {@link read}, for records that a connection can send directly from the page cache; see {@link findInPageCache}. */
-  findInPageCache(options: ReadOptions): ReadResult<FileBatches> | undefined {
-    return findInPageCache(this.log, options);
-  }
-
-  /** Prepares old records for {@link findInPageCache}; see {@link loadIntoPageCache}. */
-  loadIntoPageCache(options: ReadOptions): Promise<unknown> | undefined {
-    return loadIntoPageCache(this.log, options);
   }
 
   /**
@@ -415,7 +403,6 @@ export class Partition {
     this.#leader = undefined;
     if (hasLed) this.#host.leadershipChanged?.(this, undefined);
     this.#stopFollowing();
-    this.#createdWrites?.flushLoop.stop();
     this.#createdWrites?.fail(() => error);
     this.changes.notifyAll();
   }
@@ -439,7 +426,8 @@ export class Partition {
     const waits = acks === -1 && timeoutMs !== undefined && info.lastOffset >= this.highWatermark;
     const committed = waits ? this.#writes.producers.add(info.lastOffset, this.#now + timeoutMs) : undefined;
     if (acks === 1 && info.lastOffset >= leader.acknowledgedOffset) leader.acknowledgedOffset = info.lastOffset + 1n;
-    this.#writes.flushLoop.run();
+    this.#flushListener ??= { flushed: () => this.#raiseHighWatermark(), failed: (error) => this.#handleFlushFailure(error) };
+    this.log.flushInBackground(this.#flushListener);
     this.changes.notifyFollowers();
     return { info, committed };
   }
@@ -506,6 +494,7 @@ export class Partition {
   }
 
   #handleFlushFailure(error: unknown): void {
+    if (this.#closed) return;
     this.#host.logger.error(
       { partition: this.name, error: String(error) },
       'flushing the partition log to disk failed, the partition is offline',

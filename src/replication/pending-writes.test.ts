@@ -39,5 +39,5 @@ test('a DeleteRecords request that times out says that the followers have not de
 async function createPendingWrites(): Promise<PendingWrites> {
   const host = await Host.start();
   const { log } = await host.replica();
-  return new PendingWrites(log, host.platform.clock, { flushed: () => {}, failed: () => {} });
+  return new PendingWrites(log);
 }

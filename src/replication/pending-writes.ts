@@ -1,8 +1,6 @@
-import type { Clock } from '#platform';
 import type { KafkaError } from '#protocol';
-import type { PartitionLog } from '#storage';
+import type { ReplicaLog } from '#storage';
 import { CommitWaiters } from './commit-waiters.ts';
-import { FlushLoop } from './flush-loop.ts';
 import { TransactionalAppends } from './transactional-appends.ts';
 
 /** The writes of a partition leader that wait for the disk, for followers or for a transaction coordinator. */
@@ -15,12 +13,9 @@ export class PendingWrites {
   );
   /** Batches whose transactions are being verified. */
   readonly transactional: TransactionalAppends;
-  readonly flushLoop: FlushLoop;
 
-  /** @param handlers see {@link FlushLoop} */
-  constructor(log: PartitionLog, clock: Clock, handlers: { flushed: () => void; failed: (error: unknown) => void }) {
+  constructor(log: ReplicaLog) {
     this.transactional = new TransactionalAppends(log);
-    this.flushLoop = new FlushLoop(log, clock, handlers);
   }
 
   /** Whether a produce or DeleteRecords request is waiting. */

@@ -76,16 +76,3 @@ test('a read_committed read returns all records below the last stable offset, an
   expect([[...batchesIn(result.records)].length, result.isLimited]).toEqual([11, false]);
   expect(result.abortedTransactions).toEqual([{ producerId: 7n, firstOffset: 0n }]);
 });
-
-test('a read of several segments fails if its first records are deleted in the meantime', async () => {
-  const { host, partition } = await createPartitionWithManySegments();
-  const { log } = partition;
-  const read = log.read.bind(log);
-  // The deleted segment takes its list of aborted transactions with it, so its records must not be returned.
-  log.read = (offset, ...rest) =>
-    offset === 5n ? log.incrementLogStartOffset(5n).then(() => read(offset, ...rest)) : read(offset, ...rest);
-
-  const result = host.finish(partition.read({ ...readOptions(0n, 'read_committed'), minBytes: 8 * batchBytes }));
-
-  await expect(result).rejects.toMatchObject({ errorName: 'OFFSET_OUT_OF_RANGE' });
-});

@@ -233,7 +233,7 @@ describe('truncation of a diverging follower log', () => {
 
     // The follower empties its log twice: first because of its old records, then because the leader removed another tombstone during the copy.
     expect(ends).toEqual([0n, 2n, 3n, 0n, 5n]);
-    expect(partition.log.compaction.purgedTombstones.endOffset).toBe(5n);
+    expect(partition.log.purgedTombstones.endOffset).toBe(5n);
   });
 
   test('an empty follower copies the whole first batch even if the leader’s log start offset is within that batch', async () => {

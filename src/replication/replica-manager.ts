@@ -5,7 +5,7 @@ import { asKafkaError, KafkaError } from '#protocol';
 import type { AlterPartitionRequestInput, AlterPartitionResponse } from '#protocol/apis/alter-partition.ts';
 import type { AssignReplicasToDirsRequestInput, AssignReplicasToDirsResponse } from '#protocol/apis/assign-replicas-to-dirs.ts';
 import type { FetchRequestInput, FetchResponse } from '#protocol/apis/fetch.ts';
-import { assertLastEpochAtMost, CorruptLogError, type LogConfig, type LogDirectory, NoSpaceError } from '#storage';
+import { CorruptLogError, type LogConfig, type LogDirectory, NoSpaceError } from '#storage';
 import { DirectoryAssignments, mayReplaceCorruptLog } from './directory-assignments.ts';
 import { IsrChanges } from './isr-changes.ts';
 import { LocalLogs } from './local-logs.ts';
@@ -363,7 +363,7 @@ export class ReplicaManager {
       return;
     }
     try {
-      assertLastEpochAtMost(partition.log, now.leaderEpoch);
+      partition.log.assertLastEpochAtMost(now.leaderEpoch);
     } catch (error) {
       this.#takeReplicaOffline(partition, asKafkaError(error));
       return;

@@ -4,7 +4,7 @@ import { encodeRecord, initialMetadataVersion, MetadataLoader } from '#metadata'
 import { type Platform, SimulatedWorld, silentLogger } from '#platform';
 import { batchesIn, buildRecordBatch, KafkaError, type RecordBatchInput } from '#protocol';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
-import { defaultLogConfig, type LogConfig, LogDirectory, type PartitionLog } from '#storage';
+import { defaultLogConfig, type LogConfig, LogDirectory, type PartitionLog, type ReplicaLog } from '#storage';
 import type { Leadership } from './leader.ts';
 import { Partition, type PartitionDependencies } from './partition.ts';
 import type { IsolationLevel, ReadOptions } from './read-log.ts';
@@ -69,11 +69,11 @@ export class Host {
     return this.createPartition(log);
   }
 
-  createPartition(log: PartitionLog, host: Partial<PartitionDependencies> = {}): Partition {
+  createPartition(log: ReplicaLog, host: Partial<PartitionDependencies> = {}): Partition {
     return new Partition({
       topic: 'orders',
       topicId: ordersId,
-      index: log.partition,
+      index: (log as PartitionLog).partition,
       log,
       host: { ...this.partitionDependencies(), ...host },
     });

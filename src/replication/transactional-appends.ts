@@ -1,5 +1,5 @@
 import { KafkaError, type RecordBatch } from '#protocol';
-import type { PartitionLog } from '#storage';
+import type { ReplicaLog } from '#storage';
 
 /** Asks the transaction coordinator whether a partition was added to a transaction (KIP-890). */
 export interface TransactionVerification {
@@ -36,12 +36,12 @@ interface ProducerVerification {
  * that never ends, because the coordinator does not know it (KAFKA-14884, T7).
  */
 export class TransactionalAppends {
-  readonly #log: PartitionLog;
+  readonly #log: ReplicaLog;
   readonly #guards = new Map<string, ProducerVerification>();
   /** Number of transactions that have ended in this partition since it was opened. */
   endedTransactions = 0;
 
-  constructor(log: PartitionLog) {
+  constructor(log: ReplicaLog) {
     this.#log = log;
   }
 
@@ -53,7 +53,7 @@ export class TransactionalAppends {
    * @throws KafkaError OUT_OF_ORDER_SEQUENCE_NUMBER, and all errors of `append`
    */
   append<T>(batch: RecordBatch, verification: TransactionVerification, now: number, append: () => T): T | Promise<T> {
-    return this.#log.isDuplicate(batch) ? append() : this.appendWhenVerified(batch, verification, now, append);
+    return this.#log.producers.duplicateOf(batch) ? append() : this.appendWhenVerified(batch, verification, now, append);
   }
 
   /**
@@ -68,7 +68,7 @@ export class TransactionalAppends {
     append: () => T,
   ): T | Promise<T> {
     const { producerId, producerEpoch, baseSequence } = producer;
-    if (this.#log.hasOpenTransaction(producerId, producerEpoch)) return append();
+    if (this.#log.producers.hasOpenTransaction(producerId, producerEpoch)) return append();
     const key = `${producerId}/${producerEpoch}`;
     const existing = this.#guards.get(key);
     if (existing?.first !== undefined) return existing.first.then(() => this.appendWhenVerified(producer, verification, now, append));
@@ -145,7 +145,7 @@ export class TransactionalAppends {
     existing: ProducerVerification | undefined,
   ): void {
     // With transaction.version 2, each transaction has its own producer epoch, so its first batch in a partition has sequence 0.
-    const expectedSequence = adds && !this.#log.hasProducer(producerId) ? 0 : existing?.lowestSequence;
+    const expectedSequence = adds && !this.#log.producers.get(producerId) ? 0 : existing?.lowestSequence;
     if (expectedSequence !== undefined && baseSequence > expectedSequence) {
       throw new KafkaError(
         'OUT_OF_ORDER_SEQUENCE_NUMBER',

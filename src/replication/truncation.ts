@@ -1,5 +1,5 @@
 import { KafkaError } from '#protocol';
-import type { PartitionLog } from '#storage';
+import type { ReplicaLog } from '#storage';
 
 /**
  * The response of the leader to a fetch with a diverging log: the largest epoch in the leader's log that is not above the requested epoch,
@@ -13,7 +13,7 @@ export interface EpochEnd {
 /** A replica whose log is compared with the log of a follower or with the records that a consumer has read. */
 export interface ComparedReplica {
   readonly name: string;
-  readonly log: Pick<PartitionLog, 'endOffsetForEpoch' | 'lastEpoch' | 'logStartOffset' | 'logEndOffset'>;
+  readonly log: Pick<ReplicaLog, 'endOffsetForEpoch' | 'lastEpoch' | 'logStartOffset' | 'logEndOffset'>;
   /** Undefined if this broker is not the leader. */
   readonly leaderEpoch: number | undefined;
   /** Undefined if this broker is not a follower. */
@@ -60,7 +60,7 @@ export function findDivergingEpoch(replica: ComparedReplica, lastFetchedEpoch: n
  * epochs. If the logs still diverge, the response to the next fetch causes another truncation (KIP-101, KIP-279).
  * @returns an offset not above the log end offset
  */
-export function truncationOffset(log: Pick<PartitionLog, 'endOffsetForEpoch' | 'logEndOffset'>, { epoch, endOffset }: EpochEnd): bigint {
+export function truncationOffset(log: Pick<ReplicaLog, 'endOffsetForEpoch' | 'logEndOffset'>, { epoch, endOffset }: EpochEnd): bigint {
   const own = log.endOffsetForEpoch(epoch);
   const candidates = [log.logEndOffset, endOffset];
   if (own !== undefined) {

@@ -7,6 +7,7 @@ export type { CleanerSettings } from './cleaner/log-cleaner.ts';
 export { LogDirectory } from './directory/log-directory.ts';
 export type { LogDirectoryOptions } from './directory/log-directory-options.ts';
 export type { DiskMonitor } from './disk/disk-monitor.ts';
+export type { FlushListener } from './durability/flusher.ts';
 export {
   CorruptLogError,
   LogDirectoryError,
@@ -16,8 +17,8 @@ export {
 } from './format/errors.ts';
 export { defaultLogConfig, type LogConfig } from './format/log-config.ts';
 export { checkMetaProperties, type MetaProperties, readMetaProperties, writeMetaProperties } from './format/meta-properties.ts';
-export type { AppendInfo, AppendOptions } from './log/append.ts';
 export { checkBatchSize } from './log/append-checks.ts';
-export { assertLastEpochAtMost } from './log/last-epoch.ts';
+export type { AppendInfo, AppendOptions, Log, ReplicaLog } from './log/log.ts';
 export { PartitionLog } from './log/partition-log.ts';
 export type { FileBatches } from './read/file-batches.ts';
+export type { RecordsFor } from './read/log-reader.ts';

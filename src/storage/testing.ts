@@ -2,7 +2,7 @@
 import { type Clock, type Logger, SeededRandom, SimulatedDisk, silentLogger, type Timer } from '#platform';
 import { batchesIn, buildRecordBatch, type RecordBatchInput } from '#protocol';
 import { defaultLogConfig, type LogConfig } from './format/log-config.ts';
-import { LogDirectory, type LogDirectoryOptions, type PartitionLog } from './index.ts';
+import { type FileBatches, type Log, LogDirectory, type LogDirectoryOptions, type PartitionLog } from './index.ts';
 
 export const topicId = 'dGhlLW9yZGVycy10b3BpYw';
 
@@ -68,11 +68,16 @@ export interface World {
   clock: ManualClock;
   random: SeededRandom;
   log: Logger;
+  /** Default for the data directories of this world. */
+  maxJournalAppendBytes: number;
 }
 
-export function startWorld(seed: string | number = 1): World {
-  const random = new SeededRandom(String(seed));
-  return { disk: new SimulatedDisk({ random: random.fork('disk') as SeededRandom }), clock: new ManualClock(), random, log: silentLogger };
+/** @param seed also decides which appends skip the journal. Without a seed, none does */
+export function startWorld(seed?: string | number): World {
+  const random = new SeededRandom(String(seed ?? 1));
+  const disk = new SimulatedDisk({ random: random.fork('disk') as SeededRandom });
+  const limit = seed === undefined ? undefined : [undefined, 0, 90, 200, 500][new SeededRandom(`journal ${seed}`).below(5)];
+  return { disk, clock: new ManualClock(), random, log: silentLogger, maxJournalAppendBytes: limit ?? Number.POSITIVE_INFINITY };
 }
 
 /** A world whose background writes, reads and fsyncs overlap, because each of them takes a random number of microtasks. */
@@ -92,7 +97,8 @@ export function startSlowWorld(seed: number): World {
 const journalFileBytes = 32 * 1024;
 
 export function openDirectory(world: World, options: Partial<LogDirectoryOptions> = {}): Promise<LogDirectory> {
-  return LogDirectory.open({ platform: world, path: '/data', journalFileBytes, ...options });
+  const { maxJournalAppendBytes } = world;
+  return LogDirectory.open({ platform: world, path: '/data', journalFileBytes, maxJournalAppendBytes, ...options });
 }
 
 /** Creates a data directory with one partition, orders-0. */
@@ -116,11 +122,27 @@ export function textsOf(batches: Buffer): string[] {
   return [...batchesIn(batches)].flatMap((batch) => Array.from(batch.records(), (record) => `${record.offset}:${record.value}`));
 }
 
+/** Reads batches into memory. */
+export async function readBatches(log: Log, fetchOffset: bigint, maxBytes: number, upTo: bigint, atLeastOne = true): Promise<Buffer> {
+  return (await log.read({ fetchOffset, maxBytes, upTo, atLeastOne })).records;
+}
+
+/** Returns the batches from `fetchOffset` on if a connection can send them from the page cache. Otherwise, reads and verifies them. */
+export async function readFileRange(log: Log, fetchOffset: bigint, maxBytes: number, upTo: bigint): Promise<FileBatches | undefined> {
+  const { records } = await log.read({ fetchOffset, maxBytes, upTo, acceptsFileRange: true });
+  return Buffer.isBuffer(records) ? undefined : records;
+}
+
+/** The base offsets of all segments, in ascending order. */
+export function segmentOffsetsOf({ segments }: PartitionLog): bigint[] {
+  return segments.list.map(({ baseOffset }) => baseOffset);
+}
+
 /** Lists all records of a log as `offset:text`. */
 export async function contentOf(log: PartitionLog): Promise<string[]> {
   const texts: string[] = [];
   for (let offset = log.logStartOffset; offset < log.logEndOffset; ) {
-    const bytes = await log.read(offset, 1000, log.logEndOffset);
+    const bytes = await readBatches(log, offset, 1000, log.logEndOffset);
     const batches = [...batchesIn(bytes)];
     texts.push(...textsOf(bytes));
     offset = batches.at(-1)!.lastOffset + 1n;

@@ -9,6 +9,7 @@ import type { Partition } from '#replication';
  */
 export async function findCompactionGapEnd(offset: bigint, { log }: Partition): Promise<bigint | undefined> {
   if (offset < log.logStartOffset || offset >= log.logEndOffset) return undefined;
-  const [next] = batchesIn(Buffer.from(await log.read(offset, 1, log.logEndOffset)));
+  const { records } = await log.read({ fetchOffset: offset, maxBytes: 1, upTo: log.logEndOffset });
+  const [next] = batchesIn(records);
   return next === undefined || next.baseOffset <= offset ? undefined : next.baseOffset;
 }

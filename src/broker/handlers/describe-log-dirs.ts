@@ -27,7 +27,7 @@ export const handleDescribeLogDirs = handler(
     for (const { log, topic, index } of request.topics === null ? context.partitions.all() : findReplicas(request.topics, context)) {
       let found = topics.get(topic);
       if (found === undefined) topics.set(topic, (found = { name: topic, partitions: [] }));
-      found.partitions.push({ partitionIndex: index, partitionSize: BigInt(log.size), offsetLag: 0n, isFutureKey: false });
+      found.partitions.push({ partitionIndex: index, partitionSize: BigInt(log.segments.size), offsetLag: 0n, isFutureKey: false });
     }
     return {
       throttleTimeMs: 0,

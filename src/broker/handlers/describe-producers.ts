@@ -35,7 +35,7 @@ export const handleDescribeProducers = handler(
 function describeProducersOf(topic: string, index: number, context: Context): PartitionResponse {
   try {
     context.caller.authorize('read', { topic });
-    const producers = findReplica(topic, index, context).log.activeProducers();
+    const producers = findReplica(topic, index, context).log.producers.all;
     return {
       partitionIndex: index,
       errorCode: 'NONE',

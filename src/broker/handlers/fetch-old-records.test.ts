@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { newLeaderRecord } from '#metadata/testing.ts';
 import { fetch } from '#protocol/apis/fetch.ts';
 import { buildBatch, decodeFrame, ordersId, TestBroker } from '../testing.ts';
@@ -19,21 +19,23 @@ async function startWithEvictedRecords(): Promise<TestBroker> {
   return broker;
 }
 
-function startFetch(broker: TestBroker, { isolationLevel = 0 } = {}) {
+function startFetch(broker: TestBroker) {
   const partitions = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: megabyte }];
-  const request = { maxWaitMs: 0, minBytes: 1, maxBytes: megabyte, isolationLevel, topics: [{ topicId: ordersId, partitions }] };
+  const request = { maxWaitMs: 0, minBytes: 1, maxBytes: megabyte, topics: [{ topicId: ordersId, partitions }] };
   return Promise.resolve(broker.dispatch(fetch, 13, request));
 }
 
-test('a consumer gets evicted records as a file range, because the broker loads them into the page cache first', async () => {
+test('evicted records are sent from memory, and as a file range once they are verified again', async () => {
   const broker = await startWithEvictedRecords();
 
-  const parts = await broker.done(startFetch(broker));
+  const first = await broker.done(startFetch(broker));
+  const second = await broker.done(startFetch(broker));
 
-  expect(parts).toContainEqual(expect.objectContaining({ endOffset: 11n }));
+  expect(first).not.toContainEqual(expect.objectContaining({ endOffset: 11n }));
+  expect(second).toContainEqual(expect.objectContaining({ endOffset: 11n }));
 });
 
-test('a fetch gets NOT_LEADER_OR_FOLLOWER if the broker loses the leadership while it loads the records', async () => {
+test('a fetch gets NOT_LEADER_OR_FOLLOWER if the broker loses the leadership while it reads the records', async () => {
   const broker = await startWithEvictedRecords();
   broker.disk.stallNext('read', 5000);
   const response = startFetch(broker);
@@ -43,14 +45,4 @@ test('a fetch gets NOT_LEADER_OR_FOLLOWER if the broker loses the leadership whi
 
   const [partition] = decodeFrame(fetch, 13, await broker.done(response)).responses[0]!.partitions;
   expect(partition!.errorCode).toBe('NOT_LEADER_OR_FOLLOWER');
-});
-
-test('a read_committed fetch loads no records of an open transaction', async () => {
-  const broker = await startWithEvictedRecords();
-  const { log } = broker.leader();
-  vi.spyOn(log, 'lastStableOffset', 'get').mockReturnValue(0n);
-
-  await broker.done(startFetch(broker, { isolationLevel: 1 }));
-
-  expect(log.findInPageCache(0n, megabyte, log.logEndOffset)).toBeUndefined();
 });

@@ -26,6 +26,8 @@ const minRereadIntervalMs = 5;
  * A fetch that waits for fetch.min.bytes keeps its records in memory. At this interval, it checks whether other clients need the memory.
  */
 const maxHoldMs = 1000;
+/** Maximum number of partitions that one fetch reads at the same time. Node has four threads for reads and fsyncs. */
+const maxConcurrentReads = 4;
 const noRecords = Buffer.alloc(0);
 
 /**
@@ -222,24 +224,34 @@ class PendingFetch {
     this.#bytes = 0;
   }
 
-  /** Reads partitions in the order of `targets` until the response is full. */
+  /**
+   * Reads partitions until the response is full. The result is that of reading them in the order of `targets`. Reads overlap while the
+   * response has room for the maximum size of all of them.
+   */
   async read(targets: readonly CachedPartition[]): Promise<ResponseUrgency> {
     const slice = new TimeSlice(this.#context.clock);
+    const started: Promise<ReadResult>[] = [];
+    let startedBytes = 0;
     let urgency: ResponseUrgency = 'none';
-    for (const target of targets) {
-      const previousBytes = this.reads.get(target)?.found.records?.length ?? 0;
-      this.#bytes -= previousBytes;
-      if (this.#reader.type === 'consumer') this.memory.release(previousBytes);
-      const { minBytes, maxBytes } = this.#limits;
-      const room = { minBytes: minBytes - this.#bytes, maxBytes: maxBytes - this.#bytes };
-      const { isLimited, mustReadAgain, isThrottled, found } = await readPartition(
-        target,
-        this.#reader,
-        room,
-        this.#bytes === 0,
-        this.memory,
-        this.#context,
-      );
+    for (const target of targets) this.#forget(target);
+    for (const [index, target] of targets.entries()) {
+      for (let next = targets[started.length]; next !== undefined; next = targets[started.length]) {
+        const running = started.length - index;
+        const maxBytes = Math.max(0, next.requested.maxBytes);
+        if (running > 0 && (running === maxConcurrentReads || this.#bytes + startedBytes + maxBytes > this.#limits.maxBytes)) break;
+        started.push(this.#readPartition(next, running === 0));
+        startedBytes += maxBytes;
+      }
+      let result = await started[index]!;
+      startedBytes -= Math.max(0, target.requested.maxBytes);
+      // Only the first batch of a response may exceed the limits (KIP-74). A read that has started early did not know if it has that batch.
+      const bytes = result.found.records?.length ?? 0;
+      const lacksFirstBatch = this.#bytes === 0 && bytes === 0 && result.isLimited && !result.isFirst;
+      if (lacksFirstBatch || (!result.isFirst && bytes > Math.max(0, this.#limits.maxBytes - this.#bytes))) {
+        if (this.#reader.type === 'consumer') this.memory.release(bytes);
+        result = await this.#readPartition(target, true);
+      }
+      const { isLimited, mustReadAgain, isThrottled, found } = result;
       this.#bytes += found.records?.length ?? 0;
       this.reads.set(target, { found, mustReadAgain });
       if (isLimited || needsClientAction(found)) urgency = 'now';
@@ -249,6 +261,20 @@ class PendingFetch {
       if (pause !== undefined) await pause;
     }
     return urgency;
+  }
+
+  /** @param isNext whether all earlier partitions have been read */
+  #readPartition(target: CachedPartition, isNext: boolean): Promise<ReadResult> {
+    const { minBytes, maxBytes } = this.#limits;
+    const room = { minBytes: minBytes - this.#bytes, maxBytes: maxBytes - this.#bytes };
+    return readPartition(target, this.#reader, room, isNext && this.#bytes === 0, this.memory, this.#context);
+  }
+
+  /** Stops counting the records of a partition that is read again. */
+  #forget(target: CachedPartition): void {
+    const bytes = this.reads.get(target)?.found.records?.length ?? 0;
+    this.#bytes -= bytes;
+    if (this.#reader.type === 'consumer') this.memory.release(bytes);
   }
 }
 
@@ -308,6 +334,8 @@ function hasNewOffsets({ highWatermark, logStartOffset = -1n }: FetchedPartition
 interface ReadResult extends PartitionResult {
   /** The partition has more records than the byte limits allow. */
   readonly isLimited: boolean;
+  /** The read could exceed the byte limits, because it may have the first batch of the response. */
+  readonly isFirst: boolean;
   /** The replication quota is exhausted, so the follower got no records. */
   readonly isThrottled?: boolean;
 }
@@ -325,6 +353,7 @@ async function readPartition(
   const result = (found: FetchedPartition, isLimited = false): ReadResult => ({
     found,
     isLimited,
+    isFirst,
     mustReadAgain:
       isLimited || needsClientAction(found) || (reader.type === 'follower' && !partition?.leader?.isr.includes(reader.replicaId)),
   });
@@ -350,29 +379,21 @@ async function readPartition(
     if (preferredReadReplica !== undefined) return result({ ...responseWithoutRecords(requested, partition), preferredReadReplica });
     if (reader.type === 'follower' && isThrottled(partition, reader.replicaId, context))
       return { ...result(responseWithoutRecords(requested, partition)), isThrottled: true };
-    const range = {
+    const options = {
       fetchOffset: requested.fetchOffset,
       maxBytes: Math.max(0, Math.min(requested.maxBytes, maxBytes)),
       minBytes,
       atLeastOne: isFirst,
-    };
-    const isolationLevel = reader.type === 'follower' ? 'all' : reader.isolationLevel;
-    const sendsFiles = context.caller.connection?.sendsFiles === true;
-    // Followers must not wait here: they read uncommitted records, and this broker could lose its leadership in the meantime.
-    const loading = sendsFiles && reader.type !== 'follower' ? found.loadIntoPageCache({ ...range, isolationLevel }) : undefined;
-    if (loading !== undefined) {
-      await loading;
-      // The leader epoch or the ACLs may have changed during the wait. Throw the same error as for a new fetch.
-      findPartition(requested, context, which);
-    }
-    const cached = sendsFiles ? partition.findInPageCache({ ...range, isolationLevel }) : undefined;
+      isolationLevel: reader.type === 'follower' ? 'all' : reader.isolationLevel,
+      acceptsFileRange: context.caller.connection?.sendsFiles === true,
+    } as const;
     // A fetch of a follower never waits for memory, because producers with acks=all wait for the follower.
     // The memory stays limited, because a follower sends only one fetch at a time.
-    const { isLimited, ...read } =
-      cached ??
-      (await (reader.type === 'follower'
-        ? partition.read({ ...range, isolationLevel })
-        : memory.read({ ...range, isolationLevel }, found.log.config.maxMessageBytes, (options) => found.read(options))));
+    const { isLimited, ...read } = await (reader.type === 'follower'
+      ? partition.read(options)
+      : memory.read(options, found.log.config.maxMessageBytes, (limited) => found.read(limited)));
+    // The leader may have changed while the read waited for the disk or for memory.
+    if (which === 'leader') partition.checkLeader(requested.currentLeaderEpoch);
     const forgotten = reader.type === 'follower' ? purgedTombstonesField(requested.fetchOffset, partition) : {};
     return result({ partitionIndex: requested.partition, errorCode: 'NONE', ...read, ...forgotten }, isLimited);
   } catch (error) {
@@ -387,9 +408,8 @@ function isThrottled(partition: Partition, replicaId: number, { replicationThrot
 
 /** Tells a follower that compaction has removed tombstones above its fetch offset. */
 function purgedTombstonesField(fetchOffset: bigint, { log }: Partition): Pick<FetchedPartition, 'purgedTombstones'> {
-  if (log.isUnused) return {};
-  const sequence = log.compaction.purgedTombstones.latestPurgeAbove(fetchOffset);
-  return sequence === 0 ? {} : { purgedTombstones: { endOffset: log.compaction.purgedTombstones.endOffset, sequence } };
+  const sequence = log.purgedTombstones.latestPurgeAbove(fetchOffset);
+  return sequence === 0 ? {} : { purgedTombstones: { endOffset: log.purgedTombstones.endOffset, sequence } };
 }
 
 function partitionErrorResponse(

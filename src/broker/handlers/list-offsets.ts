@@ -118,16 +118,17 @@ async function offsetFor(timestamp: bigint, partition: Partition, committedOnly:
       return { timestamp: -1n, offset: end, leaderEpoch: partition.leaderEpoch ?? -1 };
     case earliestTimestamp:
     case earliestLocalTimestamp: {
-      const start = partition.log.logStartOffset;
-      return { timestamp: -1n, offset: start, leaderEpoch: partition.log.epochOf(start) ?? partition.leaderEpoch ?? -1 };
+      const { log } = partition;
+      const start = timestamp === earliestLocalTimestamp ? log.segments.localLogStartOffset : log.logStartOffset;
+      return { timestamp: -1n, offset: start, leaderEpoch: partition.log.epochs.epochOf(start) ?? partition.leaderEpoch ?? -1 };
     }
     case latestTieredTimestamp:
     case earliestPendingUploadTimestamp:
       return noOffset; // tiered storage is not supported
     case greatestTimestamp:
-      return omitUncommitted(end, await partition.log.offsetOfMaxTimestamp());
+      return omitUncommitted(end, await partition.log.reader.offsetOfMaxTimestamp());
     default:
-      return omitUncommitted(end, await partition.log.offsetForTimestamp(timestamp));
+      return omitUncommitted(end, await partition.log.reader.offsetForTimestamp(timestamp));
   }
 }
 

@@ -168,7 +168,7 @@ function checkCondition(partition: Partition, batch: RecordBatch): void {
   partition.checkLeader();
   const { name, log } = partition;
   const expected = expectedEndOffsetOf(batch.baseOffset);
-  if (log.logEndOffset === expected || log.isDuplicate(batch)) return;
+  if (log.logEndOffset === expected || log.producers.duplicateOf(batch)) return;
   throw new KafkaError('OFFSET_OUT_OF_RANGE', `${name} ends at offset ${log.logEndOffset}, not at the expected offset ${expected}`);
 }
 

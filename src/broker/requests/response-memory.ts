@@ -8,6 +8,8 @@ const smallReadBytes = 64 * 1024;
 /** Maximum time that a fetch waits for memory. Then it gets a response without records, and the client repeats it. */
 const maxWaitMs = 10_000;
 
+type SizedResult = ReadResult<{ readonly length: number }>;
+
 /**
  * Limits the memory for the records of a fetch until its response is sent. While the memory for responses is used up, a fetch reads at most
  * 64 KiB from each partition. If the first batch is larger, the fetch waits for free memory.
@@ -31,7 +33,11 @@ export class ResponseMemory {
    * Reads records, but fewer if there is not enough memory.
    * @param maxBatchBytes maximum size of a batch in this log. The first batch can exceed the limits of the request
    */
-  async read(options: ReadOptions, maxBatchBytes: number, read: (options: ReadOptions) => Promise<ReadResult>): Promise<ReadResult> {
+  async read<Options extends ReadOptions, Result extends SizedResult>(
+    options: Options,
+    maxBatchBytes: number,
+    read: (options: Options) => Promise<Result>,
+  ): Promise<Result> {
     const { atLeastOne } = options;
     const maxBytes = Math.min(options.maxBytes, this.#account.limitBytes / 4);
     const limited = { ...options, maxBytes };
@@ -51,11 +57,11 @@ export class ResponseMemory {
   }
 
   /** Reads records, and replaces the reservation with their actual size. */
-  async #readReserved(
-    options: ReadOptions,
+  async #readReserved<Options, Result extends SizedResult>(
+    options: Options,
     reservedBytes: number,
-    read: (options: ReadOptions) => Promise<ReadResult>,
-  ): Promise<ReadResult> {
+    read: (options: Options) => Promise<Result>,
+  ): Promise<Result> {
     let bytes = 0;
     try {
       const result = await read(options);

@@ -142,7 +142,7 @@ export class SharePartitions {
     if (reset === 'earliest') return partition.log.logStartOffset;
     const durationMs = parseDuration(reset.replace('by_duration:', ''));
     if (durationMs === undefined) return partition.highWatermark;
-    const found = await partition.log.offsetForTimestamp(BigInt(this.#options.clock.now() - durationMs));
+    const found = await partition.log.reader.offsetForTimestamp(BigInt(this.#options.clock.now() - durationMs));
     return found === undefined || found.offset > partition.highWatermark ? partition.highWatermark : found.offset;
   }
 

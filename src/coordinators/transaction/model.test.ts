@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { SeededRandom } from '#platform';
 import { batchesIn, buildEndTransactionMarker, buildRecordBatch, KafkaError } from '#protocol';
 import type { PartitionLog } from '#storage';
-import { createLog, startWorld } from '#storage/testing.ts';
+import { createLog, readBatches, startWorld } from '#storage/testing.ts';
 import type { MarkersToWrite } from './decision.ts';
 import { TestCoordinator, transactionalId } from './testing.ts';
 import { hasExhaustedEpochs, type ProducerIdAndEpoch } from './transaction.ts';
@@ -92,7 +92,7 @@ class SimulatedTransactions {
     const { producer, partition, sequence } = batch;
     const log = this.#logs[partition]!;
     resultOrUndefined(() => {
-      if (!log.hasOpenTransaction(producer.producerId, producer.producerEpoch)) this.#coordinator.add(producer, [partition]);
+      if (!log.producers.hasOpenTransaction(producer.producerId, producer.producerEpoch)) this.#coordinator.add(producer, [partition]);
       const records = [{ value: keyOf(producer) }];
       log.append(buildRecordBatch({ records, ...producer, baseSequence: sequence, isTransactional: true }), {
         leaderEpoch: 0,
@@ -181,10 +181,10 @@ function expectKafkaError(error: unknown): void {
 
 /** Reads the values in a partition like a read_committed consumer. */
 async function readCommittedValues(log: PartitionLog): Promise<string[]> {
-  const aborted = log.abortedTransactions(0n, log.logEndOffset);
+  const aborted = log.segments.abortedTransactions(0n, log.logEndOffset);
   const texts: string[] = [];
   for (let offset = 0n; offset < log.lastStableOffset; ) {
-    for (const batch of batchesIn(await log.read(offset, 1_000_000, log.lastStableOffset))) {
+    for (const batch of batchesIn(await readBatches(log, offset, 1_000_000, log.lastStableOffset))) {
       offset = batch.lastOffset + 1n;
       const { producerId, baseOffset } = batch;
       const isAborted = aborted.some(
@@ -214,7 +214,7 @@ test.each(
     const committed = await readCommittedValues(log);
     expect(committed.filter((name) => model.decisions.get(name) !== true)).toEqual([]);
     for (let offset = 0n; offset < log.logEndOffset; ) {
-      for (const batch of batchesIn(await log.read(offset, 1_000_000, log.logEndOffset))) {
+      for (const batch of batchesIn(await readBatches(log, offset, 1_000_000, log.logEndOffset))) {
         offset = batch.lastOffset + 1n;
         if (!batch.isControl) written.set(keyOf(batch), (written.get(keyOf(batch)) ?? 0) + 1);
       }

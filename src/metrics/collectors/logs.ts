@@ -21,6 +21,7 @@ const directoryState = defineGauge(
   'Always 1. The label state is the state of the disk: ok, low (on space), slow (an fsync takes more than 1 s), full or hung (new records are rejected).',
 );
 const fsyncDuration = defineHistogram('kafkalite_fsync_seconds', 'broker', [], 'Duration of fsyncs (fdatasync).');
+const indexMemory = defineGauge('kafkalite_log_index_memory_bytes', 'broker', [], 'Memory that the offset indexes and time indexes use.');
 const checkedSegmentBytes = defineCounter(
   'kafkalite_segment_check_bytes_total',
   'broker',
@@ -60,6 +61,7 @@ export function logCollector(): Collector {
       freeDiskBytes,
       directoryState,
       fsyncDuration,
+      indexMemory,
       checkedSegmentBytes,
       corruptSegmentCount,
       setAsideTotal,
@@ -74,7 +76,8 @@ async function collectLogMetrics(scrape: ScrapeContext): Promise<void> {
   const { partitions, logDirectory, freeBytes: free } = scrape.telemetry.services;
   const isOffline = logDirectory.state === 'offline';
   samples.set(offlineDirectoryCount, isOffline ? 1 : 0);
-  samples.addHistogram(fsyncDuration, logDirectory.flusher.syncTimes);
+  samples.addHistogram(fsyncDuration, logDirectory.syncTimes);
+  samples.set(indexMemory, logDirectory.indexMemoryBytes);
   samples.set(checkedSegmentBytes, logDirectory.segmentCheck.checkedBytes);
   samples.set(corruptSegmentCount, logDirectory.segmentCheck.corruptSegments);
   samples.set(setAsideTotal, logDirectory.setAside.addedBytes);
@@ -87,13 +90,13 @@ async function collectLogMetrics(scrape: ScrapeContext): Promise<void> {
   if (!isOffline) samples.set(directoryState, 1, logDirectory.monitor.state);
   const sizes = new Map<string, number>();
   for (const { topic, index, log } of partitions.all()) {
-    const bytes = log.size;
+    const bytes = log.segments.size;
     sizes.set(topic, (sizes.get(topic) ?? 0) + bytes);
     if (includesPartitions) {
       samples.set(logSize, bytes, topic, index);
       samples.set(logStartOffset, log.logStartOffset, topic, index);
       samples.set(logEndOffset, log.logEndOffset, topic, index);
-      samples.set(segmentCount, log.segmentOffsets.length, topic, index);
+      samples.set(segmentCount, log.segments.count, topic, index);
     }
     await scrape.yieldToEventLoop();
   }

@@ -178,8 +178,12 @@ class ProcessFile implements PlatformFile {
     this.#file.write(buffers, position);
   }
 
-  writeInBackground(buffers: readonly Uint8Array[], position: number): Promise<void> {
-    return this.#owner.settleWrite(this.#file.writeInBackground(buffers, position));
+  writeInBackground(buffers: readonly Uint8Array[], position: number, options?: { isWriteThrough: boolean }): Promise<void> {
+    return this.#owner.settleWrite(this.#file.writeInBackground(buffers, position, options));
+  }
+
+  get canWriteThrough(): boolean {
+    return this.#file.canWriteThrough;
   }
 
   read(position: number, length: number): Promise<Buffer> {

@@ -1,5 +1,5 @@
 import fs from 'node:fs';
-import type { DiskError, PlatformFile } from '../disk.ts';
+import { DiskError, type PlatformFile } from '../disk.ts';
 import { runDiskOperation, toDiskError } from './disk-error.ts';
 import { loadLibc } from './libc.ts';
 import type { OpenFiles, ReopenableFile } from './open-files.ts';
@@ -9,6 +9,8 @@ import type { OpenFiles, ReopenableFile } from './open-files.ts';
  * operation then opens the path again.
  */
 export class NodeDiskFile implements PlatformFile, ReopenableFile {
+  /** On macOS, O_DSYNC does not flush the cache of the drive. */
+  readonly canWriteThrough = process.platform === 'linux';
   slot = -1;
   isRecentlyUsed = true;
   isUnsynced = false;
@@ -69,16 +71,25 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
     });
   }
 
-  writeInBackground(buffers: readonly Uint8Array[], position: number): Promise<void> {
+  writeInBackground(buffers: readonly Uint8Array[], position: number, { isWriteThrough = false } = {}): Promise<void> {
     return this.#withDescriptor(async (descriptor) => {
-      this.isUnsynced = true;
-      let rest = buffers.filter((buffer) => buffer.length > 0);
-      let at = position;
-      while (rest.length > 0) {
-        at += await this.#inThreadPool<number>('write', (done) => fs.writev(descriptor, rest as NodeJS.ArrayBufferView[], at, done));
-        if (at > this.#size) this.#size = at;
-        rest = dropBytes(buffers, at - position);
+      const syncing = isWriteThrough && !this.#closeError ? openForWriteThrough(descriptor) : undefined;
+      if (syncing === undefined) this.isUnsynced = true;
+      try {
+        let rest = buffers.filter((buffer) => buffer.length > 0);
+        let at = position;
+        while (rest.length > 0) {
+          const parts = rest as NodeJS.ArrayBufferView[];
+          at += await this.#inThreadPool<number>('write', (done) => fs.writev(syncing ?? descriptor, parts, at, done));
+          if (at > this.#size) this.#size = at;
+          rest = dropBytes(buffers, at - position);
+        }
+      } finally {
+        if (syncing !== undefined) runDiskOperation(this.path, 'close', () => fs.closeSync(syncing));
       }
+      if (!isWriteThrough || syncing !== undefined) return;
+      // The caller would repeat a write that has failed with ENOSPC. A failed sync must not be repeated.
+      await this.#sync(descriptor).catch((cause: unknown) => Promise.reject(new DiskError('EIO', this.path, String(cause), { cause })));
     });
   }
 
@@ -141,11 +152,13 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
   }
 
   sync(): Promise<void> {
-    return this.#withDescriptor(async (descriptor) => {
-      if (this.#closeError) throw this.#closeError;
-      this.isUnsynced = false;
-      await this.#inThreadPool<void>('sync', (done) => fs.fdatasync(descriptor, done));
-    });
+    return this.#withDescriptor((descriptor) => this.#sync(descriptor));
+  }
+
+  async #sync(descriptor: number): Promise<void> {
+    if (this.#closeError) throw this.#closeError;
+    this.isUnsynced = false;
+    await this.#inThreadPool<void>('sync', (done) => fs.fdatasync(descriptor, done));
   }
 
   close(): void {
@@ -232,6 +245,15 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
 
   #assertOpen(): void {
     if (this.#closed) throw new Error(`the file ${this.path} is already closed`);
+  }
+}
+
+/** Opens the file of a descriptor again with O_DSYNC, even if it was renamed. Returns undefined without /proc or a free descriptor. */
+function openForWriteThrough(descriptor: number): number | undefined {
+  try {
+    return fs.openSync(`/proc/self/fd/${descriptor}`, fs.constants.O_WRONLY | fs.constants.O_DSYNC);
+  } catch {
+    return undefined;
   }
 }
 

@@ -1,11 +1,12 @@
 import { createDiskError } from '../create-disk-error.ts';
-import type { PlatformFile } from '../disk.ts';
+import { DiskError, type PlatformFile } from '../disk.ts';
 import type { FileImage } from './file-image.ts';
 import type { SharedDiskState } from './shared-disk-state.ts';
 
 /** An open file on a {@link SimulatedDisk}. */
 export class SimulatedDiskFile implements PlatformFile {
   readonly path: string;
+  readonly canWriteThrough = true;
   readonly #image: FileImage;
   readonly #state: SharedDiskState;
   readonly #writable: boolean;
@@ -13,6 +14,7 @@ export class SimulatedDiskFile implements PlatformFile {
   readonly #assertAlive: () => void;
   #size: number;
   #closed = false;
+  #hasUnsyncedWrites = true;
 
   constructor(options: { path: string; image: FileImage; state: SharedDiskState; writable: boolean; assertAlive: () => void }) {
     this.path = options.path;
@@ -33,6 +35,7 @@ export class SimulatedDiskFile implements PlatformFile {
   }
 
   #write(buffers: readonly Uint8Array[], position: number): void {
+    this.#hasUnsyncedWrites = true;
     if (position > this.#size)
       throw new RangeError(`cannot write at position ${position} of ${this.path}, which has only ${this.#size} bytes`);
     const bytes = buffers.length === 1 ? buffers[0]! : Buffer.concat(buffers);
@@ -48,12 +51,15 @@ export class SimulatedDiskFile implements PlatformFile {
   }
 
   /** Writes the bytes after a delay, unless the process ends earlier. */
-  async writeInBackground(buffers: readonly Uint8Array[], position: number): Promise<void> {
+  async writeInBackground(buffers: readonly Uint8Array[], position: number, { isWriteThrough = false } = {}): Promise<void> {
     this.#assertUsable('write');
+    // A real disk syncs only the new bytes. The simulated one would sync the earlier changes too, and hide the caller's bug.
+    if (isWriteThrough && this.#hasUnsyncedWrites) throw new Error(`a write through ${this.path} follows changes that were not synced`);
     await this.#state.afterDelay('read', this.path, () => {
       this.#assertAlive();
       this.#write(buffers, position);
     });
+    if (isWriteThrough && !this.#closed) await this.sync().catch((error: unknown) => Promise.reject(this.#asWriteError(error)));
   }
 
   readNow(position: number, length: number): Buffer {
@@ -85,6 +91,7 @@ export class SimulatedDiskFile implements PlatformFile {
   truncate(size: number): void {
     this.#assertUsable('write');
     this.#state.throwInjectedFault('write', this.path);
+    this.#hasUnsyncedWrites = true;
     this.#state.image.resize(this.#image, size);
     this.#image.modifiedMs = this.#state.nowMs();
     this.#size = size;
@@ -92,6 +99,7 @@ export class SimulatedDiskFile implements PlatformFile {
 
   async sync(): Promise<void> {
     this.#assertUsable('read');
+    this.#hasUnsyncedWrites = false;
     const upTo = this.#state.image.latestSequence;
     const failure = this.#state.faults.nextFailureCode('sync', this.path);
     const isLost = this.#state.faults.isSyncLost(this.path);
@@ -106,6 +114,11 @@ export class SimulatedDiskFile implements PlatformFile {
 
   close(): void {
     this.#closed = true;
+  }
+
+  /** ENOSPC of a write means that it can be repeated. This is not true after a failed sync. */
+  #asWriteError(error: unknown): unknown {
+    return error instanceof DiskError && error.isDiskFull ? createDiskError('EIO', this.path, 'write') : error;
   }
 
   /** Returns how many of the bytes can be written before the disk is full. */

@@ -81,16 +81,16 @@ describe('compaction', () => {
     await clean();
     expect(await listRecords(log)).toEqual(['1 b=1', '2 a=null', '3 c=1']);
     await world.clock.advance(100);
-    expect(log.compaction.purgedTombstones.endOffset).toBe(0n);
+    expect(log.purgedTombstones.endOffset).toBe(0n);
     write([put('c', '2')]);
     await clean();
     expect(await listRecords(log)).toEqual(['1 b=1', '4 c=2']);
     // A follower whose log ends below the removed tombstone must copy the log again.
     // The leader must therefore remember the removed tombstone, even after a restart.
-    expect(log.compaction.purgedTombstones).toMatchObject({ endOffset: 3n });
+    expect(log.purgedTombstones).toMatchObject({ endOffset: 3n });
     world.disk = world.disk.crash('strict');
     const restarted = await openDirectory(world, { configFor: () => compactedTopicConfig });
-    expect(restarted.partition('orders', 0)!.compaction.purgedTombstones.latestPurgeAbove(2n)).toBe(1);
+    expect(restarted.partition('orders', 0)!.purgedTombstones.latestPurgeAbove(2n)).toBe(1);
   });
 
   test('a log is compacted in several passes if log.cleaner.dedupe.buffer.size is too small for all keys', async () => {
@@ -115,13 +115,13 @@ describe('compaction', () => {
   test('compaction merges small segments into one', async () => {
     const { log, write, clean } = await createCompactedLog();
     for (let i = 0; i < 200; i++) write([put(`key ${i % 3}`, 'x'.repeat(50))]);
-    const before = log.segmentOffsets.length;
+    const before = log.segments.count;
 
     await clean();
 
     expect(before).toBeGreaterThan(20);
-    expect(log.segmentOffsets.length).toBeLessThanOrEqual(3);
-    expect(Math.max(...log.compaction.segments.map(({ size }) => size))).toBeLessThanOrEqual(700);
+    expect(log.segments.count).toBeLessThanOrEqual(3);
+    expect(Math.max(...log.segments.list.map(({ size }) => size))).toBeLessThanOrEqual(700);
     expect(latestValues(await readCommittedRecords(log)).size).toBe(3);
   });
 
@@ -170,10 +170,10 @@ describe('compaction of transactions (T11)', () => {
       ]),
     );
     // The transaction index still lists the aborted transaction, for consumers that fetched its records before the compaction.
-    expect(log.abortedTransactions(0n, 6n)).toHaveLength(1);
+    expect(log.segments.abortedTransactions(0n, 6n)).toHaveLength(1);
     write([put('d', '1')]);
     await clean();
-    expect(log.abortedTransactions(0n, 7n)).toEqual([]);
+    expect(log.segments.abortedTransactions(0n, 7n)).toEqual([]);
   });
 
   test('a transaction marker is kept while the log has records of its transaction, and then for delete.retention.ms', async () => {
@@ -214,7 +214,7 @@ describe('compaction of transactions (T11)', () => {
       [3n, 3n, 0],
     ]);
     const known = () =>
-      log.activeProducers().map(({ producerId, producerEpoch, batches: sent }) => [producerId, producerEpoch, sent.at(-1)?.lastSequence]);
+      log.producers.all.map(({ producerId, producerEpoch, batches: sent }) => [producerId, producerEpoch, sent.at(-1)?.lastSequence]);
     const before = known();
 
     await directory.close();
@@ -226,11 +226,9 @@ describe('compaction of transactions (T11)', () => {
     expect(restarted.failedPartitions()).toEqual([]);
     const reopened = restarted.partition('orders', 0)!;
     expect(
-      reopened
-        .activeProducers()
-        .map(({ producerId, producerEpoch, batches: sent }) => [producerId, producerEpoch, sent.at(-1)?.lastSequence]),
+      reopened.producers.all.map(({ producerId, producerEpoch, batches: sent }) => [producerId, producerEpoch, sent.at(-1)?.lastSequence]),
     ).toEqual(before);
-    expect(reopened.abortedTransactions(0n, 100n)).toHaveLength(1);
+    expect(reopened.segments.abortedTransactions(0n, 100n)).toHaveLength(1);
     expect(() =>
       reopened.append(buildRecordBatch({ records: [put('a', '9')], producerId: 5n, producerEpoch: 1, baseSequence: 3 }), producerAppend),
     ).toThrow(/fenced/);

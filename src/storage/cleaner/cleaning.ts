@@ -1,14 +1,14 @@
-import { DiskError } from '#platform';
 import type { RecordBatch } from '#protocol';
 import type { LogHost } from '../log/log-host.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import type { Segment } from '../segment/segment.ts';
-import { type WalkOptions, walkSegment } from '../segment/segment-walk.ts';
-import { Throttler } from '../segment/throttler.ts';
+import { type SegmentView, StaleViewError } from '../segment/segment-view.ts';
 import { type CleaningRules, cleanBatch, removeAllRecords } from './clean-batch.ts';
 import { canMergeInto, type DirtySection } from './dirty-section.ts';
 import { bytesPerKey, OffsetMap } from './offset-map.ts';
 import { SegmentCopy } from './segment-copy.ts';
+import { type WalkOptions, walkSegment } from './segment-walk.ts';
+import { Throttler } from './throttler.ts';
 import { TransactionTracker } from './transaction-tracker.ts';
 
 export interface CleanerSettings {
@@ -35,12 +35,6 @@ export interface CleaningResult {
 }
 
 /**
- * A compaction was aborted because the log was truncated or deleted, or because the cleaner is stopping. The next compaction of the log
- * starts from the beginning.
- */
-export class CleaningAbortedError extends Error {}
-
-/**
  * One compaction of one log. First finds the latest offset of each key in the dirty section, which is the part of the log that was not
  * compacted yet. Then rewrites all segments from the log start to the end of the dirty section, the oldest first. Waits until a rewritten
  * segment is durable before it rewrites the next one, so that a deleted record always disappears before its tombstone.
@@ -51,34 +45,36 @@ export class Cleaning {
   readonly #section: DirtySection;
   readonly #settings: CleanerSettings;
   readonly #walk: WalkOptions;
-  /** Segments that this compaction must still rewrite. */
-  readonly #segments: Segment[];
+  /** The segments that this compaction must still rewrite, and all later ones. */
+  #view: SegmentView<Segment>;
 
   constructor(host: LogHost, log: PartitionLog, section: DirtySection, settings: CleanerSettings, mayContinue: () => boolean) {
     this.#host = host;
     this.#log = log;
     this.#section = section;
     this.#settings = settings;
-    this.#segments = log.compaction.segments.filter(({ baseOffset }) => baseOffset < section.to);
-    const { truncationCount: truncations } = log.compaction;
-    const assertCurrent = () => {
-      const isCurrent =
-        log.compaction.truncationCount === truncations && (this.#segments.length === 0 || log.hasSyncedSegments(this.#segments));
-      if (!mayContinue() || log.failure !== undefined || !isCurrent)
-        throw new CleaningAbortedError(`the compaction of ${log.name} was aborted: the log has changed or the cleaner is stopping`);
+    this.#view = log.segments.view(0n);
+    const assertWanted = () => {
+      if (!mayContinue() || log.failure !== undefined) throw new StaleViewError('the log has failed, or the cleaner is stopping');
     };
-    this.#walk = { throttler: new Throttler(host.clock, settings.maxBytesPerSecond), ioBufferBytes: settings.ioBufferBytes, assertCurrent };
+    const throttler = new Throttler(host.clock, settings.maxBytesPerSecond);
+    this.#walk = { reader: log.reader, throttler, ioBufferBytes: settings.ioBufferBytes, assertWanted };
   }
 
-  /** Compacts the log. @throws CleaningAbortedError; CorruptLogError if the log is corrupt; KafkaError KAFKA_STORAGE_ERROR */
+  /**
+   * Compacts the log.
+   * @throws StaleViewError if the log has changed or the cleaner is stopping. The next compaction starts from the beginning
+   * @throws CorruptLogError if the log is corrupt; KafkaError KAFKA_STORAGE_ERROR
+   */
   async run(): Promise<CleaningResult> {
     const log = this.#log;
     const { config } = log;
-    const firstOffset = this.#segments[0]!.baseOffset;
-    const { keys, mappedUpTo } = await this.#buildOffsetMap();
-    this.#walk.assertCurrent();
-    const transactions = new TransactionTracker(log.abortedTransactions(firstOffset, this.#section.to));
-    const producers = new Map(log.activeProducers().map((state) => [state.producerId, state]));
+    const firstOffset = this.#view.segments[0]!.baseOffset;
+    // Before compaction creates the first offset gap, save that this log may have gaps. Otherwise recovery would report them.
+    await this.#wait(() => log.compaction.allowOffsetGaps());
+    const { keys, mappedUpTo } = await this.#wait(() => this.#buildOffsetMap());
+    const transactions = new TransactionTracker(log.segments.abortedTransactions(firstOffset, this.#section.to));
+    const producers = new Map(log.producers.all.map((state) => [state.producerId, state]));
     const rules: CleaningRules = {
       now: this.#host.retentionClock.now(),
       deleteRetentionMs: config.deleteRetentionMs,
@@ -89,13 +85,12 @@ export class Cleaning {
     };
     let bytesBefore = 0;
     let bytesAfter = 0;
-    while (this.#segments[0] && this.#segments[0].baseOffset < mappedUpTo) {
+    while (this.#view.segments[0]!.baseOffset < mappedUpTo) {
       const { originals, size } = await this.#rewriteSegments(transactions, rules);
       for (const original of originals) bytesBefore += original.size;
       bytesAfter += size;
-      this.#walk.assertCurrent();
     }
-    await log.compaction.saveCleanedOffset(mappedUpTo);
+    await this.#wait(() => log.compaction.saveCleanedOffset(mappedUpTo));
     return { cleanedTo: mappedUpTo, bytesBefore, bytesAfter };
   }
 
@@ -106,12 +101,12 @@ export class Cleaning {
     // The dirty section has at most one key per offset, so a smaller map may be enough.
     const slots = Math.min(Math.floor(dedupeBufferBytes / bytesPerKey), Math.ceil(Number(to - from) / loadFactor) + 2);
     const keys = new OffsetMap({ base: from, slots, loadFactor });
-    const transactions = new TransactionTracker(this.#log.abortedTransactions(from, to));
+    const transactions = new TransactionTracker(this.#log.segments.abortedTransactions(from, to));
     let firstUnmapped: bigint | undefined;
-    for (const [index, segment] of this.#segments.entries()) {
-      if (this.#endOffsetOfSegment(index) <= from) continue;
-      const { position } = segment.offsetIndex.lookup(segment.relative(from) - 1);
-      await walkSegment(segment, position, this.#walk, (batch) => {
+    const view = this.#view;
+    for (const segment of view.segments) {
+      if (segment.baseOffset >= to || view.endOffsetOf(segment) <= from) continue;
+      await walkSegment({ view, segment, offset: from }, this.#walk, (batch) => {
         if (batch.isControl) transactions.endTransaction(batch);
         else if (!transactions.isAborted(batch)) firstUnmapped = this.#addKeysToOffsetMap(batch, keys);
         return firstUnmapped === undefined;
@@ -137,19 +132,22 @@ export class Cleaning {
    */
   async #rewriteSegments(transactions: TransactionTracker, rules: CleaningRules): Promise<{ originals: Segment[]; size: number }> {
     const log = this.#log;
-    const copy = this.#runDiskOperation(() => new SegmentCopy(this.#host, log.directory, log.config, this.#segments[0]!));
+    const view = this.#view;
+    // The partition may have been deleted, which renames its directory.
+    view.assertCurrent();
+    const copy = this.#runDiskOperation(() => new SegmentCopy(this.#host, log.directory, log.config, view.segments[0]!));
     let isChanged = false;
     let isInUse = false;
     let purgedBefore = 0n;
     try {
       let count = 0;
       for (let takesNext = true; takesNext; count++) {
-        const original = this.#segments[count]!;
+        const original = view.segments[count]!;
         takesNext = original.size === 0 && this.#canMergeSegment(copy.segment, undefined, count + 1, rules);
-        await walkSegment(original, 0, this.#walk, (batch, end) => {
+        await walkSegment({ view, segment: original, offset: original.baseOffset }, this.#walk, (batch, isLast) => {
           let { bytes, aborted, purgesTombstones: purges = false } = cleanBatch(batch, transactions, rules);
           if (purges) purgedBefore = batch.lastOffset + 1n;
-          if (end === original.size) {
+          if (isLast) {
             takesNext = this.#canMergeSegment(copy.segment, bytes, count + 1, rules);
             if (!takesNext) bytes ??= removeAllRecords(batch);
           }
@@ -160,24 +158,21 @@ export class Cleaning {
           return true;
         });
       }
-      const originals = this.#segments.slice(0, count);
+      const originals = view.segments.slice(0, count);
       const { size } = copy.segment;
-      if (isChanged || count > 1) {
-        // The partition may have been deleted during the compaction, which renames its directory.
-        this.#walk.assertCurrent();
-        await copy.finish(originals.at(-1)!.createdMs);
-        this.#walk.assertCurrent();
-        if (purgedBefore > 0n) {
-          // Save the offset below which tombstones were removed, before followers can read the new segments.
-          // A follower that never received the tombstones must copy the log again.
-          await log.compaction.saveTombstonePurge(purgedBefore);
-          this.#walk.assertCurrent();
-        }
-        const replacing = log.compaction.replaceSegments(originals, copy.segment);
-        isInUse = log.compaction.segments.includes(copy.segment);
-        if (!(await replacing)) throw new CleaningAbortedError(`the compaction of ${log.name} was aborted: the log has changed`);
+      if (!isChanged && count === 1) {
+        view.assertCurrent();
+        this.#view = log.segments.view(view.endOffsetOf(originals[0]!));
+        return { originals, size };
       }
-      this.#segments.splice(0, count);
+      await this.#wait(() => copy.finish(originals.at(-1)!.createdMs));
+      // Save the offset below which tombstones were removed, before followers can read the new segments.
+      // A follower that never received the tombstones must copy the log again.
+      if (purgedBefore > 0n) await this.#wait(() => log.compaction.saveTombstonePurge(purgedBefore));
+      const { rest, synced } = log.replaceSegments(view, count, copy.segment);
+      isInUse = true;
+      this.#view = rest;
+      await synced;
       return { originals, size };
     } finally {
       if (!isInUse) copy.discard();
@@ -185,23 +180,17 @@ export class Cleaning {
   }
 
   #canMergeSegment(copy: Segment, bytes: Buffer | undefined, index: number, { mappedUpTo }: CleaningRules): boolean {
-    const next = this.#segments[index];
-    return (
-      next !== undefined &&
-      next.baseOffset < mappedUpTo &&
-      canMergeInto(copy, bytes?.length ?? 0, next, this.#endOffsetOfSegment(index), this.#log.config)
-    );
+    const next = this.#view.segments[index]!;
+    return next.baseOffset < mappedUpTo && canMergeInto(copy, bytes?.length ?? 0, next, this.#view.endOffsetOf(next), this.#log.config);
   }
 
-  #endOffsetOfSegment(index: number): bigint {
-    return this.#segments[index + 1]?.baseOffset ?? this.#section.to;
+  async #wait<Result>(operation: () => Promise<Result>): Promise<Result> {
+    const result = await this.#view.wait(operation);
+    this.#walk.assertWanted();
+    return result;
   }
 
   #runDiskOperation<Result>(act: () => Result): Result {
-    try {
-      return act();
-    } catch (error) {
-      throw error instanceof DiskError ? this.#host.handleDiskError(error, this.#log.directory) : error;
-    }
+    return this.#host.health.runNow(this.#log.directory, act);
   }
 }

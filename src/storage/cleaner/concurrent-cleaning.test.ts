@@ -1,7 +1,17 @@
 import { describe, expect, test } from 'vitest';
 import { buildEndTransactionMarker, buildRecordBatch, type RecordInput } from '#protocol';
 import { defaultLogConfig, type LogConfig, type LogDirectory, type PartitionLog } from '../index.ts';
-import { createLog, openDirectory, startWorld, textsOf, topicId, type World, waitForDisk } from '../testing.ts';
+import {
+  createLog,
+  openDirectory,
+  readBatches,
+  segmentOffsetsOf,
+  startWorld,
+  textsOf,
+  topicId,
+  type World,
+  waitForDisk,
+} from '../testing.ts';
 import { compactedTopicConfig, latestValues, readAllBatches, readCommittedRecords } from './testing.ts';
 
 const producerAppend = { leaderEpoch: 0, origin: 'client' } as const;
@@ -47,7 +57,7 @@ async function runMicrotasks(count: number): Promise<void> {
 
 describe('fetches during a compaction', () => {
   test('a fetch succeeds although compaction replaces the segment that it reads', async () => {
-    for (let after = 0; after < 260; after++) {
+    for (let after = 0; after < 900; after += 3) {
       const { log, directory } = await createDirtyLog({}, { tailCacheBytes: 5000 });
       const cleaning = directory.clean();
       await runMicrotasks(after);
@@ -82,7 +92,7 @@ describe('fetches during a compaction', () => {
     }
     await directory.clean();
 
-    expect(log.abortedTransactions(0n, log.logEndOffset)).toEqual([]);
+    expect(log.segments.abortedTransactions(0n, log.logEndOffset)).toEqual([]);
     expect(latestValues(await readCommittedRecords(log))).toEqual(
       new Map([
         ['a', 'kept'],
@@ -101,15 +111,15 @@ describe('fetches during a compaction', () => {
     await rollAndCommit(log);
     await directory.clean();
 
-    expect(await log.offsetForTimestamp(5n)).toMatchObject({ offset: 38n, timestamp: 390n });
-    expect(await log.offsetForTimestamp(395n)).toMatchObject({ offset: 39n, timestamp: 400n });
-    expect(await log.offsetOfMaxTimestamp()).toMatchObject({ offset: 39n, timestamp: 400n });
+    expect(await log.reader.offsetForTimestamp(5n)).toMatchObject({ offset: 38n, timestamp: 390n });
+    expect(await log.reader.offsetForTimestamp(395n)).toMatchObject({ offset: 39n, timestamp: 400n });
+    expect(await log.reader.offsetOfMaxTimestamp()).toMatchObject({ offset: 39n, timestamp: 400n });
   });
 });
 
 describe('other operations during a compaction', () => {
   test('a truncation of uncommitted records does not abort a compaction, because compaction reads only committed records', async () => {
-    for (let after = 0; after < 260; after += 3) {
+    for (let after = 0; after < 900; after += 7) {
       const { log, directory } = await createDirtyLog();
       appendBatch(log, [put('key 0', 'not committed')]);
       const cleaning = directory.clean();
@@ -122,7 +132,7 @@ describe('other operations during a compaction', () => {
 
   test('a truncation aborts a compaction of the same records, but fails while the compaction is replacing segment files', async () => {
     let rejected = 0;
-    for (let after = 0; after < 300; after += 3) {
+    for (let after = 0; after < 900; after += 7) {
       const { world, log, directory } = await createDirtyLog();
       const cleaning = directory.clean();
       await runMicrotasks(after);
@@ -148,7 +158,7 @@ describe('other operations during a compaction', () => {
   });
 
   test('retention deletes the same segments during a compaction as without a compaction', async () => {
-    for (let after = 0; after < 260; after += 3) {
+    for (let after = 0; after < 900; after += 7) {
       const { log, directory } = await createDirtyLog({ cleanupPolicy: ['compact', 'delete'], retentionBytes: 1500, retentionMs: -1 });
       const cleaning = directory.clean();
       await runMicrotasks(after);
@@ -161,7 +171,7 @@ describe('other operations during a compaction', () => {
   });
 
   test('a compaction stops when its partition is deleted or the data directory is closed', async () => {
-    for (let after = 0; after < 260; after += 2) {
+    for (let after = 0; after < 900; after += 5) {
       const { world, directory } = await createDirtyLog();
       const cleaning = directory.clean();
       await runMicrotasks(after);
@@ -169,7 +179,7 @@ describe('other operations during a compaction', () => {
         await directory.deletePartition('orders', 0);
         const recreated = await directory.createPartition('orders', 0, `${topicId.slice(0, -1)}A`, compactedTopicConfig);
         await cleaning;
-        expect(recreated.segmentOffsets).toEqual([0n]);
+        expect(segmentOffsetsOf(recreated)).toEqual([0n]);
         expect(recreated.compaction.cleanedOffset).toBe(0n);
       } else {
         await directory.close();
@@ -187,17 +197,17 @@ describe('other operations during a compaction', () => {
 
   test('a compaction fails on a full disk without changing the log, and succeeds when there is free space again', async () => {
     const { world, log, directory } = await createDirtyLog();
-    const before = log.segmentOffsets;
+    const before = segmentOffsetsOf(log);
     world.disk.setFreeBytes(200);
 
     await directory.clean();
-    expect(log.segmentOffsets).toEqual(before);
+    expect(segmentOffsetsOf(log)).toEqual(before);
     expect(incompleteFiles(world)).toEqual([]);
     expect(directory.state).toBe('online');
 
     world.disk.setFreeBytes(undefined);
     await directory.clean();
-    expect(log.segmentOffsets.length).toBeLessThan(before.length);
+    expect(log.segments.count).toBeLessThan(before.length);
   });
 
   test('a log is marked as failed when compaction reads a corrupt batch', async () => {
@@ -264,8 +274,8 @@ describe('logs with offset gaps after a compaction', () => {
     appendBatch(log, [put('a', padding)]);
     await log.syncFiles();
     for (let i = 0; i < 10; i++) appendBatch(log, [put('a', padding)]);
-    const [, second] = log.segmentOffsets;
-    world.disk.open('/data/orders-0/00000000000000000000.log', 'write').truncate(log.compaction.segments[0]!.size / Number(second));
+    const [, second] = segmentOffsetsOf(log);
+    world.disk.open('/data/orders-0/00000000000000000000.log', 'write').truncate(log.segments.list[0]!.size / Number(second));
 
     world.disk = world.disk.restart();
     const restarted = await openDirectory(world, { configFor: () => compactedTopicConfig });
@@ -282,7 +292,7 @@ describe('logs with offset gaps after a compaction', () => {
     log.appendAsFollower(Buffer.concat([batch(0n, 1), batch(20n, 5)]));
 
     expect(log.endOffsetForEpoch(1)).toEqual({ leaderEpoch: 1, endOffset: 1n });
-    expect(log.epochOf(20n)).toBe(5);
+    expect(log.epochs.epochOf(20n)).toBe(5);
   });
 
   test('after an offset gap, the base offset of a new segment is the log end offset, not the offset of its first batch', async () => {
@@ -292,8 +302,8 @@ describe('logs with offset gaps after a compaction', () => {
 
     for (const offset of [3n, 10n, 20n]) log.appendAsFollower(batch(offset));
 
-    expect(log.segmentOffsets).toEqual([0n, 4n, 11n]);
-    expect(textsOf(await log.read(5n, 100, 21n))).toEqual([`10:${padding}`]);
+    expect(segmentOffsetsOf(log)).toEqual([0n, 4n, 11n]);
+    expect(textsOf(await readBatches(log, 5n, 100, 21n))).toEqual([`10:${padding}`]);
     await log.syncFiles();
     directory.halt();
     const restarted = await openDirectory(world, { configFor: () => compactedTopicConfig });

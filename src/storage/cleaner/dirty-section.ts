@@ -1,10 +1,10 @@
 import type { LogConfig } from '../format/log-config.ts';
 import type { Segment } from '../segment/segment.ts';
-import type { LogCompaction } from './log-compaction.ts';
 
 /** The properties of a log that determine which part of it must be compacted. */
 export interface CompactableLog {
-  readonly compaction: Pick<LogCompaction, 'segments' | 'cleanedOffset'>;
+  readonly segments: { readonly list: readonly Segment[] };
+  readonly compaction: { readonly cleanedOffset: bigint | undefined };
   readonly config: LogConfig;
   readonly logStartOffset: bigint;
   readonly logEndOffset: bigint;
@@ -30,14 +30,14 @@ export interface DirtySection {
  */
 export function findDirtySection(log: CompactableLog, now: number): DirtySection | undefined {
   const { config } = log;
-  const { segments } = log.compaction;
+  const segments = log.segments.list;
   const from = firstDirtyOffset(log);
   const closed = segments.slice(0, -1);
   const endOf = (index: number) => segments[index + 1]!.baseOffset;
   let count = closed.findIndex((_, index) => endOf(index) > log.lastStableOffset || endOf(index) > log.recoveryPoint);
   if (count < 0) count = closed.length;
   if (config.minCompactionLagMs > 0) {
-    const young = closed.findIndex((segment, index) => endOf(index) > from && maxTimestampOf(segment) > now - config.minCompactionLagMs);
+    const young = closed.findIndex((segment, index) => endOf(index) > from && segment.newestMs > now - config.minCompactionLagMs);
     if (young >= 0 && young < count) count = young;
   }
   if (count === 0 || endOf(count - 1) <= from) return undefined;
@@ -55,10 +55,6 @@ export function findDirtySection(log: CompactableLog, now: number): DirtySection
 function firstDirtyOffset({ compaction, logStartOffset, logEndOffset }: CompactableLog): bigint {
   const { cleanedOffset } = compaction;
   return cleanedOffset === undefined || cleanedOffset < logStartOffset || cleanedOffset > logEndOffset ? logStartOffset : cleanedOffset;
-}
-
-function maxTimestampOf({ maxTimestamp, createdMs }: Segment): number {
-  return maxTimestamp >= 0n ? Number(maxTimestamp) : createdMs;
 }
 
 function firstTimestampOf({ firstTimestamp }: Segment): number {

@@ -3,7 +3,8 @@ import { CorruptLogError, NoSpaceError } from '../format/errors.ts';
 import { isCompacted } from '../format/log-config.ts';
 import type { LogHost } from '../log/log-host.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
-import { type CleanerSettings, Cleaning, CleaningAbortedError } from './cleaning.ts';
+import { StaleViewError } from '../segment/segment-view.ts';
+import { type CleanerSettings, Cleaning } from './cleaning.ts';
 import { type DirtySection, findDirtySection } from './dirty-section.ts';
 
 export type { CleanerSettings } from './cleaning.ts';
@@ -70,9 +71,6 @@ export class LogCleaner {
     const { clock } = this.#host;
     const started = clock.monotonic();
     try {
-      // Before compaction creates the first offset gap, save that this log may have gaps.
-      // Otherwise recovery would report the offset gaps as corruption.
-      await log.compaction.allowOffsetGaps();
       const result = await new Cleaning(this.#host, log, section, settings, () => !this.#stopped).run();
       const ms = Math.round(clock.monotonic() - started);
       const { cleanedTo, bytesBefore, bytesAfter } = result;
@@ -112,7 +110,7 @@ export class LogCleaner {
   #reportFailure(log: PartitionLog, error: unknown): void {
     const partition = log.name;
     // Do not report an aborted compaction. A failure of the log or the data directory was already logged.
-    if (error instanceof CleaningAbortedError || log.failure !== undefined || this.#stopped) return;
+    if (error instanceof StaleViewError || log.failure !== undefined || this.#stopped) return;
     if (error instanceof CorruptLogError) {
       log.markCorrupt(error);
     } else if (error instanceof NoSpaceError) {

@@ -260,11 +260,11 @@ class RandomRun {
   #checkProducers(): void {
     const expected = new ProducerStates();
     for (const batch of this.#model.parsed) expected.apply(batch, 0);
-    const summaryOf = (states: Iterable<ReturnType<PartitionLog['activeProducers']>[number]>) =>
+    const summaryOf = (states: Iterable<PartitionLog['producers']['all'][number]>) =>
       Array.from(states, ({ producerId, producerEpoch, currentTxnFirstOffset, batches }) => {
         return `${producerId} ${producerEpoch} ${currentTxnFirstOffset} ${batches.at(-1)?.lastSequence}`;
       }).sort();
-    expect(summaryOf(this.#log.activeProducers())).toEqual(summaryOf(expected.producers));
+    expect(summaryOf(this.#log.producers.all)).toEqual(summaryOf(expected.all));
   }
 }
 

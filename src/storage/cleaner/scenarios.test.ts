@@ -2,10 +2,11 @@
  * Regression tests for known bugs of Kafka's log cleaner that lost records or transaction markers. Each test name contains the name or
  * number of the issue.
  */
+
 import { describe, expect, test, vi } from 'vitest';
 import { buildRecordBatch } from '#protocol';
-import { createLog, openDirectory, startWorld } from '../testing.ts';
-import { LogCompaction } from './log-compaction.ts';
+import { LogCompaction } from '../log/log-compaction.ts';
+import { createLog, openDirectory, segmentOffsetsOf, startWorld } from '../testing.ts';
 import {
   compactedTopicConfig,
   createCompactedLog,
@@ -67,7 +68,7 @@ describe('after compaction, read_committed consumers read exactly the committed 
       write([put('a', `aborted ${i}`)], { ...transactionalProducer, baseSequence: i });
       write([put(`c ${i}`, 'x'.repeat(30))], { ...transactionalProducer, producerId: 8n, baseSequence: i });
     }
-    expect(log.segmentOffsets.length).toBeGreaterThan(5);
+    expect(log.segments.count).toBeGreaterThan(5);
     end('ABORT', 7n);
     end('COMMIT', 8n);
 
@@ -111,7 +112,7 @@ test('compaction does not merge segments whose offsets are too far apart for one
   await directory.clean();
 
   expect(await listRecords(log)).toEqual([`${far * 2n} key 0=4`, `${far * 2n + 1n} key 1=5`]);
-  const begins = (offset: bigint) => log.segmentOffsets.findLast((base) => base <= offset)!;
+  const begins = (offset: bigint) => segmentOffsetsOf(log).findLast((base) => base <= offset)!;
   for (const { lastOffset } of await readAllBatches(log)) expect(lastOffset - begins(lastOffset)).toBeLessThanOrEqual(0x7fffffffn);
   await directory.close();
   const restarted = await openDirectory(world, { configFor: () => compactedTopicConfig });

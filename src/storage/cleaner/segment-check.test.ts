@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { batchOf, createLog, startWorld } from '../testing.ts';
+import { batchOf, createLog, readBatches, startWorld } from '../testing.ts';
 
 const file = '/data/orders-0/00000000000000000000.log';
 
@@ -31,7 +31,7 @@ test('the segment check leaves a corrupt log online if no other replica can take
 
   expect(directory.segmentCheck.corruptSegments).toBe(1);
   expect(log.failure).toBeUndefined();
-  expect((await log.read(1n, 1000, 3n)).length).toBeGreaterThan(0);
+  expect((await readBatches(log, 1n, 1000, 3n)).length).toBeGreaterThan(0);
 });
 
 test('the segment check reads each intact segment once per interval', async () => {
@@ -39,7 +39,7 @@ test('the segment check reads each intact segment once per interval', async () =
   const { directory, log } = await createLog(world, { segmentBytes: 200 });
   for (const text of ['a', 'b', 'c']) log.append(batchOf([text.repeat(100)]), { leaderEpoch: 0, origin: 'client' });
   await log.flush();
-  const closedBytes = (log.size / 3) * 2;
+  const closedBytes = (log.segments.size / 3) * 2;
   directory.startHousekeeping({ segmentCheck: { intervalMs: 1000, isReplaceable: () => true } });
 
   await world.clock.advance(1000);

@@ -2,8 +2,9 @@ import type { Clock, Logger, Timer } from '#platform';
 import { CorruptLogError } from '../format/errors.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import type { Segment } from '../segment/segment.ts';
-import { walkSegment } from '../segment/segment-walk.ts';
-import { Throttler } from '../segment/throttler.ts';
+import { StaleViewError } from '../segment/segment-view.ts';
+import { walkSegment } from './segment-walk.ts';
+import { Throttler } from './throttler.ts';
 
 const ioBufferBytes = 256 * 1024;
 /** Maximum read rate of the check. Checking one terabyte at this rate takes three days. */
@@ -23,9 +24,6 @@ export interface SegmentCheckOptions {
    */
   readonly isReplaceable: (log: PartitionLog) => boolean;
 }
-
-/** The log was truncated, compacted or closed while one of its segments was checked. */
-class LogChangedError extends Error {}
 
 /**
  * Reads all inactive segments in the background, to find corruption in records that clients rarely fetch. Marks a corrupt log as failed, so
@@ -69,7 +67,7 @@ export class SegmentCheck {
     const throttler = new Throttler(this.#clock, maxBytesPerSecond);
     for (const log of this.#logs()) {
       // Skip the active segment, because it still changes.
-      for (const segment of log.compaction.segments.slice(0, -1)) {
+      for (const segment of log.segments.list.slice(0, -1)) {
         if (this.#stopped || log.failure !== undefined) break;
         await this.#checkSegment(log, segment, throttler, options);
       }
@@ -81,7 +79,7 @@ export class SegmentCheck {
       await this.#read(log, segment, throttler);
     } catch (error) {
       // Ignore other errors, such as too many open files, because they are temporary. The next check reads the segment again.
-      if (!(error instanceof CorruptLogError) || this.#stopped || !log.hasSyncedSegments([segment])) return;
+      if (!(error instanceof CorruptLogError) || this.#stopped) return;
       this.corruptSegments++;
       if (isReplaceable(log)) log.markCorrupt(error);
       else
@@ -93,37 +91,15 @@ export class SegmentCheck {
   }
 
   async #read(log: PartitionLog, segment: Segment, throttler: Throttler): Promise<void> {
-    const { compaction } = log;
-    const { truncationCount: truncations, replacementCount: replacements } = compaction;
-    const assertCurrent = () => {
-      const isCurrent = compaction.truncationCount === truncations && compaction.replacementCount === replacements;
-      if (this.#stopped || !isCurrent || !log.hasSyncedSegments([segment])) throw new LogChangedError();
+    const { segments, reader, logStartOffset } = log;
+    if (!segments.contains(segment, 0) || !segments.isSynced(segment)) return;
+    const assertWanted = () => {
+      if (this.#stopped) throw new StaleViewError('the check is stopping');
     };
-    assertCurrent();
-    const path = segment.path('.log');
-    let expectedOffset = segment.baseOffset;
-    const endOffset = compaction.segments[compaction.segments.indexOf(segment) + 1]!.baseOffset;
-    await walkSegment(
-      segment,
-      0,
-      { throttler, ioBufferBytes, assertCurrent },
-      ({ baseOffset, lastOffset, partitionLeaderEpoch, sizeInBytes }) => {
-        // Check the base offset and leader epoch separately, because the CRC of a batch does not cover them.
-        if (baseOffset < expectedOffset || lastOffset >= endOffset)
-          throw new CorruptLogError(
-            path,
-            `${path} is corrupt: found a batch with base offset ${baseOffset} where the offsets ${expectedOffset} to ${endOffset - 1n} belong`,
-          );
-        const epoch = log.epochOf(baseOffset);
-        if (epoch !== undefined && partitionLeaderEpoch >= 0 && partitionLeaderEpoch !== epoch)
-          throw new CorruptLogError(
-            path,
-            `${path} is corrupt: the batch at offset ${baseOffset} has leader epoch ${partitionLeaderEpoch} instead of ${epoch}`,
-          );
-        expectedOffset = lastOffset + 1n;
-        this.checkedBytes += sizeInBytes;
-        return true;
-      },
-    );
+    const start = { view: segments.view(segment.baseOffset), segment, offset: logStartOffset };
+    await walkSegment(start, { reader, throttler, ioBufferBytes, assertWanted }, ({ sizeInBytes }) => {
+      this.checkedBytes += sizeInBytes;
+      return true;
+    });
   }
 }

@@ -22,7 +22,7 @@ export class SegmentCopy {
   constructor(host: LogHost, directory: string, config: LogConfig, first: Segment) {
     this.#host = host;
     const { baseOffset, createdMs } = first;
-    this.segment = new Segment({ disk: host.disk, directory, baseOffset, config, createdMs });
+    this.segment = new Segment({ disk: host.disk, indexCache: host.indexCache, directory, baseOffset, config, createdMs });
     this.segment.create(cleanedSuffix);
   }
 
@@ -47,7 +47,7 @@ export class SegmentCopy {
     this.#close();
     for (const outcome of outcomes) {
       if (outcome.status === 'fulfilled') continue;
-      throw this.#host.handleDiskError(
+      throw this.#host.health.handleDiskError(
         new Error(`fsync of a compacted segment failed: ${outcome.reason}`, { cause: outcome.reason }),
         this.segment.path('.log'),
       );
@@ -65,7 +65,7 @@ export class SegmentCopy {
       this.#write();
       return this.segment.writeIndexes();
     } catch (error) {
-      throw error instanceof DiskError ? this.#host.handleDiskError(error, this.segment.path('.log')) : error;
+      throw error instanceof DiskError ? this.#host.health.handleDiskError(error, this.segment.path('.log')) : error;
     }
   }
 

@@ -1,4 +1,5 @@
 /** Test helpers for compaction: create a compacted log, and read it like Kafka's clients. */
+
 import {
   batchesIn,
   buildEndTransactionMarker,
@@ -10,7 +11,7 @@ import {
   readEndTransactionMarker,
 } from '#protocol';
 import { defaultLogConfig, type LogConfig, type LogDirectory, type PartitionLog } from '../index.ts';
-import { createLog, startWorld, type World } from '../testing.ts';
+import { createLog, readBatches, startWorld, type World } from '../testing.ts';
 
 export const compactedTopicConfig: LogConfig = {
   ...defaultLogConfig,
@@ -27,7 +28,7 @@ export const compactedTopicConfig: LogConfig = {
 export async function readAllBatches(log: PartitionLog, upTo = log.logEndOffset): Promise<RecordBatch[]> {
   const batches: RecordBatch[] = [];
   for (let offset = log.logStartOffset; offset < upTo; ) {
-    const found = [...batchesIn(Buffer.from(await log.read(offset, 300, upTo)))];
+    const found = [...batchesIn(Buffer.from(await readBatches(log, offset, 300, upTo)))];
     if (found.length === 0) break;
     batches.push(...found);
     offset = batches.at(-1)!.lastOffset + 1n;
@@ -38,7 +39,7 @@ export async function readAllBatches(log: PartitionLog, upTo = log.logEndOffset)
 /** Reads a log like a read_committed consumer, which skips the records of aborted transactions. */
 export async function readCommittedRecords(log: PartitionLog): Promise<LogRecord[]> {
   const upTo = log.lastStableOffset;
-  const aborted = log.abortedTransactions(log.logStartOffset, upTo).sort((a, b) => (a.firstOffset < b.firstOffset ? -1 : 1));
+  const aborted = log.segments.abortedTransactions(log.logStartOffset, upTo).sort((a, b) => (a.firstOffset < b.firstOffset ? -1 : 1));
   const aborting = new Set<bigint>();
   const records: LogRecord[] = [];
   for (const batch of await readAllBatches(log, upTo)) {

@@ -96,21 +96,30 @@ export class DirectoryCheckpoints {
       });
     this.recoveryPoints = saved(
       recoveryPointFile,
-      (log) => (log.hasFiles ? log.recoveryPoint : undefined),
+      (log) => (log.segments.hasFiles ? log.recoveryPoint : undefined),
       async () => {
-        const changed = logs().filter((log) => log.hasUnsavedEpochs);
+        const changed = logs().filter((log) => log.epochs.hasUnsavedChanges);
         await forEachInTimeSlices(clock, changed, (log) => guarded(() => log.saveEpochs()));
       },
     );
     this.logStartOffsets = saved(logStartOffsetFile, (log) => undefinedIfZero(log.logStartOffset));
-    this.highWatermarks = saved(highWatermarkFile, (log) => (log.hasFiles ? log.highWatermark : undefined));
+    this.highWatermarks = saved(highWatermarkFile, (log) => (log.segments.hasFiles ? log.highWatermark : undefined));
     this.cleanedOffsets = saved(cleanedOffsetFile, (log) => log.compaction.cleanedOffset);
-    this.purgedTombstones = saved(purgedTombstonesFile, (log) => undefinedIfZero(log.compaction.purgedTombstones.endOffset));
+    this.purgedTombstones = saved(purgedTombstonesFile, (log) => undefinedIfZero(log.purgedTombstones.endOffset));
   }
 
   /** Writes all checkpoint files except the one for removed tombstones, which is written whenever compaction removes tombstones. */
   async save(): Promise<void> {
     await Promise.all([this.recoveryPoints.save(), this.logStartOffsets.save(), this.highWatermarks.save(), this.cleanedOffsets.save()]);
+  }
+
+  /** Writes the checkpoints that a truncation may have lowered. */
+  async saveBeforeTruncation(): Promise<void> {
+    for (const checkpoint of [this.cleanedOffsets, this.logStartOffsets, this.recoveryPoints, this.highWatermarks]) await checkpoint.save();
+  }
+
+  hasRecoveryPoint(topic: string, partition: number): boolean {
+    return this.recoveryPoints.file.hasPositive(topic, partition);
   }
 
   /**

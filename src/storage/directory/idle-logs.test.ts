@@ -81,5 +81,5 @@ test('a clean shutdown preserves a transaction that was aborted while its idle l
   await closing;
 
   const restarted = (await openDirectory(world)).partition('orders', 0)!;
-  expect(restarted.abortedTransactions(0n, 2n)).toMatchObject([{ firstOffset: 0n, lastOffset: 1n }]);
+  expect(restarted.segments.abortedTransactions(0n, 2n)).toMatchObject([{ firstOffset: 0n, lastOffset: 1n }]);
 });

@@ -15,7 +15,7 @@ export interface LogDirectoryOptions {
    * {@link PartitionLog.updateConfig}.
    */
   configFor?: (topic: string) => LogConfig | undefined;
-  /** Size of the cache for the latest batches, which all partitions share. An eighth of it is for records that are read ahead. */
+  /** Size of the cache for the latest batches, which all partitions share. An eighth of it is for records that are read ahead, and a sixteenth for indexes. */
   tailCacheBytes?: number;
   /** Whether Apache Kafka opens the directory next; see {@link LogHost.savesRecentBatches}. */
   savesRecentBatches?: boolean;
@@ -25,12 +25,10 @@ export interface LogDirectoryOptions {
   setAsideBytes?: number;
   /** Maximum number of logs that are flushed at the same time. */
   parallelSyncs?: number;
-  /**
-   * Size of each of the two files of the {@link Journal}, at most 1/64 of the volume. 0: no journal, so that each log fsyncs its own files.
-   * If undefined, there is no journal either, and opening fails unless the log files have space for all records in the journal of the last
-   * run. Programs that need complete log files use this.
-   */
+  /** Size of each of the two files of the {@link Journal}, at most 1/64 of the volume. Default: no journal, so each log fsyncs its own files. */
   journalFileBytes?: number;
+  /** `log.journal.max.append.bytes`: larger appends are fsynced in their log file. Default: no limit. */
+  maxJournalAppendBytes?: number;
   /**
    * Returns true if each flush of the topic must also save the recovery point, which costs two more fsyncs. With the latest recovery point,
    * recovery can always distinguish corrupt records from an interrupted write. Default: true only for the metadata log.

@@ -10,7 +10,18 @@ import {
   writeMetaProperties,
 } from '../index.ts';
 import { delaySyncs, journaledLog } from '../journal/testing.ts';
-import { batchOf, contentOf, createLog, openDirectory, startWorld, textsOf, topicId, type World, waitForDisk } from '../testing.ts';
+import {
+  batchOf,
+  contentOf,
+  createLog,
+  openDirectory,
+  readBatches,
+  startWorld,
+  textsOf,
+  topicId,
+  type World,
+  waitForDisk,
+} from '../testing.ts';
 
 /** Closes and reopens the data directory, so that reads come from disk and not from the tail cache. */
 async function reopenLog(world: World, directory: LogDirectory): Promise<PartitionLog> {
@@ -246,7 +257,7 @@ describe('opening and closing a data directory', () => {
     const world = startWorld();
     const directory = await openDirectory(world);
     const logs = await Promise.all([0, 1, 2, 3, 4, 5].map((partition) => directory.createPartition('orders', partition, topicId)));
-    for (const log of logs) await log.makeDurable();
+    for (const log of logs) await log.createFiles();
     let openedFiles = 0;
     const { open } = world.disk;
     for (const log of logs) log.append(batchOf(['a']), producerAppend);
@@ -268,7 +279,7 @@ describe('opening and closing a data directory', () => {
 
     await log.flush();
 
-    expect([log.durability, log.flushedOffset, log.recoveryPoint]).toEqual(['os', 1n, 0n]);
+    expect([log.config.flush, log.flushedOffset, log.recoveryPoint]).toEqual(['os', 1n, 0n]);
   });
 
   test('after a change to flush=os, killing the broker removes no records, whether they were appended before or after it', async () => {
@@ -284,6 +295,7 @@ describe('opening and closing a data directory', () => {
     log.roll();
     log.append(batchOf(['d']), producerAppend);
 
+    await log.flush();
     expect(log.flushedOffset).toBe(4n);
     world.disk = world.disk.restart();
     const restarted = (await openDirectory(world)).partition('orders', 0)!;
@@ -301,9 +313,10 @@ describe('opening and closing a data directory', () => {
     log.updateConfig({ ...defaultLogConfig, flush: 'os' });
 
     expect(log.flushedOffset).toBe(1n);
+    await expect(log.flush()).rejects.toThrow('is full');
+    world.disk.clearFailures();
     await log.flush();
     expect(log.flushedOffset).toBe(2n);
-    world.disk.clearFailures();
     world.disk = world.disk.restart();
     expect(await contentOf((await openDirectory(world)).partition('orders', 0)!)).toEqual(['0:a', '1:b']);
   });
@@ -323,11 +336,11 @@ describe('retention of a log', () => {
     expect(await log.applyRetention(world.clock.now())).toBe(3);
 
     expect(log.logStartOffset).toBe(3n);
-    expect(log.epochEntries).toEqual([
+    expect(log.epochs.entries).toEqual([
       { epoch: 0, startOffset: 3n },
       { epoch: 1, startOffset: 4n },
     ]);
-    expect(() => log.read(2n, 100, 5n)).toThrow(expect.objectContaining({ errorName: 'OFFSET_OUT_OF_RANGE' }));
+    await expect(readBatches(log, 2n, 100, 5n)).rejects.toThrow(expect.objectContaining({ errorName: 'OFFSET_OUT_OF_RANGE' }));
     expect(world.disk.list('/data/orders-0')).toContain('00000000000000000000.log.deleted');
     await world.clock.advance(5000);
     expect(world.disk.list('/data/orders-0').filter((name) => name.endsWith('.deleted'))).toEqual([]);
@@ -345,7 +358,7 @@ describe('retention of a log', () => {
 
     await log.applyRetention(world.clock.now());
 
-    expect([log.logStartOffset, log.logEndOffset, log.size]).toEqual([1n, 1n, 0]);
+    expect([log.logStartOffset, log.logEndOffset, log.segments.size]).toEqual([1n, 1n, 0]);
     expect(log.append(batchOf(['b']), producerAppend).firstOffset).toBe(1n);
   });
 
@@ -356,8 +369,8 @@ describe('retention of a log', () => {
 
     await log.applyRetention(0);
 
-    expect(log.size).toBeGreaterThanOrEqual(400);
-    expect(log.size).toBeLessThan(600);
+    expect(log.segments.size).toBeGreaterThanOrEqual(400);
+    expect(log.segments.size).toBeLessThan(600);
   });
 
   test('retention.bytes also deletes records whose timestamps are not valid dates', async () => {
@@ -409,9 +422,9 @@ describe('the topic configuration of a log', () => {
     );
 
     expect(info.logAppendTimeMs).toBe(world.clock.now());
-    const bytes = await log.read(0n, 1000, 2n);
+    const bytes = await readBatches(log, 0n, 1000, 2n);
     expect(textsOf(bytes)).toEqual(['0:a', '1:b']);
-    expect(log.activeProducers()).toMatchObject([{ producerId: 4n, producerEpoch: 1, lastTimestamp: BigInt(world.clock.now()) }]);
+    expect(log.producers.all).toMatchObject([{ producerId: 4n, producerEpoch: 1, lastTimestamp: BigInt(world.clock.now()) }]);
   });
 });
 
@@ -424,17 +437,17 @@ describe('reading a log', () => {
     const created = await createLog(world, { indexIntervalBytes: 100 });
     for (let i = 0; i < 30; i += 3) created.log.append(batchOf([`${i}`, `${i + 1}`, `${i + 2}`]), producerAppend);
     const log = from === 'cache' ? created.log : await reopenLog(world, created.directory);
-    expect(log.read(0n, 1, 30n) instanceof Promise).toBe(from === 'file');
-    const size = log.size / 10;
+    expect(log.read({ fetchOffset: 0n, maxBytes: 1, upTo: 30n }) instanceof Promise).toBe(from === 'file');
+    const size = log.segments.size / 10;
 
-    expect(textsOf(await log.read(4n, 1, 30n))).toEqual(['3:3', '4:4', '5:5']);
-    expect(await log.read(4n, 1, 30n, false)).toHaveLength(0);
-    expect(textsOf(await log.read(4n, size * 2.5, 30n))).toHaveLength(6);
-    expect(textsOf(await log.read(4n, 10_000, 8n))).toEqual(['3:3', '4:4', '5:5']);
-    expect(await log.read(4n, 10_000, 5n)).toHaveLength(0);
-    expect(textsOf(await log.read(27n, 10_000, 30n))).toEqual(['27:27', '28:28', '29:29']);
-    expect(await log.read(30n, 10_000, 30n)).toHaveLength(0);
-    expect(() => log.read(31n, 1, 30n)).toThrow(expect.objectContaining({ errorName: 'OFFSET_OUT_OF_RANGE' }));
+    expect(textsOf(await readBatches(log, 4n, 1, 30n))).toEqual(['3:3', '4:4', '5:5']);
+    expect(await readBatches(log, 4n, 1, 30n, false)).toHaveLength(0);
+    expect(textsOf(await readBatches(log, 4n, size * 2.5, 30n))).toHaveLength(6);
+    expect(textsOf(await readBatches(log, 4n, 10_000, 8n))).toEqual(['3:3', '4:4', '5:5']);
+    expect(await readBatches(log, 4n, 10_000, 5n)).toHaveLength(0);
+    expect(textsOf(await readBatches(log, 27n, 10_000, 30n))).toEqual(['27:27', '28:28', '29:29']);
+    expect(await readBatches(log, 30n, 10_000, 30n)).toHaveLength(0);
+    await expect(readBatches(log, 31n, 1, 30n)).rejects.toThrow(expect.objectContaining({ errorName: 'OFFSET_OUT_OF_RANGE' }));
   });
 
   test('a fetch during a truncation returns only records that remain in the log', async () => {
@@ -443,13 +456,13 @@ describe('reading a log', () => {
     for (let i = 0; i < 10; i++) created.log.append(batchOf([`old ${i}`]), producerAppend);
     const log = await reopenLog(world, created.directory);
 
-    const reading = log.read(4n, 10_000, 100n);
+    const reading = readBatches(log, 4n, 10_000, 100n);
     const truncated = log.truncateTo(5n);
     log.append(batchOf(['new']), { leaderEpoch: 1, origin: 'client' });
 
     await truncated;
     expect(textsOf(await reading)).toEqual(['4:old 4']);
-    expect(textsOf(await log.read(5n, 10_000, 100n))).toEqual(['5:new']);
+    expect(textsOf(await readBatches(log, 5n, 10_000, 100n))).toEqual(['5:new']);
   });
 
   test('ListOffsets by timestamp finds the exact record within a batch', async () => {
@@ -461,9 +474,13 @@ describe('reading a log', () => {
 
     for (const timestamp of [0n, 1000n, 1001n, 1010n, 1234n, 1590n]) {
       const expected = timestamp < 1000n ? 0n : (timestamp - 1000n + 9n) / 10n;
-      expect(await log.offsetForTimestamp(timestamp)).toEqual({ offset: expected, timestamp: 1000n + expected * 10n, leaderEpoch: 0 });
+      expect(await log.reader.offsetForTimestamp(timestamp)).toEqual({
+        offset: expected,
+        timestamp: 1000n + expected * 10n,
+        leaderEpoch: 0,
+      });
     }
-    expect(await log.offsetForTimestamp(1591n)).toBeUndefined();
+    expect(await log.reader.offsetForTimestamp(1591n)).toBeUndefined();
   });
 });
 
@@ -473,11 +490,11 @@ test("a follower's log has the same records, offsets and epochs as the leader's"
   const world = startWorld();
   const { log: follower } = await createLog(world, { segmentBytes: 300 });
 
-  while (follower.logEndOffset < 20n) follower.appendAsFollower(await leader.read(follower.logEndOffset, 1000, 20n));
+  while (follower.logEndOffset < 20n) follower.appendAsFollower(await readBatches(leader, follower.logEndOffset, 1000, 20n));
   await follower.flush();
 
   expect(await contentOf(follower)).toEqual(await contentOf(leader));
-  expect(follower.epochEntries).toEqual(leader.epochEntries);
+  expect(follower.epochs.entries).toEqual(leader.epochs.entries);
   expect(follower.endOffsetForEpoch(2)).toEqual({ leaderEpoch: 2, endOffset: 12n });
   expect(() => follower.appendAsFollower(batchOf(['x'], { baseOffset: 25n, leaderEpoch: 9 }))).toThrow('base offset 25, expected 20');
   await follower.truncateFullyAndStartAt(100n);

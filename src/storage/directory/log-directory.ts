@@ -4,6 +4,7 @@ import {
   type Disk,
   DiskError,
   type DiskLock,
+  DurationHistogram,
   forEachInTimeSlices,
   type Logger,
   SingleFlight,
@@ -21,7 +22,7 @@ import { hasDiskFailureMarker, markDiskFailure, removeDiskFailureMarker } from '
 import { DiskMonitor } from '../disk/disk-monitor.ts';
 import { Flusher } from '../durability/flusher.ts';
 import { writeCleanShutdownMarker } from '../format/clean-shutdown.ts';
-import { fsync, LogDirectoryError, NoSpaceError } from '../format/errors.ts';
+import { fsync, NoSpaceError } from '../format/errors.ts';
 import {
   deletedPartitionDirectoryName,
   isDeletedPartitionDirectoryName,
@@ -30,22 +31,22 @@ import {
 } from '../format/file-names.ts';
 import { defaultLogConfig, isCompacted, type LogConfig } from '../format/log-config.ts';
 import { type MetaProperties, readMetaProperties } from '../format/meta-properties.ts';
-import { syncPartitionMetadata } from '../format/partition-metadata.ts';
 import { removeRunMarker, writeRunMarker } from '../format/run-marker.ts';
 import { Journal } from '../journal/journal.ts';
 import { forgetKeptEntriesOf, type JournaledPartition } from '../journal/kept-entries.ts';
-import { hasJournal, restoreFromJournal } from '../journal/restore.ts';
+import { restoreFromJournal } from '../journal/restore.ts';
 import type { LogHost } from '../log/log-host.ts';
 import { PartitionLog } from '../log/partition-log.ts';
+import { RetentionClock } from '../log/retention-clock.ts';
 import { limitProducers } from '../producers/producer-limit.ts';
+import { forgetEvictedRecords } from '../read/file-batches.ts';
 import { ReadAhead } from '../read/read-ahead.ts';
 import { TailCache } from '../read/tail-cache.ts';
-import { VerificationQueue } from '../read/verification-queue.ts';
 import { prepareCopiedDirectory } from '../recovery/copied-directory.ts';
 import { LastRun } from '../recovery/last-run.ts';
 import type { RecoveredLog } from '../recovery/recovery.ts';
 import { defaultSetAsideBytes, SetAside } from '../recovery/set-aside.ts';
-import { RetentionClock } from '../segment/retention-clock.ts';
+import { IndexCache } from '../segment/index-file.ts';
 import { DirectoryCheckpoints } from './directory-checkpoints.ts';
 import { lockDataDirectory } from './lock-directory.ts';
 import type { HousekeepingOptions, LogDirectoryOptions } from './log-directory-options.ts';
@@ -68,7 +69,8 @@ const idleSavePause = 3;
  */
 export class LogDirectory {
   readonly path: string;
-  readonly flusher: Flusher;
+  /** How long the fsyncs of the journal and of the logs took. */
+  readonly syncTimes = new DurationHistogram();
   readonly monitor: DiskMonitor;
   readonly retentionClock: RetentionClock;
   readonly segmentCheck: SegmentCheck;
@@ -82,6 +84,7 @@ export class LogDirectory {
   readonly #partitions = new Map<string, PartitionLog>();
   /** The logs on which periodic tasks have something to do. */
   readonly #usedLogs = new Set<PartitionLog>();
+  readonly #addUsedLog = (log: PartitionLog) => void this.#usedLogs.add(log);
   readonly #failed = new Map<string, FailedPartition>();
   /** Names of the partitions that were corrupt at startup. */
   readonly #failedAtStartup = new Set<string>();
@@ -115,19 +118,24 @@ export class LogDirectory {
     this.#lock = lock;
     this.#logger = log.child({ logDirectory: options.path });
     this.retentionClock = new RetentionClock(clock, this.#logger);
-    this.monitor = new DiskMonitor({ disk, path: this.path, clock, random, logger: this.#logger });
+    this.monitor = new DiskMonitor({
+      disk,
+      path: this.path,
+      clock,
+      random,
+      logger: this.#logger,
+      unwrittenBytes: () => this.#writes.unwrittenBytes,
+    });
     this.#health = new DirectoryHealth({
       path: this.path,
       logger: this.#logger,
       full: () => this.monitor.reportDiskFull(),
       failed: (failure) => {
-        this.flusher.fail(failure);
-        this.#journal?.fail(failure);
-        void this.#writes.stop();
-        this.#stopTimers();
+        this.#stopWriting(failure);
         markDiskFailure(disk, this.path);
       },
     });
+    const handleError = (error: unknown) => this.#health.handleDiskError(error, this.path);
     this.#removals = new DelayedRemovals({ disk, clock });
     this.setAside = new SetAside({
       disk,
@@ -146,64 +154,48 @@ export class LogDirectory {
       logs: () => [...this.#usedLogs],
       runDiskOperation: (act) => this.#health.runDiskOperation(() => this.monitor.trackSync(act)),
     });
-    this.flusher = new Flusher({
-      limit: options.parallelSyncs ?? 4,
-      clock,
-      track: (sync) => this.monitor.trackSync(sync),
-      onFailure: (error) => this.#health.handleDiskError(error, this.path),
-    });
+    const { syncTimes } = this;
+    const configuredBytes = options.journalFileBytes ?? 0;
+    const fileBytes = Math.min(configuredBytes, Math.floor((disk.totalBytes(this.path) ?? Number.POSITIVE_INFINITY) / 64));
+    const track = (sync: () => Promise<void>) => this.monitor.trackSync(sync);
+    if (fileBytes > 0)
+      this.#journal = new Journal({ disk, clock, directory: this.path, fileBytes, configuredBytes, syncTimes, track, handleError });
     const cacheBytes = options.tailCacheBytes ?? 64 * 1024 * 1024;
     const readAheadBytes = cacheBytes / 8;
-    const volumeBytes = disk.totalBytes(this.path) ?? Number.POSITIVE_INFINITY;
-    const configuredBytes = options.journalFileBytes ?? 0;
-    const fileBytes = Math.min(configuredBytes, Math.floor(volumeBytes / 64));
-    const journalOptions = { disk, clock, directory: this.path, fileBytes, configuredBytes, syncTimes: this.flusher.syncTimes };
-    const handleError = (error: unknown) => this.#health.handleDiskError(error, this.path);
-    // A journal without space for new records keeps those of the last run, if the disk is too full to write them to the log files.
-    if (fileBytes > 0 || (options.journalFileBytes !== undefined && hasJournal(disk, this.path)))
-      this.#journal = new Journal({ ...journalOptions, track: (sync) => this.monitor.trackSync(sync), handleError });
+    const indexBytes = cacheBytes / 16;
     this.#writes = new BackgroundWrites({
       clock,
       maxBytes: cacheBytes / 2,
       hasSpace: () => this.monitor.hasAmpleSpace,
       hasSpaceFor: (bytes) => this.monitor.hasSpaceFor(bytes),
-      failed: (error) => void this.#health.handleDiskError(error, this.path),
+      failed: handleError,
     });
     this.#host = {
       disk,
-      path: this.path,
       clock,
-      retentionClock: this.retentionClock,
       random,
+      path: this.path,
       logger: this.#logger,
-      flusher: this.flusher,
-      journal: this.#journal,
-      writes: this.#writes,
-      cache: new TailCache(cacheBytes - readAheadBytes),
-      readAhead: new ReadAhead(clock, readAheadBytes),
-      verifications: new VerificationQueue(),
+      retentionClock: this.retentionClock,
+      health: this.#health,
       monitor: this.monitor,
+      checkpoints: this.#checkpoints,
+      removals: this.#removals,
+      writes: this.#writes,
+      flusher: new Flusher({
+        clock,
+        syncTimes,
+        journal: this.#journal,
+        maxJournalAppendBytes: options.maxJournalAppendBytes ?? Number.POSITIVE_INFINITY,
+        parallelSyncs: options.parallelSyncs ?? 4,
+        saveCheckpoints: () => this.#checkpoints.saveBeforeTruncation(),
+        saveRecoveryPoints: () => this.#checkpoints.recoveryPoints.save(),
+      }),
+      cache: new TailCache(cacheBytes - readAheadBytes - indexBytes),
+      readAhead: new ReadAhead(clock, readAheadBytes),
+      indexCache: new IndexCache(indexBytes),
       savesRecentBatches: options.savesRecentBatches ?? false,
-      assertOnline: () => this.#health.assertOnline(),
-      handleDiskError: (error, path) => this.#health.handleDiskError(error, path),
-      saveRecoveryPoints: () => this.#checkpoints.recoveryPoints.save(),
-      hasRecoveryPoint: ({ topic, partition }) => this.#checkpoints.recoveryPoints.file.hasPositive(topic, partition),
-      saveLogStartOffsets: () => this.#checkpoints.logStartOffsets.save(),
-      makePartitionDurable: async (directory) => {
-        await this.monitor.trackSync(async () => {
-          await syncPartitionMetadata(directory, { disk, copy: false });
-          await fsync(directory, () => disk.syncDirectory(directory));
-        });
-        await this.#directorySync.run();
-      },
-      removeLater: (paths, delayMs, isWanted) => {
-        const failed = (error: unknown) => void this.#health.handleDiskError(error, this.path);
-        for (const path of paths) this.#removals.add({ path, delayMs, isWanted, failed });
-      },
-      addUsedLog: (log) => this.#usedLogs.add(log),
-      saveHighWatermarks: () => this.#checkpoints.highWatermarks.save(),
-      saveCleanedOffsets: () => this.#checkpoints.cleanedOffsets.save(),
-      savePurgedTombstones: () => this.#checkpoints.purgedTombstones.save(),
+      syncDataDirectory: () => this.#directorySync.run(),
     };
     this.#cleaner = new LogCleaner(this.#host, () => [...this.#usedLogs]);
     this.segmentCheck = new SegmentCheck({ clock, logger: this.#logger, logs: () => [...this.#usedLogs] });
@@ -236,6 +228,13 @@ export class LogDirectory {
   /** The error that took the data directory offline; undefined while it is online. */
   get offlineReason(): KafkaError | undefined {
     return this.#health.failure;
+  }
+
+  /** Memory that the offset indexes and time indexes of all logs use now. */
+  get indexMemoryBytes(): number {
+    let bytes = 0;
+    for (const log of this.#usedLogs) for (const segment of log.segments.list) bytes += segment.indexMemoryBytes;
+    return bytes;
   }
 
   /** Current content of `meta.properties`. */
@@ -307,7 +306,7 @@ export class LogDirectory {
     const name = partitionDirectoryName(topic, partition);
     if (parsePartitionDirectoryName(name) === undefined) throw new KafkaError('INVALID_TOPIC_EXCEPTION');
     await this.#renaming.get(name);
-    await this.#journal?.commitDeletions({ topicId, partition });
+    await this.#journal?.commitDeletions();
     const failed = this.#failed.get(name);
     if (failed) throw failed.failure;
     const path = `${this.path}/${name}`;
@@ -323,7 +322,7 @@ export class LogDirectory {
       const logConfig = config ?? this.#configOf(topic);
       log = this.#createLog({ topic, partition, topicId, config: logConfig });
       // The metadata log must be durable before the broker takes part in Raft.
-      if (log.strict) await log.makeDurable();
+      if (log.strict) await log.createFiles();
       this.#partitions.set(name, log);
       // Before the log gets its first offset gap, save that it may have gaps. Otherwise recovery would report the gaps as corruption.
       if (isCompacted(logConfig)) await log.compaction.allowOffsetGaps();
@@ -331,7 +330,7 @@ export class LogDirectory {
     } catch (error) {
       if (log) this.#drop(name, log);
       const failure = error instanceof KafkaError ? error : this.#health.handleDiskError(error, path);
-      if (!this.#health.failure && log?.hasFiles) this.#host.disk.removeDirectory(path);
+      if (!this.#health.failure && log?.segments.hasFiles) this.#host.disk.removeDirectory(path);
       throw failure;
     }
   }
@@ -346,7 +345,7 @@ export class LogDirectory {
     const log = this.#partitions.get(name);
     if (log || this.#failed.has(name)) {
       const deleted = deletedPartitionDirectoryName(topic, partition, this.#host.random.bytes(16).toString('hex'));
-      const hasFiles = log?.hasFiles ?? true;
+      const hasFiles = log?.segments.hasFiles ?? true;
       await this.#closeAndRename(topic, partition, deleted);
       if (hasFiles) this.#removeDirectoryLater(deleted, log?.config.fileDeleteDelayMs ?? this.#config.fileDeleteDelayMs);
       this.setAside.removeItemsOf(name);
@@ -411,7 +410,11 @@ export class LogDirectory {
       }
     }
     const { maxProducers = Number.POSITIVE_INFINITY } = this.#options;
-    await limitProducers([...this.#usedLogs], maxProducers, { now: this.#host.clock.now(), clock: this.#host.clock });
+    await limitProducers(
+      Array.from(this.#usedLogs, (log) => log.producers),
+      maxProducers,
+      { now: this.#host.clock.now(), clock: this.#host.clock },
+    );
     await Promise.allSettled(rolled);
   }
 
@@ -430,16 +433,13 @@ export class LogDirectory {
     }
   }
 
-  /**
-   * Finds the records that the operating system has evicted from the page cache. They must be verified again before they are sent, even if
-   * another program, such as a backup, has read them from the disk.
-   */
+  /** Calls {@link forgetEvictedRecords} for all logs. */
   async forgetEvictedRecords(): Promise<void> {
     const slice = new TimeSlice(this.#host.clock);
     for (const log of [...this.#usedLogs]) {
       await slice.pause();
       if (this.#health.failure || this.#isClosing) return;
-      await log.forgetEvicted(slice);
+      await forgetEvictedRecords(log.segments, slice);
     }
   }
 
@@ -507,11 +507,8 @@ export class LogDirectory {
     if (this.#closed) return;
     this.#isClosing = true;
     this.#closed = true;
-    this.#stopTimers();
     const error = new KafkaError('KAFKA_STORAGE_ERROR', `The data directory ${this.path} is closed`);
-    this.flusher.fail(error);
-    this.#journal?.fail(error);
-    void this.#writes.stop();
+    this.#stopWriting(error);
     for (const log of this.#partitions.values()) log.halt();
     this.#health.close(error);
     this.#lock.release();
@@ -544,18 +541,12 @@ export class LogDirectory {
     await forEachInTimeSlices(clock, names, (name) => this.#loadEntry(name, loader));
     const logs = this.partitions();
     this.monitor.measureFreeSpace();
-    const restoration = { disk, clock, logger: this.#logger, directory: this.path, clean, logs, failed: this.failedPartitions() };
-    const unfinished = await restoreFromJournal({ ...restoration, writes: this.#writes, isOpen: () => this.state === 'online' });
-    if (unfinished && !this.#journal) {
-      const message = `The disk of ${this.path} is full, so acknowledged records cannot be restored from the journal. Free some space and try again.`;
-      throw new LogDirectoryError(this.path, message);
-    }
+    await restoreFromJournal({ disk, clock, logger: this.#logger, directory: this.path, clean, logs, failed: this.failedPartitions() });
     await forEachInTimeSlices(clock, logs, (log) => loader.restoreHighWatermark(log));
     if (await loader.saveRecovered()) await this.#lastRun.finishRecovery();
     // A log that cannot be read now may still have records to write again at the next start.
     if (hadFailure && this.#failed.size === 0) removeDiskFailureMarker(disk, this.path);
-    this.#journal?.start(unfinished);
-    this.#writes.start();
+    this.#journal?.start();
     const ms = Math.round(clock.monotonic() - started);
     this.#logger.info({ partitions: this.#partitions.size, failed: this.#failed.size, clean, ms }, 'data directory loaded');
   }
@@ -594,10 +585,9 @@ export class LogDirectory {
   #createLog(partition: PartitionProperties, recovered?: RecoveredLog): PartitionLog {
     const strict = (this.#options.isStrict ?? isMetadataTopic)(partition.topic);
     const usesReserve = strict || this.#options.usesReserve?.(partition.topic) === true;
-    const compaction = { cleanedOffset: undefined, purgedTombstonesBefore: 0n };
-    // Treat an empty log as not durable, because it may never have been flushed.
-    const isDurable = recovered !== undefined && recovered.logEndOffset > 0n;
-    return new PartitionLog({ ...compaction, ...partition, host: this.#host, strict, usesReserve, isDurable }, recovered);
+    const { cleanedOffset, purgedTombstonesBefore = 0n } = partition;
+    const options = { ...partition, host: this.#host, strict, usesReserve, used: this.#addUsedLog };
+    return new PartitionLog(options, recovered && { ...recovered, cleanedOffset, purgedTombstonesBefore });
   }
 
   #configOf(topic: string): LogConfig {
@@ -617,7 +607,7 @@ export class LogDirectory {
   async #closeAndRename(topic: string, partition: number, newName: string): Promise<void> {
     const name = partitionDirectoryName(topic, partition);
     const log = this.#partitions.get(name);
-    const hasFiles = log?.hasFiles ?? true;
+    const hasFiles = log?.segments.hasFiles ?? true;
     if (hasFiles) this.#rename(name, newName);
     if (log) this.#drop(name, log);
     this.#failed.delete(name);
@@ -662,6 +652,12 @@ export class LogDirectory {
         'could not remove the directory of a deleted partition: will retry when the broker restarts',
       );
     this.#removals.add({ path: `${this.path}/${name}`, delayMs: this.monitor.isFull ? 0 : delayMs, failed });
+  }
+
+  #stopWriting(reason: KafkaError): void {
+    this.#stopTimers();
+    this.#host.flusher.fail(reason);
+    void this.#writes.stop();
   }
 
   #stopTimers(): void {

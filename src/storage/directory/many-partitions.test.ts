@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import type { Disk } from '#platform';
 import { type LogDirectory, NoSpaceError } from '../index.ts';
-import { batchOf, contentOf, createLog, openDirectory, startWorld, topicId, type World, waitForDisk } from '../testing.ts';
+import { batchOf, contentOf, createLog, openDirectory, readBatches, startWorld, topicId, type World, waitForDisk } from '../testing.ts';
 
 /** Counts the disk operations of a simulated disk. Listing a directory counts as one operation per file name. */
 function countDiskOperations(world: World): { work: number } {
@@ -114,9 +114,9 @@ describe('an unused partition', () => {
     await directory.clean();
     await directory.checkpoint();
 
-    expect(log.read(0n, 1000, 0n)).toEqual(Buffer.alloc(0));
-    expect(log).toMatchObject({ logEndOffset: 0n, flushedOffset: 0n, lastStableOffset: 0n, size: 0, lastEpoch: undefined });
-    expect(log.isUnused).toBe(true);
+    expect(await readBatches(log, 0n, 1000, 0n)).toEqual(Buffer.alloc(0));
+    expect(log).toMatchObject({ logEndOffset: 0n, flushedOffset: 0n, lastStableOffset: 0n, lastEpoch: undefined });
+    expect(log.segments).toBe((await directory.createPartition('orders', 1, topicId)).segments);
   });
 
   test('gets its files with the first records, which survive a power failure after the first flush', async () => {

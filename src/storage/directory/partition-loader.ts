@@ -1,13 +1,14 @@
 import { DiskError, forEachInTimeSlices } from '#platform';
 import type { KafkaError } from '#protocol';
 import type { DirectoryHealth } from '../disk/directory-health.ts';
+import { syncPartitionMetadata } from '../disk/rewrite-file.ts';
 import { CorruptLogError, FailedWriteError, NoSpaceError } from '../format/errors.ts';
 import { partitionDirectoryName } from '../format/file-names.ts';
 import { isCompacted, type LogConfig } from '../format/log-config.ts';
-import { readPartitionMetadata, syncPartitionMetadata } from '../format/partition-metadata.ts';
+import { readPartitionMetadata } from '../format/partition-metadata.ts';
+import type { SavedCompaction } from '../log/log-compaction.ts';
 import type { LogHost } from '../log/log-host.ts';
-import type { PartitionLog } from '../log/partition-log.ts';
-import type { PartitionLogOptions } from '../log/partition-log-options.ts';
+import type { PartitionLog, PartitionLogOptions } from '../log/partition-log.ts';
 import { belongsToDeletedSegment, removeFilesOfDeletedSegments } from '../recovery/interrupted-changes.ts';
 import { hasLostFirstSegment, type RecoveredLog, recoverLog } from '../recovery/recovery.ts';
 import type { DirectoryCheckpoints } from './directory-checkpoints.ts';
@@ -32,8 +33,7 @@ export interface FailedPartition {
 }
 
 /** The properties of a partition that are known before its log is created. */
-export type PartitionProperties = Pick<PartitionLogOptions, 'topic' | 'partition' | 'topicId' | 'config'> &
-  Partial<Pick<PartitionLogOptions, 'cleanedOffset' | 'purgedTombstonesBefore'>>;
+export type PartitionProperties = Pick<PartitionLogOptions, 'topic' | 'partition' | 'topicId' | 'config'> & Partial<SavedCompaction>;
 
 export interface PartitionLoaderOptions {
   readonly host: LogHost;
@@ -91,7 +91,7 @@ export class PartitionLoader {
       if (topicId === undefined) throw new CorruptLogError(path, `${path} has no valid partition.metadata, so its topic id is unknown`);
       return await this.#recover(path, names, topic, partition, topicId);
     } catch (error) {
-      if (error instanceof FailedWriteError) throw host.handleDiskError(error, path);
+      if (error instanceof FailedWriteError) throw host.health.handleDiskError(error, path);
       if (!(error instanceof DiskError || error instanceof CorruptLogError)) throw error;
       const failure = this.#failureOf(error);
       logger.error({ partition: partitionDirectoryName(topic, partition), file: error.path }, failure.message);
@@ -103,7 +103,7 @@ export class PartitionLoader {
   /** A full disk or too many open files do not mean that the log is corrupt. Otherwise, the broker would replace it with an empty log. */
   #failureOf(error: DiskError | CorruptLogError): KafkaError {
     if (error instanceof CorruptLogError) return error;
-    if (error.isDiskFull || error.isTooManyFiles) return this.#options.host.handleDiskError(error, error.path);
+    if (error.isDiskFull || error.isTooManyFiles) return this.#options.host.health.handleDiskError(error, error.path);
     return new CorruptLogError(error.path, `${error.path} cannot be read: ${error.message}`);
   }
 
@@ -146,7 +146,12 @@ export class PartitionLoader {
     const gaps = cleanedOffset !== undefined || isCompacted(config);
     const mayRewrite = (bytes: number) => this.#mayRewrite(bytes);
     const options = { disk, clock, logger, directory, names, config, logStartOffset, recoveryPoint, clean, hadFailure, mayRewrite, gaps };
-    const recovered = await recoverLog({ ...options, trustsCheckpoints, isRecoveryPointLost: checkpoints.recoveryPoints.file.wasMissing });
+    const recovered = await recoverLog({
+      ...options,
+      indexCache: host.indexCache,
+      trustsCheckpoints,
+      isRecoveryPointLost: checkpoints.recoveryPoints.file.wasMissing,
+    });
     const log = createLog({ topic, partition, topicId, config, cleanedOffset, purgedTombstonesBefore }, recovered);
     this.#recovered.push(log);
     if (names.some(belongsToDeletedSegment)) this.#withDeletedSegments.push(log);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { defaultLogConfig, type LogDirectory } from '../index.ts';
-import { batchOf, contentOf, openDirectory, startWorld, topicId, type World } from '../testing.ts';
+import { batchOf, contentOf, openDirectory, readBatches, startWorld, topicId, type World } from '../testing.ts';
 
 const file = '/data/orders-0/00000000000000000000.log';
 const producerAppend = { leaderEpoch: 0, origin: 'client' } as const;
@@ -108,7 +108,7 @@ describe('a partition with corrupt files', () => {
     const log = directory.partition('orders', 0)!;
     world.disk.flipBit(file, 80);
     const flushed = log.flush();
-    await expect(log.read(0n, 1000, 3n)).rejects.toThrow('corrupt');
+    await expect(readBatches(log, 0n, 1000, 3n)).rejects.toThrow('corrupt');
 
     await directory.renameToStray('orders', 0);
 
@@ -130,7 +130,7 @@ describe('a partition with corrupt files', () => {
     world.disk.flipBit(file, 80);
     const second = await openDirectory(world);
     const restarted = second.partition('orders', 0)!;
-    await expect(restarted.read(0n, 1000, 3n)).rejects.toThrow('corrupt');
+    await expect(readBatches(restarted, 0n, 1000, 3n)).rejects.toThrow('corrupt');
 
     const path = await second.renameToStray('orders', 0);
 

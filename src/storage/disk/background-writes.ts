@@ -28,7 +28,6 @@ export interface BackgroundWritesOptions {
 /** Writes the appended bytes of all {@link BufferedFile}s in a data directory to the page cache, one file after another. */
 export class BackgroundWrites {
   readonly #options: BackgroundWritesOptions;
-  /** Number of appended bytes in memory, of all files. */
   #bytes = 0;
   /** Files with few appended bytes, oldest first. They are written when {@link #timer} fires, or when too many bytes are in memory. */
   readonly #waiting = new Set<BufferedFile>();
@@ -38,21 +37,25 @@ export class BackgroundWrites {
   readonly #failed = new Set<BufferedFile>();
   #timer: Timer | undefined;
   #running: Promise<void> | undefined;
-  #isStarted = false;
   #isStopped = false;
 
   constructor(options: BackgroundWritesOptions) {
     this.#options = options;
   }
 
-  /** Call this when the data directory is loaded. Until then, {@link accepts} returns false. */
-  start(): void {
-    this.#isStarted = true;
+  /** Number of appended bytes in memory, of all files. */
+  get unwrittenBytes(): number {
+    return this.#bytes;
+  }
+
+  /** Whether the bytes of a file can be written now. If another program has filled the disk, the last free space is left to metadata. */
+  hasSpaceFor({ unwrittenBytes }: BufferedFile): boolean {
+    return this.#options.hasSpaceFor(unwrittenBytes);
   }
 
   /** Whether a file may keep new bytes in memory. If not, they must be written immediately. */
   accepts(bytes: number): boolean {
-    return this.#isStarted && !this.#isStopped && this.#bytes + bytes <= this.#options.maxBytes && this.#options.hasSpace();
+    return !this.#isStopped && this.#bytes + bytes <= this.#options.maxBytes && this.#options.hasSpace();
   }
 
   /** Call this after an append to a file. */
@@ -76,14 +79,6 @@ export class BackgroundWrites {
     this.#waiting.delete(file);
     this.#due.delete(file);
     this.#failed.delete(file);
-  }
-
-  /**
-   * Waits for the running writes if more than `maxBytes` are in memory. Call this between appends that ignore {@link accepts}. On a full disk,
-   * the bytes stay in memory.
-   */
-  async catchUp(): Promise<void> {
-    if (this.#bytes > this.#options.maxBytes) await this.#running;
   }
 
   /** Waits for the running write. No further writes start. */
@@ -114,7 +109,7 @@ export class BackgroundWrites {
   async #writeDueFiles(): Promise<void> {
     const slice = new TimeSlice(this.#options.clock);
     for (let file = this.#takeNext(); file !== undefined; file = this.#takeNext()) {
-      if (!this.#options.hasSpaceFor(file.unwrittenBytes)) {
+      if (!this.hasSpaceFor(file)) {
         this.#retryLater(file);
         continue;
       }

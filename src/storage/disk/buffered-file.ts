@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { DiskFile, PlatformFile } from '#platform';
+import { fsync, NoSpaceError } from '../format/errors.ts';
 import type { BackgroundWrites } from './background-writes.ts';
 import type { BlockMemory } from './block-memory.ts';
 import type { VerifiedParts } from './verified-parts.ts';
@@ -22,8 +23,8 @@ interface Unwritten {
 /**
  * The log file of a segment. {@link append} keeps the bytes in memory at first, and {@link BackgroundWrites} writes them soon, many batches
  * at a time. This takes less CPU time than a write per batch, and the event loop does not wait for the file system. Reads return these
- * bytes, too. Only records that the journal makes durable may be appended in this way, because a broker that is killed loses the bytes that
- * are still in memory.
+ * bytes, too. A broker that is killed loses the bytes that are still in memory, so they count as durable only in the journal, or after
+ * {@link writeAndSync}.
  */
 export class BufferedFile implements DiskFile {
   readonly #file: PlatformFile;
@@ -35,6 +36,10 @@ export class BufferedFile implements DiskFile {
   #size: number;
   /** The write that is running in the background, and the file position where it started. There is never more than one. */
   #running: { readonly done: Promise<void>; readonly from: number } | undefined;
+  /** Counts the changes in the page cache, at their start and at their end. The content from before the file was opened counts as one. */
+  #changes = 1;
+  /** The value of {@link #changes} at the start of the last successful fsync. */
+  #syncedChanges = 0;
 
   /** @param verifiedParts the parts that were verified before. Reads remove those that come from the disk again */
   constructor(file: PlatformFile, verifiedParts: VerifiedParts) {
@@ -72,6 +77,7 @@ export class BufferedFile implements DiskFile {
 
   write(buffers: readonly Uint8Array[], position: number): void {
     this.writeNow();
+    this.#changes++;
     this.#file.write(buffers, position);
     this.#size = this.#file.size;
   }
@@ -80,6 +86,7 @@ export class BufferedFile implements DiskFile {
   writeNow(): void {
     const last = this.#unwritten.at(-1);
     if (!last) return;
+    this.#changes++;
     // A background write may be writing the same bytes to the same position at this moment. The result is the same.
     try {
       this.#file.write(mergeNeighbors(this.#unwritten), this.#writtenTo);
@@ -143,6 +150,7 @@ export class BufferedFile implements DiskFile {
 
   /** Call {@link settle} before removing appended bytes. */
   truncate(size: number): void {
+    this.#changes++;
     if (this.#unwritten.length > 0) {
       assert(size >= this.#size, `${this.path} has appended bytes that were not written before a truncation`);
       // A failed write may have left bytes after those that are still in memory.
@@ -153,9 +161,25 @@ export class BufferedFile implements DiskFile {
     this.#size = size;
   }
 
-  /** Fsyncs only what was written. Call {@link settle} first. */
-  sync(): Promise<void> {
-    return this.#file.sync();
+  /** Fsyncs only what was written; see {@link writeAndSync}. */
+  async sync(): Promise<void> {
+    const changes = this.#changes;
+    await this.#file.sync();
+    this.#syncedChanges = changes;
+  }
+
+  /**
+   * Makes everything durable that was appended before this call.
+   * @throws DiskError or NoSpaceError if a write has failed; FailedWriteError if the fsync has failed
+   */
+  async writeAndSync(): Promise<void> {
+    const hasUnwritten = this.#unwritten.length > 0;
+    if (hasUnwritten && !this.#writes!.hasSpaceFor(this)) throw new NoSpaceError(this.path);
+    // One call that also syncs its own bytes is enough if the rest of the file is on disk. This saves a switch to another thread.
+    if (hasUnwritten && this.#file.canWriteThrough && this.#changes === this.#syncedChanges && !this.#running)
+      return this.#writeInBackground(true);
+    await this.settle();
+    await fsync(this.path, () => this.sync());
   }
 
   /** Closes the file. Appended bytes that are not written yet are lost, as if the process had ended. */
@@ -169,21 +193,24 @@ export class BufferedFile implements DiskFile {
     return first ? first.end - first.bytes.length : this.#size;
   }
 
-  #writeInBackground(): Promise<void> {
+  #writeInBackground(isWriteThrough = false): Promise<void> {
+    if (!isWriteThrough) this.#changes++;
     const written = [...this.#unwritten];
     const from = this.#writtenTo;
     for (const { memory } of written) memory.retain();
     const done = this.#file
-      .writeInBackground(mergeNeighbors(written), from)
+      .writeInBackground(mergeNeighbors(written), from, { isWriteThrough })
       .then(
         () => this.#removeWritten(written.at(-1)!.end),
         (error: unknown) => {
+          this.#changes++;
           this.#removeIncompleteWrite();
           throw error;
         },
       )
       .finally(() => {
         this.#running = undefined;
+        if (!isWriteThrough) this.#changes++;
         for (const { memory } of written) memory.release();
       });
     this.#running = { done, from };

@@ -72,6 +72,15 @@ export class DirectoryHealth {
     return failure;
   }
 
+  /** Runs synchronous disk operations. @throws KafkaError as {@link handleDiskError} returns it */
+  runNow<Result>(path: string, act: () => Result): Result {
+    try {
+      return act();
+    } catch (error) {
+      throw error instanceof DiskError ? this.handleDiskError(error, path) : error;
+    }
+  }
+
   /** Runs a disk operation. @throws KafkaError if it fails, or if the data directory goes offline during the operation */
   async runDiskOperation(act: () => Promise<void>): Promise<void> {
     this.assertOnline();

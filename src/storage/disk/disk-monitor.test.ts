@@ -19,7 +19,7 @@ describe('disk monitor: fsyncs that do not complete', () => {
   function monitored() {
     const world = startWorld();
     const lines = collectLogMessages(world);
-    const monitor = new DiskMonitor({ ...world, path: '/data', logger: world.log });
+    const monitor = new DiskMonitor({ ...world, path: '/data', unwrittenBytes: () => 0, logger: world.log });
     const changes: string[] = [];
     monitor.onChange(() => changes.push(monitor.state));
     const pass = async (ms: number) => {

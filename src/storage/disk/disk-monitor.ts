@@ -32,6 +32,8 @@ export interface DiskMonitorOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  /** Size of the accepted records that are not in their log files yet. */
+  readonly unwrittenBytes: () => number;
 }
 
 /**
@@ -50,7 +52,7 @@ export class DiskMonitor {
   constructor(options: DiskMonitorOptions) {
     this.#options = options;
     this.#syncs = new PendingSyncs(options.clock);
-    this.#space = new FreeSpace(options.disk, options.path);
+    this.#space = new FreeSpace(options.disk, options.path, options.unwrittenBytes);
     this.#ballast = new BallastFile(options.disk, options.random, options.path);
   }
 

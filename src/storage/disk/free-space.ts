@@ -35,17 +35,22 @@ export type SpaceLevel = 'ample' | 'low' | 'reserved' | 'exhausted';
 
 /**
  * Tracks the free space on the volume of a data directory. {@link readFromSystem} measures it, and each append reduces it until the next
- * measurement.
+ * measurement. Records that are not in their log files yet count as if they were. So the room to write them, or to restore them from the
+ * journal after a crash, is never given to other records.
  */
 export class FreeSpace {
   readonly #disk: Disk;
   readonly #path: string;
+  readonly #unwrittenBytes: () => number;
   #freeBytes: number | undefined;
+  /** The records that were not in their log files at the last measurement. */
+  #promisedBytes = 0;
   #totalBytes: number | undefined;
   #lastWriteFailure: { readonly at: number; readonly freeBytes: number; readonly level: SpaceLevel } | undefined;
   #level: SpaceLevel = 'ample';
 
-  constructor(disk: Disk, path: string) {
+  constructor(disk: Disk, path: string, unwrittenBytes: () => number) {
+    this.#unwrittenBytes = unwrittenBytes;
     this.#disk = disk;
     this.#path = path;
   }
@@ -72,13 +77,14 @@ export class FreeSpace {
   /** Measures the free space with statfs. @param now monotonic milliseconds */
   readFromSystem(now: number): void {
     this.#freeBytes = this.#disk.freeBytes(this.#path);
+    this.#promisedBytes = this.#unwrittenBytes();
     this.#totalBytes = this.#disk.totalBytes(this.#path);
     this.#level = this.#levelAt(now);
   }
 
   /** Whether a file of this size can be written without using the reserved space. */
   hasSpaceAboveReserve(bytes: number): boolean {
-    return this.#freeBytes !== undefined && this.#freeBytes - bytes >= this.#reservedBytes * recoveryFactor;
+    return this.#freeBytes !== undefined && this.#freeBytes - this.#promisedBytes - bytes >= this.#reservedBytes * recoveryFactor;
   }
 
   /** Whether this number of bytes can be written without exhausting the disk. @param now monotonic milliseconds */
@@ -98,7 +104,7 @@ export class FreeSpace {
     if (this.isFull) this.readFromSystem(now);
     if (this.isFull) return false;
     if (this.#freeBytes === undefined) return true;
-    if (this.#freeBytes - bytes < this.#reservedBytes) {
+    if (this.#freeBytes - this.#promisedBytes - bytes < this.#reservedBytes) {
       this.#level = 'reserved';
       return false;
     }
@@ -134,7 +140,7 @@ export class FreeSpace {
       this.#freeBytes <= this.#lastWriteFailure.freeBytes
     )
       return this.#lastWriteFailure.level;
-    if (this.#freeBytes < reserved * (this.isFull ? recoveryFactor : 1)) return 'reserved';
+    if (this.#freeBytes - this.#promisedBytes < reserved * (this.isFull ? recoveryFactor : 1)) return 'reserved';
     return this.#freeBytes < Math.min(this.#totalBytes * warningShare, maxWarningBytes) ? 'low' : 'ample';
   }
 }

@@ -2,14 +2,24 @@ import { describe, expect, test } from 'vitest';
 import { maxWriteDelayMs } from '../disk/background-writes.ts';
 import type { LogDirectoryOptions, PartitionLog } from '../index.ts';
 import { produce, producer } from '../journal/testing.ts';
-import { batchOf, contentOf, createLog, openDirectory, startWorld, topicId, type World, waitForDisk } from '../testing.ts';
+import {
+  batchOf,
+  contentOf,
+  createLog,
+  openDirectory,
+  segmentOffsetsOf,
+  startWorld,
+  topicId,
+  type World,
+  waitForDisk,
+} from '../testing.ts';
 
 const marker = '/data/.disk-failure';
 
 /** Makes the fsync of a log file fail, which takes the data directory offline. Then restarts the process, but not the machine. */
 async function restartAfterFailedFsync(world: World, log: PartitionLog): Promise<void> {
   world.disk.failNext('sync', 'EIO', { path: '.log' });
-  await expect(log.syncFiles()).rejects.toThrow('fsync of a log file failed');
+  await expect(log.syncFiles()).rejects.toThrow('is offline');
   world.disk = world.disk.restart();
 }
 
@@ -68,6 +78,7 @@ describe('after a failed fsync and a restart, a power failure loses no acknowled
     const { log } = await createLog(world, {}, options);
     for (const text of ['a', 'b']) await produce(log, text);
     log.append(batchOf(['c']), producer);
+    await world.clock.advance(maxWriteDelayMs);
     await restartAfterFailedFsync(world, log);
     world.disk.remove(marker);
     // The restarted broker acknowledges a retry of this record without writing it again.
@@ -181,7 +192,7 @@ test('after a disk error, the next start replaces the files that may not be on d
 
   const restarted = (await openDirectory(world)).partition('orders', 0)!;
 
-  expect(replaced).toContain(`/data/orders-0/${String(restarted.segmentOffsets.at(-1)).padStart(20, '0')}.log`);
+  expect(replaced).toContain(`/data/orders-0/${String(segmentOffsetsOf(restarted).at(-1)).padStart(20, '0')}.log`);
   expect(replaced).toContain('/data/orders-1/partition.metadata');
   expect(await contentOf(restarted)).toEqual([...expected, '4:e']);
   expect(await contentAfterPowerFailure(world)).toEqual([...expected, '4:e']);

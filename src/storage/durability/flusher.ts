@@ -1,149 +1,335 @@
-import { type Clock, type DiskFile, DurationHistogram } from '#platform';
-import type { KafkaError } from '#protocol';
+import { awaitLater, type Clock, type DurationHistogram } from '#platform';
+import { KafkaError } from '#protocol';
+import { NoSpaceError } from '../format/errors.ts';
+import type { Journal, JournaledLog } from '../journal/journal.ts';
+import { closedLogError, type Segments } from '../segment/segments.ts';
+import { Durability } from './durability.ts';
 
-/** The disk operations of one flush of one log. */
-export interface SyncWork {
-  /** Called before the files are fsynced. Fsyncs what the files depend on, for example their directory. */
-  prepare: (() => Promise<void>) | undefined;
-  files: readonly DiskFile[];
-  /** Called after the files were fsynced, to save the new recovery point before the flush counts as done. */
-  mark: (() => Promise<void>) | undefined;
-  /** Called once, when all files are on disk or the flush has failed. */
-  done(succeeded: boolean): void;
+/** Retry interval of a background flush on a full disk. */
+const fullDiskRetryMs = 500;
+/** A log counts as busy if it has got one of about this many last large appends. */
+const busyWindowAppends = 256;
+
+export interface FlusherOptions {
+  readonly clock: Clock;
+  /** Undefined if each log fsyncs its own files. */
+  readonly journal: Journal | undefined;
+  /** `log.journal.max.append.bytes`. */
+  readonly maxJournalAppendBytes: number;
+  /** Maximum number of logs whose files are fsynced at the same time. */
+  readonly parallelSyncs: number;
+  /** Receives the duration of each sync. */
+  readonly syncTimes: DurationHistogram;
+  /** Saves the checkpoints that must be on disk before a truncation changes files. */
+  readonly saveCheckpoints: () => Promise<void>;
+  readonly saveRecoveryPoints: () => Promise<void>;
 }
 
-export interface SyncSource {
-  /** Collects all files that are not on disk yet. Later writes belong to the next flush. */
-  beginSync(): SyncWork;
-}
-
-interface FlushState {
-  /** Callers that wait for the flush that is running. */
-  running: PromiseWithResolvers<void> | undefined;
-  /** Callers that wait for the next flush. */
-  waiting: PromiseWithResolvers<void> | undefined;
+/** Receives the results of {@link LogFlusher.flushInBackground}. */
+export interface FlushListener {
+  /** The flushed offset may have advanced. */
+  flushed(): void;
+  /** Called after a permanent error. On a full disk, the flush is retried instead. */
+  failed(error: KafkaError): void;
 }
 
 /**
- * Group commit: flushes logs to disk, with one fsync per file for many appends. While a log is being flushed, all further requests to flush
- * it are combined into a single next flush. Different logs are flushed in parallel, up to a limit.
+ * Carries out the disk operations that the {@link Durability} of each log in a data directory asks for (group commit). All logs share the
+ * commits of the journal. For their own files, logs wait in a queue, and one sync covers everything that a log has appended until its turn.
  *
  * A failed fsync is never retried. The operating system may have dropped the unwritten pages, so a second fsync could report success
  * although the data is lost.
  */
 export class Flusher {
-  readonly #limit: number;
-  readonly #onFailure: (error: unknown) => KafkaError;
-  readonly #clock: Clock;
-  readonly #track: (sync: () => Promise<void>) => Promise<void>;
-  /** How long the fsyncs of each flush took. */
-  readonly syncTimes = new DurationHistogram();
-  readonly #flushStates = new Map<SyncSource, FlushState>();
-  #queue: SyncSource[] = [];
+  readonly options: FlusherOptions;
+  /** The logs for which a caller or a listener waits. */
+  readonly waitingLogs = new Set<LogFlusher>();
+  readonly #queue: LogFlusher[] = [];
   #running = 0;
-  #starting = false;
+  #isStarting = false;
   #failure: KafkaError | undefined;
+  readonly #busyLogs = new Set<LogFlusher>();
+  #previousBusyLogs = 0;
+  #largeAppends = 0;
 
-  /**
-   * @param options.limit maximum number of logs that are flushed at the same time
-   * @param options.track runs an fsync and measures its duration
-   * @param options.onFailure called after a failed flush. Returns the error for the callers
-   */
-  constructor(options: {
-    limit: number;
-    clock: Clock;
-    track: (sync: () => Promise<void>) => Promise<void>;
-    onFailure: (error: unknown) => KafkaError;
-  }) {
-    this.#limit = options.limit;
-    this.#clock = options.clock;
-    this.#track = options.track;
-    this.#onFailure = options.onFailure;
+  constructor(options: FlusherOptions) {
+    this.options = options;
   }
 
-  /**
-   * Resolves when everything that the log has written before this call is on disk.
-   * @throws KafkaError KAFKA_STORAGE_ERROR if an fsync fails
-   */
-  flush(source: SyncSource): Promise<void> {
-    if (this.#failure) return Promise.reject(this.#failure);
-    let flushState = this.#flushStates.get(source);
-    if (!flushState) this.#flushStates.set(source, (flushState = { running: undefined, waiting: undefined }));
-    if (!flushState.waiting) {
-      flushState.waiting = Promise.withResolvers<void>();
-      // Callers get the error from this promise. If there are no callers, the error must not become an unhandled rejection.
-      flushState.waiting.promise.catch(() => {});
-      if (!flushState.running) this.#enqueue(source);
-    }
-    return flushState.waiting.promise;
+  get failure(): KafkaError | undefined {
+    return this.#failure;
   }
 
-  /** Rejects all pending and future flushes, because the data directory is offline or closed. */
+  /** Rejects all pending and future flushes, because the data directory is offline or closed. Running fsyncs may hang, so nothing waits. */
   fail(error: KafkaError): void {
-    if (this.#failure) return;
-    this.#failure = error;
-    this.#queue = [];
-    for (const flushState of this.#flushStates.values()) {
-      // Do not wait for running fsyncs, because the disk may hang.
-      flushState.running?.reject(error);
-      flushState.waiting?.reject(error);
-      flushState.waiting = undefined;
-    }
+    this.#failure ??= error;
+    this.#queue.length = 0;
+    this.options.journal?.fail(error);
+    for (const log of this.waitingLogs) log.fail(this.#failure);
   }
 
-  #enqueue(source: SyncSource): void {
-    this.#queue.push(source);
-    if (this.#starting) return;
-    this.#starting = true;
-    // Start in the next microtask, so that other appends in the same turn of the event loop join this flush.
-    Promise.resolve().then(() => {
-      this.#starting = false;
-      this.#startQueuedFlushes();
+  /** Counts an append, and returns the number of logs that have got large appends recently. */
+  countBusyLogs(log: LogFlusher, bytes: number): number {
+    if (bytes <= this.options.maxJournalAppendBytes) return 0;
+    if (++this.#largeAppends % busyWindowAppends === 0) {
+      this.#previousBusyLogs = this.#busyLogs.size;
+      this.#busyLogs.clear();
+    }
+    return Math.max(this.#previousBusyLogs, this.#busyLogs.add(log).size);
+  }
+
+  enqueue(log: LogFlusher): void {
+    this.#queue.push(log);
+    if (this.#isStarting || this.#running >= this.options.parallelSyncs) return;
+    this.#isStarting = true;
+    // Start in a microtask, so that the other appends of the same request join this sync.
+    void Promise.resolve().then(() => {
+      this.#isStarting = false;
+      while (this.#running < this.options.parallelSyncs && this.#queue.length > 0) void this.#syncQueuedLogs();
     });
   }
 
-  #startQueuedFlushes(): void {
-    while (this.#running < this.#limit && this.#queue.length > 0) void this.#run(this.#queue.shift()!);
-  }
-
-  async #run(source: SyncSource): Promise<void> {
-    const flushState = this.#flushStates.get(source)!;
-    const waiting = flushState.waiting!;
-    flushState.waiting = undefined;
-    flushState.running = waiting;
+  async #syncQueuedLogs(): Promise<void> {
     this.#running++;
-    try {
-      await this.#fsyncFiles(source);
-      if (this.#failure) throw this.#failure;
-      waiting.resolve();
-    } catch (error) {
-      const failure = this.#onFailure(error);
-      waiting.reject(this.#failure ?? failure);
-    }
+    for (let log = this.#queue.shift(); log !== undefined; log = this.#queue.shift()) await log.runSync();
     this.#running--;
-    flushState.running = undefined;
-    if (flushState.waiting) this.#enqueue(source);
-    else this.#flushStates.delete(source);
-    this.#startQueuedFlushes();
+  }
+}
+
+export interface LogFlusherOptions {
+  readonly name: string;
+  readonly topicId: string;
+  readonly partition: number;
+  readonly segments: Segments;
+  /** All records below this offset were on disk when the log was opened. */
+  readonly syncedOffset: bigint;
+  /** Whether each flush fsyncs the log's own files and saves the recovery point; see LogDirectoryOptions.isStrict. */
+  readonly isStrict: boolean;
+}
+
+type Pending = PromiseWithResolvers<void>;
+
+/** The part of the {@link Flusher} for one log: its {@link Durability}, and the callers that wait for it. */
+export class LogFlusher implements JournaledLog {
+  readonly topicId: string;
+  readonly partition: number;
+  readonly durability: Durability;
+  readonly #flusher: Flusher;
+  readonly #name: string;
+  readonly #segments: Segments;
+  readonly #isStrict: boolean;
+  /** Callers of {@link flush}, in ascending order of the offset for which they wait. */
+  #flushes: (Pending & { offset: bigint })[] = [];
+  #listener: FlushListener | undefined;
+  #waitsForSpace = false;
+  #sync: 'idle' | 'queued' | 'running' = 'idle';
+  /** Callers of {@link syncFiles} that wait for the running sync, and for the next one. */
+  #runningSync: Pending | undefined;
+  #nextSync: Pending | undefined;
+  #isClosed = false;
+
+  constructor(flusher: Flusher, { name, topicId, partition, segments, syncedOffset, isStrict }: LogFlusherOptions) {
+    const { journal, maxJournalAppendBytes } = flusher.options;
+    this.topicId = topicId;
+    this.partition = partition;
+    this.#flusher = flusher;
+    this.#name = name;
+    this.#segments = segments;
+    this.#isStrict = isStrict;
+    this.durability = new Durability({
+      syncedOffset,
+      logEndOffset: segments.logEndOffset,
+      isTruncating: segments.isTruncating,
+      maxJournalAppendBytes: journal === undefined || isStrict ? undefined : maxJournalAppendBytes,
+      needsRecoveryPoint: isStrict,
+      mode: segments.config.flush,
+    });
   }
 
-  async #fsyncFiles(source: SyncSource): Promise<void> {
-    const work = source.beginSync();
-    let succeeded = false;
-    try {
-      await work.prepare?.();
-      const startedAt = this.#clock.monotonic();
-      // Wait for all fsyncs, even if one has failed, because a file must not be closed during an fsync.
-      const outcomes = await Promise.allSettled(work.files.map((file) => this.#track(() => file.sync())));
-      if (work.files.length > 0) this.syncTimes.observe(this.#clock.monotonic() - startedAt);
-      for (const outcome of outcomes) {
-        // A failed fsync may have lost data, even if its error is ENOSPC. Only a write that fails with ENOSPC can be rolled back.
-        if (outcome.status === 'rejected') throw new Error(`fsync of a log file failed: ${outcome.reason}`, { cause: outcome.reason });
-      }
-      await work.mark?.();
-      succeeded = true;
-    } finally {
-      work.done(succeeded);
-    }
+  get syncedOffset(): bigint {
+    return this.durability.syncedOffset;
   }
+
+  /** After a crash, recovery checks all batches from this offset on. Earlier segments are on disk with their indexes. */
+  get recoveryPoint(): bigint {
+    const first = this.#isStrict ? undefined : this.#segments.firstUnsyncedOffset;
+    return first !== undefined && first < this.syncedOffset ? first : this.syncedOffset;
+  }
+
+  /** Call this after each append. The journal copies `records`. */
+  appended(records: Buffer): void {
+    const { durability } = this;
+    const { journal } = this.#flusher.options;
+    const to = this.#segments.logEndOffset;
+    const isJournaled =
+      durability.belongsInJournal(records.length, this.#flusher.countBusyLogs(this, records.length)) &&
+      journal!.add(this, durability.logEndOffset, to, records);
+    durability.appended(to, isJournaled ? records.length : 0);
+    if (!isJournaled) return;
+    journal!.writeIfLarge();
+    if (durability.wantsEarlySync) journal!.syncEarly(this);
+  }
+
+  /** Call this after each truncation. */
+  truncated(): void {
+    const to = this.#segments.logEndOffset;
+    this.#flusher.options.journal?.forget(this, this.durability.logEndOffset, to);
+    this.durability.truncated(to);
+    for (const flush of this.#flushes) if (flush.offset > to) flush.offset = to;
+  }
+
+  /** Call this when the log was durably deleted, so that the journal does not restore its records; see {@link Journal.commitDeletions}. */
+  deleted(): void {
+    this.#flusher.options.journal?.forget(this, this.durability.logEndOffset, -1n);
+  }
+
+  /** Resolves when all records and truncations before this call count as flushed. @throws KafkaError KAFKA_STORAGE_ERROR, NoSpaceError */
+  flush(): Promise<void> {
+    const offset = this.durability.logEndOffset;
+    if (this.durability.isFlushed(offset)) return Promise.resolve();
+    if (this.#flushes.at(-1)?.offset !== offset) this.#flushes.push({ ...newPending(), offset });
+    const { promise } = this.#flushes.at(-1)!;
+    this.#continue();
+    return promise;
+  }
+
+  /** Flushes until the whole log is flushed, and reports each step. Never calls the listener before it returns. Needs no promise per call. */
+  flushInBackground(listener: FlushListener): void {
+    const wasIdle = this.#listener === undefined;
+    this.#listener = listener;
+    if (this.durability.nextOperation !== undefined && !this.#flusher.failure) this.#continue();
+    else if (wasIdle) void Promise.resolve().then(() => this.#report());
+  }
+
+  /** Resolves after a sync of the log's own files that starts after this call. @throws KafkaError KAFKA_STORAGE_ERROR, NoSpaceError */
+  syncFiles(): Promise<void> {
+    const { promise } = (this.#nextSync ??= newPending());
+    this.#continue();
+    return promise;
+  }
+
+  journaled(offset: bigint): void {
+    this.durability.journaled(offset);
+    this.#report();
+  }
+
+  notJournaled(): void {
+    this.durability.journalRefused();
+    this.#continue();
+  }
+
+  /** Rejects the pending flushes. The files of a closed log are never synced. */
+  close(): void {
+    this.#isClosed = true;
+    this.#listener = undefined;
+    if (this.#flushes.length > 0) this.#rejectFlushes(closedLogError(this.#name));
+    this.#continue();
+  }
+
+  /** Called by the Flusher when the data directory has failed. */
+  fail(error: KafkaError): void {
+    const listener = this.#listener;
+    this.#listener = undefined;
+    this.#flusher.waitingLogs.delete(this);
+    this.#rejectFlushes(error);
+    this.#runningSync?.reject(error);
+    this.#nextSync?.reject(error);
+    this.#nextSync = undefined;
+    if (listener) void Promise.resolve().then(() => listener.failed(error));
+  }
+
+  /** Called by the Flusher when it is this log's turn. */
+  async runSync(): Promise<void> {
+    const { clock, syncTimes } = this.#flusher.options;
+    const callers = (this.#runningSync = this.#nextSync);
+    this.#nextSync = undefined;
+    this.#sync = 'running';
+    const startedAt = clock.monotonic();
+    try {
+      this.durability.syncStarted();
+      await this.#segments.sync(this.#saveTruncation);
+      syncTimes.observe(clock.monotonic() - startedAt);
+      if (this.#flusher.failure) throw this.#flusher.failure;
+      // A closed log has skipped the fsyncs of its directory.
+      if (!this.#isClosed) this.durability.synced(this.#segments.isTruncating);
+      if (this.#isStrict && !this.#isClosed) await this.#saveRecoveryPoint();
+      callers?.resolve();
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      // The directory is offline, or there was no space or no file descriptor.
+      callers?.reject(error);
+      this.#rejectFlushes(error);
+      this.#retryLater();
+    }
+    this.#runningSync = undefined;
+    this.#sync = 'idle';
+    this.#report();
+  }
+
+  readonly #saveTruncation = async (): Promise<void> => {
+    const { journal, saveCheckpoints } = this.#flusher.options;
+    await journal?.commit();
+    await saveCheckpoints();
+  };
+
+  async #saveRecoveryPoint(): Promise<void> {
+    try {
+      await this.#flusher.options.saveRecoveryPoints();
+    } catch (error) {
+      // The records are on disk, and recovery can start at the old recovery point.
+      if (!(error instanceof NoSpaceError)) throw error;
+    }
+    this.durability.recoveryPointSaved();
+  }
+
+  /** Tells the callers and the listener about progress, and starts what remains to be done. */
+  #report(): void {
+    const { durability } = this;
+    const listener = this.#listener;
+    if (!this.#flusher.failure) {
+      while (this.#flushes[0] && durability.isFlushed(this.#flushes[0].offset)) this.#flushes.shift()!.resolve();
+      if (durability.nextOperation === undefined) this.#listener = undefined;
+      listener?.flushed();
+    }
+    this.#continue();
+  }
+
+  /** Starts the next disk operation, if anybody waits for it. */
+  #continue(): void {
+    const flusher = this.#flusher;
+    if (flusher.failure) {
+      this.fail(flusher.failure);
+      return;
+    }
+    const isWanted = this.#flushes.length > 0 || (this.#listener !== undefined && !this.#waitsForSpace);
+    const operation = isWanted ? this.durability.nextOperation : undefined;
+    // The journal reports its results with journaled() and notJournaled().
+    if (operation === 'commit journal') void flusher.options.journal!.commit();
+    if ((operation === 'sync files' || this.#nextSync) && this.#sync === 'idle') {
+      this.#sync = 'queued';
+      flusher.enqueue(this);
+    }
+    if (isWanted || this.#sync !== 'idle') flusher.waitingLogs.add(this);
+    else flusher.waitingLogs.delete(this);
+  }
+
+  #rejectFlushes(error: KafkaError): void {
+    for (const flush of this.#flushes.splice(0)) flush.reject(error);
+  }
+
+  #retryLater(): void {
+    if (this.#waitsForSpace || this.#listener === undefined) return;
+    this.#waitsForSpace = true;
+    this.#flusher.options.clock.after(fullDiskRetryMs, () => {
+      this.#waitsForSpace = false;
+      this.#report();
+    });
+  }
+}
+
+/** Callers get the error from the promise. If there are none, the error must not become an unhandled rejection. */
+function newPending(): Pending {
+  const pending = Promise.withResolvers<void>();
+  awaitLater(pending.promise);
+  return pending;
 }

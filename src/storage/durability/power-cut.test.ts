@@ -1,9 +1,10 @@
 /** Regression tests for failures that `npm run campaign crash-points` has found, in their shortest form. */
+
 import { expect, test } from 'vitest';
 import { SeededRandom, SimulatedDisk } from '#platform';
 import { buildEndTransactionMarker, buildRecordBatch } from '#protocol';
 import type { LogConfig, PartitionLog } from '../index.ts';
-import { batchOf, createLog, openDirectory, startWorld, type World } from '../testing.ts';
+import { batchOf, createLog, openDirectory, segmentOffsetsOf, startWorld, type World } from '../testing.ts';
 
 const producerAppend = { leaderEpoch: 0, origin: 'client' } as const;
 const directoryPath = '/data/orders-0';
@@ -43,7 +44,7 @@ test('recovery detects an incomplete time index even if the recovery point is ex
 
   const restarted = await reopenLog(world);
 
-  expect(await restarted.offsetOfMaxTimestamp()).toMatchObject({ offset: 4n, timestamp: 1004n });
+  expect(await restarted.reader.offsetOfMaxTimestamp()).toMatchObject({ offset: 4n, timestamp: 1004n });
 });
 
 test('recovery restores aborted transactions even if it rebuilds the leader epochs and there is a newer producer snapshot (S8)', async () => {
@@ -59,8 +60,8 @@ test('recovery restores aborted transactions even if it rebuilds the leader epoc
 
   const restarted = await reopenLog(world);
 
-  expect(restarted.abortedTransactions(0n, 10n)).toMatchObject([{ firstOffset: 0n, lastOffset: 1n }]);
-  expect(restarted.activeProducers()).toHaveLength(1);
+  expect(restarted.segments.abortedTransactions(0n, 10n)).toMatchObject([{ firstOffset: 0n, lastOffset: 1n }]);
+  expect(restarted.producers.all).toHaveLength(1);
 });
 
 test('after a crash during two concurrent DeleteRecords calls, the log starts at its old offset or a requested offset (S9)', async () => {
@@ -95,7 +96,7 @@ test('after a full truncation, a log ignores old producer snapshots that still e
   const restarted = await reopenLog(world);
 
   expect(restarted.logStartOffset).toBe(50n);
-  expect(restarted.activeProducers()).toEqual([]);
+  expect(restarted.producers.all).toEqual([]);
 });
 
 test('the delayed removal of an old producer snapshot does not delete a new snapshot with the same name', async () => {
@@ -104,7 +105,7 @@ test('the delayed removal of an old producer snapshot does not delete a new snap
   appendRecords(log, 8);
   await log.flush();
   log.highWatermark = 8n;
-  const second = log.segmentOffsets[1]!;
+  const second = segmentOffsetsOf(log)[1]!;
   await directory.applyRetention();
   expect(log.logStartOffset).toBeGreaterThan(second);
   await log.truncateFullyAndStartAt(0n);
@@ -147,7 +148,7 @@ test('after a crash during a truncation, truncated records do not reappear befor
     const restarted = await reopenLog(world, { segmentBytes: 200 });
 
     expect(restarted.logEndOffset).toBeGreaterThanOrEqual(3n);
-    const epochs = restarted.epochEntries.map(({ epoch, startOffset }) => `${epoch} from ${startOffset}`);
+    const epochs = restarted.epochs.entries.map(({ epoch, startOffset }) => `${epoch} from ${startOffset}`);
     expect([['0 from 0'], ['0 from 0', '1 from 3']]).toContainEqual(epochs);
   }
 });
@@ -156,14 +157,14 @@ test('recovery detects a wrong leader epoch checkpoint even if it must also rebu
   const world = startWorld();
   const { directory, log } = await createLog(world, { segmentBytes: 200 });
   for (let i = 0; i < 12; i++) log.append(batchOf([`record ${i}`]), { leaderEpoch: i >> 2, origin: 'client' });
-  const { epochEntries } = log;
+  const epochEntries = log.epochs.entries;
   await directory.close();
   for (const name of world.disk.list(directoryPath)) if (name.endsWith('.snapshot')) world.disk.remove(`${directoryPath}/${name}`);
   await world.disk.replace(`${directoryPath}/leader-epoch-checkpoint`, Buffer.from('0\n2\n0 0\n9 3\n'));
 
   const restarted = await reopenLog(world);
 
-  expect(restarted.epochEntries).toEqual(epochEntries);
+  expect(restarted.epochs.entries).toEqual(epochEntries);
 });
 
 test('recovery deletes no segment if the log start offset is only in the page cache (S9)', async () => {
@@ -234,7 +235,9 @@ test('after a crash during a truncation, the producer states match the recovered
 
     const restarted = await reopenLog(world);
     const isNewHistory = restarted.lastEpoch === 1;
-    expect(restarted.hasProducer(60n), `seed ${seed}, which has the ${isNewHistory ? 'new' : 'old'} records`).toBe(isNewHistory);
+    expect(restarted.producers.get(60n) !== undefined, `seed ${seed}, which has the ${isNewHistory ? 'new' : 'old'} records`).toBe(
+      isNewHistory,
+    );
   }
 });
 
@@ -275,7 +278,7 @@ test('in a compacted log, recovery truncates an incomplete last batch even if it
   put('a');
   put('b');
   await log.flush();
-  const [path, size] = [`${directoryPath}/00000000000000000000.log`, log.size];
+  const [path, size] = [`${directoryPath}/00000000000000000000.log`, log.segments.size];
   put('c');
   world.disk = world.disk.restart();
   world.disk.open(path, 'write').write([Buffer.from([0x33, 0xd0])], size);

@@ -3,7 +3,7 @@ import { batchesIn, buildRecordBatch } from '#protocol';
 import { maxWriteDelayMs } from '../disk/background-writes.ts';
 import { defaultLogConfig, type LogConfig } from '../format/log-config.ts';
 import { type LogDirectory, NoSpaceError, type PartitionLog } from '../index.ts';
-import { openDirectory, startSlowWorld, type World, waitForDisk } from '../testing.ts';
+import { openDirectory, readBatches, startSlowWorld, type World, waitForDisk } from '../testing.ts';
 
 const steps = 250;
 const base: LogConfig = { ...defaultLogConfig, segmentBytes: 30_000, indexIntervalBytes: 200 };
@@ -193,7 +193,7 @@ class ChangesRun {
 async function readAll(log: PartitionLog): Promise<Map<number, string>> {
   const found = new Map<number, string>();
   for (let offset = log.logStartOffset; offset < log.logEndOffset; ) {
-    const batches = [...batchesIn(await log.read(offset, 5000, log.logEndOffset))];
+    const batches = [...batchesIn(await readBatches(log, offset, 5000, log.logEndOffset))];
     if (batches.length === 0) break;
     for (const batch of batches) for (const record of batch.records()) found.set(Number(record.offset), String(record.value));
     offset = batches.at(-1)!.lastOffset + 1n;

@@ -64,9 +64,11 @@ class SlowDiskRun {
     const text = `${this.#records++}${'x'.repeat(this.#random.below(this.#random.chance(0.2) ? 20_000 : 300))}`;
     log.append(batchOf([text]), { leaderEpoch: epoch, origin: 'client' });
     const upTo = expected.push(`${expected.length}:${text}`);
-    if (config.flush === 'os') model.written = upTo;
     const flushed = log.flush().then(() => {
-      if (config.flush === 'fsync' && this.#restarts === restarts && model.epoch === epoch) model.flushed = Math.max(model.flushed, upTo);
+      if (this.#restarts !== restarts || model.epoch !== epoch) return;
+      model.written = Math.max(model.written, upTo);
+      // A flush that is pending during a change to flush=os gives only the guarantee of that mode.
+      if (model.config === config && config.flush === 'fsync') model.flushed = Math.max(model.flushed, upTo);
     });
     flushed.catch(() => {});
     if (this.#random.chance(0.5)) await flushed;
@@ -84,7 +86,6 @@ class SlowDiskRun {
   #changeFlush(model: ModelLog): void {
     model.config = { ...model.config, flush: model.config.flush === 'os' ? 'fsync' : 'os' };
     model.log.updateConfig(model.config);
-    if (model.config.flush === 'os') model.written = model.expected.length;
   }
 
   async #restart(how: 'close' | 'kill' | 'power failure'): Promise<void> {

@@ -88,6 +88,13 @@ export function batchSizeAt(bytes: Buffer, at: number): number {
   return bytes.readInt32BE(at + lengthFieldPosition) + logOverheadBytes;
 }
 
+/** The offset after the last record of one or more complete batches. */
+export function endOffsetOf(batches: Buffer): bigint {
+  let last = 0;
+  for (let at = 0; at < batches.length; at += batchSizeAt(batches, at)) last = at;
+  return new RecordBatch(batches, last).lastOffset + 1n;
+}
+
 /** Base offset of the batch that starts at byte `at`; undefined if its header is not valid. */
 export function baseOffsetAt(bytes: Buffer, at: number): bigint | undefined {
   return describeInvalidHeader(bytes, at, Number.POSITIVE_INFINITY) === undefined ? bytes.readBigInt64BE(at) : undefined;

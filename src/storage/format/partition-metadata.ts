@@ -1,8 +1,7 @@
 import { type Disk, DiskError } from '#platform';
-import { type RewriteOptions, rewriteFile } from '../recovery/rewrite.ts';
 import { parseProperties } from './meta-properties.ts';
 
-const partitionMetadataFileName = 'partition.metadata';
+export const partitionMetadataFileName = 'partition.metadata';
 
 /** Reads the topic id from `partition.metadata`; undefined if the file is missing or invalid. */
 export function readPartitionMetadata(disk: Disk, directory: string): string | undefined {
@@ -25,12 +24,4 @@ export function createPartitionMetadata(disk: Disk, directory: string, topicId: 
   } finally {
     file.close();
   }
-}
-
-/**
- * Fsyncs an existing `partition.metadata`. Writes it again before, because an earlier fsync may have failed.
- * @throws DiskError if the file cannot be opened
- */
-export async function syncPartitionMetadata(directory: string, options: RewriteOptions): Promise<void> {
-  await rewriteFile(`${directory}/${partitionMetadataFileName}`, options);
 }

@@ -1,15 +1,13 @@
-import { type Clock, type Disk, type DurationHistogram, forEachInTimeSlices, SingleFlight } from '#platform';
+import { type Clock, type Disk, type DurationHistogram, forEachInTimeSlices } from '#platform';
 import type { KafkaError } from '#protocol';
 import type { NoSpaceError } from '../format/errors.ts';
 import { entriesOf, FrameBuilder } from './frame.ts';
 import { JournalFile, maxParallelSyncs, minGrowthBytes } from './journal-file.ts';
-import type { JournaledPartition } from './kept-entries.ts';
 import { journalFileNames, removeJournal } from './read-journal.ts';
-import type { UnfinishedRestoration } from './restore.ts';
 
 /** Number of logs that are fsynced at the same time before a journal file is overwritten. More would delay the fsyncs of the journal. */
 const parallelSyncs = 2;
-/** How often to retry fsyncing the logs of a full journal file, and writing restored records to a full disk. */
+/** How often to retry fsyncing the logs of a full journal file. */
 const retryMs = 500;
 /**
  * Maximum size of an append that goes into the journal. Larger ones are fsynced in the log file, because writing them twice would block the
@@ -45,7 +43,7 @@ export interface JournalOptions {
   readonly clock: Clock;
   /** Path of the data directory. */
   readonly directory: string;
-  /** Maximum size of each file. 0 if the journal only keeps the records of the last run. */
+  /** Maximum size of each file. */
   readonly fileBytes: number;
   /** The value of `log.journal.file.bytes`. On a small volume, it is higher than `fileBytes`. */
   readonly configuredBytes: number;
@@ -101,11 +99,6 @@ export class Journal {
   #waiting: Waiting | undefined;
   #failure: KafkaError | undefined;
   #isStarted = false;
-  /** The journal of the last run, if some of its records are not in the log files yet. */
-  #previous: UnfinishedRestoration | undefined;
-  /** Whether the previous journal has records that were truncated since then. */
-  #isPreviousOutdated = false;
-  readonly #previousRemoval = new SingleFlight(() => this.#removePrevious());
 
   constructor(options: JournalOptions) {
     this.#options = options;
@@ -114,19 +107,9 @@ export class Journal {
     this.#other = second!;
   }
 
-  /** Whether the journal contains records of the last run, or accepts new ones. Otherwise, each log fsyncs its own files. */
-  get isUsed(): boolean {
-    return this.#options.fileBytes > 0 || this.#previous !== undefined;
-  }
-
-  /**
-   * Starts the journal. Until then, {@link add} returns false.
-   * @param previous the journal of the last run if it is still needed. The new journal then starts when it was removed
-   */
-  start(previous?: UnfinishedRestoration): void {
-    this.#previous = previous;
-    if (previous) this.#removePreviousLater();
-    else this.#isStarted = true;
+  /** Starts the journal, after that of the last run was removed. Until then, {@link add} returns false. */
+  start(): void {
+    this.#isStarted = true;
   }
 
   /**
@@ -139,9 +122,18 @@ export class Journal {
     this.#frame.add({ topicId: log.topicId, partition: log.partition, from, to, records });
     this.#added.set(log, to);
     this.#isDirty = true;
-    if (this.#frame.length >= Math.min(maxFrameBytes, this.#options.fileBytes / 8) && this.#fitsIntoActive(0) && !this.#isChangingFile)
-      this.#writeAhead();
     return true;
+  }
+
+  /** Call this after {@link add}. Writes a large frame before the next commit, so that no commit has to write much at once. */
+  writeIfLarge(): void {
+    const isLarge = this.#frame.length >= Math.min(maxFrameBytes, this.#options.fileBytes / 8);
+    if (!isLarge || !this.#fitsIntoActive(0) || this.#isChangingFile) return;
+    try {
+      this.#write(this.#frame.finish(this.#sequence), this.#added);
+    } catch {
+      // The failed write has already called notJournaled() of these logs.
+    }
   }
 
   /**
@@ -149,7 +141,6 @@ export class Journal {
    * @param to the new log end offset, or -1n if the log was deleted
    */
   forget(log: JournaledLog, from: bigint, to: bigint): void {
-    if (to >= 0n && this.#previous?.contains(log)) this.#isPreviousOutdated = true;
     const unsynced = [this.#added, ...this.#commits.map(({ logs }) => logs)];
     const written = [this.#active.logs, this.#other.logs];
     if (![...unsynced, ...written].some((logs) => logs.has(log))) return;
@@ -171,7 +162,6 @@ export class Journal {
    */
   commit(): Promise<void> {
     if (this.#failure) return Promise.reject(this.#failure);
-    if (this.#isPreviousOutdated) return this.#previousRemoval.run();
     if (!this.#isDirty) return this.#commits.at(-1)?.waiting.promise ?? Promise.resolve();
     if (!this.#waiting) {
       this.#waiting = Promise.withResolvers<void>();
@@ -187,8 +177,7 @@ export class Journal {
    * have been deleted before, with the same topic id.
    * @throws KafkaError as {@link commit}
    */
-  commitDeletions(created: JournaledPartition): Promise<void> {
-    if (this.#previous?.contains(created)) return this.#previousRemoval.run();
+  commitDeletions(): Promise<void> {
     return this.#addedDeletions > 0 || this.#commits.some(({ deletions }) => deletions > 0) ? this.commit() : Promise.resolve();
   }
 
@@ -206,7 +195,6 @@ export class Journal {
 
   /** Deletes the files after a clean shutdown. All logs must have been fsynced. */
   async remove(): Promise<void> {
-    if (this.#previous) await this.#previousRemoval.run();
     this.#close();
     await removeJournal(this.#options.disk, this.#options.directory);
   }
@@ -220,27 +208,6 @@ export class Journal {
     this.#waiting?.reject(error);
     this.#waiting = undefined;
     this.#close();
-  }
-
-  /** Writes the restored records to their log files, and removes the previous journal. @throws KafkaError KAFKA_STORAGE_ERROR */
-  async #removePrevious(): Promise<void> {
-    if (!this.#previous) return;
-    try {
-      await this.#previous.finish();
-    } catch (error) {
-      throw this.#options.handleError(error);
-    }
-    if (this.#failure) throw this.#failure;
-    this.#previous = undefined;
-    this.#isPreviousOutdated = false;
-    this.#isStarted = true;
-  }
-
-  #removePreviousLater(): void {
-    this.#options.clock.after(retryMs, () => {
-      if (!this.#previous || this.#failure) return;
-      this.#previousRemoval.run().catch(() => this.#removePreviousLater());
-    });
   }
 
   #close(): void {
@@ -283,11 +250,12 @@ export class Journal {
       // Recovery ignores this frame if a previous one is missing.
       await previous?.waiting.promise.catch(() => {});
       if (this.#failure) throw this.#failure;
-      for (const [log, to] of commit.logs) log.journaled(to);
-      this.#endCommit(commit);
     } catch (error) {
       this.#endCommit(commit, error as KafkaError);
+      return;
     }
+    this.#endCommit(commit);
+    for (const [log, to] of commit.logs) log.journaled(to);
     void this.#startCommits();
   }
 
@@ -382,15 +350,6 @@ export class Journal {
       file.eraseHeader();
     } catch (error) {
       throw this.#options.handleError(error);
-    }
-  }
-
-  /** Writes a large frame before the next commit, so that no commit has to write much at once. */
-  #writeAhead(): void {
-    try {
-      this.#write(this.#frame.finish(this.#sequence), this.#added);
-    } catch {
-      // The failed write has already called notJournaled() of these logs.
     }
   }
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type CrashMode, SeededRandom } from '#platform';
 import { defaultLogConfig } from '../format/log-config.ts';
-import type { LogDirectory, PartitionLog } from '../index.ts';
+import type { LogDirectory, LogDirectoryOptions, PartitionLog } from '../index.ts';
 import { batchOf, contentOf, openDirectory, startWorld, topicId, type World } from '../testing.ts';
 
 const config = { ...defaultLogConfig, segmentBytes: 12_000, indexIntervalBytes: 200 };
@@ -123,7 +123,7 @@ class JournalRun {
     while (this.#random.chance(0.2)) await this.#startWithUnreadablePartition();
     if (this.#random.chance(0.3)) this.#world.disk.setFreeBytes(this.#random.below(5000));
     const journalFileBytes = journalSizes[this.#random.below(journalSizes.length)]!;
-    this.#directory = await openDirectory(this.#world, { config, journalFileBytes });
+    this.#directory = await this.#openAfterFreeingSpace({ config, journalFileBytes });
     expect(this.#directory.failedPartitions()).toEqual([]);
     for (const [partition, model] of this.#logs.entries()) {
       // A power failure may remove a partition whose records were never flushed.
@@ -141,10 +141,22 @@ class JournalRun {
   /** Starts and stops the broker while the files of one partition cannot be read. The next start must restore its records. */
   async #startWithUnreadablePartition(): Promise<void> {
     this.#world.disk.failNext('open', 'EACCES', { path: `orders-${this.#random.below(partitions.length)}/0`, times: 1000 });
-    const directory = await openDirectory(this.#world, { config });
+    const directory = await this.#openAfterFreeingSpace({ config });
     this.#world.disk.clearFailures();
     if (this.#random.chance(0.5)) await directory.close();
     this.#world.disk = this.#random.chance(0.5) ? this.#world.disk.restart() : this.#world.disk.crash('strict');
+  }
+
+  /** Frees only as many bytes as the error of a full disk asks for. */
+  async #openAfterFreeingSpace(options: Partial<LogDirectoryOptions>): Promise<LogDirectory> {
+    try {
+      return await openDirectory(this.#world, options);
+    } catch (error) {
+      const bytes = /Free (\d+) bytes/.exec(String(error))?.[1];
+      if (bytes === undefined) throw error;
+      this.#world.disk.setFreeBytes(Number(bytes));
+      return openDirectory(this.#world, options);
+    }
   }
 
   #create(partition: number): Promise<PartitionLog> {

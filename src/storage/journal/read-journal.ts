@@ -1,5 +1,5 @@
 import { type Disk, DiskError, type DiskFile } from '#platform';
-import { fsync, LogDirectoryError } from '../format/errors.ts';
+import { LogDirectoryError } from '../format/errors.ts';
 import { entriesOf, frameHeaderBytes, isIntactFrame, type JournalEntry, readFrameHeader, roundUpToBlocks } from './frame.ts';
 
 export const journalFileNames = ['journal.0', 'journal.1'] as const;
@@ -39,13 +39,11 @@ export async function* readJournal(disk: Disk, directory: string): AsyncGenerato
 /**
  * Deletes the journal. The older file is durably deleted first. Otherwise, after a power failure, it could restore records whose truncation
  * is in the newer file.
- * @param isOpen returns false when another broker may have opened the data directory, and has a new journal there
  */
-export async function removeJournal(disk: Disk, directory: string, isOpen: () => boolean = () => true): Promise<void> {
+export async function removeJournal(disk: Disk, directory: string): Promise<void> {
   const files = openJournalFiles(disk, directory);
   for (const { file } of files) file.close();
   for (const { path } of files) {
-    if (!isOpen()) return;
     disk.remove(path);
     await disk.syncDirectory(directory);
   }
@@ -61,28 +59,6 @@ export async function shrinkJournal(disk: Disk, directory: string): Promise<void
     file.truncate(end);
     file.close();
   }
-}
-
-/**
- * Writes all frames of the journal again, and fsyncs them. Call this before the journal of the last run is used as the only durable copy of
- * records, because its last frames may be only in the page cache; see rewrite.ts.
- */
-export async function rewriteJournal(disk: Disk, directory: string): Promise<void> {
-  for (const { path, file: reader, firstSequence } of openJournalFiles(disk, directory)) {
-    const file = disk.open(path, 'write');
-    try {
-      let position = 0;
-      for await (const frame of readFrames(reader, firstSequence)) {
-        file.write([frame], position);
-        position += roundUpToBlocks(frame.length);
-      }
-      await fsync(path, () => file.sync());
-    } finally {
-      file.close();
-      reader.close();
-    }
-  }
-  await disk.syncDirectory(directory);
 }
 
 /**

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { BackgroundWrites } from '../disk/background-writes.ts';
 import type { BufferedFile } from '../disk/buffered-file.ts';
 import { type LogDirectory, LogDirectoryError } from '../index.ts';
-import { batchOf, contentOf, openDirectory, startWorld, topicId, type World, waitForDisk } from '../testing.ts';
+import { batchOf, contentOf, openDirectory, startWorld, topicId, waitForDisk } from '../testing.ts';
 import { contentAfterPowerFailure, delaySyncs, journaledLog, produce, producer } from './testing.ts';
 
 /** Number of records of one log that fill a journal file, because each takes a frame of 4 KiB. */
@@ -204,7 +204,7 @@ test('the journal does not restore truncated records if the disk was full during
 
 test('a power failure while the journal is deleted does not restore truncated records', async () => {
   for (let seed = 0; seed < 20; seed++) {
-    const world = startWorld(seed);
+    const world = { ...startWorld(seed), maxJournalAppendBytes: Number.POSITIVE_INFINITY };
     const { directory, log } = await journaledLog(world);
     for (const text of ['b', 'c', 'd', 'e']) await produce(log, text);
     // The journal keeps its first file until all logs with records in it are on disk.
@@ -292,74 +292,6 @@ test('the journal keeps the records of a deleted partition until the deletion is
   await waitForDisk();
 
   expect(await contentAfterPowerFailure(world)).toEqual(['0:first', '1:b']);
-});
-
-/** Kills the broker and restarts it on a full disk, so that records of the journal stay in memory. Then frees the space again. */
-async function restartOnFullDisk(world: World): Promise<LogDirectory> {
-  world.disk = world.disk.restart();
-  world.disk.failNext('write', 'ENOSPC', { path: '.log', times: 100 });
-  const directory = await openDirectory(world);
-  world.disk.clearFailures();
-  return directory;
-}
-
-test('after a start on a full disk, the old journal does not restore the records of a deleted partition into a new one with the same topic id', async () => {
-  const world = startWorld();
-  const { log } = await journaledLog(world);
-  for (const text of ['b', 'c']) await produce(log, text);
-  const directory = await restartOnFullDisk(world);
-
-  await directory.deletePartition('orders', 0);
-  const created = await directory.createPartition('orders', 0, topicId);
-  for (const text of ['new 0', 'new 1']) await produce(created, text);
-
-  world.disk = world.disk.restart();
-  expect(await contentOf((await openDirectory(world)).partition('orders', 0)!)).toEqual(['0:new 0', '1:new 1']);
-});
-
-test('after a start on a full disk, DeleteRecords in the middle of a batch does not let a kill remove the rest of the batch', async () => {
-  const world = startWorld();
-  const { log } = await journaledLog(world);
-  log.append(batchOf(['b', 'c', 'd']), producer);
-  await log.flush();
-  const restarted = (await restartOnFullDisk(world)).partition('orders', 0)!;
-  restarted.highWatermark = 4n;
-
-  await restarted.incrementLogStartOffset(2n);
-
-  world.disk = world.disk.restart();
-  expect((await openDirectory(world)).partition('orders', 0)).toMatchObject({ logStartOffset: 2n, logEndOffset: 4n });
-});
-
-test('after a start on a full disk, a power failure keeps the restored records, although the journal was not fsynced before', async () => {
-  const world = startWorld();
-  const { log } = await journaledLog(world);
-  delaySyncs(world, 'journal', never);
-  log.append(batchOf(['b']), producer);
-  void log.flush();
-  await waitForDisk();
-
-  const restarted = (await restartOnFullDisk(world)).partition('orders', 0)!;
-
-  expect(restarted.flushedOffset).toBe(2n);
-  expect(await contentAfterPowerFailure(world)).toEqual(['0:first', '1:b']);
-});
-
-test('after a start on a full disk, a failed fsync keeps the old journal, even if a later fsync of the same file succeeds', async () => {
-  for (let turns = 0; turns < 30; turns++) {
-    const world = startWorld();
-    const { log } = await journaledLog(world);
-    for (const text of ['b', 'c']) await produce(log, text);
-    const restarted = (await restartOnFullDisk(world)).partition('orders', 0)!;
-    world.disk.failNext('sync', 'EIO', { path: '.log' });
-
-    const flushed = restarted.syncFiles();
-    for (let turn = 0; turn < turns; turn++) await null;
-    await world.clock.advance(500); // Writes the records to the log file, and deletes the old journal.
-    await expect(flushed).rejects.toThrow();
-
-    expect(await contentAfterPowerFailure(world)).toEqual(['0:first', '1:b', '2:c']);
-  }
 });
 
 test('recovery keeps only a part of a large journal in memory if writes to the log files are slow', async () => {

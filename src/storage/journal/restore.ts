@@ -1,10 +1,9 @@
 import { type Clock, type Disk, DiskError, forEachInTimeSlices, type Logger, TimeSlice } from '#platform';
 import { batchesIn } from '#protocol';
-import type { BackgroundWrites } from '../disk/background-writes.ts';
 import { LogDirectoryError, NoSpaceError } from '../format/errors.ts';
 import type { JournalEntry } from './frame.ts';
 import { type FailedLog, hasKeptEntries, type JournaledPartition, keepEntriesOf, readKeptEntries } from './kept-entries.ts';
-import { journalFileNames, readJournal, removeJournal, rewriteJournal, shrinkJournal } from './read-journal.ts';
+import { journalFileNames, readJournal, removeJournal, shrinkJournal } from './read-journal.ts';
 
 /** A log that was recovered from its own files, and may lack records that only the journal contains. */
 export interface RestorableLog {
@@ -14,22 +13,10 @@ export interface RestorableLog {
   readonly logEndOffset: bigint;
   /** Leader epoch of the last batch; undefined if the log has none. */
   readonly lastEpoch: number | undefined;
-  /** Appends records from the journal. They may stay in memory until {@link writeNow}. @throws NoSpaceError */
+  /** Appends records from the journal. @throws NoSpaceError */
   restore(records: Buffer): void;
-  /** Writes the restored records to the page cache. @throws NoSpaceError */
-  writeNow(): void;
-  /** Fsyncs everything that was written to the log files, but not their indexes. */
-  syncRecords(): Promise<void>;
-  /** Call this if the journal keeps the restored records, because the disk has no space for them in the log files. */
-  restoredInMemory(): void;
-}
-
-/** The journal of the last run, if the disk is too full to write all of its records to the log files. They are in memory instead. */
-export interface UnfinishedRestoration {
-  /** Whether the journal has records of this partition, and could restore them into a new log. */
-  contains(partition: JournaledPartition): boolean;
-  /** Writes the records to the log files, and deletes the journal. @throws KafkaError a {@link NoSpaceError} if the disk is still full */
-  finish(): Promise<void>;
+  /** Fsyncs the log's own files. @throws NoSpaceError */
+  syncFiles(): Promise<void>;
 }
 
 export interface RestoreOptions {
@@ -44,62 +31,41 @@ export interface RestoreOptions {
   readonly logs: readonly RestorableLog[];
   /** Logs that could not be read, for example because their directory is not accessible. Their entries are kept for a later start. */
   readonly failed: readonly FailedLog[];
-  /** Writes the restored records to the log files. */
-  readonly writes: Pick<BackgroundWrites, 'catchUp'>;
-  /** Whether the data directory is still open and online. After a failed fsync, the journal must not be deleted. */
-  readonly isOpen: () => boolean;
 }
 
-/** Whether the data directory has the journal of an earlier run, so that records may have to be restored. */
-export function hasJournal(disk: Disk, directory: string): boolean {
-  return hasKeptEntries(disk, directory) || journalFileNames.some((name) => disk.stat(`${directory}/${name}`) !== undefined);
-}
+/** Room for what a broker writes at its start besides the restored records: indexes, checkpoints and metadata. */
+const extraBytes = 1024 * 1024;
 
 /**
  * After a crash, appends the records that are in the journal but missing in the log files. Then deletes the journal. If another crash
  * interrupts this, the next start repeats it.
- * @returns undefined if the journal was deleted. On a full disk, returns what remains to be done when there is space
- * @throws LogDirectoryError if the journal is corrupt
+ *
+ * The broker has reserved the space for these records when it accepted them. It is missing only if another program has used it.
+ * @throws LogDirectoryError if the journal is corrupt, or if the disk is full. The journal is then kept
  */
-export async function restoreFromJournal(options: RestoreOptions): Promise<UnfinishedRestoration | undefined> {
-  const { disk, clock, directory, failed, isOpen, logger } = options;
-  if (!hasJournal(disk, directory)) return undefined;
-  const { restorations, partitions } = await findTruncations(options);
-  const logs = Array.from(restorations.values(), ({ log }) => log);
-  await restoreRecords(options, restorations);
-  // Fsync all records of these logs, because some may be only in the page cache.
-  const syncRecords = () => forEachInTimeSlices(clock, logs, (log) => log.syncRecords());
+export async function restoreFromJournal(options: RestoreOptions): Promise<void> {
+  const { disk, clock, directory, failed } = options;
+  if (!hasKeptEntries(disk, directory) && !journalFileNames.some((name) => disk.stat(`${directory}/${name}`))) return;
   const recovered = new Set(options.logs.map(keyOf));
-  const finish = async () => {
+  let neededBytes: number | undefined;
+  for (let isLastAttempt = false; ; isLastAttempt = true) {
+    const { restorations, missingBytes } = await planRestoration(options);
+    neededBytes ??= missingBytes + extraBytes;
     try {
-      for (const log of logs) log.writeNow();
-      await syncRecords();
-      if (!isOpen()) return;
+      await restoreRecords(options, restorations);
+      // Fsync all logs with records in the journal, because their own records may be only in the page cache.
+      await forEachInTimeSlices(clock, restorations.values(), ({ log }) => log.syncFiles(), { parallel: 64 });
       await keepEntriesOf(failed, { disk, directory, entries: readEntries(options), isRestored: (entry) => recovered.has(keyOf(entry)) });
-      await removeJournal(disk, directory, isOpen);
+      await removeJournal(disk, directory);
+      return;
     } catch (error) {
-      throw isDiskFull(error) ? new NoSpaceError(directory, { cause: error }) : error;
+      if (!isDiskFull(error)) throw error;
+      const advice = `Free ${neededBytes} bytes (${Math.ceil(neededBytes / 1e6)} MB) on this disk, and start again. Do not delete the journal.`;
+      const message = `The disk of ${directory} is full, so acknowledged records cannot be restored from the journal. ${advice}`;
+      if (isLastAttempt) throw new LogDirectoryError(directory, message, { cause: error });
     }
-  };
-  if (await succeedsOnDisk(finish)) return undefined;
-  // This is often enough. Otherwise, the broker at least has some space for metadata, without which it cannot serve reads.
-  await shrinkJournal(disk, directory);
-  if (await succeedsOnDisk(finish)) return undefined;
-  logger.warn({}, 'the disk is full: records that only the journal contains stay in memory until there is space in the log files');
-  await syncRecords();
-  await rewriteJournal(disk, directory);
-  for (const log of logs) log.restoredInMemory();
-  return { contains: (partition) => partitions.has(keyOf(partition)), finish };
-}
-
-/** @returns false if the disk is full */
-async function succeedsOnDisk(act: () => Promise<void>): Promise<boolean> {
-  try {
-    await act();
-    return true;
-  } catch (error) {
-    if (error instanceof NoSpaceError) return false;
-    throw error;
+    // This is often enough, together with the ballast file, which the failed write has deleted.
+    await shrinkJournal(disk, directory);
   }
 }
 
@@ -135,16 +101,17 @@ interface Restoration {
 
 /**
  * First pass over the journal: finds the truncations, so that {@link restoreRecords} can skip records that were truncated later.
- * @returns also the keys of all partitions in the journal
+ * @returns also the size of the records that the logs lack
  */
-async function findTruncations(options: RestoreOptions): Promise<{ restorations: Map<string, Restoration>; partitions: Set<string> }> {
+async function planRestoration(options: RestoreOptions): Promise<{ restorations: Map<string, Restoration>; missingBytes: number }> {
   const logOf = new Map(options.logs.map((log) => [keyOf(log), log]));
   const restorations = new Map<string, Restoration>();
-  const partitions = new Set<string>();
+  let missingBytes = 0;
   for await (const entry of readEntries(options)) {
     const key = keyOf(entry);
-    partitions.add(key);
     const log = logOf.get(key);
+    // The entries of an unreadable log are copied to another file.
+    if (log ? entry.to > log.logEndOffset : options.failed.length > 0) missingBytes += entry.records.length;
     if (!log) continue;
     let restoration = restorations.get(key);
     if (!restoration) restorations.set(key, (restoration = { log, start: log.logEndOffset, truncatedTo: [], isOutdated: false }));
@@ -155,19 +122,17 @@ async function findTruncations(options: RestoreOptions): Promise<{ restorations:
       if (truncatedTo[index]! > truncatedTo[index + 1]!) truncatedTo[index] = truncatedTo[index + 1]!;
     }
   }
-  return { restorations, partitions };
+  return { restorations, missingBytes };
 }
 
 /** Second pass over the journal: appends the missing records to the logs. */
 async function restoreRecords(options: RestoreOptions, restorations: ReadonlyMap<string, Restoration>): Promise<void> {
-  const { directory, logger, writes } = options;
+  const { logger } = options;
   for await (const entry of readEntries(options)) {
     const restoration = restorations.get(keyOf(entry));
     if (!restoration) continue;
     if (entry.records.length === 0) restoration.truncatedTo.shift();
-    else restoreEntry(restoration, entry, { directory, logger });
-    // Otherwise, most of the journal would be in memory if reads are faster than writes.
-    await writes.catchUp();
+    else restoreEntry(restoration, entry, logger);
   }
   for (const { log, start } of restorations.values()) {
     if (log.logEndOffset === start) continue;
@@ -176,11 +141,7 @@ async function restoreRecords(options: RestoreOptions, restorations: ReadonlyMap
   }
 }
 
-function restoreEntry(
-  restoration: Restoration,
-  { from, to, records }: JournalEntry,
-  { directory, logger }: Pick<RestoreOptions, 'directory' | 'logger'>,
-): void {
+function restoreEntry(restoration: Restoration, { from, to, records }: JournalEntry, logger: Logger): void {
   const { log, truncatedTo, isOutdated } = restoration;
   // If records before this entry are missing, they are not in the journal either, so they were never acknowledged.
   if (isOutdated || to <= log.logEndOffset || from > log.logEndOffset) return;
@@ -195,16 +156,7 @@ function restoreEntry(
     );
     return;
   }
-  try {
-    log.restore(missing);
-  } catch (error) {
-    if (!(error instanceof NoSpaceError)) throw error;
-    throw new LogDirectoryError(
-      directory,
-      `The disk of ${directory} is full, so acknowledged records of ${log.name} cannot be restored from the journal. Free some space and start the broker again.`,
-      { cause: error },
-    );
-  }
+  log.restore(missing);
 }
 
 /** Returns the consecutive batches whose base offsets are at least `from` and below `upTo`. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { batchOf, contentOf, createLog, openDirectory, startWorld, textsOf } from '../testing.ts';
+import { batchOf, contentOf, createLog, openDirectory, readBatches, startWorld, textsOf } from '../testing.ts';
 
 test('appended records are read with their offsets, from the tail cache and from disk', async () => {
   const world = startWorld();
@@ -12,14 +12,14 @@ test('appended records are read with their offsets, from the tail cache and from
   expect(first).toMatchObject({ firstOffset: 0n, lastOffset: 1n, duplicate: false });
   expect(second).toMatchObject({ firstOffset: 2n, lastOffset: 2n });
   expect(log.flushedOffset).toBe(3n);
-  expect(textsOf(await log.read(0n, 1000, 3n))).toEqual(['0:a', '1:b', '2:c']);
+  expect(textsOf(await readBatches(log, 0n, 1000, 3n))).toEqual(['0:a', '1:b', '2:c']);
   await directory.close({ brokerEpoch: 7n });
 
   const restarted = await openDirectory(world);
   expect(restarted.lastCleanShutdown).toEqual({ brokerEpoch: 7n });
   const reopened = restarted.partition('orders', 0)!;
-  expect(textsOf(await reopened.read(1n, 1000, 3n))).toEqual(['0:a', '1:b', '2:c']);
-  expect(reopened.epochEntries).toEqual([{ epoch: 3, startOffset: 0n }]);
+  expect(textsOf(await readBatches(reopened, 1n, 1000, 3n))).toEqual(['0:a', '1:b', '2:c']);
+  expect(reopened.epochs.entries).toEqual([{ epoch: 3, startOffset: 0n }]);
 });
 
 test('all flushed records of a log survive a power failure', async () => {
@@ -32,7 +32,7 @@ test('all flushed records of a log survive a power failure', async () => {
   world.disk = world.disk.crash('strict');
   const restarted = await openDirectory(world);
 
-  expect(log.segmentOffsets.length).toBeGreaterThan(1);
+  expect(log.segments.count).toBeGreaterThan(1);
   expect(restarted.failedPartitions()).toEqual([]);
   expect(await contentOf(restarted.partition('orders', 0)!)).toEqual(['0:a', '1:b', '2:c', '3:d', '4:e', '5:f', '6:g', '7:h']);
 });

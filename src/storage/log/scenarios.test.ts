@@ -1,10 +1,11 @@
 /** Regression tests for known bugs of Kafka that lost or duplicated records. Each test name contains the name or number of the issue. */
+
 import { describe, expect, test } from 'vitest';
 import { type CrashMode, silentLogger } from '#platform';
 import { buildEndTransactionMarker } from '#protocol';
 import { decodeProducerSnapshot } from '../format/producer-snapshot.ts';
 import type { LogDirectory, PartitionLog } from '../index.ts';
-import { batchOf, contentOf, createLog, openDirectory, startWorld, type World } from '../testing.ts';
+import { batchOf, contentOf, createLog, openDirectory, readBatches, startWorld, type World } from '../testing.ts';
 
 const marker = '/data/.kafka_cleanshutdown';
 
@@ -156,7 +157,7 @@ describe('clean shutdown marker after an error (clean-marker-by-mistake, KAFKA-1
     await directory.close();
     const restarted = await openDirectory(world);
     world.disk.flipBit('/data/orders-0/00000000000000000000.log', 65);
-    await expect((async () => restarted.partition('orders', 0)!.read(0n, 100, 1n))()).rejects.toThrow('corrupt');
+    await expect((async () => readBatches(restarted.partition('orders', 0)!, 0n, 100, 1n))()).rejects.toThrow('corrupt');
 
     await restarted.close();
 
@@ -185,7 +186,7 @@ test.each([
     const { directory, log } = await createLog(world, { segmentBytes: 300 });
     for (let i = 0; i < 12; i++) appendRecord(log, `record ${i}`, i >> 2);
     await log.flush();
-    const { epochEntries } = log;
+    const epochEntries = log.epochs.entries;
     await directory.checkpoint();
     if (how === 'clean') await directory.close();
     else world.disk = world.disk.crash('strict');
@@ -194,7 +195,7 @@ test.each([
 
     const restarted = await reopenLog(world);
 
-    expect(restarted.log.epochEntries).toEqual(epochEntries);
+    expect(restarted.log.epochs.entries).toEqual(epochEntries);
     expect(restarted.log.endOffsetForEpoch(1)).toEqual({ leaderEpoch: 1, endOffset: 8n });
   }
 });
@@ -231,7 +232,7 @@ test('after a truncation, producer snapshots with higher offsets are never used 
     world.disk = world.disk.crash(mode);
 
     const restarted = (await reopenLog(world)).log;
-    expect(restarted.activeProducers()[0]?.batches.map(({ lastSequence }) => lastSequence)).toEqual([0, 1, 2, 3, 4]);
+    expect(restarted.producers.all[0]?.batches.map(({ lastSequence }) => lastSequence)).toEqual([0, 1, 2, 3, 4]);
     expect(send(restarted, 3, { leaderEpoch: 1 })).toMatchObject({ duplicate: true, firstOffset: 3n });
   }
 });
@@ -248,7 +249,7 @@ describe('a write of the transaction index fails (dup-offsets-after-txnindex-fai
   async function expectDense(world: World): Promise<void> {
     world.disk = world.disk.crash('hostile');
     const { log } = await reopenLog(world);
-    expect(log.abortedTransactions(0n, 10n)).toMatchObject([{ firstOffset: 0n, lastOffset: 1n }]);
+    expect(log.segments.abortedTransactions(0n, 10n)).toMatchObject([{ firstOffset: 0n, lastOffset: 1n }]);
     appendRecord(log, 'next');
     const offsets = (await contentOf(log)).map((text) => Number(text.split(':')[0]));
     expect(offsets).toEqual(offsets.map((_, index) => index));

@@ -9,6 +9,8 @@ import {
   createLog,
   ManualClock,
   openDirectory,
+  readBatches,
+  segmentOffsetsOf,
   startWorld,
   textsOf,
   topicId,
@@ -43,7 +45,7 @@ async function reopenAfterCrash(world: World, mode: CrashMode = 'strict'): Promi
 function expectNoOffsetAbove(log: PartitionLog, end: bigint): void {
   expect(log.logEndOffset).toBe(end);
   for (const offset of [log.flushedOffset, log.highWatermark, log.recoveryPoint, log.lastStableOffset]) expect(offset <= end).toBe(true);
-  for (const { startOffset } of log.epochEntries) expect(startOffset < end).toBe(true);
+  for (const { startOffset } of log.epochs.entries) expect(startOffset < end).toBe(true);
 }
 
 describe('truncation of a follower (P9)', () => {
@@ -66,7 +68,7 @@ describe('truncation of a follower (P9)', () => {
   });
 
   test('a log can be truncated to the base offset of any of its segments', async () => {
-    const { segmentOffsets } = (await createFollowerLog()).log;
+    const segmentOffsets = segmentOffsetsOf((await createFollowerLog()).log);
     expect(segmentOffsets.length).toBeGreaterThan(2);
     for (const offset of segmentOffsets) {
       const { world, log } = await createFollowerLog();
@@ -115,7 +117,7 @@ describe('truncation of a follower (P9)', () => {
     await log.truncateTo(15n);
 
     expect(log).toMatchObject({ logStartOffset: 15n, logEndOffset: 15n, highWatermark: 15n });
-    expect(log.segmentOffsets).toEqual([15n]);
+    expect(segmentOffsetsOf(log)).toEqual([15n]);
   });
 
   test('a truncation below the log start offset empties the log and lowers its start offset', async () => {
@@ -201,7 +203,7 @@ describe('truncation of a follower (P9)', () => {
   test('a truncation of an empty log removes its leader epochs', async () => {
     const { log } = await createFollowerLog();
     await log.incrementLogStartOffset(20n);
-    expect(log.epochEntries).toEqual([{ epoch: 0, startOffset: 20n }]);
+    expect(log.epochs.entries).toEqual([{ epoch: 0, startOffset: 20n }]);
 
     await log.truncateTo(20n);
 
@@ -245,7 +247,7 @@ describe('other operations during a truncation (P9)', () => {
     const log = (await openDirectory(world)).partition('orders', 0)!;
 
     const reads = Array.from({ length: 20 }, (_, offset) =>
-      Promise.resolve(log.read(BigInt(offset), 10_000, 20n)).catch(() => Buffer.alloc(0)),
+      Promise.resolve(readBatches(log, BigInt(offset), 10_000, 20n)).catch(() => Buffer.alloc(0)),
     );
     const truncated = log.truncateTo(10n);
     log.appendAsFollower(batchFromLeader(10n, ['new 10', 'new 11', 'new 12']));
@@ -253,13 +255,13 @@ describe('other operations during a truncation (P9)', () => {
 
     const seen = (await Promise.all(reads)).flatMap((bytes) => textsOf(bytes));
     expect(seen.filter((text) => Number(text.split(':')[0]) >= 10 && !text.includes('new'))).toEqual([]);
-    expect(textsOf(await log.read(9n, 10_000, 13n))).toContain('9:r9');
-    expect(textsOf(await log.read(10n, 10_000, 13n))).toEqual(['10:new 10', '11:new 11', '12:new 12']);
+    expect(textsOf(await readBatches(log, 9n, 10_000, 13n))).toContain('9:r9');
+    expect(textsOf(await readBatches(log, 10n, 10_000, 13n))).toEqual(['10:new 10', '11:new 11', '12:new 12']);
   });
 
   test('records that were read before a truncation do not change in memory', async () => {
     const { log } = await createFollowerLog(10, 100_000);
-    const view = log.read(16n, 10_000, 20n) as Buffer;
+    const view = await readBatches(log, 16n, 10_000, 20n);
     const before = Buffer.from(view);
 
     const truncated = log.truncateTo(10n);
@@ -280,7 +282,7 @@ describe('producer states after a truncation (KAFKA-12153)', () => {
 
     await log.truncateTo(11n);
 
-    expect(log.activeProducers()[0]?.batches.map(({ lastSequence }) => lastSequence)).toEqual([6, 7, 8, 9, 10]);
+    expect(log.producers.all[0]?.batches.map(({ lastSequence }) => lastSequence)).toEqual([6, 7, 8, 9, 10]);
     expect(send(log, 7)).toMatchObject({ duplicate: true, firstOffset: 7n });
     expect(send(log, 11)).toMatchObject({ duplicate: false, firstOffset: 11n });
   });
@@ -291,14 +293,14 @@ describe('producer states after a truncation (KAFKA-12153)', () => {
     send(log, 0, true);
     const marker = { type: 'ABORT', coordinatorEpoch: 0, producerId: 7n, producerEpoch: 0, timestamp: 0 } as const;
     log.append(buildEndTransactionMarker(marker), { leaderEpoch: 0, origin: 'coordinator' });
-    expect(log.abortedTransactions(0n, 10n)).toHaveLength(1);
+    expect(log.segments.abortedTransactions(0n, 10n)).toHaveLength(1);
 
     await log.truncateTo(3n);
-    expect(log.abortedTransactions(0n, 10n)).toEqual([]);
-    expect(log.firstUnstableOffset).toBe(2n);
+    expect(log.segments.abortedTransactions(0n, 10n)).toEqual([]);
+    expect(log.producers.firstUnstableOffset(log.highWatermark)).toBe(2n);
 
     await log.truncateTo(2n);
-    expect(log.firstUnstableOffset).toBeUndefined();
+    expect(log.producers.firstUnstableOffset(log.highWatermark)).toBeUndefined();
   });
 
   test('after a full truncation, a log has no producer states, even if there is a producer snapshot at the new log start offset', async () => {
@@ -309,7 +311,7 @@ describe('producer states after a truncation (KAFKA-12153)', () => {
 
     await log.truncateFullyAndStartAt(5n);
 
-    expect(log.activeProducers()).toEqual([]);
+    expect(log.producers.all).toEqual([]);
   });
 });
 

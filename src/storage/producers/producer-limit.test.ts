@@ -11,11 +11,7 @@ function logWith(...idleMinutes: number[]) {
   const states = new ProducerStates();
   for (const idle of idleMinutes)
     states.apply({ producerId: BigInt(idle), lastOffset: 0n, maxTimestamp: 0n } as RecordBatch, -idle * minute);
-  const expireProducers = (now: number, idleMs: number) => {
-    states.expire(now, idleMs);
-    return states.count;
-  };
-  return { expireProducers, ids: () => Array.from(states.producers, ({ producerId }) => Number(producerId)) };
+  return states;
 }
 
 test.each([
@@ -41,5 +37,5 @@ test.each([
 
   await limitProducers(logs, maxCount, { now: 0, clock: new NodeClock() });
 
-  expect(logs.map((log) => log.ids())).toEqual(kept);
+  expect(logs.map((log) => log.all.map(({ producerId }) => Number(producerId)))).toEqual(kept);
 });

@@ -1,5 +1,5 @@
 import { type Clock, TimeSlice } from '#platform';
-import type { PartitionLog } from '../log/partition-log.ts';
+import type { ProducerStates } from './producer-state.ts';
 
 const longestIdleMs = 24 * 3_600_000;
 /**
@@ -13,15 +13,16 @@ const shortestIdleMs = 5 * 60_000;
  * state takes a few hundred bytes until producer.id.expiration.ms has passed, and clients can create an unlimited number of producers.
  */
 export async function limitProducers(
-  logs: readonly Pick<PartitionLog, 'expireProducers'>[],
+  logs: readonly Pick<ProducerStates, 'expire' | 'count'>[],
   maxCount: number,
   { now, clock }: { now: number; clock: Clock },
 ): Promise<void> {
   const slice = new TimeSlice(clock);
   for (let idleMs = Number.POSITIVE_INFINITY; ; idleMs = Math.max(shortestIdleMs, Math.min(idleMs / 2, longestIdleMs))) {
     let count = 0;
-    for (const log of logs) {
-      count += log.expireProducers(now, idleMs);
+    for (const producers of logs) {
+      producers.expire(now, idleMs);
+      count += producers.count;
       await slice.pause();
     }
     if (count <= maxCount || idleMs === shortestIdleMs) return;

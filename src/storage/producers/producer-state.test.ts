@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { buildEndTransactionMarker, buildRecordBatch, RecordBatch } from '#protocol';
 import type { PartitionLog } from '../index.ts';
-import { batchOf, createLog, openDirectory, startWorld, type World } from '../testing.ts';
+import { batchOf, createLog, openDirectory, readBatches, startWorld, type World } from '../testing.ts';
 import { ProducerStates } from './producer-state.ts';
 
 interface Sent {
@@ -98,7 +98,7 @@ describe('producer states of idempotent producers', () => {
 
     await log.applyRetention(world.clock.now());
 
-    expect(log.activeProducers()).toEqual([]);
+    expect(log.producers.all).toEqual([]);
     expect(send(log, { sequence: 9 })).toMatchObject({ firstOffset: 1n, duplicate: false });
   });
 
@@ -125,9 +125,11 @@ describe('producer states of transactional producers', () => {
     const restarted = await reopenLog(world, how, () => directory.close());
     restarted.highWatermark = 3n;
 
-    expect(restarted.abortedTransactions(0n, 3n)).toEqual([{ producerId: 7n, firstOffset: 0n, lastOffset: 1n, lastStableOffset: 2n }]);
-    expect([restarted.firstUnstableOffset, restarted.lastStableOffset]).toEqual([2n, 2n]);
-    expect(restarted.activeProducers()).toMatchObject([{ producerId: 7n, coordinatorEpoch: 3, currentTxnFirstOffset: 2n }]);
+    expect(restarted.segments.abortedTransactions(0n, 3n)).toEqual([
+      { producerId: 7n, firstOffset: 0n, lastOffset: 1n, lastStableOffset: 2n },
+    ]);
+    expect([restarted.producers.firstUnstableOffset(restarted.highWatermark), restarted.lastStableOffset]).toEqual([2n, 2n]);
+    expect(restarted.producers.all).toMatchObject([{ producerId: 7n, coordinatorEpoch: 3, currentTxnFirstOffset: 2n }]);
   });
 
   test('the last stable offset stays at the start of a transaction until its marker is below the high watermark (T7)', async () => {
@@ -159,12 +161,11 @@ describe('producer states of transactional producers', () => {
     const { log } = await createLog(startWorld(), { segmentBytes: 400 });
     const world = startWorld(2);
     const { log: follower } = await createLog(world, { segmentBytes: 400 });
-    const copy = async (to: PartitionLog) => to.appendAsFollower(await log.read(to.logEndOffset, 1_000_000, log.logEndOffset));
+    const copy = async (to: PartitionLog) => to.appendAsFollower(await readBatches(log, to.logEndOffset, 1_000_000, log.logEndOffset));
     const stateOf = (of: PartitionLog) => ({
-      aborted: of.abortedTransactions(0n, of.logEndOffset),
-      firstUnstable: of.firstUnstableOffset,
-      producers: of
-        .activeProducers()
+      aborted: of.segments.abortedTransactions(0n, of.logEndOffset),
+      firstUnstable: of.lastStableOffset,
+      producers: of.producers.all
         .map(({ lastSeenMs: _, batches, ...rest }) => ({ ...rest, last: batches.at(-1) }))
         .sort((a, b) => Number(a.producerId - b.producerId)),
     });
@@ -180,7 +181,7 @@ describe('producer states of transactional producers', () => {
       states.push({ end: log.logEndOffset, state: stateOf(log) });
       expect(stateOf(follower)).toEqual(stateOf(log));
     }
-    expect(log.abortedTransactions(0n, log.logEndOffset).length).toBeGreaterThan(3);
+    expect(log.segments.abortedTransactions(0n, log.logEndOffset).length).toBeGreaterThan(3);
 
     await follower.flush();
     world.disk = world.disk.crash('strict');
@@ -223,7 +224,7 @@ test('a snapshot before the recent batches restores them when the log after it i
   for (const batch of log) if (batch.baseOffset >= offset) restored.apply(batch, 0);
 
   expect(offset).toBe(2n);
-  expect([...restored.producers].map(({ producerId, batches }) => [producerId, batches])).toEqual(
-    expect.arrayContaining([...states.producers].map(({ producerId, batches }) => [producerId, batches])),
+  expect([...restored.all].map(({ producerId, batches }) => [producerId, batches])).toEqual(
+    expect.arrayContaining([...states.all].map(({ producerId, batches }) => [producerId, batches])),
   );
 });

@@ -57,8 +57,8 @@ export class ProducerStates {
   /** The states include all batches below this offset. */
   endOffset = 0n;
 
-  get producers(): Iterable<ProducerState> {
-    return this.#producers.values();
+  get all(): ProducerState[] {
+    return [...this.#producers.values()];
   }
 
   get count(): number {
@@ -67,6 +67,12 @@ export class ProducerStates {
 
   get(producerId: bigint): ProducerState | undefined {
     return this.#producers.get(producerId);
+  }
+
+  /** Whether the producer has an open transaction that it started with this producer epoch. */
+  hasOpenTransaction(producerId: bigint, producerEpoch: number): boolean {
+    const state = this.#producers.get(producerId);
+    return state !== undefined && state.producerEpoch === producerEpoch && state.currentTxnFirstOffset >= 0n;
   }
 
   /** Finds the recent batch of which `batch` is a duplicate; undefined if there is none. */

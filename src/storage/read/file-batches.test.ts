@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { defaultLogConfig } from '../format/log-config.ts';
 import type { LogDirectory, PartitionLog } from '../index.ts';
-import { batchOf, createLog, openDirectory, startWorld, textsOf, type World, waitForDisk } from '../testing.ts';
+import { batchOf, createLog, openDirectory, readBatches, readFileRange, startWorld, textsOf, type World, waitForDisk } from '../testing.ts';
 import type { FileBatches } from './file-batches.ts';
 
 /** A cache that is too small for the records of these tests, so that most records are only in the log files. */
@@ -43,11 +43,11 @@ describe.each(Array.from({ length: 20 }, (_, seed) => seed))('random log %i', (s
     for (let attempt = 0; attempt < 100; attempt++) {
       const from = BigInt(world.random.below(Number(log.logEndOffset)));
       const upTo = from + 1n + BigInt(world.random.below(Number(log.logEndOffset - from)));
-      const batches = log.findInPageCache(from, maxBytes, upTo);
+      const batches = await readFileRange(log, from, maxBytes, upTo);
       if (batches === undefined) continue;
       found++;
       const bytes = bytesOf(batches);
-      const read = await log.read(from, Number.MAX_SAFE_INTEGER, upTo);
+      const read = await readBatches(log, from, Number.MAX_SAFE_INTEGER, upTo);
 
       expect(bytes.equals(read.subarray(0, bytes.length))).toBe(true);
       expect(bytes.length).toBeLessThanOrEqual(maxBytes);
@@ -65,9 +65,9 @@ test('after a restart, batches are read and verified once before they are sent f
   await close();
   const log = (await openDirectory(world, { tailCacheBytes })).partition('orders', 0)!;
 
-  expect(log.findInPageCache(0n, maxBytes, log.logEndOffset)).toBeUndefined();
-  const read = await log.read(0n, maxBytes, log.logEndOffset);
-  const batches = log.findInPageCache(0n, maxBytes, log.logEndOffset)!;
+  expect(await readFileRange(log, 0n, maxBytes, log.logEndOffset)).toBeUndefined();
+  const read = await readBatches(log, 0n, maxBytes, log.logEndOffset);
+  const batches = (await readFileRange(log, 0n, maxBytes, log.logEndOffset))!;
 
   expect(read.subarray(0, batches.length).equals(bytesOf(batches))).toBe(true);
 });
@@ -81,24 +81,22 @@ test('a corrupt batch is found before it is sent from the page cache', async () 
   file.close();
   const log = (await openDirectory(world, { tailCacheBytes })).partition('orders', 0)!;
 
-  expect(log.findInPageCache(0n, maxBytes, log.logEndOffset)).toBeUndefined();
-  await expect(log.read(0n, maxBytes, log.logEndOffset)).rejects.toThrow('is corrupt');
+  await expect(readFileRange(log, 0n, maxBytes, log.logEndOffset)).rejects.toThrow('is corrupt');
 });
 
 test('batches that were verified are verified again if the page cache had to read them from the disk again', async () => {
   const { world, log } = await createRandomLog(1);
   const path = '/data/orders-0/00000000000000000000.log';
-  expect(log.findInPageCache(0n, maxBytes, log.logEndOffset)).toBeDefined();
+  expect(await readFileRange(log, 0n, maxBytes, log.logEndOffset)).toBeDefined();
   // The next read also brings this page into the page cache, although it returns only earlier batches.
   world.disk.flipBit(path, 100);
   world.disk.flipBit(path, 100);
   world.disk.flipBit(path, 70_000);
 
-  const { length } = await log.read(0n, 30_000, log.logEndOffset);
+  const { length } = await readBatches(log, 0n, 30_000, log.logEndOffset);
 
   expect(length).toBeGreaterThan(0);
-  expect(log.findInPageCache(0n, maxBytes, log.logEndOffset)).toBeUndefined();
-  await expect(log.read(0n, maxBytes, log.logEndOffset)).rejects.toThrow('is corrupt');
+  await expect(readFileRange(log, 0n, maxBytes, log.logEndOffset)).rejects.toThrow('is corrupt');
 });
 
 test.each([
@@ -107,7 +105,7 @@ test.each([
 ])('batches that are evicted while they are sent are read and verified (corrupt on the disk: %s)', async (isCorrupt) => {
   const { world, log } = await createRandomLog(1);
   const path = '/data/orders-0/00000000000000000000.log';
-  const batches = log.findInPageCache(0n, maxBytes, log.logEndOffset)!;
+  const batches = (await readFileRange(log, 0n, maxBytes, log.logEndOffset))!;
   batches.open();
   const expected = batches.readNow(0, batches.length);
   const [start, length] = [50_001, 60_000];
@@ -128,19 +126,18 @@ test('after a check for evicted records, batches that another program has read f
   const { world, directory, log } = await createRandomLog(1);
   const path = '/data/orders-0/00000000000000000000.log';
   await directory.forgetEvictedRecords();
-  expect(log.findInPageCache(0n, maxBytes, log.logEndOffset)).toBeDefined();
+  expect(await readFileRange(log, 0n, maxBytes, log.logEndOffset)).toBeDefined();
   world.disk.flipBit(path, 70_000);
 
   await directory.forgetEvictedRecords();
   world.disk.readFile(path);
 
-  expect(log.findInPageCache(0n, maxBytes, log.logEndOffset)).toBeUndefined();
-  await expect(log.read(0n, maxBytes, log.logEndOffset)).rejects.toThrow('is corrupt');
+  await expect(readFileRange(log, 0n, maxBytes, log.logEndOffset)).rejects.toThrow('is corrupt');
 });
 
 test('a response fails if its batches were evicted from the page cache and then truncated', async () => {
   const { world, log } = await createRandomLog(1);
-  const batches = log.findInPageCache(0n, maxBytes, log.logEndOffset)!;
+  const batches = (await readFileRange(log, 0n, maxBytes, log.logEndOffset))!;
   batches.open();
   world.disk.flipBit('/data/orders-0/00000000000000000000.log', 70_000);
 
@@ -153,15 +150,15 @@ test('a response fails if its batches were evicted from the page cache and then 
 
 test('batches are read normally if the log file cannot be opened to look for them in the page cache', async () => {
   const { world, log } = await createRandomLog(1);
-  world.disk.failNext('open', 'EMFILE');
+  world.disk.failNext('open', 'EMFILE', { path: '.log' });
 
-  expect(log.findInPageCache(0n, maxBytes, log.logEndOffset)).toBeUndefined();
-  expect(log.findInPageCache(0n, maxBytes, log.logEndOffset)).toBeDefined();
+  expect(await readFileRange(log, 0n, maxBytes, log.logEndOffset)).toBeUndefined();
+  expect(await readFileRange(log, 0n, maxBytes, log.logEndOffset)).toBeDefined();
 });
 
 test('batches cannot be sent after they were truncated', async () => {
   const { log } = await createRandomLog(1);
-  const batches = log.findInPageCache(0n, maxBytes, log.logEndOffset)!;
+  const batches = (await readFileRange(log, 0n, maxBytes, log.logEndOffset))!;
 
   await log.truncateTo(1n);
 
@@ -170,7 +167,7 @@ test('batches cannot be sent after they were truncated', async () => {
 
 test('batches of a deleted topic are not sent from the files of a new topic with the same name', async () => {
   const { directory, log } = await createRandomLog(1);
-  const batches = log.findInPageCache(0n, maxBytes, log.logEndOffset)!;
+  const batches = (await readFileRange(log, 0n, maxBytes, log.logEndOffset))!;
 
   await directory.deletePartition('orders', 0);
   const next = await directory.createPartition('orders', 0, 'bmV3LW9yZGVycy10b3BpYw', defaultLogConfig);
@@ -184,5 +181,5 @@ test('batches of a deleted topic are not sent from the files of a new topic with
 test('recent batches are not sent from the page cache, because they are in memory', async () => {
   const { log } = await createRandomLog(1);
 
-  expect(log.findInPageCache(log.logEndOffset - 1n, maxBytes, log.logEndOffset)).toBeUndefined();
+  expect(await readFileRange(log, log.logEndOffset - 1n, maxBytes, log.logEndOffset)).toBeUndefined();
 });

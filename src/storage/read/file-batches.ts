@@ -1,11 +1,12 @@
-import type { FileRange } from '#platform';
+import { DiskError, type FileRange, type TimeSlice } from '#platform';
 import { RecordBatch, recordBatchHeaderSize } from '#protocol';
 import { batchSizeAt, describeInvalidHeader } from '../format/batch-scan.ts';
-import { firstIndexWhere } from '../format/first-index.ts';
 import type { Segment } from '../segment/segment.ts';
+import type { SegmentView } from '../segment/segment-view.ts';
+import type { Segments } from '../segment/segments.ts';
 
 /** Fewer bytes are read into memory, because then a response needs only one write. */
-export const minFileBatchesBytes = 64 * 1024;
+const minFileBatchesBytes = 64 * 1024;
 /** How much to read at once when searching for the first batch. */
 const searchedBytes = 8 * 1024;
 
@@ -16,7 +17,7 @@ export interface FileBatchesOwner {
    * file: a newer compacted copy, or the log of a new topic with the same name.
    */
   contains(segment: Segment, endPosition: number): boolean;
-  /** Reads and verifies a part of a log file that is no longer in the page cache. */
+  /** Reads and verifies a part of a log file that is no longer in the page cache. @throws if it is corrupt or has left the log */
   readAgain(segment: Segment, position: number, length: number): Promise<Buffer>;
 }
 
@@ -72,15 +73,14 @@ export class FileBatches implements FileRange {
  * @returns undefined if the batches must be read into memory instead
  */
 export function findFileBatches(
-  segments: readonly Segment[],
+  view: SegmentView<Segment>,
   { fetchOffset, maxBytes, upTo }: { fetchOffset: bigint; maxBytes: number; upTo: bigint },
   owner: FileBatchesOwner,
 ): FileBatches | undefined {
-  if (maxBytes < minFileBatchesBytes) return undefined;
-  const start = findStart(segments, fetchOffset);
-  if (start === undefined) return undefined;
-  const { segment, position, nextBaseOffset } = start;
-  const end = findEnd(segment, nextBaseOffset, { upTo, maxPosition: position + maxBytes });
+  const segment = view.segments[0]!;
+  if (maxBytes < minFileBatchesBytes || !segment.verifiedParts.overlaps(0, segment.size)) return undefined;
+  const position = segment.positionBefore(fetchOffset);
+  const end = findEnd(segment, view.segments[1]?.baseOffset, { upTo, maxPosition: position + maxBytes });
   if (end.position - position < minFileBatchesBytes) return undefined;
   const file = segment.open();
   try {
@@ -93,18 +93,6 @@ export function findFileBatches(
   }
 }
 
-/** Finds the last position in an offset index before the batch with `fetchOffset`; undefined if there is no index that can be trusted. */
-export function findStart(
-  segments: readonly Segment[],
-  fetchOffset: bigint,
-): { segment: Segment; position: number; nextBaseOffset: bigint | undefined } | undefined {
-  const next = firstIndexWhere(segments.length, (index) => segments[index]!.baseOffset > fetchOffset);
-  const segment = segments[next - 1];
-  if (segment === undefined || !segment.indexesVerified) return undefined;
-  const { position } = segment.offsetIndex.lookup(segment.relative(fetchOffset));
-  return { segment, position, nextBaseOffset: segments[next]?.baseOffset };
-}
-
 /** Finds the last start of a batch at or before `maxPosition` that the index contains, so that all batches before it end before `upTo`. */
 function findEnd(
   segment: Segment,
@@ -113,8 +101,25 @@ function findEnd(
 ): { position: number; offset: bigint } {
   if (nextBaseOffset !== undefined && nextBaseOffset <= upTo && segment.size <= maxPosition)
     return { position: segment.size, offset: nextBaseOffset };
-  const { position, lastOffset } = segment.offsetIndex.lastWithin(segment.relative(upTo), maxPosition);
+  const { position, lastOffset } = segment.offsetIndex.lookup(segment.relative(upTo), maxPosition);
   return { position, offset: segment.baseOffset + BigInt(lastOffset) };
+}
+
+/**
+ * Finds the records that the operating system has evicted from the page cache. They must be verified again before they are sent, even if
+ * another program, such as a backup, has read them from the disk.
+ */
+export async function forgetEvictedRecords(segments: Segments, slice: TimeSlice): Promise<void> {
+  for (const segment of segments.list) {
+    if (segment.size < minFileBatchesBytes || !segment.verifiedParts.overlaps(0, segment.size) || !segments.contains(segment, 0)) continue;
+    try {
+      const file = segment.open();
+      await slice.run(file.forgetAllEvicted()).finally(() => segment.release());
+    } catch (error) {
+      // There may be too many open files.
+      if (!(error instanceof DiskError)) throw error;
+    }
+  }
 }
 
 /** Returns the position of the first batch that ends at or after `fetchOffset`; undefined if it is not found, or if the log is corrupt. */

@@ -1,4 +1,4 @@
-import { DiskError, type TimeSlice } from '#platform';
+import { DiskError } from '#platform';
 import { KafkaError, RecordBatch, recordBatchHeaderSize } from '#protocol';
 import {
   baseOffsetAt,
@@ -6,20 +6,53 @@ import {
   describeInvalidBatch,
   describeInvalidHeader,
   describeOverlap,
-  scanBatches,
+  endOffsetOf,
 } from '../format/batch-scan.ts';
+import type { EpochCache } from '../format/epoch-cache.ts';
 import { CorruptLogError } from '../format/errors.ts';
-import type { IndexedPosition } from '../format/offset-index.ts';
-import type { Segment } from '../segment/segment.ts';
-import { ChunkVerifier } from './chunk-verifier.ts';
-import { type FileBatches, type FileBatchesOwner, findFileBatches, findStart, minFileBatchesBytes } from './file-batches.ts';
+import type { AbortedTransaction } from '../format/transaction-index.ts';
+import { corruptSegmentError, Segment } from '../segment/segment.ts';
+import type { ReadableSegment, SegmentView } from '../segment/segment-view.ts';
+import type { Segments } from '../segment/segments.ts';
+import { type FileBatches, type FileBatchesOwner, findFileBatches } from './file-batches.ts';
 import type { FileRead, ReadAhead } from './read-ahead.ts';
-import type { VerificationQueue } from './verification-queue.ts';
+import type { PartitionTail } from './tail-cache.ts';
 
 /** A batch usually starts at most this far after its index entry (`index.interval.bytes`). */
 const minSkippedBytes = 4096;
-
+const searchBufferBytes = 64 * 1024;
 const maxOffset = 2n ** 63n - 1n;
+const noBytes = Buffer.alloc(0);
+const noTransactions: readonly AbortedTransaction[] = [];
+
+/** Which batches to read. */
+export interface ReadRequest {
+  readonly fetchOffset: bigint;
+  /** Only batches that end before this offset are returned. Usually the high watermark or the last stable offset. */
+  readonly upTo: bigint;
+  /** Maximum size of all batches together, headers included. */
+  readonly maxBytes: number;
+  /** The read continues in the next segment or cache block until it has this size. Default: 1. */
+  readonly minBytes?: number;
+  /** Whether to return the first batch even if it exceeds `maxBytes`, so that a consumer always makes progress (KIP-74). Default: true. */
+  readonly atLeastOne?: boolean;
+  /** Whether to continue after `minBytes` while more batches fit. This needs a copy, but saves the reader a round trip. */
+  readonly fillsMaxBytes?: boolean;
+  /** Whether the reader can send a part of a file in place of a buffer. */
+  readonly acceptsFileRange?: boolean;
+  readonly listsAbortedTransactions?: boolean;
+}
+
+/** The type of the records that a read returns: a file range only if the request may accept one. */
+export type RecordsFor<Request> = 'acceptsFileRange' extends keyof Request ? Buffer | FileBatches : Buffer;
+
+export interface LogRead<Records = Buffer> {
+  readonly records: Records;
+  /** The aborted transactions that may have records in the result, if they were requested. They match the records even during a compaction. */
+  readonly abortedTransactions: readonly AbortedTransaction[];
+  /** Whether the result has `minBytes`, or `maxBytes` has limited it. */
+  readonly isLimited: boolean;
+}
 
 /** The record that ListOffsets finds for a timestamp. */
 export interface TimestampedOffset {
@@ -29,94 +62,130 @@ export interface TimestampedOffset {
   leaderEpoch: number;
 }
 
-export interface ReaderOptions {
-  segments(): readonly Segment[];
-  /** Returns the leader epoch in which the record at `offset` was appended; undefined if it is unknown. */
-  epochOf(offset: bigint): number | undefined;
-  corrupted(error: CorruptLogError): void;
-  logStartOffset(): bigint;
-  logEndOffset(): bigint;
+/** Verified batches of one segment. */
+interface SegmentRead {
+  readonly bytes: Buffer;
+  /** File position of the first batch. */
+  readonly position: number;
+}
+
+export interface LogReaderOptions {
+  readonly segments: Segments;
+  readonly epochs: EpochCache;
+  readonly tail: PartitionTail;
   readonly readAhead: ReadAhead;
-  readonly verifications: VerificationQueue;
-  /** Records from this offset on are read from memory. */
-  cachedFrom(): bigint;
-  /** Rebuilds the indexes of a segment; see IndexRepair.rebuild. */
-  rebuildIndexes(segment: Segment, assertCurrent: () => void): Promise<void>;
+  /** Called when a read for a client has found corruption. */
+  readonly corrupted: (error: CorruptLogError) => void;
 }
 
 /**
- * An index entry does not match the log, and the index file has no checksum. Either the index or the log may be corrupt. Scanning the log
- * shows which file is corrupt.
+ * Reads one log: from the tail cache, from the page cache, or from the segments. Verifies the CRC, the offsets and the leader epoch of each
+ * batch that comes from a file.
  */
-class CorruptIndexError extends Error {
-  readonly segment: Segment;
-
-  constructor(segment: Segment) {
-    super(`${segment.path('.index')} does not match its log`);
-    this.segment = segment;
-  }
-}
-
-/** Segments were truncated, replaced or deleted while an index was rebuilt. */
-class ChangedDuringRebuildError extends Error {}
-
-/** Reads batches from the segment files of one log. Verifies the CRC, offsets and leader epoch of each batch. */
 export class LogReader implements FileBatchesOwner {
-  readonly #options: ReaderOptions;
-  readonly #chunks: ChunkVerifier;
-  /** Counts the changes that remove records from the list of segments; see {@link invalidate}. A read during such a change is repeated. */
-  #generation = 0;
-  #isClosed = false;
+  readonly #options: LogReaderOptions;
 
-  constructor(options: ReaderOptions) {
+  constructor(options: LogReaderOptions) {
     this.#options = options;
-    this.#chunks = new ChunkVerifier(options.verifications, this);
   }
 
-  contains(segment: Segment, endPosition: number): boolean {
-    return !this.#isClosed && endPosition <= segment.size && this.#options.segments().includes(segment);
-  }
-
-  /** Call this when the log is closed. */
-  close(): void {
-    this.#isClosed = true;
-    this.invalidate();
-  }
-
-  /** Call this whenever segments are truncated, deleted, or replaced with their compacted copy. Reads in progress start again. */
-  invalidate(): void {
-    this.#generation++;
-    this.#options.readAhead.forget(this);
-  }
-
-  /** Reads batches from disk; see PartitionLog.read. Returns undefined if the log has changed, so that the offset may be out of range. */
-  read(what: FileRead): Promise<Buffer | undefined> {
-    const isCached = (next: FileRead) => next.fetchOffset >= this.#options.cachedFrom() || this.findInPageCache(next) !== undefined;
-    return this.#options.readAhead.read(this, what, isCached, (next) => this.#readWithIndexRepair(() => this.#read(next)));
-  }
-
-  /** Finds batches that can be sent from the page cache; see {@link findFileBatches}. Returns undefined if {@link read} must read them. */
-  findInPageCache(what: Omit<FileRead, 'atLeastOne'>): FileBatches | undefined {
-    return this.#ifOnlyInFile(what.fetchOffset, () => findFileBatches(this.#options.segments(), what, this));
-  }
-
-  /** Prepares batches for {@link findInPageCache}; see {@link ChunkVerifier.verify}. */
-  loadIntoPageCache({ fetchOffset, maxBytes, upTo }: Omit<FileRead, 'atLeastOne'>): Promise<unknown> | undefined {
-    return this.#ifOnlyInFile(fetchOffset, () => {
-      const start = findStart(this.#options.segments(), fetchOffset);
-      if (start === undefined) return undefined;
-      const { segment, position, nextBaseOffset } = start;
-      const end = nextBaseOffset !== undefined && nextBaseOffset <= upTo ? segment.size : segment.positionBefore(upTo);
-      return this.#chunks.verify(segment, position, Math.min(maxBytes, end - position), this.#options.logStartOffset());
+  /** See Log.read. */
+  read(request: ReadRequest): LogRead<Buffer | FileBatches> | Promise<LogRead<Buffer | FileBatches>> {
+    const { segments } = this.#options;
+    const { fetchOffset, maxBytes, minBytes = 1 } = request;
+    segments.assertInRange(fetchOffset);
+    const inMemory = new ReadProgress(request, segments.logEndOffset);
+    if (this.#readFromTail(inMemory)) return this.#resultOf(request, inMemory.records, inMemory.isLimited);
+    const range = this.#findFileBatches(request);
+    if (range !== undefined && range.length >= Math.min(minBytes, maxBytes)) return this.#resultOf(request, range, true);
+    return this.#readWithView(fetchOffset, async (view) => {
+      const progress = new ReadProgress(request, segments.logEndOffset);
+      while (!this.#readFromTail(progress)) progress.add(await view.wait(() => this.#readFromFile(progress.next, request)), true);
+      return this.#resultOf(request, progress.records, progress.isLimited);
     });
   }
 
-  /** Calls `act` unless the batch with this offset is in memory or the log is closed. Returns undefined after a disk error. */
-  #ifOnlyInFile<Result>(offset: bigint, act: () => Result | undefined): Result | undefined {
-    const { cachedFrom, readAhead } = this.#options;
-    if (this.#isClosed || offset >= cachedFrom() || readAhead.includes(this, offset)) return undefined;
+  /** Finds the first record whose timestamp is at least `timestamp`; undefined if there is none. */
+  offsetForTimestamp(timestamp: bigint): Promise<TimestampedOffset | undefined> {
+    return this.#readWithView(undefined, (view) => this.#findRecord(view, timestamp));
+  }
+
+  /** Finds the first record that has the maximum timestamp of the log; undefined if no record has a timestamp. */
+  offsetOfMaxTimestamp(): Promise<TimestampedOffset | undefined> {
+    return this.#readWithView(undefined, async (view) => {
+      const timestamp = view.segments.reduce((max, { maxTimestamp }) => (maxTimestamp > max ? maxTimestamp : max), -1n);
+      return timestamp < 0n ? undefined : this.#findRecord(view, timestamp);
+    });
+  }
+
+  /**
+   * Reads and verifies a segment from the batch that contains `offset` to its end. The caller may keep the batches.
+   * @returns the batches of each read, and the file position of the first one
+   * @throws StaleViewError; CorruptLogError, which does not mark the log as corrupt; KafkaError if too many files are open
+   */
+  async *walk(view: SegmentView, segment: ReadableSegment, offset: bigint, bufferBytes: number): AsyncGenerator<SegmentRead> {
+    for (let fetchOffset = offset; ; ) {
+      const wanted = { fetchOffset, maxBytes: bufferBytes, upTo: maxOffset, atLeastOne: true };
+      const read = await view.wait(() => this.#readSegment(view, segment, wanted));
+      if (read === undefined) return;
+      yield read;
+      view.assertCurrent();
+      if (read.position + read.bytes.length >= segment.size) return;
+      fetchOffset = endOffsetOf(read.bytes);
+    }
+  }
+
+  contains(segment: Segment, endPosition: number): boolean {
+    return this.#options.segments.contains(segment, endPosition);
+  }
+
+  readAgain(segment: Segment, position: number, length: number): Promise<Buffer> {
+    const end = position + length;
+    return this.#readWithView(undefined, async (view) => {
+      if (!this.contains(segment, end)) throw new Error(`part of ${segment.location} was deleted before a client received it`);
+      const first = segment.offsetIndex.entryAt(position);
+      const maxBytes = (segment.offsetIndex.entryAt(end - 1).nextPosition ?? segment.size) - first.position;
+      const fetchOffset = segment.baseOffset + BigInt(first.lastOffset);
+      const read = await this.#readSegment(view, segment, { fetchOffset, maxBytes, upTo: maxOffset, atLeastOne: true });
+      if (read === undefined || read.position + read.bytes.length < end)
+        throw new Error(`${segment.location} is incomplete at byte ${position}`);
+      return read.bytes.subarray(position - read.position, end - read.position);
+    });
+  }
+
+  async #readWithView<Result>(offset: bigint | undefined, read: (view: SegmentView) => Promise<Result>): Promise<Result> {
     try {
-      return act();
+      return await this.#options.segments.read(offset, read);
+    } catch (error) {
+      if (error instanceof CorruptLogError) this.#options.corrupted(error);
+      throw error;
+    }
+  }
+
+  #resultOf<Records extends Buffer | FileBatches>(request: ReadRequest, records: Records, isLimited: boolean): LogRead<Records> {
+    if (!request.listsAbortedTransactions || records.length === 0) return { records, abortedTransactions: noTransactions, isLimited };
+    const aborted = this.#options.segments.abortedTransactions(request.fetchOffset, request.upTo);
+    if (aborted.length === 0) return { records, abortedTransactions: noTransactions, isLimited };
+    const endOffset = Buffer.isBuffer(records) ? endOffsetOf(records) : records.endOffset;
+    return { records, abortedTransactions: aborted.filter(({ firstOffset }) => firstOffset < endOffset), isLimited };
+  }
+
+  /** @returns whether the read is complete */
+  #readFromTail(progress: ReadProgress): boolean {
+    while (!progress.isComplete) {
+      const { fetchOffset, maxBytes, upTo, atLeastOne } = progress.next;
+      const part = this.#options.tail.read(fetchOffset, maxBytes, upTo, atLeastOne);
+      if (part === undefined) return false;
+      progress.add(part, false);
+    }
+    return true;
+  }
+
+  #findFileBatches(request: ReadRequest): FileBatches | undefined {
+    const { segments, readAhead } = this.#options;
+    if (!request.acceptsFileRange || readAhead.includes(this, request.fetchOffset)) return undefined;
+    try {
+      return findFileBatches(segments.view(request.fetchOffset), request, this);
     } catch (error) {
       // The normal read handles the error, for example by waiting for a free file descriptor.
       if (error instanceof DiskError) return undefined;
@@ -124,388 +193,188 @@ export class LogReader implements FileBatchesOwner {
     }
   }
 
-  /** Forgets that evicted records were verified; see {@link BufferedFile.forgetAllEvicted}. */
-  async forgetEvicted(slice: TimeSlice): Promise<void> {
-    for (const segment of [...this.#options.segments()]) {
-      if (segment.size < minFileBatchesBytes || !segment.verifiedParts.overlaps(0, segment.size)) continue;
-      if (!this.contains(segment, 0)) continue;
-      try {
-        const file = segment.open();
-        try {
-          for (const _ of file.forgetAllEvicted()) await slice.pause();
-        } finally {
-          segment.release();
-        }
-      } catch (error) {
-        // There may be too many open files.
-        if (!(error instanceof DiskError)) throw error;
-      }
+  /** Reads the batches of one segment, or takes them from the read ahead. Then reads ahead if the reader seems to be sequential. */
+  async #readFromFile(wanted: FileRead, request: ReadRequest): Promise<Buffer> {
+    const { segments, tail, readAhead } = this.#options;
+    const view = segments.view(wanted.fetchOffset);
+    const bytes = (await readAhead.take(this, wanted)) ?? (await this.#readFirstSegment(view, wanted));
+    const next = readAhead.predict(wanted, bytes);
+    if (next === undefined || next.fetchOffset >= (tail.firstOffset ?? segments.logEndOffset)) return bytes;
+    if (this.#findFileBatches({ ...request, ...next }) !== undefined) return bytes;
+    const nextView = segments.view(next.fetchOffset);
+    readAhead.start(this, next, nextView, () => this.#readFirstSegment(nextView, next));
+    return bytes;
+  }
+
+  /** Compaction may have removed all batches from the offset to the end of its segment. */
+  async #readFirstSegment(view: SegmentView, wanted: FileRead): Promise<Buffer> {
+    for (const segment of view.segments) {
+      const read = await this.#readSegment(view, segment, wanted);
+      if (read !== undefined) return read.bytes;
     }
+    return noBytes;
   }
 
-  /**
-   * Reads and verifies a part of a log file that was in the page cache when a response with it was created.
-   * @throws if the part no longer belongs to the log, or if it is corrupt
-   */
-  async readAgain(segment: Segment, position: number, length: number): Promise<Buffer> {
-    const end = position + length;
-    for (;;) {
-      // Its leader epochs may be gone, so it cannot be verified.
-      if (!this.contains(segment, end)) throw new Error(`part of ${segment.path('.log')} was deleted before a client received it`);
-      const first = segment.offsetIndex.entryAt(position);
-      const what = {
-        fetchOffset: segment.baseOffset + BigInt(first.lastOffset),
-        maxBytes: (segment.offsetIndex.positionAtOrAfter(end) ?? segment.size) - first.position,
-        upTo: maxOffset,
-        atLeastOne: true,
-        generation: this.#generation,
-      };
-      const bytes = await this.#readWithIndexRepair(() => this.#readSegment(segment, what));
-      if (bytes === undefined && what.generation !== this.#generation) continue;
-      const start = position - first.position;
-      if (bytes === undefined || bytes.length < start + length)
-        throw new Error(`${segment.path('.log')} is incomplete at byte ${position}`);
-      return bytes.subarray(start, start + length);
-    }
-  }
-
-  async #read({ fetchOffset, maxBytes, upTo, atLeastOne }: FileRead): Promise<Buffer | undefined> {
-    // A read ahead starts some time after its offset was checked.
-    if (this.#isClosed || fetchOffset < this.#options.logStartOffset()) return undefined;
-    const generation = this.#generation;
-    const segments = this.#options.segments();
-    for (
-      let index = Math.max(
-        0,
-        segments.findLastIndex((segment) => segment.baseOffset <= fetchOffset),
-      );
-      index < segments.length;
-      index++
-    ) {
-      const segment = segments[index]!;
-      if (segment.size === 0) continue;
-      const bytes = await this.#readSegment(segment, { fetchOffset, maxBytes, upTo, atLeastOne, generation });
-      if (generation !== this.#generation) return undefined;
-      if (bytes) return bytes;
-    }
-    return Buffer.alloc(0);
-  }
-
-  /** Finds the file position of the batch that contains `offset`, or of the next batch if compaction has removed that batch. */
-  positionOf(segment: Segment, offset: bigint): { position: number; baseOffset: bigint } {
-    const file = segment.open();
-    try {
-      let found: { position: number; baseOffset: bigint } | undefined;
-      const entry = segment.offsetIndex.lookup(segment.relative(offset));
-      let isIndexWrong = false;
-      const scan = (from: number) =>
-        scanBatches(
-          file,
-          { from, to: segment.size, expectedOffset: segment.baseOffset, checkCrc: false, gaps: true },
-          (batch, position) => {
-            isIndexWrong = position > 0 && position === from && !matchesEntry(segment, entry, batch);
-            if (isIndexWrong) return false;
-            if (batch.lastOffset < offset) return undefined;
-            found = { position, baseOffset: batch.baseOffset < offset ? batch.baseOffset : offset };
-            return false;
-          },
-        );
-      let result = scan(entry.position);
-      if (isIndexWrong || (result.fault !== undefined && entry.position > 0)) result = scan(0);
-      if (result.fault) throw this.#reportCorruption(segment, offset, result.position, result.fault);
-      return found ?? { position: segment.size, baseOffset: offset };
-    } finally {
-      segment.release();
-    }
-  }
-
-  offsetForTimestamp(timestamp: bigint): Promise<TimestampedOffset | undefined> {
-    return this.#retryUntilUnchanged(async (generation) => {
-      for (const segment of this.#options.segments()) {
-        if (segment.size === 0 || segment.maxTimestamp < timestamp) continue;
-        const from = segment.offsetIndex.lookup(segment.timeIndex.lookup(timestamp));
-        const found = await this.#findRecord(segment, from, generation, timestamp);
-        if (found || generation !== this.#generation) return found;
-      }
-      return undefined;
-    });
-  }
-
-  offsetOfMaxTimestamp(): Promise<TimestampedOffset | undefined> {
-    return this.#retryUntilUnchanged(async (generation) => {
-      let newest: Segment | undefined;
-      for (const segment of this.#options.segments()) {
-        if (segment.size > 0 && segment.maxTimestamp >= 0n && segment.maxTimestamp > (newest?.maxTimestamp ?? -1n)) newest = segment;
-      }
-      if (!newest) return undefined;
-      const from = newest.offsetIndex.lookup(newest.relative(newest.maxTimestampOffset));
-      return this.#findRecord(newest, from, generation, newest.maxTimestamp);
-    });
-  }
-
-  /** Runs a search, and repeats it if the segments have changed during the search. Finds nothing in a closed log. */
-  async #retryUntilUnchanged<Found>(find: (generation: number) => Promise<Found | undefined>): Promise<Found | undefined> {
-    while (!this.#isClosed) {
-      const generation = this.#generation;
-      const found = await this.#readWithIndexRepair(async () => (generation === this.#generation ? find(generation) : undefined));
-      if (generation === this.#generation) return found;
-    }
-    return undefined;
-  }
-
-  /** Finds the first record at or after the log start offset whose timestamp is at least `timestamp`. Starts reading at an index entry. */
-  async #findRecord(
-    segment: Segment,
-    from: IndexedPosition,
-    generation: number,
-    timestamp: bigint,
-  ): Promise<TimestampedOffset | undefined> {
-    const chunkBytes = 64 * 1024;
-    const file = segment.open();
-    try {
-      for (let position = from.position; position < segment.size; ) {
-        let bytes = await file.read(position, Math.min(chunkBytes, segment.size - position));
-        if (generation !== this.#generation) return undefined;
-        let at = 0;
-        while (position + at < segment.size) {
-          const remaining = segment.size - position - at;
-          if (bytes.length - at < recordBatchHeaderSize) break;
-          const sizeFault = describeInvalidHeader(bytes, at, remaining);
-          if (sizeFault) throw this.#mismatchError(segment, segment.baseOffset, position + at, sizeFault);
-          const size = batchSizeAt(bytes, at);
+  async #findRecord(view: SegmentView, timestamp: bigint): Promise<TimestampedOffset | undefined> {
+    const { logStartOffset } = this.#options.segments;
+    for (const segment of view.segments) {
+      if (segment.maxTimestamp < timestamp) continue;
+      const offset = await view.wait(() => segment.findTimestamp(timestamp));
+      for await (const { bytes } of this.walk(view, segment, offset > logStartOffset ? offset : logStartOffset, searchBufferBytes)) {
+        for (let at = 0; at < bytes.length; at += batchSizeAt(bytes, at)) {
           const batch = new RecordBatch(bytes, at);
-          if (position + at === from.position) this.#assertIndexMatches(segment, from, batch);
-          if (batch.maxTimestamp >= timestamp && batch.lastOffset >= this.#options.logStartOffset()) {
-            if (bytes.length - at < size) {
-              bytes = await file.read(position + at, size);
-              if (generation !== this.#generation) return undefined;
-              position += at;
-              at = 0;
-            }
-            const verified = new RecordBatch(bytes, at);
-            if (!verified.isValidCrc())
-              throw this.#mismatchError(segment, verified.baseOffset, position + at, 'a batch whose CRC does not match its content');
-            for (const record of verified.records()) {
-              if (record.timestamp >= timestamp && record.offset >= this.#options.logStartOffset()) {
-                return { offset: record.offset, timestamp: record.timestamp, leaderEpoch: verified.partitionLeaderEpoch };
-              }
-            }
+          if (batch.maxTimestamp < timestamp) continue;
+          for (const record of batch.records()) {
+            if (record.timestamp >= timestamp && record.offset >= logStartOffset)
+              return { offset: record.offset, timestamp: record.timestamp, leaderEpoch: batch.partitionLeaderEpoch };
           }
-          at += size;
         }
-        if (at === 0) return undefined;
-        position += at;
       }
-      return undefined;
-    } finally {
-      segment.release();
-    }
-  }
-
-  async #readSegment(
-    segment: Segment,
-    {
-      fetchOffset,
-      maxBytes,
-      upTo,
-      atLeastOne,
-      generation,
-    }: { fetchOffset: bigint; maxBytes: number; upTo: bigint; atLeastOne: boolean; generation: number },
-  ): Promise<Buffer | undefined> {
-    const size = segment.size;
-    const entry = segment.offsetIndex.lookup(segment.relative(fetchOffset));
-    const { position, nextPosition } = entry;
-    const file = segment.open();
-    try {
-      const indexedBytes = (nextPosition ?? size) - position;
-      // Also read the next header, which confirms the offsets of the last batch.
-      const wantedBytes = Math.max(maxBytes, 0) + recordBatchHeaderSize;
-      // The requested batch starts near the index entry. Do not read all of a large batch if it would not be returned.
-      const skippedBytes = atLeastOne ? indexedBytes : Math.min(indexedBytes, Math.max(maxBytes, minSkippedBytes));
-      const length = Math.min(skippedBytes + wantedBytes, size - position);
-      let bytes = await file.read(position, length);
-      if (generation !== this.#generation) return undefined;
-      if (bytes.length >= recordBatchHeaderSize) this.#assertIndexMatches(segment, entry, new RecordBatch(bytes));
-      const start = this.#findBatchInBuffer(segment, bytes, position, fetchOffset);
-      if (start === undefined) {
-        // Either compaction has removed all later batches of this segment, or the index entry is wrong. Scan the segment to find out.
-        const found = this.positionOf(segment, fetchOffset);
-        if (found.position >= size) return undefined;
-        if (found.position < position + bytes.length)
-          throw this.#mismatchError(segment, fetchOffset, position, 'an index entry that points to the middle of a batch');
-        bytes = await file.read(found.position, Math.min(wantedBytes, size - found.position));
-        if (generation !== this.#generation) return undefined;
-        return this.#readVerifiedBatches(segment, {
-          bytes,
-          at: 0,
-          position: found.position,
-          fetchOffset,
-          maxBytes,
-          upTo,
-          atLeastOne,
-          generation,
-        });
-      }
-      return this.#readVerifiedBatches(segment, { bytes, at: start, position, fetchOffset, maxBytes, upTo, atLeastOne, generation });
-    } finally {
-      segment.release();
-    }
-  }
-
-  /** Finds the first batch in `bytes` that ends at or after `fetchOffset`; undefined if there is no such batch. */
-  #findBatchInBuffer(segment: Segment, bytes: Buffer, position: number, fetchOffset: bigint): number | undefined {
-    for (let at = 0; bytes.length - at >= recordBatchHeaderSize; at += batchSizeAt(bytes, at)) {
-      const fault = describeInvalidHeader(bytes, at, segment.size - position - at);
-      if (fault) throw this.#mismatchError(segment, fetchOffset, position + at, fault);
-      if (new RecordBatch(bytes, at).lastOffset >= fetchOffset) return at;
     }
     return undefined;
   }
 
-  /** Verifies batches and returns those that fit into `maxBytes`. Reads more bytes if the first batch is incomplete. */
-  async #readVerifiedBatches(
-    segment: Segment,
-    from: {
-      bytes: Buffer;
-      at: number;
-      position: number;
-      fetchOffset: bigint;
-      maxBytes: number;
-      upTo: bigint;
-      atLeastOne: boolean;
-      generation: number;
-    },
-  ): Promise<Buffer | undefined> {
-    let { bytes, at, position } = from;
-    const firstSize = batchSizeAt(bytes, at);
-    if (firstSize > from.maxBytes && !from.atLeastOne) return Buffer.alloc(0);
-    const neededBytes = Math.min(firstSize + recordBatchHeaderSize, segment.size - position - at);
-    if (bytes.length - at < neededBytes) {
-      position += at;
-      at = 0;
-      const file = segment.open();
-      try {
-        bytes = await file.read(position, neededBytes);
-      } finally {
-        segment.release();
+  /** @returns undefined if the segment has no batch that ends at or after the fetch offset */
+  async #readSegment(view: SegmentView, segment: ReadableSegment, wanted: FileRead): Promise<SegmentRead | undefined> {
+    const { fetchOffset, atLeastOne } = wanted;
+    const maxBytes = Math.max(Math.floor(wanted.maxBytes), 0);
+    const entry = await view.wait(() => segment.findOffset(fetchOffset));
+    const { size } = segment;
+    // Also read the next header, which confirms the offsets of the last batch.
+    const wantedBytes = maxBytes + recordBatchHeaderSize;
+    let { position } = entry;
+    let expectedOffset = segment.baseOffset;
+    while (position < size) {
+      const skippedBytes = Math.min(Math.max((entry.nextPosition ?? size) - position, 0), Math.max(maxBytes, minSkippedBytes));
+      let bytes = await readExactly(view, segment, position, Math.min(skippedBytes + wantedBytes, size - position));
+      for (; position < size && (bytes.length >= recordBatchHeaderSize || bytes.length === size - position); ) {
+        const batch = new RecordBatch(bytes);
+        const fault =
+          describeInvalidHeader(bytes, 0, size - position) ??
+          describeInvalidBatch(batch, expectedOffset, { gaps: true, checkCrc: false }) ??
+          // The CRC does not cover the base offset. For the first batch of a read, only the index shows that it is too low.
+          (position > 0 && position === entry.position ? describeIndexMismatch(segment, entry.lastOffset, batch) : undefined);
+        if (fault) throw corruptSegmentError(segment, fetchOffset, position, fault);
+        const { sizeInBytes, lastOffset } = batch;
+        if (lastOffset >= fetchOffset) {
+          if (sizeInBytes > maxBytes && !atLeastOne) return { bytes: noBytes, position };
+          const neededBytes = Math.min(Math.max(sizeInBytes + recordBatchHeaderSize, wantedBytes), size - position);
+          if (bytes.length < neededBytes) bytes = await readExactly(view, segment, position, neededBytes);
+          return { bytes: this.#verify(view, segment, { bytes, position }, expectedOffset, wanted), position };
+        }
+        expectedOffset = lastOffset + 1n;
+        position += sizeInBytes;
+        bytes = bytes.subarray(sizeInBytes);
       }
-      if (from.generation !== this.#generation) return undefined;
     }
-    return this.#verifiedBatches(segment, bytes, at, position, from);
+    return undefined;
   }
 
-  #verifiedBatches(
-    segment: Segment,
-    bytes: Buffer,
-    start: number,
-    position: number,
-    { fetchOffset, maxBytes, upTo }: { fetchOffset: bigint; maxBytes: number; upTo: bigint },
-  ): Buffer {
-    let end = start;
-    let expected = segment.baseOffset;
+  /** Verifies batches, and returns the first one and those after it that fit into `maxBytes`. */
+  #verify(view: SegmentView, segment: ReadableSegment, { bytes, position }: SegmentRead, fromOffset: bigint, wanted: FileRead): Buffer {
+    let end = 0;
+    let expectedOffset = fromOffset;
     while (bytes.length - end >= recordBatchHeaderSize) {
-      const size = batchSizeAt(bytes, end);
-      const isFirst = end === start;
-      if (!isFirst && end + size - start > maxBytes) break;
-      const sizeFault = describeInvalidHeader(bytes, end, segment.size - position - end);
-      if (sizeFault) throw this.#mismatchError(segment, expected, position + end, sizeFault);
-      if (bytes.length - end < size) break;
+      const headerFault = describeInvalidHeader(bytes, end, segment.size - position - end);
+      if (headerFault) throw corruptSegmentError(segment, expectedOffset, position + end, headerFault);
       const batch = new RecordBatch(bytes, end);
-      let fault = describeInvalidBatch(batch, expected, { gaps: true, checkCrc: true });
-      if (fault === undefined && (isFirst || batch.baseOffset > expected)) {
-        const isAtEnd = bytes.length - end - size < recordBatchHeaderSize;
+      const next = end + batch.sizeInBytes;
+      if (end > 0 && (next > wanted.maxBytes || next > bytes.length)) break;
+      let fault = describeInvalidBatch(batch, expectedOffset, { gaps: true, checkCrc: true }) ?? this.#describeWrongEpoch(batch);
+      if (fault === undefined && batch.baseOffset > expectedOffset) {
+        const hasNextHeader = bytes.length - next >= recordBatchHeaderSize;
         // Leave the batch to the next read, which includes the header after it.
-        if (isAtEnd && !isFirst && position + end + size < segment.size) break;
-        const nextOffset = isAtEnd ? this.#endOffsetOf(segment) : baseOffsetAt(bytes, end + size);
-        fault = describeOverlap(batch, expected, nextOffset);
+        if (!hasNextHeader && end > 0 && position + next < segment.size) break;
+        fault = describeOverlap(batch, expectedOffset, hasNextHeader ? baseOffsetAt(bytes, next) : view.endOffsetOf(segment));
       }
-      if (fault) throw this.#mismatchError(segment, isFirst ? fetchOffset : expected, position + end, fault);
-      const epoch = this.#options.epochOf(batch.baseOffset);
-      if (epoch !== undefined && batch.partitionLeaderEpoch >= 0 && batch.partitionLeaderEpoch !== epoch) {
-        throw this.#mismatchError(
-          segment,
-          batch.baseOffset,
-          position + end,
-          `a batch with leader epoch ${batch.partitionLeaderEpoch}, expected ${epoch}`,
-        );
-      }
-      if (batch.lastOffset >= upTo) break;
-      expected = batch.lastOffset + 1n;
-      end += size;
+      if (fault) throw corruptSegmentError(segment, end === 0 ? wanted.fetchOffset : expectedOffset, position + end, fault);
+      if (batch.lastOffset >= wanted.upTo) break;
+      expectedOffset = batch.lastOffset + 1n;
+      end = next;
     }
-    // The CRC does not cover the base offset. Only the index shows that the base offset of a single batch is too low.
-    const isSingle = end - start === batchSizeAt(bytes, start);
-    if (!isSingle || !differsFromIndex(segment, position + start, expected - 1n))
-      segment.verifiedParts.add(position + start, position + end);
-    return bytes.subarray(start, end);
+    if (segment instanceof Segment) segment.verifiedParts.add(position, position + end);
+    return bytes.subarray(0, end);
   }
 
-  /** All records of a segment are below this offset. */
-  #endOffsetOf(segment: Segment): bigint {
-    const segments = this.#options.segments();
-    return segments[segments.lastIndexOf(segment) + 1]?.baseOffset ?? this.#options.logEndOffset();
+  #describeWrongEpoch({ baseOffset, partitionLeaderEpoch }: RecordBatch): string | undefined {
+    const epoch = this.#options.epochs.epochOf(baseOffset);
+    if (epoch === undefined || partitionLeaderEpoch < 0 || partitionLeaderEpoch === epoch) return undefined;
+    return `a batch with leader epoch ${partitionLeaderEpoch}, expected ${epoch}`;
+  }
+}
+
+/** Collects the parts of one read. Each part is from one segment, or from one block of the tail cache. */
+class ReadProgress {
+  isComplete: boolean;
+  isLimited = false;
+  readonly #request: ReadRequest;
+  readonly #upTo: bigint;
+  readonly #parts: Buffer[] = [];
+  #bytes = 0;
+  #nextOffset: bigint;
+
+  constructor(request: ReadRequest, logEndOffset: bigint) {
+    this.#request = request;
+    this.#upTo = request.upTo < logEndOffset ? request.upTo : logEndOffset;
+    this.#nextOffset = request.fetchOffset;
+    this.isComplete = request.fetchOffset >= this.#upTo;
+    if (!this.isComplete && request.maxBytes <= 0 && request.atLeastOne === false) this.add(noBytes, false);
   }
 
-  /**
-   * Runs a read. If an index is wrong, rebuilds the index and reads again. A disk error marks the log as corrupt, unless the cause is
-   * temporary (too many open files).
-   */
-  async #readWithIndexRepair<Found>(read: () => Promise<Found>): Promise<Found> {
-    try {
-      return await read();
-    } catch (error) {
-      if (error instanceof CorruptIndexError) {
-        await this.#rebuildIndexes(error.segment);
-        return this.#readWithIndexRepair(read);
-      }
-      if (!(error instanceof DiskError)) throw error;
-      const message = `${error.path} cannot be read: ${error.message}`;
-      if (error.isTooManyFiles) throw new KafkaError('KAFKA_STORAGE_ERROR', message, { cause: error });
-      const corruption = new CorruptLogError(error.path, message);
-      this.#options.corrupted(corruption);
-      throw corruption;
-    }
+  get records(): Buffer {
+    return this.#parts.length <= 1 ? (this.#parts[0] ?? noBytes) : Buffer.concat(this.#parts);
   }
 
-  async #rebuildIndexes(segment: Segment): Promise<void> {
-    if (!this.contains(segment, 0)) return;
-    const generation = this.#generation;
-    const assertCurrent = () => {
-      if (generation !== this.#generation) throw new ChangedDuringRebuildError();
+  get next(): FileRead {
+    const { maxBytes, atLeastOne = true } = this.#request;
+    return {
+      fetchOffset: this.#nextOffset,
+      maxBytes: maxBytes - this.#bytes,
+      upTo: this.#upTo,
+      atLeastOne: atLeastOne && this.#bytes === 0,
     };
-    try {
-      await this.#options.rebuildIndexes(segment, assertCurrent);
-    } catch (error) {
-      if (error instanceof ChangedDuringRebuildError) return;
-      if (error instanceof CorruptLogError) this.#options.corrupted(error);
-      throw error;
+  }
+
+  add(part: Buffer, isFromFile: boolean): void {
+    const { maxBytes, minBytes = 1, atLeastOne = true, fillsMaxBytes = false } = this.#request;
+    if (part.length > 0) this.#parts.push(part);
+    this.#bytes += part.length;
+    const hasEnough = this.#bytes >= Math.min(minBytes, maxBytes);
+    // A large read from a file has ended at `maxBytes` or at the end of its segment, as in Kafka. Another one would rarely add a batch.
+    const isFull = !fillsMaxBytes || this.#bytes >= (isFromFile ? maxBytes / 2 : maxBytes);
+    if (part.length === 0 || (hasEnough && isFull)) {
+      this.isComplete = true;
+      this.isLimited = this.#bytes > 0 || !atLeastOne;
+      return;
     }
-  }
-
-  #assertIndexMatches(segment: Segment, entry: IndexedPosition, batch: RecordBatch): void {
-    if (entry.position > 0 && !segment.indexesVerified && !matchesEntry(segment, entry, batch)) throw new CorruptIndexError(segment);
-  }
-
-  /** Returns the error to throw when a batch does not match its index entry. If the index is known to be correct, the log is corrupt. */
-  #mismatchError(segment: Segment, offset: bigint, position: number, fault: string): Error {
-    return segment.indexesVerified ? this.#reportCorruption(segment, offset, position, fault) : new CorruptIndexError(segment);
-  }
-
-  #reportCorruption(segment: Segment, offset: bigint, position: number, fault: string): CorruptLogError {
-    const path = segment.path('.log');
-    const error = new CorruptLogError(path, `${path} is corrupt at offset ${offset}: ${fault} at byte ${position}`);
-    this.#options.corrupted(error);
-    return error;
+    this.#nextOffset = endOffsetOf(part);
+    this.isComplete = this.#nextOffset >= this.#upTo;
+    this.isLimited = hasEnough;
   }
 }
 
-/** Whether the index entry can belong to this batch. */
-function matchesEntry(segment: Segment, { lastOffset }: IndexedPosition, batch: RecordBatch): boolean {
-  return batch.baseOffset <= segment.baseOffset + BigInt(lastOffset);
+/** A file that cannot be read counts as corrupt, unless the cause is temporary. */
+async function readExactly(view: SegmentView, segment: ReadableSegment, position: number, length: number): Promise<Buffer> {
+  try {
+    const bytes = await view.wait(() => segment.read(position, length));
+    if (bytes.length === length) return bytes;
+    throw new CorruptLogError(segment.location, `${segment.location} is corrupt: it ends at byte ${position + bytes.length}`);
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    const message = `${error.path} cannot be read: ${error.message}`;
+    throw error.isTooManyFiles
+      ? new KafkaError('KAFKA_STORAGE_ERROR', message, { cause: error })
+      : new CorruptLogError(error.path, message);
+  }
 }
 
-/** Whether the index entry for the batch at `position` has a different last offset. A mismatch is normal in indexes that Kafka wrote. */
-function differsFromIndex(segment: Segment, position: number, lastOffset: bigint): boolean {
-  const entry = segment.offsetIndex.entryAt(position);
-  return position > 0 && entry.position === position && segment.baseOffset + BigInt(entry.lastOffset) !== lastOffset;
+function describeIndexMismatch(
+  segment: ReadableSegment,
+  relativeOffset: number,
+  { baseOffset, lastOffset }: RecordBatch,
+): string | undefined {
+  const indexed = segment.baseOffset + BigInt(relativeOffset);
+  return lastOffset === indexed
+    ? undefined
+    : `a batch with base offset ${baseOffset}, but the index says that it ends at offset ${indexed}`;
 }

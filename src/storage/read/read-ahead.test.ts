@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { PartitionLog } from '../index.ts';
-import { batchOf, createLog, openDirectory, startWorld, textsOf, waitForDisk } from '../testing.ts';
+import { batchOf, createLog, openDirectory, readBatches, startWorld, textsOf, waitForDisk } from '../testing.ts';
 
 const maxBytes = 100_000;
 
@@ -27,7 +27,7 @@ async function coldLog() {
 }
 
 async function offsetsOf(log: PartitionLog, from: bigint, upTo = log.logEndOffset): Promise<number[]> {
-  return textsOf(await log.read(from, maxBytes, upTo)).map((text) => Number.parseInt(text, 10));
+  return textsOf(await readBatches(log, from, maxBytes, upTo)).map((text) => Number.parseInt(text, 10));
 }
 
 test('the next records of a sequential reader are read before it requests them', async () => {
@@ -57,7 +57,7 @@ test('records that were read ahead are forgotten after a truncation', async () =
   await log.truncateTo(4n);
   for (let offset = 4; offset < 30; offset++) log.append(batchOf(['new']), { leaderEpoch: 1, origin: 'client' });
 
-  const found = textsOf(await log.read(3n, maxBytes, log.logEndOffset)).map((text) => text.slice(0, 5));
+  const found = textsOf(await readBatches(log, 3n, maxBytes, log.logEndOffset)).map((text) => text.slice(0, 5));
 
   // The new records are in a new segment.
   expect(found).toEqual(['3:3 x']);

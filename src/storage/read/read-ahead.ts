@@ -1,6 +1,6 @@
-import { awaitLater, type Clock } from '#platform';
-import { RecordBatch } from '#protocol';
-import { batchSizeAt } from '../format/batch-scan.ts';
+import type { Clock } from '#platform';
+import { endOffsetOf } from '../format/batch-scan.ts';
+import type { SegmentView } from '../segment/segment-view.ts';
 
 /** Smaller results usually come from readers that need only a few records, so nothing is read ahead for them. */
 const minSequentialBytes = 64 * 1024;
@@ -11,9 +11,7 @@ const maxUnusedMs = 5000;
  */
 const delayTurns = 16;
 
-type ReadResult = Promise<Buffer | undefined>;
-
-/** Start offset and limits of a read, as for PartitionLog.read. */
+/** Start offset and limits of a read from one segment; see ReadRequest. */
 export interface FileRead {
   readonly fetchOffset: bigint;
   readonly maxBytes: number;
@@ -23,14 +21,17 @@ export interface FileRead {
 
 interface Entry extends FileRead {
   readonly log: object;
+  readonly view: SegmentView;
   readonly startedAt: number;
-  /** Starts the read, unless it was started before. */
-  readonly read: () => ReadResult;
+  /** Starts the read, unless it was started before. Returns undefined after an error. */
+  readonly read: () => Promise<Buffer | undefined>;
 }
 
 /**
  * Reads the records that a consumer will probably request next, while the previous ones are sent to it. Otherwise a consumer of old records
  * would wait for the disk in each fetch. All logs of a data directory share the memory.
+ *
+ * A read ahead has no effects. If it fails or its view becomes stale, the consumer's own read finds out why.
  */
 export class ReadAhead {
   readonly #clock: Clock;
@@ -43,18 +44,33 @@ export class ReadAhead {
     this.#maxBytes = maxBytes;
   }
 
-  /**
-   * Returns the result of an earlier read ahead, or else of `read`. Then reads ahead if the reader seems to be sequential.
-   * @param isCached whether the records of a read are already in memory, so that reading them does not wait for the disk
-   */
-  async read(log: object, wanted: FileRead, isCached: (what: FileRead) => boolean, read: (what: FileRead) => ReadResult): ReadResult {
-    let bytes = await this.#take(log, wanted);
-    // The earlier read may have been empty, because the records were not committed yet or the first batch exceeded `maxBytes`. Read again.
-    if (bytes === undefined || bytes.length === 0) bytes = await read(wanted);
-    if (bytes === undefined || bytes.length < minSequentialBytes || bytes.length < wanted.maxBytes / 2) return bytes;
-    const next = { ...wanted, fetchOffset: nextOffsetAfter(bytes), atLeastOne: false };
-    if (next.fetchOffset < wanted.upTo && next.maxBytes <= this.#maxBytes && !isCached(next)) this.#start(log, next, read);
-    return bytes;
+  /** Returns the read that will probably follow one that has returned `bytes`; undefined if the reader does not seem to be sequential. */
+  predict(read: FileRead, bytes: Buffer): FileRead | undefined {
+    if (bytes.length < minSequentialBytes || bytes.length < read.maxBytes / 2 || read.maxBytes > this.#maxBytes) return undefined;
+    const fetchOffset = endOffsetOf(bytes);
+    return fetchOffset < read.upTo ? { ...read, fetchOffset, atLeastOne: false } : undefined;
+  }
+
+  /** Calls `read` soon, and keeps its result for {@link take}. */
+  start(log: object, next: FileRead, view: SegmentView, read: () => Promise<Buffer>): void {
+    let bytes = this.#entries.reduce((sum, { maxBytes }) => sum + maxBytes, next.maxBytes);
+    while (bytes > this.#maxBytes) bytes -= this.#entries.shift()!.maxBytes;
+    let result: Promise<Buffer | undefined> | undefined;
+    const entry = { ...next, log, view, startedAt: this.#clock.monotonic(), read: () => (result ??= read().catch(() => undefined)) };
+    this.#entries.push(entry);
+    void this.#readLater(entry);
+  }
+
+  /** Returns batches that were read ahead and are still current; undefined if there are none. */
+  async take(log: object, { fetchOffset, maxBytes, upTo }: FileRead): Promise<Buffer | undefined> {
+    const index = this.#entries.findIndex(
+      (entry) => entry.log === log && entry.fetchOffset === fetchOffset && entry.maxBytes <= maxBytes && entry.upTo <= upTo,
+    );
+    if (index < 0) return undefined;
+    const { read, view } = this.#entries.splice(index, 1)[0]!;
+    const bytes = await read();
+    // The result is empty if the first batch exceeds `maxBytes`.
+    return view.isCurrent && bytes?.length ? bytes : undefined;
   }
 
   /** Whether the records from `fetchOffset` on were read ahead, or are being read. */
@@ -62,43 +78,14 @@ export class ReadAhead {
     return this.#entries.some((entry) => entry.log === log && entry.fetchOffset === fetchOffset);
   }
 
-  /** Discards the records of a log, because they were truncated or replaced, or the log was closed. */
-  forget(log: object): void {
-    if (this.#entries.length > 0) this.#entries = this.#entries.filter((entry) => entry.log !== log);
-  }
-
   /** Frees the memory of records that were not requested in time. Call this regularly. */
   expire(): void {
     const oldest = this.#clock.monotonic() - maxUnusedMs;
-    if (this.#entries.length > 0) this.#entries = this.#entries.filter(({ startedAt }) => startedAt > oldest);
-  }
-
-  #take(log: object, { fetchOffset, maxBytes, upTo }: FileRead): ReadResult | undefined {
-    const index = this.#entries.findIndex(
-      (entry) => entry.log === log && entry.fetchOffset === fetchOffset && entry.maxBytes <= maxBytes && entry.upTo <= upTo,
-    );
-    return index < 0 ? undefined : this.#entries.splice(index, 1)[0]!.read();
-  }
-
-  #start(log: object, next: FileRead, read: (what: FileRead) => ReadResult): void {
-    let bytes = this.#entries.reduce((sum, { maxBytes }) => sum + maxBytes, next.maxBytes);
-    while (bytes > this.#maxBytes) bytes -= this.#entries.shift()!.maxBytes;
-    let result: ReadResult | undefined;
-    const entry = { ...next, log, startedAt: this.#clock.monotonic(), read: () => (result ??= awaitLater(read(next))) };
-    this.#entries.push(entry);
-    void this.#readLater(entry);
+    if (this.#entries.length > 0) this.#entries = this.#entries.filter(({ startedAt, view }) => startedAt > oldest && view.isCurrent);
   }
 
   async #readLater(entry: Entry): Promise<void> {
     for (let turn = 0; turn < delayTurns; turn++) await this.#clock.nextTurn();
-    // If the entry was discarded, its log may be closed.
     if (this.#entries.includes(entry)) void entry.read();
   }
-}
-
-/** Returns the offset after the last record of some complete batches. */
-function nextOffsetAfter(batches: Buffer): bigint {
-  let last = 0;
-  for (let at = 0; at < batches.length; at += batchSizeAt(batches, at)) last = at;
-  return new RecordBatch(batches, last).lastOffset + 1n;
 }

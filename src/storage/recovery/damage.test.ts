@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { silentLogger } from '#platform';
 import { batchesIn } from '#protocol';
 import { maxWriteDelayMs } from '../disk/background-writes.ts';
-import { CorruptLogError, LogDirectory, NoSpaceError } from '../index.ts';
+import { CorruptLogError, NoSpaceError } from '../index.ts';
 import { produce, producer } from '../journal/testing.ts';
-import { batchOf, contentOf, createLog, openDirectory, startWorld, type World } from '../testing.ts';
+import { batchOf, contentOf, createLog, openDirectory, readBatches, segmentOffsetsOf, startWorld, type World } from '../testing.ts';
 
 const file = '/data/orders-0/00000000000000000000.log';
 
@@ -122,8 +122,8 @@ describe('recovery reports a partition with a corrupt log as failed, but only re
     const log = directory.partition('orders', 0)!;
     world.disk.flipBit(file, filePositionOfBatch(world, 3) + 90);
 
-    expect(await log.read(0n, 300, 8n)).toHaveLength(filePositionOfBatch(world, 2));
-    await expect(log.read(3n, 1000, 8n)).rejects.toThrow(`${file} is corrupt at offset 3`);
+    expect(await readBatches(log, 0n, 300, 8n)).toHaveLength(filePositionOfBatch(world, 2));
+    await expect(readBatches(log, 3n, 1000, 8n)).rejects.toThrow(`${file} is corrupt at offset 3`);
 
     expect(log.failure).toBeInstanceOf(CorruptLogError);
     expect(() => log.append(batchOf(['x']), { leaderEpoch: 0, origin: 'client' })).toThrow('corrupt');
@@ -163,9 +163,9 @@ describe('recovery reports a partition with a corrupt log as failed, but only re
     const restarted = (await openDirectory(world)).partition('orders', 0)!;
 
     expect(await contentOf(restarted)).toEqual(content);
-    expect(restarted.epochEntries).toEqual([0, 1, 2].map((epoch) => ({ epoch, startOffset: BigInt(epoch * 8) })));
-    expect(restarted.activeProducers()[0]?.batches.map((batch) => batch.lastSequence)).toEqual([15, 16, 17, 18, 19]);
-    expect((await restarted.offsetOfMaxTimestamp())?.offset).toBe(0n);
+    expect(restarted.epochs.entries).toEqual([0, 1, 2].map((epoch) => ({ epoch, startOffset: BigInt(epoch * 8) })));
+    expect(restarted.producers.all[0]?.batches.map((batch) => batch.lastSequence)).toEqual([15, 16, 17, 18, 19]);
+    expect((await restarted.reader.offsetOfMaxTimestamp())?.offset).toBe(0n);
   });
 });
 
@@ -353,47 +353,34 @@ describe('failed disk operations', () => {
     if (deletion === 'retention') await directory.applyRetention();
     else await log.incrementLogStartOffset(8n);
 
-    expect(log.segmentOffsets[0]).toBeGreaterThanOrEqual(7n);
+    expect(segmentOffsetsOf(log)[0]).toBeGreaterThanOrEqual(7n);
     expect(await contentOf(log)).toHaveLength(Number(log.logEndOffset - log.logStartOffset));
   });
 
   test.each([
     { next: 'with a journal', options: {} },
     { next: 'with log.journal.file.bytes=0', options: { journalFileBytes: 0 } },
-  ])('a killed broker starts on a full disk $next, and serves records that only the journal contains', async ({ options }) => {
+  ])('a killed broker $next keeps its journal on a full disk, and says how many bytes it needs', async ({ options }) => {
     const world = startWorld();
     const { log } = await createLog(world, {}, { journalFileBytes: 1024 * 1024 });
     // The last record fills most of the journal file, so that its unused part is too small for the log file.
     for (const text of ['a', 'b', 'c'.repeat(55_000)]) await produce(log, text);
     const expected = await contentOf(log);
     world.disk.setFreeBytes(0);
-    for (const kill of [1, 2]) {
+    let neededBytes = 0;
+    for (const _kill of [1, 2]) {
       world.disk = world.disk.restart();
-      const restarted = (await openDirectory(world, options)).partition('orders', 0)!;
-      expect([kill, restarted.flushedOffset, await contentOf(restarted)]).toEqual([kill, 3n, expected]);
+      const error = await openDirectory(world, options).then(String, String);
+      neededBytes = Number(/Free (\d+) bytes/.exec(error)?.[1]);
+      expect(neededBytes).toBeGreaterThan(55_000);
     }
-    // The unused part of the journal was freed, because the broker needs some space for metadata.
-    expect(world.disk.freeBytes('/data')).toBeGreaterThan(0);
 
-    world.disk.setFreeBytes(undefined);
-    await world.clock.advance(500);
+    world.disk.setFreeBytes(neededBytes);
+    await openDirectory(world, options);
 
     expect(world.disk.stat('/data/journal.0')).toBeUndefined();
     world.disk = world.disk.crash('strict');
     expect(await contentOf((await openDirectory(world, options)).partition('orders', 0)!)).toEqual(expected);
-  });
-
-  test('a program that needs complete log files cannot open a directory if the disk is too full to restore records, and the error says what to do', async () => {
-    const world = startWorld();
-    const { log } = await createLog(world);
-    for (const text of ['a', 'b'.repeat(5000)]) await produce(log, text);
-    world.disk = world.disk.restart();
-    world.disk.failNext('write', 'ENOSPC', { path: '.log', times: 100 });
-
-    await expect(LogDirectory.open({ platform: world, path: '/data' })).rejects.toThrow('Free some space');
-
-    world.disk.clearFailures();
-    expect(await contentOf((await LogDirectory.open({ platform: world, path: '/data' })).partition('orders', 0)!)).toHaveLength(2);
   });
 
   test('a data directory on a full disk can be opened and read, and accepts appends when there is free space', async () => {
@@ -451,7 +438,7 @@ describe('failed disk operations', () => {
     const directory = await openDirectory(world);
     world.disk.failNext('read', 'EIO', { path: '.log' });
 
-    await expect((async () => directory.partition('orders', 0)!.read(0n, 100, 8n))()).rejects.toThrow(`${file} cannot be read`);
+    await expect((async () => readBatches(directory.partition('orders', 0)!, 0n, 100, 8n))()).rejects.toThrow(`${file} cannot be read`);
 
     expect(directory.partition('orders', 0)!.failure?.message).toContain('cannot be read');
     world.disk = world.disk.restart();

@@ -2,57 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { readEpochCheckpoint, readOffsetCheckpoint, writeEpochCheckpoint, writeOffsetCheckpoint } from '../format/checkpoint-files.ts';
 import { EpochCache } from '../format/epoch-cache.ts';
 import { deletedPartitionDirectoryName, parsePartitionDirectoryName } from '../format/file-names.ts';
-import { OffsetIndex } from '../format/offset-index.ts';
 import { decodeProducerSnapshot, encodeProducerSnapshot } from '../format/producer-snapshot.ts';
-import { TimeIndex } from '../format/time-index.ts';
-import { batchOf, contentOf, createLog, openDirectory, startWorld } from '../testing.ts';
-
-describe('offset index and time index', () => {
-  test('a lookup in an offset index returns the last entry at or below the offset, and the position of the next entry', () => {
-    const index = new OffsetIndex(1000);
-    index.append(5, 100);
-    index.append(9, 200);
-
-    expect(index.lookup(4)).toEqual({ lastOffset: 0, position: 0, nextPosition: 100 });
-    expect(index.lookup(5)).toEqual({ lastOffset: 5, position: 100, nextPosition: 200 });
-    expect(index.lookup(8)).toEqual({ lastOffset: 5, position: 100, nextPosition: 200 });
-    expect(index.lookup(50)).toEqual({ lastOffset: 9, position: 200, nextPosition: undefined });
-  });
-
-  test('an index is limited to segment.index.bytes, and a time index reserves its last entry until the segment is rolled', () => {
-    const offsets = new OffsetIndex(16);
-    const times = new TimeIndex(36);
-    for (let i = 1; i < 5; i++) {
-      offsets.append(i, i * 10);
-      times.append(BigInt(i), i);
-    }
-
-    expect([offsets.length, offsets.isFull]).toEqual([2, true]);
-    expect([times.length, times.isFull]).toEqual([2, true]);
-    times.append(9n, 9, true);
-    expect(times.last).toEqual({ timestamp: 9n, relativeOffset: 9 });
-  });
-
-  test.each([
-    { what: 'an incomplete entry', bytes: Buffer.alloc(7) },
-    { what: 'decreasing offsets', bytes: Buffer.from('0000000500000064' + '00000004000000c8', 'hex') },
-    { what: 'decreasing positions', bytes: Buffer.from('0000000500000064' + '0000000900000063', 'hex') },
-    { what: 'a position after the end of the log', bytes: Buffer.from('00000005000003e8', 'hex') },
-    { what: 'an entry after the zeros', bytes: Buffer.from('0000000500000064' + '0000000000000000' + '0000000000000001', 'hex') },
-  ])('an offset index with $what is rejected', ({ bytes }) => {
-    const index = new OffsetIndex(1000);
-
-    expect(index.load(bytes, 1000)).toBe(false);
-    expect(index.length).toBe(0);
-  });
-
-  test('an index file that Kafka preallocated is read up to its trailing zeros', () => {
-    const index = new OffsetIndex(1000);
-
-    expect(index.load(Buffer.concat([Buffer.from('0000000500000064', 'hex'), Buffer.alloc(800)]), 1000)).toBe(true);
-    expect(index.length).toBe(1);
-  });
-});
+import { batchOf, contentOf, createLog, openDirectory, segmentOffsetsOf, startWorld } from '../testing.ts';
 
 test('reading a checkpoint file returns the written entries, or undefined if the file is incomplete', async () => {
   const { disk } = startWorld();
@@ -151,11 +102,11 @@ test('a segment is rolled when segment.ms has passed, according to the record ti
   append(start);
   append(start + 1000);
   append(start + 1001);
-  expect(log.segmentOffsets).toEqual([0n, 2n]);
+  expect(segmentOffsetsOf(log)).toEqual([0n, 2n]);
 
   expect(log.rollIfDue(start + 1500)).toBe(false);
   expect(log.rollIfDue(start + 2100)).toBe(true);
 
-  expect(log.segmentOffsets).toEqual([0n, 2n, 3n]);
+  expect(segmentOffsetsOf(log)).toEqual([0n, 2n, 3n]);
   expect(log.rollIfDue(start + 9000)).toBe(false);
 });

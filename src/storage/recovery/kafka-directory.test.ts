@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { NodeDisk } from '#platform';
 import { batchesIn } from '#protocol';
 import { defaultLogConfig, LogDirectory, type PartitionLog, readMetaProperties } from '../index.ts';
-import { startWorld, type World } from '../testing.ts';
+import { readBatches, startWorld, type World } from '../testing.ts';
 
 const kafkaDataDirectory = 'test/compatibility/golden/kafka-partition';
 const partitionFiles = `${kafkaDataDirectory}/golden-0`;
@@ -33,7 +33,7 @@ function open(world: World): Promise<LogDirectory> {
 async function describeBatches(log: PartitionLog): Promise<string[]> {
   const lines: string[] = [];
   for (let offset = log.logStartOffset; offset < log.logEndOffset; ) {
-    for (const batch of batchesIn(await log.read(offset, 10_000, log.logEndOffset))) {
+    for (const batch of batchesIn(await readBatches(log, offset, 10_000, log.logEndOffset))) {
       const { baseOffset, lastOffset, baseSequence, producerId, producerEpoch, isControl, maxTimestamp, sizeInBytes, compression, crc } =
         batch;
       lines.push(
@@ -72,10 +72,10 @@ describe('a data directory that Apache Kafka wrote', () => {
     const log = directory.partition('golden', 0)!;
     expect(directory.lastCleanShutdown).toEqual({ brokerEpoch: 12n });
     expect([log.logStartOffset, log.logEndOffset, log.highWatermark]).toEqual([0n, 804n, 804n]);
-    expect(log.epochEntries).toEqual([{ epoch: 0, startOffset: 0n }]);
+    expect(log.epochs.entries).toEqual([{ epoch: 0, startOffset: 0n }]);
     expect(await describeBatches(log)).toEqual(expected);
-    expect(log.activeProducers()).toMatchObject(expectedProducers);
-    expect(log.activeProducers()[0]!.batches.at(-1)).toEqual({
+    expect(log.producers.all).toMatchObject(expectedProducers);
+    expect(log.producers.all[0]!.batches.at(-1)).toEqual({
       lastSequence: 299,
       lastOffset: 299n,
       offsetDelta: 4,
@@ -90,9 +90,9 @@ describe('a data directory that Apache Kafka wrote', () => {
 
     const log = directory.partition('golden', 0)!;
     expect(directory.lastCleanShutdown).toBeUndefined();
-    expect(log.epochEntries).toEqual([{ epoch: 0, startOffset: 0n }]);
+    expect(log.epochs.entries).toEqual([{ epoch: 0, startOffset: 0n }]);
     expect(await describeBatches(log)).toEqual(expected);
-    expect(log.activeProducers()).toMatchObject(expectedProducers);
+    expect(log.producers.all).toMatchObject(expectedProducers);
   });
 
   test("rebuilt indexes, producer snapshots and checkpoints are byte for byte the same as Kafka's", async () => {
@@ -114,14 +114,14 @@ describe('a data directory that Apache Kafka wrote', () => {
   test("ListOffsets by timestamp finds records in Kafka's data directory", async () => {
     const log = (await open(await copyKafkaDirectory())).partition('golden', 0)!;
 
-    const newest = await log.offsetOfMaxTimestamp();
-    const first = await log.offsetForTimestamp(0n);
-    const found = await log.offsetForTimestamp(1795366404634n);
+    const newest = await log.reader.offsetOfMaxTimestamp();
+    const first = await log.reader.offsetForTimestamp(0n);
+    const found = await log.reader.offsetForTimestamp(1795366404634n);
 
     expect(newest).toEqual({ offset: 803n, timestamp: 1795366410740n, leaderEpoch: 0 });
     expect(first?.offset).toBe(0n);
     expect(found?.timestamp).toBeGreaterThanOrEqual(1795366404634n);
     expect(found?.offset).toBeGreaterThan(294n);
-    expect(await log.offsetForTimestamp(1795366410741n)).toBeUndefined();
+    expect(await log.reader.offsetForTimestamp(1795366410741n)).toBeUndefined();
   });
 });

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { batchesIn, RecordBatch } from '#protocol';
 import { segmentFileName } from '../format/file-names.ts';
 import { CorruptLogError, type PartitionLog } from '../index.ts';
-import { batchOf, contentOf, createLog, openDirectory, startWorld, type World } from '../testing.ts';
+import { batchOf, contentOf, createLog, openDirectory, readBatches, startWorld, type World } from '../testing.ts';
 
 const checkpointFiles = ['recovery-point', 'log-start', 'replication', 'cleaner'].map((name) => `/data/${name}-offset-checkpoint`);
 const segmentPath = (baseOffset: bigint) => `/data/orders-0/${segmentFileName(baseOffset, '.log')}`;
@@ -245,7 +245,7 @@ describe('a base offset that is too high in a compacted log', () => {
 
     raiseBaseOffset(world, index);
 
-    await expect(log.read(fetchOffset, batches * batchAt(0n).length, log.logEndOffset)).rejects.toBeInstanceOf(CorruptLogError);
+    await expect(readBatches(log, fetchOffset, batches * batchAt(0n).length, log.logEndOffset)).rejects.toBeInstanceOf(CorruptLogError);
   });
 
   test('does not make recovery truncate the valid batches after it', async () => {

@@ -1,5 +1,6 @@
 import type { Clock, Disk, DiskFile, Logger } from '#platform';
 import { type RecordBatch, recordBatchHeaderSize } from '#protocol';
+import { rewriteFile } from '../disk/rewrite-file.ts';
 import {
   baseOffsetAt,
   describeOverlap,
@@ -24,9 +25,10 @@ import type { LogConfig } from '../format/log-config.ts';
 import { decodeProducerSnapshot } from '../format/producer-snapshot.ts';
 import { ProducerStates } from '../producers/producer-state.ts';
 import { restoreRecentBatches } from '../producers/recent-batches.ts';
+import type { IndexCache } from '../segment/index-file.ts';
 import { maxRelativeOffset, Segment } from '../segment/segment.ts';
 import { belongsToDeletedSegment, finishInterruptedChanges } from './interrupted-changes.ts';
-import { rewriteFile, rewriteRecords } from './rewrite.ts';
+import { rewriteRecords } from './rewrite.ts';
 
 const sectorBytes = 512;
 /**
@@ -41,6 +43,7 @@ export const epochCheckpointFile = 'leader-epoch-checkpoint';
 
 export interface RecoveryOptions {
   disk: Disk;
+  indexCache: IndexCache;
   clock: Clock;
   logger: Logger;
   directory: string;
@@ -82,8 +85,6 @@ export interface RecoveredLog {
   truncatedBytes: number;
   /** Whether recovery has found offset gaps. It does not read all batches, so there may be others. */
   hasGaps: boolean;
-  /** Whether the log has files. A new log gets them with its first records. */
-  hasFiles: boolean;
   /** Segments whose truncation was interrupted. Their files must still be shortened, but only after the lower recovery point is on disk. */
   truncated: Segment[];
 }
@@ -149,7 +150,7 @@ class Recovery {
   }
 
   async run(): Promise<RecoveredLog> {
-    const { config, disk, clock } = this.#options;
+    const { config, disk, clock, indexCache } = this.#options;
     const { logStartOffset, bases } = this.#findLogStart();
     this.#detectInterruptedTruncation();
     this.#warnIfFirstSegmentsAreMissing(logStartOffset);
@@ -159,7 +160,7 @@ class Recovery {
 
     this.#segments = bases.map((baseOffset) => {
       const { size, modifiedMs } = disk.stat(`${this.#directory}/${segmentFileName(baseOffset, '.log')}`)!;
-      const segment = new Segment({ disk, directory: this.#directory, baseOffset, config, createdMs: modifiedMs });
+      const segment = new Segment({ disk, indexCache, directory: this.#directory, baseOffset, config, createdMs: modifiedMs });
       segment.size = size;
       return segment;
     });
@@ -184,7 +185,14 @@ class Recovery {
       this.#producers.reset(logStartOffset, this.#now);
     }
     if (segments.length === 0) {
-      const segment = new Segment({ disk, directory: this.#directory, baseOffset: logStartOffset, config, createdMs: clock.now() });
+      const segment = new Segment({
+        disk,
+        indexCache,
+        directory: this.#directory,
+        baseOffset: logStartOffset,
+        config,
+        createdMs: clock.now(),
+      });
       segment.create();
       segment.release();
       segments.push(segment);
@@ -210,7 +218,6 @@ class Recovery {
       syncedOffset: this.#options.clean || logEndOffset < this.#recoveryPoint ? logEndOffset : this.#recoveryPoint,
       truncatedBytes: this.#truncatedBytes,
       hasGaps: this.#hasGaps,
-      hasFiles: true,
       truncated: this.#truncated,
     };
   }
@@ -307,7 +314,7 @@ class Recovery {
     const size = segment.size;
     const file = segment.open();
     try {
-      const hasIndexes = !isSuspect && segment.loadIndexes(next, this.#names);
+      const hasIndexes = !isSuspect && segment.loadIndexes(this.#names);
       if (!isSuspect && !hasIndexes) {
         this.#options.logger.warn({ file: segment.path('.index') }, 'an index is missing or corrupt: rebuilding it from the log');
       }

@@ -1,20 +1,10 @@
-import { type Disk, DiskError, type DiskFile, type PlatformFile } from '#platform';
+import type { Disk, DiskFile, PlatformFile } from '#platform';
+import { overwrite, type RewriteOptions, succeedsUnlessFull } from '../disk/rewrite-file.ts';
 import { scanBatches } from '../format/batch-scan.ts';
-import { FailedWriteError, fsync } from '../format/errors.ts';
 import { temporarySuffix } from '../format/file-names.ts';
 import type { Segment } from '../segment/segment.ts';
 
 const copiedAtOnce = 1024 * 1024;
-
-export interface RewriteOptions {
-  readonly disk: Disk;
-  /**
-   * Whether to replace the file with a copy, because the last run ended after a disk error. After a failed write, ext4 may keep the blocks of
-   * a file marked as unwritten. Even if the same bytes are written again and fsynced, they then read as zeros after a power failure. A new
-   * file gets new blocks.
-   */
-  readonly copy: boolean;
-}
 
 /**
  * Writes the records of a segment again that may not be on disk. Call this after a crash, before the file is fsynced.
@@ -34,19 +24,6 @@ export async function rewriteRecords(segment: Segment, from: bigint, { disk, cop
     rewriteBatches(segment, { start, from }, (bytes, position) => overwrite(file, bytes, position));
   } finally {
     segment.release();
-  }
-}
-
-/** Writes the content of a small file again, and fsyncs it; see {@link rewriteRecords}. */
-export async function rewriteFile(path: string, { disk, copy }: RewriteOptions): Promise<void> {
-  const file = disk.open(path, 'write');
-  try {
-    const bytes = file.readNow(0, file.size);
-    if (copy && (await succeedsUnlessFull(path, () => disk.replace(path, bytes)))) return;
-    overwrite(file, bytes, 0);
-    await fsync(path, () => file.sync());
-  } finally {
-    file.close();
   }
 }
 
@@ -80,15 +57,6 @@ function rewriteBatches(
   }
 }
 
-function overwrite(file: DiskFile, bytes: Buffer, position: number): void {
-  try {
-    file.write([bytes], position);
-  } catch (error) {
-    // Some file systems need free space even to overwrite bytes. The broker must start on a full disk, so it relies on the fsync alone.
-    if (!(error instanceof DiskError && error.isDiskFull)) throw new FailedWriteError(file.path, error);
-  }
-}
-
 /** Copies a log file, and verifies the batches from file position `start` on. @returns false if the disk is full */
 async function replaceWithCopy(segment: Segment, start: number, disk: Disk): Promise<boolean> {
   const path = segment.path('.log');
@@ -116,17 +84,5 @@ async function copyBytes(from: DiskFile, to: PlatformFile, length: number): Prom
     const bytes = await from.read(to.size, Math.min(copiedAtOnce, length - to.size));
     if (bytes.length === 0) return;
     await to.writeInBackground([bytes], to.size);
-  }
-}
-
-/** @returns false if the disk is full @throws FailedWriteError for any other error of the disk */
-async function succeedsUnlessFull(path: string, write: () => Promise<void>): Promise<boolean> {
-  try {
-    await write();
-    return true;
-  } catch (error) {
-    if (!(error instanceof DiskError)) throw error;
-    if (error.isDiskFull) return false;
-    throw new FailedWriteError(path, error);
   }
 }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { createCompactedLog, put } from '../cleaner/testing.ts';
-import { batchOf, createLog, openDirectory, startWorld, textsOf, type World, waitForDisk } from '../testing.ts';
+import { batchOf, createLog, openDirectory, readBatches, readFileRange, startWorld, textsOf, type World, waitForDisk } from '../testing.ts';
 
 const producer = { leaderEpoch: 0, origin: 'client' } as const;
 const startTime = 1_700_000_000_000;
@@ -36,7 +36,7 @@ describe('reads while old segments are deleted', () => {
     const log = await createColdLog(world);
     const { promise: laterTurn, resolve } = Promise.withResolvers<void>();
     world.clock.nextTurn = () => laterTurn;
-    await log.read(0n, 100_000, 30n);
+    await readBatches(log, 0n, 100_000, 30n);
     world.clock.nextTurn = async () => {};
 
     await log.incrementLogStartOffset(12n);
@@ -44,14 +44,14 @@ describe('reads while old segments are deleted', () => {
     await waitForDisk();
 
     expect(log.failure).toBeUndefined();
-    expect(textsOf(await log.read(12n, 1, 30n))[0]).toMatch(/^12:/);
+    expect(textsOf(await readBatches(log, 12n, 1, 30n))[0]).toMatch(/^12:/);
   });
 
   test('a read whose records are deleted in the meantime fails with OFFSET_OUT_OF_RANGE', async () => {
     const world = startWorld();
     const log = await createColdLog(world);
     const { resume } = pauseNextRead(world);
-    const read = log.read(1n, 100_000, 30n);
+    const read = readBatches(log, 1n, 100_000, 30n);
 
     await log.incrementLogStartOffset(12n);
     resume();
@@ -65,7 +65,7 @@ describe('reads while old segments are deleted', () => {
     const log = await createColdLog(world);
     await log.incrementLogStartOffset(2n);
     const { resume } = pauseNextRead(world);
-    const search = log.offsetForTimestamp(BigInt(startTime));
+    const search = log.reader.offsetForTimestamp(BigInt(startTime));
 
     await log.incrementLogStartOffset(12n);
     resume();
@@ -77,7 +77,7 @@ describe('reads while old segments are deleted', () => {
     const world = startWorld();
     const log = await createColdLog(world);
     const { resume } = pauseNextRead(world);
-    const search = log.offsetForTimestamp(BigInt(startTime));
+    const search = log.reader.offsetForTimestamp(BigInt(startTime));
 
     log.halt();
     resume();
@@ -107,7 +107,7 @@ test('a queued response does not send the file of a later compacted copy with th
     log.highWatermark = log.logEndOffset;
   };
   await appendSegment('a');
-  const queued = log.findInPageCache(0n, 100_000, log.logEndOffset)!;
+  const queued = (await readFileRange(log, 0n, 100_000, log.logEndOffset))!;
 
   for (const value of ['b', 'c']) {
     await appendSegment(value);

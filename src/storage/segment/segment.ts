@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import type { Disk, DiskFile } from '#platform';
-import type { RecordBatch } from '#protocol';
+import { crc32c, type RecordBatch } from '#protocol';
 import { BufferedFile } from '../disk/buffered-file.ts';
 import { VerifiedParts } from '../disk/verified-parts.ts';
 import { scanBatches } from '../format/batch-scan.ts';
+import { CorruptLogError } from '../format/errors.ts';
 import {
   type cleanedSuffix,
   type deletedSuffix,
@@ -14,17 +15,21 @@ import {
   type swapSuffix,
   type truncatedSuffix,
 } from '../format/file-names.ts';
-import { checksumOf } from '../format/index-checksum.ts';
 import type { LogConfig } from '../format/log-config.ts';
-import { OffsetIndex } from '../format/offset-index.ts';
-import { TimeIndex } from '../format/time-index.ts';
 import { type AbortedTransaction, decodeAbortedTransactions, encodeAbortedTransactions } from '../format/transaction-index.ts';
+import { type IndexCache, IndexFile } from './index-file.ts';
+import { type IndexedPosition, OffsetIndex, offsetIndexEntryBytes } from './offset-index.ts';
+import type { ReadableSegment } from './segment-view.ts';
+import { TimeIndex, timeIndexEntryBytes } from './time-index.ts';
 
 /** Maximum difference between an offset in a segment and its base offset, because index entries have only 31 bits for it. */
 export const maxRelativeOffset = 0x7fffffffn;
 
+const noBytes = Buffer.alloc(0);
+
 export interface SegmentOptions {
   disk: Disk;
+  indexCache: IndexCache;
   directory: string;
   baseOffset: bigint;
   config: Pick<LogConfig, 'segmentIndexBytes' | 'indexIntervalBytes'>;
@@ -35,14 +40,14 @@ export interface SegmentOptions {
 }
 
 /**
- * One segment of a log: a `.log` file of record batches, with its offset index, time index and transaction index. The indexes are kept in
- * memory until {@link writeIndexes}.
+ * One segment on the local disk: a `.log` file of record batches, with its offset index, time index and transaction index. The index files
+ * are complete only after {@link writeIndexes}.
  */
-export class Segment {
+export class Segment implements ReadableSegment {
   readonly baseOffset: bigint;
   readonly rollJitterMs: number;
-  offsetIndex: OffsetIndex;
-  timeIndex: TimeIndex;
+  readonly offsetIndex: OffsetIndex;
+  readonly timeIndex: TimeIndex;
   abortedTransactions: AbortedTransaction[] = [];
   /** Size of all batches in bytes. The log file may be longer after a failed write. */
   size = 0;
@@ -57,11 +62,6 @@ export class Segment {
   firstTimestamp: bigint | undefined;
   /** Whether the indexes in memory have changed since the index files were written. */
   hasUnsavedIndexes = true;
-  /**
-   * Whether the indexes are known to be correct, because they were built from the log or their files have a matching checksum. False for
-   * Kafka's own index files, which have no checksum.
-   */
-  indexesVerified = true;
   /** Parts of the log file that were verified, or written by this process, and not read from the disk again since then. */
   readonly verifiedParts = new VerifiedParts();
   /** Whether the next append must create a new segment, because a truncation or a failed write may have left bytes after the last batch. */
@@ -74,7 +74,8 @@ export class Segment {
   #openCount = 0;
   #suffix = '';
 
-  constructor({ disk, directory, baseOffset, config, createdMs, rollJitterMs = 0 }: SegmentOptions) {
+  constructor(options: SegmentOptions) {
+    const { disk, directory, baseOffset, config, createdMs, rollJitterMs = 0 } = options;
     this.#disk = disk;
     this.#directory = directory;
     this.#config = config;
@@ -82,8 +83,68 @@ export class Segment {
     this.maxTimestampOffset = baseOffset;
     this.createdMs = createdMs;
     this.rollJitterMs = rollJitterMs;
-    this.offsetIndex = new OffsetIndex(config.segmentIndexBytes);
-    this.timeIndex = new TimeIndex(config.segmentIndexBytes);
+    this.offsetIndex = new OffsetIndex(new IndexFile(offsetIndexEntryBytes, options, () => this.path('.index')), config.segmentIndexBytes);
+    this.timeIndex = new TimeIndex(new IndexFile(timeIndexEntryBytes, options, () => this.path('.timeindex')), config.segmentIndexBytes);
+  }
+
+  get location(): string {
+    return this.path('.log');
+  }
+
+  /** Time of the newest record in milliseconds since 1970, for retention and compaction. */
+  get newestMs(): number {
+    return this.maxTimestamp >= 0n ? Number(this.maxTimestamp) : this.createdMs;
+  }
+
+  /** Memory that the offset index and the time index use now. */
+  get indexMemoryBytes(): number {
+    return this.offsetIndex.file.memoryBytes + this.timeIndex.file.memoryBytes;
+  }
+
+  findOffset(offset: bigint): Promise<IndexedPosition> {
+    return this.offsetIndex.lookupInBackground(this.relative(offset));
+  }
+
+  async findTimestamp(timestamp: bigint): Promise<bigint> {
+    return this.baseOffset + BigInt(await this.timeIndex.lookup(timestamp));
+  }
+
+  async read(position: number, length: number): Promise<Buffer> {
+    const file = this.open();
+    try {
+      return await file.read(position, length);
+    } finally {
+      this.release();
+    }
+  }
+
+  /**
+   * Reads the batches from a file position on, synchronously and without checking their CRCs. Stops when `visit` returns false.
+   * @throws CorruptLogError, DiskError
+   */
+  scan(from: number, visit: (batch: RecordBatch, position: number) => boolean | undefined): void {
+    if (from >= this.size) return;
+    const file = this.open();
+    try {
+      const options = { from, to: this.size, expectedOffset: this.baseOffset, checkCrc: false, gaps: true };
+      const { fault, position, nextOffset } = scanBatches(file, options, visit);
+      if (fault) throw corruptSegmentError(this, nextOffset, position, fault);
+    } finally {
+      this.release();
+    }
+  }
+
+  /**
+   * Finds the batch that contains `offset`, or the next one if compaction has removed it, synchronously.
+   * @returns its file position, and the offset at which the log would end without this batch
+   */
+  findBatch(offset: bigint): { position: number; baseOffset: bigint } {
+    let found = { position: this.size, baseOffset: offset };
+    this.scan(this.positionBefore(offset), (batch, position) => {
+      if (batch.lastOffset >= offset) found = { position, baseOffset: batch.baseOffset < offset ? batch.baseOffset : offset };
+      return batch.lastOffset < offset;
+    });
+    return found;
   }
 
   path(suffix: SegmentSuffix): string {
@@ -150,19 +211,14 @@ export class Segment {
 
   /** Updates the size and the indexes of the segment after a batch was appended to its file. */
   addToIndexes(batch: RecordBatch): void {
-    const { maxTimestamp, sizeInBytes } = batch;
-    if (this.size === 0) this.firstTimestamp = maxTimestamp;
-    // Ignore a batch from which compaction has removed all records. It still has its old maximum timestamp.
-    if (maxTimestamp > this.maxTimestamp && batch.recordCount > 0) {
-      this.maxTimestamp = maxTimestamp;
-      this.maxTimestampOffset = batch.lastOffset;
-    }
+    if (this.size === 0) this.firstTimestamp = batch.maxTimestamp;
+    this.#addTimestamp(batch);
     if (this.size - this.#indexedUpTo > this.#config.indexIntervalBytes) {
       this.offsetIndex.append(this.relative(batch.lastOffset), this.size);
       this.timeIndex.append(this.maxTimestamp, this.relative(this.maxTimestampOffset));
       this.#indexedUpTo = this.size;
     }
-    this.size += sizeInBytes;
+    this.size += batch.sizeInBytes;
     this.hasUnsavedIndexes = true;
   }
 
@@ -177,16 +233,9 @@ export class Segment {
     this.offsetIndex.truncateTo(relativeOffset);
     this.timeIndex.truncateTo(relativeOffset);
     this.abortedTransactions = this.abortedTransactions.filter(({ lastOffset }) => lastOffset < offset);
-    this.#indexedUpTo = this.offsetIndex.lastPosition;
     this.hasUnsavedIndexes = true;
-    this.maxTimestamp = -1n;
-    this.maxTimestampOffset = this.baseOffset;
-    const last = this.timeIndex.last;
-    if (last) {
-      this.maxTimestamp = last.timestamp;
-      this.maxTimestampOffset = this.baseOffset + BigInt(last.relativeOffset);
-    }
-    this.#scanFrom(last ? this.offsetIndex.lookup(last.relativeOffset).position : 0);
+    this.#continueAfterIndexes();
+    this.scan(this.positionBefore(this.maxTimestampOffset), (batch) => void this.#addTimestamp(batch));
   }
 
   /** Shortens the log file to `size` bytes after a truncation. */
@@ -208,86 +257,57 @@ export class Segment {
       files.push(file);
       file.write([bytes], 0);
     };
-    const index = this.offsetIndex.encode();
-    const timeIndex = this.timeIndex.encode();
+    const index = this.offsetIndex.file.encode();
+    const timeIndex = this.timeIndex.file.encode();
     const transactions = encodeAbortedTransactions(this.abortedTransactions);
     try {
       write('.index', index);
       write('.timeindex', timeIndex);
       if (transactions.length > 0) write('.txnindex', transactions);
       else this.#disk.remove(this.path('.txnindex'));
-      if (this.size > 0) write('.checksum', checksumOf([index, timeIndex, transactions]));
+      if (this.size > 0) write('.checksum', checksumOf(this.size, [index, timeIndex, transactions]));
       else this.#disk.remove(this.path('.checksum'));
     } catch (error) {
       for (const file of files) file.close();
       throw error;
     }
-    this.hasUnsavedIndexes = false;
+    this.#markIndexesAsWritten();
     return files;
   }
 
   /**
-   * Reads the index files of the segment.
+   * Reads the index files of the segment, if the `.checksum` file shows that they were written for a log file of this size.
    * @param names the names of all files in the directory
-   * @returns false if a file is missing, does not match its checksum or cannot belong to this log. The indexes must then be rebuilt from
-   *   the log
+   * @returns false if the indexes must be rebuilt from the log. Apache Kafka writes no checksums, so this includes its indexes
    */
-  loadIndexes(nextBaseOffset: bigint | undefined, names: ReadonlySet<string>): boolean {
+  loadIndexes(names: ReadonlySet<string>): boolean {
     const read = (suffix: SegmentSuffix) =>
       names.has(segmentFileName(this.baseOffset, suffix)) ? this.#disk.readFile(this.path(suffix)) : undefined;
+    const checksum = this.size === 0 ? checksumOf(0, [noBytes, noBytes, noBytes]) : read('.checksum');
+    if (!checksum) return false;
     const index = read('.index');
     const timeIndex = read('.timeindex');
-    const transactionIndex = read('.txnindex') ?? Buffer.alloc(0);
+    const transactionIndex = read('.txnindex') ?? noBytes;
+    if (!index || !timeIndex || !checksum.equals(checksumOf(this.size, [index, timeIndex, transactionIndex]))) return false;
     const transactions = decodeAbortedTransactions(transactionIndex);
-    if (!index || !timeIndex || !transactions) return false;
-    const checksum = read('.checksum');
-    if (checksum && !checksum.equals(checksumOf([index, timeIndex, transactionIndex]))) return false;
-    if (!this.offsetIndex.load(index, this.size) || !this.timeIndex.load(timeIndex)) return false;
-    const last = this.timeIndex.last;
-    const end = nextBaseOffset ?? this.baseOffset + maxRelativeOffset + 1n;
-    if (last && this.baseOffset + BigInt(last.relativeOffset) >= end) return false;
-    if (transactions.some(({ lastOffset }) => lastOffset < this.baseOffset || lastOffset >= end)) return false;
-    if (last) {
-      this.maxTimestamp = last.timestamp;
-      this.maxTimestampOffset = this.baseOffset + BigInt(last.relativeOffset);
-    }
+    if (!transactions) return false;
     this.abortedTransactions = transactions;
-    this.#indexedUpTo = this.offsetIndex.lastPosition;
-    this.hasUnsavedIndexes = false;
-    this.indexesVerified = checksum !== undefined;
+    this.offsetIndex.file.replace(index);
+    this.timeIndex.file.replace(timeIndex);
+    this.#continueAfterIndexes();
+    this.#markIndexesAsWritten();
     return true;
   }
 
   /** Clears the size and the indexes. To rebuild them, call {@link addToIndexes} for every batch. */
   reset(): void {
-    this.offsetIndex = new OffsetIndex(this.#config.segmentIndexBytes);
-    this.timeIndex = new TimeIndex(this.#config.segmentIndexBytes);
+    this.offsetIndex.file.replace(noBytes);
+    this.timeIndex.file.replace(noBytes);
     this.abortedTransactions = [];
     this.size = 0;
-    this.maxTimestamp = -1n;
-    this.maxTimestampOffset = this.baseOffset;
     this.firstTimestamp = undefined;
     this.hasUnsavedIndexes = true;
-    this.indexesVerified = true;
-    this.#indexedUpTo = 0;
-  }
-
-  /** Returns an empty copy of the segment, in which the indexes can be rebuilt while readers still use the original. */
-  emptyCopy(): Segment {
-    const { baseOffset, createdMs } = this;
-    return new Segment({ disk: this.#disk, directory: this.#directory, baseOffset, config: this.#config, createdMs });
-  }
-
-  /** Replaces the offset index and time index with those of a copy in which they were rebuilt. */
-  replaceIndexesWith(copy: Segment): void {
-    assert(copy.size === this.size);
-    this.offsetIndex = copy.offsetIndex;
-    this.timeIndex = copy.timeIndex;
-    this.maxTimestamp = copy.maxTimestamp;
-    this.maxTimestampOffset = copy.maxTimestampOffset;
-    this.#indexedUpTo = copy.#indexedUpTo;
-    this.hasUnsavedIndexes = true;
-    this.indexesVerified = true;
+    this.#continueAfterIndexes();
   }
 
   /** Adds a suffix to the names of all files of the segment, to mark them as deleted or truncated. Open files remain usable. */
@@ -318,19 +338,40 @@ export class Segment {
     for (const path of this.allPaths()) this.#disk.remove(path);
   }
 
-  /** Updates the maximum timestamp of the segment. Reads only the batches from file position `position` on. */
-  #scanFrom(position: number): void {
-    const file = this.open();
-    try {
-      scanBatches(file, { from: position, to: this.size, expectedOffset: this.baseOffset, checkCrc: false, gaps: true }, (batch) => {
-        if (batch.maxTimestamp > this.maxTimestamp && batch.recordCount > 0) {
-          this.maxTimestamp = batch.maxTimestamp;
-          this.maxTimestampOffset = batch.lastOffset;
-        }
-        return undefined;
-      });
-    } finally {
-      this.release();
-    }
+  #addTimestamp(batch: RecordBatch): void {
+    const { maxTimestamp } = batch;
+    // Ignore a batch from which compaction has removed all records. It still has its old maximum timestamp.
+    if (maxTimestamp <= this.maxTimestamp || batch.recordCount === 0) return;
+    this.maxTimestamp = maxTimestamp;
+    this.maxTimestampOffset = batch.lastOffset;
   }
+
+  /** Takes the maximum timestamp and the position for the next index entry from the last entries of the indexes. */
+  #continueAfterIndexes(): void {
+    const { timestamp = -1n, relativeOffset = 0 } = this.timeIndex.last ?? {};
+    this.maxTimestamp = timestamp;
+    this.maxTimestampOffset = this.baseOffset + BigInt(relativeOffset);
+    this.#indexedUpTo = this.offsetIndex.lastPosition;
+  }
+
+  #markIndexesAsWritten(): void {
+    this.offsetIndex.file.markAsWritten();
+    this.timeIndex.file.markAsWritten();
+    this.hasUnsavedIndexes = false;
+  }
+}
+
+export function corruptSegmentError({ location }: ReadableSegment, offset: bigint, position: number, fault: string): CorruptLogError {
+  return new CorruptLogError(location, `${location} is corrupt at offset ${offset}: ${fault} at byte ${position}`);
+}
+
+/**
+ * Returns the content of a `.checksum` file: the size of the log file, and the CRC-32C of each index file. Kafka's index files have no
+ * checksums. The size detects indexes that are intact, but older than the log file.
+ */
+function checksumOf(logBytes: number, indexFiles: readonly Buffer[]): Buffer {
+  const values = [logBytes, ...indexFiles.map((file) => (file.length === 0 ? 0 : crc32c(file)))];
+  const bytes = Buffer.alloc(4 * values.length);
+  for (const [index, value] of values.entries()) bytes.writeUInt32BE(value, 4 * index);
+  return bytes;
 }

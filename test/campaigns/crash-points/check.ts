@@ -2,12 +2,14 @@ import { SeededRandom, type SimulatedDisk, silentLogger } from '#platform';
 import { batchesIn, type RecordBatch } from '#protocol';
 import { defaultLogConfig, type LogConfig, LogDirectory, type PartitionLog } from '#storage';
 import { ProducerStates } from '#storage/producers/producer-state.ts';
-import { batchOf, ManualClock } from '#storage/testing.ts';
+import { batchOf, ManualClock, readBatches, segmentOffsetsOf } from '#storage/testing.ts';
 import { type ExpectedState, findMatchingHistories, type LogHistory, type PossibleLog } from './expectations.ts';
 
 export const directoryPath = '/data';
 /** Size of the journal files. They have space for only a few frames, so that the journal often changes its file. */
 export const journalFileBytes = 24 * 1024;
+/** Some batches of the script are larger, so that both ways to make records durable are used in the same log. */
+export const maxJournalAppendBytes = 400;
 
 const config: LogConfig = {
   ...defaultLogConfig,
@@ -94,9 +96,10 @@ async function compareIndexesAndStates(
   found: RecoveredLogContent,
 ): Promise<string | undefined> {
   const epochs = expectedEpochs(found);
-  const entries = log.epochEntries.map(({ epoch, startOffset }) => `${epoch} from ${startOffset}`);
+  const entries = log.epochs.entries.map(({ epoch, startOffset }) => `${epoch} from ${startOffset}`);
   // After all records were deleted, the log may still store the leader epoch of the last deleted record.
-  const isEmptied = found.batches.length === 0 && log.epochEntries.length === 1 && log.epochEntries[0]!.startOffset === log.logStartOffset;
+  const isEmptied =
+    found.batches.length === 0 && log.epochs.entries.length === 1 && log.epochs.entries[0]!.startOffset === log.logStartOffset;
   if (entries.join() !== epochs.join() && !isEmptied) return `the leader epochs are ${entries}, but the batches have ${epochs}`;
   if (log.flushedOffset > log.logEndOffset) return `the flushed offset ${log.flushedOffset} is beyond the end offset ${log.logEndOffset}`;
   return compareProducers(log, history, found) ?? (await compareTimeIndex(log, found));
@@ -108,7 +111,7 @@ async function compareIndexesAndStates(
  */
 async function compareCompactedEpochs(log: PartitionLog, found: RecoveredLogContent): Promise<string | undefined> {
   for (const { baseOffset, partitionLeaderEpoch } of found.batches) {
-    const epoch = log.epochOf(baseOffset);
+    const epoch = log.epochs.epochOf(baseOffset);
     if (epoch !== partitionLeaderEpoch) return `offset ${baseOffset} has leader epoch ${epoch}, but its batch has ${partitionLeaderEpoch}`;
   }
   if (log.compaction.cleanedOffset! > log.logEndOffset) return `the cleaned offset ${log.compaction.cleanedOffset} is beyond the end`;
@@ -133,7 +136,7 @@ function compareProducers(
   const expected = new ProducerStates();
   const lastOffsets = new Map<bigint, bigint>();
   const aborted: string[] = [];
-  const [firstSegment] = log.segmentOffsets;
+  const [firstSegment] = segmentOffsetsOf(log);
   for (const stored of history.batches) {
     if (stored.lastOffset >= logEndOffset) break;
     const [batch] = batchesIn(stored.bytes);
@@ -141,8 +144,8 @@ function compareProducers(
     if (transaction && transaction.lastOffset >= firstSegment!) aborted.push(`${transaction.firstOffset}-${transaction.lastOffset}`);
     lastOffsets.set(batch!.producerId, batch!.lastOffset);
   }
-  const producers = new Map(log.activeProducers().map((state) => [state.producerId, state]));
-  for (const state of expected.producers) {
+  const producers = new Map(log.producers.all.map((state) => [state.producerId, state]));
+  for (const state of expected.all) {
     const known = producers.get(state.producerId);
     if (!known && lastOffsets.get(state.producerId)! >= logStartOffset) return `producer ${state.producerId} is missing`;
     if (!known) continue;
@@ -159,7 +162,7 @@ function compareProducers(
     }
   }
   for (const id of producers.keys()) if (expected.get(id) === undefined) return `producer ${id} is known, but the log has no batch of it`;
-  const known = log.abortedTransactions(0n, logEndOffset).map(({ firstOffset, lastOffset }) => `${firstOffset}-${lastOffset}`);
+  const known = log.segments.abortedTransactions(0n, logEndOffset).map(({ firstOffset, lastOffset }) => `${firstOffset}-${lastOffset}`);
   return known.join() === aborted.join() ? undefined : `the aborted transactions are ${known}, but the log gives ${aborted}`;
 }
 
@@ -170,7 +173,7 @@ async function compareTimeIndex(log: PartitionLog, { logStartOffset, batches }: 
   const all = batches.flatMap((batch) => [...batch.records()]).filter(({ offset }) => offset >= logStartOffset);
   for (const { timestamp } of [records.at(-1), records[records.length >> 1]].filter((one) => one !== undefined)) {
     const expected = all.find((one) => one.timestamp >= timestamp);
-    const found = await log.offsetForTimestamp(timestamp);
+    const found = await log.reader.offsetForTimestamp(timestamp);
     if (found?.offset !== expected?.offset)
       return `timestamp ${timestamp} is at offset ${found?.offset}, but the log gives ${expected?.offset}`;
   }
@@ -187,7 +190,7 @@ async function checkSecondCrash(directory: LogDirectory, disk: SimulatedDisk): P
   }
   await Promise.all(directory.partitions().map((log) => log.flush()));
   const isRefused = directory.failedPartitions().length > 0;
-  const durable = directory.partitions().filter((log) => log.durability === 'fsync');
+  const durable = directory.partitions().filter((log) => log.config.flush === 'fsync');
   const again = await openDirectoryOn(disk.crash('strict'));
   if (!isRefused && again.failedPartitions().length > 0)
     return `recovery after a second power failure rejected partitions: ${again.failedPartitions()[0]!.failure.message}`;
@@ -201,7 +204,7 @@ async function checkSecondCrash(directory: LogDirectory, disk: SimulatedDisk): P
       if (!first.batches[index]?.buffer.equals(batch.buffer))
         return `${name} has another batch at ${batch.baseOffset} after a second power failure`;
     }
-    if (log.epochEntries.at(-1)?.epoch !== 1_000_000) return `${name} has lost its last leader epoch after a second power failure`;
+    if (log.epochs.entries.at(-1)?.epoch !== 1_000_000) return `${name} has lost its last leader epoch after a second power failure`;
   }
   again.halt();
   return undefined;
@@ -215,7 +218,7 @@ export async function readLog(log: PartitionLog): Promise<RecoveredLogContent> {
   const { logStartOffset, logEndOffset } = log;
   const batches: RecordBatch[] = [];
   for (let offset = logStartOffset; offset < logEndOffset; offset = batches.at(-1)!.lastOffset + 1n) {
-    const bytes = await log.read(offset, 1_000_000, logEndOffset);
+    const bytes = await readBatches(log, offset, 1_000_000, logEndOffset);
     if (bytes.length === 0)
       throw new Error(`${log.name} returned no records at offset ${offset}, although it has offsets ${logStartOffset} to ${logEndOffset}`);
     batches.push(...batchesIn(bytes));

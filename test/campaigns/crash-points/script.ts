@@ -1,8 +1,8 @@
 import { type Platform, SeededRandom, type SimulatedDisk, type SimulatedNode, SimulatedWorld } from '#platform';
 import { batchesIn, buildEndTransactionMarker, KafkaError } from '#protocol';
 import { LogDirectory, type PartitionLog } from '#storage';
-import { batchOf } from '#storage/testing.ts';
-import { configFor, directoryPath, journalFileBytes, readLog } from './check.ts';
+import { batchOf, segmentOffsetsOf } from '#storage/testing.ts';
+import { configFor, directoryPath, journalFileBytes, maxJournalAppendBytes, readLog } from './check.ts';
 import { Expectations, findMatchingHistories } from './expectations.ts';
 import { Recorder } from './trace.ts';
 
@@ -193,9 +193,9 @@ class RandomRun implements Recording {
     await this.#directory.applyRetention().finally(() => (this.#isRetentionRunning = false));
     // Segments are deleted only after the new log start offset was flushed.
     // Therefore, after a power failure, the log start offset must not be below the oldest segment that exists now.
-    for (const { name, segmentOffsets } of this.#directory.partitions()) {
+    for (const { name, segments } of this.#directory.partitions()) {
       const isSettled = this.expectations.expectation(name)?.alternatives.length === 1;
-      if (isSettled) this.expectations.raisedLogStartOffset(name, segmentOffsets[0]!);
+      if (isSettled) this.expectations.raisedLogStartOffset(name, segments.list[0]!.baseOffset);
     }
   }
 
@@ -217,7 +217,7 @@ class RandomRun implements Recording {
     // Compacted records are below the high watermark, so followers never truncate them.
     const least = log.topic === 'table' ? log.highWatermark : log.logStartOffset;
     const back = BigInt(this.#random.below(Math.min(25, Number(log.logEndOffset - least)) + 1));
-    const segments = log.segmentOffsets.filter((offset) => offset > log.logStartOffset && offset >= least);
+    const segments = segmentOffsetsOf(log).filter((offset) => offset > log.logStartOffset && offset >= least);
     const offset = segments.length > 0 && this.#random.chance(0.3) ? segments.at(-1)! : log.logEndOffset - back;
     const end = this.expectations.truncating(log.name, offset);
     const { history } = this.expectations.newest(log.name);
@@ -259,7 +259,13 @@ class RandomRun implements Recording {
 
   async #open(): Promise<void> {
     if (this.expectations.current.clean === 'yes') this.expectations.setCleanShutdownMarker('maybe');
-    this.#directory = await LogDirectory.open({ platform: this.#platform, path: directoryPath, configFor, journalFileBytes });
+    this.#directory = await LogDirectory.open({
+      platform: this.#platform,
+      path: directoryPath,
+      configFor,
+      journalFileBytes,
+      maxJournalAppendBytes,
+    });
     this.#directory.startHousekeeping({ checkpointMs: 100, retentionCheckMs: 1_000_000 });
     if (this.#directory.failedPartitions().length > 0) throw this.#directory.failedPartitions()[0]!.failure;
     this.expectations.setCleanShutdownMarker('no');
@@ -272,7 +278,7 @@ class RandomRun implements Recording {
     }
     // A kill may lose records that were not flushed. Their producers send them again.
     this.#sequences.clear();
-    for (const { producerId, batches } of this.#directory.partition('orders', 0)?.activeProducers() ?? [])
+    for (const { producerId, batches } of this.#directory.partition('orders', 0)?.producers.all ?? [])
       this.#sequences.set(producerId, (batches.at(-1)?.lastSequence ?? -1) + 1);
     for (const [name, { mustExist }] of this.expectations.current.partitions) {
       if (this.#directory.partitions().some((log) => log.name === name)) continue;

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { nodePlatform, SeededRandom, silentLogger } from '#platform';
 import { batchesIn, KafkaError, type LogRecord, type RecordBatch } from '#protocol';
 import { defaultLogConfig, LogDirectory, type PartitionLog } from '#storage';
+import { readBatches } from '#storage/testing.ts';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { brokerSettings, describeDifferences, KeyWriter, latestValuesByPartition, partitions, topic, topicConfigs } from './key-writer.ts';
@@ -103,7 +104,7 @@ async function readRecordsFromFiles(data: string): Promise<LogRecord[][]> {
 async function readAllPartitions(log: PartitionLog): Promise<LogRecord[]> {
   const batches: RecordBatch[] = [];
   for (let offset = log.logStartOffset; offset < log.logEndOffset; offset = batches.at(-1)!.lastOffset + 1n) {
-    batches.push(...batchesIn(Buffer.from(await log.read(offset, 1_000_000, log.logEndOffset))));
+    batches.push(...batchesIn(Buffer.from(await readBatches(log, offset, 1_000_000, log.logEndOffset))));
   }
   return batches.flatMap((batch) => (batch.isControl ? [] : [...batch.records()]));
 }

@@ -39,9 +39,9 @@ describe.runIf(thirdParty.kafkaTools !== undefined)('reading our compacted logs 
     cpSync(join(directory, 'table-0'), join(directory, 'dirty'), { recursive: true });
     await withLog(async (logs, log) => {
       log.highWatermark = log.logEndOffset;
-      const before = log.size;
+      const before = log.segments.size;
       await logs.clean();
-      expect(log.size).toBeLessThan(before / 2);
+      expect(log.segments.size).toBeLessThan(before / 2);
       ours.batches = await readBatches(log);
       ours.all = readRecords(ours.batches);
       ours.committed = withoutAbortedRecords(ours.batches, log);
@@ -181,7 +181,7 @@ async function write(log: PartitionLog): Promise<void> {
 async function readBatches(log: PartitionLog): Promise<RecordBatch[]> {
   const batches: RecordBatch[] = [];
   for (let offset = 0n; offset < log.logEndOffset; offset = batches.at(-1)!.lastOffset + 1n) {
-    batches.push(...batchesIn(Buffer.from(await log.read(offset, 1_000_000, log.logEndOffset))));
+    batches.push(...batchesIn((await log.read({ fetchOffset: offset, maxBytes: 1_000_000, upTo: log.logEndOffset })).records));
   }
   return batches;
 }
@@ -192,7 +192,7 @@ function readRecords(batches: readonly RecordBatch[]): LogRecord[] {
 
 /** Returns the records of these batches, without the records of aborted transactions. `log` is the log that contains the batches. */
 function withoutAbortedRecords(batches: readonly RecordBatch[], log: PartitionLog): LogRecord[] {
-  const aborted = log.abortedTransactions(0n, log.logEndOffset);
+  const aborted = log.segments.abortedTransactions(0n, log.logEndOffset);
   const isAborted = ({ isTransactional, producerId, baseOffset }: RecordBatch) =>
     isTransactional &&
     aborted.some((one) => one.producerId === producerId && baseOffset >= one.firstOffset && baseOffset <= one.lastOffset);

@@ -1,0 +1,56 @@
+import { type Disk, DiskError, type DiskFile } from '#platform';
+import { FailedWriteError, fsync } from '../format/errors.ts';
+import { partitionMetadataFileName } from '../format/partition-metadata.ts';
+
+export interface RewriteOptions {
+  readonly disk: Disk;
+  /**
+   * Whether to replace the file with a copy, because the last run ended after a disk error. After a failed write, ext4 may keep the blocks of
+   * a file marked as unwritten. Even if the same bytes are written again and fsynced, they then read as zeros after a power failure. A new
+   * file gets new blocks.
+   */
+  readonly copy: boolean;
+}
+
+/** Writes the content of a small file again, and fsyncs it. After an earlier failed fsync, an fsync alone would write nothing. */
+export async function rewriteFile(path: string, { disk, copy }: RewriteOptions): Promise<void> {
+  const file = disk.open(path, 'write');
+  try {
+    const bytes = file.readNow(0, file.size);
+    if (copy && (await succeedsUnlessFull(path, () => disk.replace(path, bytes)))) return;
+    overwrite(file, bytes, 0);
+    await fsync(path, () => file.sync());
+  } finally {
+    file.close();
+  }
+}
+
+/** Overwrites bytes of a file with the same bytes. @throws FailedWriteError */
+export function overwrite(file: DiskFile, bytes: Buffer, position: number): void {
+  try {
+    file.write([bytes], position);
+  } catch (error) {
+    // Some file systems need free space even to overwrite bytes. The broker must start on a full disk, so it relies on the fsync alone.
+    if (!(error instanceof DiskError && error.isDiskFull)) throw new FailedWriteError(file.path, error);
+  }
+}
+
+/** @returns false if the disk is full @throws FailedWriteError for any other error of the disk */
+export async function succeedsUnlessFull(path: string, write: () => Promise<void>): Promise<boolean> {
+  try {
+    await write();
+    return true;
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    if (error.isDiskFull) return false;
+    throw new FailedWriteError(path, error);
+  }
+}
+
+/**
+ * Fsyncs an existing `partition.metadata`. Writes it again before, because an earlier fsync may have failed.
+ * @throws DiskError if the file cannot be opened
+ */
+export async function syncPartitionMetadata(directory: string, options: RewriteOptions): Promise<void> {
+  await rewriteFile(`${directory}/${partitionMetadataFileName}`, options);
+}

@@ -1,0 +1,198 @@
+/**
+ * When is a record durable? This file decides it for one log, without I/O. flusher.ts reports the events, and carries out
+ * {@link Durability.nextOperation}.
+ *
+ *     0            syncedOffset             durableOffset            logEndOffset
+ *     |  fsynced in the   |  fsynced in the journal  |  only in memory or in   |
+ *     |  log's own files  |                          |  the page cache         |
+ *
+ * **Invariant: after a power failure at any moment, recovery finds every record below `durableOffset`.** Recovery reads the log's own files
+ * up to their first invalid byte. Then it appends those journal entries that continue the log without a hole. So a record counts if
+ *
+ * 1. an fsync of the log's own files has started after its append, and has succeeded, or
+ * 2. a journal frame with the record is fsynced, and all earlier records count.
+ *
+ * The journal is not used before the partition directory is durable, nor during a truncation, because recovery could not continue the log
+ * from it. The journal keeps each record until rule 1 applies to it.
+ *
+ * Replication and Raft see {@link Durability.flushedOffset}. That is `durableOffset`, except with flush.mode=os, which waives the invariant.
+ */
+
+/** With more busy logs than this, an append must be larger to skip the journal, because each log needs its own fsync. */
+const maxLogsWithSmallFsyncs = 16;
+/** Appends of this many times `log.journal.max.append.bytes` skip the journal, however many logs are busy. */
+const maxSizeFactor = 8;
+/**
+ * A log file is fsynced in the background when the journal has this many of its bytes. Otherwise, all of them would be fsynced when the
+ * journal switches to its other file, and new records would wait for tens of milliseconds.
+ */
+const earlySyncBytes = 1024 * 1024;
+
+export type DiskOperation = 'commit journal' | 'sync files';
+
+export interface DurabilityOptions {
+  /** All records below this offset were on disk when the log was opened. */
+  readonly syncedOffset: bigint;
+  readonly logEndOffset: bigint;
+  /** Whether recovery has found a truncation that is not durable. */
+  readonly isTruncating: boolean;
+  /** `log.journal.max.append.bytes`; undefined if the log must not use the journal. */
+  readonly maxJournalAppendBytes: number | undefined;
+  /** Whether records count only when the recovery point after them is saved. Recovery can then tell any corruption from a torn write. */
+  readonly needsRecoveryPoint: boolean;
+  readonly mode: 'fsync' | 'os';
+}
+
+export class Durability {
+  /** `flush.mode` of the topic. */
+  mode: 'fsync' | 'os';
+  readonly #maxJournalAppendBytes: number | undefined;
+  readonly #needsRecoveryPoint: boolean;
+  #logEndOffset: bigint;
+  #syncedOffset: bigint;
+  #durableOffset: bigint;
+  /** The running fsync covers the records below this offset. */
+  #syncingOffset = 0n;
+  /** The fsynced journal frames end at this offset. */
+  #journaledOffset = 0n;
+  /** Offsets that include all records that are missing from the journal. The hole is closed when `syncedOffset` reaches its end. */
+  #hole: { from: bigint; to: bigint };
+  /** Records below this offset may have reached their log file late; see {@link mayDeferWrites}. */
+  #deferredOffset = 0n;
+  #journaledBytesSinceSync = 0;
+  #isDirectoryDurable: boolean;
+  #isTruncating: boolean;
+
+  constructor(options: DurabilityOptions) {
+    this.mode = options.mode;
+    this.#maxJournalAppendBytes = options.maxJournalAppendBytes;
+    this.#needsRecoveryPoint = options.needsRecoveryPoint;
+    this.#logEndOffset = options.logEndOffset;
+    this.#syncedOffset = options.syncedOffset;
+    this.#durableOffset = options.syncedOffset;
+    this.#hole = { from: options.syncedOffset, to: options.logEndOffset };
+    this.#isDirectoryDurable = options.logEndOffset > 0n;
+    this.#isTruncating = options.isTruncating;
+  }
+
+  /** All records below this offset may be acknowledged. With flush.mode=os, these are the records that survive the end of the process. */
+  get flushedOffset(): bigint {
+    return this.#trustsPageCache ? this.#logEndOffset : this.#durableOffset;
+  }
+
+  get syncedOffset(): bigint {
+    return this.#syncedOffset;
+  }
+
+  get logEndOffset(): bigint {
+    return this.#logEndOffset;
+  }
+
+  /** Whether a flush of the records below `offset` is complete. A flush also waits for earlier truncations. */
+  isFlushed(offset: bigint): boolean {
+    return this.#trustsPageCache || (this.#durableOffset >= offset && !this.#isTruncating);
+  }
+
+  /** What must happen next so that the whole log is flushed; undefined if it is. */
+  get nextOperation(): DiskOperation | undefined {
+    if (this.isFlushed(this.#logEndOffset)) return undefined;
+    return this.#isTruncating || this.#hasHole || this.#needsRecoveryPoint || this.mode === 'os' ? 'sync files' : 'commit journal';
+  }
+
+  /** Whether the next records may stay in memory until a sync or a background write, because they can use the journal. */
+  get mayDeferWrites(): boolean {
+    return this.#maxJournalAppendBytes !== undefined && this.mode === 'fsync' && this.#isDirectoryDurable && !this.#isTruncating;
+  }
+
+  /**
+   * Chooses between the journal and the log's own file. The journal needs one fsync for all logs, but its records are written twice. An
+   * fsync of the log file costs about as much as writing some tens of kilobytes. So large appends skip the journal.
+   * @param busyLogs number of logs that get large appends at present. Few logs collect several appends during each fsync; many do not
+   */
+  belongsInJournal(bytes: number, busyLogs: number): boolean {
+    const factor = Math.min(Math.max(busyLogs / maxLogsWithSmallFsyncs, 1), maxSizeFactor);
+    return this.mayDeferWrites && bytes <= this.#maxJournalAppendBytes! * factor;
+  }
+
+  /** Whether the log's own files should be fsynced now, although no flush needs it. */
+  get wantsEarlySync(): boolean {
+    return this.#journaledBytesSinceSync >= earlySyncBytes;
+  }
+
+  /** Whether the log start offset can be saved as `offset`. The journal cannot restore a batch that the log start offset divides. */
+  mayStartAt(offset: bigint): boolean {
+    return this.#deferredOffset <= this.#syncedOffset || offset <= this.#syncedOffset || offset >= this.#logEndOffset;
+  }
+
+  /** Records were appended. @param journaledBytes their size if the journal has taken them, otherwise 0 */
+  appended(logEndOffset: bigint, journaledBytes: number): void {
+    if (this.mayDeferWrites) this.#deferredOffset = logEndOffset;
+    if (journaledBytes === 0) this.#hole = { from: this.#hasHole ? this.#hole.from : this.#logEndOffset, to: logEndOffset };
+    this.#journaledBytesSinceSync += journaledBytes;
+    this.#logEndOffset = logEndOffset;
+  }
+
+  /** The journal has fsynced all records below `offset` that it had taken. */
+  journaled(offset: bigint): void {
+    this.#journaledOffset = max(this.#journaledOffset, offset);
+    this.#advance();
+  }
+
+  /** The journal could not write records that it had taken, because the disk is full. */
+  journalRefused(): void {
+    this.#hole = { from: this.#durableOffset, to: this.#logEndOffset };
+  }
+
+  syncStarted(): void {
+    this.#syncingOffset = this.#logEndOffset;
+    this.#journaledBytesSinceSync = 0;
+  }
+
+  /** The log's own files are fsynced. @param isTruncating whether a truncation is still not durable, because it has started later */
+  synced(isTruncating: boolean): void {
+    this.#syncedOffset = max(this.#syncedOffset, this.#syncingOffset);
+    this.#isDirectoryDurable ||= this.#syncedOffset > 0n;
+    this.#isTruncating = isTruncating;
+    if (!this.#needsRecoveryPoint) this.#advance();
+  }
+
+  /** The recovery point was saved after the last sync. */
+  recoveryPointSaved(): void {
+    this.#advance();
+  }
+
+  /** The log was truncated, or emptied and started at a higher offset. The records that follow are new, whatever their offsets are. */
+  truncated(logEndOffset: bigint): void {
+    this.#logEndOffset = logEndOffset;
+    this.#syncedOffset = min(this.#syncedOffset, logEndOffset);
+    this.#durableOffset = min(this.#durableOffset, logEndOffset);
+    this.#syncingOffset = min(this.#syncingOffset, logEndOffset);
+    this.#journaledOffset = min(this.#journaledOffset, logEndOffset);
+    this.#deferredOffset = min(this.#deferredOffset, logEndOffset);
+    this.#hole = { from: this.#syncedOffset, to: logEndOffset };
+    this.#isTruncating = true;
+  }
+
+  /** Applies the two rules at the top of this file. */
+  #advance(): void {
+    const journaled = this.#hasHole ? min(this.#journaledOffset, this.#hole.from) : this.#journaledOffset;
+    this.#durableOffset = max(this.#durableOffset, max(this.#syncedOffset, journaled));
+  }
+
+  get #hasHole(): boolean {
+    return this.#syncedOffset < this.#hole.to;
+  }
+
+  /** After a change to flush.mode=os, earlier records may still be only in memory. */
+  get #trustsPageCache(): boolean {
+    return this.mode === 'os' && this.#deferredOffset <= this.#syncedOffset;
+  }
+}
+
+function min(a: bigint, b: bigint): bigint {
+  return a < b ? a : b;
+}
+
+function max(a: bigint, b: bigint): bigint {
+  return a > b ? a : b;
+}

@@ -1,0 +1,70 @@
+import { expect, test } from 'vitest';
+import type { KafkaError } from '#protocol';
+import { contentAfterPowerFailure, produce, producer } from '../journal/testing.ts';
+import { batchOf, createLog, startWorld, waitForDisk } from '../testing.ts';
+
+const largeText = 'x'.repeat(2000);
+
+async function startLog() {
+  const world = startWorld();
+  const { directory, log } = await createLog(world, {}, { maxJournalAppendBytes: 1000 });
+  await produce(log, 'first');
+  const reports: (bigint | KafkaError)[] = [];
+  const listener = { flushed: () => void reports.push(log.flushedOffset), failed: (error: KafkaError) => void reports.push(error) };
+  const append = (text: string) => {
+    log.append(batchOf([text]), producer);
+    log.flushInBackground(listener);
+  };
+  return { world, directory, log, reports, append };
+}
+
+test('large appends are durable without the journal, and those of one turn share a sync', async () => {
+  const { world, reports, append } = await startLog();
+
+  append(largeText);
+  append(largeText);
+  expect(reports).toEqual([]);
+  await waitForDisk();
+
+  expect(reports).toEqual([3n]);
+  expect(world.disk.stat('/data/journal.0')).toBeUndefined();
+  expect(await contentAfterPowerFailure(world)).toHaveLength(3);
+});
+
+test('a background flush is retried while the disk is full, and reports no failure', async () => {
+  const { world, log, reports, append } = await startLog();
+  world.disk.failNext('write', 'ENOSPC', { path: '.log', times: 100 });
+  append(largeText);
+  await waitForDisk();
+  await world.clock.advance(500);
+  expect(log.flushedOffset).toBe(1n);
+
+  world.disk.clearFailures();
+  await world.clock.advance(500);
+
+  expect(new Set(reports)).toEqual(new Set([1n, 2n]));
+});
+
+test.each([
+  { file: 'journal', text: 'small' },
+  { file: '.log', text: largeText },
+])('a failed fsync of $file is reported once, and nothing counts as flushed', async ({ file, text }) => {
+  const { world, log, reports, append } = await startLog();
+  world.disk.failNext('sync', 'EIO', { path: file });
+
+  append(text);
+  await waitForDisk();
+
+  expect(reports).toEqual([expect.objectContaining({ errorName: 'KAFKA_STORAGE_ERROR' })]);
+  expect(log.flushedOffset).toBe(1n);
+});
+
+test('a pending flush fails when its log is closed', async () => {
+  const { log } = await startLog();
+  log.append(batchOf([largeText]), producer);
+  const flushed = log.flush();
+
+  log.halt();
+
+  await expect(flushed).rejects.toThrow('is closed');
+});

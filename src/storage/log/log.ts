@@ -1,0 +1,120 @@
+/** What the rest of the broker can do with a log. Everything else in PartitionLog is for the data directory and the log cleaner. */
+import type { KafkaError } from '#protocol';
+import type { FlushListener } from '../durability/flusher.ts';
+import type { EpochCache } from '../format/epoch-cache.ts';
+import type { LogConfig } from '../format/log-config.ts';
+import type { AppendOrigin, ProducerStates } from '../producers/producer-state.ts';
+import type { LogRead, LogReader, ReadRequest, RecordsFor } from '../read/log-reader.ts';
+import type { Segments } from '../segment/segments.ts';
+import type { LogCompaction } from './log-compaction.ts';
+
+/**
+ * A replicated log, as Raft uses it. Appends and truncations take effect immediately, but are durable only after a {@link flush}. Methods
+ * throw KafkaError KAFKA_STORAGE_ERROR after a disk error, or a NoSpaceError if the disk is full.
+ */
+export interface Log {
+  readonly logStartOffset: bigint;
+  /** The offset that the next appended record gets. */
+  readonly logEndOffset: bigint;
+  /** All records below this offset may be acknowledged; see durability/durability.ts. */
+  readonly flushedOffset: bigint;
+  /** Set by replication. Retention never deletes records above it, and the last stable offset never passes it. */
+  highWatermark: bigint;
+  /** Leader epoch of the last batch; undefined if the log has none. */
+  readonly lastEpoch: number | undefined;
+  /** The start offset of each leader epoch. */
+  readonly epochs: Pick<EpochCache, 'entries' | 'epochOf'>;
+  /** The error that makes the log unusable, for example because it is corrupt or closed; undefined if the log is usable. */
+  readonly failure: KafkaError | undefined;
+
+  /**
+   * Appends one validated batch of a producer, or several batches of a coordinator or of the metadata log's leader. Copies the batches, and
+   * assigns offsets and the leader epoch to them.
+   * @throws KafkaError MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH and others. In all cases,
+   * nothing was appended
+   */
+  append(records: Buffer, options: AppendOptions): AppendInfo;
+  /**
+   * Appends batches that a follower has fetched, without changing them. Ignores an incomplete batch at the end. After a disk error, some
+   * batches may have been appended.
+   * @param leaderLogStartOffset if this offset is above the end of this log, the first batch may start there
+   * @throws KafkaError CORRUPT_MESSAGE if a batch is corrupt or starts below the log end offset
+   * @throws OffsetGapError at the first gap of a log; call `compaction.allowOffsetGaps` and retry
+   * @throws LogStartWithinBatchError if the leader's log start offset is within a batch, and this log has no records from that offset on
+   */
+  appendAsFollower(records: Buffer, leaderLogStartOffset?: bigint): AppendInfo;
+  /** Resolves when {@link flushedOffset} has reached the current log end offset, and all truncations are durable. */
+  flush(): Promise<void>;
+  /**
+   * Reads whole batches, starting with the one that contains the fetch offset. Returns no batches at the log end offset, and a promise only if
+   * it must wait for the disk. The result belongs to one version of the log, whatever changes during the read.
+   * @throws KafkaError OFFSET_OUT_OF_RANGE outside logStartOffset..logEndOffset; CorruptLogError
+   */
+  read<Request extends ReadRequest>(request: Request): LogRead<RecordsFor<Request>> | Promise<LogRead<RecordsFor<Request>>>;
+  /**
+   * Finds the end offset of a leader epoch. If the log has no records of this epoch, returns the next lower epoch in the log and its end
+   * offset. Returns undefined if the requested epoch is above all epochs in the log.
+   */
+  endOffsetForEpoch(epoch: number): { leaderEpoch: number; endOffset: bigint } | undefined;
+  /** Removes the batch that contains `offset`, and all later ones. Durable when the promise resolves. */
+  truncateTo(offset: bigint): Promise<void>;
+  /** Deletes all records. The next appended record gets `offset`. Durable when the promise resolves. */
+  truncateFullyAndStartAt(offset: bigint): Promise<void>;
+  /** Deletes the records below `offset`. Durable when the promise resolves. @throws KafkaError OFFSET_OUT_OF_RANGE above the high watermark */
+  incrementLogStartOffset(offset: bigint): Promise<void>;
+}
+
+/** The log of a topic partition, as replication and the request handlers use it. */
+export interface ReplicaLog extends Log {
+  /** Topic and partition, such as `orders-3`. */
+  readonly name: string;
+  readonly topicId: string;
+  readonly config: LogConfig;
+  /** read_committed consumers read up to this offset. */
+  readonly lastStableOffset: bigint;
+  readonly segments: Pick<Segments, 'size' | 'count' | 'localLogStartOffset'>;
+  /** The idempotent and transactional producers. */
+  readonly producers: Pick<ProducerStates, 'get' | 'all' | 'duplicateOf' | 'hasOpenTransaction'>;
+  readonly reader: Pick<LogReader, 'offsetForTimestamp' | 'offsetOfMaxTimestamp'>;
+  readonly purgedTombstones: LogCompaction['purgedTombstones'];
+  readonly compaction: Pick<LogCompaction, 'allowOffsetGaps' | 'saveTombstonePurge'>;
+
+  updateConfig(config: LogConfig): void;
+  /** Like {@link flush}, for a leader that calls it after each append. Retries on a full disk. */
+  flushInBackground(listener: FlushListener): void;
+  /** @throws KafkaError KAFKA_STORAGE_ERROR while the disk is full or hangs */
+  assertAcceptsRecords(): void;
+  /**
+   * Marks the log as corrupt if its last batch has a higher leader epoch than the partition. The CRC of a batch does not cover its epoch.
+   * @throws CorruptLogError
+   */
+  assertLastEpochAtMost(leaderEpoch: number): void;
+  /** Registers a callback for when records are deleted: at the start by retention or DeleteRecords, or at the end by a truncation. */
+  onRecordsRemoved(callback: () => void): void;
+}
+
+export interface AppendOptions {
+  /** Current leader epoch of the partition, which is written into the header of each batch. */
+  leaderEpoch: number;
+  origin: Exclude<AppendOrigin, 'replication'>;
+  /**
+   * Finalized feature level of transaction.version. Needed only to append a transaction marker: since version 2 (KIP-890), the marker must
+   * have a higher producer epoch than the records of its transaction.
+   */
+  transactionVersion?: number;
+  /** True if the batches already have their final offsets. In this case, the first batch must start at the log end offset. */
+  hasAssignedOffsets?: boolean;
+}
+
+export interface AppendInfo {
+  firstOffset: bigint;
+  lastOffset: bigint;
+  /** Append time if message.timestamp.type is LogAppendTime, otherwise -1. */
+  logAppendTimeMs: number;
+  logStartOffset: bigint;
+  /**
+   * True if the batch is a retry of an idempotent producer and the log already contains it. Nothing was appended, and the returned offsets
+   * are those of the existing batch. The caller must still flush the log, because the existing batch may not be on disk yet.
+   */
+  duplicate: boolean;
+}

@@ -1,0 +1,263 @@
+import { type Disk, DiskError, type DiskFile } from '#platform';
+import { crc32c } from '#protocol';
+import { firstIndexWhere } from '../format/first-index.ts';
+
+const maxEntriesPerPage = 512;
+const minEntriesPerPage = 2;
+/** A cache has one entry per page for each this many bytes of its size. So even a small cache holds many pages. */
+const cacheBytesPerPageEntry = 2048;
+const noBytes = Buffer.alloc(0);
+
+/** A search condition for the entry at byte `at`. If it holds for an entry, it must hold for all earlier entries. */
+export type EntryCondition = (bytes: Buffer, at: number) => boolean;
+
+/** Limits the memory for the index pages that readers have loaded in one data directory. Evicts the oldest pages first. */
+export class IndexCache {
+  readonly entriesPerPage: number;
+  readonly #maxBytes: number;
+  readonly #pages = new Map<Buffer, () => void>();
+  #bytes = 0;
+
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
+    this.entriesPerPage = Math.max(minEntriesPerPage, Math.min(maxEntriesPerPage, Math.floor(maxBytes / cacheBytesPerPageEntry)));
+  }
+
+  add(page: Buffer, evict: () => void): void {
+    for (const [oldest, evictOldest] of this.#pages) {
+      if (this.#bytes + page.length <= this.#maxBytes) break;
+      this.#pages.delete(oldest);
+      this.#bytes -= oldest.length;
+      evictOldest();
+    }
+    this.#pages.set(page, evict);
+    this.#bytes += page.length;
+  }
+}
+
+/**
+ * The sorted entries of one index file, divided into pages. Memory holds the first entry and the CRC of each page, and the page that is being
+ * filled. A full page is written to the file, and searches load it through the {@link IndexCache}.
+ *
+ * A page that cannot be read, or that has changed, counts as having only its first entry. The index is then sparser, but never wrong. The
+ * next start rebuilds it.
+ */
+export class IndexFile {
+  readonly #entryBytes: number;
+  readonly #pageBytes: number;
+  readonly #disk: Disk;
+  readonly #cache: IndexCache;
+  readonly #path: () => string;
+  /** Size of all entries. */
+  #bytes = 0;
+  #firstEntries: Buffer = noBytes;
+  #lastEntry: Buffer | undefined;
+  /** The CRC of each page in the file. All later pages are only in memory. */
+  #checksums: number[] = [];
+  readonly #pages = new Map<number, Buffer>();
+
+  /** @param path returns the path of the file, which changes when the segment is renamed */
+  constructor(entryBytes: number, { disk, indexCache }: { disk: Disk; indexCache: IndexCache }, path: () => string) {
+    this.#entryBytes = entryBytes;
+    this.#pageBytes = entryBytes * indexCache.entriesPerPage;
+    this.#disk = disk;
+    this.#cache = indexCache;
+    this.#path = path;
+  }
+
+  get length(): number {
+    return this.#bytes / this.#entryBytes;
+  }
+
+  get lastEntry(): Buffer | undefined {
+    return this.#lastEntry;
+  }
+
+  get memoryBytes(): number {
+    let bytes = this.#firstEntries.length + 8 * this.#checksums.length;
+    for (const page of this.#pages.values()) bytes += page.length;
+    return bytes;
+  }
+
+  /** Adds a copy of an entry. */
+  append(entry: Buffer): void {
+    if (this.#bytes < this.#checksums.length * this.#pageBytes) this.#reopenPage(this.#checksums.length - 1);
+    const index = Math.floor(this.#bytes / this.#pageBytes);
+    const at = this.#bytes % this.#pageBytes;
+    if (at === 0) this.#firstEntries = putEntry(this.#firstEntries, index * entry.length, entry, Number.POSITIVE_INFINITY);
+    this.#pages.set(index, putEntry(this.#pages.get(index) ?? noBytes, at, entry, this.#pageBytes));
+    this.#lastEntry = putEntry(this.#lastEntry ?? noBytes, 0, entry, entry.length);
+    this.#bytes += entry.length;
+    if (at + entry.length === this.#pageBytes) this.#writeFullPages();
+  }
+
+  /** Finds the last entry for which the condition holds, and the entry after it. Reads at most one page, synchronously. */
+  findLast(holds: EntryCondition): { entry: Buffer | undefined; next: Buffer | undefined } {
+    if (this.#lastEntry && holds(this.#lastEntry, 0)) return { entry: this.#lastEntry, next: undefined };
+    const index = this.#findPage(holds);
+    const firstOfNextPage = index + 1 < this.#pageCount ? this.#entryOf(this.#firstEntries, index + 1) : undefined;
+    if (index < 0) return { entry: undefined, next: firstOfNextPage };
+    const page = this.#page(index);
+    const count = this.#countEntries(page, page.length / this.#entryBytes, holds);
+    const isLast = count * this.#entryBytes === page.length;
+    return { entry: this.#entryOf(page, count - 1), next: isLast ? firstOfNextPage : this.#entryOf(page, count) };
+  }
+
+  /** Loads the page that {@link findLast} needs for this condition, without blocking the event loop. */
+  async prefetch(holds: EntryCondition): Promise<void> {
+    const index = this.#findPage(holds);
+    if (index < 0 || this.#pages.has(index) || holds(this.#lastEntry!, 0)) return;
+    let file: DiskFile | undefined;
+    try {
+      file = this.#disk.open(this.#path(), 'read');
+      this.#addToCache(index, await file.read(index * this.#pageBytes, this.#bytesOfPage(index)));
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+    } finally {
+      file?.close();
+    }
+  }
+
+  /** Keeps only the entries for which the condition holds. */
+  truncate(holds: EntryCondition): void {
+    const index = this.#findPage(holds);
+    if (index < 0) {
+      this.replace(noBytes);
+      return;
+    }
+    const page = this.#reopenPage(index);
+    const count = this.#countEntries(page, page.length / this.#entryBytes, holds);
+    this.#bytes = index * this.#pageBytes + count * this.#entryBytes;
+    this.#lastEntry = Buffer.from(this.#entryOf(page, count - 1));
+  }
+
+  /** Returns the content for the file. Keeps all entries in memory until {@link markAsWritten}, because the file is about to be replaced. */
+  encode(): Buffer {
+    const isInMemory = this.#checksums.length === 0;
+    const file = isInMemory ? undefined : this.#read(0, this.#bytes);
+    const pages = Array.from({ length: this.#pageCount }, (_, index) => {
+      const start = index * this.#pageBytes;
+      const page = file?.subarray(start, start + this.#bytesOfPage(index));
+      return page !== undefined && this.#isIntact(index, page) ? page : this.#page(index);
+    });
+    const bytes = Buffer.concat(pages);
+    this.replace(bytes);
+    return bytes;
+  }
+
+  /** Replaces all entries. They stay in memory until {@link markAsWritten}. */
+  replace(bytes: Buffer): void {
+    this.#bytes = bytes.length;
+    this.#checksums = [];
+    this.#pages.clear();
+    this.#firstEntries = bytes.length === 0 ? noBytes : Buffer.alloc(this.#pageCount * this.#entryBytes);
+    this.#lastEntry = bytes.length === 0 ? undefined : putEntry(noBytes, 0, this.#entryOf(bytes, this.length - 1), this.#entryBytes);
+    for (let index = 0; index < this.#pageCount; index++) {
+      const page = bytes.subarray(index * this.#pageBytes, (index + 1) * this.#pageBytes);
+      this.#pages.set(index, page);
+      page.copy(this.#firstEntries, index * this.#entryBytes, 0, this.#entryBytes);
+    }
+  }
+
+  /** Call this when the file contains all entries. Frees their memory. */
+  markAsWritten(): void {
+    while (this.#checksums.length < this.#pageCount) this.#freeNextPage();
+  }
+
+  get #pageCount(): number {
+    return Math.ceil(this.#bytes / this.#pageBytes);
+  }
+
+  #bytesOfPage(index: number): number {
+    return Math.min(this.#pageBytes, this.#bytes - index * this.#pageBytes);
+  }
+
+  #entryOf(bytes: Buffer, index: number): Buffer {
+    return bytes.subarray(index * this.#entryBytes, (index + 1) * this.#entryBytes);
+  }
+
+  #countEntries(bytes: Buffer, length: number, holds: EntryCondition): number {
+    return firstIndexWhere(length, (index) => !holds(bytes, index * this.#entryBytes));
+  }
+
+  /** The last page for whose first entry the condition holds; -1 if there is none. */
+  #findPage(holds: EntryCondition): number {
+    return this.#countEntries(this.#firstEntries, this.#pageCount, holds) - 1;
+  }
+
+  #page(index: number): Buffer {
+    const bytes = this.#bytesOfPage(index);
+    if (!this.#pages.has(index)) this.#addToCache(index, this.#read(index * this.#pageBytes, bytes));
+    const page = this.#pages.get(index);
+    if (page !== undefined) return page.subarray(0, bytes);
+    const first = this.#entryOf(this.#firstEntries, index);
+    // The last entry of a time index has the maximum timestamp, on which retention relies.
+    return Buffer.concat(index === this.#pageCount - 1 && bytes > first.length ? [first, this.#lastEntry!] : [first]);
+  }
+
+  /** Makes a page the last one, and moves it into memory, so that it can change. */
+  #reopenPage(index: number): Buffer {
+    const page = Buffer.from(this.#page(index));
+    for (const later of this.#pages.keys()) if (later > index) this.#pages.delete(later);
+    this.#checksums.splice(index);
+    this.#pages.set(index, page);
+    this.#bytes = index * this.#pageBytes + page.length;
+    return page;
+  }
+
+  #isIntact(index: number, page: Buffer): boolean {
+    return index < this.#checksums.length && page.length === this.#bytesOfPage(index) && crc32c(page) === this.#checksums[index];
+  }
+
+  #addToCache(index: number, bytes: Buffer): void {
+    if (this.#pages.has(index) || !this.#isIntact(index, bytes)) return;
+    this.#pages.set(index, bytes);
+    this.#cache.add(bytes, () => void (this.#pages.get(index) === bytes && this.#pages.delete(index)));
+  }
+
+  /** Reads a part of the file. Returns no bytes after an error. */
+  #read(position: number, length: number): Buffer {
+    return this.#withFile('read', (file) => file.readNow(position, length)) ?? noBytes;
+  }
+
+  /** Writes the pages that are only in memory, without an fsync. After an error, they stay there until the next page is full. */
+  #writeFullPages(): void {
+    this.#withFile('append-or-create', (file) => {
+      for (let index = this.#checksums.length; index < this.#pageCount; index++) {
+        if (file.size < index * this.#pageBytes) file.truncate(index * this.#pageBytes);
+        file.write([this.#page(index)], index * this.#pageBytes);
+        this.#freeNextPage();
+      }
+    });
+  }
+
+  #freeNextPage(): void {
+    const index = this.#checksums.length;
+    this.#checksums.push(crc32c(this.#page(index)));
+    this.#pages.delete(index);
+  }
+
+  #withFile<Result>(mode: 'read' | 'append-or-create', act: (file: DiskFile) => Result): Result | undefined {
+    let file: DiskFile | undefined;
+    try {
+      file = this.#disk.open(this.#path(), mode);
+      return act(file);
+    } catch (error) {
+      if (error instanceof DiskError) return undefined;
+      throw error;
+    } finally {
+      file?.close();
+    }
+  }
+}
+
+/** Copies an entry into a buffer, and returns the buffer, or a larger copy if it was too small. */
+function putEntry(buffer: Buffer, at: number, entry: Buffer, maxBytes: number): Buffer {
+  let target = buffer;
+  if (at + entry.length > buffer.length) {
+    target = Buffer.alloc(Math.min(maxBytes, Math.max(2 * buffer.length, 4 * entry.length)));
+    target.set(buffer);
+  }
+  target.set(entry, at);
+  return target;
+}

@@ -1,0 +1,695 @@
+import assert from 'node:assert/strict';
+import { type Clock, type Disk, DiskError, type DiskFile, type Random } from '#platform';
+import { KafkaError, type RecordBatch } from '#protocol';
+import type { BackgroundWrites } from '../disk/background-writes.ts';
+import type { BlockMemory } from '../disk/block-memory.ts';
+import { BufferedFile } from '../disk/buffered-file.ts';
+import type { DelayedRemovals } from '../disk/delayed-removals.ts';
+import type { DirectoryHealth } from '../disk/directory-health.ts';
+import type { DiskMonitor } from '../disk/disk-monitor.ts';
+import { syncPartitionMetadata } from '../disk/rewrite-file.ts';
+import { FailedWriteError, fsync, NoSpaceError } from '../format/errors.ts';
+import { deletedSuffix, freshSuffix, swapSuffix, truncatedSuffix } from '../format/file-names.ts';
+import { firstIndexWhere } from '../format/first-index.ts';
+import { type LogConfig, segmentMsOf } from '../format/log-config.ts';
+import { createPartitionMetadata } from '../format/partition-metadata.ts';
+import type { AbortedTransaction } from '../format/transaction-index.ts';
+import type { IndexCache } from './index-file.ts';
+import { maxRelativeOffset, Segment } from './segment.ts';
+import { SegmentView, StaleViewError } from './segment-view.ts';
+import { SnapshotFiles } from './snapshot-files.ts';
+
+/** The objects that the segments of all logs in a data directory share. */
+export interface SegmentsHost {
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly health: DirectoryHealth;
+  readonly monitor: DiskMonitor;
+  readonly writes: BackgroundWrites;
+  readonly removals: DelayedRemovals;
+  readonly indexCache: IndexCache;
+  /** Fsyncs the data directory, which makes the names of partition directories durable. */
+  syncDataDirectory(): Promise<void>;
+}
+
+export interface SegmentsOptions {
+  readonly host: SegmentsHost;
+  /** Topic and partition, such as `orders-3`. */
+  readonly name: string;
+  /** Path of the partition directory. */
+  readonly directory: string;
+  readonly topicId: string;
+  readonly config: LogConfig;
+}
+
+/** The segments that recovery has found. */
+export interface RecoveredSegments {
+  readonly segments: readonly Segment[];
+  /** Offsets of the producer snapshots. */
+  readonly snapshots: readonly bigint[];
+  readonly logStartOffset: bigint;
+  readonly logEndOffset: bigint;
+  /** All records below this offset are on disk. Later records may be only in the page cache. */
+  readonly syncedOffset: bigint;
+  /** Segments whose truncation was interrupted. Their files must still be shortened. */
+  readonly truncated: readonly Segment[];
+}
+
+/** The checkpoint file with the log start offset. */
+export interface LogStartCheckpoint {
+  save(): Promise<void>;
+  /** Whether recovery accepts a log whose first segments were deleted before the new log start offset was saved. */
+  readonly isOptional: () => boolean;
+}
+
+/**
+ * The list of segments of one log, and the only code that changes it: appends, rolls, truncations, deletions and compactions. A change takes
+ * effect in memory immediately. {@link sync} makes it durable, in an order that recovery can follow after a crash at any time.
+ *
+ * A change never modifies the list, but replaces it. Readers that wait for the disk hold a {@link SegmentView}.
+ *
+ * Unless noted otherwise, methods throw KafkaError KAFKA_STORAGE_ERROR after a disk error, or a NoSpaceError if the disk is full.
+ */
+export class Segments {
+  config: LogConfig;
+  readonly #host: SegmentsHost;
+  readonly #name: string;
+  readonly #directory: string;
+  readonly #topicId: string;
+  readonly #snapshots: SnapshotFiles;
+  #list: readonly Segment[];
+  /** Counts the changes that make all views stale: truncations, compactions and {@link close}. */
+  #version = 0;
+  #logStartOffset: bigint;
+  /** The log start offset in the checkpoint file. Only segments below it may be deleted. */
+  #savedLogStartOffset: bigint;
+  #logEndOffset: bigint;
+  /** The open log file of the active segment; undefined if a new log has no files yet. */
+  #activeFile: BufferedFile | undefined;
+  #isClosed = false;
+
+  // The changes that are not durable yet:
+  #isPartitionUnsynced: boolean;
+  #isDirectoryUnsynced = false;
+  #isActiveFileUnsynced: boolean;
+  #mustSaveActiveIndexes = false;
+  /** Inactive segments whose log or index files are not on disk yet. Their log files stay open for the next sync. */
+  readonly #unsynced = new Set<Segment>();
+  #isTruncating: boolean;
+  /** Truncated segments, with the size to which each log file must be shortened. */
+  readonly #toShorten: Map<Segment, number>;
+  /** Files of truncated segments. They are renamed already. */
+  #toDelete: readonly string[] = [];
+  /** The compacted segment whose files are replacing the files of the original segments right now. */
+  #replacement: Segment | undefined;
+
+  /** @param recovered undefined for a new log, which gets its files with its first records */
+  constructor({ host, name, directory, topicId, config }: SegmentsOptions, recovered?: RecoveredSegments) {
+    this.config = config;
+    this.#host = host;
+    this.#name = name;
+    this.#directory = directory;
+    this.#topicId = topicId;
+    this.#snapshots = new SnapshotFiles(host.disk, directory, recovered?.snapshots ?? []);
+    this.#list = recovered?.segments ?? [this.#newSegment(0n)];
+    this.#logStartOffset = recovered?.logStartOffset ?? 0n;
+    this.#savedLogStartOffset = this.#logStartOffset;
+    this.#logEndOffset = recovered?.logEndOffset ?? 0n;
+    // An empty log may never have been synced.
+    this.#isPartitionUnsynced = this.#logEndOffset === 0n;
+    this.#isActiveFileUnsynced = (recovered?.syncedOffset ?? 0n) < this.#logEndOffset;
+    this.#toShorten = new Map(recovered?.truncated.map((segment) => [segment, segment.size]));
+    this.#isTruncating = this.#toShorten.size > 0;
+    if (recovered) this.#activeFile = this.active.open();
+    for (const segment of this.#list.slice(0, -1)) if (segment.hasUnsavedIndexes) this.#addUnsynced(segment);
+  }
+
+  /** The segments, oldest first. Use {@link view} to keep them during a wait. */
+  get list(): readonly Segment[] {
+    return this.#list;
+  }
+
+  get active(): Segment {
+    return this.#list[this.#list.length - 1]!;
+  }
+
+  /** The first offset that clients can read. */
+  get logStartOffset(): bigint {
+    return this.#logStartOffset;
+  }
+
+  /** The first offset that clients can read from the segments on this disk (KIP-405). */
+  get localLogStartOffset(): bigint {
+    const { baseOffset } = this.#list[0]!;
+    return baseOffset > this.#logStartOffset ? baseOffset : this.#logStartOffset;
+  }
+
+  /** The offset that the next appended record gets. */
+  get logEndOffset(): bigint {
+    return this.#logEndOffset;
+  }
+
+  get count(): number {
+    return this.#list.length;
+  }
+
+  /** Total size of all segments in bytes. */
+  get size(): number {
+    return this.#list.reduce((bytes, segment) => bytes + segment.size, 0);
+  }
+
+  /** Whether the log has a directory with files. */
+  get hasFiles(): boolean {
+    return this.#activeFile !== undefined;
+  }
+
+  /** Whether a truncation is not durable yet. */
+  get isTruncating(): boolean {
+    return this.#isTruncating;
+  }
+
+  /** Whether {@link sync} has anything to do. */
+  get hasUnsyncedChanges(): boolean {
+    const hasUnsyncedFiles = this.#isActiveFileUnsynced || this.#mustSaveActiveIndexes || this.#unsynced.size > 0;
+    return hasUnsyncedFiles || this.#isTruncating || this.#isDirectoryUnsynced || this.#snapshots.hasUnwritten;
+  }
+
+  /** Base offset of the first inactive segment that is not completely on disk; undefined if there is none. */
+  get firstUnsyncedOffset(): bigint | undefined {
+    return this.#unsynced.size === 0 ? undefined : this.#list.find((segment) => this.#unsynced.has(segment))?.baseOffset;
+  }
+
+  /** @throws KafkaError OFFSET_OUT_OF_RANGE below the log start offset or above the log end offset */
+  assertInRange(offset: bigint): void {
+    if (offset >= this.#logStartOffset && offset <= this.#logEndOffset) return;
+    const range = `${this.#name} has offsets ${this.#logStartOffset} to ${this.#logEndOffset}`;
+    throw new KafkaError('OFFSET_OUT_OF_RANGE', `offset ${offset} is out of range: ${range}`);
+  }
+
+  /** Returns a view of the segment that contains `offset`, and of all later ones. Deleting earlier segments does not affect the view. */
+  view(offset: bigint): SegmentView<Segment> {
+    const segments = this.#list.slice(this.#indexOf(offset));
+    const version = this.#version;
+    const last = segments.at(-1)!;
+    return new SegmentView(segments, {
+      isCurrent: () => !this.#isClosed && version === this.#version && this.#list[0]!.baseOffset <= segments[0]!.baseOffset,
+      logEndOffset: () => this.#list[this.#list.lastIndexOf(last) + 1]?.baseOffset ?? this.#logEndOffset,
+    });
+  }
+
+  /**
+   * Calls `read` with a view, and again with a new view whenever the view has become stale.
+   * @param offset default: the log start offset at each attempt
+   * @throws KafkaError OFFSET_OUT_OF_RANGE if the log does not contain `offset`, before or after the read; KAFKA_STORAGE_ERROR if it is closed
+   */
+  async read<Result>(offset: bigint | undefined, read: (view: SegmentView<Segment>) => Promise<Result>): Promise<Result> {
+    for (;;) {
+      if (this.#isClosed) throw closedLogError(this.#name);
+      const from = offset ?? this.#logStartOffset;
+      this.assertInRange(from);
+      const view = this.view(from);
+      try {
+        const result = await view.wait(() => read(view));
+        if (view.isCurrent && from >= this.#logStartOffset) return result;
+      } catch (error) {
+        if (!(error instanceof StaleViewError)) throw error;
+      }
+    }
+  }
+
+  /** Whether the log is open and still has a segment up to a file position. If not, the segment's file name may belong to another file. */
+  contains(segment: Segment, endPosition: number): boolean {
+    return !this.#isClosed && endPosition <= segment.size && this.#list.includes(segment);
+  }
+
+  /** Whether a segment is inactive and completely on disk. */
+  isSynced(segment: Segment): boolean {
+    return segment !== this.active && !this.#unsynced.has(segment) && !this.#toShorten.has(segment);
+  }
+
+  /** Returns the aborted transactions with records between the two offsets, in the order of their abort markers. */
+  abortedTransactions(from: bigint, upTo: bigint): AbortedTransaction[] {
+    const isBetween = ({ firstOffset, lastOffset }: AbortedTransaction) => lastOffset >= from && firstOffset < upTo;
+    return this.#list.slice(this.#indexOf(from)).flatMap((segment) => segment.abortedTransactions.filter(isBetween));
+  }
+
+  /** Returns the producer snapshots with their content, newest first. */
+  *snapshotsNewestFirst(): Generator<{ offset: bigint; bytes: Buffer }> {
+    for (const offset of this.#snapshots.offsets.reverse()) yield { offset, bytes: this.#run(() => this.#snapshots.read(offset)) };
+  }
+
+  /**
+   * Creates the directory of a new log, its topic id and its first log file, without an fsync. Does nothing if the log has files. A log
+   * usually gets them with its first records, because creating files for thousands of unused partitions would take many seconds.
+   */
+  createFiles(): void {
+    if (this.#activeFile) return;
+    const { disk } = this.#host;
+    const directory = this.#directory;
+    this.#run(() => {
+      // An existing directory may contain records.
+      if (disk.stat(directory)) throw new KafkaError('KAFKA_STORAGE_ERROR', `the partition directory ${directory} already exists`);
+      try {
+        disk.makeDirectory(directory);
+        createPartitionMetadata(disk, directory, this.#topicId);
+        this.#activeFile = this.active.create();
+      } catch (error) {
+        disk.removeDirectory(directory);
+        throw error;
+      }
+    });
+  }
+
+  /**
+   * Checks whether the next batches need a new segment, because the active one is full or too old, or cannot index their offsets.
+   * @returns the base offset for {@link roll}; undefined if the batches fit. This is the log end offset even after an offset gap, so that
+   * recovery can detect lost records. Only a gap that is too large for an index moves it to the first batch
+   */
+  baseOffsetOfNextSegment(batches: readonly RecordBatch[], bytes: number, now: number): bigint | undefined {
+    const { active, config } = this;
+    const { lastOffset } = batches[batches.length - 1]!;
+    const isFull = active.closed || active.offsetIndex.isFull || active.timeIndex.isFull || active.size + bytes > config.segmentBytes;
+    const maxTimestamp = batches.reduce((max, batch) => (batch.maxTimestamp > max ? batch.maxTimestamp : max), -1n);
+    if (active.canIndex(lastOffset) && (active.size === 0 || !(isFull || this.isActiveExpired(maxTimestamp, now)))) return undefined;
+    return lastOffset - this.#logEndOffset <= maxRelativeOffset ? this.#logEndOffset : batches[0]!.baseOffset;
+  }
+
+  /** Whether the active segment is older than segment.ms, compared with a record timestamp, or with the clock if its records have none. */
+  isActiveExpired(timestamp: bigint, now: number): boolean {
+    const { active } = this;
+    return active.size > 0 && active.age(timestamp, now) > segmentMsOf(this.config) - active.rollJitterMs;
+  }
+
+  /**
+   * Appends batches to the active segment. After an error, nothing was appended.
+   * @param memory contains `bytes`. With it, the bytes may be written later. Without it, they are in the page cache when this method returns
+   */
+  append(bytes: Buffer, batches: readonly RecordBatch[], memory: BlockMemory | undefined): void {
+    this.createFiles();
+    const { active } = this;
+    const { writes } = this.#host;
+    this.#isActiveFileUnsynced = true;
+    try {
+      if (memory !== undefined && writes.accepts(bytes.length)) this.#activeFile!.append(bytes, memory, writes);
+      else this.#activeFile!.write([bytes], active.size);
+    } catch (error) {
+      throw error instanceof DiskError ? this.#rollBackWrite(error) : error;
+    }
+    for (const batch of batches) active.addToIndexes(batch);
+    this.#logEndOffset = batches[batches.length - 1]!.lastOffset + 1n;
+  }
+
+  /** Starts a new active segment. @param snapshot returns the producer snapshot for the log end offset */
+  roll(baseOffset: bigint, now: number, snapshot: () => Buffer): void {
+    this.createFiles();
+    const old = this.active;
+    assert(baseOffset > old.baseOffset, `${this.#directory} already has a segment with base offset ${baseOffset}`);
+    this.#activate(
+      this.#list,
+      this.#run(() => this.#createSegment(baseOffset, now, this.#isTruncating)),
+    );
+    this.#addUnsynced(old);
+    old.release();
+    this.#addSnapshot(baseOffset, snapshot);
+  }
+
+  /**
+   * Removes the batch that contains `offset`, and all later ones. New batches go into a new segment, because lost sectors read as zeros
+   * only in a file that was never longer. Empties the log if that batch starts below the log start offset.
+   * @throws CorruptLogError
+   */
+  truncateTo(offset: bigint): void {
+    this.#assertNotReplacingAbove(offset);
+    const index = this.#indexOf(offset);
+    const segment = this.#list[index]!;
+    const start = this.#logStartOffset;
+    const { position, baseOffset } = offset < start ? { position: 0, baseOffset: offset } : this.#run(() => segment.findBatch(offset));
+    if (baseOffset < start) {
+      this.truncateFullyAndStartAt(offset < start ? offset : start);
+      return;
+    }
+    this.#truncate(position === 0 ? index : index + 1, baseOffset, () => {
+      if (position === 0) return;
+      segment.truncate(baseOffset, position);
+      this.#toShorten.set(segment, position);
+      this.#addUnsynced(segment);
+      if (segment === this.active) segment.release();
+    });
+    this.#run(() => this.#snapshots.remove((snapshotOffset) => snapshotOffset > baseOffset));
+  }
+
+  /** Removes all segments, and starts an empty log at `offset`. */
+  truncateFullyAndStartAt(offset: bigint): void {
+    this.#assertNotReplacingAbove(-1n);
+    this.#truncate(0, offset, () => {});
+    this.#logStartOffset = offset;
+    this.#savedLogStartOffset = offset;
+    this.#run(() => this.#snapshots.remove(() => true));
+  }
+
+  /** Hides all records below `offset` from readers. {@link saveLogStartOffset} makes this durable, and deletes their segments. */
+  raiseLogStartOffset(offset: bigint): void {
+    assert(offset <= this.#logEndOffset, `the log start offset of ${this.#name} cannot be ${offset}, above its log end offset`);
+    if (offset > this.#logStartOffset) this.#logStartOffset = offset;
+  }
+
+  /**
+   * Saves the log start offset, and then deletes the segments below it. In the opposite order, a crash would look like lost records. Only on
+   * a full disk, segments are deleted first, because the checkpoint needs space.
+   */
+  async saveLogStartOffset({ save, isOptional }: LogStartCheckpoint): Promise<void> {
+    const offset = this.#logStartOffset;
+    // A truncation may lower the log start offset during each wait.
+    const limit = () => (offset < this.#logStartOffset ? offset : this.#logStartOffset);
+    try {
+      await save();
+    } catch (error) {
+      if (!(error instanceof NoSpaceError)) throw error;
+      // Fsync after each deletion, so that a power failure leaves no gap between the remaining segments.
+      while (isOptional() && this.#deleteSegmentsBelow(limit(), 1)) await this.#syncDirectory();
+      await save();
+    }
+    if (limit() > this.#savedLogStartOffset) this.#savedLogStartOffset = limit();
+    this.deleteUnusedSegments();
+  }
+
+  /** Deletes the segments below the saved log start offset. A compaction may have prevented this earlier. */
+  deleteUnusedSegments(): void {
+    this.#deleteSegmentsBelow(this.#savedLogStartOffset, Number.POSITIVE_INFINITY);
+  }
+
+  /**
+   * Replaces the first segments of a view with their compacted copy. Readers use the copy immediately. On disk, the copy is first renamed
+   * from `.cleaned` to `.swap`. Then the originals are renamed to `.deleted`, and the copy gets its final name. Each step is fsynced before
+   * the next, so that a crash leaves either the originals or the copy.
+   * @returns a view of the segments after the copy, and a promise that resolves when the replacement is durable
+   * @throws StaleViewError if the originals have changed since the copy was made. Nothing was replaced
+   */
+  replace(view: SegmentView<Segment>, count: number, copy: Segment): { rest: SegmentView<Segment>; synced: Promise<void> } {
+    view.assertCurrent();
+    const originals = view.segments.slice(0, count);
+    if (this.#replacement || this.#isTruncating || !originals.every((segment) => this.isSynced(segment)))
+      throw new StaleViewError('the segments are not on disk');
+    this.#run(() => copy.changeSuffix(swapSuffix));
+    const first = this.#list.indexOf(originals[0]!);
+    this.#list = this.#list.toSpliced(first, count, copy);
+    this.#version++;
+    this.#replacement = copy;
+    const synced = this.#replaceFiles(originals, copy).finally(() => {
+      this.#replacement = undefined;
+    });
+    return { rest: this.view(this.#list[first + 1]!.baseOffset), synced };
+  }
+
+  /**
+   * Lets the next {@link sync} also write what a start after a clean shutdown needs: the indexes of the active segment, and a producer
+   * snapshot.
+   * @param snapshot becomes the newest snapshot. Its offset is usually the log end offset
+   */
+  prepareCleanShutdown(snapshot: { readonly offset: bigint; readonly encode: () => Buffer }): void {
+    if (!this.hasFiles) return;
+    this.#mustSaveActiveIndexes ||= this.active.hasUnsavedIndexes;
+    if (snapshot.offset === this.#logEndOffset) {
+      this.#addSnapshot(snapshot.offset, snapshot.encode);
+    } else {
+      this.#run(() => this.#snapshots.remove((offset) => offset >= snapshot.offset));
+      this.#snapshots.add(snapshot.offset, snapshot.encode());
+    }
+  }
+
+  /**
+   * Makes all changes before this call durable. Only one call may run at a time. Index files and snapshots that do not fit on the disk are
+   * left to the next call.
+   * @param saveTruncation makes a truncation durable outside of the partition directory: in the journal and the checkpoints. If files were
+   * shortened before that, a crash could restore truncated records, or leave a log that ends below its recovery point
+   */
+  async sync(saveTruncation: () => Promise<void>): Promise<void> {
+    if (this.#isPartitionUnsynced && this.hasFiles) await this.syncPartition();
+    if (this.#isClosed || !this.hasFiles) return;
+    const inactive = [...this.#unsynced];
+    const indexed = this.#mustSaveActiveIndexes ? [...inactive, this.active] : inactive;
+    const changed = this.#isActiveFileUnsynced ? [...inactive, this.active] : inactive;
+    const logFiles = changed.map((segment) => segment.open());
+    const otherFiles: DiskFile[] = [];
+    const hasNewNames = this.#isDirectoryUnsynced || this.#isTruncating;
+    const version = this.#version;
+    this.#isActiveFileUnsynced = false;
+    this.#isDirectoryUnsynced = false;
+    this.#mustSaveActiveIndexes = false;
+    try {
+      const finishTruncation = this.#isTruncating ? await this.#writeTruncation(logFiles, saveTruncation) : undefined;
+      // If another truncation has started, a crash could combine new snapshots with the truncated segments.
+      const isComplete = version === this.#version && this.#writeIndexesAndSnapshots(indexed, otherFiles);
+      if (hasNewNames || otherFiles.length > 0) await this.#syncDirectory();
+      await this.#syncFiles(otherFiles.length === 0 ? logFiles : [...logFiles, ...otherFiles]);
+      finishTruncation?.();
+      if (!isComplete) return;
+      for (const segment of inactive) if (!segment.hasUnsavedIndexes && this.#unsynced.delete(segment)) segment.release();
+    } catch (error) {
+      // If the disk is full, the next sync must repeat everything.
+      this.#isActiveFileUnsynced = true;
+      this.#isDirectoryUnsynced = true;
+      throw this.#host.health.handleDiskError(error, this.#directory);
+    } finally {
+      for (const segment of changed) segment.release();
+      for (const file of otherFiles) file.close();
+    }
+  }
+
+  /** Fsyncs the topic id and the name of a new partition. Creating a topic does not, because thousands of fsyncs would take many seconds. */
+  async syncPartition(): Promise<void> {
+    const { disk, monitor, syncDataDirectory } = this.#host;
+    await this.#syncUnlessClosed(() => monitor.trackSync(() => syncPartitionMetadata(this.#directory, { disk, copy: false })));
+    await this.#syncDirectory();
+    await this.#syncUnlessClosed(syncDataDirectory);
+    this.#isPartitionUnsynced = false;
+  }
+
+  /** Closes all files without a sync. */
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    for (const segment of this.#unsynced) segment.release();
+    this.#unsynced.clear();
+    if (this.#activeFile) this.active.release();
+  }
+
+  /** Index of the segment that contains an offset; 0 for an offset below the first segment. */
+  #indexOf(offset: bigint): number {
+    const list = this.#list;
+    return Math.max(0, firstIndexWhere(list.length, (index) => list[index]!.baseOffset > offset) - 1);
+  }
+
+  #newSegment(baseOffset: bigint, createdMs = this.#host.clock.now(), rollJitterMs = 0): Segment {
+    const { disk, indexCache } = this.#host;
+    return new Segment({ disk, indexCache, directory: this.#directory, baseOffset, config: this.config, createdMs, rollJitterMs });
+  }
+
+  /**
+   * @param isFresh true while a truncation is not durable. The file names then end with `.fresh`, and recovery ignores the segment. Otherwise,
+   * a crash could leave truncated records that are followed by new records
+   */
+  #createSegment(baseOffset: bigint, now: number, isFresh: boolean): Segment {
+    const { segmentJitterMs } = this.config;
+    const segment = this.#newSegment(baseOffset, now, segmentJitterMs > 0 ? this.#host.random.below(segmentJitterMs) : 0);
+    segment.create(isFresh ? freshSuffix : '');
+    return segment;
+  }
+
+  #activate(before: readonly Segment[], segment: Segment): void {
+    this.#list = [...before, segment];
+    this.#activeFile = segment.openFile;
+    this.#isActiveFileUnsynced = true;
+    this.#isDirectoryUnsynced = true;
+  }
+
+  #addUnsynced(segment: Segment): void {
+    if (this.#unsynced.has(segment)) return;
+    segment.open();
+    this.#unsynced.add(segment);
+  }
+
+  /** Adds a snapshot. Of those that earlier shutdowns have written, keeps only the latest. The snapshots at base offsets stay. */
+  #addSnapshot(offset: bigint, encode: () => Buffer): void {
+    if (offset === 0n || this.#snapshots.has(offset)) return;
+    const bases = new Set(this.#list.map((segment) => segment.baseOffset));
+    const outdated = this.#snapshots.offsets.filter((other) => !bases.has(other) && other < offset).slice(0, -1);
+    this.#snapshots.add(offset, encode());
+    this.#run(() => this.#snapshots.remove((other) => outdated.includes(other)));
+  }
+
+  /** Shortens the active file after a failed write. @returns the error to throw */
+  #rollBackWrite(error: DiskError): KafkaError {
+    const failure = this.#host.health.handleDiskError(error, this.#directory);
+    if (!(failure instanceof NoSpaceError)) return failure;
+    const { active } = this;
+    this.#runOrGoOffline(() => this.#activeFile!.truncate(active.size));
+    // The next batch must go into a new segment, because a crash may restore bytes of the failed write at the end of this file.
+    active.closed = active.size > 0;
+    return failure;
+  }
+
+  /** Keeps the first `count` segments, and adds an empty one. @param shortenLast truncates the last of the kept segments */
+  #truncate(count: number, offset: bigint, shortenLast: () => void): void {
+    this.createFiles();
+    const next = this.#run(() => {
+      // An earlier truncation may have created a segment with the same name.
+      const previous = this.#list.find((segment) => segment.isFresh && segment.baseOffset === offset);
+      previous?.rename(truncatedSuffix);
+      try {
+        return this.#createSegment(offset, this.#host.clock.now(), true);
+      } catch (error) {
+        previous?.changeSuffix(freshSuffix);
+        throw error;
+      }
+    });
+    this.#version++;
+    this.#isTruncating = true;
+    this.#runOrGoOffline(() => {
+      const paths = this.#list.slice(count).flatMap((segment) => this.#removeSegment(segment, truncatedSuffix));
+      this.#toDelete = [...this.#toDelete, ...paths];
+      shortenLast();
+    });
+    this.#activate(this.#list.slice(0, count), next);
+    this.#logEndOffset = offset;
+  }
+
+  /** The caller can retry soon, because a replacement takes only three fsyncs. */
+  #assertNotReplacingAbove(offset: bigint): void {
+    if (this.#replacement === undefined || offset >= this.#list[this.#list.indexOf(this.#replacement) + 1]!.baseOffset) return;
+    const reason = 'the log cleaner is replacing a segment';
+    throw new KafkaError('KAFKA_STORAGE_ERROR', `${this.#name} cannot be truncated to offset ${offset} now, because ${reason}`);
+  }
+
+  /** Renames the files of a segment that leaves the list. @returns the new paths */
+  #removeSegment(segment: Segment, suffix: typeof deletedSuffix | typeof truncatedSuffix): string[] {
+    segment.rename(suffix);
+    if (this.#unsynced.delete(segment)) segment.release();
+    if (segment === this.active) segment.release();
+    this.#toShorten.delete(segment);
+    this.#isDirectoryUnsynced = true;
+    return segment.allPaths();
+  }
+
+  /** Deletes segments whose records are all below `offset`, the oldest first. @returns whether any segment was deleted */
+  #deleteSegmentsBelow(offset: bigint, maxCount: number): boolean {
+    const count = Math.min(this.#indexOf(offset), maxCount);
+    if (count === 0 || this.#replacement || this.#isClosed) return false;
+    const deleted = this.#list.slice(0, count);
+    this.#list = this.#list.slice(count);
+    this.#run(() => {
+      const paths = deleted.flatMap((segment) => this.#removeSegment(segment, deletedSuffix));
+      this.#removeLater([...paths, ...this.#snapshots.markAsDeleted((snapshotOffset) => snapshotOffset < this.#list[0]!.baseOffset)]);
+    });
+    return true;
+  }
+
+  /** Removes files after file.delete.delay.ms, or immediately on a full disk. */
+  #removeLater(paths: readonly string[]): void {
+    const { disk, health, monitor, removals } = this.#host;
+    const failed = (error: unknown) => void health.handleDiskError(error, this.#directory);
+    for (const path of paths) {
+      if (monitor.isFull) disk.remove(path);
+      else removals.add({ path, delayMs: this.config.fileDeleteDelayMs, isWanted: () => !this.#isClosed, failed });
+    }
+  }
+
+  async #replaceFiles(originals: readonly Segment[], copy: Segment): Promise<void> {
+    await this.#syncDirectory();
+    if (this.#isClosed) return;
+    const bases = new Set(originals.slice(1).map((segment) => segment.baseOffset));
+    const paths = this.#runOrGoOffline(() => [
+      ...originals.flatMap((segment) => this.#removeSegment(segment, deletedSuffix)),
+      ...this.#snapshots.markAsDeleted((offset) => bases.has(offset)),
+    ]);
+    await this.#syncDirectory();
+    if (this.#isClosed) return;
+    this.#runOrGoOffline(() => copy.changeSuffix(''));
+    await this.#syncDirectory();
+    if (!this.#isClosed) this.#run(() => this.#removeLater(paths));
+  }
+
+  /**
+   * Carries out the pending truncations on disk. New segments get their final names only after the old ones are durably renamed.
+   * @returns a function to call when the shortened files are fsynced
+   */
+  async #writeTruncation(logFiles: readonly BufferedFile[], saveTruncation: () => Promise<void>): Promise<() => void> {
+    const toShorten = new Map(this.#toShorten);
+    const toDelete = this.#toDelete;
+    const fresh = this.#list.filter((segment) => segment.isFresh);
+    // A log file must not be shortened while it is being written.
+    for (const file of logFiles) await file.settle();
+    await saveTruncation();
+    if (!this.#isClosed) for (const [segment, size] of toShorten) segment.shortenFile(size);
+    if (fresh.length > 0) await this.#syncDirectory();
+    for (const segment of fresh) {
+      // Another truncation may have removed this segment in the meantime.
+      if (segment.isFresh && !this.#isClosed) segment.changeSuffix('');
+      // Fsync after each rename, so that a power failure never keeps a new segment without the new segments before it.
+      await this.#syncDirectory();
+    }
+    // Delete the old files last, because recovery needs them to distinguish truncated records from lost ones.
+    if (!this.#isClosed) for (const path of toDelete) this.#host.disk.remove(path);
+    return () => {
+      for (const [segment, size] of toShorten) if (this.#toShorten.get(segment) === size) this.#toShorten.delete(segment);
+      this.#toDelete = this.#toDelete.slice(toDelete.length);
+      this.#isTruncating = this.#toShorten.size > 0 || this.#toDelete.length > 0 || this.#list.some((segment) => segment.isFresh);
+    };
+  }
+
+  /** Adds the written files to `opened`. @returns false if the disk is full, too many files are open, or the log is closed */
+  #writeIndexesAndSnapshots(segments: readonly Segment[], opened: DiskFile[]): boolean {
+    if (this.#isClosed) return false;
+    try {
+      for (const segment of segments) if (segment.hasUnsavedIndexes && this.#list.includes(segment)) opened.push(...segment.writeIndexes());
+      this.#snapshots.write(opened);
+      return true;
+    } catch (error) {
+      if (error instanceof DiskError && (error.isDiskFull || error.isTooManyFiles)) return false;
+      throw error;
+    }
+  }
+
+  async #syncFiles(files: readonly DiskFile[]): Promise<void> {
+    const sync = (file: DiskFile) => (file instanceof BufferedFile ? file.writeAndSync() : fsync(file.path, () => file.sync()));
+    const { monitor } = this.#host;
+    if (files.length === 1) return monitor.trackSync(() => sync(files[0]!));
+    // Wait for all fsyncs, even if one has failed, because a file must not be closed during an fsync.
+    const outcomes = await monitor.trackSync(() => Promise.allSettled(files.map(sync)));
+    const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? outcome.reason : []));
+    // A full disk must not hide a failed fsync.
+    if (errors.length > 0) throw errors.find((error) => error instanceof FailedWriteError) ?? errors[0];
+  }
+
+  #syncDirectory(): Promise<void> {
+    const { disk, monitor } = this.#host;
+    return this.#syncUnlessClosed(() => monitor.trackSync(() => fsync(this.#directory, () => disk.syncDirectory(this.#directory))));
+  }
+
+  /** Ignores a closed log and its errors, because its directory may have been renamed. */
+  async #syncUnlessClosed(sync: () => Promise<void>): Promise<void> {
+    try {
+      if (!this.#isClosed) await sync();
+    } catch (error) {
+      if (!this.#isClosed) throw this.#host.health.handleDiskError(error, this.#directory);
+    }
+  }
+
+  /** Runs file operations that cannot be rolled back. Even ENOSPC takes the directory offline, because the files no longer match the list. */
+  #runOrGoOffline<Result>(act: () => Result): Result {
+    try {
+      return act();
+    } catch (error) {
+      throw this.#host.health.handleDiskError(new FailedWriteError(this.#directory, error), this.#directory);
+    }
+  }
+
+  #run<Result>(act: () => Result): Result {
+    return this.#host.health.runNow(this.#directory, act);
+  }
+}
+
+export function closedLogError(name: string): KafkaError {
+  return new KafkaError('KAFKA_STORAGE_ERROR', `The log ${name} is closed`);
+}
