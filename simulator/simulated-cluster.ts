@@ -33,8 +33,8 @@ export interface ClusterObserver {
    * brokers.
    */
   afterEvent?(cluster: SimulatedCluster, member: SimulatedHost | undefined): void;
-  /** Called when a host's disk was restored from a backup, so that its broker forgets what it has promised since then. */
-  diskRestored?(name: string): void;
+  /** Called when a host's disk is replaced or restored from a backup, so that its broker forgets what it has promised. */
+  diskReplaced?(name: string): void;
   /** Called at a backup of all brokers. Returns a function that forgets all later events, for when the cluster is restored. */
   backUp?(): () => void;
 }
@@ -252,6 +252,7 @@ export class SimulatedCluster {
   replaceDisk(name: string): void {
     this.world.node(name).replaceDisk();
     for (const copy of this.damagedReplicas) if (copy.startsWith(`${name}:`)) this.damagedReplicas.delete(copy);
+    for (const observer of this.#options.observers ?? []) observer.diskReplaced?.(name);
   }
 
   /** Replaces a host's disk with one that has these files. The host must be down. */
@@ -260,7 +261,6 @@ export class SimulatedCluster {
     const { disk } = this.world.node(name);
     for (const [path, content] of files) writeFile(disk, path, content);
     disk.syncAll();
-    for (const observer of this.#options.observers ?? []) observer.diskRestored?.(name);
   }
 
   /**

@@ -1,7 +1,7 @@
 import type { Logger } from '#platform';
 
-/** Matches the errors that a coordinator or the controller logs when an invariant is violated, but the broker keeps running. */
-const violationPattern = /reloading its log|contradicts the metadata/;
+/** Matches the errors that a broker logs when an invariant is violated, but it keeps running. Some checkers run in a request handler. */
+const violationPattern = /reloading its log|contradicts the metadata|unexpected error in a request handler/;
 
 /** Creates a logger that also reports violated invariants. They fail the simulation even if the broker keeps running. */
 export function reportSurvivedViolations(log: Logger, report: (violation: Error) => void): Logger {

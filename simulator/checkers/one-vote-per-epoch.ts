@@ -24,7 +24,7 @@ export class OneVotePerEpochChecker implements ClusterObserver {
     };
   }
 
-  diskRestored(name: string): void {
+  diskReplaced(name: string): void {
     this.#epochs.delete(name);
     for (const key of this.#votes.keys()) if (key.startsWith(`${name}/`)) this.#votes.delete(key);
   }
