@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { newLeaderRecord } from '#metadata/testing.ts';
+import { batchesIn } from '#protocol';
 import { fetch } from '#protocol/apis/fetch.ts';
 import { buildBatch, decodeFrame, ordersId, TestBroker } from '../testing.ts';
 
@@ -45,4 +46,43 @@ test('a fetch gets NOT_LEADER_OR_FOLLOWER if the broker loses the leadership whi
 
   const [partition] = decodeFrame(fetch, 13, await broker.done(response)).responses[0]!.partitions;
   expect(partition!.errorCode).toBe('NOT_LEADER_OR_FOLLOWER');
+});
+
+/** Starts a broker with four partitions. Each starts with a batch that is only on the disk, and has one record of the given size. */
+async function startWithColdPartitions(sizes: readonly number[]) {
+  const broker = await TestBroker.start({ tailCacheBytes: 64 * 1024 });
+  await broker.createTopic('orders', ordersId, [1, 1, 1, 1]);
+  for (const [partition, size] of sizes.entries()) {
+    for (const bytes of [size, 60_000, 60_000])
+      await broker.done(broker.leader('orders', partition).append(buildBatch(['x'.repeat(bytes)]), -1, 60_000).committed!);
+  }
+  /** @returns the number of batches of each partition */
+  const fetchAll = async (fetchOffsets: readonly bigint[], limits: { maxBytes: number; partitionMaxBytes: number }) => {
+    const { maxBytes, partitionMaxBytes } = limits;
+    const partitions = fetchOffsets.map((fetchOffset, partition) => ({ partition, fetchOffset, partitionMaxBytes }));
+    const response = broker.dispatch(fetch, 13, { maxWaitMs: 0, minBytes: 1, maxBytes, topics: [{ topicId: ordersId, partitions }] });
+    const { responses } = decodeFrame(fetch, 13, await broker.done(Promise.resolve(response)));
+    return responses[0]!.partitions.map(({ records }) => [...batchesIn(records!)].length);
+  };
+  return { broker, fetchAll };
+}
+
+test('a fetch reads its partitions from the disk at the same time', async () => {
+  const { broker, fetchAll } = await startWithColdPartitions([1000, 1000, 1000, 1000]);
+  broker.disk.stallNext('read', 1000, { path: '.log', times: 4 });
+  const startedAt = broker.platform.clock.monotonic();
+
+  expect(await fetchAll([0n, 0n, 0n, 0n], { maxBytes: 8000, partitionMaxBytes: 2000 })).toEqual([1, 1, 1, 1]);
+
+  expect(broker.platform.clock.monotonic() - startedAt).toBeGreaterThanOrEqual(1000);
+  expect(broker.platform.clock.monotonic() - startedAt).toBeLessThan(2000);
+});
+
+test.each([
+  { offsets: [3n, 0n, 0n, 0n], expected: [0, 1, 0, 0], because: 'the first partition with records gets its large batch' },
+  { offsets: [0n, 0n, 0n, 0n], expected: [1, 0, 1, 1], because: 'only the first batch may exceed the limits' },
+])('a fetch whose reads overlap returns $expected batches: $because', async ({ offsets, expected }) => {
+  const { fetchAll } = await startWithColdPartitions([1000, 7500, 1000, 1000]);
+
+  expect(await fetchAll(offsets, { maxBytes: 8000, partitionMaxBytes: 2000 })).toEqual(expected);
 });

@@ -25,6 +25,19 @@ describe.each(disksUnderTest)('disk of the $name platform', ({ run }) => {
     expect(disk.readFile(`${directory}/log`).toString()).toBe('onetwothree');
   });
 
+  testDisk('a write through reaches its file, even after a rename', async (disk, directory) => {
+    const file = disk.open(`${directory}/log`, 'create');
+    await file.writeInBackground([text('one')], 0);
+    await file.sync();
+    disk.rename(`${directory}/log`, `${directory}/renamed`);
+
+    await file.writeInBackground([text('two'), text('three')], 3, { isWriteThrough: file.canWriteThrough });
+
+    expect(file.size).toBe(11);
+    file.close();
+    expect(disk.readFile(`${directory}/renamed`).toString()).toBe('onetwothree');
+  });
+
   testDisk('an overwrite in the middle keeps the surrounding bytes', async (disk, directory) => {
     const file = disk.open(`${directory}/log`, 'create');
     file.write([text('aaaaaa')], 0);
