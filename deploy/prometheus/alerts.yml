@@ -40,7 +40,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $value }} partitions of {{ $labels.kafka_cluster }} have no leader'
-          description: Clients can neither write to them nor read from them. All replicas that could lead them are down.
+          description: Clients can neither write to them nor read from them. Run kafka-lite-cluster topic recover to see why.
 
       - alert: KafkaLiteUnderMinIsr
         expr: sum by (kafka_cluster) (kafka_server_replicamanager_underminisrpartitioncount) > 0
@@ -71,7 +71,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: A replica outside the ISR became a leader in {{ $labels.kafka_cluster }}
-          description: unclean.leader.election.enable allows this. Acknowledged records may be lost.
+          description: An operator or unclean.leader.election.enable has allowed this. Acknowledged records may be lost.
 
       - alert: KafkaLiteLogDirectoryOffline
         expr: kafka_log_logmanager_offlinelogdirectorycount > 0

@@ -498,6 +498,7 @@ export class Broker {
       },
       configs,
       partitions: this.partitions,
+      localLogs: this.replicaManager.logs,
       replicationThrottle: this.replicaManager.throttles.leader,
       logDirectory: this.#logDirectory,
       controller: this.#controller,

@@ -243,6 +243,7 @@ export class TestBroker {
       },
       configs,
       partitions: this.partitions,
+      localLogs: this.replicaManager.logs,
       replicationThrottle: this.replicaManager.throttles.leader,
       logDirectory,
       controller: { isActive: true, ...options.controller } as unknown as ControllerService,

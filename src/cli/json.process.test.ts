@@ -17,6 +17,8 @@ const jsonCases: { args: string; input?: string; response?: object; error?: { co
   { args: 'topic create bad/name', error: { code: 2, message: 'INVALID_TOPIC_EXCEPTION' } },
   { args: 'topic list', response: ['orders'] },
   { args: 'topic describe orders', response: [{ name: 'orders' }] },
+  { args: 'topic recover orders', response: { executed: false, partitions: [] } },
+  { args: 'topic recover --execute', error: { code: 2, message: '--execute needs --plan' } },
   { args: 'topic copy orders copied', response: { source: 'orders', target: 'copied', copied: 0 } },
   { args: 'topic copy odrers copied', error: { code: 3, message: 'Did you mean "orders"?' } },
   { args: 'topic alter copied --partitions=3', response: { name: 'copied', partitions: 3 } },

@@ -341,7 +341,7 @@ describe('POST /produce', () => {
     const response = await post('/produce', { topic: 'test', partition: 1, message: 'x' });
     expect([response.statusCode, response.json().error]).toEqual([
       503,
-      'Partition test-1 has no leader: broker 2, which holds its only replica, is down. Nothing was changed; retry later.',
+      'Partition test-1 has no leader: broker 2, which holds its only replica, is down. Nothing was changed; retry later. `kafka-lite-cluster topic recover` shows how to bring the partition back.',
     ]);
   });
 

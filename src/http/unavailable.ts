@@ -1,5 +1,5 @@
 import type { RequestRouter } from '#broker';
-import { type PartitionImage, type TopicImage, unassignedDirectory } from '#metadata';
+import { isDiskReplaced, lostDirectory, type PartitionImage, type TopicImage } from '#metadata';
 import { NetworkError } from '#platform';
 import type { KafkaError } from '#protocol';
 import { brokerAddress } from './partitions.ts';
@@ -70,36 +70,35 @@ function describeMissingReplicas(router: RequestRouter, topic: TopicImage, parti
   const { replicas, isr } = partition;
   const down = replicas.filter((id) => router.image.brokers.get(id)?.fenced ?? true);
   const replaced = replicasWithoutDirectory(router, partition);
+  const corrupt = replicas.filter((id, index) => !down.includes(id) && partition.directories[index] === lostDirectory);
   if (replicas.length === 1)
-    return `${formatBrokerIds(replicas)}, which holds its only replica, ${describeSingleReplica(down.length, replaced.length)}`;
+    return `${formatBrokerIds(replicas)}, which holds its only replica, ${describeSingleReplica(down.length, replaced.length, corrupt.length)}`;
   const needed = router.minInsyncReplicas(topic.name, partition.partition);
   const requirement = needed === undefined ? '' : `, and ${needed} ${needed === 1 ? 'is' : 'are'} needed to write`;
   const state = `${isr.length} of its ${replicas.length} replicas ${isr.length === 1 ? 'is' : 'are'} in sync${requirement}`;
   const missing = [
     ...(down.length === 0 ? [] : [`${formatBrokerIds(down)} ${down.length === 1 ? 'is' : 'are'} down`]),
     ...(replaced.length === 0 ? [] : [`${formatBrokerIds(replaced)} restarted without the data directory that contains it`]),
+    ...(corrupt.length === 0 ? [] : [`the log on ${formatBrokerIds(corrupt)} is corrupt`]),
   ];
   return [...missing, state].join('; ');
 }
 
-function describeSingleReplica(down: number, replaced: number): string {
+function describeSingleReplica(down: number, replaced: number, corrupt: number): string {
   if (down > 0) return 'is down';
+  if (corrupt > 0) return 'has a corrupt log';
   return replaced > 0 ? 'restarted without the data directory that contains it' : 'is up';
 }
 
 function retryAdvice(router: RequestRouter, partition: PartitionImage): string {
-  if (replicasWithoutDirectory(router, partition).length === 0) return 'Nothing was changed; retry later.';
-  return 'Nothing was changed. Restart the broker with that directory or a copy of it: see docs/operating/lost-disks.md.';
+  if (partition.leader >= 0 || !router.hasController) return 'Nothing was changed; retry later.';
+  return 'Nothing was changed; retry later. `kafka-lite-cluster topic recover` shows how to bring the partition back.';
 }
 
 /** Finds replicas whose broker restarted with a different data directory, for example an empty one. These replicas cannot become leader. */
-function replicasWithoutDirectory({ image }: RequestRouter, { leader, replicas, directories }: PartitionImage): number[] {
-  if (leader >= 0) return [];
-  return replicas.filter((id, i) => {
-    const broker = image.brokers.get(id);
-    const directory = directories[i] ?? unassignedDirectory;
-    return broker !== undefined && !broker.fenced && directory !== unassignedDirectory && !broker.directories.includes(directory);
-  });
+function replicasWithoutDirectory({ image }: RequestRouter, partition: PartitionImage): number[] {
+  if (partition.leader >= 0) return [];
+  return partition.replicas.filter((id) => image.brokers.get(id)?.fenced === false && isDiskReplaced(image, partition, id));
 }
 
 /** Lists broker ids in words: "broker 1", "brokers 1 and 2", "brokers 1, 2 and 3". */

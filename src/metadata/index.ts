@@ -15,7 +15,9 @@ export { checkBrokerProperties, findMisspelledBrokerConfig, listenerConfigDefini
 export { controllerApis } from './controller/apis.ts';
 export type { PartitionQuota } from './controller/controller-api.ts';
 export { ControllerService } from './controller/controller-service.ts';
+export { findOfflinePartition } from './controller/elect-designated-leaders.ts';
 export { fenceOtherBrokers } from './controller/fence-other-brokers.ts';
+export { findOfflineReplicas, isDiskReplaced } from './controller/partition-change.ts';
 export {
   groupVersionFeature,
   kraftVersionFeature,

@@ -97,4 +97,12 @@ export const apiNames = [
 export type ApiName = (typeof apiNames)[number];
 
 /** The name of an API in extensions/, which Apache Kafka does not have. */
-export type PrivateApiName = 'BrokerReport' | 'AwaitTopics' | 'DescribeCertificates' | 'IssueCertificate' | 'AlterCertificates';
+export type PrivateApiName =
+  | 'BrokerReport'
+  | 'AwaitTopics'
+  | 'DescribeCertificates'
+  | 'IssueCertificate'
+  | 'AlterCertificates'
+  | 'DescribeReplicas'
+  | 'ElectDesignatedLeaders'
+  | 'SalvageReplica';

@@ -43,7 +43,7 @@ export {
 export { inJavaMapOrder, javaHashCode } from './java-hash.ts';
 export { AbortedBatches, type AbortedTransaction, committedBatches } from './records/aborted-batches.ts';
 export { batchesIn } from './records/batches.ts';
-export { buildRecordBatch, type RecordBatchInput, type RecordInput } from './records/build.ts';
+export { buildEmptyBatch, buildRecordBatch, type RecordBatchInput, type RecordInput } from './records/build.ts';
 export {
   buildControlBatch,
   buildEndTransactionMarker,
@@ -53,6 +53,7 @@ export {
   readEndTransactionMarker,
 } from './records/control.ts';
 export { recordBatchHeaderSize } from './records/layout.ts';
+export { maxOffset, minOffset } from './records/offsets.ts';
 export type { LogRecord, RecordContent, RecordSummary } from './records/read-records.ts';
 export { RecordBatch } from './records/record-batch.ts';
 export { RecordBatchBuilder } from './records/record-batch-builder.ts';

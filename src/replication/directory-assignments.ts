@@ -104,10 +104,11 @@ export class DirectoryAssignments {
 
 /**
  * Whether this broker may replace the corrupt log of its replica with an empty one. Only allowed when the controller has stored the directory
- * id LOST for the replica and can no longer elect it.
+ * id LOST for the replica and can no longer elect it. While the partition has no leader, the log is kept unless the topic accepts data
+ * loss: its intact records may be the best that an operator can still get.
  */
-export function mayReplaceCorruptLog(image: PartitionImage, nodeId: number): boolean {
-  return directoryOf(image, nodeId) === lostDirectory && !isElectable(image, nodeId);
+export function mayReplaceCorruptLog(image: PartitionImage, nodeId: number, allowsUncleanLeaders: boolean): boolean {
+  return directoryOf(image, nodeId) === lostDirectory && !isElectable(image, nodeId) && (image.leader !== -1 || allowsUncleanLeaders);
 }
 
 function isElectable({ isr, elr, leader }: PartitionImage, nodeId: number): boolean {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Logger } from '#platform';
-import { KafkaError } from '#protocol';
+import { buildEmptyBatch, KafkaError, minOffset, RecordBatch, recordBatchHeaderSize } from '#protocol';
 import { NoSpaceError, type ReplicaLog } from '#storage';
 import { type EpochEnd, truncationOffset } from './truncation.ts';
 
@@ -17,6 +17,8 @@ export interface FollowerOptions {
   readonly leaderEpoch: number;
   /** Whether this replica is in the ISR. Default: false. */
   readonly isInSync?: boolean;
+  /** See `PartitionImage.uncleanLeaderEpoch`. Default: -1. */
+  readonly uncleanLeaderEpoch?: number;
   readonly log: ReplicaLog;
   readonly logger: Logger;
   /** The value of unclean.leader.election.enable for this topic. */
@@ -40,6 +42,7 @@ export interface FetchedRecords {
 export class Follower {
   readonly leaderId: number;
   readonly leaderEpoch: number;
+  readonly #uncleanLeaderEpoch: number;
   readonly #log: ReplicaLog;
   readonly #logger: Logger;
   readonly #allowsUncleanLeaders: () => boolean;
@@ -56,6 +59,7 @@ export class Follower {
   constructor(options: FollowerOptions) {
     this.leaderId = options.leaderId;
     this.leaderEpoch = options.leaderEpoch;
+    this.#uncleanLeaderEpoch = options.uncleanLeaderEpoch ?? -1;
     this.#log = options.log;
     this.#logger = options.logger;
     this.#allowsUncleanLeaders = options.allowsUncleanLeaders;
@@ -81,7 +85,7 @@ export class Follower {
     this.#assertIsFollowing();
     const log = this.#log;
     try {
-      if (records.length > 0) log.appendAsFollower(records, logStartOffset);
+      if (records.length > 0) log.appendAsFollower(trimEmptyBatch(records, log.logEndOffset), logStartOffset);
     } catch (error) {
       // The disk is full. If the leader has deleted old records, delete them here as well, to free space.
       if (error instanceof NoSpaceError) this.#updateOffsets(highWatermark, logStartOffset);
@@ -160,10 +164,11 @@ export class Follower {
 
   /**
    * Throws if a truncation would remove committed records (P1). Does not throw if the leader of the topic may lack committed records,
-   * because unclean leader elections are enabled or flush.mode is os.
+   * because unclean leader elections are enabled or flush.mode is os, or if this log is older than an operator's unclean election.
    */
   #checkTruncation(offset: bigint): void {
-    const { name, highWatermark, config } = this.#log;
+    const { name, highWatermark, config, lastEpoch = -1 } = this.#log;
+    if (lastEpoch < this.#uncleanLeaderEpoch) return;
     if (offset >= highWatermark || config.flush === 'os' || this.#allowsUncleanLeaders()) return;
     throw new CommittedRecordsMissingError(
       `${name}: the log of its leader, broker ${this.leaderId}, diverges at offset ${offset}, below the high watermark ${highWatermark}: the leader lacks ` +
@@ -181,6 +186,15 @@ export class Follower {
   }
 }
 
-function minOffset(a: bigint, b: bigint): bigint {
-  return a < b ? a : b;
+/**
+ * Shortens an empty first batch so that it starts at the log end offset. In a salvaged log, one empty batch replaces all batches of a damaged
+ * range. So the log of a follower can end within it.
+ */
+function trimEmptyBatch(records: Buffer, logEndOffset: bigint): Buffer {
+  if (records.length < recordBatchHeaderSize) return records;
+  const first = new RecordBatch(records, 0);
+  if (first.recordCount > 0 || first.baseOffset >= logEndOffset || first.lastOffset < logEndOffset || !first.isValidCrc()) return records;
+  const { lastOffset, partitionLeaderEpoch: leaderEpoch, maxTimestamp: timestamp } = first;
+  const rest = buildEmptyBatch({ baseOffset: logEndOffset, endOffset: lastOffset + 1n, leaderEpoch, timestamp });
+  return Buffer.concat([rest, records.subarray(first.sizeInBytes)]);
 }

@@ -3,6 +3,7 @@
  * replicas when the metadata changes. The logs are in `storage/`.
  */
 
+export type { LocalLogs } from './local-logs.ts';
 export type { LocalPartitions } from './local-partitions.ts';
 export { type AppendResult, Partition } from './partition.ts';
 export type { IsolationLevel, ReadOptions, ReadResult } from './read-log.ts';

@@ -1,7 +1,15 @@
 import type { MetadataDelta, MetadataImage, PartitionImage, TopicImage } from '#metadata';
 import { type Clock, forEachInTimeSlices, type Logger } from '#platform';
 import { KafkaError } from '#protocol';
-import type { LogConfig, LogDirectory, ReplicaLog } from '#storage';
+import {
+  type AcceptedDamage,
+  CorruptLogError,
+  type LogConfig,
+  type LogDirectory,
+  type LogSummary,
+  type ReplicaLog,
+  summarizeLog,
+} from '#storage';
 import { replicaKey } from './local-partitions.ts';
 
 /** Name of the metadata log. Its directory is in the same data directory as those of the topic partitions. */
@@ -27,6 +35,8 @@ export class LocalLogs {
   readonly #options: LocalLogsOptions;
   /** The replicas that any metadata image has assigned to this broker. Undefined when all logs of earlier runs are accounted for. */
   #assigned: Set<string> | undefined = new Set();
+  /** The running salvages by partition name. Their logs are incomplete, so every other use of such a log waits. They never reject. */
+  readonly #salvages = new Map<string, Promise<void>>();
 
   constructor(options: LocalLogsOptions) {
     this.#options = options;
@@ -45,8 +55,9 @@ export class LocalLogs {
    * id LOST for this replica.
    * @throws KafkaError KAFKA_STORAGE_ERROR if the log is corrupt or the disk is full
    */
-  async open(topic: TopicImage, image: PartitionImage, metadata: MetadataImage, mayReplaceCorrupt: boolean): Promise<ReplicaLog> {
+  async open(topic: TopicImage, image: PartitionImage, metadata: MetadataImage, mayReplaceCorrupt: () => boolean): Promise<ReplicaLog> {
     const { logDirectory, logConfigOf } = this.#options;
+    if (this.#salvages.size > 0) await this.#waitForSalvage(topic.name, image.partition);
     if (logDirectory.offlineReason !== undefined) throw logDirectory.offlineReason;
     const config = logConfigOf(topic.name, metadata);
     const log = logDirectory.partition(topic.name, image.partition);
@@ -56,7 +67,7 @@ export class LocalLogs {
     }
     // Keep a corrupt log of this topic, or of an unknown topic, for manual repair. Any other log in the directory is of another topic.
     const corruption = this.findCorruption(topic, image.partition);
-    if (corruption !== undefined && !mayReplaceCorrupt) throw corruption;
+    if (corruption !== undefined && !mayReplaceCorrupt()) throw corruption;
     if (corruption !== undefined) await logDirectory.renameToStray(topic.name, image.partition);
     else await this.#removeUnassigned(topic.name, image.partition);
     return logDirectory.createPartition(topic.name, image.partition, topic.id, config);
@@ -71,12 +82,61 @@ export class LocalLogs {
     return failed !== undefined && (failed.topicId ?? topic.id) === topic.id ? failed.failure : undefined;
   }
 
-  /** Deletes the log of a partition if the log is corrupt. The corruption may have been detected at startup or later. */
-  async deleteCorrupt(topic: TopicImage, index: number): Promise<void> {
+  /**
+   * Describes the records of a log. For a corrupt log, reads all its files, and describes the records that {@link salvage} would keep.
+   * @throws KafkaError KAFKA_STORAGE_ERROR if the log cannot be read; REPLICA_NOT_AVAILABLE if it is not open yet
+   */
+  async summarize(topic: TopicImage, { partition, leaderEpoch }: PartitionImage): Promise<LogSummary & { corruption: string | null }> {
     const { logDirectory } = this.#options;
-    const open = logDirectory.partition(topic.name, index);
-    const corrupt = open?.failure === undefined ? logDirectory.failedPartition(topic.name, index) : open;
-    if (corrupt?.topicId === topic.id) await logDirectory.deletePartition(topic.name, index);
+    await this.#waitForSalvage(topic.name, partition);
+    if (logDirectory.offlineReason !== undefined) throw logDirectory.offlineReason;
+    const failure = this.findCorruption(topic, partition);
+    if (failure instanceof CorruptLogError) {
+      const summary = await logDirectory.scanCorruptPartition({ topic: topic.name, topicId: topic.id, partition, leaderEpoch });
+      return { ...summary, corruption: failure.message };
+    }
+    const log = logDirectory.partition(topic.name, partition);
+    if (failure !== undefined || log?.topicId !== topic.id)
+      throw failure ?? new KafkaError('REPLICA_NOT_AVAILABLE', 'the log is not open yet');
+    return { ...summarizeLog(log), corruption: null };
+  }
+
+  /**
+   * Replaces a corrupt log with its intact records; see {@link LogDirectory.salvagePartition}.
+   * @throws KafkaError INVALID_REQUEST if the log is not corrupt, or has other damage than the accepted one; KAFKA_STORAGE_ERROR
+   */
+  async salvage(
+    topic: TopicImage,
+    { partition, leaderEpoch }: PartitionImage,
+    metadata: MetadataImage,
+    accepted: AcceptedDamage,
+  ): Promise<void> {
+    const { logDirectory, logConfigOf } = this.#options;
+    const name = `${topic.name}-${partition}`;
+    if (this.#salvages.has(name)) throw new KafkaError('INVALID_REQUEST', 'the log is already being salvaged');
+    if (!(this.findCorruption(topic, partition) instanceof CorruptLogError))
+      throw new KafkaError('INVALID_REQUEST', 'the log is not corrupt');
+    const replica = { topic: topic.name, topicId: topic.id, partition, leaderEpoch };
+    const salvage = logDirectory
+      .salvagePartition(replica, logConfigOf(topic.name, metadata), accepted)
+      .finally(() => this.#salvages.delete(name));
+    this.#salvages.set(
+      name,
+      salvage.catch(() => {}),
+    );
+    await salvage;
+  }
+
+  #waitForSalvage(topic: string, index: number): Promise<void> | undefined {
+    return this.#salvages.get(`${topic}-${index}`);
+  }
+
+  /** Deletes the log of an offline replica, for example a corrupt or a salvaged one. */
+  async deleteOffline(topic: TopicImage, index: number): Promise<void> {
+    const { logDirectory } = this.#options;
+    if (this.#salvages.size > 0) await this.#waitForSalvage(topic.name, index);
+    const log = logDirectory.partition(topic.name, index) ?? logDirectory.failedPartition(topic.name, index);
+    if (log?.topicId === topic.id) await logDirectory.deletePartition(topic.name, index);
   }
 
   delete(topic: string, index: number): Promise<void> {

@@ -29,6 +29,8 @@ export interface FollowedLeader {
   readonly leaderEpoch: number;
   /** Whether this replica is in the ISR. Default: false. */
   readonly isInSync?: boolean;
+  /** See `PartitionImage.uncleanLeaderEpoch`. Default: -1. */
+  readonly uncleanLeaderEpoch?: number;
 }
 
 /** Clock, settings and callbacks that a partition needs from its broker. */

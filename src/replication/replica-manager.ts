@@ -75,9 +75,9 @@ export type LeadershipListener = (partition: Partition, leaderEpoch: number | un
  */
 export class ReplicaManager {
   readonly partitions: LocalPartitions;
+  readonly logs: LocalLogs;
   readonly throttles: { readonly leader: ReplicationThrottle; readonly follower: ReplicationThrottle };
   readonly #options: ReplicaManagerOptions;
-  readonly #logs: LocalLogs;
   readonly #fetchers: ReplicaFetchers;
   readonly #isrChanges: IsrChanges;
   readonly #assignments: DirectoryAssignments;
@@ -100,7 +100,7 @@ export class ReplicaManager {
     this.#options = options;
     const { nodeId, brokerEpoch, clock, logger, peers, logDirectory } = options;
     this.partitions = new LocalPartitions({ nodeId, logDirectory, image: () => this.#image });
-    this.#logs = new LocalLogs(options);
+    this.logs = new LocalLogs(options);
     const newThrottle = () => new ReplicationThrottle(() => clock.monotonic());
     this.throttles = { leader: newThrottle(), follower: newThrottle() };
     this.#isrChanges = new IsrChanges({ nodeId, brokerEpoch, clock, logger, send: (request) => peers.alterPartition(request) });
@@ -147,7 +147,7 @@ export class ReplicaManager {
   /** Queues a new metadata image. Images are applied in order. */
   apply(image: MetadataImage, delta: MetadataDelta): void {
     this.#image = image;
-    this.#logs.noteAssignments(delta);
+    this.logs.noteAssignments(delta);
     for (const role of ['leader', 'follower'] as const) this.throttles[role].settings = this.#options.throttleOf(role, image);
     if (!this.#hasStarted && this.#options.isCurrentIncarnation?.(image) === false) return;
     const work = this.#hasStarted ? () => this.#applyDelta(image, delta) : () => this.#openAllPartitions(image);
@@ -164,7 +164,7 @@ export class ReplicaManager {
     return this.#enqueue(async () => {
       if (this.#hasDeletedStrays || this.#image === undefined || this.#closed) return;
       this.#hasDeletedStrays = true;
-      await this.#logs.deleteStrays(this.#image);
+      await this.logs.deleteStrays(this.#image);
     });
   }
 
@@ -294,7 +294,9 @@ export class ReplicaManager {
     const found = this.partitions.replica(topic.name, image.partition);
     if (found !== undefined && found.topicId === topic.id) return found;
     if (found !== undefined) await this.#deletePartition(found);
-    const log = await this.#logs.open(topic, image, metadata, mayReplaceCorruptLog(image, this.#options.nodeId));
+    const { nodeId, allowsUncleanLeaders } = this.#options;
+    const mayReplace = () => mayReplaceCorruptLog(image, nodeId, allowsUncleanLeaders(topic.name, metadata));
+    const log = await this.logs.open(topic, image, metadata, mayReplace);
     const partition = new Partition({
       topic: topic.name,
       topicId: topic.id,
@@ -375,7 +377,8 @@ export class ReplicaManager {
         else logger.error({ partition: partition.name, error: String(error) }, 'could not become the leader of a partition');
       });
     } else if (partition.following?.leaderId !== now.leader || partition.following.leaderEpoch !== now.leaderEpoch) {
-      partition.becomeFollower({ leaderId: now.leader, leaderEpoch: now.leaderEpoch, isInSync: now.isr.includes(nodeId) });
+      const { leader: leaderId, leaderEpoch, uncleanLeaderEpoch } = now;
+      partition.becomeFollower({ leaderId, leaderEpoch, uncleanLeaderEpoch, isInSync: now.isr.includes(nodeId) });
       this.#fetchers.fetchFromLeader(partition);
     }
   }
@@ -386,7 +389,7 @@ export class ReplicaManager {
     await this.#forEach(topic.partitions, async ({ partition: index }) => {
       const partition = this.partitions.replica(topic.name, index);
       if (partition?.topicId === topic.id) await this.#deletePartition(partition, deleted);
-      await this.#logs.deleteCorrupt(topic, index);
+      await this.logs.deleteOffline(topic, index);
     });
     if (this.partitions.hasTopic(topic.name)) return;
     this.partitions.traffic.delete(topic.name);
@@ -399,7 +402,7 @@ export class ReplicaManager {
     this.partitions.offline.delete(replicaKey(topic.id, image.partition));
     const partition = this.partitions.replica(topic.name, image.partition);
     if (partition?.topicId === topic.id) await this.#deletePartition(partition);
-    await this.#logs.deleteCorrupt(topic, image.partition);
+    await this.logs.deleteOffline(topic, image.partition);
   }
 
   async #deletePartition(
@@ -408,7 +411,7 @@ export class ReplicaManager {
   ): Promise<void> {
     this.#assignments.stopReporting(partition.topicId, partition.index);
     this.#drop(partition, reason);
-    await this.#logs.delete(partition.topic, partition.index);
+    await this.logs.delete(partition.topic, partition.index);
   }
 
   #drop(partition: Partition, reason: KafkaError): void {

@@ -6,6 +6,7 @@
 export type { CleanerSettings } from './cleaner/log-cleaner.ts';
 export { LogDirectory } from './directory/log-directory.ts';
 export type { LogDirectoryOptions } from './directory/log-directory-options.ts';
+export { type AcceptedDamage, type LogSummary, summarizeLog } from './directory/salvage.ts';
 export type { DiskMonitor } from './disk/disk-monitor.ts';
 export type { FlushListener } from './durability/flusher.ts';
 export {

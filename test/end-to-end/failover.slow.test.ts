@@ -190,7 +190,7 @@ describe('the HTTP API when no replica can become the leader', { timeout: 120_00
     for (const reply of responses) {
       expect([reply.status, reply.headers.get('retry-after')]).toEqual([503, '1']);
       expect(((await reply.json()) as { error: string }).error).toBe(
-        'Partition single-1 has no leader: broker 2, which holds its only replica, is down. Nothing was changed; retry later.',
+        'Partition single-1 has no leader: broker 2, which holds its only replica, is down. Nothing was changed; retry later. `kafka-lite-cluster topic recover` shows how to bring the partition back.',
       );
     }
     expect(await command('topic', 'describe', 'single', server)).toMatch(/ {2}1 +none +2 +.*NO LEADER.*down: 2\n/);

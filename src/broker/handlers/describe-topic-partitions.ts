@@ -1,4 +1,4 @@
-import { isInternalTopic, isValidTopicName, type TopicImage } from '#metadata';
+import { findOfflineReplicas, isInternalTopic, isValidTopicName, type TopicImage } from '#metadata';
 import { mapInTimeSlices, TimeSlice } from '#platform';
 import { KafkaError, type ResponseInput, zeroUuid } from '#protocol';
 import { type DescribeTopicPartitionsRequest, describeTopicPartitions } from '#protocol/apis/describe-topic-partitions.ts';
@@ -122,7 +122,7 @@ function describeTopic(topic: TopicImage, partitions: TopicImage['partitions'], 
       isrNodes: [...partition.isr],
       eligibleLeaderReplicas: [...partition.elr],
       lastKnownElr: [...partition.lastKnownElr],
-      offlineReplicas: partition.replicas.filter((id) => context.image.brokers.get(id)?.fenced ?? true),
+      offlineReplicas: findOfflineReplicas(context.image, partition),
     })),
     topicAuthorizedOperations: authorizedTopicOperations(topic.name, context.caller),
   };

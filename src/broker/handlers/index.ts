@@ -32,6 +32,7 @@ import { handleListConfigResources } from './list-config-resources.ts';
 import { handleListGroups } from './list-groups.ts';
 import { handleListOffsets } from './list-offsets.ts';
 import { handleMetadata } from './metadata.ts';
+import { handleDescribeReplicas, handleSalvageReplica } from './offline-partitions.ts';
 import { handleOffsetCommit } from './offset-commit.ts';
 import { handleOffsetDelete } from './offset-delete.ts';
 import { handleOffsetFetch } from './offset-fetch.ts';
@@ -62,6 +63,8 @@ export function createHandlers(dispatcher: () => Dispatcher): readonly Handler[]
     handleDescribeCertificates,
     handleIssueCertificate,
     handleAlterCertificates,
+    handleDescribeReplicas,
+    handleSalvageReplica,
     handleDeleteRecords,
     handleConsumerGroupDescribe,
     handleConsumerGroupHeartbeat,

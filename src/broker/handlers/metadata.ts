@@ -1,4 +1,4 @@
-import { isInternalTopic, isValidTopicName, type PartitionImage, type TopicImage } from '#metadata';
+import { findOfflineReplicas, isInternalTopic, isValidTopicName, type PartitionImage, type TopicImage } from '#metadata';
 import { mapInTimeSlices } from '#platform';
 import { KafkaError, type ResponseInput, zeroUuid } from '#protocol';
 import { type MetadataRequest, metadata } from '#protocol/apis/metadata.ts';
@@ -123,6 +123,6 @@ function describePartition(partition: PartitionImage, context: Context): TopicRe
     leaderEpoch: partition.leaderEpoch,
     replicaNodes: [...partition.replicas],
     isrNodes: [...partition.isr],
-    offlineReplicas: partition.replicas.filter((id) => context.image.brokers.get(id)?.fenced ?? true),
+    offlineReplicas: findOfflineReplicas(context.image, partition),
   };
 }

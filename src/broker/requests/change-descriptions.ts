@@ -35,6 +35,7 @@ import { unregisterBroker } from '#protocol/apis/unregister-broker.ts';
 import { unregisterController } from '#protocol/apis/unregister-controller.ts';
 import { updateFeatures } from '#protocol/apis/update-features.ts';
 import { writeTxnMarkers } from '#protocol/apis/write-txn-markers.ts';
+import { electDesignatedLeaders, salvageReplica } from '#protocol/extensions/offline-partitions.ts';
 import type { Context } from './context.ts';
 
 /** Maximum length of a name. A longer name is cut, and followed by its hash. */
@@ -147,6 +148,15 @@ export const changesByApi: ReadonlyMap<number, Describe<Api>> = new Map([
         .map((row) => ({ outcome: row, describe: () => `${elect} of ${cutShort(topic)}-${row.partitionId}` })),
     );
   }),
+  entry(electDesignatedLeaders, ({ partitions }, response, context) =>
+    partitions.map((designation, index) => ({
+      outcome: response.partitions?.[index] ?? response,
+      describe: () => `elect broker ${designation.leaderId} as the unclean leader of ${partitionName(designation, context)}`,
+    })),
+  ),
+  entry(salvageReplica, (request, response, context) => [
+    { outcome: response, describe: () => `salvage the corrupt log of ${partitionName(request, context)}` },
+  ]),
   entry(deleteGroups, ({ groupsNames }, response) => {
     const outcomeOf = outcomes(response, response.results, ({ groupId }) => groupId);
     return groupsNames.map((name) => ({ outcome: outcomeOf(name), describe: () => `delete group ${cut(name)}` }));
@@ -223,6 +233,10 @@ export function offsetResets(
 
 function entry<A extends Api>(api: A, describe: Describe<A>): [number, Describe<Api>] {
   return [api.key, describe as unknown as Describe<Api>];
+}
+
+function partitionName({ topicId, partition }: { readonly topicId: string; readonly partition: number }, { image }: Context): string {
+  return `${image.topics.byId(topicId)?.name ?? topicId}-${partition}`;
 }
 
 function hasFailed({ errorCode = 'NONE' }: Outcome): boolean {

@@ -3,7 +3,7 @@ import type { ControllerService, EffectiveConfigs, MetadataImage } from '#metada
 import type { Address, Clock, Logger, Random } from '#platform';
 import type { Api, RequestInput, ResponseOf } from '#protocol';
 import type { Raft } from '#raft';
-import type { LocalPartitions, ReplicationThrottle } from '#replication';
+import type { LocalLogs, LocalPartitions, ReplicationThrottle } from '#replication';
 import type { AuditLog, Authorizer, BrokerAuthenticator, ClientLogins, ClusterCertificates } from '#security';
 import type { LogDirectory } from '#storage';
 import type { MemoryBudget } from '#transport';
@@ -32,6 +32,7 @@ export interface Services {
   readonly configs: EffectiveConfigs;
   /** The replicas on this broker. */
   readonly partitions: LocalPartitions;
+  readonly localLogs: Pick<LocalLogs, 'summarize' | 'salvage'>;
   /** The replication quota for records that this broker sends to followers (KIP-73). */
   readonly replicationThrottle: ReplicationThrottle;
   readonly logDirectory: LogDirectory;

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { type ExitCode, exitCodesHelp } from '../exit-codes.ts';
 import { addTopicCopyCommand } from '../records/commands.ts';
+import type { TopicRecoverFlags } from '../recover/topic-recover.ts';
 import { addCertificateCommands } from '../security/commands.ts';
 import type { AdminFlags } from './admin-flags.ts';
 import type { ClusterUnregisterFlags } from './cluster-unregister.ts';
@@ -39,7 +40,7 @@ ${examplesHelp('cluster unregister 4', 'cluster unregister 4 --move-replicas')}`
 }
 
 function addTopicCommands(program: Command, done: (code: ExitCode) => void): void {
-  const topic = program.command('topic').description('list, describe, create, alter, copy and delete topics of a running cluster');
+  const topic = program.command('topic').description('list, describe, create, alter, copy, recover and delete topics of a running cluster');
   topic.addHelpText(
     'after',
     examplesHelp(
@@ -85,6 +86,21 @@ ${examplesHelp('topic alter orders --partitions=12')}`,
     .addHelpText('after', examplesHelp('topic delete orders'))
     .action(async (names: string[], flags: AdminFlags) => done(await (await import('./topic-delete.ts')).topicDelete(names, flags)));
   addTopicCopyCommand(topic, done);
+  addClusterOptions(topic.command('recover [name]').description('bring back partitions that have no leader (default: of all topics)'))
+    .option('-p, --partition <N>', 'recover only this partition')
+    .option('--elect <broker>', 'elect the replica on this broker (default: highest leader epoch, then longest log)')
+    .option('--execute', 'run the unclean elections; without this option the command changes nothing')
+    .option('--plan <id>', 'the id that the dry run has printed; --execute fails if the situation has changed since')
+    .addHelpText(
+      'after',
+      `
+The dry run shows each replica, how to bring the partition back without loss, and which offsets an election would lose.
+This command does not work with Apache Kafka. See docs/operating/lost-disks.md.
+${examplesHelp('topic recover', 'topic recover orders --partition=3 --elect=2', 'topic recover --execute --plan=5f0c2a91d7e4')}`,
+    )
+    .action(async (name: string | undefined, flags: TopicRecoverFlags) =>
+      done(await (await import('../recover/topic-recover.ts')).topicRecover(name, flags)),
+    );
 }
 
 function addQuorumCommands(program: Command, done: (code: ExitCode) => void): void {

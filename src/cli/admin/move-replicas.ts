@@ -48,7 +48,7 @@ export function planReassignments(broker: number, metadata: Pick<ClusterMetadata
   const leaderless = partitions.find(({ leader }) => leader < 0);
   if (leaderless !== undefined)
     throw new CliError(
-      `${nameOf(leaderless)} has no leader, so its records cannot be copied. Start broker ${broker} again and run this command while it is running. If its disk is lost, see docs/operating/lost-disks.md.`,
+      `${nameOf(leaderless)} has no leader, so its records cannot be copied. Start broker ${broker} again and run this command while it is running. If its disk is lost, run \`kafka-lite-cluster topic recover\`.`,
     );
   const targets = [...metadata.brokers.keys()].filter((id) => id !== broker).sort((a, b) => a - b);
   const replicaCounts = new Map(targets.map((id) => [id, partitionsOn(id, metadata).length]));

@@ -112,7 +112,7 @@ function partitionFindings(partitions: readonly PartitionStatus[], mayDescribe: 
       level: 'fail',
       seen: listNames(leaderless),
       advice:
-        'Start the brokers that have their replicas. If they are running, a log is corrupt or lost: see docs/operating/lost-disks.md.',
+        'Start the brokers that have their replicas. To see why they have no leader, and what an election would lose: kafka-lite-cluster topic recover',
     });
   if (below.length > 0)
     findings.push({

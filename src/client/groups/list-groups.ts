@@ -40,6 +40,18 @@ export function listGroupStates(cluster: Cluster): Promise<GroupState[]> {
   return listFromAllBrokers(cluster, (broker) => listGroupsOfBroker(cluster, broker));
 }
 
+/** Like {@link listGroupStates}, but omits the groups of brokers that cannot list them at the moment, and does not retry. */
+export async function listReachableGroups(cluster: Cluster): Promise<GroupState[]> {
+  const { brokers } = await readMetadata(cluster, []);
+  const groups = await mapConcurrently([...brokers.keys()], maxConcurrentBrokers, (broker) =>
+    listGroupsOfBroker(cluster, broker).catch((error: unknown) => {
+      if (isRetriableFailure(error)) return [];
+      throw error;
+    }),
+  );
+  return groups.flat();
+}
+
 /** Counts the members of some groups. Groups that were deleted, or have moved to another broker, are omitted. */
 export async function countGroupMembers(cluster: Cluster, groups: readonly GroupState[]): Promise<Map<string, number>> {
   const byCoordinator = [...Map.groupBy(groups, ({ coordinator }) => coordinator)];

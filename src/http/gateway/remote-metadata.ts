@@ -118,6 +118,7 @@ function createPartition(partition: number, known: Partial<PartitionImage>): Par
     leaderEpoch: -1,
     partitionEpoch: -1,
     leaderRecoveryState: 0,
+    uncleanLeaderEpoch: -1,
     ...known,
   };
 }

@@ -12,6 +12,7 @@ import type { ControllerApi } from './controller-api.ts';
 import { createPartitionsApi } from './create-partitions.ts';
 import { createTopicsApi } from './create-topics.ts';
 import { deleteTopicsApi } from './delete-topics.ts';
+import { electDesignatedLeadersApi } from './elect-designated-leaders.ts';
 import { electLeadersApi } from './elect-leaders.ts';
 import { listPartitionReassignmentsApi } from './list-partition-reassignments.ts';
 import { brokerRegistrationApi } from './register-broker.ts';
@@ -36,6 +37,7 @@ export const controllerApis = [
   createTopicsApi,
   deleteAclsApi,
   deleteTopicsApi,
+  electDesignatedLeadersApi,
   electLeadersApi,
   incrementalAlterConfigsApi,
   listPartitionReassignmentsApi,

@@ -4,7 +4,7 @@ import type { EffectiveConfigs } from '../configs/effective-configs.ts';
 import { eligibleLeaderReplicasFeature } from '../features.ts';
 import { isReservedDirectory, lostDirectory, unassignedDirectory } from '../image/directory-ids.ts';
 import { type BrokerImage, type MetadataImage, type PartitionImage, replicationFactorOf, type TopicImage } from '../image/image.ts';
-import { noLeaderChange } from '../image/image-builder.ts';
+import { nextEpoch, noLeaderChange, noUncleanEpochChange } from '../image/image-builder.ts';
 import { supportsEligibleLeaders } from '../image/metadata-versions.ts';
 import { metadataVersionOf } from '../image/records.ts';
 import { canWriteTo, isActive } from './state.ts';
@@ -46,6 +46,8 @@ export interface PartitionTarget {
   readonly emptyReplicas?: readonly number[];
   /** Default: `unclean` if unclean.leader.election.enable is true for the topic, else `online`. */
   readonly election?: Election;
+  /** The replica that an operator has chosen for an unclean election. It becomes the leader, whatever records it has. */
+  readonly designatedLeader?: number;
 }
 
 type MutablePartition = { -readonly [K in keyof PartitionImage]: PartitionImage[K] };
@@ -60,6 +62,24 @@ export function hasReplicaDirectory(broker: BrokerImage, partition: Pick<Partiti
   const directory = partition.directories[partition.replicas.indexOf(broker.id)];
   if (directory === undefined || directory === lostDirectory) return false;
   return isReservedDirectory(directory) || broker.directories.includes(directory);
+}
+
+/** True if a broker has started without the data directory of its replica, for example with a new disk. */
+export function isDiskReplaced(
+  image: Pick<MetadataImage, 'brokers'>,
+  { replicas, directories }: PartitionImage,
+  brokerId: number,
+): boolean {
+  const directory = directories[replicas.indexOf(brokerId)] ?? unassignedDirectory;
+  return !isReservedDirectory(directory) && image.brokers.get(brokerId)?.directories.includes(directory) === false;
+}
+
+/** The replicas whose broker is fenced or unregistered, or whose log is corrupt or lost. Kafka reports the same ones as offline. */
+export function findOfflineReplicas(image: MetadataImage, partition: PartitionImage): number[] {
+  return partition.replicas.filter((id) => {
+    const broker = image.brokers.get(id);
+    return broker === undefined || broker.fenced || !hasReplicaDirectory(broker, partition);
+  });
 }
 
 /** True if the broker is active and still has the data directory of its replica. Does not check the ISR and the ELR. */
@@ -107,12 +127,14 @@ export function changePartition(
   const lost = [...(target.uncleanReplicas ?? []), ...(target.emptyReplicas ?? [])];
   draft.elr = withElr ? findEligibleLeaders(partition, draft, lost) : [];
   const mayLead = (id: number) => canLead(view.image, draft, id);
+  if (target.designatedLeader !== undefined) electUncleanly(draft, target.designatedLeader, { isLossAccepted: true });
   electLeader(draft, target.election === 'preferred', withElr, {
     mayLead,
     mayWrite: (id) => canWriteTo(topic.name, view.image.brokers.get(id)),
     isUncleanAllowed: () => (target.election === undefined ? isUncleanElectionEnabled(view, topic.name) : target.election === 'unclean'),
   });
   if (draft.isr.length >= needed) draft.elr = [];
+  if (draft.isr.length === draft.replicas.length) draft.uncleanLeaderEpoch = -1;
   if (!withElr && draft.isr.length === 0) draft.isr = partition.isr;
   draft.lastKnownElr = withElr ? lastKnownLeader(partition, draft, target.emptyReplicas ?? []) : [];
   return toChangeRecord(topic.id, partition, draft, target.emptyReplicas ?? []);
@@ -178,10 +200,17 @@ function electLeader(
   // No replica is known to have all committed records. Prefer the last known leader, which probably lacks the fewest records (KIP-966).
   const [lastKnown] = lastKnownElr;
   const mayUseLastKnown = withElr && isr.length + elr.length === 0 && lastKnownElr.length === 1 && replicas.includes(lastKnown!);
-  const unclean = [...(mayUseLastKnown ? [lastKnown!] : []), ...(isUncleanAllowed() ? replicas : [])].find(mayLead);
-  draft.leader = unclean ?? -1;
-  if (unclean === undefined) return;
-  draft.isr = [unclean];
+  const isLossAccepted = isUncleanAllowed();
+  const unclean = [...(mayUseLastKnown ? [lastKnown!] : []), ...(isLossAccepted ? replicas : [])].find(mayLead);
+  if (unclean === undefined) draft.leader = -1;
+  else electUncleanly(draft, unclean, { isLossAccepted });
+}
+
+/** Elects a replica that may lack committed records. Followers truncate these records only if an operator has accepted their loss. */
+function electUncleanly(draft: MutablePartition, leader: number, { isLossAccepted }: { isLossAccepted: boolean }): void {
+  if (isLossAccepted && leader !== draft.leader) draft.uncleanLeaderEpoch = nextEpoch(draft.leaderEpoch);
+  draft.leader = leader;
+  draft.isr = [leader];
   draft.elr = [];
   draft.leaderRecoveryState = 1;
 }
@@ -225,12 +254,17 @@ function toChangeRecord(
     removingReplicas: listIfChanged(before.removingReplicas, draft.removingReplicas),
     addingReplicas: listIfChanged(before.addingReplicas, draft.addingReplicas),
     leaderRecoveryState: draft.leaderRecoveryState === before.leaderRecoveryState ? -1 : draft.leaderRecoveryState,
+    uncleanLeaderEpoch: draft.uncleanLeaderEpoch === before.uncleanLeaderEpoch ? noUncleanEpochChange : draft.uncleanLeaderEpoch,
     directories: listIfChanged(before.directories, draft.directories),
     eligibleLeaderReplicas: listIfChanged(before.elr, draft.elr),
     lastKnownElr: listIfChanged(before.lastKnownElr, draft.lastKnownElr),
   };
-  const { leader, leaderRecoveryState, ...lists } = change;
-  const changesNothing = leader === noLeaderChange && leaderRecoveryState === -1 && Object.values(lists).every((list) => list === null);
+  const { leader, leaderRecoveryState, uncleanLeaderEpoch, ...lists } = change;
+  const changesNothing =
+    leader === noLeaderChange &&
+    leaderRecoveryState === -1 &&
+    uncleanLeaderEpoch === noUncleanEpochChange &&
+    Object.values(lists).every((list) => list === null);
   return changesNothing ? undefined : partitionChange(topicId, before.partition, change);
 }
 
@@ -255,6 +289,7 @@ export function partitionChange(topicId: string, partitionId: number, change: Pa
       removingReplicas: null,
       addingReplicas: null,
       leaderRecoveryState: -1,
+      uncleanLeaderEpoch: noUncleanEpochChange,
       directories: null,
       eligibleLeaderReplicas: null,
       lastKnownElr: null,

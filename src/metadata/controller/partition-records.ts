@@ -31,6 +31,7 @@ export function initialPartitionState(
     addingReplicas: [],
     leader: isr[0]!,
     leaderRecoveryState: 0,
+    uncleanLeaderEpoch: -1,
     leaderEpoch: 0,
     partitionEpoch: 0,
     directories: replicas.map((id) => directoryForNewReplicas(image.brokers.get(id))),
@@ -93,7 +94,7 @@ type FindTarget = (partition: PartitionImage, topic: TopicImage) => PartitionTar
 
 /**
  * Creates the change records of all partitions for which `targetOf` requests a change. Partitions of a topic that differ only in their id
- * and epochs get the same change, which is calculated only once. This is much faster for topics with thousands of partitions.
+ * and partition epoch get the same change, which is calculated only once. This is much faster for topics with thousands of partitions.
  * @param targetOf must not depend on the id or the epochs of the partition
  */
 function* changePartitionsInSteps(view: MetadataView, targetOf: FindTarget): Steps<MetadataRecord[]> {
@@ -123,5 +124,7 @@ export function changePartitions(view: MetadataView, targetOf: FindTarget): Meta
 /** Describes everything that a partition change depends on, except the topic. */
 function describeState(partition: PartitionImage): string {
   const { leader, leaderRecoveryState, replicas, directories, isr, elr, lastKnownElr, addingReplicas, removingReplicas } = partition;
-  return `${leader} ${leaderRecoveryState} ${replicas} ${directories} ${isr} ${elr} ${lastKnownElr} ${addingReplicas} ${removingReplicas}`;
+  // The record of an unclean election contains a leader epoch.
+  const epochs = `${partition.leaderEpoch} ${partition.uncleanLeaderEpoch}`;
+  return `${leader} ${epochs} ${leaderRecoveryState} ${replicas} ${directories} ${isr} ${elr} ${lastKnownElr} ${addingReplicas} ${removingReplicas}`;
 }

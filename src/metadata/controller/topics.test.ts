@@ -28,6 +28,7 @@ test('partitions of a new topic are assigned round-robin to the brokers in id or
     isr: [2],
     elr: [],
     lastKnownElr: [],
+    uncleanLeaderEpoch: -1,
     addingReplicas: [],
     removingReplicas: [],
     leader: 2,

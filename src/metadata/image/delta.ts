@@ -132,6 +132,7 @@ function isSamePartition(a: PartitionImage, b: PartitionImage): boolean {
       a.leaderEpoch === b.leaderEpoch &&
       a.partitionEpoch === b.partitionEpoch &&
       a.leaderRecoveryState === b.leaderRecoveryState &&
+      a.uncleanLeaderEpoch === b.uncleanLeaderEpoch &&
       isSameList(a.replicas, b.replicas) &&
       isSameList(a.directories, b.directories) &&
       isSameList(a.isr, b.isr) &&

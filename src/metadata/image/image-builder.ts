@@ -293,6 +293,7 @@ export class ImageBuilder {
       leaderEpoch: value.leaderEpoch,
       partitionEpoch: value.partitionEpoch,
       leaderRecoveryState: value.leaderRecoveryState,
+      uncleanLeaderEpoch: value.uncleanLeaderEpoch,
     };
   }
 
@@ -368,16 +369,19 @@ export function applyPartitionChange(partition: PartitionImage, change: Partitio
     leaderEpoch: change.leader === noLeaderChange ? partition.leaderEpoch : nextEpoch(partition.leaderEpoch),
     partitionEpoch: nextEpoch(partition.partitionEpoch),
     leaderRecoveryState: change.leaderRecoveryState === -1 ? partition.leaderRecoveryState : change.leaderRecoveryState,
+    uncleanLeaderEpoch: change.uncleanLeaderEpoch === noUncleanEpochChange ? partition.uncleanLeaderEpoch : change.uncleanLeaderEpoch,
   };
 }
 
 /** Increments a leader epoch or partition epoch. Stops at the highest int32 value, because a higher epoch could not be sent or stored. */
-function nextEpoch(epoch: number): number {
+export function nextEpoch(epoch: number): number {
   return Math.min(epoch + 1, maxEpoch);
 }
 
 /** Value of the leader field in a partition change record that does not set the leader. */
 export const noLeaderChange = -2;
+/** Value of `uncleanLeaderEpoch` in a partition change record that does not change it. */
+export const noUncleanEpochChange = -2;
 
 function directoriesAfterChange(replicas: readonly number[], partition: PartitionImage): readonly string[] {
   if (replicas === partition.replicas) return partition.directories;

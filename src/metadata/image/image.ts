@@ -22,6 +22,11 @@ export interface PartitionImage {
   readonly partitionEpoch: number;
   /** 1 if the leader is recovering after an unclean leader election, otherwise 0. */
   readonly leaderRecoveryState: number;
+  /**
+   * The leader epoch that began with the last unclean election that an operator has allowed. Followers may truncate committed records of
+   * earlier epochs. -1 if there was no such election, or if all replicas have been in sync since.
+   */
+  readonly uncleanLeaderEpoch: number;
 }
 
 /** Replication factor of a partition. Does not count replicas that a reassignment is adding. */

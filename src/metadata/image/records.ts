@@ -80,6 +80,7 @@ function partitionRecord(topicId: string, partition: PartitionImage): MetadataRe
       addingReplicas: [...partition.addingReplicas],
       leader: partition.leader,
       leaderRecoveryState: partition.leaderRecoveryState,
+      uncleanLeaderEpoch: partition.uncleanLeaderEpoch,
       leaderEpoch: partition.leaderEpoch,
       partitionEpoch: partition.partitionEpoch,
       directories: [...partition.directories],

@@ -2,8 +2,18 @@ import type { Api } from '../schema/index.ts';
 import { awaitTopics } from './await-topics.ts';
 import { brokerReport } from './broker-report.ts';
 import { alterCertificates, describeCertificates, issueCertificate } from './certificates.ts';
+import { describeReplicas, electDesignatedLeaders, salvageReplica } from './offline-partitions.ts';
 
 /** The APIs that only this project has, by key. Their keys start at 10,000, far above Kafka's. See docs/reference/protocol-extensions.md. */
 export const privateApis: ReadonlyMap<number, Api> = new Map(
-  [brokerReport, awaitTopics, describeCertificates, issueCertificate, alterCertificates].map((api: Api) => [api.key, api]),
+  [
+    brokerReport,
+    awaitTopics,
+    describeCertificates,
+    issueCertificate,
+    alterCertificates,
+    describeReplicas,
+    electDesignatedLeaders,
+    salvageReplica,
+  ].map((api: Api) => [api.key, api]),
 );

@@ -9,7 +9,7 @@ export const firstPrivateTag = 10_000;
 
 /** Fields of an ApiVersions request. */
 export const apiVersionsRequestExtensions = {
-  /** Asks for the private APIs in addition to Kafka's. Only brokers and `cluster rotate-ca` set it, so that no client sees an unknown key. */
+  /** Asks for the private APIs in addition to Kafka's. Only brokers and our own commands set it, so that no client sees an unknown key. */
   includePrivateApis: bool({ versions: '3+', tag: 10_000, default: false }),
 };
 
@@ -60,6 +60,21 @@ export const describeQuorumPartitionExtensions = {
     },
     { versions: '2+', tag: 10_000, ignorable: true },
   ),
+};
+
+/** Fields of a PartitionRecord. */
+export const partitionRecordExtensions = {
+  /**
+   * The leader epoch that began with the last unclean election that an operator has allowed. Followers may truncate committed records of
+   * earlier epochs. -1 if there was no such election, or if all replicas have been in sync since.
+   */
+  uncleanLeaderEpoch: int32({ tag: 10_000, default: -1 }),
+};
+
+/** Fields of a PartitionChangeRecord. */
+export const partitionChangeRecordExtensions = {
+  /** See {@link partitionRecordExtensions}; -2 if unchanged. */
+  uncleanLeaderEpoch: int32({ tag: 10_000, default: -2 }),
 };
 
 /** Fields of a VotersRecord. @param voter the fields of one voter */

@@ -73,6 +73,11 @@ export function buildRecordBatch(input: RecordBatchInput): Buffer {
   return batch;
 }
 
+/** Encodes a batch without records that covers the offsets from `baseOffset` up to `endOffset`, which is exclusive. */
+export function buildEmptyBatch(header: { baseOffset: bigint; endOffset: bigint; leaderEpoch: number; timestamp: bigint }): Buffer {
+  return buildRecordBatch({ ...header, records: [], lastOffsetDelta: Number(header.endOffset - header.baseOffset) - 1 });
+}
+
 /**
  * A record with its encoded size and its deltas. The size is computed before the record is encoded, because each record starts with its
  * size.

@@ -1,3 +1,4 @@
+import { partitionChangeRecordExtensions } from '../extensions/tagged-fields.ts';
 import { array, type DecodedOf, defineMessage, int8, int32, uuid } from '../schema/index.ts';
 
 /** Changes the leader, ISR or replicas of a partition. Fields with their default value change nothing. */
@@ -20,6 +21,7 @@ export const partitionChangeRecord = defineMessage({
     directories: array(uuid(), { versions: '1+', nullable: '1+', tag: 8, default: null }),
     eligibleLeaderReplicas: array(int32(), { versions: '2+', nullable: '2+', tag: 6, default: null }),
     lastKnownElr: array(int32(), { versions: '2+', nullable: '2+', tag: 7, default: null }),
+    ...partitionChangeRecordExtensions,
   },
 });
 

@@ -1,3 +1,4 @@
+import { partitionRecordExtensions } from '../extensions/tagged-fields.ts';
 import { array, type DecodedOf, defineMessage, int8, int32, uuid } from '../schema/index.ts';
 
 /** Creates a partition with its replicas, ISR and leader. */
@@ -27,6 +28,7 @@ export const partitionRecord = defineMessage({
      * The last leader before the ISR and the eligible leader replicas became empty. This broker may be elected when it returns (KIP-966).
      */
     lastKnownElr: array(int32(), { versions: '2+', nullable: '2+', tag: 2, default: null }),
+    ...partitionRecordExtensions,
   },
 });
 

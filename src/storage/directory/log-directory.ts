@@ -51,6 +51,24 @@ import { DirectoryCheckpoints } from './directory-checkpoints.ts';
 import { lockDataDirectory } from './lock-directory.ts';
 import type { HousekeepingOptions, LogDirectoryOptions } from './log-directory-options.ts';
 import { type FailedPartition, PartitionLoader, type PartitionProperties } from './partition-loader.ts';
+import {
+  type AcceptedDamage,
+  type CorruptLog,
+  copyIntactBatches,
+  describeSalvage,
+  findUnsalvagedPartition,
+  type LogSummary,
+  markSalvage,
+  readMarker,
+  removeSegments,
+  type SalvagedReplica,
+  scanCorruptLog,
+  stateInCheckpoints,
+  stateOfOpenLog,
+  undoInterruptedSalvages,
+  undoSalvage,
+  unmarkSalvage,
+} from './salvage.ts';
 
 const diskCheckMs = 250;
 /** Interval between two runs of retention while the disk is full. Otherwise the interval is log.retention.check.interval.ms. */
@@ -368,8 +386,63 @@ export class LogDirectory {
     const failure = this.#partitions.get(name)?.failure ?? this.#failed.get(name)?.failure ?? found;
     assert(failure, `${this.path}/${name} cannot be renamed to -stray, because its log is not corrupt`);
     const stray = this.setAside.nameFor({ topic, partition });
+    // Otherwise, the next start would put the corrupt log back.
+    if (readMarker(this.#host.disk, `${this.path}/${name}`))
+      await this.#health.runDiskOperation(() => unmarkSalvage(this.#host.disk, `${this.path}/${name}`));
     await this.#closeAndRename(topic, partition, stray);
     return this.setAside.added(`${this.path}/${stray}`, failure.message).path;
+  }
+
+  /**
+   * Reads the files of a corrupt partition, and returns what {@link salvagePartition} would keep.
+   * @throws KafkaError KAFKA_STORAGE_ERROR if a file cannot be read
+   */
+  async scanCorruptPartition(replica: SalvagedReplica): Promise<LogSummary> {
+    return (await scanCorruptLog(this.#corruptLogOf(replica))).summary;
+  }
+
+  /**
+   * Replaces the log of a corrupt partition with a copy of its intact batches, and sets the damaged segments aside. Nobody may use
+   * the partition until the promise settles. After an error, the partition has its corrupt log again.
+   * @throws KafkaError INVALID_REQUEST if the damage is not the accepted one; KAFKA_STORAGE_ERROR
+   */
+  async salvagePartition(replica: SalvagedReplica, config: LogConfig, accepted: AcceptedDamage): Promise<void> {
+    const { topic, partition, topicId } = replica;
+    const { disk } = this.#host;
+    const name = partitionDirectoryName(topic, partition);
+    const corrupt = this.#corruptLogOf(replica);
+    const stray = this.setAside.nameFor(replica);
+    const directory = `${this.path}/${stray}`;
+    await this.#health.runDiskOperation(() => markSalvage(corrupt));
+    await this.#closeAndRename(topic, partition, stray);
+    let copiedSegments: readonly bigint[];
+    try {
+      const copy = await this.createPartition(topic, partition, topicId, config);
+      copiedSegments = await copyIntactBatches({ ...corrupt, directory }, copy, accepted);
+      await this.checkpoint();
+      await this.#health.runDiskOperation(() => unmarkSalvage(disk, directory));
+    } catch (error) {
+      // If the data directory is closed or offline, its next start does this.
+      if (!this.#isClosing && !this.#health.failure) {
+        const copy = this.#partitions.get(name);
+        if (copy) this.#drop(name, copy);
+        await this.#health.runDiskOperation(() => undoSalvage(disk, this.path, stray));
+        this.#failed.set(name, findUnsalvagedPartition(disk, corrupt.directory)!);
+        copy?.deleted();
+      }
+      throw error;
+    }
+    await this.#health.runDiskOperation(() => removeSegments(disk, directory, copiedSegments));
+    this.setAside.added(directory, describeSalvage(accepted));
+  }
+
+  #corruptLogOf(replica: SalvagedReplica): CorruptLog {
+    const { disk, clock } = this.#host;
+    const name = partitionDirectoryName(replica.topic, replica.partition);
+    const log = this.#partitions.get(name);
+    const directory = `${this.path}/${name}`;
+    const state = log ? stateOfOpenLog(log) : (readMarker(disk, directory) ?? stateInCheckpoints(this.#checkpoints, replica));
+    return { ...state, ...replica, disk, clock, dataDirectory: this.path, directory };
   }
 
   /** Starts the periodic tasks: retention, rolling old segments, checkpoints, compaction, and monitoring the disk. */
@@ -517,6 +590,7 @@ export class LogDirectory {
   async #load(): Promise<void> {
     const { disk, clock } = this.#host;
     const started = clock.monotonic();
+    await undoInterruptedSalvages(disk, this.path);
     const names = disk.list(this.path);
     const { incarnationId, isStrict = isMetadataTopic } = this.#options;
     const { file } = this.#checkpoints.recoveryPoints;
@@ -559,7 +633,7 @@ export class LogDirectory {
     if (isDeletedPartitionDirectoryName(name)) this.#removeDirectoryLater(name, this.#config.fileDeleteDelayMs);
     const parsed = parsePartitionDirectoryName(name);
     if (!parsed) return;
-    const loaded = await loader.load(parsed.topic, parsed.partition);
+    const loaded = findUnsalvagedPartition(disk, path) ?? (await loader.load(parsed.topic, parsed.partition));
     if (loaded === 'never flushed') await this.#renameNeverFlushed(name, parsed.topic, parsed.partition);
     else if (loaded instanceof PartitionLog) this.#partitions.set(name, loaded);
     else if (loaded) {

@@ -206,7 +206,8 @@ export const withoutRecords: readonly string[] = [
     DescribeUserScramCredentials DescribeCluster DescribeProducers DescribeTransactions ListTransactions ConsumerGroupHeartbeat
     ConsumerGroupDescribe GetTelemetrySubscriptions PushTelemetry ListConfigResources DescribeTopicPartitions ShareGroupHeartbeat
     ShareGroupDescribe ShareAcknowledge StreamsGroupHeartbeat StreamsGroupDescribe DescribeShareGroupOffsets AlterShareGroupOffsets
-    DeleteShareGroupOffsets StreamsGroupTopologyDescriptionUpdate AlterCertificates DescribeCertificates IssueCertificate`.split(/\s+/),
+    DeleteShareGroupOffsets StreamsGroupTopologyDescriptionUpdate AlterCertificates DescribeCertificates IssueCertificate
+    DescribeReplicas SalvageReplica`.split(/\s+/),
 ];
 
 /** Starts an HTTP request. The second part of its body is sent when the operation is finished. */

@@ -1,0 +1,64 @@
+import { findOfflinePartition, isDiskReplaced } from '#metadata';
+import { TimeSlice } from '#platform';
+import { KafkaError, type RequestOf, type ResponseInput } from '#protocol';
+import { describeReplicas, salvageReplica } from '#protocol/extensions/offline-partitions.ts';
+import type { Context } from '../requests/context.ts';
+import { handler } from '../requests/handler.ts';
+
+type RequestedPartition = RequestOf<typeof describeReplicas>['partitions'][number];
+type DescribedReplica = ResponseInput<typeof describeReplicas>['replicas'][number];
+
+/** DescribeReplicas: the records that this broker has of partitions without a leader. */
+export const handleDescribeReplicas = handler(
+  describeReplicas,
+  { versions: '0', access: 'describe cluster', afterCatchUp: true, hasLongResponse: true },
+  async ({ partitions }, context) => {
+    if (new Set(partitions.map(({ topicId, partition }) => `${topicId}/${partition}`)).size < partitions.length)
+      throw new KafkaError('INVALID_REQUEST', 'the request names a partition twice');
+    const brokerEpoch = context.image.brokers.get(context.nodeId)?.epoch ?? -1n;
+    const replicas: DescribedReplica[] = [];
+    const slice = new TimeSlice(context.clock);
+    for (const requested of partitions) {
+      try {
+        replicas.push(await describeReplica(requested, context));
+      } catch (error) {
+        if (!(error instanceof KafkaError)) throw error;
+        replicas.push({ errorCode: error.errorName, errorMessage: error.message, epochs: [], damagedRanges: [] });
+      }
+      await slice.pause();
+    }
+    return { errorCode: 'NONE' as const, brokerEpoch, replicas };
+  },
+);
+
+async function describeReplica(requested: RequestedPartition, context: Context): Promise<DescribedReplica> {
+  const { image, nodeId, localLogs } = context;
+  const { topic, partition } = findIdleReplica(requested, context);
+  const summary = await localLogs.summarize(topic, partition);
+  return { errorCode: 'NONE', isDiskReplaced: isDiskReplaced(image, partition, nodeId), ...summary };
+}
+
+/** SalvageReplica: replaces a corrupt log with its intact records. The replica stays offline until it is elected. */
+export const handleSalvageReplica = handler(
+  salvageReplica,
+  { versions: '0', access: 'alter cluster', afterCatchUp: true },
+  async (request, context) => {
+    const { topic, partition } = findIdleReplica(request, context);
+    if (context.partitions.replica(topic.name, partition.partition) !== undefined)
+      throw new KafkaError('INVALID_REQUEST', 'the replica is not offline');
+    await context.localLogs.salvage(topic, partition, context.image, request);
+    return { errorCode: 'NONE' as const };
+  },
+);
+
+/**
+ * Finds a partition without a leader whose replica on this broker no longer changes.
+ * @throws KafkaError as {@link findOfflinePartition}; NOT_LEADER_OR_FOLLOWER if this broker has no replica
+ */
+function findIdleReplica(requested: RequestedPartition, { image, nodeId, partitions }: Context) {
+  const found = findOfflinePartition(image, requested);
+  if (!found.partition.replicas.includes(nodeId)) throw new KafkaError('NOT_LEADER_OR_FOLLOWER');
+  const replica = partitions.replica(found.topic.name, requested.partition);
+  if (replica?.leader !== undefined || replica?.following !== undefined) throw new KafkaError('UNKNOWN_LEADER_EPOCH');
+  return found;
+}

@@ -1,0 +1,58 @@
+/** The offsets from `startOffset` up to `endOffset`, which is exclusive. */
+export interface OffsetRange {
+  readonly startOffset: bigint;
+  readonly endOffset: bigint;
+}
+
+/** The records that a replica has. The fields are those of DescribeReplicas. */
+export interface ReplicaLog {
+  readonly logStartOffset: bigint;
+  readonly logEndOffset: bigint;
+  readonly highWatermark: bigint;
+  readonly epochs: readonly { readonly leaderEpoch: number; readonly endOffset: bigint }[];
+  readonly damagedRanges: readonly OffsetRange[];
+  readonly formerEndOffset: bigint;
+  readonly isFormerEndExact: boolean;
+  readonly openTransactionOffset: bigint;
+}
+
+/** A replica whose broker has described its log. `replaced`: the broker has started with another data directory. */
+export interface LiveReplica extends ReplicaLog {
+  readonly broker: number;
+  readonly state: 'intact' | 'corrupt' | 'replaced';
+  readonly problem: string | null;
+  readonly brokerEpoch: bigint;
+}
+
+/** A replica whose records are unknown. `unavailable`: the broker is registered, but does not respond or cannot open the log. */
+export interface UnknownReplica {
+  readonly broker: number;
+  readonly state: 'down' | 'unavailable';
+  readonly problem: string | null;
+}
+
+export type Replica = LiveReplica | UnknownReplica;
+
+/** All that a running cluster knows about a partition without a leader. */
+export interface OfflinePartition {
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partition: number;
+  readonly leaderEpoch: number;
+  /** The brokers in the ISR or the ELR. Their replicas had all committed records. */
+  readonly eligible: readonly number[];
+  /** The broker that was the leader last; null if the metadata does not say. */
+  readonly lastLeader: number | null;
+  readonly replicas: readonly Replica[];
+  /** The group with the highest committed offset, among those whose coordinators respond. */
+  readonly furthestGroup: { readonly group: string; readonly offset: bigint } | null;
+}
+
+export function isLive(replica: Replica): replica is LiveReplica {
+  return 'logEndOffset' in replica;
+}
+
+/** The leader epoch of the last record; -1 if the log has none. */
+export function lastEpochOf({ epochs }: ReplicaLog): number {
+  return epochs.at(-1)?.leaderEpoch ?? -1;
+}

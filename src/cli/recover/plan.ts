@@ -1,0 +1,116 @@
+/** Decides which replica of an offline partition to elect, and which offsets that loses. Claims only what the known logs prove. */
+import { maxOffset, minOffset } from '#protocol';
+import { isLive, type LiveReplica, lastEpochOf, type OfflinePartition, type OffsetRange } from './offline-partition.ts';
+
+/** Proof that a partition has had the offsets below `endOffset`. */
+export type Evidence = { readonly endOffset: bigint } & (
+  | { readonly source: 'log' | 'high watermark' | 'former log'; readonly broker: number }
+  | { readonly source: 'group'; readonly group: string }
+);
+
+/** The offsets at the end of a partition that an election loses. New records reuse them. */
+export interface LostTail {
+  readonly startOffset: bigint;
+  /** The highest offset that is known to have existed. Null if nothing shows that there were any records from `startOffset` on. */
+  readonly evidence: Evidence | null;
+  /** True if there were no records after those of `evidence`. */
+  readonly isEndExact: boolean;
+}
+
+/** What is lost if a certain replica becomes the leader. */
+export interface Loss {
+  /** Offsets within the log of the replica whose records are unusable. They stay without records. */
+  readonly damagedRanges: readonly OffsetRange[];
+  /** Null if the replica is known to have the end of the log. */
+  readonly tail: LostTail | null;
+  /**
+   * Offsets that the replica has, but does not know to be committed. A later leader, whose log is unknown, may have committed other records
+   * at these offsets. Null if that is impossible.
+   */
+  readonly unconfirmed: OffsetRange | null;
+}
+
+export interface Election {
+  readonly replica: LiveReplica;
+  readonly loss: Loss;
+}
+
+export interface Plan {
+  readonly partition: OfflinePartition;
+  /** The possible elections, best first: the highest leader epoch, then the longest log, then the least damage. */
+  readonly candidates: readonly Election[];
+  /** Undefined if no replica is live, or not the one that the operator wants. */
+  readonly election: Election | undefined;
+}
+
+/** @param broker the replica that the operator wants; by default the best one */
+export function planRecovery(partition: OfflinePartition, broker?: number): Plan {
+  const candidates = partition.replicas
+    .filter(isLive)
+    .sort((a, b) => compareLogs(b, a) || Number(countDamaged(a) - countDamaged(b)))
+    .map((replica) => ({ replica, loss: findLoss(partition, replica) }));
+  return { partition, candidates, election: candidates.find(({ replica }) => broker === undefined || replica.broker === broker) };
+}
+
+/** Positive if the log of `a` is more recent than that of `b`. */
+function compareLogs(a: LiveReplica, b: LiveReplica): number {
+  return lastEpochOf(a) - lastEpochOf(b) || Number(a.logEndOffset - b.logEndOffset);
+}
+
+function countDamaged({ damagedRanges }: LiveReplica): bigint {
+  return damagedRanges.reduce((sum, { startOffset, endOffset }) => sum + endOffset - startOffset, 0n);
+}
+
+function findLoss(partition: OfflinePartition, leader: LiveReplica): Loss {
+  const { eligible, lastLeader, furthestGroup } = partition;
+  const live = partition.replicas.filter(isLive);
+  const hasCommittedRecords = ({ broker, state }: LiveReplica) => state !== 'replaced' && eligible.includes(broker);
+  // Only the last leader also has the records that were acknowledged with acks=1.
+  const complete = live.find((replica) => hasCommittedRecords(replica) && replica.broker === lastLeader && replica.isFormerEndExact);
+
+  let startOffset = leader.logEndOffset;
+  const evidence: Evidence[] = [];
+  for (const replica of live) {
+    const { broker, highWatermark, formerEndOffset, logEndOffset } = replica;
+    const commonEnd = findCommonEnd(leader, replica);
+    // A log that has lost its end does not diverge there.
+    const lostFrom = commonEnd < logEndOffset ? commonEnd : leader.logEndOffset;
+    // The uncommitted records of an older log do not count: a later leader has already replaced them.
+    const isCurrent = hasCommittedRecords(replica) || compareLogs(replica, leader) >= 0;
+    const found: Evidence =
+      isCurrent && formerEndOffset >= highWatermark
+        ? { source: formerEndOffset > logEndOffset ? 'former log' : 'log', broker, endOffset: formerEndOffset }
+        : { source: 'high watermark', broker, endOffset: highWatermark };
+    if (found.endOffset <= lostFrom) continue;
+    evidence.push(found);
+    startOffset = minOffset(startOffset, lostFrom);
+  }
+  // A client can commit any offset, so a group counts only if no log shows the end.
+  if (complete === undefined && furthestGroup !== null && furthestGroup.offset > leader.logEndOffset)
+    evidence.push({ source: 'group', group: furthestGroup.group, endOffset: furthestGroup.offset });
+
+  // The last leader epoch has no leader, so records of the one before are from the last leader.
+  const followsLastLeader = hasCommittedRecords(leader) || lastEpochOf(leader) >= partition.leaderEpoch - 1;
+  const confirmedEnd = maxOffset(leader.highWatermark, complete?.logEndOffset ?? 0n);
+  const unconfirmed = followsLastLeader || confirmedEnd >= startOffset ? null : { startOffset: confirmedEnd, endOffset: startOffset };
+
+  // Retention or DeleteRecords has already deleted the offsets below the start of another log.
+  for (const { logStartOffset } of live)
+    if (logStartOffset > startOffset && startOffset >= leader.logEndOffset) startOffset = logStartOffset;
+  const best = evidence.filter(({ endOffset }) => endOffset > startOffset).sort((a, b) => Number(b.endOffset - a.endOffset))[0] ?? null;
+  const isEndExact = complete !== undefined;
+  return {
+    damagedRanges: leader.damagedRanges,
+    tail: isEndExact && best === null ? null : { startOffset, evidence: best, isEndExact },
+    unconfirmed,
+  };
+}
+
+/** The offset up to which two logs have the same history: the end of the last leader epoch that both have (KIP-101). */
+function findCommonEnd(a: LiveReplica, b: LiveReplica): bigint {
+  const endsInB = new Map(b.epochs.map(({ leaderEpoch, endOffset }) => [leaderEpoch, endOffset]));
+  const common = a.epochs.findLast(({ leaderEpoch }) => endsInB.has(leaderEpoch));
+  if (common !== undefined) return minOffset(common.endOffset, endsInB.get(common.leaderEpoch)!);
+  // The logs share no records. So they differ wherever both have some.
+  return minOffset(a.logEndOffset, maxOffset(a.logStartOffset, b.logStartOffset));
+}

@@ -1,0 +1,86 @@
+/** The APIs with which `topic recover` examines and brings back partitions that have no leader. */
+import { array, bool, defineApi, errorCode, int32, int64, string, uuid } from '../schema/index.ts';
+
+const outcome = () => ({ errorCode: errorCode(), errorMessage: string({ nullable: '0+', default: null }) });
+
+const offlinePartition = () => ({
+  topicId: uuid(),
+  partition: int32(),
+  /** The leader epoch in which the client has seen the partition without a leader. In any other epoch, the request fails. */
+  leaderEpoch: int32(),
+});
+
+/** Offsets within a corrupt log whose records are unusable. `endOffset` is exclusive. */
+const damagedRanges = () => array({ startOffset: int64(), endOffset: int64() });
+
+/** DescribeReplicas: returns which records the replicas on a broker have. Reads the whole log of a corrupt replica. */
+export const describeReplicas = defineApi({
+  key: 10_005,
+  name: 'DescribeReplicas',
+  versions: '0',
+  flexible: '0+',
+  listeners: ['broker'],
+  request: { partitions: array(offlinePartition()) },
+  response: {
+    ...outcome(),
+    brokerEpoch: int64({ default: -1n }),
+    /** In the order of the request. */
+    replicas: array({
+      ...outcome(),
+      /** Whether the metadata expects the replica in a data directory that the broker no longer has. */
+      isDiskReplaced: bool({ default: false }),
+      /** What is wrong with the log; null if it is not corrupt. The other fields then describe the log as SalvageReplica would leave it. */
+      corruption: string({ nullable: '0+', default: null }),
+      logStartOffset: int64({ default: -1n }),
+      logEndOffset: int64({ default: -1n }),
+      highWatermark: int64({ default: -1n }),
+      /** The leader epochs that have records, oldest first. */
+      epochs: array({ leaderEpoch: int32(), endOffset: int64() }),
+      damagedRanges: damagedRanges(),
+      /** The log has had all records below this offset. Above `logEndOffset` only if the end of the log is damaged. */
+      formerEndOffset: int64({ default: -1n }),
+      /** False if the log may have had records from `formerEndOffset` on. */
+      isFormerEndExact: bool({ default: true }),
+      /** First offset of the oldest transaction whose marker may be among the records that this log lacks; -1 if there is none. */
+      openTransactionOffset: int64({ default: -1n }),
+    }),
+  },
+});
+
+/** ElectDesignatedLeaders: an unclean election in which the client chooses the leaders, as proposed in KIP-1275. */
+export const electDesignatedLeaders = defineApi({
+  key: 10_006,
+  name: 'ElectDesignatedLeaders',
+  versions: '0',
+  flexible: '0+',
+  listeners: ['broker', 'controller'],
+  request: {
+    partitions: array({
+      ...offlinePartition(),
+      leaderId: int32(),
+      /** The epoch from DescribeReplicas. After a restart, the broker may have other records, so the election fails. */
+      brokerEpoch: int64(),
+    }),
+  },
+  response: {
+    ...outcome(),
+    /** In the order of the request. */
+    partitions: array(outcome()),
+  },
+});
+
+/** SalvageReplica: sets the unusable bytes of a corrupt log aside, so that the replica can be elected with its intact records. */
+export const salvageReplica = defineApi({
+  key: 10_007,
+  name: 'SalvageReplica',
+  versions: '0',
+  flexible: '0+',
+  listeners: ['broker'],
+  request: {
+    ...offlinePartition(),
+    /** As in the response to DescribeReplicas. If the broker finds other damage, it changes nothing. */
+    logEndOffset: int64(),
+    damagedRanges: damagedRanges(),
+  },
+  response: outcome(),
+});

@@ -1,0 +1,167 @@
+import { expect, test } from 'vitest';
+import { batchesIn } from '#protocol';
+import { segmentFileName } from '../format/file-names.ts';
+import { defaultLogConfig } from '../format/log-config.ts';
+import { batchOf, contentOf, createLog, openDirectory, startWorld, topicId, type World } from '../testing.ts';
+import type { LogDirectory } from './log-directory.ts';
+
+const replica = { topic: 'orders', topicId, partition: 0, leaderEpoch: 5 };
+const batchBytes = batchOf(['a', 'b']).length;
+/** Each segment has three batches of two records. */
+const config = { ...defaultLogConfig, segmentBytes: 3 * batchBytes };
+const pathOf = (baseOffset: number) => `/data/orders-0/${segmentFileName(BigInt(baseOffset), '.log')}`;
+
+/** Writes the offsets 0 to 23, and closes the directory. Leader epoch 2 starts at offset 10. */
+async function writeLog(world: World, batchAt: (offset: number) => Buffer = () => batchOf(['a', 'b'])) {
+  const { directory, log } = await createLog(world, config);
+  for (let offset = 0; offset < 24; offset += 2) log.append(batchAt(offset), { leaderEpoch: offset < 10 ? 1 : 2, origin: 'client' });
+  await log.flush();
+  log.highWatermark = 24n;
+  const content = await contentOf(log);
+  await directory.close();
+  return content;
+}
+
+function flip(world: World, path: string, position: number, mask: number): void {
+  const file = world.disk.open(path, 'write');
+  file.write([Buffer.of(file.readNow(position, 1)[0]! ^ mask)], position);
+  file.close();
+}
+
+async function salvage(directory: LogDirectory) {
+  const summary = await directory.scanCorruptPartition(replica);
+  await directory.salvagePartition(replica, config, summary);
+  return summary;
+}
+
+const without = (content: readonly string[], from: number, to: number) => content.filter((_, offset) => offset < from || offset >= to);
+
+test('a flipped bit at any position of a batch loses only the offsets of that batch, and sets its segment aside', async () => {
+  for (let position = 0; position < batchBytes; position++) {
+    const world = startWorld();
+    const content = await writeLog(world);
+    const directory = await openDirectory(world, { config });
+    flip(world, pathOf(12), batchBytes + position, 0x40);
+    const damaged = world.disk.readFile(pathOf(12));
+
+    const summary = await salvage(directory);
+
+    const { path } = directory.setAside.items[0]!;
+    const setAside = world.disk.list(path).filter((name) => name.endsWith('.log'));
+    expect(setAside.map((name) => world.disk.readFile(`${path}/${name}`))).toEqual([damaged]);
+    const damagedRanges = [{ startOffset: 14n, endOffset: 16n }];
+    expect(summary, `byte ${position}`).toMatchObject({ damagedRanges, logEndOffset: 24n, formerEndOffset: 24n, isFormerEndExact: true });
+    expect(await contentOf(directory.partition('orders', 0)!)).toEqual(without(content, 14, 16));
+  }
+});
+
+test('a log with a missing segment keeps the later records and their leader epoch, also after a restart', async () => {
+  const world = startWorld();
+  const content = await writeLog(world);
+  world.disk.remove(pathOf(6));
+  const directory = await openDirectory(world, { config });
+
+  const { damagedRanges } = await salvage(directory);
+  directory.halt();
+  world.disk = world.disk.crash('strict');
+
+  const log = (await openDirectory(world, { config })).partition('orders', 0)!;
+  expect(damagedRanges).toEqual([{ startOffset: 6n, endOffset: 12n }]);
+  expect(await contentOf(log)).toEqual(without(content, 6, 12));
+  expect(log).toMatchObject({ highWatermark: 24n, lastEpoch: 2 });
+});
+
+test('a log without its last segment reports the recovery point as the lowest possible end', async () => {
+  const world = startWorld();
+  await writeLog(world);
+  world.disk.remove(pathOf(18));
+
+  const summary = await salvage(await openDirectory(world, { config }));
+
+  expect(summary).toMatchObject({ damagedRanges: [], logEndOffset: 18n, formerEndOffset: 24n, isFormerEndExact: false });
+});
+
+test('deleted records stay deleted, and their damage is not reported', async () => {
+  const world = startWorld();
+  const content = await writeLog(world);
+  const directory = await openDirectory(world, { config });
+  await directory.partition('orders', 0)!.incrementLogStartOffset(9n);
+  flip(world, pathOf(6), batchBytes - 1, 1);
+  flip(world, pathOf(12), batchBytes - 1, 1);
+
+  const summary = await salvage(directory);
+
+  const log = directory.partition('orders', 0)!;
+  expect(summary).toMatchObject({ logStartOffset: 9n, damagedRanges: [{ startOffset: 12n, endOffset: 14n }] });
+  expect(log.logStartOffset).toBe(9n);
+  expect(await contentOf(log)).toEqual(without(content, 12, 14).slice(8));
+});
+
+test('acknowledged records that only the journal has are kept', async () => {
+  const world = startWorld();
+  const content = await writeLog(world);
+  const running = await openDirectory(world, { config: { ...config, segmentBytes: 1_000_000 } });
+  running.partition('orders', 0)!.append(batchOf(['new']), { leaderEpoch: 3, origin: 'client' });
+  await running.partition('orders', 0)!.flush();
+  running.halt();
+  world.disk.remove(pathOf(6));
+  const logs = world.disk.list('/data/orders-0').filter((name) => name.endsWith('.log'));
+  const offsets = logs.flatMap((name) => Array.from(batchesIn(world.disk.readFile(`/data/orders-0/${name}`)), (batch) => batch.baseOffset));
+  expect(offsets).not.toContain(24n);
+  const directory = await openDirectory(world, { config });
+
+  await salvage(directory);
+
+  expect(await contentOf(directory.partition('orders', 0)!)).toEqual([...without(content, 6, 12), '24:new']);
+});
+
+test('a transaction that is open before the damage is reported', async () => {
+  const world = startWorld();
+  const producer = { producerId: 7n, producerEpoch: 0, baseSequence: 0, isTransactional: true };
+  await writeLog(world, (offset) => batchOf(['a', 'b'], offset === 4 ? producer : {}));
+  world.disk.remove(pathOf(6));
+
+  const summary = await (await openDirectory(world, { config })).scanCorruptPartition(replica);
+
+  expect(summary.openTransactionOffset).toBe(4n);
+});
+
+test('other damage than the accepted one leaves the partition corrupt, and a second salvage succeeds', async () => {
+  const world = startWorld();
+  const content = await writeLog(world);
+  world.disk.remove(pathOf(6));
+  const directory = await openDirectory(world, { config });
+
+  await expect(directory.salvagePartition(replica, config, { logEndOffset: 24n, damagedRanges: [] })).rejects.toThrow('has changed');
+
+  expect(directory.partition('orders', 0)).toBeUndefined();
+  await salvage(directory);
+  expect(await contentOf(directory.partition('orders', 0)!)).toEqual(without(content, 6, 12));
+});
+
+test('a power failure at any time leaves either the corrupt or the salvaged log, never a part of the copy', async () => {
+  const outcomes = new Set<string>();
+  for (let turns = 0, isDone = false; !isDone; turns += 7) {
+    const world = startWorld(turns);
+    const content = await writeLog(world);
+    world.disk.remove(pathOf(6));
+    await world.disk.syncDirectory('/data/orders-0');
+    const first = await openDirectory(world, { config });
+    const expected = await first.scanCorruptPartition(replica);
+    const running = first.salvagePartition(replica, config, expected).then(
+      () => (isDone = true),
+      () => {},
+    );
+    for (let turn = 0; turn < turns; turn++) await null;
+    first.halt();
+    world.disk = world.disk.crash('strict');
+    await running;
+
+    const second = await openDirectory(world, { config });
+    const isCorrupt = second.failedPartition('orders', 0) !== undefined;
+    outcomes.add(isCorrupt ? 'corrupt' : 'salvaged');
+    if (isCorrupt) expect(await salvage(second), `${turns} turns`).toEqual(expected);
+    expect(await contentOf(second.partition('orders', 0)!), `${turns} turns`).toEqual(without(content, 6, 12));
+  }
+  expect([...outcomes]).toEqual(['corrupt', 'salvaged']);
+});

@@ -1,0 +1,295 @@
+/**
+ * Salvage: an operator replaces a corrupt log with a copy of its intact batches. Empty batches take the place of the damaged offsets, so
+ * all other records keep their offsets, and the new log has no offset gap.
+ *
+ * The old records never change. During the copy, their directory has a `-stray` name and contains a marker file. If a start finds this
+ * marker, it discards the incomplete copy and renames the directory back. The log then counts as corrupt without a recovery, because the
+ * checkpoints of the data directory are those of the copy. The marker has the old values.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { type Clock, type Disk, DiskError, TimeSlice } from '#platform';
+import { batchesIn, buildEmptyBatch, KafkaError, maxOffset, minOffset, type RecordBatch } from '#protocol';
+import { CorruptLogError } from '../format/errors.ts';
+import { derivedSuffixes, parseStrayDirectoryName, partitionDirectoryName, segmentFileName } from '../format/file-names.ts';
+import { keepEntriesOf, readKeptEntries } from '../journal/kept-entries.ts';
+import type { PartitionLog } from '../log/partition-log.ts';
+import { IntactBatches } from '../recovery/intact-batches.ts';
+import type { DirectoryCheckpoints } from './directory-checkpoints.ts';
+import type { FailedPartition } from './partition-loader.ts';
+
+const markerFile = 'salvage-in-progress';
+const markerOffsets = ['logStartOffset', 'highWatermark', 'endOffset', 'purgedTombstonesBefore'] as const;
+const appendBytes = 1024 * 1024;
+/** An empty batch can cover at most 2^31 offsets. */
+const maxEmptyOffsets = 2n ** 30n;
+
+/** What is known about a corrupt log without reading it. */
+export interface CorruptLogState {
+  readonly logStartOffset: bigint;
+  readonly highWatermark: bigint;
+  /** The log has had all records below this offset. */
+  readonly endOffset: bigint;
+  /** False if `endOffset` is from a checkpoint, so that later records may exist. */
+  readonly isEndExact: boolean;
+  readonly hasGaps: boolean;
+  readonly purgedTombstonesBefore: bigint;
+}
+
+export interface SalvagedReplica {
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partition: number;
+  /** The current leader epoch of the partition. */
+  readonly leaderEpoch: number;
+}
+
+export interface CorruptLog extends CorruptLogState, SalvagedReplica {
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly dataDirectory: string;
+  readonly directory: string;
+}
+
+/** The records that a log has, or would have after a salvage. The fields are those of DescribeReplicas. */
+export interface LogSummary {
+  readonly logStartOffset: bigint;
+  readonly logEndOffset: bigint;
+  readonly highWatermark: bigint;
+  readonly epochs: { leaderEpoch: number; endOffset: bigint }[];
+  readonly damagedRanges: { startOffset: bigint; endOffset: bigint }[];
+  readonly formerEndOffset: bigint;
+  readonly isFormerEndExact: boolean;
+  readonly openTransactionOffset: bigint;
+}
+
+/** The outcome of a salvage that an operator has accepted. */
+export type AcceptedDamage = Pick<LogSummary, 'logEndOffset' | 'damagedRanges'>;
+
+/** The state of a log whose corruption a read has found. */
+export function stateOfOpenLog({ logStartOffset, highWatermark, logEndOffset, compaction }: PartitionLog): CorruptLogState {
+  const { hasGaps, purgedTombstones } = compaction;
+  return {
+    logStartOffset,
+    highWatermark,
+    endOffset: logEndOffset,
+    isEndExact: true,
+    hasGaps,
+    purgedTombstonesBefore: purgedTombstones.endOffset,
+  };
+}
+
+/** The state of a log that was corrupt at startup. */
+export function stateInCheckpoints(checkpoints: DirectoryCheckpoints, { topic, partition }: SalvagedReplica): CorruptLogState {
+  return {
+    logStartOffset: checkpoints.logStartOffsets.find(topic, partition) ?? 0n,
+    highWatermark: checkpoints.highWatermarks.find(topic, partition) ?? 0n,
+    endOffset: checkpoints.recoveryPoints.find(topic, partition) ?? 0n,
+    isEndExact: false,
+    hasGaps: checkpoints.cleanedOffsets.find(topic, partition) !== undefined,
+    purgedTombstonesBefore: checkpoints.purgedTombstones.find(topic, partition) ?? 0n,
+  };
+}
+
+export function summarizeLog(log: PartitionLog): LogSummary {
+  const { logStartOffset, logEndOffset, highWatermark, epochs, producers } = log;
+  const epochEntries = epochs.entries;
+  const transactions = producers.all.map(({ currentTxnFirstOffset }) => currentTxnFirstOffset).filter((offset) => offset >= 0n);
+  return {
+    logStartOffset,
+    logEndOffset,
+    highWatermark,
+    epochs: epochEntries.map(({ epoch }, index) => ({
+      leaderEpoch: epoch,
+      endOffset: epochEntries[index + 1]?.startOffset ?? logEndOffset,
+    })),
+    damagedRanges: [],
+    formerEndOffset: logEndOffset,
+    isFormerEndExact: true,
+    openTransactionOffset: transactions.length === 0 ? -1n : transactions.reduce(minOffset),
+  };
+}
+
+/**
+ * Reads a whole corrupt log, and returns what a salvage would keep.
+ * @param visit gets the batches of the salvaged log
+ * @throws KafkaError KAFKA_STORAGE_ERROR if a file cannot be read
+ */
+export function scanCorruptLog(log: CorruptLog, visit?: Visit): Promise<Scan> {
+  return scan(log, visit).catch((error: unknown) => {
+    throw error instanceof DiskError ? new KafkaError('KAFKA_STORAGE_ERROR', `${error.path} cannot be read: ${error.message}`) : error;
+  });
+}
+
+interface Scan {
+  readonly summary: LogSummary;
+  /** Base offsets of the segments without unusable bytes. */
+  readonly intactSegments: readonly bigint[];
+}
+
+type Visit = (batch: Buffer) => Promise<void> | undefined;
+
+async function scan(log: CorruptLog, visit: Visit | undefined): Promise<Scan> {
+  const intact = new IntactBatches({ ...log, journaled: await readJournaledBatches(log) });
+  const logStartOffset = maxOffset(log.logStartOffset, intact.baseOffset);
+  const epochEnds = new Map<number, bigint>();
+  const damagedRanges: LogSummary['damagedRanges'] = [];
+  /** First offsets of the open transactions by producer id, oldest first. */
+  const transactions = new Map<bigint, bigint>();
+  let openTransactionOffset: bigint | undefined;
+  let timestamp = -1n;
+  const slice = new TimeSlice(log.clock);
+  for await (const { batch, damagedFrom } of intact) {
+    const { baseOffset, lastOffset, producerId, partitionLeaderEpoch: leaderEpoch } = batch;
+    if (damagedFrom !== undefined) {
+      if (baseOffset > logStartOffset) damagedRanges.push({ startOffset: maxOffset(damagedFrom, logStartOffset), endOffset: baseOffset });
+      openTransactionOffset ??= transactions.values().next().value;
+      // The empty batches get the later leader epoch. So a follower with other records from an earlier epoch truncates them.
+      for (let from = damagedFrom; from < baseOffset; from += maxEmptyOffsets) {
+        const endOffset = minOffset(baseOffset, from + maxEmptyOffsets);
+        await visit?.(buildEmptyBatch({ baseOffset: from, endOffset, leaderEpoch, timestamp }));
+      }
+    }
+    if (batch.isControl) transactions.delete(producerId);
+    else if (batch.isTransactional && !transactions.has(producerId)) transactions.set(producerId, baseOffset);
+    epochEnds.set(leaderEpoch, lastOffset + 1n);
+    timestamp = batch.maxTimestamp;
+    await visit?.(batch.buffer);
+    await slice.pause();
+  }
+  const logEndOffset = maxOffset(intact.endOffset, logStartOffset);
+  const formerEndOffset = maxOffset(logEndOffset, maxOffset(log.endOffset, log.highWatermark));
+  const hasItsEnd = formerEndOffset === logEndOffset && (log.isEndExact || !intact.isDamagedAtEnd);
+  if (!hasItsEnd) openTransactionOffset ??= transactions.values().next().value;
+  const summary = {
+    logStartOffset,
+    logEndOffset,
+    highWatermark: maxOffset(log.highWatermark, logStartOffset),
+    epochs: Array.from(epochEnds, ([leaderEpoch, endOffset]) => ({ leaderEpoch, endOffset })),
+    damagedRanges,
+    formerEndOffset,
+    isFormerEndExact: log.isEndExact || hasItsEnd,
+    openTransactionOffset: openTransactionOffset ?? -1n,
+  };
+  return { summary, intactSegments: [...intact.intactSegments] };
+}
+
+/**
+ * Copies the intact batches of a corrupt log into an empty log. Durable when the promise resolves.
+ * @returns the base offsets of the segments that were copied completely
+ * @throws KafkaError INVALID_REQUEST if the damage is not the accepted one; KAFKA_STORAGE_ERROR
+ */
+export async function copyIntactBatches(source: CorruptLog, target: PartitionLog, accepted: AcceptedDamage): Promise<readonly bigint[]> {
+  if (source.hasGaps) await target.compaction.allowOffsetGaps();
+  let pending: Buffer[] = [];
+  let pendingBytes = 0;
+  let isFirst = true;
+  const appendPending = async () => {
+    const records = Buffer.concat(pending);
+    [pending, pendingBytes] = [[], 0];
+    if (isFirst) await target.truncateFullyAndStartAt(records.readBigInt64BE(0));
+    isFirst = false;
+    target.appendAsFollower(records);
+    await target.flush();
+  };
+  const { summary, intactSegments } = await scanCorruptLog(source, (batch) => {
+    pending.push(batch);
+    pendingBytes += batch.length;
+    return pendingBytes >= appendBytes ? appendPending() : undefined;
+  });
+  if (pendingBytes > 0) await appendPending();
+  const { logStartOffset, logEndOffset, highWatermark, damagedRanges } = summary;
+  if (logEndOffset !== accepted.logEndOffset || !isDeepStrictEqual(damagedRanges, accepted.damagedRanges))
+    throw new KafkaError('INVALID_REQUEST', `the damage of ${target.name} has changed since it was described`);
+  if (target.logEndOffset < logStartOffset) await target.truncateFullyAndStartAt(logStartOffset);
+  target.highWatermark = minOffset(highWatermark, logEndOffset);
+  if (logStartOffset > target.logStartOffset) await target.incrementLogStartOffset(logStartOffset);
+  if (source.purgedTombstonesBefore > 0n) await target.compaction.saveTombstonePurge(source.purgedTombstonesBefore);
+  await target.createFiles();
+  return intactSegments;
+}
+
+/** Removes segments that the new log has in full. Otherwise they would count against the size limit of what is set aside. */
+export async function removeSegments(disk: Disk, directory: string, baseOffsets: readonly bigint[]): Promise<void> {
+  for (const baseOffset of baseOffsets)
+    for (const suffix of ['.log', ...derivedSuffixes] as const)
+      await disk.removeInBackground(`${directory}/${segmentFileName(baseOffset, suffix)}`);
+}
+
+export function describeSalvage({ logEndOffset, damagedRanges }: AcceptedDamage): string {
+  const ranges = damagedRanges.map(({ startOffset, endOffset }) => `${startOffset} to ${endOffset - 1n}`);
+  return `an operator has salvaged this corrupt log up to offset ${logEndOffset}. Damaged offsets before that: ${ranges.join(', ') || 'none'}`;
+}
+
+/** Prepares the directory of a corrupt log for its rename. Durable when the promise resolves. */
+export async function markSalvage(log: CorruptLog): Promise<void> {
+  const { disk, directory, topic, topicId, partition, isEndExact, hasGaps } = log;
+  if (hasMarker(disk, directory)) return;
+  // The data directory forgets the journal entries of a log that is replaced.
+  await keepEntriesOf([log], { disk, directory, entries: readKeptEntries(disk, log.dataDirectory), isRestored: () => false });
+  const offsets = Object.fromEntries(markerOffsets.map((name) => [name, String(log[name])]));
+  await disk.replace(
+    `${directory}/${markerFile}`,
+    Buffer.from(JSON.stringify({ topic, topicId, partition, isEndExact, hasGaps, ...offsets })),
+  );
+}
+
+function hasMarker(disk: Disk, directory: string): boolean {
+  return disk.stat(`${directory}/${markerFile}`) !== undefined;
+}
+
+/** The state of a corrupt log before a salvage that was not completed; undefined if there was none, or if the marker is unreadable. */
+export function readMarker(disk: Disk, directory: string): (CorruptLogState & Omit<SalvagedReplica, 'leaderEpoch'>) | undefined {
+  try {
+    if (!hasMarker(disk, directory)) return undefined;
+    const text = disk.readFile(`${directory}/${markerFile}`).toString();
+    return JSON.parse(text, (name, value) => (markerOffsets.some((offset) => offset === name) ? BigInt(value) : value));
+  } catch (error) {
+    if (error instanceof SyntaxError || error instanceof DiskError) return undefined;
+    throw error;
+  }
+}
+
+/** The partition in a directory if its salvage was not completed. */
+export function findUnsalvagedPartition(disk: Disk, directory: string): FailedPartition | undefined {
+  const marker = readMarker(disk, directory);
+  if (marker === undefined) return undefined;
+  const { topic, topicId, partition, endOffset: recoveryPoint } = marker;
+  const message = `${directory} is corrupt, and its salvage was not completed. Run "kafka-lite-cluster topic recover" again, or restore the whole directory from a backup.`;
+  return { topic, topicId, partition, recoveryPoint, failure: new CorruptLogError(directory, message) };
+}
+
+/** Ends a salvage, so that the next start does not undo it. Durable when the promise resolves. */
+export async function unmarkSalvage(disk: Disk, directory: string): Promise<void> {
+  disk.remove(`${directory}/${markerFile}`);
+  await disk.syncDirectory(directory);
+}
+
+/** Puts corrupt logs back in the place of their incomplete copies. Call this before the partitions are loaded. */
+export async function undoInterruptedSalvages(disk: Disk, dataDirectory: string): Promise<void> {
+  for (const name of disk.list(dataDirectory))
+    if (parseStrayDirectoryName(name) !== undefined) await undoSalvage(disk, dataDirectory, name);
+}
+
+/** @param stray the current name of the corrupt log's directory */
+export async function undoSalvage(disk: Disk, dataDirectory: string, stray: string): Promise<void> {
+  const marker = readMarker(disk, `${dataDirectory}/${stray}`);
+  if (marker === undefined) return;
+  const directory = `${dataDirectory}/${partitionDirectoryName(marker.topic, marker.partition)}`;
+  disk.removeDirectory(directory);
+  disk.rename(`${dataDirectory}/${stray}`, directory);
+  await disk.syncDirectory(dataDirectory);
+}
+
+/** The acknowledged batches that a start could not restore from the journal, because the log was corrupt. */
+async function readJournaledBatches(log: CorruptLog): Promise<RecordBatch[]> {
+  const { disk, directory, dataDirectory } = log;
+  const entries = readKeptEntries(disk, hasMarker(disk, directory) ? directory : dataDirectory);
+  const batches: RecordBatch[] = [];
+  for await (const { topicId, partition, from, to, records } of entries) {
+    if (topicId !== log.topicId || partition !== log.partition) continue;
+    // An entry without records is a truncation.
+    while (batches.length > 0 && batches.at(-1)!.baseOffset >= minOffset(from, to)) batches.pop();
+    for (const batch of batchesIn(Buffer.from(records))) batches.push(batch);
+  }
+  return batches;
+}
