@@ -1,3 +1,5 @@
+import { freeMemory } from '#platform';
+
 /** Size of the length prefix of a frame. */
 const lengthPrefixBytes = 4;
 
@@ -167,11 +169,6 @@ export class FrameSplitter {
     } else this.#start = end;
     return bytes;
   }
-}
-
-/** Frees the memory of a buffer without waiting for the garbage collector. The buffer must have been allocated with `allocUnsafeSlow`. */
-export function freeMemory({ buffer }: Buffer): void {
-  (buffer as ArrayBuffer).transfer(0);
 }
 
 /** Explains an invalid frame length if the client uses another protocol, such as TLS; '' if the protocol is unknown. */

@@ -1,7 +1,7 @@
-import type { Address, Clock, Connection, Logger, PeerCertificate, Timer } from '#platform';
+import { type Address, type Clock, type Connection, freeMemory, type Logger, type PeerCertificate, type Timer } from '#platform';
 import type { ClientConnection, HttpSocket, RawResponse, ResponseOrPromise } from './client-connection.ts';
 import { type ConnectionState, ConnectionTimeouts } from './connection-timeouts.ts';
-import { FrameError, FrameSplitter, freeMemory } from './frame-splitter.ts';
+import { FrameError, FrameSplitter } from './frame-splitter.ts';
 import type { ServerLimits } from './limits.ts';
 import { type ListenerSecurity, usesSasl, usesTls } from './listener-security.ts';
 import type { ListenerTls } from './listener-tls.ts';

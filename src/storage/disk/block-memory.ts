@@ -1,3 +1,5 @@
+import { freeMemory } from '#platform';
+
 /**
  * The memory of one block of the TailCache. It is freed as soon as the block is evicted and its records are in the log file. The garbage
  * collector would let hundreds of megabytes of evicted blocks accumulate before freeing them.
@@ -20,7 +22,7 @@ export class BlockMemory {
   }
 
   release(): void {
-    if (--this.#users === 0 && !this.#isShared) this.buffer.buffer.transfer(0);
+    if (--this.#users === 0 && !this.#isShared) freeMemory(this.buffer);
   }
 
   /** Leaves the memory to the garbage collector, because a read has returned a part of it. Readers do not report when they are done. */

@@ -113,10 +113,10 @@ export function readFrameHeader(bytes: Buffer): { length: number; sequence: numb
 
 /** Whether a frame was written completely. @param frame at least all bytes of the frame */
 export function isIntactFrame(frame: Buffer): boolean {
-  return (
-    frame.readUInt32BE(crcAt) === checksumOf(frame) &&
-    [...entriesOf(frame)].every(({ records }) => [...batchesIn(records)].every((batch) => batch.isValidCrc()))
-  );
+  if (frame.readUInt32BE(crcAt) !== checksumOf(frame)) return false;
+  // A frame can have 10,000 entries. An array of them would live long enough to reach V8's old generation.
+  for (const { records } of entriesOf(frame)) for (const batch of batchesIn(records)) if (!batch.isValidCrc()) return false;
+  return true;
 }
 
 /**

@@ -1,4 +1,4 @@
-import { type Disk, DiskError, type DiskFile } from '#platform';
+import { type Disk, DiskError, type DiskFile, freeMemory } from '#platform';
 import { LogDirectoryError } from '../format/errors.ts';
 import { entriesOf, frameHeaderBytes, isIntactFrame, type JournalEntry, readFrameHeader, roundUpToBlocks } from './frame.ts';
 
@@ -87,7 +87,10 @@ function openJournalFiles(disk: Disk, directory: string): OpenJournalFile[] {
   return files.sort((a, b) => a.firstSequence - b.firstSequence);
 }
 
-/** Reads consecutive frames from the start of a file. Stops at an incomplete frame, and at frames of an earlier use of the file. */
+/**
+ * Reads consecutive frames from the start of a file. Stops at an incomplete frame, and at frames of an earlier use of the file. Each frame,
+ * including its entries, is valid only until the next one is requested.
+ */
 export async function* readFrames(file: DiskFile, firstSequence: number): AsyncGenerator<Buffer> {
   let window: Buffer = Buffer.alloc(0);
   let windowAt = 0;
@@ -95,11 +98,11 @@ export async function* readFrames(file: DiskFile, firstSequence: number): AsyncG
     let at = position - windowAt;
     let header = readFrameHeader(window.subarray(at));
     if (!header || at + header.length > window.length) {
-      window = await file.read(position, Math.max(readBytes, header?.length ?? 0));
+      window = await replaceWindow(window, file, position, Math.max(readBytes, header?.length ?? 0));
       windowAt = position;
       at = 0;
       header = readFrameHeader(window);
-      if (header && header.length > window.length) window = await file.read(position, header.length);
+      if (header && header.length > window.length) window = await replaceWindow(window, file, position, header.length);
     }
     if (!header || header.sequence !== sequence || header.length > window.length - at) return;
     const frame = window.subarray(at, at + header.length);
@@ -107,6 +110,13 @@ export async function* readFrames(file: DiskFile, firstSequence: number): AsyncG
     yield frame;
     position += roundUpToBlocks(header.length);
   }
+}
+
+/** Reads the next part of a file, and frees the previous one. The garbage collector would let 64 MiB of them accumulate. */
+function replaceWindow(previous: Buffer, file: DiskFile, position: number, length: number): Promise<Buffer> {
+  // A smaller buffer may be in Node's shared pool.
+  if (previous.length >= readBytes) freeMemory(previous);
+  return file.read(position, length);
 }
 
 export function openIfExists(disk: Disk, path: string): DiskFile | undefined {

@@ -2,6 +2,7 @@ import { type Clock, type Disk, DiskError, forEachInTimeSlices, type Logger, Tim
 import { batchesIn } from '#protocol';
 import { LogDirectoryError, NoSpaceError } from '../format/errors.ts';
 import type { JournalEntry } from './frame.ts';
+import { JoinedAppends } from './joined-appends.ts';
 import { type FailedLog, hasKeptEntries, type JournaledPartition, keepEntriesOf, readKeptEntries } from './kept-entries.ts';
 import { journalFileNames, readJournal, removeJournal, shrinkJournal } from './read-journal.ts';
 
@@ -97,6 +98,9 @@ interface Restoration {
   readonly truncatedTo: bigint[];
   /** Whether the records in the journal no longer belong to the log. */
   isOutdated: boolean;
+  /** Log end offset and last leader epoch, including the batches that wait in {@link JoinedAppends}. */
+  end: bigint;
+  lastEpoch: number;
 }
 
 /**
@@ -114,7 +118,10 @@ async function planRestoration(options: RestoreOptions): Promise<{ restorations:
     if (log ? entry.to > log.logEndOffset : options.failed.length > 0) missingBytes += entry.records.length;
     if (!log) continue;
     let restoration = restorations.get(key);
-    if (!restoration) restorations.set(key, (restoration = { log, start: log.logEndOffset, truncatedTo: [], isOutdated: false }));
+    if (!restoration) {
+      const { logEndOffset: start, lastEpoch = -1 } = log;
+      restorations.set(key, (restoration = { log, start, truncatedTo: [], isOutdated: false, end: start, lastEpoch }));
+    }
     if (entry.records.length === 0) restoration.truncatedTo.push(entry.to);
   }
   for (const { truncatedTo } of restorations.values()) {
@@ -127,13 +134,16 @@ async function planRestoration(options: RestoreOptions): Promise<{ restorations:
 
 /** Second pass over the journal: appends the missing records to the logs. */
 async function restoreRecords(options: RestoreOptions, restorations: ReadonlyMap<string, Restoration>): Promise<void> {
-  const { logger } = options;
+  const { clock, logger } = options;
+  const appends = new JoinedAppends(clock);
   for await (const entry of readEntries(options)) {
     const restoration = restorations.get(keyOf(entry));
     if (!restoration) continue;
     if (entry.records.length === 0) restoration.truncatedTo.shift();
-    else restoreEntry(restoration, entry, logger);
+    else restoreEntry(restoration, entry, appends, logger);
+    if (appends.isFull) await appends.flush();
   }
+  await appends.flush();
   for (const { log, start } of restorations.values()) {
     if (log.logEndOffset === start) continue;
     const offsets = { from: String(start), to: String(log.logEndOffset) };
@@ -141,14 +151,15 @@ async function restoreRecords(options: RestoreOptions, restorations: ReadonlyMap
   }
 }
 
-function restoreEntry(restoration: Restoration, { from, to, records }: JournalEntry, logger: Logger): void {
-  const { log, truncatedTo, isOutdated } = restoration;
+function restoreEntry(restoration: Restoration, { from, to, records }: JournalEntry, appends: JoinedAppends, logger: Logger): void {
+  const { log, truncatedTo, isOutdated, end } = restoration;
   // If records before this entry are missing, they are not in the journal either, so they were never acknowledged.
-  if (isOutdated || to <= log.logEndOffset || from > log.logEndOffset) return;
-  const missing = selectBatches(records, log.logEndOffset, truncatedTo[0] ?? to);
-  const first = batchesIn(missing).next().value;
-  if (!first) return;
-  if (first.partitionLeaderEpoch < (log.lastEpoch ?? -1)) {
+  if (isOutdated || to <= end || from > end) return;
+  const upTo = truncatedTo[0] ?? to;
+  const missing = [...batchesIn(records)].filter(({ baseOffset }) => baseOffset >= end && baseOffset < upTo);
+  const [first, last] = [missing[0], missing.at(-1)];
+  if (!first || !last) return;
+  if (first.partitionLeaderEpoch < restoration.lastEpoch) {
     restoration.isOutdated = true;
     logger.warn(
       { partition: log.name },
@@ -156,16 +167,9 @@ function restoreEntry(restoration: Restoration, { from, to, records }: JournalEn
     );
     return;
   }
-  log.restore(missing);
-}
-
-/** Returns the consecutive batches whose base offsets are at least `from` and below `upTo`. */
-function selectBatches(records: Buffer, from: bigint, upTo: bigint): Buffer {
-  const batches = [...batchesIn(records)];
-  const first = batches.find((batch) => batch.baseOffset >= from);
-  if (!first) return Buffer.alloc(0);
-  const end = batches.find((batch) => batch.baseOffset >= upTo)?.position ?? records.length;
-  return records.subarray(first.position, Math.max(first.position, end));
+  appends.add(log, records.subarray(first.position, last.position + last.sizeInBytes));
+  restoration.end = last.lastOffset + 1n;
+  restoration.lastEpoch = last.partitionLeaderEpoch;
 }
 
 function keyOf({ topicId, partition }: JournaledPartition): string {

@@ -223,8 +223,10 @@ export class PartitionLog implements ReplicaLog {
 
   /** Appends batches from the journal that are missing from the log after a crash. They were admitted before the crash. */
   restore(records: Buffer): void {
-    this.#ownParts();
+    const { tail } = this.#ownParts();
     this.#writeAll(records, splitBatches(records));
+    // Nobody reads yet. Blocks that the cache evicts later would be garbage in V8's old generation.
+    tail.clear();
   }
 
   assertAcceptsRecords(): void {

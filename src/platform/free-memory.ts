@@ -1,0 +1,4 @@
+/** Frees the memory of a buffer without waiting for the garbage collector. The buffer must not be in Node's shared pool. */
+export function freeMemory({ buffer }: Buffer): void {
+  (buffer as ArrayBuffer).transfer(0);
+}

@@ -1,0 +1,77 @@
+import { type Clock, forEachInTimeSlices } from '#platform';
+
+/** With 1,000 logs, each append has a few kilobytes. */
+const capacityBytes = 4 * 1024 * 1024;
+/** An append creates objects for all of its batches at once, so larger ones would need more memory again. */
+const maxJoinedBytes = 32 * 1024;
+/** Each part starts with the position of the next part of its log, or 0. The length of its records follows. */
+const lengthAt = 4;
+const headerBytes = 8;
+
+interface Log {
+  /** Must copy the records, because their buffer is reused. */
+  restore(records: Buffer): void;
+}
+
+/**
+ * Joins the small entries of the journal into few appends per log. A full journal can have five million entries. An append for each would
+ * take minutes, and would fill V8's old generation with garbage. So this class keeps no object per entry either.
+ */
+export class JoinedAppends {
+  readonly #clock: Clock;
+  /** A linked list of parts for each log. */
+  #parts: Buffer = Buffer.alloc(0);
+  #length = 0;
+  /** Positions of the first and the last part of each log. */
+  readonly #lists = new Map<Log, { readonly first: number; last: number }>();
+  readonly #joined = Buffer.allocUnsafeSlow(maxJoinedBytes);
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** If true, call {@link flush} before the next {@link add}. */
+  get isFull(): boolean {
+    return this.#length >= capacityBytes;
+  }
+
+  /** Copies the next batches of a log. */
+  add(log: Log, records: Buffer): void {
+    const at = this.#length;
+    this.#length += headerBytes + records.length;
+    if (this.#length > this.#parts.length) this.#parts = Buffer.concat([this.#parts], Math.ceil(1.5 * this.#length));
+    this.#parts.writeUInt32LE(0, at);
+    this.#parts.writeUInt32LE(records.length, at + lengthAt);
+    this.#parts.set(records, at + headerBytes);
+    const list = this.#lists.get(log);
+    if (list) {
+      this.#parts.writeUInt32LE(at, list.last);
+      list.last = at;
+    } else {
+      this.#lists.set(log, { first: at, last: at });
+    }
+  }
+
+  /** Appends the batches to their logs. @throws the errors of {@link Log.restore} */
+  async flush(): Promise<void> {
+    await forEachInTimeSlices(this.#clock, this.#lists, ([log, { first }]) => this.#append(log, first));
+    this.#lists.clear();
+    this.#length = 0;
+  }
+
+  #append(log: Log, first: number): void {
+    let length = 0;
+    let at = first;
+    do {
+      const records = this.#parts.subarray(at + headerBytes, at + headerBytes + this.#parts.readUInt32LE(at + lengthAt));
+      if (length > 0 && length + records.length > maxJoinedBytes) {
+        log.restore(this.#joined.subarray(0, length));
+        length = 0;
+      }
+      if (records.length > maxJoinedBytes) log.restore(records);
+      else length += records.copy(this.#joined, length);
+      at = this.#parts.readUInt32LE(at);
+    } while (at !== 0);
+    if (length > 0) log.restore(this.#joined.subarray(0, length));
+  }
+}
