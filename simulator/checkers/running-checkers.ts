@@ -2,6 +2,7 @@ import type { ClusterObserver, SimulatedCluster } from '../simulated-cluster.ts'
 import type { Timeline } from '../timeline.ts';
 import { CommittedMetadataChecker } from './committed-metadata.ts';
 import { CommittedOffsets } from './committed-offsets.ts';
+import { FlushedRecordsChecker } from './flushed-records.ts';
 import { HighWatermarkChecker } from './high-watermark-checker.ts';
 import { IntactLogsChecker } from './intact-logs.ts';
 import { IsrAndElrChecker } from './isr-and-elr-checker.ts';
@@ -32,7 +33,7 @@ export class RunningCheckers {
       new CommittedMetadataChecker(),
       this.images,
       partitions,
-      ...(options.areLogsIntact ? [new IntactLogsChecker()] : []),
+      ...(options.areLogsIntact ? [new IntactLogsChecker(), new FlushedRecordsChecker()] : []),
     ];
   }
 }

@@ -53,6 +53,16 @@ const drawByKind: Readonly<Record<TimedFaultKind, DrawFault>> = {
     mode: generator.chooseCrashMode(),
     downMs: generator.chooseDownMs(),
   }),
+  'power-cut-during-fsync': (generator) => ({
+    atMs: generator.atMs,
+    kind: 'power-cut-during-fsync',
+    broker: generator.chooseOne(['leader', generator.chooseBroker()]),
+    of: generator.chooseOne(['logs', 'logs', 'journal']),
+    syncMs: generator.chooseNumber(200, 600),
+    afterMs: generator.chooseNumber(200, 800),
+    mode: generator.chooseCrashMode(),
+    downMs: generator.chooseDownMs(),
+  }),
   'all-power': (generator) => ({
     atMs: generator.atMs,
     kind: 'all-power',

@@ -35,6 +35,14 @@ export const faultInjectors: FaultInjectors = {
     scheduler.restartHost(name, downMs);
   },
 
+  'power-cut-during-fsync'({ atMs, broker, of, syncMs, afterMs, mode, downMs }, scheduler) {
+    const name = scheduler.resolveTarget(broker);
+    scheduler.note(`the fsyncs of the ${of} of ${name} take ${syncMs} ms`);
+    const path = of === 'logs' ? /^(?!.*__cluster_metadata).*\.log$/ : /journal\.\d$/;
+    scheduler.cluster.world.node(name).disk.stallNext('sync', syncMs, { path, times: 3 });
+    scheduler.runLater(afterMs, () => faultInjectors['power-cut']({ atMs, kind: 'power-cut', broker: name, mode, downMs }, scheduler));
+  },
+
   'all-power'({ mode, downMs }, scheduler) {
     cutAllPower(scheduler, mode, downMs);
   },

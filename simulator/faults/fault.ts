@@ -73,6 +73,16 @@ export type Fault = { readonly atMs: number } & (
       readonly mode: CrashMode;
       readonly downMs: readonly number[];
     }
+  /** The next fsyncs of either the log files or the journal take `syncMs`, while the others are fast. After `afterMs`, the broker loses power. */
+  | {
+      readonly kind: 'power-cut-during-fsync';
+      readonly broker: FaultTarget;
+      readonly of: 'logs' | 'journal';
+      readonly syncMs: number;
+      readonly afterMs: number;
+      readonly mode: CrashMode;
+      readonly downMs: number;
+    }
   /** The page cache of all hosts is evicted again and again. */
   | { readonly kind: 'cold-page-cache'; readonly everyMs: number; readonly forMs: number }
   /**

@@ -1,6 +1,8 @@
 import type { SimulatedDisk } from '#platform';
 import { KafkaError } from '#protocol';
 import { LogDirectory, type LogDirectoryOptions, OffsetGapError, PartitionLog } from '#storage';
+import type { SegmentView } from '#storage/segment/segment-view.ts';
+import { Segments } from '#storage/segment/segments.ts';
 import { dataDirectory, metadataPartition, readCheckpoint } from '../data-files.ts';
 import { type Mutant, replaceGetter, replaceMethod } from './mutant.ts';
 
@@ -8,6 +10,21 @@ const recoveryPointFile = 'recovery-point-offset-checkpoint';
 
 /** Bugs that this broker once had, and that only the storage workload detects. */
 export const dataLossMutants: Readonly<Record<string, Mutant>> = {
+  'read-while-retention-deletes': {
+    breaks: 'a read does not notice that retention has deleted its segment, and takes the missing file for corruption',
+    plant() {
+      replaceMethod(
+        Segments.prototype,
+        'view',
+        (view) =>
+          function (this: Segments, offset: bigint) {
+            // Truncations and compactions make a view of the active segment stale too, but deletions of earlier segments do not.
+            const active: SegmentView = view.call(this, this.logEndOffset);
+            return Object.defineProperty(view.call(this, offset), 'isCurrent', { get: () => active.isCurrent });
+          },
+      );
+    },
+  },
   'missing-checkpoint-files': {
     breaks: 'after a crash without checkpoint files, recovery takes a log that starts above offset 0 as never flushed, and deletes it',
     plant: () => deleteLogsWithoutCheckpoints((has) => !has(recoveryPointFile)),

@@ -2,6 +2,7 @@ import type { WorkloadKind } from '../plan/plan.ts';
 import { cleanerMutants } from './cleaner.ts';
 import { coordinatorMutants } from './coordinators.ts';
 import { dataLossMutants } from './data-loss.ts';
+import { durabilityMutants } from './durability.ts';
 import { groupMutants } from './groups.ts';
 import { httpMutants, metadataMutants } from './metadata.ts';
 import type { Mutant } from './mutant.ts';
@@ -18,6 +19,7 @@ import { transactionMutants } from './transactions.ts';
 export const mutants: Readonly<Record<string, Mutant>> = {
   ...storageMutants,
   ...dataLossMutants,
+  ...durabilityMutants,
   ...cleanerMutants,
   ...replicationMutants,
   ...metadataMutants,
@@ -35,5 +37,5 @@ export const mutantsOfWorkload: Readonly<Record<WorkloadKind, readonly string[]>
   transactions: Object.keys({ ...coordinatorMutants, ...transactionMutants, ...cleanerMutants }),
   groups: Object.keys({ ...coordinatorMutants, ...groupMutants, 'newest-goes-too': cleanerMutants['newest-goes-too'] }),
   queues: Object.keys(queueMutants),
-  storage: Object.keys(dataLossMutants),
+  storage: Object.keys({ ...dataLossMutants, ...durabilityMutants }),
 };

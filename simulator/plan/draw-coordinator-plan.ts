@@ -62,6 +62,9 @@ const continuousCompaction = {
   'log.segment.delete.delay.ms': '100',
 };
 
+/** Markers and offset commits use the journal, and most batches of records skip it. Indexes get an entry for each batch. */
+const smallJournalAppends = { 'log.journal.max.append.bytes': '150', 'log.index.interval.bytes': '1' };
+
 /**
  * No fault starts before this time, so that the cluster can first start and create its topics. Only the records workload has faults during
  * startup.
@@ -82,6 +85,7 @@ export function drawCoordinatorPlan(seed: number, kind: 'transactions' | 'groups
     properties: {
       ...coordinatorProperties,
       ...(offsetsExpire ? shortRetention : {}),
+      ...(randomFor('journal').chance(0.5) ? smallJournalAppends : {}),
       ...(isCleaned ? continuousCompaction : {}),
       ...(kind === 'queues' ? drawShareProperties(configurationRandom) : {}),
     },

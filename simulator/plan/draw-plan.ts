@@ -21,7 +21,14 @@ import {
 } from './plan.ts';
 
 /** Faults that may restart a broker's machine. The page cache of the machine is then lost. */
-const faultKindsThatLosePageCache: readonly FaultKind[] = ['power-cut', 'all-power', 'crash-loop', 'io-error', 'full-disk'];
+const faultKindsThatLosePageCache: readonly FaultKind[] = [
+  'power-cut',
+  'power-cut-during-fsync',
+  'all-power',
+  'crash-loop',
+  'io-error',
+  'full-disk',
+];
 const clusterSizes = [1, 2, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5, 6, 7];
 /** Brokers must accept any record timestamp, because faults change their clocks but not those of the clients. */
 const commonProperties = { 'log.message.timestamp.after.max.ms': String(Number.MAX_SAFE_INTEGER) };
@@ -93,6 +100,8 @@ function drawConfiguration(random: SeededRandom): Configuration {
     'log.journal.file.bytes': ['0', '16384', '262144'],
     'log.retention.check.interval.ms': ['1000', '5000'],
     'max.incremental.fetch.session.cache.slots': ['0', '2'],
+    // Batches have 80 to 1,600 bytes, so some of them skip the journal.
+    'log.journal.max.append.bytes': ['100', '300', '700'],
   };
   const properties: Record<string, string> = { ...commonProperties };
   for (const [name, values] of Object.entries(options)) {

@@ -9,6 +9,8 @@ const MiB = 1024 * 1024;
 const backgroundFaultKinds: readonly TimedFaultKind[] = [
   'kill',
   'power-cut',
+  'power-cut-during-fsync',
+  'power-cut-during-fsync',
   'all-power',
   'clean-stop',
   'crash-loop',
@@ -61,6 +63,7 @@ function drawConfiguration(generator: FaultGenerator): Configuration {
     'log.roll.ms': [200, 700, 1500],
     'log.index.interval.bytes': [1, 4096, 50_000],
     'log.journal.file.bytes': [0, 262_144, 4 * MiB, 4 * MiB],
+    'log.journal.max.append.bytes': [1000, 12_288, 12_288, 4 * MiB],
     'log.retention.check.interval.ms': [50, 300],
     'log.segment.delete.delay.ms': [0, 100, 60_000],
     'log.cleaner.backoff.ms': [100, 500],
@@ -78,7 +81,9 @@ function drawConfiguration(generator: FaultGenerator): Configuration {
 
 function drawWorkload(random: SeededRandom, brokers: number): Workload {
   const kinds: ClientKind[] = ['idempotent-bulk', 'log-start-reader'];
-  kinds.push(...(['log-start-reader', 'acks-all', 'follower', 'looker'] as const).filter(() => random.chance(0.35)));
+  // Small appends use the journal, while large ones in the same log skip it.
+  if (random.chance(0.6)) kinds.push('acks-all');
+  kinds.push(...(['log-start-reader', 'follower', 'looker'] as const).filter(() => random.chance(0.35)));
   const acts: AdminAction[] = ['delete-records', 'alter-retention', 'alter-cleanup-policy', 'elect-preferred'];
   if (brokers > 3) acts.push('reassign', 'reassign');
   return {

@@ -27,7 +27,7 @@ test('readPlan returns the plan that writePlan has formatted', () => {
 
 test('the random plans together cover every cluster size, every kind of fault and every kind of client', () => {
   expect(new Set(plans.map(({ topology }) => topology.brokers.length))).toEqual(new Set([1, 2, 3, 4, 5, 6, 7]));
-  expect(new Set(plans.flatMap(({ faults }) => faults.map(({ kind }) => kind))).size).toBe(29);
+  expect(new Set(plans.flatMap(({ faults }) => faults.map(({ kind }) => kind))).size).toBe(30);
   expect(new Set(plans.flatMap(({ workload }) => workload.clients.map(({ kind }) => kind))).size).toBe(10);
 });
 
