@@ -66,6 +66,8 @@ export class SimulatedCluster {
   onBrokerFailed: ((name: string, error: unknown) => boolean) | undefined;
   /** Replicas with a flipped bit, as `host:topic-partition`. */
   readonly damagedReplicas = new Set<string>();
+  /** The ids of the data directories that a fault has replaced with empty disks. */
+  readonly lostDirectoryIds = new Set<string>();
   readonly names: readonly string[];
   readonly addresses: readonly Address[];
   readonly #options: SimulatedClusterOptions;

@@ -1,3 +1,4 @@
+import type { PartitionImage } from '#metadata';
 import { addRaftVoter } from '#protocol/apis/add-raft-voter.ts';
 import { describeQuorum } from '#protocol/apis/describe-quorum.ts';
 import { electLeaders } from '#protocol/apis/elect-leaders.ts';
@@ -65,26 +66,30 @@ export class ClusterAdmin {
   }
 
   /**
-   * Starts an unclean leader election for each partition that has only one replica and lost its leader in a short disk failure. Partitions
-   * with several replicas are skipped, because an unclean election could choose a replica that lacks records. Partitions with several
-   * replicas get a leader again when the broker with the complete replica restarts.
+   * Starts an unclean leader election for each partition that needs one although it has lost no records. Other partitions are skipped,
+   * because an unclean election could choose a replica that lacks records. They get a leader again when the broker with the complete
+   * replica restarts.
    */
   async electLastReplicas(): Promise<void> {
     for (const topic of this.#cluster.latestImage?.topics.all() ?? []) {
-      const partitions = topic.partitions.filter(
-        ({ leader, isr, elr, replicas }) => leader === -1 && isr.length + replicas.length === 1 && elr.length === 1,
-      );
-      for (const { partition, elr } of partitions) {
-        const copy = this.#cluster.broker(this.#cluster.hostNameOf(elr[0]!)!)?.partitions.replica(topic.name, partition);
-        if (copy === undefined || copy.isClosed) continue;
-        const topicPartitions = [{ topic: topic.name, partitions: [partition] }];
+      for (const partition of topic.partitions.filter((partition) => this.#needsUncleanElection(topic.name, partition))) {
         await this.#client.send(this.#anyBroker(), electLeaders, {
           electionType: uncleanElection,
-          topicPartitions,
+          topicPartitions: [{ topic: topic.name, partitions: [partition.partition] }],
           timeoutMs: requestTimeoutMs,
         });
       }
     }
+  }
+
+  #needsUncleanElection(topic: string, { partition, leader, isr, elr, replicas, directories }: PartitionImage): boolean {
+    if (leader !== -1 || isr.length > 0 || elr.length !== 1) return false;
+    const copy = this.#cluster.broker(this.#cluster.hostNameOf(elr[0]!)!)?.partitions.replica(topic, partition);
+    if (copy === undefined || copy.isClosed) return false;
+    // The only replica has lost its leadership in a short disk failure.
+    if (replicas.length === 1) return true;
+    // The partition was created after a disk was replaced, and before the controller knew. Its only ISR member was on that disk.
+    return this.#cluster.lostDirectoryIds.has(directories[replicas.indexOf(elr[0]!)]!);
   }
 
   #isCurrentVoter(name: string, voters: readonly { replicaId: number; replicaDirectoryId: string }[]): boolean {

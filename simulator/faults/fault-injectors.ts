@@ -239,6 +239,8 @@ export const faultInjectors: FaultInjectors = {
       );
       return;
     }
+    const directoryId = cluster.directoryIdOf(broker);
+    if (directoryId !== undefined) cluster.lostDirectoryIds.add(directoryId);
     if (cluster.isUp(broker)) cluster.cutPower(broker, 'strict');
     scheduler.note(`the disk of ${broker} is replaced by an empty disk`);
     cluster.replaceDisk(broker);

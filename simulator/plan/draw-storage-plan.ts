@@ -1,6 +1,7 @@
 import { SeededRandom } from '#platform';
 import { drawFaults, FaultGenerator, type TimedFaultKind } from '../faults/draw-faults.ts';
 import { drawOperatorFaults } from '../faults/draw-operator-faults.ts';
+import type { Fault, FaultKind } from '../faults/fault.ts';
 import { type AdminAction, brokerNames, type ClientKind, type Configuration, type Plan, type TopicPlan, type Workload } from './plan.ts';
 
 const MiB = 1024 * 1024;
@@ -46,7 +47,7 @@ export function drawStoragePlan(seed: number): Plan {
     seed,
     topology: { brokers },
     configuration: drawConfiguration(new FaultGenerator(randomFor('configuration'), names)),
-    workload: drawWorkload(randomFor('workload'), brokers.length),
+    workload: drawWorkload(randomFor('workload'), brokers.length, faults),
     faultMs,
     faults: faults.map((fault) => ({ ...fault, atMs: fault.atMs + firstFaultMs })).sort((a, b) => a.atMs - b.atMs),
     mayLose: false,
@@ -79,11 +80,12 @@ function drawConfiguration(generator: FaultGenerator): Configuration {
   };
 }
 
-function drawWorkload(random: SeededRandom, brokers: number): Workload {
+function drawWorkload(random: SeededRandom, brokers: number, faults: readonly Fault[]): Workload {
   const kinds: ClientKind[] = ['idempotent-bulk', 'log-start-reader'];
-  // Small appends use the journal, while large ones in the same log skip it.
-  if (random.chance(0.6)) kinds.push('acks-all');
-  kinds.push(...(['log-start-reader', 'follower', 'looker'] as const).filter(() => random.chance(0.35)));
+  // This producer keeps filling the journal while the fsync of a large append hangs. A restore cannot wait for its requests.
+  const has = (wanted: FaultKind) => faults.some(({ kind }) => kind === wanted);
+  if (has('power-cut-during-fsync') && !has('restore-cluster')) kinds.push('acks-0');
+  kinds.push(...(['acks-all', 'log-start-reader', 'follower', 'looker'] as const).filter(() => random.chance(0.35)));
   const acts: AdminAction[] = ['delete-records', 'alter-retention', 'alter-cleanup-policy', 'elect-preferred'];
   if (brokers > 3) acts.push('reassign', 'reassign');
   return {
@@ -97,5 +99,5 @@ function drawWorkload(random: SeededRandom, brokers: number): Workload {
 function drawTopic(random: SeededRandom, name: string, brokers: number): TopicPlan {
   const configs: Record<string, string> = { 'cleanup.policy': ['delete', 'delete', 'compact', 'compact,delete'][random.below(4)]! };
   if (random.chance(0.5)) configs['retention.bytes'] = String(100_000 + random.below(1_500_000));
-  return { name, partitions: random.chance(0.25) ? 2 : 1, replicationFactor: Math.min(brokers, 3), configs };
+  return { name, partitions: random.chance(0.4) ? 2 : 1, replicationFactor: Math.min(brokers, 3), configs };
 }
