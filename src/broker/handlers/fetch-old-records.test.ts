@@ -86,3 +86,20 @@ test.each([
 
   expect(await fetchAll(offsets, { maxBytes: 8000, partitionMaxBytes: 2000 })).toEqual(expected);
 });
+
+test('a fetch holds no records of later partitions while it waits for memory, so fetches cannot wait for each other', async () => {
+  const { broker, fetchAll } = await startWithColdPartitions([100_000, 1000, 1000, 1000]);
+  const { responses } = broker.services.memory;
+  // The first batch needs room for max.message.bytes. The reads of the other partitions fit.
+  const othersBytes = responses.limitBytes - megabyte;
+  responses.add(othersBytes);
+  let usedBytesDuringWait = 0;
+  broker.platform.clock.after(1000, () => {
+    usedBytesDuringWait = responses.usedBytes - othersBytes;
+    responses.release(othersBytes);
+  });
+
+  expect(await fetchAll([0n, 0n, 0n, 0n], { maxBytes: megabyte, partitionMaxBytes: 110_000 })).toEqual([1, 2, 2, 2]);
+
+  expect([usedBytesDuringWait, responses.usedBytes]).toEqual([0, 0]);
+});

@@ -1,4 +1,4 @@
-import { sleep, TimeSlice } from '#platform';
+import { awaitLater, sleep, TimeSlice } from '#platform';
 import { asKafkaError, type ErrorName, type KafkaError, type ResponseInput } from '#protocol';
 import { type FetchRequest, fetch } from '#protocol/apis/fetch.ts';
 import { metadataTopicId, metadataTopicName } from '#raft';
@@ -192,13 +192,16 @@ class PendingFetch {
   readonly #reader: FetchSender;
   readonly #limits: ByteLimits;
   readonly #context: Context;
+  /** The reads of the partitions after the one for which {@link read} waits. */
+  readonly #earlyReads: Promise<ReadResult>[] = [];
   #bytes = 0;
 
   constructor(reader: FetchSender, limits: ByteLimits, context: Context) {
     this.#reader = reader;
     this.#limits = limits;
     this.#context = context;
-    this.memory = new ResponseMemory(context.memory.responses, { clock: context.clock, connection: context.caller.connection });
+    const client = { clock: context.clock, connection: context.caller.connection };
+    this.memory = new ResponseMemory(context.memory.responses, client, () => this.#discardEarlyReads());
   }
 
   get bytes(): number {
@@ -230,25 +233,17 @@ class PendingFetch {
    */
   async read(targets: readonly CachedPartition[]): Promise<ResponseUrgency> {
     const slice = new TimeSlice(this.#context.clock);
-    const started: Promise<ReadResult>[] = [];
-    let startedBytes = 0;
     let urgency: ResponseUrgency = 'none';
-    for (const target of targets) this.#forget(target);
+    for (const target of targets) this.#bytes -= this.#release(this.reads.get(target));
     for (const [index, target] of targets.entries()) {
-      for (let next = targets[started.length]; next !== undefined; next = targets[started.length]) {
-        const running = started.length - index;
-        const maxBytes = Math.max(0, next.requested.maxBytes);
-        if (running > 0 && (running === maxConcurrentReads || this.#bytes + startedBytes + maxBytes > this.#limits.maxBytes)) break;
-        started.push(this.#readPartition(next, running === 0));
-        startedBytes += maxBytes;
-      }
-      let result = await started[index]!;
-      startedBytes -= Math.max(0, target.requested.maxBytes);
+      const reading = this.#earlyReads.shift() ?? this.#readPartition(target, true);
+      this.#startEarlyReads(targets.slice(index, index + maxConcurrentReads));
+      let result = await reading;
       // Only the first batch of a response may exceed the limits (KIP-74). A read that has started early did not know if it has that batch.
       const bytes = result.found.records?.length ?? 0;
       const lacksFirstBatch = this.#bytes === 0 && bytes === 0 && result.isLimited && !result.isFirst;
       if (lacksFirstBatch || (!result.isFirst && bytes > Math.max(0, this.#limits.maxBytes - this.#bytes))) {
-        if (this.#reader.type === 'consumer') this.memory.release(bytes);
+        this.#release(result);
         result = await this.#readPartition(target, true);
       }
       const { isLimited, mustReadAgain, isThrottled, found } = result;
@@ -270,11 +265,26 @@ class PendingFetch {
     return readPartition(target, this.#reader, room, isNext && this.#bytes === 0, this.memory, this.#context);
   }
 
-  /** Stops counting the records of a partition that is read again. */
-  #forget(target: CachedPartition): void {
-    const bytes = this.reads.get(target)?.found.records?.length ?? 0;
-    this.#bytes -= bytes;
+  /** @param window the partition that is being read, and those after it */
+  #startEarlyReads(window: readonly CachedPartition[]): void {
+    let bytes = this.#bytes;
+    for (const [index, target] of window.entries()) {
+      bytes += Math.max(0, target.requested.maxBytes);
+      if (bytes > this.#limits.maxBytes) return;
+      if (index > this.#earlyReads.length) this.#earlyReads.push(awaitLater(this.#readPartition(target, false)));
+    }
+  }
+
+  /** Frees the memory of the early reads. If fetches held memory while they wait for more, they could wait for each other. */
+  async #discardEarlyReads(): Promise<void> {
+    for (const reading of this.#earlyReads.splice(0)) this.#release(await reading);
+  }
+
+  /** Releases the memory of a partition that is read again. @returns the size of its records */
+  #release(result: PartitionResult | undefined): number {
+    const bytes = result?.found.records?.length ?? 0;
     if (this.#reader.type === 'consumer') this.memory.release(bytes);
+    return bytes;
   }
 }
 

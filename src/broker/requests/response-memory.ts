@@ -17,9 +17,16 @@ type SizedResult = ReadResult<{ readonly length: number }>;
 export class ResponseMemory {
   readonly #account: MemoryAccount;
   readonly #client: { readonly clock: Clock; readonly connection: ClientConnection | undefined };
+  readonly #beforeWait: (() => Promise<void>) | undefined;
   #heldBytes = 0;
 
-  constructor(account: MemoryAccount, client: { readonly clock: Clock; readonly connection: ClientConnection | undefined }) {
+  /** @param beforeWait called before a read waits for memory. It must release the memory of other reads */
+  constructor(
+    account: MemoryAccount,
+    client: { readonly clock: Clock; readonly connection: ClientConnection | undefined },
+    beforeWait?: () => Promise<void>,
+  ) {
+    this.#beforeWait = beforeWait;
     this.#account = account;
     this.#client = client;
   }
@@ -47,6 +54,7 @@ export class ResponseMemory {
     this.#account.add(smallReadBytes);
     const result = await this.#readReserved(small, smallReadBytes, read);
     if (result.records.length > 0 || !result.isLimited || !atLeastOne) return result;
+    await this.#beforeWait?.();
     return (await this.#waitForMemory(neededBytes)) ? this.#readReserved(limited, neededBytes, read) : result;
   }
 
