@@ -575,3 +575,19 @@ test("after random fetches, truncations and power failures, the follower's log c
   };
   await fc.assert(fc.asyncProperty(fc.array(step, { maxLength: 40 }), fc.nat(), play), { numRuns: 300 });
 });
+
+test('retention keeps a truncated segment until the truncation is durable, so a crash in between leaves a valid log', async () => {
+  const { world, log, directory: before } = await createFollowerLog(10, 100_000);
+  await log.incrementLogStartOffset(10n);
+  await before.checkpoint();
+  world.disk.failNext('write', 'ENOSPC', { path: 'recovery-point', times: Number.POSITIVE_INFINITY });
+  await expect(log.truncateTo(10n)).rejects.toThrow('is full');
+
+  await log.applyRetention(world.clock.now());
+  world.disk.clearFailures();
+  world.disk = world.disk.restart();
+
+  const directory = await openDirectory(world);
+  expect(directory.failedPartitions()).toEqual([]);
+  expect(directory.partition('orders', 0)!.logEndOffset).toBe(20n);
+});

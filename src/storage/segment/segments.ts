@@ -374,7 +374,7 @@ export class Segments {
     this.deleteUnusedSegments();
   }
 
-  /** Deletes the segments below the saved log start offset. A compaction may have prevented this earlier. */
+  /** Deletes the segments below the saved log start offset. A compaction or a truncation may have prevented this earlier. */
   deleteUnusedSegments(): void {
     this.#deleteSegmentsBelow(this.#savedLogStartOffset, Number.POSITIVE_INFINITY);
   }
@@ -572,9 +572,14 @@ export class Segments {
     return segment.allPaths();
   }
 
-  /** Deletes segments whose records are all below `offset`, the oldest first. @returns whether any segment was deleted */
+  /**
+   * Deletes segments whose records are all below `offset`, the oldest first. Keeps a segment until its truncation is durable, because the log
+   * on disk would otherwise end below its recovery point.
+   * @returns whether any segment was deleted
+   */
   #deleteSegmentsBelow(offset: bigint, maxCount: number): boolean {
-    const count = Math.min(this.#indexOf(offset), maxCount);
+    const truncated = Array.from(this.#toShorten.keys(), (segment) => this.#list.indexOf(segment));
+    const count = Math.min(this.#indexOf(offset), maxCount, ...truncated);
     if (count === 0 || this.#replacement || this.#isClosed) return false;
     const deleted = this.#list.slice(0, count);
     this.#list = this.#list.slice(count);
