@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { KafkaError } from '#protocol';
 import { contentAfterPowerFailure, produce, producer } from '../journal/testing.ts';
-import { batchOf, createLog, startWorld, waitForDisk } from '../testing.ts';
+import { batchOf, createLog, openDirectory, startWorld, topicId, waitForDisk } from '../testing.ts';
 
 const largeText = 'x'.repeat(2000);
 
@@ -67,4 +67,16 @@ test('a pending flush fails when its log is closed', async () => {
   log.halt();
 
   await expect(flushed).rejects.toThrow('is closed');
+});
+
+test('the metadata log does not wait behind the syncs of other logs', async () => {
+  const directory = await openDirectory(startWorld(), { maxJournalAppendBytes: 0, parallelSyncs: 1 });
+  const logs = [];
+  for (let partition = 0; partition < 10; partition++) logs.push(await directory.createPartition('orders', partition, topicId));
+  logs.push(await directory.createPartition('__cluster_metadata', 0, 'AAAAAAAAAAAAAAAAAAAAAQ'));
+  const flushed: string[] = [];
+
+  await Promise.all(logs.map((log) => produce(log, largeText).then(() => flushed.push(log.topic))));
+
+  expect(flushed.indexOf('__cluster_metadata')).toBe(0);
 });

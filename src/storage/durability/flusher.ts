@@ -78,8 +78,10 @@ export class Flusher {
     return Math.max(this.#previousBusyLogs, this.#busyLogs.add(log).size);
   }
 
-  enqueue(log: LogFlusher): void {
-    this.#queue.push(log);
+  /** @param isUrgent true for the metadata log. Leader elections must not wait for the syncs of thousands of logs */
+  enqueue(log: LogFlusher, isUrgent: boolean): void {
+    if (isUrgent) this.#queue.unshift(log);
+    else this.#queue.push(log);
     if (this.#isStarting || this.#running >= this.options.parallelSyncs) return;
     this.#isStarting = true;
     // Start in a microtask, so that the other appends of the same request join this sync.
@@ -307,7 +309,7 @@ export class LogFlusher implements JournaledLog {
     if (operation === 'commit journal') void flusher.options.journal!.commit();
     if ((operation === 'sync files' || this.#nextSync) && this.#sync === 'idle') {
       this.#sync = 'queued';
-      flusher.enqueue(this);
+      flusher.enqueue(this, this.#isStrict);
     }
     if (isWanted || this.#sync !== 'idle') flusher.waitingLogs.add(this);
     else flusher.waitingLogs.delete(this);
