@@ -55,6 +55,7 @@ export class IndexFile {
   /** The CRC of each page in the file. All later pages are only in memory. */
   #checksums: number[] = [];
   readonly #pages = new Map<number, Buffer>();
+  #hasLostEntries = false;
 
   /** @param path returns the path of the file, which changes when the segment is renamed */
   constructor(entryBytes: number, { disk, indexCache }: { disk: Disk; indexCache: IndexCache }, path: () => string) {
@@ -71,6 +72,11 @@ export class IndexFile {
 
   get lastEntry(): Buffer | undefined {
     return this.#lastEntry;
+  }
+
+  /** Whether a damaged page was replaced by its first entry. The file must then get no checksum, so that the next start rebuilds it. */
+  get hasLostEntries(): boolean {
+    return this.#hasLostEntries;
   }
 
   get memoryBytes(): number {
@@ -131,16 +137,20 @@ export class IndexFile {
     this.#lastEntry = Buffer.from(this.#entryOf(page, count - 1));
   }
 
-  /** Returns the content for the file. Keeps all entries in memory until {@link markAsWritten}, because the file is about to be replaced. */
+  /**
+   * Returns the content for the file. Keeps all entries in memory until {@link markAsWritten}, because the file is about to be replaced.
+   * @throws DiskError if too many files are open
+   */
   encode(): Buffer {
     const isInMemory = this.#checksums.length === 0;
-    const file = isInMemory ? undefined : this.#read(0, this.#bytes);
+    const file = isInMemory ? undefined : this.#read(0, this.#bytes, { canRetry: true });
     const pages = Array.from({ length: this.#pageCount }, (_, index) => {
       const start = index * this.#pageBytes;
       const page = file?.subarray(start, start + this.#bytesOfPage(index));
       return page !== undefined && this.#isIntact(index, page) ? page : this.#page(index);
     });
     const bytes = Buffer.concat(pages);
+    this.#hasLostEntries ||= bytes.length < this.#bytes;
     this.replace(bytes);
     return bytes;
   }
@@ -198,6 +208,7 @@ export class IndexFile {
   /** Makes a page the last one, and moves it into memory, so that it can change. */
   #reopenPage(index: number): Buffer {
     const page = Buffer.from(this.#page(index));
+    this.#hasLostEntries ||= page.length < this.#bytesOfPage(index);
     for (const later of this.#pages.keys()) if (later > index) this.#pages.delete(later);
     this.#checksums.splice(index);
     this.#pages.set(index, page);
@@ -215,9 +226,9 @@ export class IndexFile {
     this.#cache.add(bytes, () => void (this.#pages.get(index) === bytes && this.#pages.delete(index)));
   }
 
-  /** Reads a part of the file. Returns no bytes after an error. */
-  #read(position: number, length: number): Buffer {
-    return this.#withFile('read', (file) => file.readNow(position, length)) ?? noBytes;
+  /** Reads a part of the file. Returns no bytes after an error, unless the error is temporary and the caller can retry. */
+  #read(position: number, length: number, { canRetry = false } = {}): Buffer {
+    return this.#withFile('read', (file) => file.readNow(position, length), canRetry) ?? noBytes;
   }
 
   /** Writes the pages that are only in memory, without an fsync. After an error, they stay there until the next page is full. */
@@ -237,13 +248,13 @@ export class IndexFile {
     this.#pages.delete(index);
   }
 
-  #withFile<Result>(mode: 'read' | 'append-or-create', act: (file: DiskFile) => Result): Result | undefined {
+  #withFile<Result>(mode: 'read' | 'append-or-create', act: (file: DiskFile) => Result, canRetry = false): Result | undefined {
     let file: DiskFile | undefined;
     try {
       file = this.#disk.open(this.#path(), mode);
       return act(file);
     } catch (error) {
-      if (error instanceof DiskError) return undefined;
+      if (error instanceof DiskError && !(canRetry && error.isTooManyFiles)) return undefined;
       throw error;
     } finally {
       file?.close();

@@ -121,6 +121,32 @@ describe.each(['.index', '.timeindex'] as const)('a %s file that is damaged whil
   });
 });
 
+test('the next start rebuilds an index whose file was deleted before its segment was rolled', async () => {
+  const world = startWorld();
+  const options = { config: { indexIntervalBytes: 0 }, tailCacheBytes: 256 * 1024 };
+  const { directory, log } = await createLog(world, options.config, options);
+  for (let i = 0; i < 100; i++) log.append(batchOf(['a']), { leaderEpoch: 0, origin: 'client' });
+  world.disk.remove(`${firstSegment}.index`);
+  log.roll();
+  await directory.close();
+
+  const reopened = await openDirectory(world, options);
+
+  expect(reopened.partition('orders', 0)!.segments.list[0]!.offsetIndex.length).toBe(99);
+});
+
+test('an index loses no entries if its file cannot be opened when it is saved, because too many files are open', async () => {
+  const world = startWorld();
+  const { log } = await createLog(world, { indexIntervalBytes: 0 }, { tailCacheBytes: 256 * 1024 });
+  for (let i = 0; i < 100; i++) log.append(batchOf(['a']), { leaderEpoch: 0, origin: 'client' });
+  world.disk.failNext('open', 'EMFILE', { path: '.index', times: 1000 });
+
+  log.roll();
+  await log.syncFiles();
+
+  expect(log.segments.list[0]!.offsetIndex.length).toBe(99);
+});
+
 test('an offset index behaves like a list of its entries, whatever is appended, truncated, saved and evicted', () => {
   const operation = fc.oneof(
     { weight: 3, arbitrary: fc.record({ append: fc.integer({ min: 1, max: 12 }) }) },

@@ -260,12 +260,13 @@ export class Segment implements ReadableSegment {
     const index = this.offsetIndex.file.encode();
     const timeIndex = this.timeIndex.file.encode();
     const transactions = encodeAbortedTransactions(this.abortedTransactions);
+    const isComplete = !this.offsetIndex.file.hasLostEntries && !this.timeIndex.file.hasLostEntries;
     try {
       write('.index', index);
       write('.timeindex', timeIndex);
       if (transactions.length > 0) write('.txnindex', transactions);
       else this.#disk.remove(this.path('.txnindex'));
-      if (this.size > 0) write('.checksum', checksumOf(this.size, [index, timeIndex, transactions]));
+      if (this.size > 0 && isComplete) write('.checksum', checksumOf(this.size, [index, timeIndex, transactions]));
       else this.#disk.remove(this.path('.checksum'));
     } catch (error) {
       for (const file of files) file.close();
