@@ -210,6 +210,18 @@ describe('other operations during a compaction', () => {
     expect(log.segments.count).toBeLessThan(before.length);
   });
 
+  test('a compaction that fails because too many files are open is repeated later', async () => {
+    const { world, log, directory } = await createDirtyLog();
+    const before = log.segments.count;
+    world.disk.failNext('open', 'EMFILE', { path: '.log' });
+
+    await directory.clean();
+    expect(log.segments.count).toBe(before);
+
+    await directory.clean();
+    expect(log.segments.count).toBeLessThan(before);
+  });
+
   test('a log is marked as failed when compaction reads a corrupt batch', async () => {
     const { world, log, directory } = await createDirtyLog();
     world.disk.flipBit('/data/orders-0/00000000000000000000.log', 100);

@@ -1,4 +1,5 @@
 import type { Timer } from '#platform';
+import { KafkaError } from '#protocol';
 import { CorruptLogError, NoSpaceError } from '../format/errors.ts';
 import { isCompacted } from '../format/log-config.ts';
 import type { LogHost } from '../log/log-host.ts';
@@ -110,7 +111,7 @@ export class LogCleaner {
   #reportFailure(log: PartitionLog, error: unknown): void {
     const partition = log.name;
     // Do not report an aborted compaction. A failure of the log or the data directory was already logged.
-    if (error instanceof StaleViewError || log.failure !== undefined || this.#stopped) return;
+    if (error instanceof StaleViewError || log.failure || this.#host.health.failure || this.#stopped) return;
     if (error instanceof CorruptLogError) {
       log.markCorrupt(error);
     } else if (error instanceof NoSpaceError) {
@@ -118,6 +119,9 @@ export class LogCleaner {
         { partition },
         'the disk is full: could not compact a log, because its compacted copy needs space. Retrying later',
       );
+    } else if (error instanceof KafkaError && error.errorName === 'KAFKA_STORAGE_ERROR') {
+      // Too many files are open. Any other disk error has taken the data directory offline.
+      this.#host.logger.warn({ partition, error: error.message }, 'could not compact a log: retrying later');
     } else {
       this.#uncleanable.add(log);
       this.#host.logger.error(
