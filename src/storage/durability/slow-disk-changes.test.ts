@@ -128,7 +128,11 @@ class ChangesRun {
     for (const model of this.#logs) model.epoch++;
     this.#world.disk = how === 'kill' ? disk.restart() : disk.crash('hostile');
     if (random.chance(0.5)) this.#changeFreeSpace(false);
-    this.#directory = await this.#open();
+    this.#directory = await this.#open().catch((error: unknown) => {
+      if (!this.#isFull || !String(error).includes('Do not delete the journal')) throw error;
+      this.#changeFreeSpace(false);
+      return this.#open();
+    });
     expect(this.#directory.failedPartitions()).toEqual([]);
     for (const model of this.#logs) {
       // A power failure may remove a partition whose records were never flushed.
