@@ -41,7 +41,8 @@ export class PlanRun {
     this.#timeline = timeline;
     const { topology, configuration, faults, mayLose } = plan;
     const areLogsIntact = !faults.some(({ kind }) => corruptingFaultKinds.includes(kind));
-    this.#checkers = new RunningCheckers({ timeline, mayLose, areLogsIntact, cluster: () => this.#cluster });
+    const hasOlderHints = faults.some((fault) => fault.kind === 'lose-hints' && fault.olderByMs !== null);
+    this.#checkers = new RunningCheckers({ timeline, mayLose, areLogsIntact, hasOlderHints, cluster: () => this.#cluster });
     this.#cluster = new SimulatedCluster({
       world,
       brokers: topology.brokers,

@@ -4,8 +4,16 @@ import { Violation } from '../violation.ts';
 
 /** Checks that no broker reports a log as corrupt (L5). Use it only if no fault damages a disk. */
 export class IntactLogsChecker implements ClusterObserver {
+  readonly #hasOlderHints: boolean;
+
+  /** @param hasOlderHints an older log start offset with older leader epochs looks like missing segments, so the log is copied again */
+  constructor(hasOlderHints: boolean) {
+    this.#hasOlderHints = hasOlderHints;
+  }
+
   afterEvent(_cluster: SimulatedCluster, member: SimulatedHost | undefined): void {
     for (const { failure } of member?.broker?.partitions.offline.values() ?? []) {
+      if (this.#hasOlderHints && /^offsets \d+ to \d+ are missing before/.test(failure.message)) continue;
       if (failure instanceof CorruptLogError) throw new Violation('L5', `${member!.name} takes an intact log offline: ${failure.message}`);
     }
   }

@@ -21,8 +21,15 @@ export class RunningCheckers {
   /**
    * @param options.mayLose true if power failures may lose committed records
    * @param options.areLogsIntact true if no fault corrupts a log
+   * @param options.hasOlderHints true if a fault restores older versions of hint files
    */
-  constructor(options: { timeline: Timeline; mayLose: boolean; areLogsIntact?: boolean; cluster: () => SimulatedCluster }) {
+  constructor(options: {
+    timeline: Timeline;
+    mayLose: boolean;
+    areLogsIntact?: boolean;
+    hasOlderHints?: boolean;
+    cluster: () => SimulatedCluster;
+  }) {
     const { timeline, mayLose, cluster } = options;
     const candidates = mayLose ? [] : [new LeaderCandidateChecker(cluster, this.committed)];
     this.images = new MetadataImageWatcher(timeline, [new IsrAndElrChecker(), ...candidates]);
@@ -33,7 +40,7 @@ export class RunningCheckers {
       new CommittedMetadataChecker(),
       this.images,
       partitions,
-      ...(options.areLogsIntact ? [new IntactLogsChecker(), new FlushedRecordsChecker()] : []),
+      ...(options.areLogsIntact ? [new IntactLogsChecker(options.hasOlderHints ?? false), new FlushedRecordsChecker()] : []),
     ];
   }
 }

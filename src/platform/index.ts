@@ -33,6 +33,7 @@ export {
 } from './network.ts';
 export { BackgroundThread } from './node/background-thread.ts';
 export { NodeClock } from './node/clock.ts';
+export { inspectDirectoryLock } from './node/directory-lock.ts';
 export { NodeDisk } from './node/disk.ts';
 export { EventLoopIdleness } from './node/event-loop.ts';
 export { fetchText } from './node/fetch-text.ts';

@@ -73,6 +73,17 @@ export class LocalLogs {
     return logDirectory.createPartition(topic.name, image.partition, topic.id, config);
   }
 
+  /**
+   * Marks a log with missing offsets as corrupt if another broker leads the partition, so that this replica copies the leader's log. Until
+   * then, the log stays usable, because it may be the only copy of its other records.
+   */
+  repairMissingOffsets(topic: TopicImage, { partition, leader }: PartitionImage): void {
+    const { logDirectory, nodeId } = this.#options;
+    const log = leader === nodeId || leader === -1 ? undefined : logDirectory.partition(topic.name, partition);
+    const missing = log?.topicId === topic.id && log.failure === undefined && logDirectory.findMissingOffsets(log);
+    if (missing) log.markCorrupt(new CorruptLogError(log.directory, `${missing}: copying the log from broker ${leader}`));
+  }
+
   /** The error of a corrupt log. Undefined if the log is intact or missing, or if it belongs to another topic. */
   findCorruption(topic: { readonly name: string; readonly id: string }, index: number) {
     const { logDirectory } = this.#options;

@@ -246,7 +246,7 @@ describe('topic deletion', () => {
     await host.finish(manager.partitions.leader('orders', 0).append(batchOf(['truncated later']), -1, minuteMs).committed!);
     await host.finish(host.directory.checkpoint());
 
-    const restarted = await restart(host, () => truncateFile(host, '/data/orders-0/00000000000000000000.log'));
+    const restarted = await restart(host, () => corruptFile(host, '/data/orders-0/00000000000000000000.log'));
     expect(host.directory.failedPartitions()).toHaveLength(1);
     restarted.metadata.commit(...topicRecords('bills', billsId, [nodeId]));
     await host.finish(restarted.manager.removeDeletedTopics());
@@ -298,7 +298,7 @@ describe('partitions that cannot be opened', () => {
     }
     await host.finish(host.directory.checkpoint());
 
-    const restarted = await restart(host, () => truncateFile(host, '/data/orders-0/00000000000000000000.log'));
+    const restarted = await restart(host, () => corruptFile(host, '/data/orders-0/00000000000000000000.log'));
     expect(host.directory.failedPartitions()).toHaveLength(1);
     restarted.metadata.commit(...topicRecords('orders', ordersId, [nodeId, nodeId]));
     await waitUntilApplied(host, restarted.manager, restarted.metadata);
@@ -459,9 +459,9 @@ async function restart(host: Host, whileDown: () => void = () => {}, options: Pa
 }
 
 /** Truncates a log file below its recovery point, so that the log counts as corrupt. */
-function truncateFile(host: Host, path: string): void {
+function corruptFile(host: Host, path: string): void {
   const file = host.disk.open(path, 'write');
-  file.truncate(10);
+  file.write([Buffer.from('garbage')], 30);
   file.close();
 }
 

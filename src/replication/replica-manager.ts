@@ -291,6 +291,7 @@ export class ReplicaManager {
   }
 
   async #openPartition(topic: TopicImage, image: PartitionImage, metadata: MetadataImage): Promise<Partition> {
+    this.logs.repairMissingOffsets(topic, image);
     const found = this.partitions.replica(topic.name, image.partition);
     if (found !== undefined && found.topicId === topic.id) return found;
     if (found !== undefined) await this.#deletePartition(found);

@@ -186,6 +186,33 @@ describe('corrupt replica logs (S3)', () => {
     expect(peers.assigned).toEqual([lostDirectory, own]);
   });
 
+  test('a log with a missing segment leads as it is, and is replaced when another broker leads', async () => {
+    const host = await Host.start();
+    const log = await host.finish(host.directory.createPartition('orders', 0, ordersId));
+    for (const text of ['a', 'b', 'c']) {
+      log.roll();
+      log.append(batchOf([text]), { leaderEpoch: 0, origin: 'client' });
+    }
+    await host.finish(host.directory.close());
+    host.disk.remove('/data/orders-0/00000000000000000001.log');
+    await host.openDirectory();
+    const { metadata, manager, peers } = startReplicaManager(host);
+    const commit = async (...records: Parameters<typeof metadata.commit>) => {
+      metadata.commit(...records);
+      await waitUntilApplied(host, manager, metadata);
+      await host.advance(10_000);
+    };
+
+    await commit(...replicatedTopicRecords('orders', ordersId, [nodeId, 2], { directories: [own, otherDirectories[0]!] }));
+    expect([manager.partitions.leader('orders', 0).log.logEndOffset, peers.assigned]).toEqual([3n, []]);
+    await commit(partitionChangeRecord(ordersId, { leader: 2 }));
+    expect(peers.assigned).toEqual([lostDirectory]);
+    await commit(partitionChangeRecord(ordersId, { directories: [lostDirectory, otherDirectories[0]!], isr: [2] }));
+
+    expect(manager.partitions.replica('orders', 0)!.log.logEndOffset).toBe(0n);
+    expect(host.directory.setAside.items).toMatchObject([{ reason: expect.stringContaining('offsets 1 to 1 are missing') }]);
+  });
+
   test('the corrupt log of the only replica is never replaced with an empty log', async () => {
     const { host, metadata, manager } = await startWithCorruptLog();
 
@@ -344,7 +371,7 @@ async function startWithCorruptLog() {
   await host.finish(host.directory.checkpoint());
   host.world.node('broker').kill();
   const file = host.disk.open('/data/orders-0/00000000000000000000.log', 'write');
-  file.truncate(10);
+  file.write([Buffer.from('garbage')], 30);
   file.close();
   await host.openDirectory();
   return { host, ...startReplicaManager(host) };

@@ -23,3 +23,6 @@ export type { AppendInfo, AppendOptions, Log, ReplicaLog } from './log/log.ts';
 export { PartitionLog } from './log/partition-log.ts';
 export type { FileBatches } from './read/file-batches.ts';
 export type { RecordsFor } from './read/log-reader.ts';
+export { type Finding as RecoveryFinding, findingRows } from './recovery/findings.ts';
+export type { SetAsideItem } from './recovery/set-aside.ts';
+export { verifyDirectory } from './recovery/verify-directory.ts';

@@ -40,6 +40,7 @@ export const handleDescribeLogDirs = handler(
           totalBytes: BigInt(isOffline ? -1 : (context.totalBytes() ?? -1)),
           usableBytes: BigInt(isOffline ? -1 : (context.freeBytes() ?? -1)),
           isCordoned: logDirectory.monitor.rejectsRecords,
+          setAside: logDirectory.setAside.items.map((item) => ({ ...item, bytes: BigInt(item.bytes), timeMs: BigInt(item.timeMs) })),
         },
       ],
     };

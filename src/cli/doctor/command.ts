@@ -6,10 +6,10 @@ import type { DoctorFlags } from './doctor-command.ts';
 /** Adds the `doctor` command. */
 export function addDoctorCommand(program: Command, done: (code: ExitCode) => void): void {
   addClusterOptions(
-    program.command('doctor').description('check this machine, or a cluster, and explain how to fix problems'),
+    program.command('doctor').description('check this machine, a data directory or a cluster, and explain how to fix problems'),
     'KAFKA_BOOTSTRAP_SERVERS, or no cluster',
   )
-    .option('--data <dir>', 'data directory to check (default: the current directory)')
+    .option('--data <dir>', 'verify the data directory of a stopped broker, without changing it')
     .option('--port <port>', 'the port that a broker would use', '8080')
     .addHelpText(
       'after',
@@ -19,6 +19,7 @@ Warnings do not change the exit code.
 Examples:
   kafka-lite-cluster doctor
   kafka-lite-cluster doctor --meta=localhost:8080
+  kafka-lite-cluster doctor --data=./kafka-lite-data/1
 ${exitCodesHelp({ 0: 'no check failed', 1: 'a check failed', 3: null, 4: null })}`,
     )
     .action(async (flags: DoctorFlags) => done(await (await import('./doctor-command.ts')).runDoctor(flags)));

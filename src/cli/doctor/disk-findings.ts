@@ -1,3 +1,5 @@
+import type { SetAsideItem } from '#storage';
+import { formatBytes } from '../records/progress.ts';
 import type { Finding } from './finding.ts';
 
 /** A data directory, from DescribeLogDirs. */
@@ -11,7 +13,10 @@ export interface DirectoryStatus {
   /** Free space on the volume; undefined if the broker does not report it. */
   readonly freeBytes: number | undefined;
   readonly totalBytes: number | undefined;
+  readonly setAside?: readonly ListedItem[];
 }
+
+type ListedItem = Omit<SetAsideItem, 'partition'>;
 
 /**
  * A volume is almost full if its free space is below both limits: 15% of the volume, and 4 GiB. Brokers log a warning at the same limits.
@@ -20,7 +25,21 @@ const lowSpaceShare = 0.15;
 const lowSpaceBytes = 4 * 1024 ** 3;
 
 export function directoryFindings(directories: readonly DirectoryStatus[]): Finding[] {
-  return directories.map(directoryFinding);
+  return directories.flatMap((directory) => [
+    directoryFinding(directory),
+    ...setAsideFindings(`Set aside on broker ${directory.broker}`, directory.setAside ?? []),
+  ]);
+}
+
+/** Lists the bytes that a broker has set aside. Only the last line has the advice, because it is the same for all. */
+export function setAsideFindings(what: string, items: readonly ListedItem[]): Finding[] {
+  const advice = 'Brokers never use these bytes again. Delete the directories when you no longer need them.';
+  return items.map(({ path, bytes, timeMs, reason }, index) => ({
+    what,
+    level: 'warn',
+    seen: `${path} (${formatBytes(bytes)}, ${new Date(timeMs).toISOString()})${reason && `: ${reason}`}`,
+    ...(index === items.length - 1 && { advice }),
+  }));
 }
 
 function directoryFinding(directory: DirectoryStatus): Finding {

@@ -26,6 +26,7 @@ export async function runDoctor(flags: DoctorFlags): Promise<ExitCode> {
   // When a cluster is checked, its brokers report the free space on their disks. So check a local disk only if --data is given.
   const directory = flags.data ?? (hasBootstrapServers(flags) ? undefined : '.');
   if (directory !== undefined) findings.push(diskFinding(directory, disk.freeBytes(closestExistingDirectory(disk, directory))));
+  if (flags.data !== undefined) findings.push(...(await (await import('./data-findings.ts')).dataFindings(flags.data)));
   if (hasBootstrapServers(flags)) findings.push(...(await checkCluster(flags)));
   else findings.push(portFinding(port, await portProblem(port, loopbackHosts)));
   if (flags.json) print(`${JSON.stringify({ healthy: !hasFailedCheck(findings), findings })}\n`);

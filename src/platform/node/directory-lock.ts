@@ -20,10 +20,7 @@ const locksOfThisProcess = new Map<string, FileLock | undefined>();
  */
 export function lockDirectory(directory: string): DiskLock {
   const holderPath = `${directory}/.lock-holder`;
-  const identity = runDiskOperation(directory, 'lock', () => {
-    const { dev, ino } = fs.statSync(directory, { bigint: true });
-    return `${dev}:${ino}`;
-  });
+  const identity = identityOf(directory);
   const self = currentProcess(identity);
   if (locksOfThisProcess.has(identity)) throw createLockedError(directory, self);
   const lock = acquireFileLock(directory);
@@ -31,8 +28,7 @@ export function lockDirectory(directory: string): DiskLock {
   let isCopyOfLocked = false;
   try {
     const holder = readLockHolder(holderPath);
-    // Compare only the inode, because the number of a device may change when the machine restarts.
-    isCopyOfLocked = typeof holder?.directory === 'string' && inodeOf(holder.directory) !== inodeOf(identity);
+    isCopyOfLocked = isHolderOfAnother(holder, identity);
     // If the file names this process, but the kernel lock was free, then a worker thread has exited without releasing the lock.
     const isOwnWorker = lock !== undefined && holder?.pid === process.pid;
     if (holder && isHolderRunning(holder, identity) && !isOwnWorker) throw createLockedError(directory, holder);
@@ -59,9 +55,39 @@ export function lockDirectory(directory: string): DiskLock {
   };
 }
 
-/** @param identity `device:inode` */
-function inodeOf(identity: string): string | undefined {
-  return identity.split(':')[1];
+/**
+ * Finds out whether a directory is locked, without changing any file.
+ * @returns `holder`: a description of the process that has the lock; undefined if there is none
+ */
+export function inspectDirectoryLock(directory: string): { holder: string | undefined; isCopyOfLocked: boolean } {
+  const identity = identityOf(directory);
+  const holder = readLockHolder(`${directory}/.lock-holder`);
+  const isLocked = locksOfThisProcess.has(identity) || (holder && isHolderRunning(holder, identity)) || isFileLocked(`${directory}/.lock`);
+  return { holder: isLocked ? describeLockHolder(holder) : undefined, isCopyOfLocked: isHolderOfAnother(holder, identity) };
+}
+
+function isFileLocked(path: string): boolean {
+  try {
+    const lock = fs.existsSync(path) ? lockFile(path) : undefined;
+    if (typeof lock === 'object') lock.release();
+    return lock === 'taken';
+  } catch {
+    // Locking needs write access, which a read-only copy does not give.
+    return false;
+  }
+}
+
+/** Returns `device:inode`. */
+function identityOf(directory: string): string {
+  return runDiskOperation(directory, 'lock', () => {
+    const { dev, ino } = fs.statSync(directory, { bigint: true });
+    return `${dev}:${ino}`;
+  });
+}
+
+/** Compares only the inode, because the number of a device may change when the machine restarts. */
+function isHolderOfAnother(holder: LockHolder | undefined, identity: string): boolean {
+  return typeof holder?.directory === 'string' && holder.directory.split(':')[1] !== identity.split(':')[1];
 }
 
 /** Locks the file `.lock`. Returns undefined if the system has no file locks. */

@@ -1,3 +1,4 @@
+import { describeLogDirsResultExtensions } from '../extensions/tagged-fields.ts';
 import { array, bool, defineApi, errorCode, int32, int64, type RequestOf, type ResponseOf, string } from '../schema/index.ts';
 
 /** DescribeLogDirs: returns the log directories of this broker, with the size of each replica. */
@@ -33,6 +34,7 @@ export const describeLogDirs = defineApi({
       totalBytes: int64({ versions: '4+', default: -1n, ignorable: true }),
       usableBytes: int64({ versions: '4+', default: -1n, ignorable: true }),
       isCordoned: bool({ versions: '5+', default: false, ignorable: true }),
+      ...describeLogDirsResultExtensions,
     }),
   },
 });

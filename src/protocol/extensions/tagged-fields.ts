@@ -2,7 +2,7 @@
  * Tagged fields that only this project adds to Kafka's messages. Apache Kafka and its clients skip unknown tags. See
  * docs/reference/protocol-extensions.md.
  */
-import { array, bool, type Fields, int32, int64, struct, uuid } from '../schema/index.ts';
+import { array, bool, type Fields, int32, int64, string, struct, uuid } from '../schema/index.ts';
 
 /** The lowest tag of a private field. Kafka numbers the tags of each struct from 0. */
 export const firstPrivateTag = 10_000;
@@ -44,6 +44,12 @@ export const fetchPartitionExtensions = {
    * record. Otherwise -1.
    */
   compactionGapEnd: int64({ versions: '12+', tag: 10_001, default: -1n }),
+};
+
+/** Fields of a directory in a DescribeLogDirs response. */
+export const describeLogDirsResultExtensions = {
+  /** The `-stray` directories with bytes that the broker could not use, oldest first. */
+  setAside: array({ path: string(), bytes: int64(), timeMs: int64(), reason: string() }, { versions: '2+', tag: 10_000, ignorable: true }),
 };
 
 const replicaKey = () => ({ id: int32({ default: -1 }), directoryId: uuid() });

@@ -25,6 +25,8 @@ interface DirectoryCheckpointOptions extends Pick<DirectoryCheckpointsOptions, '
   readonly file: OffsetCheckpoint;
   /** Returns the offset to save for a log; undefined if the checkpoint file needs no entry for the log. */
   readonly offsetOf: (log: PartitionLog) => bigint | undefined;
+  /** Whether each entry gets a {@link Stamp}, because a stale one could hide records, or make followers delete theirs. */
+  readonly isStamped?: boolean;
   /** Called before the checkpoint file is written, to fsync other files that must be on disk first. */
   readonly prepare?: () => Promise<void>;
 }
@@ -47,7 +49,7 @@ class DirectoryCheckpoint {
 
   /** The offset of a partition in the checkpoint file when the data directory was opened. */
   find(topic: string, partition: number): bigint | undefined {
-    return this.file.find(topic, partition);
+    return this.file.find(topic, partition)?.offset;
   }
 
   /** Writes and fsyncs the checkpoint with the current offsets of all logs. */
@@ -71,7 +73,10 @@ class DirectoryCheckpoint {
 
   #entryOf(log: PartitionLog, offset: bigint): PartitionOffset {
     let entry = this.#entries.get(log);
-    if (entry?.offset !== offset) this.#entries.set(log, (entry = { topic: log.topic, partition: log.partition, offset }));
+    if (entry?.offset === offset) return entry;
+    const { topic, partition, topicId, segments } = log;
+    entry = { topic, partition, offset, ...(this.#options.isStamped && { stamp: { topicId, epoch: segments.logStartEpoch } }) };
+    this.#entries.set(log, entry);
     return entry;
   }
 }
@@ -85,27 +90,29 @@ export class DirectoryCheckpoints {
   readonly purgedTombstones: DirectoryCheckpoint;
 
   constructor({ disk, clock, path, logs, runDiskOperation: guarded }: DirectoryCheckpointsOptions) {
-    const saved = (name: string, offsetOf: DirectoryCheckpointOptions['offsetOf'], prepare?: () => Promise<void>) =>
+    const saved = (
+      name: string,
+      offsetOf: DirectoryCheckpointOptions['offsetOf'],
+      more?: Pick<DirectoryCheckpointOptions, 'isStamped' | 'prepare'>,
+    ) =>
       new DirectoryCheckpoint({
         file: new OffsetCheckpoint(disk, `${path}/${name}`),
         clock,
         logs,
         runDiskOperation: guarded,
         offsetOf,
-        ...(prepare && { prepare }),
+        ...more,
       });
-    this.recoveryPoints = saved(
-      recoveryPointFile,
-      (log) => (log.segments.hasFiles ? log.recoveryPoint : undefined),
-      async () => {
+    this.recoveryPoints = saved(recoveryPointFile, (log) => (log.segments.hasFiles ? log.recoveryPoint : undefined), {
+      prepare: async () => {
         const changed = logs().filter((log) => log.epochs.hasUnsavedChanges);
         await forEachInTimeSlices(clock, changed, (log) => guarded(() => log.saveEpochs()));
       },
-    );
-    this.logStartOffsets = saved(logStartOffsetFile, (log) => undefinedIfZero(log.logStartOffset));
+    });
+    this.logStartOffsets = saved(logStartOffsetFile, (log) => undefinedIfZero(log.logStartOffset), { isStamped: true });
     this.highWatermarks = saved(highWatermarkFile, (log) => (log.segments.hasFiles ? log.highWatermark : undefined));
     this.cleanedOffsets = saved(cleanedOffsetFile, (log) => log.compaction.cleanedOffset);
-    this.purgedTombstones = saved(purgedTombstonesFile, (log) => undefinedIfZero(log.purgedTombstones.endOffset));
+    this.purgedTombstones = saved(purgedTombstonesFile, (log) => undefinedIfZero(log.purgedTombstones.endOffset), { isStamped: true });
   }
 
   /** Writes all checkpoint files except the one for removed tombstones, which is written whenever compaction removes tombstones. */
@@ -118,13 +125,9 @@ export class DirectoryCheckpoints {
     for (const checkpoint of [this.cleanedOffsets, this.logStartOffsets, this.recoveryPoints, this.highWatermarks]) await checkpoint.save();
   }
 
-  hasRecoveryPoint(topic: string, partition: number): boolean {
-    return this.recoveryPoints.file.hasPositive(topic, partition);
-  }
-
   /**
-   * Removes the entries of a deleted partition from all checkpoints. Otherwise recovery would report a new partition with the same name as
-   * corrupt, because the new log ends below the old recovery point.
+   * Removes the entries of a deleted partition from all checkpoints. Otherwise recovery would report lost records in a new partition with
+   * the same name, because the new log ends below the old recovery point.
    */
   async removePartition(topic: string, partition: number): Promise<void> {
     for (const checkpoint of this.#all) if (checkpoint.file.has(topic, partition)) await checkpoint.save();

@@ -26,6 +26,7 @@ import { fsync, NoSpaceError } from '../format/errors.ts';
 import {
   deletedPartitionDirectoryName,
   isDeletedPartitionDirectoryName,
+  isMetadataTopic,
   parsePartitionDirectoryName,
   partitionDirectoryName,
 } from '../format/file-names.ts';
@@ -42,10 +43,11 @@ import { limitProducers } from '../producers/producer-limit.ts';
 import { forgetEvictedRecords } from '../read/file-batches.ts';
 import { ReadAhead } from '../read/read-ahead.ts';
 import { TailCache } from '../read/tail-cache.ts';
-import { prepareCopiedDirectory } from '../recovery/copied-directory.ts';
+import { inspectJournal, outdatedJournal } from '../recovery/inspect-journal.ts';
 import { LastRun } from '../recovery/last-run.ts';
-import type { RecoveredLog } from '../recovery/recovery.ts';
-import { defaultSetAsideBytes, SetAside } from '../recovery/set-aside.ts';
+import type { RecoveredLog } from '../recovery/recover-log.ts';
+import { Repairs } from '../recovery/repairs.ts';
+import { defaultSetAsideBytes, journalOwner, SetAside } from '../recovery/set-aside.ts';
 import { IndexCache } from '../segment/index-file.ts';
 import { DirectoryCheckpoints } from './directory-checkpoints.ts';
 import { lockDataDirectory } from './lock-directory.ts';
@@ -104,6 +106,7 @@ export class LogDirectory {
   readonly #usedLogs = new Set<PartitionLog>();
   readonly #addUsedLog = (log: PartitionLog) => void this.#usedLogs.add(log);
   readonly #failed = new Map<string, FailedPartition>();
+  readonly #missingOffsets = new WeakMap<PartitionLog, string>();
   /** Names of the partitions that were corrupt at startup. */
   readonly #failedAtStartup = new Set<string>();
   /** New logs of partitions that were corrupt at startup. */
@@ -227,7 +230,6 @@ export class LogDirectory {
   static async open(options: LogDirectoryOptions): Promise<LogDirectory> {
     await makeDirectoryDurably(options.platform.disk, options.path);
     const lock = lockDataDirectory(options.platform.disk, options.path);
-    if (lock.isCopyOfLocked) await prepareCopy(options, lock);
     const directory = new LogDirectory(options, lock);
     try {
       await directory.#load();
@@ -262,12 +264,12 @@ export class LogDirectory {
 
   /** Broker epoch that the last clean shutdown has stored; undefined if the last shutdown was unclean. */
   get lastCleanShutdown(): { brokerEpoch: bigint } | undefined {
-    return this.#lastRun.clean ? { brokerEpoch: this.lastBrokerEpoch } : undefined;
+    return this.#lastRun.ending === 'clean' ? { brokerEpoch: this.lastBrokerEpoch } : undefined;
   }
 
   /**
    * Broker epoch of the last run in this directory, even if that run has crashed; -1n if it is unknown. If the broker has registered with a
-   * higher epoch since then, the directory is an older copy. The epoch is 0n if partition directories or recovery points have disappeared.
+   * higher epoch since then, the directory is an older copy. The epoch is 0n if recovery has found that records may be lost.
    */
   get lastBrokerEpoch(): bigint {
     return this.#lastRun.marker.brokerEpoch;
@@ -315,6 +317,14 @@ export class LogDirectory {
   }
 
   /**
+   * Describes an offset gap that recovery has found in a log, and that compaction does not explain; undefined if there is none. The log can
+   * be used, but another replica may have the missing records.
+   */
+  findMissingOffsets(log: PartitionLog): string | undefined {
+    return this.#missingOffsets.get(log);
+  }
+
+  /**
    * Creates the empty log of a partition. The log has no files until its first records, so an unused partition does not exist after a
    * restart. The broker then creates it again from the metadata.
    * @throws KafkaError INVALID_TOPIC_EXCEPTION; TOPIC_ALREADY_EXISTS; KAFKA_STORAGE_ERROR, a {@link NoSpaceError} if the disk is full
@@ -342,7 +352,7 @@ export class LogDirectory {
       // The metadata log must be durable before the broker takes part in Raft.
       if (log.strict) await log.createFiles();
       this.#partitions.set(name, log);
-      // Before the log gets its first offset gap, save that it may have gaps. Otherwise recovery would report the gaps as corruption.
+      // Before the log gets its first offset gap, save that it may have gaps. Otherwise recovery could report them as lost records.
       if (isCompacted(logConfig)) await log.compaction.allowOffsetGaps();
       return log;
     } catch (error) {
@@ -539,7 +549,7 @@ export class LogDirectory {
     await Promise.all([this.#cleaner.stop(), this.#removals.stop()]);
     this.monitor.close();
     try {
-      if (!this.#health.failure) await this.#saveAll(brokerEpoch >= 0n ? brokerEpoch : (this.lastCleanShutdown?.brokerEpoch ?? -1n));
+      if (!this.#health.failure) await this.#saveAll(brokerEpoch >= 0n ? brokerEpoch : this.#lastRun.epochWithoutRegistration);
     } catch (error) {
       const failure = error instanceof KafkaError ? error : this.#health.handleDiskError(error, this.path);
       if (!(failure instanceof NoSpaceError)) throw failure;
@@ -592,37 +602,47 @@ export class LogDirectory {
     const started = clock.monotonic();
     await undoInterruptedSalvages(disk, this.path);
     const names = disk.list(this.path);
+    const { path, setAside } = this;
+    const logger = this.#logger;
     const { incarnationId, isStrict = isMetadataTopic } = this.#options;
     const { file } = this.#checkpoints.recoveryPoints;
     const recoveryPoints = file.wasMissing ? undefined : [...file.entriesAtStartup];
-    this.#lastRun = new LastRun({ disk, logger: this.#logger, path: this.path, recoveryPoints, isStrict, incarnationId });
-    const { clean, trustsCheckpoints } = this.#lastRun;
-    await this.#lastRun.startRecovery();
-    this.setAside.load();
-    const hadFailure = hasDiskFailureMarker(disk, this.path);
-    if (hadFailure) this.#logger.warn({}, 'the last run ended after a disk error: replacing all files that may not be on disk');
+    const lastRun = new LastRun({ disk, path, recoveryPoints, isStrict, incarnationId, isCopy: this.#lock.isCopyOfLocked });
+    this.#lastRun = lastRun;
+    await lastRun.startRecovery();
+    setAside.load();
+    const repairs = new Repairs({ disk, logger, setAside, lastRun });
+    const journal = await inspectJournal(disk, clock, path);
+    await repairs.carryOut(journalOwner, [...lastRun.findings, ...journal.findings]);
+    const hadFailure = hasDiskFailureMarker(disk, path);
+    if (hadFailure) logger.warn({}, 'the last run ended after a disk error: replacing all files that may not be on disk');
     const loader = new PartitionLoader({
       host: this.#host,
-      path: this.path,
-      clean,
-      trustsCheckpoints,
+      ending: lastRun.ending,
       hadFailure,
-      health: this.#health,
       checkpoints: this.#checkpoints,
+      journal,
+      repairs,
       configOf: (topic) => this.#configOf(topic),
+      isStrict,
       createLog: (partition, recovered) => this.#createLog(partition, recovered),
     });
     await forEachInTimeSlices(clock, names, (name) => this.#loadEntry(name, loader));
     const logs = this.partitions();
     this.monitor.measureFreeSpace();
-    await restoreFromJournal({ disk, clock, logger: this.#logger, directory: this.path, clean, logs, failed: this.failedPartitions() });
+    const setAsideOutdated = (journalFile: string, logName: string) =>
+      repairs.carryOut(journalOwner, [outdatedJournal(journalFile, logName)]);
+    await restoreFromJournal({ disk, clock, logger, directory: path, logs, failed: this.failedPartitions(), setAsideOutdated });
     await forEachInTimeSlices(clock, logs, (log) => loader.restoreHighWatermark(log));
     if (await loader.saveRecovered()) await this.#lastRun.finishRecovery();
     // A log that cannot be read now may still have records to write again at the next start.
     if (hadFailure && this.#failed.size === 0) removeDiskFailureMarker(disk, this.path);
     this.#journal?.start();
     const ms = Math.round(clock.monotonic() - started);
-    this.#logger.info({ partitions: this.#partitions.size, failed: this.#failed.size, clean, ms }, 'data directory loaded');
+    this.#logger.info(
+      { partitions: this.#partitions.size, failed: this.#failed.size, clean: lastRun.ending === 'clean', ms },
+      'data directory loaded',
+    );
   }
 
   async #loadEntry(name: string, loader: PartitionLoader): Promise<void> {
@@ -634,26 +654,11 @@ export class LogDirectory {
     const parsed = parsePartitionDirectoryName(name);
     if (!parsed) return;
     const loaded = findUnsalvagedPartition(disk, path) ?? (await loader.load(parsed.topic, parsed.partition));
-    if (loaded === 'never flushed') await this.#renameNeverFlushed(name, parsed.topic, parsed.partition);
-    else if (loaded instanceof PartitionLog) this.#partitions.set(name, loaded);
+    if (loaded instanceof PartitionLog) this.#partitions.set(name, loaded);
     else if (loaded) {
       this.#failed.set(name, loaded);
       this.#failedAtStartup.add(name);
     }
-  }
-
-  /**
-   * Renames the directory of a new partition to `-stray`, because a power failure has removed the topic id or the first segment, but not
-   * all of the unflushed records.
-   */
-  async #renameNeverFlushed(name: string, topic: string, partition: number): Promise<void> {
-    const stray = this.setAside.nameFor({ topic, partition });
-    this.#rename(name, stray);
-    await this.#directorySync.run();
-    this.setAside.added(
-      `${this.path}/${stray}`,
-      'a power failure has removed the topic id or first segment of a log that was never flushed',
-    );
   }
 
   #createLog(partition: PartitionProperties, recovered?: RecoveredLog): PartitionLog {
@@ -661,7 +666,10 @@ export class LogDirectory {
     const usesReserve = strict || this.#options.usesReserve?.(partition.topic) === true;
     const { cleanedOffset, purgedTombstonesBefore = 0n } = partition;
     const options = { ...partition, host: this.#host, strict, usesReserve, used: this.#addUsedLog };
-    return new PartitionLog(options, recovered && { ...recovered, cleanedOffset, purgedTombstonesBefore });
+    const log = new PartitionLog(options, recovered && { ...recovered, cleanedOffset, purgedTombstonesBefore });
+    const missing = recovered?.findings.find(({ kind }) => kind === 'missingOffsets');
+    if (missing) this.#missingOffsets.set(log, missing.detail);
+    return log;
   }
 
   #configOf(topic: string): LogConfig {
@@ -741,22 +749,6 @@ export class LogDirectory {
   }
 }
 
-async function prepareCopy(
-  { platform: { disk, log }, path, isStrict = isMetadataTopic }: LogDirectoryOptions,
-  lock: DiskLock,
-): Promise<void> {
-  log.warn(
-    { logDirectory: path },
-    'this data directory is a copy that was made while its broker was running, or after a crash. If the broker was running, the copy may lack records, and some partitions may be corrupt. Stop the broker before you copy its data directory, or use a snapshot of the file system',
-  );
-  try {
-    await prepareCopiedDirectory(disk, path, isStrict);
-  } catch (error) {
-    lock.release();
-    throw error;
-  }
-}
-
 /**
  * Creates the data directory and its parent directories, and fsyncs them. Also fsyncs existing parent directories, because a broker that
  * was killed may have created them without an fsync. Skips parent directories that the broker has no permission to open.
@@ -770,8 +762,4 @@ async function makeDirectoryDurably(disk: Disk, path: string): Promise<void> {
     });
     if (slash <= 0) return;
   }
-}
-
-function isMetadataTopic(topic: string): boolean {
-  return topic === '__cluster_metadata';
 }

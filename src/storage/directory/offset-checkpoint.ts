@@ -32,9 +32,9 @@ export class OffsetCheckpoint {
     return this.#atStartup.values();
   }
 
-  /** The offset of a partition that the checkpoint file contained at startup. */
-  find(topic: string, partition: number): bigint | undefined {
-    return this.#atStartup.get(keyOf({ topic, partition }))?.offset;
+  /** The entry of a partition that the checkpoint file contained at startup. */
+  find(topic: string, partition: number): PartitionOffset | undefined {
+    return this.#atStartup.get(keyOf({ topic, partition }));
   }
 
   /**
@@ -56,12 +56,6 @@ export class OffsetCheckpoint {
   has(topic: string, partition: number): boolean {
     this.#keys ??= new Set([...this.#written, ...(this.#unconfirmed ?? [])].map(keyOf));
     return this.#keys.has(keyOf({ topic, partition }));
-  }
-
-  /** Whether the checkpoint file on disk has an offset above 0 for the partition, even if the last write has failed. */
-  hasPositive(topic: string, partition: number): boolean {
-    const isPositive = (entry: PartitionOffset) => entry.offset > 0n && entry.partition === partition && entry.topic === topic;
-    return this.#written.some(isPositive) && (this.#unconfirmed === undefined || this.#unconfirmed.some(isPositive));
   }
 
   /**
@@ -86,5 +80,7 @@ function keyOf({ topic, partition }: { topic: string; partition: number }): stri
 }
 
 function isSameEntry(one: PartitionOffset, other: PartitionOffset): boolean {
-  return one === other || (one.offset === other.offset && one.partition === other.partition && one.topic === other.topic);
+  if (one === other) return true;
+  const hasSameStamp = one.stamp?.topicId === other.stamp?.topicId && one.stamp?.epoch === other.stamp?.epoch;
+  return hasSameStamp && one.offset === other.offset && one.partition === other.partition && one.topic === other.topic;
 }

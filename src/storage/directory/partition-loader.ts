@@ -1,16 +1,20 @@
 import { DiskError, forEachInTimeSlices } from '#platform';
 import type { KafkaError } from '#protocol';
-import type { DirectoryHealth } from '../disk/directory-health.ts';
 import { syncPartitionMetadata } from '../disk/rewrite-file.ts';
 import { CorruptLogError, FailedWriteError, NoSpaceError } from '../format/errors.ts';
 import { partitionDirectoryName } from '../format/file-names.ts';
-import { isCompacted, type LogConfig } from '../format/log-config.ts';
+import type { LogConfig } from '../format/log-config.ts';
 import { readPartitionMetadata } from '../format/partition-metadata.ts';
 import type { SavedCompaction } from '../log/log-compaction.ts';
 import type { LogHost } from '../log/log-host.ts';
 import type { PartitionLog, PartitionLogOptions } from '../log/partition-log.ts';
-import { belongsToDeletedSegment, removeFilesOfDeletedSegments } from '../recovery/interrupted-changes.ts';
-import { hasLostFirstSegment, type RecoveredLog, recoverLog } from '../recovery/recovery.ts';
+import type { Finding } from '../recovery/findings.ts';
+import { inspectDeletedSegments, inspectMissingTopicId, type PartitionFiles, unreadableLog } from '../recovery/inspect-files.ts';
+import type { JournalContent } from '../recovery/inspect-journal.ts';
+import type { Ending } from '../recovery/last-run.ts';
+import { type RecoveredLog, recoverLog } from '../recovery/recover-log.ts';
+import type { Repairs } from '../recovery/repairs.ts';
+import type { Owner } from '../recovery/set-aside.ts';
 import type { DirectoryCheckpoints } from './directory-checkpoints.ts';
 
 /**
@@ -37,27 +41,24 @@ export type PartitionProperties = Pick<PartitionLogOptions, 'topic' | 'partition
 
 export interface PartitionLoaderOptions {
   readonly host: LogHost;
-  /** Path of the data directory. */
-  readonly path: string;
-  /** Whether the last shutdown was clean. */
-  readonly clean: boolean;
-  /** See {@link RecoveryOptions.trustsCheckpoints}. */
-  readonly trustsCheckpoints: boolean;
+  readonly ending: Ending;
   /** Whether the last run ended after a disk error. */
   readonly hadFailure: boolean;
-  readonly health: DirectoryHealth;
   readonly checkpoints: DirectoryCheckpoints;
+  readonly journal: JournalContent;
+  readonly repairs: Repairs;
   readonly configOf: (topic: string) => LogConfig;
+  readonly isStrict: (topic: string) => boolean;
   readonly createLog: (partition: PartitionProperties, recovered: RecoveredLog) => PartitionLog;
 }
 
 /** Loads the partitions of a data directory at startup: recovers each log, then makes the recovered state durable. */
 export class PartitionLoader {
   readonly #options: PartitionLoaderOptions;
-  /** Logs that were recovered but are not durable yet. Excludes empty logs, because there may be thousands. */
-  #recovered: PartitionLog[] = [];
-  /** Logs whose directory still contains files of deleted segments. */
-  #withDeletedSegments: PartitionLog[] = [];
+  /** Logs whose recovered state may not be on disk yet. */
+  readonly #unsaved: PartitionLog[] = [];
+  /** The findings that must wait until the checkpoints match the logs. */
+  readonly #deferred: { owner: Owner; findings: readonly Finding[] }[] = [];
   #rewrittenBytes = 0;
 
   constructor(options: PartitionLoaderOptions) {
@@ -66,45 +67,38 @@ export class PartitionLoader {
 
   /**
    * Recovers the log of a partition after a start.
-   * @returns the log, or a {@link FailedPartition} if its files are corrupt. Returns 'never flushed' if a power failure has preserved some
-   * unflushed records, but not the topic id or the first segment. Returns undefined if a crash has interrupted the creation of the partition. In this case, its
-   * directory was removed
+   * @returns the log, or a {@link FailedPartition} if its files cannot be used. Undefined if a crash has interrupted the creation of the
+   * partition, so that it no longer has a directory
    */
-  async load(topic: string, partition: number): Promise<PartitionLog | FailedPartition | 'never flushed' | undefined> {
-    const { clean, trustsCheckpoints, checkpoints, host } = this.#options;
-    const { disk, logger } = host;
-    const path = `${this.#options.path}/${partitionDirectoryName(topic, partition)}`;
-    const topicId = readPartitionMetadata(disk, path);
-    const names = disk.list(path);
-    const hasRecords = () => names.some((file) => file.endsWith('.log') && disk.stat(`${path}/${file}`)!.size > 0);
-    const recoveryPoint = checkpoints.recoveryPoints.find(topic, partition);
-    if (topicId === undefined && !recoveryPoint && !hasRecords()) {
-      logger.info({ directory: path }, 'removing a partition directory whose creation was interrupted');
-      disk.removeDirectory(path);
-      return undefined;
-    }
-    if (topicId === undefined && !clean && !recoveryPoint) return 'never flushed';
+  async load(topic: string, partition: number): Promise<PartitionLog | FailedPartition | undefined> {
+    const { ending, checkpoints, host, repairs } = this.#options;
+    const { disk } = host;
+    const owner = { topic, partition };
+    const directory = `${host.path}/${partitionDirectoryName(topic, partition)}`;
+    const recoveryPoint = checkpoints.recoveryPoints.find(topic, partition) ?? 0n;
+    let topicId: string | undefined;
     try {
-      const mayBeUnflushed =
-        trustsCheckpoints && !clean && !recoveryPoint && checkpoints.logStartOffsets.find(topic, partition) === undefined;
-      if (mayBeUnflushed && hasLostFirstSegment(disk, path, names)) return 'never flushed';
-      if (topicId === undefined) throw new CorruptLogError(path, `${path} has no valid partition.metadata, so its topic id is unknown`);
-      return await this.#recover(path, names, topic, partition, topicId);
+      topicId = readPartitionMetadata(disk, directory);
+      const files = { disk, directory, names: disk.list(directory) };
+      if (topicId !== undefined) return await this.#recover(owner, topicId, files);
+      await repairs.carryOut(owner, [inspectMissingTopicId(files, ending, recoveryPoint > 0n)]);
+      return undefined;
     } catch (error) {
-      if (error instanceof FailedWriteError) throw host.health.handleDiskError(error, path);
-      if (!(error instanceof DiskError || error instanceof CorruptLogError)) throw error;
-      const failure = this.#failureOf(error);
-      logger.error({ partition: partitionDirectoryName(topic, partition), file: error.path }, failure.message);
+      const failure = this.#failureOf(error, directory);
       checkpoints.preserveEntries(topic, partition);
-      return { topic, partition, topicId, failure, recoveryPoint: recoveryPoint ?? 0n };
+      return { topic, partition, topicId, failure, recoveryPoint };
     }
   }
 
   /** A full disk or too many open files do not mean that the log is corrupt. Otherwise, the broker would replace it with an empty log. */
-  #failureOf(error: DiskError | CorruptLogError): KafkaError {
+  #failureOf(error: unknown, directory: string): KafkaError {
+    const { host, repairs } = this.#options;
     if (error instanceof CorruptLogError) return error;
-    if (error.isDiskFull || error.isTooManyFiles) return this.#options.host.health.handleDiskError(error, error.path);
-    return new CorruptLogError(error.path, `${error.path} cannot be read: ${error.message}`);
+    if (error instanceof FailedWriteError) throw host.health.handleDiskError(error, directory);
+    if (!(error instanceof DiskError)) throw error;
+    if (!error.isDiskFull && !error.isTooManyFiles) return repairs.fail(unreadableLog(error));
+    host.logger.error({ file: error.path }, `${directory} stays offline until the next start: ${error.message}`);
+    return host.health.handleDiskError(error, error.path);
   }
 
   /**
@@ -113,20 +107,13 @@ export class PartitionLoader {
    * @returns false if the disk is full
    */
   async saveRecovered(): Promise<boolean> {
-    const { disk, clock, logger } = this.#options.host;
+    const { host, ending, repairs } = this.#options;
+    const { clock, logger } = host;
     try {
-      if (!this.#options.clean) {
-        await this.#syncRecovered();
-        // Write the checkpoints before the index files, because recovery may have lowered the recovery point.
-        // Recovery does not check indexes below the recovery point, so it would not notice index files that a crash has left incomplete.
-        await this.#saveCheckpoints();
-        await forEachInTimeSlices(clock, this.#recovered, (log) => log.syncFiles(), { parallel: 64 });
-      }
+      if (ending !== 'clean') await this.#syncRecovered();
+      await forEachInTimeSlices(clock, this.#unsaved, (log) => log.syncFiles(), { parallel: 64 });
       await this.#saveCheckpoints();
-      // The checkpoints now match the logs, so recovery no longer needs the files of deleted and truncated segments.
-      await forEachInTimeSlices(clock, this.#withDeletedSegments, (log) => removeFilesOfDeletedSegments(disk, log.directory));
-      this.#recovered = [];
-      this.#withDeletedSegments = [];
+      await forEachInTimeSlices(clock, this.#deferred, ({ owner, findings }) => repairs.carryOut(owner, findings));
       return true;
     } catch (error) {
       if (!(error instanceof NoSpaceError)) throw error;
@@ -135,26 +122,36 @@ export class PartitionLoader {
     }
   }
 
-  async #recover(directory: string, names: readonly string[], topic: string, partition: number, topicId: string): Promise<PartitionLog> {
-    const { checkpoints, clean, trustsCheckpoints, hadFailure, host, configOf, createLog } = this.#options;
-    const { disk, clock, logger } = host;
+  async #recover(owner: Owner, topicId: string, files: PartitionFiles): Promise<PartitionLog> {
+    const { checkpoints, ending, hadFailure, host, journal, repairs, configOf, isStrict, createLog } = this.#options;
+    const { topic, partition } = owner;
+    const { recoveryPoints, logStartOffsets, cleanedOffsets, purgedTombstones } = checkpoints;
     const config = configOf(topic);
-    const recoveryPoint = checkpoints.recoveryPoints.find(topic, partition) ?? 0n;
-    const logStartOffset = checkpoints.logStartOffsets.find(topic, partition);
-    const cleanedOffset = checkpoints.cleanedOffsets.find(topic, partition);
-    const purgedTombstonesBefore = checkpoints.purgedTombstones.find(topic, partition) ?? 0n;
-    const gaps = cleanedOffset !== undefined || isCompacted(config);
-    const mayRewrite = (bytes: number) => this.#mayRewrite(bytes);
-    const options = { disk, clock, logger, directory, names, config, logStartOffset, recoveryPoint, clean, hadFailure, mayRewrite, gaps };
-    const recovered = await recoverLog({
-      ...options,
+    const cleanedOffset = cleanedOffsets.find(topic, partition);
+    const evidence = {
+      ...files,
       indexCache: host.indexCache,
-      trustsCheckpoints,
-      isRecoveryPointLost: checkpoints.recoveryPoints.file.wasMissing,
+      topicId,
+      config,
+      isStrict: isStrict(topic),
+      now: host.clock.now(),
+      ending,
+      recoveryPoint: recoveryPoints.file.wasMissing ? undefined : (recoveryPoints.find(topic, partition) ?? 0n),
+      logStart: logStartOffsets.file.find(topic, partition),
+      hasCleanedOffset: cleanedOffset !== undefined,
+      isInJournal: (offset: bigint) => journal.contains({ topicId, partition }, offset),
+    };
+    const recovered = await recoverLog(evidence, {
+      carryOut: (findings) => repairs.carryOut(owner, findings),
+      hadFailure,
+      mayRewrite: (bytes) => this.#mayRewrite(bytes),
     });
+    const purge = purgedTombstones.file.find(topic, partition);
+    const purgedTombstonesBefore = purge && (purge.stamp?.topicId ?? topicId) === topicId ? purge.offset : 0n;
     const log = createLog({ topic, partition, topicId, config, cleanedOffset, purgedTombstonesBefore }, recovered);
-    this.#recovered.push(log);
-    if (names.some(belongsToDeletedSegment)) this.#withDeletedSegments.push(log);
+    if (ending !== 'clean' || log.segments.hasUnsyncedChanges) this.#unsaved.push(log);
+    const findings = inspectDeletedSegments(files);
+    if (findings.length > 0) this.#deferred.push({ owner, findings });
     return log;
   }
 
@@ -172,7 +169,7 @@ export class PartitionLoader {
       const offsets = { logEndOffset: String(logEndOffset), highWatermark: String(highWatermark) };
       this.#options.host.logger.warn(
         { partition: log.name, flush: log.config.flush, ...offsets },
-        'committed records were lost: the log ends below the high watermark that it had before the crash',
+        'the log ends below its saved high watermark: committed records were lost, or the checkpoint is stale',
       );
     }
     log.highWatermark = highWatermark < logStartOffset ? logStartOffset : highWatermark > logEndOffset ? logEndOffset : highWatermark;
@@ -184,17 +181,18 @@ export class PartitionLoader {
    * point shows that the first flush has fsynced the topic id.
    */
   #syncRecovered(): Promise<void> {
-    const { host, path, health, checkpoints, hadFailure } = this.#options;
+    const { host, checkpoints, hadFailure } = this.#options;
+    const { path, health } = host;
     const options = { disk: host.disk, copy: hadFailure };
     return health.runDiskOperation(async () => {
       const isFlushed = ({ topic, partition }: PartitionLog) => (checkpoints.recoveryPoints.find(topic, partition) ?? 0n) > 0n;
-      const unflushed = this.#recovered.filter((log) => !isFlushed(log));
+      const unflushed = this.#unsaved.filter((log) => !isFlushed(log));
       await forEachInTimeSlices(host.clock, unflushed, (log) => syncPartitionMetadata(log.directory, options));
       await host.disk.syncDirectory(path);
     });
   }
 
   async #saveCheckpoints(): Promise<void> {
-    if (!this.#options.health.failure) await this.#options.checkpoints.save();
+    if (!this.#options.host.health.failure) await this.#options.checkpoints.save();
   }
 }

@@ -28,6 +28,11 @@ function flip(world: World, path: string, position: number, mask: number): void 
   file.close();
 }
 
+/** Replaces a segment with garbage. A missing segment would not make the log corrupt. */
+function overwrite(world: World, path: string): Promise<void> {
+  return world.disk.replace(path, Buffer.alloc(3 * batchBytes, 'x'));
+}
+
 async function salvage(directory: LogDirectory) {
   const summary = await directory.scanCorruptPartition(replica);
   await directory.salvagePartition(replica, config, summary);
@@ -55,10 +60,10 @@ test('a flipped bit at any position of a batch loses only the offsets of that ba
   }
 });
 
-test('a log with a missing segment keeps the later records and their leader epoch, also after a restart', async () => {
+test('a log with an overwritten segment keeps the later records and their leader epoch, also after a restart', async () => {
   const world = startWorld();
   const content = await writeLog(world);
-  world.disk.remove(pathOf(6));
+  await overwrite(world, pathOf(6));
   const directory = await openDirectory(world, { config });
 
   const { damagedRanges } = await salvage(directory);
@@ -71,10 +76,10 @@ test('a log with a missing segment keeps the later records and their leader epoc
   expect(log).toMatchObject({ highWatermark: 24n, lastEpoch: 2 });
 });
 
-test('a log without its last segment reports the recovery point as the lowest possible end', async () => {
+test('a log whose last segment was overwritten reports the recovery point as the lowest possible end', async () => {
   const world = startWorld();
   await writeLog(world);
-  world.disk.remove(pathOf(18));
+  await overwrite(world, pathOf(18));
 
   const summary = await salvage(await openDirectory(world, { config }));
 
@@ -104,10 +109,10 @@ test('acknowledged records that only the journal has are kept', async () => {
   running.partition('orders', 0)!.append(batchOf(['new']), { leaderEpoch: 3, origin: 'client' });
   await running.partition('orders', 0)!.flush();
   running.halt();
-  world.disk.remove(pathOf(6));
   const logs = world.disk.list('/data/orders-0').filter((name) => name.endsWith('.log'));
   const offsets = logs.flatMap((name) => Array.from(batchesIn(world.disk.readFile(`/data/orders-0/${name}`)), (batch) => batch.baseOffset));
   expect(offsets).not.toContain(24n);
+  await overwrite(world, pathOf(6));
   const directory = await openDirectory(world, { config });
 
   await salvage(directory);
@@ -119,7 +124,7 @@ test('a transaction that is open before the damage is reported', async () => {
   const world = startWorld();
   const producer = { producerId: 7n, producerEpoch: 0, baseSequence: 0, isTransactional: true };
   await writeLog(world, (offset) => batchOf(['a', 'b'], offset === 4 ? producer : {}));
-  world.disk.remove(pathOf(6));
+  await overwrite(world, pathOf(6));
 
   const summary = await (await openDirectory(world, { config })).scanCorruptPartition(replica);
 
@@ -129,7 +134,7 @@ test('a transaction that is open before the damage is reported', async () => {
 test('other damage than the accepted one leaves the partition corrupt, and a second salvage succeeds', async () => {
   const world = startWorld();
   const content = await writeLog(world);
-  world.disk.remove(pathOf(6));
+  await overwrite(world, pathOf(6));
   const directory = await openDirectory(world, { config });
 
   await expect(directory.salvagePartition(replica, config, { logEndOffset: 24n, damagedRanges: [] })).rejects.toThrow('has changed');
@@ -144,7 +149,7 @@ test('a power failure at any time leaves either the corrupt or the salvaged log,
   for (let turns = 0, isDone = false; !isDone; turns += 7) {
     const world = startWorld(turns);
     const content = await writeLog(world);
-    world.disk.remove(pathOf(6));
+    await overwrite(world, pathOf(6));
     await world.disk.syncDirectory('/data/orders-0');
     const first = await openDirectory(world, { config });
     const expected = await first.scanCorruptPartition(replica);

@@ -1,6 +1,6 @@
 import { type Disk, DiskError, type DiskFile } from '#platform';
 import { FailedWriteError, fsync } from '../format/errors.ts';
-import { partitionMetadataFileName } from '../format/partition-metadata.ts';
+import { isUnflushedPartition, partitionMetadataFileName, unflushedLine } from '../format/partition-metadata.ts';
 
 export interface RewriteOptions {
   readonly disk: Disk;
@@ -48,9 +48,19 @@ export async function succeedsUnlessFull(path: string, write: () => Promise<void
 }
 
 /**
- * Fsyncs an existing `partition.metadata`. Writes it again before, because an earlier fsync may have failed.
+ * Marks a partition as flushed, and fsyncs its `partition.metadata`. Writes it again before, because an earlier fsync may have failed. Fsync
+ * the partition directory first.
  * @throws DiskError if the file cannot be opened
  */
 export async function syncPartitionMetadata(directory: string, options: RewriteOptions): Promise<void> {
-  await rewriteFile(`${directory}/${partitionMetadataFileName}`, options);
+  const path = `${directory}/${partitionMetadataFileName}`;
+  if (isUnflushedPartition(options.disk, directory)) {
+    const file = options.disk.open(path, 'write');
+    try {
+      file.truncate(file.size - unflushedLine.length);
+    } finally {
+      file.close();
+    }
+  }
+  await rewriteFile(path, options);
 }

@@ -25,6 +25,8 @@ export interface ScanOptions {
    * cover the base offset.
    */
   lastOffset?: bigint;
+  /** Size of each read. Lower it if `visit` stops after a few batches. Default: 1 MiB. */
+  readBytes?: number;
 }
 
 export interface ScanResult {
@@ -50,7 +52,7 @@ export function scanBatches(
   let epoch = -1;
   const ensure = (bytes: number) => {
     if (position + bytes > windowAt + window.length) {
-      window = file.readNow(position, Math.min(Math.max(bytes, readBufferBytes), options.to - position));
+      window = file.readNow(position, Math.min(Math.max(bytes, options.readBytes ?? readBufferBytes), options.to - position));
       windowAt = position;
     }
     return position - windowAt;

@@ -8,6 +8,17 @@ export interface PartitionOffset {
   topic: string;
   partition: number;
   offset: bigint;
+  stamp?: Stamp;
+}
+
+/**
+ * Ties a hint to one log, so that recovery recognizes a hint of a deleted topic or of truncated records. A topic id, an offset and a leader
+ * epoch identify a record.
+ */
+export interface Stamp {
+  readonly topicId: string;
+  /** No batch below the offset of the hint has a higher leader epoch; -1 if there is no batch. */
+  readonly epoch: number;
 }
 
 /** Recovery point of each partition. All records below this offset were fsynced, so recovery after a crash checks only later records. */
@@ -24,6 +35,9 @@ export const purgedTombstonesFile = 'forgotten-deletions-checkpoint';
 /** High watermark of each partition. */
 export const highWatermarkFile = 'replication-offset-checkpoint';
 
+/** The leader epochs of a log. This file is in the partition directory. */
+export const epochCheckpointFile = 'leader-epoch-checkpoint';
+
 export interface EpochEntry {
   epoch: number;
   /** Offset of the first record that was appended in this leader epoch. */
@@ -31,17 +45,29 @@ export interface EpochEntry {
 }
 
 export function readOffsetCheckpoint(disk: Disk, path: string): PartitionOffset[] | undefined {
-  return readCheckpoint(disk, path, (line) => {
-    const match = /^(\S+) (\d{1,10}) (\d{1,19})$/.exec(line);
-    return match ? { topic: match[1]!, partition: Number(match[2]), offset: BigInt(match[3]!) } : undefined;
+  const lines = readCheckpoint<PartitionOffset>(disk, path, (line) => {
+    const match = /^([^\s@]+)(?:@([\w-]+)@(-?\d{1,10}))? (\d{1,10}) (\d{1,19})$/.exec(line);
+    if (!match) return undefined;
+    const entry = { topic: match[1]!, partition: Number(match[4]), offset: BigInt(match[5]!) };
+    return match[2] === undefined ? entry : { ...entry, stamp: { topicId: match[2], epoch: Number(match[3]) } };
   });
+  const keyOf = ({ topic, partition, offset }: PartitionOffset) => `${topic} ${partition} ${offset}`;
+  const stamped = new Map(lines?.filter(({ stamp }) => stamp).map((entry) => [keyOf(entry), entry]));
+  return lines?.filter(({ stamp }) => !stamp).map((entry) => stamped.get(keyOf(entry)) ?? entry);
 }
 
+/**
+ * A stamp is a second line, `orders@<topicId>@<epoch> 3 42`. Apache Kafka takes it for an unknown partition, and omits it when it writes
+ * the file.
+ */
 export function writeOffsetCheckpoint(disk: Disk, path: string, entries: readonly PartitionOffset[]): Promise<void> {
   return writeCheckpoint(
     disk,
     path,
-    entries.map(({ topic, partition, offset }) => `${topic} ${partition} ${offset}`),
+    entries.flatMap(({ topic, partition, offset, stamp }) => {
+      const line = `${topic} ${partition} ${offset}`;
+      return stamp ? [line, `${topic}@${stamp.topicId}@${stamp.epoch} ${partition} ${offset}`] : line;
+    }),
   );
 }
 

@@ -15,8 +15,6 @@ export const deletedSuffix = '.deleted';
  * of a truncation, not because of corruption.
  */
 export const truncatedSuffix = '.truncated';
-/** An empty file such as `120-450.gap`: compaction has removed the offsets between a segment that ends at 120 and the next one. */
-export const gapSuffix = '.gap';
 /** Suffix for the files of a new segment after a truncation, until the old segments are durably renamed. */
 export const freshSuffix = '.fresh';
 /** Suffix for segments that the log cleaner is writing. Recovery deletes them, because they may be incomplete. */
@@ -36,6 +34,11 @@ export function segmentFileName(baseOffset: bigint, suffix: SegmentSuffix): stri
 export function offsetOfFileName(name: string, suffix: string): bigint | undefined {
   const digits = name.slice(0, 20);
   return name.length === 20 + suffix.length && name.endsWith(suffix) && /^\d{20}$/.test(digits) ? BigInt(digits) : undefined;
+}
+
+/** Returns the offsets of the segment files with a suffix, in ascending order. */
+export function offsetsOfFiles(names: readonly string[], suffix: string): bigint[] {
+  return names.flatMap((name) => offsetOfFileName(name, suffix) ?? []).sort((a, b) => (a < b ? -1 : 1));
 }
 
 /** Returns the name of a partition directory, such as `orders-3`. */
@@ -77,4 +80,8 @@ export function strayPartitionDirectoryName(topic: string, partition: number, un
 export function parseStrayDirectoryName(name: string): { partition: string; uniqueId: string } | undefined {
   const match = /^(.+)\.([0-9a-f]{8,16})-stray$/.exec(name);
   return match ? { partition: match[1]!, uniqueId: match[2]! } : undefined;
+}
+
+export function isMetadataTopic(topic: string): boolean {
+  return topic === '__cluster_metadata';
 }

@@ -2,6 +2,8 @@ import { type Disk, DiskError } from '#platform';
 import { parseProperties } from './meta-properties.ts';
 
 export const partitionMetadataFileName = 'partition.metadata';
+/** The file of a new partition ends with this line until its first flush. Apache Kafka reads only the two lines before it. */
+export const unflushedLine = '\nflushed: no';
 
 /** Reads the topic id from `partition.metadata`; undefined if the file is missing or invalid. */
 export function readPartitionMetadata(disk: Disk, directory: string): string | undefined {
@@ -16,11 +18,16 @@ export function readPartitionMetadata(disk: Disk, directory: string): string | u
   }
 }
 
+/** Whether the partition was never flushed, so that a power failure may have removed any of its files. */
+export function isUnflushedPartition(disk: Disk, directory: string): boolean {
+  return disk.readFile(`${directory}/${partitionMetadataFileName}`).toString('utf8').endsWith(unflushedLine);
+}
+
 /** Creates `partition.metadata` for a new partition, without an fsync. */
 export function createPartitionMetadata(disk: Disk, directory: string, topicId: string): void {
   const file = disk.open(`${directory}/${partitionMetadataFileName}`, 'create');
   try {
-    file.write([Buffer.from(`version: 0\ntopic_id: ${topicId}`)], 0);
+    file.write([Buffer.from(`version: 0\ntopic_id: ${topicId}${unflushedLine}`)], 0);
   } finally {
     file.close();
   }

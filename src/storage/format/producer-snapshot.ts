@@ -1,10 +1,14 @@
+import type { Disk } from '#platform';
 import { crc32c } from '#protocol';
+import type { Stamp } from './checkpoint-files.ts';
 
 const snapshotVersion = 1;
 const headerBytes = 2 + 4 + 4;
 const crcPosition = 2;
 const checksummedBytesStart = 6;
 const entryBytes = 46;
+const topicIdBytes = 16;
+const stampBytes = topicIdBytes + 4;
 
 /** A producer in a `.snapshot` file, with its last batch and its open transaction. */
 export interface ProducerSnapshotEntry {
@@ -45,12 +49,33 @@ export function encodeProducerSnapshot(entries: readonly ProducerSnapshotEntry[]
   return bytes;
 }
 
+/** Appends a stamp with the leader epoch of the last batch to a snapshot. Apache Kafka ignores bytes after the entries. */
+export function stampProducerSnapshot(snapshot: Buffer, { topicId, epoch }: Stamp): Buffer {
+  const bytes = Buffer.concat([snapshot, Buffer.alloc(stampBytes)]);
+  bytes.write(topicId, snapshot.length, topicIdBytes, 'base64url');
+  bytes.writeInt32BE(epoch, snapshot.length + topicIdBytes);
+  bytes.writeUInt32BE(crc32c(bytes.subarray(checksummedBytesStart)), crcPosition);
+  return bytes;
+}
+
+/** Reads only the stamp of a `.snapshot` file, which can have many megabytes; undefined if it has none. */
+export function readSnapshotStamp(disk: Disk, path: string): Stamp | undefined {
+  const file = disk.open(path, 'read');
+  try {
+    if ((file.size - headerBytes) % entryBytes !== stampBytes) return undefined;
+    const bytes = file.readNow(file.size - stampBytes, stampBytes);
+    return { topicId: bytes.toString('base64url', 0, topicIdBytes), epoch: bytes.readInt32BE(topicIdBytes) };
+  } finally {
+    file.close();
+  }
+}
+
 /** Decodes a `.snapshot` file; undefined if it is corrupt. */
 export function decodeProducerSnapshot(bytes: Buffer): ProducerSnapshotEntry[] | undefined {
   if (bytes.length < headerBytes || bytes.readInt16BE(0) !== snapshotVersion) return undefined;
   if (bytes.readUInt32BE(crcPosition) !== crc32c(bytes.subarray(checksummedBytesStart))) return undefined;
   const count = bytes.readInt32BE(checksummedBytesStart);
-  if (bytes.length !== headerBytes + count * entryBytes) return undefined;
+  if (![0, stampBytes].includes(bytes.length - headerBytes - count * entryBytes)) return undefined;
   return Array.from({ length: count }, (_, index) => {
     const at = headerBytes + index * entryBytes;
     return {

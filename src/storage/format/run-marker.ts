@@ -4,6 +4,7 @@ const fileName = '.broker-epoch';
 /** The file always has this size, so that it can be overwritten on a full disk. */
 const fileBytes = 256;
 const maxIncarnations = 10;
+const recoveringWord = '?';
 
 /** A broker epoch below that of every registration. It marks a data directory that is known to have lost records. */
 export const outdatedBrokerEpoch = 0n;
@@ -14,6 +15,8 @@ export interface RunMarker {
   readonly brokerEpoch: bigint;
   /** The incarnations since that epoch, oldest first. One of them may have registered, and crashed before it has stored its epoch. */
   readonly laterIncarnationIds: readonly string[];
+  /** Whether recovery has not finished in a directory that Apache Kafka may have written. */
+  readonly isRecovering?: boolean;
 }
 
 /**
@@ -28,12 +31,14 @@ export function readRunMarker(disk: Disk, directory: string): RunMarker | undefi
   return {
     brokerEpoch: /^\d{1,19}$/.test(epoch) ? BigInt(epoch) : -1n,
     laterIncarnationIds: ids.filter((id) => /^[\w-]{21}[AQgw]$/.test(id)),
+    isRecovering: ids.includes(recoveringWord),
   };
 }
 
 /** Writes the file of {@link readRunMarker}, unless the disk is full. Durable when the promise resolves. */
-export async function writeRunMarker(disk: Disk, directory: string, { brokerEpoch, laterIncarnationIds }: RunMarker): Promise<void> {
-  const text = [brokerEpoch, ...laterIncarnationIds.slice(-maxIncarnations)].join(' ');
+export async function writeRunMarker(disk: Disk, directory: string, marker: RunMarker): Promise<void> {
+  const { brokerEpoch, laterIncarnationIds, isRecovering } = marker;
+  const text = [brokerEpoch, ...laterIncarnationIds.slice(-maxIncarnations), ...(isRecovering ? [recoveringWord] : [])].join(' ');
   const path = `${directory}/${fileName}`;
   const isNew = disk.stat(path) === undefined;
   try {

@@ -1,5 +1,4 @@
 import { type Disk, DiskError, type DiskFile, freeMemory } from '#platform';
-import { LogDirectoryError } from '../format/errors.ts';
 import { entriesOf, frameHeaderBytes, isIntactFrame, type JournalEntry, readFrameHeader, roundUpToBlocks } from './frame.ts';
 
 export const journalFileNames = ['journal.0', 'journal.1'] as const;
@@ -14,23 +13,13 @@ interface OpenJournalFile {
 }
 
 /**
- * Reads the entries of the journal after a crash, in the order in which they were written. An incomplete last frame is ignored, because its
- * records were never acknowledged.
- * @throws LogDirectoryError if the journal is corrupt
+ * Reads the entries of the journal after a crash, in the order in which they were written. Each file ends at its first invalid frame.
+ * Recovery has already set aside a file that does not continue the other one.
  */
 export async function* readJournal(disk: Disk, directory: string): AsyncGenerator<JournalEntry> {
   const files = openJournalFiles(disk, directory);
   try {
-    let sequence: number | undefined;
-    for (const { path, file, firstSequence } of files) {
-      let next = firstSequence;
-      for await (const frame of readFrames(file, firstSequence)) {
-        if (sequence !== undefined && next === firstSequence && next !== sequence) throw corruptJournal(path, sequence, next);
-        yield* entriesOf(frame);
-        next++;
-      }
-      if (next > firstSequence) sequence = next;
-    }
+    for (const { file, firstSequence } of files) for await (const frame of readFrames(file, firstSequence)) yield* entriesOf(frame);
   } finally {
     for (const { file } of files) file.close();
   }
@@ -49,9 +38,13 @@ export async function removeJournal(disk: Disk, directory: string): Promise<void
   }
 }
 
-/** Frees the disk space after the last frame of each journal file. Call this only if nothing more will be written to the journal. */
-export async function shrinkJournal(disk: Disk, directory: string): Promise<void> {
-  for (const { path, file: reader, firstSequence } of openJournalFiles(disk, directory)) {
+/**
+ * Frees the disk space after the last frame of each journal file. Call this only if nothing more will be written to the journal.
+ * @returns the paths of the files, the older one first
+ */
+export async function shrinkJournal(disk: Disk, directory: string): Promise<string[]> {
+  const files = openJournalFiles(disk, directory);
+  for (const { path, file: reader, firstSequence } of files) {
     let end = 0;
     for await (const frame of readFrames(reader, firstSequence)) end += roundUpToBlocks(frame.length);
     reader.close();
@@ -59,25 +52,11 @@ export async function shrinkJournal(disk: Disk, directory: string): Promise<void
     file.truncate(end);
     file.close();
   }
-}
-
-/**
- * Removes the newer journal file if frames are missing before it, because the files were copied while a broker was writing them. The missing
- * frames were written after the older file was copied, so the newer file contains only later records. Durable when the promise resolves.
- */
-export async function removeUnconnectedJournalFile(disk: Disk, directory: string): Promise<void> {
-  const [older, newer] = openJournalFiles(disk, directory);
-  let next = older?.firstSequence ?? 0;
-  if (older) for await (const _ of readFrames(older.file, older.firstSequence)) next++;
-  older?.file.close();
-  newer?.file.close();
-  if (!older || !newer || next === older.firstSequence || next === newer.firstSequence) return;
-  disk.remove(newer.path);
-  await disk.syncDirectory(directory);
+  return files.map(({ path }) => path);
 }
 
 /** Opens the files of the journal, the older one first. */
-function openJournalFiles(disk: Disk, directory: string): OpenJournalFile[] {
+export function openJournalFiles(disk: Disk, directory: string): OpenJournalFile[] {
   const files: OpenJournalFile[] = [];
   for (const name of journalFileNames) {
     const path = `${directory}/${name}`;
@@ -126,12 +105,4 @@ export function openIfExists(disk: Disk, path: string): DiskFile | undefined {
     if (error instanceof DiskError && error.code === 'ENOENT') return undefined;
     throw error;
   }
-}
-
-function corruptJournal(path: string, expected: number, found: number): LogDirectoryError {
-  return new LogDirectoryError(
-    path,
-    `The journal is corrupt: frames ${expected} to ${found - 1} are missing before ${path}. They may contain acknowledged records. ` +
-      'Restore the directory from a backup, or delete the journal.0 and journal.1 files if other replicas have these records.',
-  );
 }

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { BackgroundWrites } from '../disk/background-writes.ts';
 import type { BufferedFile } from '../disk/buffered-file.ts';
-import { type LogDirectory, LogDirectoryError } from '../index.ts';
+import type { LogDirectory } from '../index.ts';
 import { batchOf, contentOf, openDirectory, startWorld, topicId, waitForDisk } from '../testing.ts';
 import { contentAfterPowerFailure, delaySyncs, journaledLog, produce, producer } from './testing.ts';
 
@@ -263,7 +263,7 @@ test('the journal does not restore records if another program has appended to th
   expect(await contentAfterPowerFailure(world)).toEqual(['0:first', '1:new b']);
 });
 
-test('a broker does not start if a part of the journal is missing, because it may contain acknowledged records', async () => {
+test('if a part of the journal is missing, the later file is set aside, and the directory counts as outdated', async () => {
   const world = startWorld();
   // The journal cannot overwrite its first file before the log is on disk.
   let hangs = false;
@@ -274,8 +274,10 @@ test('a broker does not start if a part of the journal is missing, because it ma
   world.disk = world.disk.crash('strict');
   world.disk.flipBit('/data/journal.0', (framesPerFile - 1) * 4096 + 100);
 
-  await expect(openDirectory(world)).rejects.toThrow(LogDirectoryError);
-  await expect(openDirectory(world)).rejects.toThrow('The journal is corrupt: frames 8 to 8 are missing before /data/journal.1');
+  const directory = await openDirectory(world);
+
+  expect([directory.lastBrokerEpoch, directory.partition('orders', 0)!.logEndOffset]).toEqual([0n, BigInt(framesPerFile)]);
+  expect(directory.setAside.items.at(-1)!.reason).toContain('frame 8 is missing before /data/journal.1');
 });
 
 test('the journal keeps the records of a deleted partition until the deletion is durable', async () => {

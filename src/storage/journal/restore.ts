@@ -26,8 +26,8 @@ export interface RestoreOptions {
   readonly logger: Logger;
   /** Path of the data directory. */
   readonly directory: string;
-  /** Whether the last shutdown was clean. If so, the logs have all records of the journal. */
-  readonly clean: boolean;
+  /** Sets a journal file aside, because it has records that cannot be appended to this log. */
+  readonly setAsideOutdated: (path: string, logName: string) => Promise<void>;
   /** All logs of the data directory, after their recovery. */
   readonly logs: readonly RestorableLog[];
   /** Logs that could not be read, for example because their directory is not accessible. Their entries are kept for a later start. */
@@ -42,7 +42,7 @@ const extraBytes = 1024 * 1024;
  * interrupts this, the next start repeats it.
  *
  * The broker has reserved the space for these records when it accepted them. It is missing only if another program has used it.
- * @throws LogDirectoryError if the journal is corrupt, or if the disk is full. The journal is then kept
+ * @throws LogDirectoryError if the disk is full. The journal is then kept
  */
 export async function restoreFromJournal(options: RestoreOptions): Promise<void> {
   const { disk, clock, directory, failed } = options;
@@ -57,6 +57,8 @@ export async function restoreFromJournal(options: RestoreOptions): Promise<void>
       // Fsync all logs with records in the journal, because their own records may be only in the page cache.
       await forEachInTimeSlices(clock, restorations.values(), ({ log }) => log.syncFiles(), { parallel: 64 });
       await keepEntriesOf(failed, { disk, directory, entries: readEntries(options), isRestored: (entry) => recovered.has(keyOf(entry)) });
+      const outdated = [...restorations.values()].find(({ isOutdated }) => isOutdated);
+      if (outdated) for (const path of await shrinkJournal(disk, directory)) await options.setAsideOutdated(path, outdated.log.name);
       await removeJournal(disk, directory);
       return;
     } catch (error) {
@@ -76,13 +78,12 @@ function isDiskFull(error: unknown): boolean {
 }
 
 /** Reads the entries that an earlier start has kept, then the journal. */
-async function* readEntries({ clean, clock, disk, directory }: RestoreOptions): AsyncGenerator<JournalEntry> {
+async function* readEntries({ clock, disk, directory }: RestoreOptions): AsyncGenerator<JournalEntry> {
   const slice = new TimeSlice(clock);
   for await (const entry of readKeptEntries(disk, directory)) {
     await slice.pause();
     yield entry;
   }
-  if (clean) return;
   for await (const entry of readJournal(disk, directory)) {
     await slice.pause();
     yield entry;
@@ -140,7 +141,7 @@ async function restoreRecords(options: RestoreOptions, restorations: ReadonlyMap
     const restoration = restorations.get(keyOf(entry));
     if (!restoration) continue;
     if (entry.records.length === 0) restoration.truncatedTo.shift();
-    else restoreEntry(restoration, entry, appends, logger);
+    else restoreEntry(restoration, entry, appends);
     if (appends.isFull) await appends.flush();
   }
   await appends.flush();
@@ -151,7 +152,7 @@ async function restoreRecords(options: RestoreOptions, restorations: ReadonlyMap
   }
 }
 
-function restoreEntry(restoration: Restoration, { from, to, records }: JournalEntry, appends: JoinedAppends, logger: Logger): void {
+function restoreEntry(restoration: Restoration, { from, to, records }: JournalEntry, appends: JoinedAppends): void {
   const { log, truncatedTo, isOutdated, end } = restoration;
   // If records before this entry are missing, they are not in the journal either, so they were never acknowledged.
   if (isOutdated || to <= end || from > end) return;
@@ -161,10 +162,6 @@ function restoreEntry(restoration: Restoration, { from, to, records }: JournalEn
   if (!first || !last) return;
   if (first.partitionLeaderEpoch < restoration.lastEpoch) {
     restoration.isOutdated = true;
-    logger.warn(
-      { partition: log.name },
-      'ignoring the journal for this log, because another program, such as Apache Kafka, has appended to the log since the crash',
-    );
     return;
   }
   appends.add(log, records.subarray(first.position, last.position + last.sizeInBytes));

@@ -17,8 +17,6 @@ export interface LogCheckpoints {
   readonly logStartOffsets: Checkpoint;
   readonly cleanedOffsets: Checkpoint;
   readonly purgedTombstones: Checkpoint;
-  /** Whether the file on disk has a recovery point above 0 for a partition. */
-  hasRecoveryPoint(topic: string, partition: number): boolean;
 }
 
 /** The objects that all logs of a data directory share. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { KafkaError, type RecordBatch } from '#protocol';
+import { buildEmptyBatch, KafkaError, type RecordBatch } from '#protocol';
 import { type FlushListener, LogFlusher } from '../durability/flusher.ts';
+import { epochCheckpointFile } from '../format/checkpoint-files.ts';
 import { EpochCache } from '../format/epoch-cache.ts';
 import { CorruptLogError, NoSpaceError } from '../format/errors.ts';
 import { partitionDirectoryName } from '../format/file-names.ts';
@@ -10,7 +11,7 @@ import { reloadProducers } from '../producers/producer-reload.ts';
 import { type ProducerBatch, ProducerStates } from '../producers/producer-state.ts';
 import { type LogRead, LogReader, type ReadRequest, type RecordsFor } from '../read/log-reader.ts';
 import type { PartitionTail } from '../read/tail-cache.ts';
-import { epochCheckpointFile, type RecoveredLog } from '../recovery/recovery.ts';
+import type { RecoveredLog } from '../recovery/recover-log.ts';
 import type { Segment } from '../segment/segment.ts';
 import type { SegmentView } from '../segment/segment-view.ts';
 import { closedLogError, Segments } from '../segment/segments.ts';
@@ -270,6 +271,7 @@ export class PartitionLog implements ReplicaLog {
     return this.#truncate((segments) => {
       segments.truncateFullyAndStartAt(offset);
       this.#highWatermark = offset;
+      return offset;
     });
   }
 
@@ -539,11 +541,13 @@ export class PartitionLog implements ReplicaLog {
     return true;
   }
 
-  #truncate(truncate: (segments: Segments) => void): Promise<void> {
+  /** @param truncate returns the offset at which the log must end */
+  #truncate(truncate: (segments: Segments) => bigint): Promise<void> {
     const { segments, epochs, producers, tail, flusher, compaction } = this.#usableParts();
     const now = this.#host.clock.now();
     try {
-      truncate(segments);
+      const endOffset = truncate(segments);
+      const leaderEpoch = epochs.epochOf(endOffset - 1n) ?? 0;
       const { logEndOffset } = segments;
       flusher.truncated();
       compaction.truncated();
@@ -554,6 +558,7 @@ export class PartitionLog implements ReplicaLog {
       epochs.truncateFromEnd(logEndOffset);
       tail.truncateTo(logEndOffset);
       this.#host.health.runNow(this.directory, () => reloadProducers(producers, segments, now));
+      if (endOffset > logEndOffset) this.#fillGap(endOffset, leaderEpoch);
     } catch (error) {
       if (error instanceof CorruptLogError) this.markCorrupt(error);
       throw error;
@@ -567,6 +572,17 @@ export class PartitionLog implements ReplicaLog {
     return flusher.syncFiles();
   }
 
+  /** Appends a batch without records, so that a truncation into an offset gap keeps the log end offset at the truncation offset. */
+  #fillGap(endOffset: bigint, leaderEpoch: number): void {
+    const records = buildEmptyBatch({ baseOffset: this.logEndOffset, endOffset, leaderEpoch, timestamp: -1n });
+    try {
+      this.#writeAll(records, splitBatches(records));
+    } catch (error) {
+      // The log then ends before the gap, and the follower fetches from there.
+      if (!(error instanceof NoSpaceError)) throw error;
+    }
+  }
+
   async #raiseLogStart(offset: bigint): Promise<void> {
     const { segments, epochs } = this.#parts;
     const { checkpoints } = this.#host;
@@ -577,11 +593,7 @@ export class PartitionLog implements ReplicaLog {
       if (this.#highWatermark < offset) this.#highWatermark = offset;
       this.#onRecordsRemoved?.();
     }
-    await segments.saveLogStartOffset({
-      save: () => checkpoints.logStartOffsets.save(),
-      // Without a recovery point, recovery could conclude that the log was never flushed, and set the remaining segments aside.
-      isOptional: () => checkpoints.hasRecoveryPoint(this.topic, this.partition),
-    });
+    await segments.saveLogStartOffset(() => checkpoints.logStartOffsets.save());
   }
 }
 

@@ -82,7 +82,7 @@ describe('all three replicas lose power at the same time (all-power-cut-lazy-fsy
         expect(log.highWatermark <= log.logEndOffset).toBe(true);
         const hasLoss = content.length < 12;
         if (hasLoss) losses++;
-        expect(warnings.some((line) => line.startsWith('committed records were lost'))).toBe(hasLoss);
+        expect(warnings.some((line) => line.includes('committed records were lost'))).toBe(hasLoss);
       }
     }
     expect(losses).toBeGreaterThan(5);

@@ -84,23 +84,13 @@ describe('recovery reports a partition with a corrupt log as failed, but only re
     expect(restarted.failedPartitions()[0]?.failure.message).toContain('below the recovery point 3');
   });
 
-  test('recovery reports a partition as failed if its log file ends below the recovery point', async () => {
+  test('a log file that ends below the recovery point marks the directory as outdated, and gets its records from the journal', async () => {
     const world = await logOfKilledProcess({ checkpoint: true });
-    const handle = world.disk.open(file, 'write');
-    handle.truncate(filePositionOfBatch(world, 5));
+    world.disk.open(file, 'write').truncate(filePositionOfBatch(world, 5));
 
     const directory = await openDirectory(world);
 
-    expect(directory.failedPartitions()[0]?.failure.message).toContain('all records below offset 8 were on disk');
-  });
-
-  test('recovery reports a partition as failed if one of its segments is missing', async () => {
-    const world = await logOfKilledProcess({ checkpoint: true, segmentBytes: 300 });
-    world.disk.remove('/data/orders-0/00000000000000000002.log');
-
-    const directory = await openDirectory(world);
-
-    expect(directory.failedPartitions()[0]?.failure.message).toContain('offsets 2 to 3 are missing');
+    expect([directory.lastBrokerEpoch, directory.partition('orders', 0)!.logEndOffset]).toEqual([0n, 8n]);
   });
 
   test('recovery removes an incomplete last write from the log: half a batch, followed by zeros', async () => {

@@ -1,6 +1,7 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { NodeDisk } from '#platform';
 import { batchesIn } from '#protocol';
+import { stampProducerSnapshot } from '../format/producer-snapshot.ts';
 import { defaultLogConfig, LogDirectory, type PartitionLog, readMetaProperties } from '../index.ts';
 import { readBatches, startWorld, type World } from '../testing.ts';
 
@@ -95,7 +96,7 @@ describe('a data directory that Apache Kafka wrote', () => {
     expect(log.producers.all).toMatchObject(expectedProducers);
   });
 
-  test("rebuilt indexes, producer snapshots and checkpoints are byte for byte the same as Kafka's", async () => {
+  test("rebuilt indexes, producer snapshots and checkpoints are byte for byte the same as Kafka's, except for the stamp", async () => {
     const world = await copyKafkaDirectory((name) => !name.endsWith('.log') && name !== 'partition.metadata');
     const directory = await open(world);
 
@@ -105,9 +106,10 @@ describe('a data directory that Apache Kafka wrote', () => {
     const derived = host.list(partitionFiles).filter((name) => /index$|804.snapshot$|epoch-checkpoint$/.test(name));
     expect(derived).toHaveLength(10);
     for (const name of derived) {
-      expect(world.disk.readFile(`/data/golden-0/${name}`).toString('hex'), name).toBe(
-        host.readFile(`${partitionFiles}/${name}`).toString('hex'),
-      );
+      const ofKafka = host.readFile(`${partitionFiles}/${name}`);
+      const stamp = { topicId: directory.partition('golden', 0)!.topicId, epoch: 0 };
+      const bytes = name.endsWith('.snapshot') ? stampProducerSnapshot(ofKafka, stamp) : ofKafka;
+      expect(world.disk.readFile(`/data/golden-0/${name}`).toString('hex'), name).toBe(bytes.toString('hex'));
     }
   });
 

@@ -1,71 +1,114 @@
-import type { Disk, Logger } from '#platform';
+import type { Disk } from '#platform';
 import type { PartitionOffset } from '../format/checkpoint-files.ts';
+import { recoveryPointFile } from '../format/checkpoint-files.ts';
 import { readCleanShutdownMarker, removeCleanShutdownMarker } from '../format/clean-shutdown.ts';
 import { parsePartitionDirectoryName, partitionDirectoryName } from '../format/file-names.ts';
-import { outdatedBrokerEpoch, type RunMarker, readRunMarker, removeRunMarker, writeRunMarker } from '../format/run-marker.ts';
+import { outdatedBrokerEpoch, type RunMarker, readRunMarker, writeRunMarker } from '../format/run-marker.ts';
+import { journalFileNames } from '../journal/read-journal.ts';
+import type { Finding } from './findings.ts';
+
+/**
+ * How the last run has ended.
+ * - `clean`: a clean shutdown, of this program or of Apache Kafka.
+ * - `crash`: this program has crashed. Each of its segments started where the previous one ended.
+ * - `unknown`: Apache Kafka may have crashed.
+ */
+export type Ending = 'clean' | 'crash' | 'unknown';
 
 export interface LastRunOptions {
   readonly disk: Disk;
-  readonly logger: Logger;
   /** Path of the data directory. */
   readonly path: string;
   /** The entries of the checkpoint file; undefined if it is missing or corrupt. */
   readonly recoveryPoints: readonly PartitionOffset[] | undefined;
   readonly isStrict: (topic: string) => boolean;
-  readonly incarnationId: string | undefined;
+  /** Whether the directory is a copy of a locked one. */
+  readonly isCopy: boolean;
+  readonly incarnationId?: string | undefined;
 }
 
-/** How the last run in a data directory has ended, and what the controller must know about it. */
+/** How the last run in a data directory has ended, and what the controller must know about it. The constructor only reads. */
 export class LastRun {
-  readonly clean: boolean;
-  readonly trustsCheckpoints: boolean;
-  readonly marker: RunMarker;
+  readonly ending: Ending;
+  readonly findings: Finding[] = [];
   readonly #options: LastRunOptions;
+  #marker: RunMarker;
 
   constructor(options: LastRunOptions) {
-    const { disk, logger, path, recoveryPoints, isStrict, incarnationId } = options;
+    const { disk, path, recoveryPoints, isStrict, isCopy } = options;
     this.#options = options;
     const names = disk.list(path);
+    const partitions = names.flatMap((name) => parsePartitionDirectoryName(name) ?? []);
     const shutdown = readCleanShutdownMarker(disk, path);
-    const crash = readRunMarker(disk, path);
+    const running = readRunMarker(disk, path);
+    // A clean shutdown deletes these files before it writes its marker.
+    const hasCrashed = running !== undefined || journalFileNames.some((name) => names.includes(name));
+    // This program saves the recovery point of the metadata log with each flush. A file without it was emptied, or written by Kafka.
+    const isForeign = partitions.some(({ topic }) => isStrict(topic) && recoveryPoints?.every((entry) => entry.topic !== topic));
+    if (hasCrashed) this.ending = isForeign || running?.isRecovering ? 'unknown' : 'crash';
+    else this.ending = shutdown ? 'clean' : 'unknown';
+    this.#marker = {
+      brokerEpoch: (running ?? shutdown)?.brokerEpoch ?? -1n,
+      laterIncarnationIds: [...(running?.laterIncarnationIds ?? []), ...this.#ownIds],
+      // If recovery is interrupted, the next start must not know more than this one.
+      isRecovering: this.ending === 'unknown' || isForeign || recoveryPoints === undefined,
+    };
+
+    const add = (kind: Finding['kind'], detail: string) => this.findings.push({ kind, path, detail });
+    if (isCopy)
+      add('copiedDirectory', `${path} was copied while its broker was running, or after a crash. Stop a broker before you copy it`);
+    if (shutdown && hasCrashed) add('staleCleanShutdown', `${path} has a clean shutdown marker, and files of a running broker`);
+    if (!recoveryPoints && partitions.length > 0) add('missingRecoveryPoints', `${path}/${recoveryPointFile} is missing or corrupt`);
     // The broker itself renames a directory to `-delete` first.
     const present = new Set(names.map((name) => name.replace(/\.[^.]+-delete$/, '')));
     const missing = (recoveryPoints ?? [])
       .flatMap(({ topic, partition, offset }) => (offset > 0n ? partitionDirectoryName(topic, partition) : []))
       .filter((name) => !present.has(name));
-    if (missing.length > 0)
-      logger.warn(
-        { partitions: missing.length, first: missing[0] },
-        'partition directories have disappeared: unless their topics were deleted, the records are copied from other replicas',
-      );
-    const lastRun = shutdown ?? crash;
-    // Without the recovery points, missing partitions cannot be detected.
-    const mayLackRecords = missing.length > 0 || (lastRun !== undefined && recoveryPoints === undefined);
-    const brokerEpoch = mayLackRecords ? outdatedBrokerEpoch : (lastRun?.brokerEpoch ?? -1n);
-    const earlierIds = mayLackRecords || shutdown !== undefined ? [] : (crash?.laterIncarnationIds ?? []);
-    this.marker = { brokerEpoch, laterIncarnationIds: incarnationId === undefined ? earlierIds : [...earlierIds, incarnationId] };
-    // This program saves the recovery point of the metadata log with each flush. A file without it was emptied, or written by Kafka.
-    const lacksStrictLog = names
-      .flatMap((name) => parsePartitionDirectoryName(name) ?? [])
-      .some(({ topic }) => isStrict(topic) && !recoveryPoints?.some((entry) => entry.topic === topic));
-    this.clean = shutdown !== undefined;
-    this.trustsCheckpoints = lastRun !== undefined && recoveryPoints !== undefined && !lacksStrictLog;
+    if (missing.length > 0) add('missingPartition', `${missing.length} partition directories have disappeared, such as ${missing[0]}`);
+  }
+
+  /** The broker epoch and the incarnations that the next registration reports. */
+  get marker(): RunMarker {
+    return this.#marker;
+  }
+
+  /** The epoch for the marker of a clean shutdown, if this run has not registered. An unclean shutdown must not look clean afterwards. */
+  get epochWithoutRegistration(): bigint {
+    const { brokerEpoch } = this.#marker;
+    return this.ending === 'clean' || brokerEpoch === outdatedBrokerEpoch ? brokerEpoch : -1n;
   }
 
   /** Durably replaces the clean shutdown marker with the run marker. Call this before any other file changes. */
   async startRecovery(): Promise<void> {
     const { disk, path } = this.#options;
-    // If recovery is interrupted, the next start must not trust the checkpoints either.
-    if (this.trustsCheckpoints) await writeRunMarker(disk, path, this.marker);
-    else removeRunMarker(disk, path);
+    await this.#save(this.#marker);
     removeCleanShutdownMarker(disk, path);
     // After a crash of the broker, the checkpoint files may be only in the page cache, too.
     // They must be on disk before recovery removes the files of deleted segments.
     await disk.syncDirectory(path);
   }
 
+  /**
+   * Durably notes that the directory may lack acknowledged records. The controller treats it like an older copy: at the next registration,
+   * its replicas leave the ISR and the ELR, except where no other replica is eligible.
+   */
+  async markOutdated(): Promise<void> {
+    const { brokerEpoch, laterIncarnationIds } = this.#marker;
+    if (brokerEpoch === outdatedBrokerEpoch && laterIncarnationIds.length === this.#ownIds.length) return;
+    await this.#save({ ...this.#marker, brokerEpoch: outdatedBrokerEpoch, laterIncarnationIds: this.#ownIds });
+  }
+
   /** Call this when the checkpoints on disk match the recovered logs. */
   async finishRecovery(): Promise<void> {
-    if (!this.trustsCheckpoints) await writeRunMarker(this.#options.disk, this.#options.path, this.marker);
+    if (this.#marker.isRecovering) await this.#save({ ...this.#marker, isRecovering: false });
+  }
+
+  get #ownIds(): string[] {
+    return this.#options.incarnationId === undefined ? [] : [this.#options.incarnationId];
+  }
+
+  #save(marker: RunMarker): Promise<void> {
+    this.#marker = marker;
+    return writeRunMarker(this.#options.disk, this.#options.path, marker);
   }
 }

@@ -87,14 +87,16 @@ describe.each(['kill', 'shutdown'] as const)('after a %s', (end) => {
     });
   });
 
-  test('a missing segment is not taken for an offset gap, and deletes nothing, even without checkpoint files', async () => {
+  test('a missing segment is reported, and deletes nothing, even without checkpoint files', async () => {
     for (const files of [[], ...subsets]) {
       const { world } = await createStoppedLog([[0n], [1n], [2n], [3n]], end);
 
       for (const file of [...files, segmentPath(1n)]) world.disk.remove(file);
 
-      expect((await openDirectory(world)).failedPartitions(), String(files)).toHaveLength(1);
-      expect(world.disk.readFile(segmentPath(2n))).toEqual(batchAt(2n));
+      const directory = await openDirectory(world);
+      const log = directory.partition('orders', 0)!;
+      expect(directory.findMissingOffsets(log), String(files)).toContain('offsets 1 to 1 are missing');
+      expect(await contentOf(log)).toEqual(['0:record 0', '2:record 2', '3:record 3']);
     }
   });
 
@@ -226,9 +228,8 @@ test('a new log whose first segment was lost in a power failure is set aside, no
 
   const directory = await openDirectory(world);
 
-  expect(directory.partition('orders', 0)).toBeUndefined();
-  const stray = world.disk.list('/data').find((name) => name.endsWith('-stray'));
-  expect(world.disk.readFile(`/data/${stray}/${segmentFileName(1n, '.log')}`)).toEqual(batchAt(1n));
+  expect(directory.partition('orders', 0)!.logEndOffset).toBe(0n);
+  expect(world.disk.readFile(`${directory.setAside.items[0]!.path}/${segmentFileName(1n, '.log')}.from-byte-0`)).toEqual(batchAt(1n));
 });
 
 describe('a base offset that is too high in a compacted log', () => {

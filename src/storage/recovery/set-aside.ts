@@ -31,7 +31,8 @@ export interface ByteRange {
   readonly to: number;
 }
 
-interface Owner {
+/** The partition that bytes belong to. */
+export interface Owner {
   readonly topic: string;
   readonly partition: number;
 }

@@ -73,7 +73,7 @@ describe.each(['.index', '.timeindex', '.txnindex'] as const)('recovery of a log
       const { log } = await reopenLog(world);
 
       expect(await runAllIndexLookups(log)).toEqual(expected);
-      expect(warnings).toEqual(['an index is missing or corrupt: rebuilding it from the log']);
+      expect(warnings).toEqual([expect.stringContaining('the indexes are missing, stale or corrupt')]);
     }
   });
 

@@ -26,6 +26,8 @@ import { TimeIndex, timeIndexEntryBytes } from './time-index.ts';
 export const maxRelativeOffset = 0x7fffffffn;
 
 const noBytes = Buffer.alloc(0);
+/** Size of the reads for the first and the last batches. */
+const endBytes = 8192;
 
 export interface SegmentOptions {
   disk: Disk;
@@ -60,6 +62,10 @@ export class Segment implements ReadableSegment {
   maxTimestampOffset: bigint;
   /** Timestamp of the first batch, from which the age of the segment is measured; undefined if the segment is empty. */
   firstTimestamp: bigint | undefined;
+  /** Offset after the last batch; the base offset if the segment is empty. */
+  endOffset: bigint;
+  /** Leader epoch of the last batch; -1 if the segment is empty. */
+  lastEpoch = -1;
   /** Whether the indexes in memory have changed since the index files were written. */
   hasUnsavedIndexes = true;
   /** Parts of the log file that were verified, or written by this process, and not read from the disk again since then. */
@@ -70,6 +76,7 @@ export class Segment implements ReadableSegment {
   readonly #directory: string;
   readonly #config: SegmentOptions['config'];
   #indexedUpTo = 0;
+  #lastCrc = 0;
   #file: BufferedFile | undefined;
   #openCount = 0;
   #suffix = '';
@@ -81,6 +88,7 @@ export class Segment implements ReadableSegment {
     this.#config = config;
     this.baseOffset = baseOffset;
     this.maxTimestampOffset = baseOffset;
+    this.endOffset = baseOffset;
     this.createdMs = createdMs;
     this.rollJitterMs = rollJitterMs;
     this.offsetIndex = new OffsetIndex(new IndexFile(offsetIndexEntryBytes, options, () => this.path('.index')), config.segmentIndexBytes);
@@ -136,12 +144,13 @@ export class Segment implements ReadableSegment {
 
   /**
    * Finds the batch that contains `offset`, or the next one if compaction has removed it, synchronously.
-   * @returns its file position, and the offset at which the log would end without this batch
+   * @returns its file position, its base offset (at most `offset`), and the offset after the previous batch
    */
-  findBatch(offset: bigint): { position: number; baseOffset: bigint } {
-    let found = { position: this.size, baseOffset: offset };
-    this.scan(this.positionBefore(offset), (batch, position) => {
-      if (batch.lastOffset >= offset) found = { position, baseOffset: batch.baseOffset < offset ? batch.baseOffset : offset };
+  findBatch(offset: bigint): { position: number; baseOffset: bigint; previousEnd: bigint } {
+    const found = { position: 0, baseOffset: offset, previousEnd: this.baseOffset < offset ? this.baseOffset : offset };
+    this.scan(this.positionBefore(offset - 1n), (batch, position) => {
+      if (batch.lastOffset < offset) Object.assign(found, { position: position + batch.sizeInBytes, previousEnd: batch.lastOffset + 1n });
+      else if (batch.baseOffset < offset) found.baseOffset = batch.baseOffset;
       return batch.lastOffset < offset;
     });
     return found;
@@ -219,6 +228,7 @@ export class Segment implements ReadableSegment {
       this.#indexedUpTo = this.size;
     }
     this.size += batch.sizeInBytes;
+    this.#setLastBatch(batch);
     this.hasUnsavedIndexes = true;
   }
 
@@ -235,7 +245,11 @@ export class Segment implements ReadableSegment {
     this.abortedTransactions = this.abortedTransactions.filter(({ lastOffset }) => lastOffset < offset);
     this.hasUnsavedIndexes = true;
     this.#continueAfterIndexes();
-    this.scan(this.positionBefore(this.maxTimestampOffset), (batch) => void this.#addTimestamp(batch));
+    this.scan(this.positionBefore(this.maxTimestampOffset), (batch) => {
+      this.#addTimestamp(batch);
+      this.#setLastBatch(batch);
+      return undefined;
+    });
   }
 
   /** Shortens the log file to `size` bytes after a truncation. */
@@ -266,7 +280,7 @@ export class Segment implements ReadableSegment {
       write('.timeindex', timeIndex);
       if (transactions.length > 0) write('.txnindex', transactions);
       else this.#disk.remove(this.path('.txnindex'));
-      if (this.size > 0 && isComplete) write('.checksum', checksumOf(this.size, [index, timeIndex, transactions]));
+      if (this.size > 0 && isComplete) write('.checksum', this.#checksumOf([index, timeIndex, transactions]));
       else this.#disk.remove(this.path('.checksum'));
     } catch (error) {
       for (const file of files) file.close();
@@ -277,19 +291,25 @@ export class Segment implements ReadableSegment {
   }
 
   /**
-   * Reads the index files of the segment, if the `.checksum` file shows that they were written for a log file of this size.
+   * Reads the index files of the segment, if the `.checksum` file shows that they were written for this log file.
    * @param names the names of all files in the directory
    * @returns false if the indexes must be rebuilt from the log. Apache Kafka writes no checksums, so this includes its indexes
    */
   loadIndexes(names: ReadonlySet<string>): boolean {
     const read = (suffix: SegmentSuffix) =>
       names.has(segmentFileName(this.baseOffset, suffix)) ? this.#disk.readFile(this.path(suffix)) : undefined;
-    const checksum = this.size === 0 ? checksumOf(0, [noBytes, noBytes, noBytes]) : read('.checksum');
+    if (this.size === 0) {
+      this.hasUnsavedIndexes = !names.has(segmentFileName(this.baseOffset, '.index'));
+      return true;
+    }
+    const checksum = read('.checksum');
     if (!checksum) return false;
     const index = read('.index');
     const timeIndex = read('.timeindex');
     const transactionIndex = read('.txnindex') ?? noBytes;
-    if (!index || !timeIndex || !checksum.equals(checksumOf(this.size, [index, timeIndex, transactionIndex]))) return false;
+    if (!index || !timeIndex || index.length % offsetIndexEntryBytes !== 0) return false;
+    if (!this.#readEnds(index.length === 0 ? 0 : index.readUInt32BE(index.length - 4))) return false;
+    if (!checksum.equals(this.#checksumOf([index, timeIndex, transactionIndex]))) return false;
     const transactions = decodeAbortedTransactions(transactionIndex);
     if (!transactions) return false;
     this.abortedTransactions = transactions;
@@ -307,6 +327,8 @@ export class Segment implements ReadableSegment {
     this.abortedTransactions = [];
     this.size = 0;
     this.firstTimestamp = undefined;
+    this.endOffset = this.baseOffset;
+    this.lastEpoch = -1;
     this.hasUnsavedIndexes = true;
     this.#continueAfterIndexes();
   }
@@ -339,6 +361,40 @@ export class Segment implements ReadableSegment {
     for (const path of this.allPaths()) this.#disk.remove(path);
   }
 
+  /**
+   * Returns the content of the `.checksum` file: the CRC-32C of each index file, which Kafka's format lacks. The size of the log file and its
+   * last batch detect indexes that are intact, but belong to other records.
+   */
+  #checksumOf(indexFiles: readonly Buffer[]): Buffer {
+    // Inverted, so that the zeros of a torn checksum never match the empty files of a torn write.
+    const crcs = indexFiles.map((file) => ~(file.length === 0 ? 0 : crc32c(file)));
+    const values = [...crcs, this.size, this.relative(this.endOffset), this.lastEpoch, this.#lastCrc];
+    const bytes = Buffer.alloc(4 * values.length);
+    for (const [index, value] of values.entries()) bytes.writeUInt32BE(value >>> 0, 4 * index);
+    return bytes;
+  }
+
+  #setLastBatch(batch: RecordBatch): void {
+    this.endOffset = batch.lastOffset + 1n;
+    this.lastEpoch = batch.partitionLeaderEpoch;
+    this.#lastCrc = batch.crc;
+  }
+
+  /** Reads the first batch, and those from a file position on. @returns false if any of them is invalid */
+  #readEnds(lastPosition: number): boolean {
+    const file = this.open();
+    try {
+      const options = { to: this.size, expectedOffset: this.baseOffset, checkCrc: false, gaps: true, readBytes: endBytes };
+      const first = scanBatches(file, { ...options, from: 0 }, (batch) => {
+        this.firstTimestamp = batch.maxTimestamp;
+        return false;
+      });
+      return !first.fault && !scanBatches(file, { ...options, from: lastPosition }, (batch) => void this.#setLastBatch(batch)).fault;
+    } finally {
+      this.release();
+    }
+  }
+
   #addTimestamp(batch: RecordBatch): void {
     const { maxTimestamp } = batch;
     // Ignore a batch from which compaction has removed all records. It still has its old maximum timestamp.
@@ -364,15 +420,4 @@ export class Segment implements ReadableSegment {
 
 export function corruptSegmentError({ location }: ReadableSegment, offset: bigint, position: number, fault: string): CorruptLogError {
   return new CorruptLogError(location, `${location} is corrupt at offset ${offset}: ${fault} at byte ${position}`);
-}
-
-/**
- * Returns the content of a `.checksum` file: the size of the log file, and the CRC-32C of each index file. Kafka's index files have no
- * checksums. The size detects indexes that are intact, but older than the log file.
- */
-function checksumOf(logBytes: number, indexFiles: readonly Buffer[]): Buffer {
-  const values = [logBytes, ...indexFiles.map((file) => (file.length === 0 ? 0 : crc32c(file)))];
-  const bytes = Buffer.alloc(4 * values.length);
-  for (const [index, value] of values.entries()) bytes.writeUInt32BE(value, 4 * index);
-  return bytes;
 }

@@ -13,6 +13,7 @@ import { deletedSuffix, freshSuffix, swapSuffix, truncatedSuffix } from '../form
 import { firstIndexWhere } from '../format/first-index.ts';
 import { type LogConfig, segmentMsOf } from '../format/log-config.ts';
 import { createPartitionMetadata } from '../format/partition-metadata.ts';
+import { stampProducerSnapshot } from '../format/producer-snapshot.ts';
 import type { AbortedTransaction } from '../format/transaction-index.ts';
 import type { IndexCache } from './index-file.ts';
 import { maxRelativeOffset, Segment } from './segment.ts';
@@ -52,15 +53,8 @@ export interface RecoveredSegments {
   readonly logEndOffset: bigint;
   /** All records below this offset are on disk. Later records may be only in the page cache. */
   readonly syncedOffset: bigint;
-  /** Segments whose truncation was interrupted. Their files must still be shortened. */
-  readonly truncated: readonly Segment[];
-}
-
-/** The checkpoint file with the log start offset. */
-export interface LogStartCheckpoint {
-  save(): Promise<void>;
-  /** Whether recovery accepts a log whose first segments were deleted before the new log start offset was saved. */
-  readonly isOptional: () => boolean;
+  /** A producer snapshot for the base offset of the last segment, which is not written yet. */
+  readonly newSnapshot: Buffer | undefined;
 }
 
 /**
@@ -84,6 +78,7 @@ export class Segments {
   #logStartOffset: bigint;
   /** The log start offset in the checkpoint file. Only segments below it may be deleted. */
   #savedLogStartOffset: bigint;
+  #logStartEpoch: number;
   #logEndOffset: bigint;
   /** The open log file of the active segment; undefined if a new log has no files yet. */
   #activeFile: BufferedFile | undefined;
@@ -96,9 +91,9 @@ export class Segments {
   #mustSaveActiveIndexes = false;
   /** Inactive segments whose log or index files are not on disk yet. Their log files stay open for the next sync. */
   readonly #unsynced = new Set<Segment>();
-  #isTruncating: boolean;
+  #isTruncating = false;
   /** Truncated segments, with the size to which each log file must be shortened. */
-  readonly #toShorten: Map<Segment, number>;
+  readonly #toShorten = new Map<Segment, number>();
   /** Files of truncated segments. They are renamed already. */
   #toDelete: readonly string[] = [];
   /** The compacted segment whose files are replacing the files of the original segments right now. */
@@ -119,8 +114,8 @@ export class Segments {
     // An empty log may never have been synced.
     this.#isPartitionUnsynced = this.#logEndOffset === 0n;
     this.#isActiveFileUnsynced = (recovered?.syncedOffset ?? 0n) < this.#logEndOffset;
-    this.#toShorten = new Map(recovered?.truncated.map((segment) => [segment, segment.size]));
-    this.#isTruncating = this.#toShorten.size > 0;
+    this.#logStartEpoch = this.#epochBefore(this.#logEndOffset);
+    if (recovered?.newSnapshot) this.#snapshots.add(this.active.baseOffset, this.#stamp(this.active.baseOffset, recovered.newSnapshot));
     if (recovered) this.#activeFile = this.active.open();
     for (const segment of this.#list.slice(0, -1)) if (segment.hasUnsavedIndexes) this.#addUnsynced(segment);
   }
@@ -137,6 +132,11 @@ export class Segments {
   /** The first offset that clients can read. */
   get logStartOffset(): bigint {
     return this.#logStartOffset;
+  }
+
+  /** No record that the log start offset has deleted had a higher leader epoch. Recovery recognizes later records with the same offsets by it. */
+  get logStartEpoch(): number {
+    return this.#logStartEpoch;
   }
 
   /** The first offset that clients can read from the segments on this disk (KIP-405). */
@@ -317,33 +317,41 @@ export class Segments {
   /**
    * Removes the batch that contains `offset`, and all later ones. New batches go into a new segment, because lost sectors read as zeros
    * only in a file that was never longer. Empties the log if that batch starts below the log start offset.
+   * @returns the offset up to which the log had no removed records. After an offset gap, it is above the new log end offset, because a
+   * segment never ends with a gap: recovery would take it for lost records
    * @throws CorruptLogError
    */
-  truncateTo(offset: bigint): void {
+  truncateTo(offset: bigint): bigint {
     this.#assertNotReplacingAbove(offset);
     const index = this.#indexOf(offset);
     const segment = this.#list[index]!;
     const start = this.#logStartOffset;
-    const { position, baseOffset } = offset < start ? { position: 0, baseOffset: offset } : this.#run(() => segment.findBatch(offset));
-    if (baseOffset < start) {
-      this.truncateFullyAndStartAt(offset < start ? offset : start);
-      return;
+    if (offset < start) {
+      this.truncateFullyAndStartAt(offset);
+      return offset;
     }
-    this.#truncate(position === 0 ? index : index + 1, baseOffset, () => {
+    const { position, baseOffset, previousEnd } = this.#run(() => segment.findBatch(offset));
+    if (previousEnd < start) {
+      this.truncateFullyAndStartAt(start);
+      return baseOffset < start ? start : baseOffset;
+    }
+    this.#truncate(position === 0 ? index : index + 1, previousEnd, () => {
       if (position === 0) return;
-      segment.truncate(baseOffset, position);
+      segment.truncate(previousEnd, position);
       this.#toShorten.set(segment, position);
       this.#addUnsynced(segment);
       if (segment === this.active) segment.release();
     });
-    this.#run(() => this.#snapshots.remove((snapshotOffset) => snapshotOffset > baseOffset));
+    this.#run(() => this.#snapshots.remove((snapshotOffset) => snapshotOffset > previousEnd));
+    return baseOffset;
   }
 
   /** Removes all segments, and starts an empty log at `offset`. */
   truncateFullyAndStartAt(offset: bigint): void {
     this.#assertNotReplacingAbove(-1n);
+    const epoch = this.#epochBefore(this.#logEndOffset);
     this.#truncate(0, offset, () => {});
-    this.#logStartOffset = offset;
+    this.#setLogStart(offset, epoch);
     this.#savedLogStartOffset = offset;
     this.#run(() => this.#snapshots.remove(() => true));
   }
@@ -351,14 +359,14 @@ export class Segments {
   /** Hides all records below `offset` from readers. {@link saveLogStartOffset} makes this durable, and deletes their segments. */
   raiseLogStartOffset(offset: bigint): void {
     assert(offset <= this.#logEndOffset, `the log start offset of ${this.#name} cannot be ${offset}, above its log end offset`);
-    if (offset > this.#logStartOffset) this.#logStartOffset = offset;
+    if (offset > this.#logStartOffset) this.#setLogStart(offset, this.#epochBefore(this.#logEndOffset));
   }
 
   /**
    * Saves the log start offset, and then deletes the segments below it. In the opposite order, a crash would look like lost records. Only on
    * a full disk, segments are deleted first, because the checkpoint needs space.
    */
-  async saveLogStartOffset({ save, isOptional }: LogStartCheckpoint): Promise<void> {
+  async saveLogStartOffset(save: () => Promise<void>): Promise<void> {
     const offset = this.#logStartOffset;
     // A truncation may lower the log start offset during each wait.
     const limit = () => (offset < this.#logStartOffset ? offset : this.#logStartOffset);
@@ -367,7 +375,7 @@ export class Segments {
     } catch (error) {
       if (!(error instanceof NoSpaceError)) throw error;
       // Fsync after each deletion, so that a power failure leaves no gap between the remaining segments.
-      while (isOptional() && this.#deleteSegmentsBelow(limit(), 1)) await this.#syncDirectory();
+      while (this.#deleteSegmentsBelow(limit(), 1)) await this.#syncDirectory();
       await save();
     }
     if (limit() > this.#savedLogStartOffset) this.#savedLogStartOffset = limit();
@@ -460,8 +468,8 @@ export class Segments {
   /** Fsyncs the topic id and the name of a new partition. Creating a topic does not, because thousands of fsyncs would take many seconds. */
   async syncPartition(): Promise<void> {
     const { disk, monitor, syncDataDirectory } = this.#host;
-    await this.#syncUnlessClosed(() => monitor.trackSync(() => syncPartitionMetadata(this.#directory, { disk, copy: false })));
     await this.#syncDirectory();
+    await this.#syncUnlessClosed(() => monitor.trackSync(() => syncPartitionMetadata(this.#directory, { disk, copy: false })));
     await this.#syncUnlessClosed(syncDataDirectory);
     this.#isPartitionUnsynced = false;
   }
@@ -479,6 +487,21 @@ export class Segments {
   #indexOf(offset: bigint): number {
     const list = this.#list;
     return Math.max(0, firstIndexWhere(list.length, (index) => list[index]!.baseOffset > offset) - 1);
+  }
+
+  #setLogStart(offset: bigint, epoch: number): void {
+    this.#logStartOffset = offset;
+    this.#logStartEpoch = Math.max(this.#logStartEpoch, epoch);
+  }
+
+  /** Leader epoch of the last batch in the segments that start below an offset; -1 if there is none. */
+  #epochBefore(offset: bigint): number {
+    return this.#list.findLast(({ baseOffset, size }) => baseOffset < offset && size > 0)?.lastEpoch ?? -1;
+  }
+
+  /** @param offset the base offset of a segment, or the log end offset */
+  #stamp(offset: bigint, snapshot: Buffer): Buffer {
+    return stampProducerSnapshot(snapshot, { topicId: this.#topicId, epoch: this.#epochBefore(offset) });
   }
 
   #newSegment(baseOffset: bigint, createdMs = this.#host.clock.now(), rollJitterMs = 0): Segment {
@@ -515,7 +538,7 @@ export class Segments {
     if (offset === 0n || this.#snapshots.has(offset)) return;
     const bases = new Set(this.#list.map((segment) => segment.baseOffset));
     const outdated = this.#snapshots.offsets.filter((other) => !bases.has(other) && other < offset).slice(0, -1);
-    this.#snapshots.add(offset, encode());
+    this.#snapshots.add(offset, this.#stamp(offset, encode()));
     this.#run(() => this.#snapshots.remove((other) => outdated.includes(other)));
   }
 

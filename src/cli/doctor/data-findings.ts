@@ -1,0 +1,57 @@
+import { DiskError, inspectDirectoryLock, nodePlatform } from '#platform';
+import { findingRows, type RecoveryFinding, verifyDirectory } from '#storage';
+import { pluralize } from '../pluralize.ts';
+import { formatBytes, type Progress, progressBar } from '../records/progress.ts';
+import { setAsideFindings } from './disk-findings.ts';
+import type { Finding } from './finding.ts';
+
+const what = 'Data';
+
+/** Verifies the data directory of a stopped broker, or of Apache Kafka. Reports what the next start would find. */
+export async function dataFindings(path: string): Promise<Finding[]> {
+  const { disk, clock } = nodePlatform();
+  let progress: Progress | undefined;
+  try {
+    if (disk.stat(path) === undefined) return [{ what, level: 'warn', seen: `${path} does not exist, so there is nothing to verify` }];
+    const { holder, isCopyOfLocked: isCopy } = inspectDirectoryLock(path);
+    if (holder !== undefined) {
+      const advice = 'Stop the broker to verify its files. To check a running broker, use --meta or -b instead of --data.';
+      return [{ what, level: 'fail', seen: `${path} is in use by ${holder}`, advice }];
+    }
+    const showProgress = async (totalBytes: number) => (progress = await progressBar(path, totalBytes, formatBytes)).at;
+    const { partitions, bytes, findings, setAside } = await verifyDirectory({ disk, clock, path, isCopy, showProgress });
+    const summary: Finding = { what, level: 'ok', seen: `read ${formatBytes(bytes)} in ${pluralize(partitions, 'partition')} of ${path}` };
+    if (partitions === 0) {
+      const advice = 'Pass the directory of one broker, which contains meta.properties.';
+      return [{ what, level: 'warn', seen: `${path} has no partitions`, advice }, ...setAsideFindings('Set aside', setAside)];
+    }
+    return [summary, ...describeFindings(findings), ...setAsideFindings('Set aside', setAside)];
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    return [{ what, level: 'fail', seen: error.message, advice: 'Run doctor as the user of the broker.' }];
+  } finally {
+    progress?.end();
+  }
+}
+
+/** Lists each finding that endangers records. Others get one line per kind, because thousands of partitions can have the same one. */
+function describeFindings(findings: readonly RecoveryFinding[]): Finding[] {
+  return [...Map.groupBy(findings, ({ kind }) => kind)].flatMap(([kind, cases]): Finding[] => {
+    const { means, action, besides, mayLoseRecords, isNormal } = findingRows[kind];
+    const steps = [actions[action], besides].filter((step) => step !== undefined).join(', and ');
+    const advice = `The next start will ${steps}.`;
+    if (action === 'fail' || mayLoseRecords) {
+      const serious = `${advice} Acknowledged records may be missing: see docs/operating/lost-disks.md.`;
+      return cases.map(({ detail }) => ({ what, level: 'fail', seen: `${detail}: ${means}`, advice: serious }));
+    }
+    const seen = `${cases[0]!.detail}${cases.length > 1 ? `, and ${cases.length - 1} more like it` : ''}: ${means}`;
+    return [{ what, level: isNormal ? 'ok' : 'warn', seen, advice }];
+  });
+}
+
+const actions = {
+  keep: 'keep all records',
+  delete: 'delete the obsolete files',
+  'set aside': 'set aside the bytes that it cannot use',
+  fail: 'take this replica offline',
+};

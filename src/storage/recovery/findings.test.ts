@@ -1,0 +1,326 @@
+import { expect, test } from 'vitest';
+import { NodeDisk } from '#platform';
+import { batchesIn } from '#protocol';
+import { writeEpochCheckpoint, writeOffsetCheckpoint } from '../format/checkpoint-files.ts';
+import { segmentFileName } from '../format/file-names.ts';
+import { defaultLogConfig, type LogDirectory, verifyDirectory } from '../index.ts';
+import { batchOf, contentOf, openDirectory, startWorld, topicId, type World } from '../testing.ts';
+import { type FindingKind, findingRows } from './findings.ts';
+import { readFiles, recordFindings, writeFile } from './testing.ts';
+
+const config = { ...defaultLogConfig, segmentBytes: 150 };
+const batchAt = (offset: number, leaderEpoch = 0) => batchOf([String(offset)], { baseOffset: BigInt(offset), leaderEpoch });
+const batchBytes = batchAt(0).length;
+const frameBytes = 4096;
+const all = [0, 1, 2, 3, 4, 5];
+
+/** A stopped broker with one log: the records 0 to 5 in the segments 0, 2 and 4. */
+class Stopped {
+  readonly world: World = startWorld();
+  readonly topic: string;
+
+  constructor(topic: string) {
+    this.topic = topic;
+  }
+
+  /** @param end `kill`: all files and the recovery point are on disk. `journal`: a power failure, after which only the journal has the records from 1 on */
+  async create(end: 'shutdown' | 'kill' | 'journal'): Promise<this> {
+    const isJournal = end === 'journal';
+    const directory = await openDirectory(this.world, { journalFileBytes: isJournal ? 1024 * 1024 : 0 });
+    const log = await directory.createPartition(this.topic, 0, topicId, isJournal ? defaultLogConfig : config);
+    for (const offset of isJournal ? [...all, 6, 7, 8, 9] : all) {
+      log.appendAsFollower(batchAt(offset));
+      await (isJournal ? log.flush() : log.syncFiles());
+    }
+    directory.saveBrokerEpoch(7n);
+    await (end === 'shutdown' ? directory.close({ brokerEpoch: 7n }) : directory.checkpoint());
+    this.world.disk = isJournal ? this.disk.crash('strict') : this.disk.restart();
+    return this;
+  }
+
+  get disk() {
+    return this.world.disk;
+  }
+
+  path(file: number | string): string {
+    return `/data/${this.topic}-0/${typeof file === 'number' ? segmentFileName(BigInt(file), '.log') : file}`;
+  }
+
+  write(file: number | string, ...parts: Buffer[]): void {
+    writeFile(this.world, this.path(file), Buffer.concat(parts));
+  }
+
+  remove(pattern: RegExp): void {
+    for (const file of readFiles(this.disk, '/data').keys()) if (pattern.test(file)) this.disk.remove(`/data/${file}`);
+  }
+
+  setRecoveryPoint(offset: bigint): Promise<void> {
+    return writeOffsetCheckpoint(this.disk, '/data/recovery-point-offset-checkpoint', [{ topic: this.topic, partition: 0, offset }]);
+  }
+
+  setLogStart(offset: bigint, stamp?: { topicId: string; epoch: number }): Promise<void> {
+    return writeOffsetCheckpoint(this.disk, '/data/log-start-offset-checkpoint', [
+      { topic: this.topic, partition: 0, offset, ...(stamp && { stamp }) },
+    ]);
+  }
+}
+
+interface Case {
+  readonly after: 'shutdown' | 'kill' | 'journal';
+  readonly topic?: string;
+  readonly change: (stopped: Stopped) => unknown;
+  /** The offsets of the records after the start; undefined if there is no usable log. */
+  readonly offsets: readonly number[] | undefined;
+  /** The bytes that are set aside, by the start of their file name. */
+  readonly setAside?: Readonly<Record<string, Buffer | number>>;
+  /** Files that no longer exist. */
+  readonly gone?: RegExp;
+  /** Set if only a start finds it, and not {@link verifyDirectory}. */
+  readonly needsStart?: true;
+  readonly also?: (directory: LogDirectory) => void;
+}
+
+const segment = (offset: number) => segmentFileName(BigInt(offset), '.log');
+
+const cases: Record<FindingKind, Case> = {
+  copiedDirectory: {
+    after: 'kill',
+    change: ({ disk }) => {
+      const lock = disk.lock.bind(disk);
+      disk.lock = (path) => ({ ...lock(path), isCopyOfLocked: true });
+    },
+    offsets: all,
+    needsStart: true,
+  },
+  staleCleanShutdown: {
+    after: 'journal',
+    change: (s) => writeFile(s.world, '/data/.kafka_cleanshutdown', Buffer.from('{"version":0,"brokerEpoch":3}')),
+    offsets: [...all, 6, 7, 8, 9],
+  },
+  missingRecoveryPoints: { after: 'kill', change: (s) => s.remove(/recovery-point/), offsets: all },
+  missingPartition: { after: 'shutdown', change: (s) => s.disk.removeDirectory('/data/orders-0'), offsets: undefined },
+  tornJournal: {
+    after: 'journal',
+    change: (s) => s.disk.flipBit('/data/journal.0', 8 * frameBytes + 100),
+    offsets: [...all, 6, 7, 8],
+    setAside: { 'journal.0': 60 + batchBytes },
+  },
+  corruptJournal: {
+    after: 'journal',
+    change: (s) => s.disk.flipBit('/data/journal.0', frameBytes + 100),
+    offsets: [0, 1],
+    setAside: { 'journal.0': 7 * frameBytes + 60 + batchBytes },
+  },
+  outdatedJournal: {
+    after: 'journal',
+    change: (s) => s.write(0, batchAt(0), batchAt(1, 1)),
+    offsets: [0, 1],
+    setAside: { 'journal.0': 9 * frameBytes },
+    needsStart: true,
+  },
+  interruptedCreation: {
+    after: 'kill',
+    change: (s) => writeFile(s.world, `/data/new-0/${segment(0)}`, Buffer.alloc(0)),
+    offsets: all,
+    gone: /new-0/,
+  },
+  unflushedPartition: {
+    after: 'kill',
+    change: (s) => writeFile(s.world, `/data/new-0/${segment(0)}`, batchAt(0)),
+    offsets: all,
+    setAside: { [segment(0)]: batchAt(0) },
+  },
+  incompleteCopy: { after: 'kill', change: (s) => s.write(`${segment(0)}.cleaned`, batchAt(1)), offsets: all, gone: /cleaned/ },
+  interruptedCompaction: {
+    after: 'kill',
+    change: (s) => s.write(`${segment(0)}.swap`, batchAt(1), batchAt(3)),
+    offsets: [1, 3, 4, 5],
+    gone: /swap|02\.log/,
+  },
+  interruptedTruncation: {
+    after: 'kill',
+    change: (s) => s.disk.rename(s.path(2), `${s.path(2)}.truncated`),
+    offsets: [0, 1],
+    setAside: { [segment(4)]: Buffer.concat([batchAt(4), batchAt(5)]) },
+  },
+  deletedSegments: {
+    after: 'kill',
+    change: (s) => s.write(`${segment(0)}.deleted`, batchAt(0)),
+    offsets: all,
+    gone: /deleted/,
+    needsStart: true,
+  },
+  tornWrite: {
+    after: 'kill',
+    change: (s) => s.write(4, batchAt(4), batchAt(5), batchAt(6).subarray(0, 65)),
+    offsets: all,
+    setAside: { [`${segment(4)}.from-byte-${2 * batchBytes}`]: batchAt(6).subarray(0, 65) },
+  },
+  lostWrite: {
+    after: 'kill',
+    change: (s) => s.write(7, batchAt(7)),
+    offsets: all,
+    setAside: { [segment(7)]: batchAt(7) },
+  },
+  shortenedLog: {
+    after: 'shutdown',
+    change: (s) => s.write(4, batchAt(4), batchAt(5).subarray(0, 65)),
+    offsets: [0, 1, 2, 3, 4],
+    setAside: { [segment(4)]: batchAt(5).subarray(0, 65) },
+  },
+  compactionGap: {
+    after: 'shutdown',
+    change: (s) => {
+      s.remove(/checksum|02\.log/);
+      s.write(0, batchAt(1));
+    },
+    offsets: [1, 4, 5],
+    also: (directory) => expect(directory.partition('orders', 0)!.segments.list.map(({ baseOffset }) => baseOffset)).toEqual([0n, 2n]),
+  },
+  missingOffsets: {
+    after: 'kill',
+    change: (s) => s.remove(/02\.log/),
+    offsets: [0, 1, 4, 5],
+    also: (directory) => expect(directory.findMissingOffsets(directory.partition('orders', 0)!)).toContain('offsets 2 to 3 are missing'),
+  },
+  corruptLog: { after: 'kill', change: (s) => s.disk.flipBit(s.path(4), 65), offsets: undefined },
+  incompleteMetadataLog: { after: 'kill', topic: '__cluster_metadata', change: (s) => s.remove(/02\.log/), offsets: undefined },
+  unknownTopicId: { after: 'kill', change: (s) => s.remove(/partition.metadata/), offsets: undefined },
+  unreadableLog: { after: 'kill', change: (s) => s.disk.failNext('read', 'EIO', { path: segment(4), times: 100 }), offsets: undefined },
+  deletedRecords: { after: 'kill', change: (s) => s.setLogStart(3n, { topicId, epoch: 0 }), offsets: [3, 4, 5], gone: /00\.log/ },
+  hiddenRecords: {
+    after: 'shutdown',
+    change: async (s) => {
+      await s.setLogStart(3n);
+      await writeEpochCheckpoint(s.disk, s.path('leader-epoch-checkpoint'), [{ epoch: 0, startOffset: 3n }]);
+    },
+    offsets: [3, 4, 5],
+    setAside: { [segment(0)]: Buffer.concat([batchAt(0), batchAt(1)]) },
+  },
+  staleLogStart: { after: 'shutdown', change: (s) => s.setLogStart(3n, { topicId: 'YW5vdGhlci10b3BpYy1pZA', epoch: 0 }), offsets: all },
+  uncheckedIndexes: { after: 'shutdown', change: (s) => s.remove(/02\.checksum/), offsets: all },
+  staleIndexes: { after: 'shutdown', change: (s) => s.write(4, batchAt(4), batchAt(5, 1)), offsets: all },
+  staleLeaderEpochs: {
+    after: 'shutdown',
+    change: (s) =>
+      writeEpochCheckpoint(s.disk, s.path('leader-epoch-checkpoint'), [
+        { epoch: 0, startOffset: 0n },
+        { epoch: 1, startOffset: 3n },
+      ]),
+    offsets: all,
+    also: (directory) => expect(directory.partition('orders', 0)!.lastEpoch).toBe(0),
+  },
+  unusableHints: {
+    after: 'shutdown',
+    change: (s) => s.write(segmentFileName(9n, '.snapshot'), Buffer.alloc(10)),
+    offsets: all,
+    gone: /09\.snapshot/,
+  },
+};
+
+test.each(Object.entries(cases) as [FindingKind, Case][])('%s is reported, and handled as its row says', async (kind, expected) => {
+  const { action, mayLoseRecords = false } = findingRows[kind];
+  const stopped = await new Stopped(expected.topic ?? 'orders').create(expected.after);
+  const { world, disk } = stopped;
+  await expected.change(stopped);
+  const snapshot = () => new Map(disk.files().map(({ path }) => [path, Buffer.from(disk.contentOf(path))]));
+  const before = snapshot();
+  const reported = recordFindings(world);
+
+  const verified = await verifyDirectory({ ...world, path: '/data' });
+  expect(snapshot()).toEqual(before);
+  const directory = await openDirectory(world, { config });
+
+  expect(reported).toContain(kind);
+  if (!expected.needsStart) expect(verified.findings.map((finding) => finding.kind)).toContain(kind);
+  const log = directory.partition(stopped.topic, 0);
+  expect(log && (await contentOf(log))).toEqual(expected.offsets?.map((offset) => `${offset}:${offset}`));
+  expect(directory.failedPartitions()).toHaveLength(action === 'fail' ? 1 : 0);
+  expect(directory.lastBrokerEpoch).toBe(mayLoseRecords ? 0n : 7n);
+  const after = snapshot();
+  if (action === 'fail') for (const [path, bytes] of before) if (path.endsWith('.log')) expect(after.get(path), path).toEqual(bytes);
+  if (expected.gone) expect([...after.keys()].filter((path) => expected.gone!.test(path))).toEqual([]);
+  const setAside = [...after].filter(([path]) => path.includes('-stray/') && !path.endsWith('reason.txt'));
+  expect(setAside.length > 0).toBe(action === 'set aside');
+  for (const [name, content] of Object.entries(expected.setAside ?? {})) {
+    const [, bytes] = setAside.find(([path]) => path.includes(`-stray/${name}`))!;
+    expect(typeof content === 'number' ? bytes.length : bytes).toEqual(content);
+  }
+  expected.also?.(directory);
+  if (!mayLoseRecords) return;
+  // The controller must learn of the loss even if the broker stops before it has registered.
+  await directory.close();
+  expect((await openDirectory(world, { config })).lastBrokerEpoch).toBe(0n);
+});
+
+test.each(['shutdown', 'kill', 'journal'] as const)('recovery finds nothing, and sets nothing aside, after a normal %s', async (end) => {
+  const { world } = await new Stopped('orders').create(end);
+  const reported = recordFindings(world);
+
+  const directory = await openDirectory(world);
+
+  expect([reported, directory.setAside.items]).toEqual([[], []]);
+});
+
+test('a log whose first segment was removed keeps its log start offset, so that followers keep their records', async () => {
+  const stopped = await new Stopped('orders').create('shutdown');
+  stopped.remove(/00\.log/);
+
+  for (const start of [1, 2]) {
+    const directory = await openDirectory(stopped.world);
+    const log = directory.partition('orders', 0)!;
+    expect([start, log.logStartOffset, directory.findMissingOffsets(log)]).toEqual([start, 0n, expect.stringContaining('offsets 0 to 1')]);
+    expect(await contentOf(log)).toEqual(['2:2', '3:3', '4:4', '5:5']);
+    await directory.close();
+  }
+});
+
+test('a gap before the last batch is kept without a cleaner checkpoint', async () => {
+  const stopped = await new Stopped('orders').create('kill');
+  stopped.write(4, batchAt(4), batchAt(5), batchAt(8));
+  const reported = recordFindings(stopped.world);
+
+  const log = (await openDirectory(stopped.world)).partition('orders', 0)!;
+
+  expect([reported, (await contentOf(log)).at(-1)]).toEqual([['missingOffsets'], '8:8']);
+});
+
+test('on a full disk, a torn write is removed, but bytes that may have been acknowledged stay until there is space', async () => {
+  for (const [recoveryPoint, isLoaded] of [
+    [5n, true],
+    [6n, false],
+  ] as const) {
+    const stopped = await new Stopped('orders').create('kill');
+    stopped.write(4, batchAt(4), batchAt(5).subarray(0, 65));
+    await stopped.setRecoveryPoint(recoveryPoint);
+    stopped.disk.setFreeBytes(0);
+
+    const directory = await openDirectory(stopped.world);
+
+    expect(directory.partition('orders', 0) !== undefined).toBe(isLoaded);
+    expect(stopped.disk.stat(stopped.path(4))!.size).toBe(batchBytes + (isLoaded ? 0 : 65));
+    expect([...batchesIn(stopped.disk.readFile(stopped.path(2)))]).toHaveLength(2);
+  }
+});
+
+test('docs/internals/storage.md shows every row', () => {
+  const rows = Object.entries(findingRows).map(([kind, { found, means, action, besides, mayLoseRecords }]) => {
+    return `| ${kind} | ${found} | ${means} | ${action}${besides ? `; ${besides}` : ''}${mayLoseRecords ? ' **(loss)**' : ''} |`;
+  });
+
+  expect(new NodeDisk().readFile('docs/internals/storage.md').toString()).toContain(`|---|\n${rows.join('\n')}\n\n`);
+});
+
+test('a truncation into an offset gap leaves no gap between segments, and keeps the truncation offset', async () => {
+  const { world } = await new Stopped('orders').create('kill');
+  const log = (await openDirectory(world)).partition('orders', 0)!;
+  await log.compaction.allowOffsetGaps();
+  log.appendAsFollower(batchAt(10));
+  await log.truncateTo(8n);
+  world.disk = world.disk.restart();
+  const reported = recordFindings(world);
+
+  const restarted = (await openDirectory(world)).partition('orders', 0)!;
+
+  expect([reported, restarted.logEndOffset]).toEqual([[], 8n]);
+});

@@ -1,0 +1,226 @@
+/**
+ * Recovery is this table. The `inspect` functions only read files and return findings. `Repairs` carries out the findings, and is the only
+ * code in recovery that removes or shortens files with records. docs/internals/storage.md shows the same rows.
+ */
+import type { ByteRange } from './set-aside.ts';
+
+export interface Row {
+  readonly found: string;
+  readonly means: string;
+  /** What happens to the files of a finding. `fail` leaves all files of the partition unchanged, and takes its replica offline. */
+  readonly action: 'keep' | 'delete' | 'set aside' | 'fail';
+  /** What else recovery does. */
+  readonly besides?: string;
+  /** Whether acknowledged records may be missing. The replica then leaves the ISR and the ELR. */
+  readonly mayLoseRecords?: true;
+  /** Whether this is a normal result of a crash, or of a run of Apache Kafka. Other findings are logged as warnings. */
+  readonly isNormal?: true;
+}
+
+const rows = {
+  // The data directory
+  copiedDirectory: {
+    found: 'the lock file is from another directory',
+    means: 'this is a copy, whose files may be from different times',
+    action: 'keep',
+  },
+  staleCleanShutdown: {
+    found: 'a clean shutdown marker next to a journal or `.broker-epoch`',
+    means: 'the marker may be from an earlier run',
+    action: 'keep',
+    besides: 'recover as after a crash',
+  },
+  missingRecoveryPoints: {
+    found: 'the recovery point checkpoint is missing or corrupt',
+    means: 'lost records cannot be detected',
+    action: 'keep',
+    besides: 'check every batch after a crash',
+    mayLoseRecords: true,
+  },
+  missingPartition: {
+    found: 'a partition has a recovery point, but no directory',
+    means: 'the directory was removed, or the checkpoint is stale',
+    action: 'keep',
+    mayLoseRecords: true,
+  },
+
+  // The journal
+  tornJournal: {
+    found: 'an invalid frame at the end of the journal',
+    means: 'a crash has interrupted a write',
+    action: 'set aside',
+    isNormal: true,
+  },
+  corruptJournal: {
+    found: 'frames are missing or invalid, and more follow than a crash explains',
+    means: 'the journal is corrupt',
+    action: 'set aside',
+    besides: 'restore the earlier frames',
+    mayLoseRecords: true,
+  },
+  outdatedJournal: {
+    found: 'a log has a higher leader epoch than its missing records in the journal',
+    means: 'Apache Kafka has appended to the log since the crash',
+    action: 'set aside',
+    mayLoseRecords: true,
+  },
+
+  // Interrupted changes
+  interruptedCreation: {
+    found: 'a partition without topic id, records and recovery point',
+    means: 'a crash has interrupted its creation',
+    action: 'delete',
+    isNormal: true,
+  },
+  unflushedPartition: {
+    found: 'records without topic id and recovery point, after a crash',
+    means: 'the partition was never flushed',
+    action: 'set aside',
+    isNormal: true,
+  },
+  incompleteCopy: {
+    found: '`.cleaned` or `.tmp` files',
+    means: 'a crash has interrupted a copy, whose original still exists',
+    action: 'delete',
+    isNormal: true,
+  },
+  interruptedCompaction: {
+    found: 'a `.swap` file',
+    means: 'a complete compacted copy was about to replace its originals',
+    action: 'delete',
+    besides: 'give the copy its final name',
+    isNormal: true,
+  },
+  interruptedTruncation: {
+    found: '`.fresh` files, records after a `.truncated` file, or a segment that overlaps with the next one',
+    means: 'a crash has interrupted a truncation',
+    action: 'set aside',
+    isNormal: true,
+  },
+  deletedSegments: {
+    found: '`.deleted` or `.truncated` files',
+    means: 'retention, compaction or a truncation has removed these segments',
+    action: 'delete',
+    isNormal: true,
+  },
+
+  // Records
+  tornWrite: {
+    found: 'invalid bytes at the end of the log, above the recovery point',
+    means: 'a crash has interrupted a write',
+    action: 'set aside',
+    isNormal: true,
+  },
+  lostWrite: {
+    found: 'zeroed sectors or missing offsets before other records, above the recovery point or covered by the journal',
+    means: 'a crash has lost an earlier write, and kept a later one',
+    action: 'set aside',
+    isNormal: true,
+  },
+  shortenedLog: {
+    found: 'the log ends below its recovery point, or with an incomplete batch after a clean shutdown',
+    means: 'flushed records are missing, or the hint is stale',
+    action: 'set aside',
+    mayLoseRecords: true,
+  },
+  compactionGap: {
+    found: 'offsets are missing between segments of Apache Kafka, in a log that was compacted',
+    means: 'compaction has removed the records',
+    action: 'keep',
+    besides: 'rename the later segment to the start of the gap',
+    isNormal: true,
+  },
+  missingOffsets: {
+    found: 'any other gap between segments, before the first segment, or before the last batch',
+    means: 'a segment was removed, or a base offset is corrupt',
+    action: 'keep',
+    besides: 'copy the log from the leader, if there is another one',
+    mayLoseRecords: true,
+  },
+  corruptLog: {
+    found: 'any other invalid bytes, or no segment despite a recovery point',
+    means: 'the log is corrupt',
+    action: 'fail',
+  },
+  incompleteMetadataLog: {
+    found: 'the metadata log has a gap, or lacks flushed records',
+    means: 'committed metadata may be missing',
+    action: 'fail',
+  },
+  unknownTopicId: {
+    found: 'flushed records without a valid `partition.metadata`',
+    means: 'the records may belong to a deleted topic',
+    action: 'fail',
+  },
+  unreadableLog: {
+    found: 'a file cannot be read',
+    means: 'the disk or the permissions are wrong',
+    action: 'fail',
+  },
+
+  // Hints
+  deletedRecords: {
+    found: 'segments below a log start offset whose stamp matches the log',
+    means: 'a crash has interrupted retention or DeleteRecords',
+    action: 'delete',
+    isNormal: true,
+  },
+  hiddenRecords: {
+    found: 'segments below a log start offset without a stamp, which the leader epochs confirm',
+    means: 'Apache Kafka has probably deleted the records',
+    action: 'set aside',
+    isNormal: true,
+  },
+  staleLogStart: {
+    found: 'any other log start offset above the first segment',
+    means: 'the checkpoint may belong to an earlier log',
+    action: 'keep',
+    besides: 'start the log at its first segment',
+  },
+  uncheckedIndexes: {
+    found: 'indexes without a `.checksum` file',
+    means: 'Apache Kafka has written them, or they were removed',
+    action: 'keep',
+    besides: 'rebuild them from the log',
+    isNormal: true,
+  },
+  staleIndexes: {
+    found: 'indexes or records that do not match the `.checksum` file',
+    means: 'the indexes are missing, stale or corrupt',
+    action: 'keep',
+    besides: 'rebuild them from the log',
+  },
+  staleLeaderEpochs: {
+    found: 'leader epochs that do not match the batches',
+    means: 'the checkpoint is missing, stale or corrupt',
+    action: 'keep',
+    besides: 'rebuild them from the log',
+  },
+  unusableHints: {
+    found: 'producer snapshots that the log does not confirm, or indexes without a segment',
+    means: 'they are stale or corrupt, or Apache Kafka has written them',
+    action: 'delete',
+    besides: 'rebuild the producer states from the log',
+    isNormal: true,
+  },
+} satisfies Record<string, Row>;
+
+export type FindingKind = keyof typeof rows;
+export const findingRows: Readonly<Record<FindingKind, Row>> = rows;
+
+/** One case of a row. */
+export interface Finding {
+  readonly kind: FindingKind;
+  /** The file or directory that it is about. */
+  readonly path: string;
+  /** A sentence with the paths and offsets, without a final period. */
+  readonly detail: string;
+  /** The files to which the action of the row applies, in this order. */
+  readonly files?: readonly string[];
+  /** The end of a file, to which the action applies after the {@link files}. */
+  readonly tail?: ByteRange;
+  /** A partition directory to which the action applies. */
+  readonly directory?: string;
+  /** A log file that gets another name, after the action. */
+  readonly rename?: { readonly from: string; readonly to: string };
+}

@@ -1,0 +1,78 @@
+/** Compares hints with the batches of a log. Each check reads only a few batches, because leader epochs never decrease within a log. */
+import { scanBatches } from '../format/batch-scan.ts';
+import type { EpochEntry, PartitionOffset, Stamp } from '../format/checkpoint-files.ts';
+import type { Segment } from '../segment/segment.ts';
+
+const readBytes = 8192;
+
+/** The batches on both sides of an offset. */
+interface Neighbours {
+  /** The last batch that starts below the offset. */
+  before?: { readonly epoch: number; readonly endOffset: bigint };
+  /** Leader epoch of the first batch that ends at or above the offset. */
+  epochAfter?: number;
+}
+
+/** Whether the entries give each batch from `from` up to `to` its own leader epoch. */
+export function confirmsEpochs(segments: readonly Segment[], entries: readonly EpochEntry[], from: bigint, to: bigint): boolean {
+  if (from >= to) return true;
+  const relevant = entries.filter(({ startOffset }, index) => startOffset < to && (entries[index + 1]?.startOffset ?? to) > from);
+  if (relevant.length === 0 || relevant[0]!.startOffset > from) return false;
+  const boundaries = [from, ...relevant.slice(1).map(({ startOffset }) => startOffset), to];
+  return boundaries.every((offset, index) => {
+    const { before, epochAfter } = findNeighbours(segments, offset);
+    const [ending, starting] = [relevant[index - 1], relevant[index]];
+    if (ending && before && before.epoch > ending.epoch) return false;
+    return !starting || epochAfter === undefined || epochAfter >= starting.epoch;
+  });
+}
+
+/**
+ * Whether the records below a log start offset were deleted from this log, and not from an earlier one with the same name.
+ * @param firstEpochStart the first offset in the leader epoch checkpoint. Apache Kafka raises it together with the log start offset
+ */
+export function confirmsLogStart(
+  segments: readonly Segment[],
+  { offset, stamp }: PartitionOffset,
+  { topicId, firstEpochStart = -1n }: { topicId: string; firstEpochStart: bigint | undefined },
+): boolean {
+  if (stamp && stamp.topicId !== topicId) return false;
+  if (segments.length === 0 || offset <= segments[0]!.baseOffset) return true;
+  const { before, epochAfter } = findNeighbours(segments, offset);
+  if (stamp) return before === undefined || before.epoch <= stamp.epoch;
+  const isInLog = epochAfter !== undefined || before?.endOffset === offset || segments.at(-1)!.baseOffset >= offset;
+  return isInLog && firstEpochStart >= offset;
+}
+
+/** Whether a producer snapshot was written for the batches that the log has below its offset. */
+export function confirmsSnapshot(segments: readonly Segment[], offset: bigint, stamp: Stamp | undefined, topicId: string): boolean {
+  if (offset < segments[0]!.baseOffset || (stamp && stamp.topicId !== topicId)) return false;
+  const { before, epochAfter } = findNeighbours(segments, offset);
+  if (before) return before.endOffset === offset && before.epoch === stamp?.epoch;
+  // The batches are deleted, so the snapshot can neither be checked nor rebuilt.
+  return offset === segments[0]!.baseOffset && (stamp === undefined || epochAfter === undefined || epochAfter >= stamp.epoch);
+}
+
+/** Ignores the bytes after an invalid batch. A segment without loaded indexes is read from its start. */
+function findNeighbours(segments: readonly Segment[], offset: bigint): Neighbours {
+  const found: Neighbours = {};
+  const start = segments.findLastIndex(({ baseOffset }) => baseOffset < offset);
+  const search = (segment: Segment) => {
+    if (segment.size === 0) return;
+    const { baseOffset: expectedOffset, size: to } = segment;
+    const scan = { from: segment.positionBefore(offset - 1n), to, expectedOffset, checkCrc: false, gaps: true, readBytes };
+    const file = segment.open();
+    try {
+      scanBatches(file, scan, ({ baseOffset, lastOffset, partitionLeaderEpoch: epoch }) => {
+        if (baseOffset < offset) found.before = { epoch, endOffset: lastOffset + 1n };
+        if (lastOffset >= offset) found.epochAfter = epoch;
+        return lastOffset < offset;
+      });
+    } finally {
+      segment.release();
+    }
+  };
+  for (let index = start; index >= 0 && !found.before; index--) search(segments[index]!);
+  for (let index = start + 1; index < segments.length && found.epochAfter === undefined; index++) search(segments[index]!);
+  return found;
+}

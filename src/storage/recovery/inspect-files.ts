@@ -1,0 +1,85 @@
+import type { Disk, DiskError } from '#platform';
+import { scanBatches } from '../format/batch-scan.ts';
+import {
+  cleanedSuffix,
+  deletedSuffix,
+  derivedSuffixes,
+  freshSuffix,
+  offsetsOfFiles,
+  segmentFileName,
+  swapSuffix,
+  temporarySuffix,
+  truncatedSuffix,
+} from '../format/file-names.ts';
+import type { Finding } from './findings.ts';
+import type { Ending } from './last-run.ts';
+
+/** A partition directory, with the names of its files. */
+export interface PartitionFiles {
+  readonly disk: Disk;
+  readonly directory: string;
+  readonly names: readonly string[];
+}
+
+/** Classifies a partition directory without a valid `partition.metadata`. */
+export function inspectMissingTopicId({ disk, directory, names }: PartitionFiles, ending: Ending, wasFlushed: boolean): Finding {
+  const finding = { path: directory, directory, detail: `${directory} has no valid partition.metadata, so its topic id is unknown` };
+  if (wasFlushed) return { ...finding, kind: 'unknownTopicId' };
+  const hasRecords = names.some((name) => name.endsWith('.log') && disk.stat(`${directory}/${name}`)!.size > 0);
+  if (!hasRecords) return { ...finding, kind: 'interruptedCreation' };
+  return { ...finding, kind: ending === 'clean' ? 'unknownTopicId' : 'unflushedPartition' };
+}
+
+/** Finds the file operations that a crash has interrupted. They must be completed or undone before the segments are inspected. */
+export function inspectInterruptedChanges(files: PartitionFiles): Finding[] {
+  const { directory, names } = files;
+  const findings: Finding[] = [];
+  const add = (kind: Finding['kind'], matches: (name: string) => boolean) => {
+    const paths = names.filter(matches).map((name) => `${directory}/${name}`);
+    if (paths.length > 0) findings.push({ kind, path: paths[0]!, detail: `found ${paths[0]}`, files: paths });
+  };
+  // The log cleaner renames all of its copies to '.swap' before it deletes an original segment.
+  // If the name of any copy still ends with '.cleaned', all original segments therefore still exist.
+  const [firstCleaned] = offsetsOfFiles(names, `.log${cleanedSuffix}`);
+  const swaps = offsetsOfFiles(names, `.log${swapSuffix}`).filter((offset) => firstCleaned === undefined || offset < firstCleaned);
+  const complete = swaps.map((offset) => segmentFileName(offset, '.log') + swapSuffix);
+  add('incompleteCopy', (name) => name.endsWith(swapSuffix) && !complete.includes(name));
+  add('incompleteCopy', (name) => name.endsWith(cleanedSuffix) || name.endsWith(temporarySuffix));
+  add('interruptedTruncation', (name) => name.endsWith(`.log${freshSuffix}`));
+  add('unusableHints', (name) => name.endsWith(freshSuffix) && !name.endsWith(`.log${freshSuffix}`));
+  return [...findings, ...swaps.map((offset) => inspectSwap(files, offset))];
+}
+
+/**
+ * Finds the files of segments that the last run has deleted. Remove them only when the matching checkpoints are durable. Until then, recovery
+ * needs them to distinguish truncated records from lost ones.
+ */
+export function inspectDeletedSegments({ directory, names }: PartitionFiles): Finding[] {
+  const files = names
+    .filter((name) => name.endsWith(deletedSuffix) || name.endsWith(truncatedSuffix))
+    .map((name) => `${directory}/${name}`);
+  return files.length === 0 ? [] : [{ kind: 'deletedSegments', path: directory, detail: `found ${files[0]}`, files }];
+}
+
+/** Finds the segments that a compacted copy replaces. The rename overwrites the first one. */
+function inspectSwap({ disk, directory, names }: PartitionFiles, baseOffset: bigint): Finding {
+  const path = `${directory}/${segmentFileName(baseOffset, '.log')}`;
+  const file = disk.open(path + swapSuffix, 'read');
+  try {
+    const scan = { from: 0, to: file.size, expectedOffset: baseOffset, checkCrc: true, gaps: true };
+    const { nextOffset, fault, position } = scanBatches(file, scan, () => undefined);
+    if (fault) return { kind: 'corruptLog', path: file.path, detail: `${file.path} is corrupt: ${fault} at byte ${position}` };
+    const replaced = offsetsOfFiles(names, '.log').filter((offset) => offset > baseOffset && offset < nextOffset);
+    const files = [
+      ...derivedSuffixes.map((suffix) => segmentFileName(baseOffset, suffix)),
+      ...replaced.map((offset) => segmentFileName(offset, '.log')),
+    ].map((name) => `${directory}/${name}`);
+    return { kind: 'interruptedCompaction', path, detail: `found ${file.path}`, files, rename: { from: file.path, to: path } };
+  } finally {
+    file.close();
+  }
+}
+
+export function unreadableLog({ path, message }: DiskError): Finding {
+  return { kind: 'unreadableLog', path, detail: `${path} cannot be read: ${message}` };
+}

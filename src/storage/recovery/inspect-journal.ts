@@ -1,0 +1,111 @@
+import { type Clock, type Disk, type DiskFile, freeMemory, TimeSlice } from '#platform';
+import { blockBytes, entriesOf, frameHeaderBytes, type JournalEntry, readFrameHeader, roundUpToBlocks } from '../journal/frame.ts';
+import { maxParallelSyncs } from '../journal/journal-file.ts';
+import { type JournaledPartition, readKeptEntries } from '../journal/kept-entries.ts';
+import { openJournalFiles, readFrames } from '../journal/read-journal.ts';
+import type { Finding } from './findings.ts';
+
+const sectorBytes = 512;
+const readBytes = 256 * blockBytes;
+
+/** What the journal of the last run contains. */
+export class JournalContent {
+  readonly findings: Finding[] = [];
+  /** The offset ranges with records, by partition. */
+  readonly #ranges = new Map<string, { from: bigint; to: bigint }[]>();
+
+  /** Whether the journal can continue a log that ends at this offset. */
+  contains({ topicId, partition }: JournaledPartition, offset: bigint): boolean {
+    return this.#ranges.get(`${topicId}-${partition}`)?.some(({ from, to }) => from <= offset && offset < to) ?? false;
+  }
+
+  add({ topicId, partition, from, to, records }: JournalEntry): void {
+    const key = `${topicId}-${partition}`;
+    const ranges = this.#ranges.get(key) ?? [];
+    this.#ranges.set(key, ranges);
+    if (records.length === 0) for (const range of ranges) range.to = range.to < to ? range.to : to;
+    else if (ranges.at(-1)?.to === from) ranges.at(-1)!.to = to;
+    else ranges.push({ from, to });
+  }
+}
+
+/** Reads the journal of the last run, and finds the frames that cannot be replayed. */
+export async function inspectJournal(disk: Disk, clock: Clock, directory: string): Promise<JournalContent> {
+  const content = new JournalContent();
+  for await (const entry of readKeptEntries(disk, directory)) content.add(entry);
+  const slice = new TimeSlice(clock);
+  const files = openJournalFiles(disk, directory);
+  const add = (kind: Finding['kind'], path: string, from: number, to: number) =>
+    content.findings.push({ kind, path, detail: `${path} cannot be replayed from byte ${from} on`, tail: { path, from, to } });
+  try {
+    /** Sequence number of the frame after the last valid one; 0 before the first frame. */
+    let next = 0;
+    const withoutFrames: typeof files = [];
+    for (const each of files) {
+      const { path, file, firstSequence } = each;
+      if ((await readFrames(file, firstSequence).next()).done) {
+        withoutFrames.push(each);
+      } else if (next > 0 && firstSequence !== next) {
+        content.findings.push({ kind: 'corruptJournal', path, detail: `frame ${next} is missing before ${path}`, files: [path] });
+      } else {
+        let end = 0;
+        next = firstSequence;
+        for await (const frame of readFrames(file, firstSequence)) {
+          for (const entry of entriesOf(frame)) content.add(entry);
+          end += roundUpToBlocks(frame.length);
+          next++;
+          await slice.pause();
+        }
+        const { count, to } = await findFrames(file, end, next);
+        if (count > 0) add(kindOf(count), path, end, to);
+      }
+    }
+    for (const { path, file, firstSequence } of withoutFrames) {
+      // The journal erases the first block of a file when all of its records are in the log files. A crash may interrupt that.
+      const isErased = hasZeroedSector(file.readNow(0, firstSequence === 0 ? sectorBytes : Math.min(blockBytes, firstFrameBytes(file))));
+      if (isErased && next === 0) continue;
+      const { count, to } = await findFrames(file, 0, isErased ? next : Math.min(next, firstSequence) || next);
+      if (count > 0) add(firstSequence > 0 && firstSequence < next ? 'corruptJournal' : kindOf(count), path, 0, to);
+    }
+  } finally {
+    for (const { file } of files) file.close();
+  }
+  return content;
+}
+
+/** The finding for a journal file with records that a log no longer accepts. */
+export function outdatedJournal(path: string, logName: string): Finding {
+  return { kind: 'outdatedJournal', path, detail: `${path} may have records that cannot be restored into ${logName}`, files: [path] };
+}
+
+/** A crash can leave only as many frames after a torn one as were waiting for their fsync. */
+function kindOf(unusableFrames: number): Finding['kind'] {
+  return unusableFrames > maxParallelSyncs + 1 ? 'corruptJournal' : 'tornJournal';
+}
+
+function firstFrameBytes(file: DiskFile): number {
+  return readFrameHeader(file.readNow(0, frameHeaderBytes))!.length;
+}
+
+/** Whether any sector of these bytes has only zeros. The last one may be incomplete. */
+function hasZeroedSector(bytes: Buffer): boolean {
+  for (let at = 0; at < bytes.length; at += sectorBytes) if (bytes.subarray(at, at + sectorBytes).every((byte) => byte === 0)) return true;
+  return false;
+}
+
+/** Counts the frame headers from a position on, and finds the end of their frames. Ignores older frames, which an earlier use has left. */
+async function findFrames(file: DiskFile, from: number, minSequence: number): Promise<{ count: number; to: number }> {
+  const found = { count: 0, to: from };
+  for (let position = from; position < file.size; position += readBytes) {
+    const bytes = await file.read(position, readBytes);
+    for (let at = 0; at < bytes.length; at += blockBytes) {
+      const header = readFrameHeader(bytes.subarray(at));
+      if (!header || header.sequence < minSequence) continue;
+      found.count++;
+      found.to = Math.max(found.to, Math.min(file.size, position + at + header.length));
+    }
+    // A smaller buffer may be in Node's shared pool.
+    if (bytes.length === readBytes) freeMemory(bytes);
+  }
+  return found;
+}

@@ -1,0 +1,437 @@
+import type { DiskFile } from '#platform';
+import { type RecordBatch, recordBatchHeaderSize } from '#protocol';
+import {
+  baseOffsetAt,
+  describeOverlap,
+  findValidBatchAfter,
+  type ScanOptions,
+  type ScanResult,
+  scanBatches,
+} from '../format/batch-scan.ts';
+import { type EpochEntry, epochCheckpointFile, type PartitionOffset, readEpochCheckpoint } from '../format/checkpoint-files.ts';
+import { EpochCache } from '../format/epoch-cache.ts';
+import { derivedSuffixes, offsetOfFileName, offsetsOfFiles, segmentFileName, truncatedSuffix } from '../format/file-names.ts';
+import { isCompacted } from '../format/log-config.ts';
+import { isUnflushedPartition } from '../format/partition-metadata.ts';
+import { decodeProducerSnapshot, encodeProducerSnapshot, readSnapshotStamp } from '../format/producer-snapshot.ts';
+import { ProducerStates } from '../producers/producer-state.ts';
+import { maxRelativeOffset, Segment, type SegmentOptions } from '../segment/segment.ts';
+import { type Finding, type FindingKind, findingRows } from './findings.ts';
+import { confirmsEpochs, confirmsLogStart, confirmsSnapshot } from './hints.ts';
+import type { PartitionFiles } from './inspect-files.ts';
+import type { Ending } from './last-run.ts';
+
+const sectorBytes = 512;
+/** Number of consecutive zeros that count as a lost write. Fewer are enough at the end of a sector or of the last write. */
+const minLostZeros = 20;
+const minLostZerosAtSectorEnd = 1;
+const minLostZerosAtWriteEnd = 2;
+
+/** A partition directory, and what the data directory says about it. */
+export interface LogEvidence extends PartitionFiles, Pick<SegmentOptions, 'indexCache'> {
+  readonly topicId: string;
+  readonly config: SegmentOptions['config'] & Parameters<typeof isCompacted>[0];
+  /** True for the metadata log. */
+  readonly isStrict: boolean;
+  readonly now: number;
+  readonly ending: Ending;
+  /** 0n if the checkpoint has no entry for the log; undefined if the checkpoint is missing. */
+  readonly recoveryPoint: bigint | undefined;
+  readonly logStart: PartitionOffset | undefined;
+  /** Whether the checkpoint of the log cleaner has an entry for the log. */
+  readonly hasCleanedOffset: boolean;
+  /** Whether the journal can continue the log from this offset on. */
+  readonly isInJournal: (offset: bigint) => boolean;
+  /** If set, every batch is checked, and this function gets the size of each segment afterwards. */
+  readonly verified?: (bytes: number) => void;
+}
+
+/** A log as it is after its findings are carried out. Only the findings are valid if one of them fails the log or renames a segment. */
+export interface InspectedLog {
+  readonly findings: readonly Finding[];
+  /** Empty if the log needs a new segment at its log start offset. */
+  readonly segments: readonly Segment[];
+  readonly epochs: EpochCache;
+  readonly producers: ProducerStates;
+  /** Offsets of the usable producer snapshots. */
+  readonly snapshots: readonly bigint[];
+  /** A snapshot for the start of the last segment if it has none, so that the next start does not read the whole log again. */
+  readonly newSnapshot: Buffer | undefined;
+  readonly logStartOffset: bigint;
+  readonly logEndOffset: bigint;
+  /** Whether the inspection has seen offset gaps. It does not read all batches, so there may be others. */
+  readonly hasGaps: boolean;
+}
+
+/**
+ * Reads a log and classifies what it finds; see findings.ts. Changes no files, except the indexes that it rebuilds. It reads every batch from
+ * the first segment that is above the recovery point after a crash, or whose hints the log does not confirm.
+ * @throws DiskError
+ */
+export function inspectLog(evidence: LogEvidence): InspectedLog {
+  return new Inspection(evidence).run();
+}
+
+class Inspection {
+  readonly #evidence: LogEvidence;
+  readonly #findings: Finding[] = [];
+  readonly #producers = new ProducerStates();
+  readonly #savedEpochs: readonly EpochEntry[];
+  readonly #epochs: EpochCache;
+  /** Base offsets of the segments that an interrupted truncation has renamed. */
+  readonly #truncated: readonly bigint[];
+  /** The segments that stay in the log. */
+  readonly #segments: Segment[];
+  /** The end offsets of the segments whose indexes match their checksum. */
+  readonly #indexed = new Map<Segment, bigint>();
+  /** The gaps that only compaction can explain. `segment` follows the gap; it is undefined for a gap before the last batch. */
+  readonly #gaps: { from: bigint; to: bigint; previous: Segment; segment?: Segment }[] = [];
+  /** The offsets of the snapshots that do not match their CRC. */
+  readonly #corruptSnapshots = new Set<bigint>();
+  /** Whether the batches show that the log was compacted. */
+  #isSparse = false;
+  #newSnapshot: Buffer | undefined;
+
+  constructor(evidence: LogEvidence) {
+    const { disk, directory, names } = evidence;
+    this.#evidence = evidence;
+    this.#savedEpochs = (names.includes(epochCheckpointFile) && readEpochCheckpoint(disk, `${directory}/${epochCheckpointFile}`)) || [];
+    this.#epochs = new EpochCache(this.#savedEpochs);
+    this.#truncated = offsetsOfFiles(names, `.log${truncatedSuffix}`);
+    const nameSet = new Set(names);
+    this.#segments = offsetsOfFiles(names, '.log').map((baseOffset) => {
+      const { size, modifiedMs } = disk.stat(`${directory}/${segmentFileName(baseOffset, '.log')}`)!;
+      const segment = new Segment({ ...evidence, baseOffset, createdMs: modifiedMs });
+      segment.size = size;
+      if (segment.loadIndexes(nameSet)) this.#indexed.set(segment, segment.endOffset);
+      return segment;
+    });
+  }
+
+  run(): InspectedLog {
+    const { directory, recoveryPoint = 0n, now } = this.#evidence;
+    const segments = this.#segments;
+    if (segments.length + this.#truncated.length === 0 && recoveryPoint > 0n)
+      this.#add('corruptLog', directory, `${directory} has no segments, but all records below offset ${recoveryPoint} were on disk`);
+    const logStartOffset = this.#findLogStart();
+    let logEndOffset = this.#readSegments(this.#useHints(logStartOffset), logStartOffset);
+    this.#classifyGaps();
+    if (logEndOffset < recoveryPoint && this.#truncated.length === 0 && !this.#has('shortenedLog')) {
+      const path = segments.at(-1)?.location ?? directory;
+      this.#add('shortenedLog', path, `${path} ends at offset ${logEndOffset}, but all records below offset ${recoveryPoint} were on disk`);
+    }
+    if (logEndOffset < logStartOffset) {
+      // A truncation was interrupted, or the page cache was lost.
+      this.#removeBelowLogStart(segments.length, logStartOffset);
+      logEndOffset = logStartOffset;
+    }
+    if (segments.length === 0) this.#producers.reset(logEndOffset, now);
+    this.#producers.endOffset = logEndOffset;
+    this.#epochs.truncateFromEnd(logEndOffset);
+    this.#epochs.truncateFromStart(logStartOffset);
+    const snapshots = this.#findUsableHints();
+    const newSnapshot = segments.length < 2 || snapshots.includes(segments.at(-1)!.baseOffset) ? undefined : this.#newSnapshot;
+    const hasGaps = this.#isSparse || this.#gaps.length > 0;
+    const failure = this.#failure;
+    const findings = failure ? [failure] : this.#findings;
+    return {
+      findings,
+      segments,
+      epochs: this.#epochs,
+      producers: this.#producers,
+      snapshots,
+      newSnapshot,
+      logStartOffset,
+      logEndOffset,
+      hasGaps,
+    };
+  }
+
+  /** Finds the log start offset, and removes the segments below it from the list. */
+  #findLogStart(): bigint {
+    const { disk, directory, topicId, logStart, isStrict } = this.#evidence;
+    const segments = this.#segments;
+    const firstEpochStart = this.#savedEpochs[0]?.startOffset;
+    const saved = logStart && confirmsLogStart(segments, logStart, { topicId, firstEpochStart }) ? logStart.offset : undefined;
+    if (logStart && saved === undefined)
+      this.#add('staleLogStart', directory, `${directory} does not confirm the log start offset ${logStart.offset}`);
+    const first = segments[0]?.baseOffset;
+    const [truncated] = this.#truncated;
+    if (first === undefined) return saved ?? truncated ?? 0n;
+    if (saved !== undefined && saved >= first) {
+      this.#removeBelowLogStart(
+        segments.findLastIndex(({ baseOffset }) => baseOffset <= saved),
+        saved,
+      );
+      return saved;
+    }
+    if (truncated !== undefined && truncated < first) {
+      this.#removeFrom(0, 'interruptedTruncation', `${directory} has segments after the truncated offset ${truncated}`);
+      return saved ?? truncated;
+    }
+    if (first > 0n && isUnflushedPartition(disk, directory)) {
+      this.#removeFrom(0, 'lostWrite', `offsets 0 to ${first - 1n} are missing in ${directory}, which was never flushed`);
+      return 0n;
+    }
+    // Either hint may be older than the last deletion of segments.
+    const expected = [saved, firstEpochStart].filter((offset) => offset !== undefined).sort((a, b) => (a < b ? 1 : -1))[0] ?? first;
+    // Raft compares the start of the metadata log with its snapshots.
+    if (expected >= first || isStrict) return first;
+    // Keep the log start offset. Otherwise, if this replica leads, its followers would delete the missing records too.
+    this.#add('missingOffsets', segments[0]!.location, `offsets ${expected} to ${first - 1n} are missing before ${segments[0]!.location}`);
+    return expected;
+  }
+
+  /**
+   * Loads the leader epochs and producer states up to the first segment that must be read.
+   * @returns the index of that segment
+   */
+  #useHints(logStartOffset: bigint): number {
+    const { directory, names, ending, recoveryPoint = 0n, now, verified } = this.#evidence;
+    const segments = this.#segments;
+    const last = segments.at(-1);
+    const startOf = (index: number) => segments[index]?.baseOffset ?? (last && this.#indexed.get(last)) ?? logStartOffset;
+    const isFlushed = (index: number) => ending === 'clean' || (index < segments.length - 1 && startOf(index + 1) <= recoveryPoint);
+    const unindexed = segments.find((segment, index) => segment.size > 0 && isFlushed(index) && !this.#indexed.has(segment));
+    if (unindexed) {
+      const kind = names.includes(segmentFileName(unindexed.baseOffset, '.checksum')) ? 'staleIndexes' : 'uncheckedIndexes';
+      this.#add(kind, unindexed.location, `rebuilding the indexes from ${unindexed.location} on`);
+    }
+    let count = 0;
+    while (count < segments.length && isFlushed(count) && this.#indexed.get(segments[count]!) === startOf(count + 1)) count++;
+    if (count > 0 && !confirmsEpochs(segments.slice(0, count), this.#epochs.entries, logStartOffset, startOf(count))) {
+      this.#add('staleLeaderEpochs', `${directory}/${epochCheckpointFile}`, `rebuilding the leader epochs of ${directory}`);
+      count = 0;
+    }
+    if (verified) count = 0;
+    let entries = this.#readSnapshot(startOf(count));
+    while (!entries && count > 0) entries = this.#readSnapshot(startOf(--count));
+    this.#producers.reset(startOf(count), now, entries);
+    if (count === 0) this.#epochs.clear();
+    else this.#epochs.truncateFromEnd(startOf(count));
+    return count;
+  }
+
+  /** Reads the segments from an index on, up to the first lost or invalid bytes. @returns the log end offset */
+  #readSegments(from: number, logStartOffset: bigint): bigint {
+    const segments = this.#segments;
+    let end = from > 0 ? this.#indexed.get(segments[from - 1]!)! : (segments[0]?.baseOffset ?? logStartOffset);
+    for (let index = from; index < segments.length; index++) {
+      const segment = segments[index]!;
+      if (end < segment.baseOffset && !this.#continuesAfterGap(index, end)) break;
+      const { size } = segment;
+      const next = segments[index + 1]?.baseOffset;
+      this.#newSnapshot = next === undefined ? encodeProducerSnapshot(this.#producers.snapshot()) : undefined;
+      const file = segment.open();
+      try {
+        const result = this.#scan(segment, file, next, index === 0 && logStartOffset < end ? logStartOffset : end);
+        end = result.nextOffset;
+        if (result.position < size) this.#classifyRest(index, file, result);
+      } finally {
+        segment.release();
+      }
+      this.#evidence.verified?.(size);
+      if (this.#failure) break;
+    }
+    return end;
+  }
+
+  /**
+   * Checks the batches of a segment, and adds them to its indexes, the leader epochs and the producer states.
+   * @param previousEnd offset after the previous batch
+   */
+  #scan(segment: Segment, file: DiskFile, next: bigint | undefined, previousEnd: bigint): ScanResult {
+    const { isStrict, recoveryPoint = 0n, now } = this.#evidence;
+    const { baseOffset: expectedOffset, size: to } = segment;
+    // The CRC does not cover the base offset, so what follows a batch after a gap must confirm it.
+    const checkGap: ScanOptions['checkGap'] = (batch, { startOffset, position }) => {
+      const end = position + batch.sizeInBytes;
+      const nextBatch = end < to ? baseOffsetAt(file.readNow(end, Math.min(recordBatchHeaderSize, to - end)), 0) : undefined;
+      const overlap = describeOverlap(batch, startOffset, nextBatch ?? next);
+      if (overlap !== undefined) return overlap;
+      if ((nextBatch ?? next ?? recoveryPoint) > batch.lastOffset) this.#isSparse = true;
+      else this.#gaps.push({ from: startOffset, to: batch.baseOffset, previous: segment });
+      return undefined;
+    };
+    const options = {
+      from: 0,
+      to,
+      expectedOffset,
+      checkCrc: true,
+      gaps: !isStrict,
+      lastOffset: expectedOffset + maxRelativeOffset,
+      checkGap,
+    };
+    let end = previousEnd;
+    segment.reset();
+    return scanBatches(file, options, (batch: RecordBatch) => {
+      if (next !== undefined && batch.lastOffset >= next) return false;
+      segment.addToIndexes(batch);
+      // After a gap, a leader epoch starts at the beginning of the gap, as in an append.
+      this.#epochs.assign(batch.partitionLeaderEpoch, end);
+      end = batch.lastOffset + 1n;
+      this.#isSparse ||= batch.recordCount <= batch.lastOffsetDelta;
+      const aborted = this.#producers.apply(batch, now);
+      if (aborted) segment.abortedTransactions.push(aborted);
+      return undefined;
+    });
+  }
+
+  /** Classifies missing offsets before a segment. @returns false if the log ends before them */
+  #continuesAfterGap(index: number, from: bigint): boolean {
+    const { ending, recoveryPoint, isInJournal } = this.#evidence;
+    const later = this.#segments.slice(index);
+    const segment = later[0]!;
+    const detail = `offsets ${from} to ${segment.baseOffset - 1n} are missing before ${segment.location}`;
+    const isUnflushed = (recoveryPoint !== undefined && from >= recoveryPoint) || later.every(({ size }) => size === 0);
+    if (this.#truncated.some((offset) => offset >= from && offset < segment.baseOffset)) {
+      this.#removeFrom(index, 'interruptedTruncation', detail);
+      return false;
+    }
+    // An append starts a segment after a gap only if the gap is too large for an index.
+    const isTooLarge = (this.#indexed.get(segment) ?? segment.baseOffset) - from > maxRelativeOffset;
+    if (!isTooLarge && ((ending === 'crash' && isUnflushed) || isInJournal(from))) {
+      // Indexes are written by a flush, so they show that the recovery point may be stale.
+      const mayBeFlushed = !this.#evidence.isStrict && later.some((each) => each.size > 0 && this.#indexed.has(each));
+      this.#removeFrom(index, mayBeFlushed ? 'shortenedLog' : 'lostWrite', detail);
+      return false;
+    }
+    if (!isTooLarge) this.#gaps.push({ from, to: segment.baseOffset, previous: this.#segments[index - 1]!, segment });
+    return true;
+  }
+
+  /** Classifies the bytes after the last valid batch of a segment. */
+  #classifyRest(index: number, file: DiskFile, { position, nextOffset, fault, isIncompleteBatch }: ScanResult): void {
+    const { ending, recoveryPoint, isInJournal } = this.#evidence;
+    const { path } = file;
+    const tail = { path, from: position, to: file.size };
+    const later = this.#segments.slice(index + 1);
+    const corrupt = (reason: string) => this.#add('corruptLog', path, `${path} is corrupt at offset ${nextOffset}: ${reason}`);
+    if (fault === undefined) {
+      const overlap = `its batches continue beyond offset ${later[0]!.baseOffset}, where the next segment starts`;
+      if (ending === 'clean' || nextOffset !== later[0]!.baseOffset) corrupt(overlap);
+      else this.#findings.push({ kind: 'interruptedTruncation', path, detail: `${path} was not shortened: ${overlap}`, tail });
+      return;
+    }
+    const at = `${fault} at byte ${position}`;
+    const endWith = (kind: FindingKind) => this.#removeFrom(index + 1, kind, `${path} ends at offset ${nextOffset} with ${at}`, tail);
+    const isBelowRecoveryPoint = nextOffset < (recoveryPoint ?? 0n) && !this.#truncated.some((offset) => offset <= nextOffset);
+    const isFlushed = ending === 'clean' || isBelowRecoveryPoint;
+    const flushed = ending === 'clean' ? 'although the last shutdown was clean' : `below the recovery point ${recoveryPoint}`;
+    const nextValid = findValidBatchAfter(file, position + 1, tail.to, nextOffset);
+    const isCutOff = nextValid === undefined && isIncompleteBatch;
+    if (nextValid === undefined && later.every(({ size }) => size === 0)) {
+      if (!isFlushed) endWith('tornWrite');
+      else if (isCutOff || isZeroHeader(file, position)) endWith('shortenedLog');
+      else corrupt(`${at}, ${flushed}`);
+    } else if (!isCutOff && !hasZeroedSectors(file.readNow(position, (nextValid ?? tail.to) - position), position)) {
+      corrupt(`${at}, ${isFlushed ? flushed : 'followed by valid batches'}`);
+    } else if ((!isFlushed && recoveryPoint !== undefined) || (isInJournal(nextOffset) && (isCutOff || !isFlushed))) {
+      endWith('lostWrite');
+    } else {
+      corrupt(`${at}, ${isFlushed ? flushed : 'followed by valid batches'}`);
+    }
+  }
+
+  /** Decides which gaps compaction explains. This needs all batches, because any of them can show that the log was compacted. */
+  #classifyGaps(): void {
+    const { directory, config, hasCleanedOffset, isStrict } = this.#evidence;
+    const wasCompacted = !isStrict && (this.#isSparse || hasCleanedOffset || isCompacted(config));
+    for (const { from, to, previous, segment } of this.#gaps) {
+      const path = (segment ?? previous).location;
+      const detail = `offsets ${from} to ${to - 1n} are missing before ${segment ? path : `the last batch of ${path}`}`;
+      // The log cleaner of this program leaves no gap after a segment.
+      if (!wasCompacted || (segment && previous.size > 0 && this.#indexed.has(previous))) {
+        this.#add('missingOffsets', path, detail);
+      } else if (segment) {
+        // Without the gap between the files, a crash can never make it look like a lost write. Only its name holds the offset of an empty last segment.
+        const canRename = (segment.size > 0 || segment !== this.#segments.at(-1)) && segment.endOffset - from <= maxRelativeOffset;
+        const rename = { from: path, to: `${directory}/${segmentFileName(from, '.log')}` };
+        this.#findings.push({ kind: 'compactionGap', path, detail, ...(canRename && { rename }) });
+      }
+    }
+  }
+
+  /** Finds the indexes and snapshots that do not belong to the remaining segments. @returns the offsets of the other snapshots */
+  #findUsableHints(): bigint[] {
+    const { directory, names } = this.#evidence;
+    const bases = new Set(this.#segments.map(({ baseOffset }) => baseOffset));
+    const snapshots = offsetsOfFiles(names, '.snapshot').filter((offset) => this.#confirmsSnapshot(offset));
+    const isUnusable = (name: string) => {
+      const suffix = [...derivedSuffixes, '.snapshot'].find((each) => name.endsWith(each));
+      const offset = suffix === undefined ? undefined : offsetOfFileName(name, suffix);
+      // Earlier versions have noted offset gaps in files.
+      if (offset === undefined) return name.endsWith('.gap');
+      return suffix === '.snapshot' ? !snapshots.includes(offset) : !bases.has(offset);
+    };
+    const files = names.filter(isUnusable).map((name) => `${directory}/${name}`);
+    if (files.length > 0) this.#findings.push({ kind: 'unusableHints', path: files[0]!, detail: `cannot use ${files[0]}`, files });
+    return snapshots;
+  }
+
+  #confirmsSnapshot(offset: bigint): boolean {
+    const { disk, directory, topicId } = this.#evidence;
+    if (this.#segments.length === 0 || this.#corruptSnapshots.has(offset)) return false;
+    return confirmsSnapshot(
+      this.#segments,
+      offset,
+      readSnapshotStamp(disk, `${directory}/${segmentFileName(offset, '.snapshot')}`),
+      topicId,
+    );
+  }
+
+  /** Returns undefined unless there is a usable snapshot for this offset. */
+  #readSnapshot(offset: bigint): ReturnType<typeof decodeProducerSnapshot> {
+    const { disk, directory, names } = this.#evidence;
+    const name = segmentFileName(offset, '.snapshot');
+    if (!names.includes(name) || !this.#confirmsSnapshot(offset)) return undefined;
+    const entries = decodeProducerSnapshot(disk.readFile(`${directory}/${name}`));
+    if (!entries) this.#corruptSnapshots.add(offset);
+    return entries;
+  }
+
+  #removeBelowLogStart(count: number, logStartOffset: bigint): void {
+    const files = this.#segments.splice(0, count).map(({ location }) => location);
+    const kind = this.#evidence.logStart?.stamp ? 'deletedRecords' : 'hiddenRecords';
+    if (count > 0) this.#findings.push({ kind, path: files[0]!, detail: `${files[0]} is below offset ${logStartOffset}`, files });
+  }
+
+  /** Ends the log before a segment. The newest file goes first, so that an interrupted repair leaves no new gap. */
+  #removeFrom(index: number, kind: FindingKind, detail: string, tail?: Finding['tail']): void {
+    const files = this.#segments.splice(index).map(({ location }) => location);
+    this.#add(kind, tail?.path ?? files[0]!, detail, { files: files.reverse(), ...(tail && { tail }) });
+  }
+
+  #add(kind: FindingKind, path: string, detail: string, rest: Pick<Finding, 'files' | 'tail'> = {}): void {
+    const isFatal = this.#evidence.isStrict && findingRows[kind].mayLoseRecords;
+    this.#findings.push({ kind: isFatal ? 'incompleteMetadataLog' : kind, path, detail, ...rest });
+  }
+
+  /** The first finding that fails the log. The others may be only its consequences. */
+  get #failure(): Finding | undefined {
+    return this.#findings.find(({ kind }) => findingRows[kind].action === 'fail');
+  }
+
+  #has(kind: FindingKind): boolean {
+    return this.#findings.some((finding) => finding.kind === kind);
+  }
+}
+
+function isZeroHeader(file: DiskFile, position: number): boolean {
+  return file.readNow(position, recordBatchHeaderSize).every((byte) => byte === 0);
+}
+
+/**
+ * Whether the bytes contain sequences of zeros, as after a crash that has prevented some disk sectors from being written.
+ * @param position file position of the first byte
+ */
+function hasZeroedSectors(bytes: Buffer, position: number): boolean {
+  let run = 0;
+  for (let i = 0; i < bytes.length; i++) {
+    run = bytes[i] === 0 ? run + 1 : 0;
+    const isSectorEnd = (position + i + 1) % sectorBytes === 0;
+    const isWriteEnd = i + 1 === bytes.length;
+    if (run >= (isSectorEnd ? minLostZerosAtSectorEnd : isWriteEnd ? minLostZerosAtWriteEnd : minLostZeros)) return true;
+  }
+  return false;
+}

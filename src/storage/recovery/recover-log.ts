@@ -1,0 +1,92 @@
+import { rewriteFile } from '../disk/rewrite-file.ts';
+import type { EpochCache } from '../format/epoch-cache.ts';
+import { fsync } from '../format/errors.ts';
+import { segmentFileName } from '../format/file-names.ts';
+import type { ProducerStates } from '../producers/producer-state.ts';
+import { restoreRecentBatches } from '../producers/recent-batches.ts';
+import { Segment } from '../segment/segment.ts';
+import type { RecoveredSegments } from '../segment/segments.ts';
+import type { Finding } from './findings.ts';
+import { inspectInterruptedChanges } from './inspect-files.ts';
+import { type InspectedLog, inspectLog, type LogEvidence } from './inspect-log.ts';
+import { rewriteRecords } from './rewrite.ts';
+
+export interface RecoveryOptions {
+  /** Carries out findings; see Repairs. */
+  readonly carryOut: (findings: readonly Finding[]) => Promise<void>;
+  /** Whether the last run ended after a disk error, so that files must be replaced with copies. */
+  readonly hadFailure: boolean;
+  /** Whether there is time to write this many bytes again that may not be on disk. Ignored if `hadFailure` is true. */
+  readonly mayRewrite: (bytes: number) => boolean;
+}
+
+export interface RecoveredLog extends RecoveredSegments {
+  readonly epochs: EpochCache;
+  readonly producers: ProducerStates;
+  /** Whether recovery has found offset gaps. It does not read all batches, so there may be others. */
+  readonly hasGaps: boolean;
+  readonly findings: readonly Finding[];
+}
+
+/**
+ * Recovers the log of a partition at startup: inspects it, and carries out the findings.
+ * @throws CorruptLogError with file and offset. In this case, recovery has not changed any records
+ * @throws DiskError, FailedWriteError
+ */
+export async function recoverLog(evidence: LogEvidence, options: RecoveryOptions): Promise<RecoveredLog> {
+  const { disk, directory, ending, now, recoveryPoint = 0n } = evidence;
+  const log = await inspectAndRepair(evidence, options);
+  const { logStartOffset, logEndOffset } = log;
+  const segments = [...log.segments];
+  if (segments.length === 0) {
+    const segment = new Segment({ ...evidence, baseOffset: logStartOffset, createdMs: now });
+    segment.create();
+    segment.release();
+    segments.push(segment);
+  }
+  restoreRecentBatches(log.producers, segments);
+  // A recovery point above the log end may be stale, so it says nothing about the segments that were read.
+  const syncedOffset =
+    recoveryPoint <= logEndOffset ? recoveryPoint : (segments.find((each) => each.hasUnsavedIndexes)?.baseOffset ?? logEndOffset);
+  const recovered = { ...log, segments, syncedOffset };
+  if (ending !== 'clean' || log.segments.length === 0) {
+    await rewriteUnsynced(recovered, evidence, options);
+    // The names of the files may be only in the page cache, too.
+    await fsync(directory, () => disk.syncDirectory(directory));
+  }
+  return recovered;
+}
+
+async function inspectAndRepair(evidence: LogEvidence, { carryOut }: RecoveryOptions): Promise<InspectedLog> {
+  const { disk, directory } = evidence;
+  let { names } = evidence;
+  for (let first = inspectInterruptedChanges(evidence); ; ) {
+    if (first.length > 0) {
+      await carryOut(first);
+      names = disk.list(directory);
+    }
+    const log = inspectLog({ ...evidence, names });
+    // A renamed segment has another base offset, so its indexes must be built again.
+    first = log.findings.filter(({ rename }) => rename);
+    if (first.length > 0) continue;
+    await carryOut(log.findings);
+    return log;
+  }
+}
+
+/**
+ * Writes the records and producer snapshots again that may be only in the page cache. The records are fsynced later. The snapshots cannot be
+ * rebuilt after retention has deleted their segments.
+ */
+async function rewriteUnsynced(
+  log: RecoveredLog,
+  { disk, directory }: LogEvidence,
+  { hadFailure, mayRewrite }: RecoveryOptions,
+): Promise<void> {
+  const { segments, snapshots, syncedOffset: from, logEndOffset } = log;
+  const options = { disk, copy: hadFailure };
+  const unsynced = segments.filter((_, index) => (segments[index + 1]?.baseOffset ?? logEndOffset) > from);
+  const bytes = unsynced.reduce((sum, segment) => sum + segment.size - segment.positionBefore(from), 0);
+  if (hadFailure || mayRewrite(bytes)) for (const segment of unsynced) await rewriteRecords(segment, from, options);
+  for (const offset of snapshots) if (offset >= from) await rewriteFile(`${directory}/${segmentFileName(offset, '.snapshot')}`, options);
+}

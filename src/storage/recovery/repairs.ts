@@ -1,0 +1,117 @@
+import { type Disk, DiskError, type Logger } from '#platform';
+import { CorruptLogError, fsync } from '../format/errors.ts';
+import { type Finding, findingRows } from './findings.ts';
+import type { LastRun } from './last-run.ts';
+import type { ByteRange, Owner, SetAside } from './set-aside.ts';
+
+const comparedAtOnce = 1024 * 1024;
+
+export interface RepairsOptions {
+  readonly disk: Disk;
+  readonly logger: Logger;
+  readonly setAside: SetAside;
+  readonly lastRun: Pick<LastRun, 'markOutdated'>;
+}
+
+/** Carries out the rows of findings.ts. A crash at any point leaves files from which the next start gets the same log. */
+export class Repairs {
+  readonly #options: RepairsOptions;
+  readonly #logged = new Set<Finding['kind']>();
+
+  constructor(options: RepairsOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Logs findings, and changes their files. Changes to records are durable when the promise resolves.
+   * @throws CorruptLogError if a row says `fail`. No file has changed
+   * @throws DiskError ENOSPC if bytes that may have been acknowledged do not fit on the disk twice
+   * @throws DiskError, FailedWriteError
+   */
+  async carryOut(owner: Owner, findings: readonly Finding[]): Promise<void> {
+    const { disk, logger, lastRun } = this.#options;
+    const failure = findings.find(({ kind }) => findingRows[kind].action === 'fail');
+    if (failure) throw this.fail(failure);
+    // Save this first, because a repair removes the evidence.
+    if (findings.some(({ kind }) => findingRows[kind].mayLoseRecords)) await lastRun.markOutdated();
+    for (const finding of findings) {
+      const { action, means, isNormal } = findingRows[finding.kind];
+      // Thousands of partitions can have the same normal finding, for example after a run of Apache Kafka.
+      const level = isNormal ? (this.#logged.has(finding.kind) ? 'debug' : 'info') : 'warn';
+      this.#logged.add(finding.kind);
+      logger[level]({ finding: finding.kind, file: finding.path }, `${finding.detail}: ${means}`);
+      if (action === 'set aside') await this.#setAside(owner, finding);
+      if (action !== 'keep') await this.#remove(finding);
+      if (finding.rename) {
+        disk.rename(finding.rename.from, finding.rename.to);
+        await this.#syncParentOf(finding.rename.to);
+      }
+    }
+  }
+
+  /** Logs a finding whose row says `fail`. @returns the failure of its partition */
+  fail({ kind, path, detail }: Finding): CorruptLogError {
+    const message = `${detail}. Recovery has not changed its records: see docs/operating/lost-disks.md.`;
+    this.#options.logger.error({ finding: kind, file: path }, message);
+    return new CorruptLogError(path, message);
+  }
+
+  async #setAside(owner: Owner, { kind, path, detail, files = [], tail, directory }: Finding): Promise<void> {
+    const { disk, logger, setAside } = this.#options;
+    const reason = `${detail}: ${findingRows[kind].means}`;
+    if (directory !== undefined) {
+      const stray = `${parentOf(directory)}/${setAside.nameFor(owner)}`;
+      disk.rename(directory, stray);
+      await this.#syncParentOf(stray);
+      setAside.added(stray, reason);
+    }
+    // Empty files and zeros are not data.
+    const content = {
+      files: files.filter((file) => disk.stat(file)!.size > 0),
+      ranges: tail && !(await isAllZeros(disk, tail)) ? [tail] : [],
+    };
+    if (content.files.length + content.ranges.length === 0 || (await setAside.add(owner, reason, content))) return;
+    // The journal must be replayed even on a full disk, so only a log can wait for the next start.
+    if (kind === 'shortenedLog') throw new DiskError('ENOSPC', path, `the disk has no space to set aside the end of ${path}`);
+    logger.error({ finding: kind, file: path }, 'the disk is full: removing bytes that cannot be used, without setting them aside');
+  }
+
+  async #remove({ files = [], tail, directory, rename }: Finding): Promise<void> {
+    const { disk } = this.#options;
+    if (directory !== undefined) disk.removeDirectory(directory);
+    for (const file of files) disk.remove(file);
+    // Otherwise a power failure could restore the files next to new records, or next to their compacted copy.
+    const [segment] = rename ? files : files.filter((file) => /(\.log|journal\.\d)$/.test(file));
+    if (segment !== undefined) await this.#syncParentOf(segment);
+    if (!tail) return;
+    const file = disk.open(tail.path, 'write');
+    try {
+      file.truncate(tail.from);
+      await fsync(tail.path, () => file.sync());
+    } finally {
+      file.close();
+    }
+  }
+
+  #syncParentOf(path: string): Promise<void> {
+    return fsync(parentOf(path), () => this.#options.disk.syncDirectory(parentOf(path)));
+  }
+}
+
+function parentOf(path: string): string {
+  return path.slice(0, path.lastIndexOf('/'));
+}
+
+async function isAllZeros(disk: Disk, { path, from, to }: ByteRange): Promise<boolean> {
+  const zeros = Buffer.alloc(Math.min(comparedAtOnce, to - from));
+  const file = disk.open(path, 'read');
+  try {
+    for (let at = from; at < to; at += comparedAtOnce) {
+      const bytes = await file.read(at, Math.min(comparedAtOnce, to - at));
+      if (!bytes.equals(zeros.subarray(0, bytes.length))) return false;
+    }
+    return true;
+  } finally {
+    file.close();
+  }
+}

@@ -1,0 +1,36 @@
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { runMain } from '#cli/testing.ts';
+import { BrokerProcesses } from '../support/broker-processes.ts';
+
+async function doctor(...args: string[]): Promise<{ code: unknown; problems: string[] }> {
+  const program = runMain(['doctor', '--json', ...args]);
+  const code = await program.ended;
+  const { findings } = JSON.parse(program.output) as { findings: { what: string; level: string; seen: string }[] };
+  const problems = findings.filter(({ what, level }) => /^(Data|Set aside)/.test(what) && level !== 'ok');
+  return { code, problems: problems.map(({ level, seen }) => `${level} ${seen}`) };
+}
+
+test('doctor verifies a stopped data directory, and lists what a running broker has set aside', async () => {
+  await using brokers = await BrokerProcesses.start(1);
+  const post = (path: string, body: object) => fetch(brokers.url(1, path), { method: 'POST', body: JSON.stringify(body) });
+  await post('/create-topic', { topic: 'orders', partitions: 1 });
+  for (const message of ['a', 'b']) await post('/produce', { topic: 'orders', partition: 0, message });
+  const data = [`--data=${brokers.dataDirectoryOf(1)}`, `--port=${brokers.port(1)}`];
+  const segment = `${brokers.dataDirectoryOf(1)}/orders-0/00000000000000000000.log`;
+  expect(await doctor(...data)).toEqual({ code: 1, problems: [expect.stringContaining(`is in use by process ${brokers.pid(1)}`)] });
+  await brokers.kill(1, 'SIGTERM');
+  expect(await doctor(...data)).toEqual({ code: 0, problems: [] });
+
+  // A start after a clean shutdown would not read this batch.
+  const intact = readFileSync(segment);
+  writeFileSync(segment, Buffer.from(intact).fill('x', 62, 64));
+  expect(await doctor(...data)).toEqual({ code: 1, problems: [expect.stringMatching(/^fail .* is corrupt at offset 0/)] });
+
+  writeFileSync(segment, intact);
+  appendFileSync(segment, 'half a batch');
+  brokers.startBroker(1);
+  await brokers.waitUntilReady();
+  expect((await doctor('-b', brokers.bootstrap)).problems).toEqual([expect.stringMatching(/^warn .*orders-0\.\w+-stray \(12 B/)]);
+  expect(await (await fetch(brokers.url(1, '/metrics'))).text()).toMatch(/^kafkalite_set_aside_bytes_total\S* 12$/m);
+});
