@@ -170,3 +170,12 @@ test.each([
   if (result === 'passes') expect(check).not.toThrow();
   else expect(check).toThrow(`${result}:`);
 });
+
+test('a value may be appended again only if its first copy was deleted', () => {
+  const history = new RecordHistory({ isDeleted: (_topicId, _partition, offset) => offset < 1n });
+  writeRecord(history, 0n, 'a:0:');
+  writeRecord(history, 1n, 'a:1:');
+
+  expect(() => writeRecord(history, 2n, 'a:0:')).not.toThrow();
+  expect(() => writeRecord(history, 3n, 'a:1:')).toThrow('I2');
+});

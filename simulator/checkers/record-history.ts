@@ -24,6 +24,8 @@ interface PartitionHistory {
   deletedBelow: bigint;
 }
 
+type IsDeleted = (topicId: string, partition: number, offset: bigint) => boolean;
+
 export interface OffsetAndValue {
   readonly offset: bigint;
   readonly value: string;
@@ -43,11 +45,18 @@ export class RecordHistory {
   readonly #withCompaction = new Set<string>();
   readonly #mayLose: boolean;
   readonly #committed: CommittedOffsets | undefined;
+  readonly #isDeleted: IsDeleted;
+  /** Values that may have two offsets; see {@link #assertMayRepeat}. */
+  readonly #repeated = new Set<string>();
   acknowledgedCount = 0;
   readCount = 0;
 
-  /** @param options.mayLose true if power failures may lose acknowledged records; the remaining records are still checked */
-  constructor(options: { mayLose?: boolean; committed?: CommittedOffsets } = {}) {
+  /**
+   * @param options.mayLose true if power failures may lose acknowledged records; the remaining records are still checked
+   * @param options.isDeleted whether an offset is below the log start offset of any replica
+   */
+  constructor(options: { mayLose?: boolean; committed?: CommittedOffsets; isDeleted?: IsDeleted } = {}) {
+    this.#isDeleted = options.isDeleted ?? (() => false);
     this.#mayLose = options.mayLose ?? false;
     this.#committed = options.committed;
   }
@@ -207,8 +216,9 @@ export class RecordHistory {
     for (const value of logStartOffset > 0n ? [] : history.withoutOffset)
       if (!values.has(value)) throw new Violation('P1', `${where}: "${value}" was acknowledged but is lost`);
     for (const { offset, value } of records) this.recordRead(topicId, partition, offset, value);
-    this.#checkForDuplicates(where, records);
-    this.#checkOrder(where, history, records);
+    const unique = records.filter(({ value }) => !this.#repeated.has(value));
+    this.#checkForDuplicates(where, unique);
+    this.#checkOrder(where, history, unique);
   }
 
   #checkForDuplicates(where: string, records: readonly OffsetAndValue[]): void {
@@ -246,10 +256,19 @@ export class RecordHistory {
       throw new Violation('P13', `${topicId}-${partition}@${offset} is ${how} as "${value}" but was "${known}" before`);
     }
     const other = offsetOf.get(value);
-    if (other !== undefined && other !== offset)
-      throw new Violation('I2', `${topicId}-${partition}: "${value}" has two offsets, ${other} and ${offset}`);
+    if (other !== undefined && other !== offset) this.#assertMayRepeat(topicId, partition, value, [other, offset]);
     byOffset.set(offset, value);
     offsetOf.set(value, offset);
+  }
+
+  /**
+   * A retry may be appended again if its first copy was deleted. A replica that has copied the log since then does not know the producer,
+   * as in Apache Kafka. All other duplicates violate I2.
+   */
+  #assertMayRepeat(topicId: string, partition: number, value: string, offsets: readonly bigint[]): void {
+    if (offsets.some((offset) => this.#isDeleted(topicId, partition, offset))) this.#repeated.add(value);
+    if (!this.#repeated.has(value))
+      throw new Violation('I2', `${topicId}-${partition}: "${value}" has two offsets, ${offsets.join(' and ')}`);
   }
 
   #of(topicId: string, partition: number): PartitionHistory {

@@ -37,7 +37,11 @@ export class RecordsWorkload implements RunningWorkload {
     this.#context = context;
     const { plan, cluster } = context;
     const { mayLose, workload, faults, topology } = plan;
-    this.#history = new RecordHistory({ mayLose, committed });
+    const isDeleted = (topicId: string, index: number, offset: bigint) =>
+      cluster.running
+        .flatMap(({ broker }) => broker.partitions.all())
+        .some((replica) => replica.topicId === topicId && replica.index === index && replica.log.logStartOffset > offset);
+    this.#history = new RecordHistory({ mayLose, committed, isDeleted });
     this.#verifier = context.client('verifier', { staysToTheEnd: true });
     this.#randomReader = new RandomReader(this.#verifier, this.#history);
     const disksFail = faults.some(({ kind }) => diskFaultKinds.includes(kind));
