@@ -112,9 +112,14 @@ describe('topic recover', { timeout: 120_000 }, () => {
     bytes[400_000]! ^= 1;
     writeFileSync(segment('single', 0), bytes);
     rmSync(segment('single', 60));
-    // The log of broker 2 ends within the missing segment.
-    rmSync(segment('damaged', 30));
+    // The log of broker 2 ends within this segment.
+    writeFileSync(segment('damaged', 30), 'garbage'.repeat(1000));
     await start(1);
+    // A start does not read old segments, but a fetch finds the flipped bit.
+    await untilPartition('single', { leader: 1 });
+    await client.refresh();
+    const fetchDamaged = () => client.fetchFrom('single', { partition: 0, offset: 10n, broker: 1 });
+    await expect.poll(fetchDamaged, { timeout: 10_000 }).toMatchObject({ errorCode: 'KAFKA_STORAGE_ERROR' });
     await untilPartition('single', { leader: -1, offlineReplicas: [1] });
     await untilPartition('damaged', { leader: -1, offlineReplicas: [1] });
 

@@ -4,6 +4,7 @@ import { segmentFileName } from '../format/file-names.ts';
 import { defaultLogConfig } from '../format/log-config.ts';
 import { batchOf, contentOf, createLog, openDirectory, startWorld, topicId, type World } from '../testing.ts';
 import type { LogDirectory } from './log-directory.ts';
+import { summarizeLog } from './salvage.ts';
 
 const replica = { topic: 'orders', topicId, partition: 0, leaderEpoch: 5 };
 const batchBytes = batchOf(['a', 'b']).length;
@@ -84,6 +85,19 @@ test('a log whose last segment was overwritten reports the recovery point as the
   const summary = await salvage(await openDirectory(world, { config }));
 
   expect(summary).toMatchObject({ damagedRanges: [], logEndOffset: 18n, formerEndOffset: 24n, isFormerEndExact: false });
+});
+
+test('a missing segment is reported as damage, also in a usable log that may have offset gaps', async () => {
+  const world = startWorld();
+  await writeLog(world);
+  world.disk.remove(pathOf(6));
+  const directory = await openDirectory(world, { config });
+  const log = directory.partition('orders', 0)!;
+  await log.compaction.allowOffsetGaps();
+
+  const summaries = [summarizeLog(log), await directory.scanCorruptPartition(replica)];
+
+  for (const { damagedRanges } of summaries) expect(damagedRanges).toEqual([{ startOffset: 6n, endOffset: 12n }]);
 });
 
 test('deleted records stay deleted, and their damage is not reported', async () => {

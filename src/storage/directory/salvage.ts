@@ -90,6 +90,7 @@ export function stateInCheckpoints(checkpoints: DirectoryCheckpoints, { topic, p
   };
 }
 
+/** Describes a usable log. It can lack whole segments, which are reported as damaged. */
 export function summarizeLog(log: PartitionLog): LogSummary {
   const { logStartOffset, logEndOffset, highWatermark, epochs, producers } = log;
   const epochEntries = epochs.entries;
@@ -102,7 +103,10 @@ export function summarizeLog(log: PartitionLog): LogSummary {
       leaderEpoch: epoch,
       endOffset: epochEntries[index + 1]?.startOffset ?? logEndOffset,
     })),
-    damagedRanges: [],
+    damagedRanges: log.segments.list.flatMap(({ baseOffset }, index, segments) => {
+      const startOffset = maxOffset(segments[index - 1]?.endOffset ?? baseOffset, logStartOffset);
+      return startOffset < baseOffset ? { startOffset, endOffset: baseOffset } : [];
+    }),
     formerEndOffset: logEndOffset,
     isFormerEndExact: true,
     openTransactionOffset: transactions.length === 0 ? -1n : transactions.reduce(minOffset),

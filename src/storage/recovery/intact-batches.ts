@@ -79,6 +79,8 @@ export class IntactBatches {
 
   *#keepIfPlausible(candidate: Candidate, next: RecordBatch | undefined): Generator<IntactBatch> {
     if (this.#isPlausible(candidate, next)) {
+      // Compaction leaves no gap between segments, so a segment is missing.
+      this.isDamagedAtEnd ||= this.endOffset < candidate.segment;
       yield this.#keep(candidate.batch);
       return;
     }
