@@ -1,6 +1,6 @@
 import { DiskError, type Logger } from '#platform';
 import { KafkaError } from '#protocol';
-import { NoSpaceError } from '../format/errors.ts';
+import { CorruptLogError, FailedWriteError, NoSpaceError } from '../format/errors.ts';
 
 export interface DirectoryHealthOptions {
   readonly path: string;
@@ -78,6 +78,15 @@ export class DirectoryHealth {
       return act();
     } catch (error) {
       throw error instanceof DiskError ? this.handleDiskError(error, path) : error;
+    }
+  }
+
+  /** Runs disk operations that cannot be rolled back. Even ENOSPC takes the directory offline, because memory and files no longer match. */
+  runOrGoOffline<Result>(path: string, act: () => Result): Result {
+    try {
+      return act();
+    } catch (error) {
+      throw error instanceof CorruptLogError ? error : this.handleDiskError(new FailedWriteError(path, error), path);
     }
   }
 

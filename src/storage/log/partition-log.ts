@@ -557,7 +557,7 @@ export class PartitionLog implements ReplicaLog {
       }
       epochs.truncateFromEnd(logEndOffset);
       tail.truncateTo(logEndOffset);
-      this.#host.health.runNow(this.directory, () => reloadProducers(producers, segments, now));
+      this.#host.health.runOrGoOffline(this.directory, () => reloadProducers(producers, segments, now));
       if (endOffset > logEndOffset) this.#fillGap(endOffset, leaderEpoch);
     } catch (error) {
       if (error instanceof CorruptLogError) this.markCorrupt(error);

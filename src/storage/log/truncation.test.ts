@@ -591,3 +591,17 @@ test('retention keeps a truncated segment until the truncation is durable, so a 
   expect(directory.failedPartitions()).toEqual([]);
   expect(directory.partition('orders', 0)!.logEndOffset).toBe(20n);
 });
+
+test('a log accepts no records after a truncation that could not reload its producer states', async () => {
+  const { world, log } = await createFollowerLog(1);
+  const producer = { producerId: 7n, producerEpoch: 0, isTransactional: true };
+  log.append(batchOf(['open'], { ...producer, baseSequence: 0 }), producerAppend);
+  log.roll();
+  log.append(batchOf(['truncated'], { ...producer, baseSequence: 1 }), producerAppend);
+  await log.syncFiles();
+  world.disk.failNext('open', 'EMFILE', { path: '.snapshot' });
+
+  expect(() => log.truncateTo(3n)).toThrow('too many open files');
+
+  expect(() => log.append(batchOf(['new']), producerAppend)).toThrow('is offline');
+});

@@ -342,7 +342,7 @@ export class Segments {
       this.#addUnsynced(segment);
       if (segment === this.active) segment.release();
     });
-    this.#run(() => this.#snapshots.remove((snapshotOffset) => snapshotOffset > previousEnd));
+    this.#runOrGoOffline(() => this.#snapshots.remove((snapshotOffset) => snapshotOffset > previousEnd));
     return baseOffset;
   }
 
@@ -353,7 +353,7 @@ export class Segments {
     this.#truncate(0, offset, () => {});
     this.#setLogStart(offset, epoch);
     this.#savedLogStartOffset = offset;
-    this.#run(() => this.#snapshots.remove(() => true));
+    this.#runOrGoOffline(() => this.#snapshots.remove(() => true));
   }
 
   /** Hides all records below `offset` from readers. {@link saveLogStartOffset} makes this durable, and deletes their segments. */
@@ -704,13 +704,8 @@ export class Segments {
     }
   }
 
-  /** Runs file operations that cannot be rolled back. Even ENOSPC takes the directory offline, because the files no longer match the list. */
   #runOrGoOffline<Result>(act: () => Result): Result {
-    try {
-      return act();
-    } catch (error) {
-      throw this.#host.health.handleDiskError(new FailedWriteError(this.#directory, error), this.#directory);
-    }
+    return this.#host.health.runOrGoOffline(this.#directory, act);
   }
 
   #run<Result>(act: () => Result): Result {
