@@ -205,7 +205,7 @@ class History {
   async #truncate(truncate: () => Promise<void>, all?: 'all'): Promise<void> {
     await truncate();
     this.#hasTruncated = true;
-    const isEmptied = all !== undefined || this.#log.segments.size === 0;
+    const isEmptied = all !== undefined || this.#log.producers.count === 0;
     this.#written = this.#written.filter(({ baseOffset }) => !isEmptied && baseOffset < this.#log.logEndOffset);
     this.#epoch++;
   }

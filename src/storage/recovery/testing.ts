@@ -4,7 +4,7 @@ import type { World } from '../testing.ts';
 import type { FindingKind } from './findings.ts';
 
 /** Lists the paths of all files below a directory, relative to it. */
-export function listFiles(disk: Disk, directory: string): string[] {
+function listFiles(disk: Disk, directory: string): string[] {
   return disk.list(directory).flatMap((name) => {
     const path = `${directory}/${name}`;
     return disk.stat(path)!.kind === 'file' ? name : listFiles(disk, path).map((file) => `${name}/${file}`);
