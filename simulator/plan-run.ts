@@ -4,7 +4,7 @@ import { compareReplicas, findUnconvergedPartition } from './checkers/replica-se
 import { RunningCheckers } from './checkers/running-checkers.ts';
 import { ClusterAdmin } from './clients/operator.ts';
 import { SimulatedClient } from './clients/simulated-client.ts';
-import { corruptingFaultKinds } from './faults/fault.ts';
+import { corruptingFaultKinds, hasOlderHints } from './faults/fault.ts';
 import { FaultScheduler } from './faults/nemesis.ts';
 import type { Plan } from './plan/plan.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
@@ -41,8 +41,13 @@ export class PlanRun {
     this.#timeline = timeline;
     const { topology, configuration, faults, mayLose } = plan;
     const areLogsIntact = !faults.some(({ kind }) => corruptingFaultKinds.includes(kind));
-    const hasOlderHints = faults.some((fault) => fault.kind === 'lose-hints' && fault.olderByMs !== null);
-    this.#checkers = new RunningCheckers({ timeline, mayLose, areLogsIntact, hasOlderHints, cluster: () => this.#cluster });
+    this.#checkers = new RunningCheckers({
+      timeline,
+      mayLose,
+      areLogsIntact,
+      hasOlderHints: hasOlderHints(faults),
+      cluster: () => this.#cluster,
+    });
     this.#cluster = new SimulatedCluster({
       world,
       brokers: topology.brokers,

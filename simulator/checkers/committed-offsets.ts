@@ -5,6 +5,8 @@ import { backUpMap } from './back-up-map.ts';
  */
 export class CommittedOffsets {
   readonly #ends = new Map<string, Map<number, bigint>>();
+  /** The highest log start offset of any stopped replica, by topic id and partition. */
+  readonly #logStartOffsets = new Map<string, bigint>();
   /** Stores the current high watermarks of all partition leaders. Does nothing until {@link HighWatermarkChecker} sets this function. */
   readHighWatermarks: () => void = () => {};
 
@@ -17,10 +19,19 @@ export class CommittedOffsets {
 
   /** Returns a function that forgets all later commits. */
   backUp(): () => void {
-    const restores = [this.#ends, ...this.#ends.values()].map((map) => backUpMap<unknown, unknown>(map));
+    const restores = [this.#logStartOffsets, this.#ends, ...this.#ends.values()].map((map) => backUpMap<unknown, unknown>(map));
     return () => {
       for (const restore of restores) restore();
     };
+  }
+
+  /** Whether a replica had deleted this offset when its broker stopped. The replica may forget that if it loses its hints. */
+  wasDeleted(topicId: string, partition: number, offset: bigint): boolean {
+    return offset < (this.#logStartOffsets.get(`${topicId}/${partition}`) ?? 0n);
+  }
+
+  recordLogStartOffset(topicId: string, partition: number, offset: bigint): void {
+    if (!this.wasDeleted(topicId, partition, offset)) this.#logStartOffsets.set(`${topicId}/${partition}`, offset);
   }
 
   highWatermarkOf(topicId: string, partition: number): bigint {

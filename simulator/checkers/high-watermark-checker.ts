@@ -66,6 +66,7 @@ export class HighWatermarkChecker implements ClusterObserver {
     this.#recordHighWatermarks(broker);
     for (const { topicId, index, log } of this.#watched.get(broker)?.partitions ?? []) {
       this.#lastFlushed.set(`${name} ${topicId} ${index}`, log.flushedOffset);
+      this.#committed.recordLogStartOffset(topicId, index, log.logStartOffset);
     }
     this.#watched.delete(broker);
   }

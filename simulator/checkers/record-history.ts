@@ -46,6 +46,7 @@ export class RecordHistory {
   readonly #mayLose: boolean;
   readonly #committed: CommittedOffsets | undefined;
   readonly #isDeleted: IsDeleted;
+  readonly #hasOlderHints: boolean;
   /** Values that may have two offsets; see {@link #assertMayRepeat}. */
   readonly #repeated = new Set<string>();
   acknowledgedCount = 0;
@@ -54,8 +55,10 @@ export class RecordHistory {
   /**
    * @param options.mayLose true if power failures may lose acknowledged records; the remaining records are still checked
    * @param options.isDeleted whether an offset is below the log start offset of any replica
+   * @param options.hasOlderHints true if a log may get an older log start offset. Its deleted segments then look like an offset gap
    */
-  constructor(options: { mayLose?: boolean; committed?: CommittedOffsets; isDeleted?: IsDeleted } = {}) {
+  constructor(options: { mayLose?: boolean; committed?: CommittedOffsets; isDeleted?: IsDeleted; hasOlderHints?: boolean } = {}) {
+    this.#hasOlderHints = options.hasOlderHints ?? false;
     this.#isDeleted = options.isDeleted ?? (() => false);
     this.#mayLose = options.mayLose ?? false;
     this.#committed = options.committed;
@@ -143,8 +146,10 @@ export class RecordHistory {
     return this.#withCompaction.has(topicId);
   }
 
-  /** Call this when a fetch skips the offsets from `start` to before `end`. Only compaction may remove records (P2, S10). */
-  recordGap(topicId: string, partition: number, start: bigint, end: bigint): void {
+  /** Call this when a fetch skips the offsets from `from` to before `end`. Only compaction may remove records (P2, S10). */
+  recordGap(topicId: string, partition: number, from: bigint, end: bigint): void {
+    const start = this.#skipDeleted(topicId, partition, from);
+    if (start >= end) return;
     const where = `${topicId}-${partition}`;
     if (!this.mayBeCompacted(topicId)) throw new Violation('P2', `${where} has offset ${end}, expected ${start}`);
     const { byOffset, offsetOf, sentByKey } = this.#of(topicId, partition);
@@ -188,9 +193,11 @@ export class RecordHistory {
 
   /**
    * Checks all records of a partition at the end of the run, when all faults are over.
-   * @param records the records from the log start offset on
+   * @param allRecords the records from the log start offset on
    */
-  checkFinal(topicId: string, partition: number, logStartOffset: bigint, records: readonly OffsetAndValue[]): void {
+  checkFinal(topicId: string, partition: number, reportedStartOffset: bigint, allRecords: readonly OffsetAndValue[]): void {
+    const logStartOffset = this.#skipDeleted(topicId, partition, reportedStartOffset);
+    const records = allRecords.filter(({ offset }) => offset < reportedStartOffset || offset >= logStartOffset);
     const history = this.#of(topicId, partition);
     const where = `${topicId}-${partition}`;
     if (logStartOffset > history.deletedBelow && !this.#withRetention.has(topicId))
@@ -219,6 +226,13 @@ export class RecordHistory {
     const unique = records.filter(({ value }) => !this.#repeated.has(value));
     this.#checkForDuplicates(where, unique);
     this.#checkOrder(where, history, unique);
+  }
+
+  /** Returns the first offset from `from` on that a log must have. */
+  #skipDeleted(topicId: string, partition: number, from: bigint): bigint {
+    let offset = from;
+    while (this.#hasOlderHints && this.#committed?.wasDeleted(topicId, partition, offset)) offset++;
+    return offset;
   }
 
   #checkForDuplicates(where: string, records: readonly OffsetAndValue[]): void {

@@ -123,6 +123,10 @@ export interface Downtime {
 export type FaultKind = Fault['kind'];
 export type FaultOf<K extends FaultKind> = Extract<Fault, { kind: K }>;
 
+export function hasOlderHints(faults: readonly Fault[]): boolean {
+  return faults.some((fault) => fault.kind === 'lose-hints' && fault.olderByMs !== null);
+}
+
 /** Faults after which a broker may report a log as corrupt. */
 export const corruptingFaultKinds: readonly FaultKind[] = ['bit-flip', 'read-error', 'rotten-end'];
 

@@ -7,7 +7,7 @@ import { runRecordsClient } from '../clients/client-loops.ts';
 import { RandomReader } from '../clients/random-reader.ts';
 import type { SimulatedClient } from '../clients/simulated-client.ts';
 import { TopicAdmin } from '../clients/topic-admin.ts';
-import type { FaultKind } from '../faults/fault.ts';
+import { type FaultKind, hasOlderHints } from '../faults/fault.ts';
 import type { RestorableClients, RunningWorkload, WorkloadContext } from './running-workload.ts';
 
 const diskFaultKinds: readonly FaultKind[] = ['io-error', 'read-error', 'full-disk', 'bit-flip', 'rotten-end'];
@@ -38,10 +38,11 @@ export class RecordsWorkload implements RunningWorkload {
     const { plan, cluster } = context;
     const { mayLose, workload, faults, topology } = plan;
     const isDeleted = (topicId: string, index: number, offset: bigint) =>
+      committed.wasDeleted(topicId, index, offset) ||
       cluster.running
         .flatMap(({ broker }) => broker.partitions.all())
         .some((replica) => replica.topicId === topicId && replica.index === index && replica.log.logStartOffset > offset);
-    this.#history = new RecordHistory({ mayLose, committed, isDeleted });
+    this.#history = new RecordHistory({ mayLose, committed, isDeleted, hasOlderHints: hasOlderHints(faults) });
     this.#verifier = context.client('verifier', { staysToTheEnd: true });
     this.#randomReader = new RandomReader(this.#verifier, this.#history);
     const disksFail = faults.some(({ kind }) => diskFaultKinds.includes(kind));
