@@ -113,6 +113,8 @@ class History {
     await this.#restart(end, () => this.#hints.disturb(this.#world));
 
     expect(await recordsFrom(this.#log, from)).toEqual(acknowledged);
+    for (const { lastOffset, partitionLeaderEpoch } of await readAllBatches(this.#log))
+      expect(this.#log.epochs.epochOf(lastOffset)).toBe(partitionLeaderEpoch);
     await this.#checkTransactions(from);
     for (const producerId of [1n, 2n, 3n, 4n]) this.#append(producerId);
     await this.#log.flush();
