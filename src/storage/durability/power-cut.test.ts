@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { SeededRandom, SimulatedDisk } from '#platform';
 import { buildEndTransactionMarker, buildRecordBatch } from '#protocol';
 import type { LogConfig, PartitionLog } from '../index.ts';
-import { batchOf, createLog, openDirectory, segmentOffsetsOf, startWorld, type World } from '../testing.ts';
+import { batchOf, contentOf, createLog, openDirectory, segmentOffsetsOf, startWorld, type World } from '../testing.ts';
 
 const producerAppend = { leaderEpoch: 0, origin: 'client' } as const;
 const directoryPath = '/data/orders-0';
@@ -286,4 +286,22 @@ test('in a compacted log, recovery truncates an incomplete last batch even if it
   const restarted = await reopenLog(world, { cleanupPolicy: ['compact'], segmentBytes: 1000 });
 
   expect(restarted.logEndOffset).toBe(2n);
+});
+
+test('records that were truncated just before a kill do not return after a restart and a power failure', async () => {
+  for (let turns = 0; turns < 400; turns += 3) {
+    const world = startWorld();
+    const options = { isStrict: () => true };
+    const { log } = await createLog(world, {}, options);
+    for (const text of ['a', 'b', 'c']) log.append(batchOf([text]), { leaderEpoch: 0, origin: 'client' });
+    await log.flush();
+    log.truncateTo(1n).catch(() => {});
+    for (let turn = 0; turn < turns; turn++) await null;
+    world.disk = world.disk.restart();
+    const expected = await contentOf((await openDirectory(world, options)).partition('orders', 0)!);
+
+    world.disk = world.disk.crash('strict');
+
+    expect(await contentOf((await openDirectory(world, options)).partition('orders', 0)!), `after ${turns} turns`).toEqual(expected);
+  }
 });

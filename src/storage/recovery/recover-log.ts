@@ -85,7 +85,13 @@ async function rewriteUnsynced(
 ): Promise<void> {
   const { segments, snapshots, syncedOffset: from, logEndOffset } = log;
   const options = { disk, copy: hadFailure };
-  const unsynced = segments.filter((_, index) => (segments[index + 1]?.baseOffset ?? logEndOffset) > from);
+  const endOf = (index: number) => segments[index + 1]?.baseOffset ?? logEndOffset;
+  // A truncation or a failed write may have shortened a file that has no unsynced records. No later sync would include that file.
+  for (const segment of segments.filter((_, index) => endOf(index) === from)) {
+    const file = segment.open();
+    await fsync(file.path, () => file.sync()).finally(() => segment.release());
+  }
+  const unsynced = segments.filter((_, index) => endOf(index) > from);
   const bytes = unsynced.reduce((sum, segment) => sum + segment.size - segment.positionBefore(from), 0);
   if (hadFailure || mayRewrite(bytes)) for (const segment of unsynced) await rewriteRecords(segment, from, options);
   for (const offset of snapshots) if (offset >= from) await rewriteFile(`${directory}/${segmentFileName(offset, '.snapshot')}`, options);
