@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Disk, DiskFile } from '#platform';
+import { type Disk, type DiskFile, freeMemory } from '#platform';
 import { crc32c, type RecordBatch } from '#protocol';
 import { BufferedFile } from '../disk/buffered-file.ts';
 import { VerifiedParts } from '../disk/verified-parts.ts';
@@ -317,6 +317,8 @@ export class Segment implements ReadableSegment {
     this.timeIndex.file.replace(timeIndex);
     this.#continueAfterIndexes();
     this.#markIndexesAsWritten();
+    // The garbage collector would keep the indexes of many segments in memory. Smaller buffers may be in Node's shared pool.
+    for (const bytes of [index, timeIndex]) if (bytes.length >= Buffer.poolSize) freeMemory(bytes);
     return true;
   }
 
