@@ -87,10 +87,10 @@ function respondWhenCommitted(
   context: Context,
 ): HandlerResult<typeof produce> | Promise<HandlerResult<typeof produce>> {
   const respond = () => (request.acks === 0 ? respondWithoutAcks(started, context) : buildResponse(started, context));
-  const commits: Promise<void>[] = [];
-  for (const { partitions } of started)
-    for (const partition of partitions) if (partition.committed !== undefined) commits.push(watchCommit(partition, request, context));
-  if (commits.length === 0) return respond();
+  const waiting: PartitionAppend[] = [];
+  for (const { partitions } of started) for (const partition of partitions) if (partition.committed !== undefined) waiting.push(partition);
+  if (waiting.length === 0) return respond();
+  const commits = waiting.map((partition) => watchCommit(partition, request, context));
   return (commits.length === 1 ? commits[0]! : Promise.all(commits)).then(respond);
 }
 
