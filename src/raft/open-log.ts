@@ -176,7 +176,7 @@ class MetadataLogOpener {
     if (peers.length === 0 || (voters.length === 1 && isSameReplica(voters[0]!, self))) {
       throw new KafkaError(
         'KAFKA_STORAGE_ERROR',
-        `${failure.message} This broker is the only voter, so the log cannot be copied from another broker.`,
+        `${failure.message.replace(/\.$/, '')}. This broker is the only voter, so the log cannot be copied from another broker. Restore the data directory from a backup.`,
         {
           cause: failure,
         },

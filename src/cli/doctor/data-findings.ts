@@ -39,7 +39,11 @@ function describeFindings(findings: readonly RecoveryFinding[]): Finding[] {
   return [...Map.groupBy(findings, ({ kind }) => kind)].flatMap(([kind, cases]): Finding[] => {
     const { means, action, besides, mayLoseRecords, isNormal } = findingRows[kind];
     const steps = [actions[action], besides].filter((step) => step !== undefined).join(', and ');
-    const advice = `The next start will ${steps}.`;
+    // A start does not read the batches that were flushed.
+    const advice =
+      kind === 'corruptLog'
+        ? 'The replica goes offline when the broker reads these bytes, which can be long after its start. It is then copied from the leader, or needs `kafka-lite-cluster topic recover`.'
+        : `The next start will ${steps}.`;
     if (action === 'fail' || mayLoseRecords) {
       const serious = `${advice} Acknowledged records may be missing: see docs/operating/lost-disks.md.`;
       return cases.map(({ detail }) => ({ what, level: 'fail', seen: `${detail}: ${means}`, advice: serious }));

@@ -218,7 +218,7 @@ const logConfigs: readonly ConfigDefinition[] = [
     'log.set.aside.bytes',
     'long',
     1024 * 1024 * 1024,
-    'Maximum size of the bytes that recovery cannot use and keeps in `-stray` directories, such as corrupt partitions. Above it, the oldest directories are removed. The newest one always stays.',
+    'Maximum size of the bytes that recovery cannot use and keeps in `-stray` directories, such as corrupt partitions. Above it, the oldest directories are removed. A directory that is larger than the limit stays until the newer ones exceed it.',
     { rule: atLeast(0) },
   ),
   defineConfig(

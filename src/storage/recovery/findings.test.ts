@@ -137,6 +137,12 @@ const cases: Record<FindingKind, Case> = {
     offsets: [1, 3, 4, 5],
     gone: /swap|02\.log/,
   },
+  unconfirmedCompaction: {
+    after: 'kill',
+    change: (s) => s.write(`${segment(4)}.swap`, batchAt(5)),
+    offsets: [0, 1, 2, 3, 5],
+    setAside: { [segment(4)]: Buffer.concat([batchAt(4), batchAt(5)]) },
+  },
   interruptedTruncation: {
     after: 'kill',
     change: (s) => s.disk.rename(s.path(2), `${s.path(2)}.truncated`),
@@ -186,6 +192,7 @@ const cases: Record<FindingKind, Case> = {
   corruptLog: { after: 'kill', change: (s) => s.disk.flipBit(s.path(4), 65), offsets: undefined },
   incompleteMetadataLog: { after: 'kill', topic: '__cluster_metadata', change: (s) => s.remove(/02\.log/), offsets: undefined },
   unknownTopicId: { after: 'kill', change: (s) => s.remove(/partition.metadata/), offsets: undefined },
+  foreignDirectory: { after: 'kill', change: (s) => writeFile(s.world, '/data/backup-1/old.log', batchAt(0)), offsets: all },
   unreadableLog: { after: 'kill', change: (s) => s.disk.failNext('read', 'EIO', { path: segment(4), times: 100 }), offsets: undefined },
   deletedRecords: { after: 'kill', change: (s) => s.setLogStart(3n, { topicId, epoch: 0 }), offsets: [3, 4, 5], gone: /00\.log/ },
   hiddenRecords: {
@@ -273,6 +280,39 @@ test('a log whose first segment was removed keeps its log start offset, so that 
     expect(await contentOf(log)).toEqual(['2:2', '3:3', '4:4', '5:5']);
     await directory.close();
   }
+});
+
+test.each(['orders-0/notes.txt', 'orders.tar', 'broker.log'])('a start leaves /data/backup-2026/%s alone', async (file) => {
+  const { world } = await new Stopped('orders').create('kill');
+  writeFile(world, `/data/backup-2026/${file}`, Buffer.from('precious'));
+
+  await openDirectory(world);
+
+  expect(world.disk.readFile(`/data/backup-2026/${file}`).toString()).toBe('precious');
+});
+
+test('a flushed log that has lost its topic id and the recovery points stays in its place', async () => {
+  const stopped = await new Stopped('orders').create('kill');
+  stopped.remove(/partition\.metadata|recovery-point/);
+  const files = readFiles(stopped.disk, '/data/orders-0');
+
+  for (const start of [1, 2]) {
+    const directory = await openDirectory(stopped.world);
+    expect([start, directory.failedPartitions().length, directory.setAside.items]).toEqual([start, 1, []]);
+    await directory.checkpoint();
+    stopped.world.disk = stopped.disk.restart();
+  }
+
+  expect(readFiles(stopped.disk, '/data/orders-0')).toEqual(files);
+});
+
+test('an empty `.swap` file does not destroy the segment with its name', async () => {
+  const stopped = await new Stopped('orders').create('kill');
+  stopped.write(`${segment(2)}.swap`);
+
+  const [item] = (await openDirectory(stopped.world)).setAside.items;
+
+  expect(stopped.disk.readFile(`${item!.path}/${segment(2)}.from-byte-0`)).toEqual(Buffer.concat([batchAt(2), batchAt(3)]));
 });
 
 test('a gap before the last batch is kept without a cleaner checkpoint', async () => {

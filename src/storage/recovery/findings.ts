@@ -91,6 +91,12 @@ const rows = {
     besides: 'give the copy its final name',
     isNormal: true,
   },
+  unconfirmedCompaction: {
+    found: 'a `.swap` file that does not end where a later segment starts',
+    means: 'Apache Kafka has written this copy, or it is incomplete',
+    action: 'set aside',
+    besides: 'give the copy the name of its originals',
+  },
   interruptedTruncation: {
     found: '`.fresh` files, records after a `.truncated` file, or a segment that overlaps with the next one',
     means: 'a crash has interrupted a truncation',
@@ -152,6 +158,11 @@ const rows = {
     means: 'the records may belong to a deleted topic',
     action: 'fail',
   },
+  foreignDirectory: {
+    found: 'a directory without a valid `partition.metadata` has files that a new partition does not have',
+    means: 'it may not be a partition; if so, move it out of the data directory',
+    action: 'fail',
+  },
   unreadableLog: {
     found: 'a file cannot be read',
     means: 'the disk or the permissions are wrong',
@@ -181,24 +192,24 @@ const rows = {
     found: 'indexes without a `.checksum` file',
     means: 'Apache Kafka has written them, or they were removed',
     action: 'keep',
-    besides: 'rebuild them from the log',
+    besides: 'rebuild the indexes',
     isNormal: true,
   },
   staleIndexes: {
     found: 'indexes or records that do not match the `.checksum` file',
     means: 'the indexes are missing, stale or corrupt',
     action: 'keep',
-    besides: 'rebuild them from the log',
+    besides: 'rebuild the indexes',
   },
   staleLeaderEpochs: {
     found: 'leader epochs that do not match the batches',
     means: 'the checkpoint is missing, stale or corrupt',
     action: 'keep',
-    besides: 'rebuild them from the log',
+    besides: 'rebuild the leader epochs',
   },
   unusableHints: {
     found: 'producer snapshots that the log does not confirm, or indexes without a segment',
-    means: 'they are stale or corrupt, or Apache Kafka has written them',
+    means: 'such files are stale or corrupt, or from Apache Kafka',
     action: 'delete',
     besides: 'rebuild the producer states from the log',
     isNormal: true,

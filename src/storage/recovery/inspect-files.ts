@@ -14,6 +14,9 @@ import {
 import type { Finding } from './findings.ts';
 import type { Ending } from './last-run.ts';
 
+/** The starts of the file names that a partition can have before its first flush. */
+const fileOfNewPartition = /^(\d{20}\.|partition\.metadata|leader-epoch-checkpoint)/;
+
 /** A partition directory, with the names of its files. */
 export interface PartitionFiles {
   readonly disk: Disk;
@@ -24,8 +27,12 @@ export interface PartitionFiles {
 /** Classifies a partition directory without a valid `partition.metadata`. */
 export function inspectMissingTopicId({ disk, directory, names }: PartitionFiles, ending: Ending, wasFlushed: boolean): Finding {
   const finding = { path: directory, directory, detail: `${directory} has no valid partition.metadata, so its topic id is unknown` };
-  if (wasFlushed) return { ...finding, kind: 'unknownTopicId' };
-  const hasRecords = names.some((name) => name.endsWith('.log') && disk.stat(`${directory}/${name}`)!.size > 0);
+  // Only a flush writes a checksum. It remains as evidence if the recovery points are lost too.
+  if (wasFlushed || names.some((name) => name.endsWith('.checksum'))) return { ...finding, kind: 'unknownTopicId' };
+  const foreign = names.find((name) => !fileOfNewPartition.test(name));
+  if (foreign !== undefined)
+    return { kind: 'foreignDirectory', path: directory, detail: `${directory} is named like a partition, but contains ${foreign}` };
+  const hasRecords = names.some((name) => name.includes('.log') && disk.stat(`${directory}/${name}`)!.size > 0);
   if (!hasRecords) return { ...finding, kind: 'interruptedCreation' };
   return { ...finding, kind: ending === 'clean' ? 'unknownTopicId' : 'unflushedPartition' };
 }
@@ -69,12 +76,22 @@ function inspectSwap({ disk, directory, names }: PartitionFiles, baseOffset: big
     const scan = { from: 0, to: file.size, expectedOffset: baseOffset, checkCrc: true, gaps: true };
     const { nextOffset, fault, position } = scanBatches(file, scan, () => undefined);
     if (fault) return { kind: 'corruptLog', path: file.path, detail: `${file.path} is corrupt: ${fault} at byte ${position}` };
-    const replaced = offsetsOfFiles(names, '.log').filter((offset) => offset > baseOffset && offset < nextOffset);
+    const segments = offsetsOfFiles(names, '.log');
+    const replaced = segments.filter((offset) => offset > baseOffset && offset < nextOffset);
     const files = [
       ...derivedSuffixes.map((suffix) => segmentFileName(baseOffset, suffix)),
       ...replaced.map((offset) => segmentFileName(offset, '.log')),
-    ].map((name) => `${directory}/${name}`);
-    return { kind: 'interruptedCompaction', path, detail: `found ${file.path}`, files, rename: { from: file.path, to: path } };
+    ];
+    // A copy that this program has written ends where a later segment starts. Any other copy may have lost its end.
+    const isConfirmed = nextOffset > baseOffset && segments.includes(nextOffset);
+    const originals = isConfirmed ? files : [...files, segmentFileName(baseOffset, '.log')].filter((name) => names.includes(name));
+    return {
+      kind: isConfirmed ? 'interruptedCompaction' : 'unconfirmedCompaction',
+      path,
+      detail: `found ${file.path}`,
+      files: originals.map((name) => `${directory}/${name}`),
+      rename: { from: file.path, to: path },
+    };
   } finally {
     file.close();
   }

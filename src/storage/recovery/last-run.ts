@@ -55,8 +55,7 @@ export class LastRun {
     };
 
     const add = (kind: Finding['kind'], detail: string) => this.findings.push({ kind, path, detail });
-    if (isCopy)
-      add('copiedDirectory', `${path} was copied while its broker was running, or after a crash. Stop a broker before you copy it`);
+    if (isCopy) add('copiedDirectory', `${path} was copied while its broker was running, or after a crash`);
     if (shutdown && hasCrashed) add('staleCleanShutdown', `${path} has a clean shutdown marker, and files of a running broker`);
     if (!recoveryPoints && partitions.length > 0) add('missingRecoveryPoints', `${path}/${recoveryPointFile} is missing or corrupt`);
     // The broker itself renames a directory to `-delete` first.

@@ -42,6 +42,19 @@ test('above the size limit the oldest directories are removed, but never the new
   expect(world.disk.list('/data').filter((name) => name.endsWith('-stray'))).toEqual([ofKafka, newest]);
 });
 
+test('a directory above the size limit stays until the newer ones exceed the limit', async () => {
+  const world = startWorld();
+  const { setAside } = await openDirectory(world, { setAsideBytes: 10 });
+  const sizes: number[][] = [];
+
+  for (const bytes of [50, 1, 9, 2]) {
+    await setAside.add(owner, 'a test', { files: [await createFile(world, 'x'.repeat(bytes))] });
+    sizes.push(setAside.items.map((item) => item.bytes));
+  }
+
+  expect(sizes).toEqual([[50], [50, 1], [50, 1, 9], [2]]);
+});
+
 test('on a full disk, nothing of an incomplete copy remains', async () => {
   const world = startWorld();
   const { setAside } = await openDirectory(world);

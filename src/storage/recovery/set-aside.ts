@@ -54,7 +54,8 @@ export interface SetAsideOptions {
  * Bytes that the broker cannot use, and keeps for an operator: invalid tails, segments after lost records, corrupt partitions, journal
  * frames. Each incident gets a directory `orders-3.<id>-stray` in the data directory. Apache Kafka starts with such directories.
  *
- * Above the size limit, the oldest directories are removed. The newest one always stays, because it may be the only copy of a large log.
+ * Above the size limit, the oldest directories are removed. One that is larger than the limit may be the only copy of a large log.
+ * It stays until the newer ones exceed the limit, so that the torn write of the next crash does not remove it.
  */
 export class SetAside {
   /** Bytes that were set aside since the broker started. */
@@ -138,7 +139,8 @@ export class SetAside {
   #applyLimit(): void {
     const { logger, maxBytes, remove } = this.#options;
     let bytes = this.items.reduce((sum, item) => sum + item.bytes, 0);
-    while (bytes > maxBytes && this.#items.length > 1) {
+    while (bytes > maxBytes) {
+      if (this.#items[0]!.bytes > maxBytes && bytes - this.#items[0]!.bytes <= maxBytes) return;
       const oldest = this.#items.shift()!;
       bytes -= oldest.bytes;
       logger.warn({ directory: oldest.path, bytes: oldest.bytes }, 'removing the oldest bytes that were set aside: log.set.aside.bytes');
