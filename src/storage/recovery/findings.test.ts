@@ -315,6 +315,17 @@ test('an empty `.swap` file does not destroy the segment with its name', async (
   expect(stopped.disk.readFile(`${item!.path}/${segment(2)}.from-byte-0`)).toEqual(Buffer.concat([batchAt(2), batchAt(3)]));
 });
 
+test('zeros before flushed segments count as a loss, even if the recovery point is too low', async () => {
+  const stopped = await new Stopped('orders').create('kill');
+  stopped.write(0, batchAt(0), Buffer.alloc(batchBytes));
+  await stopped.setRecoveryPoint(0n);
+  const reported = recordFindings(stopped.world);
+
+  const directory = await openDirectory(stopped.world);
+
+  expect([reported[0], directory.lastBrokerEpoch]).toEqual(['shortenedLog', 0n]);
+});
+
 test('a gap before the last batch is kept without a cleaner checkpoint', async () => {
   const stopped = await new Stopped('orders').create('kill');
   stopped.write(4, batchAt(4), batchAt(5), batchAt(8));

@@ -291,9 +291,7 @@ class Inspection {
     // An append starts a segment after a gap only if the gap is too large for an index.
     const isTooLarge = (this.#indexed.get(segment) ?? segment.baseOffset) - from > maxRelativeOffset;
     if (!isTooLarge && ((ending === 'crash' && isUnflushed) || isInJournal(from))) {
-      // Indexes are written by a flush, so they show that the recovery point may be stale.
-      const mayBeFlushed = !this.#evidence.isStrict && later.some((each) => each.size > 0 && this.#indexed.has(each));
-      this.#removeFrom(index, mayBeFlushed ? 'shortenedLog' : 'lostWrite', detail);
+      this.#removeFrom(index, this.#kindOfLostWrite(later), detail);
       return false;
     }
     if (!isTooLarge) this.#gaps.push({ from, to: segment.baseOffset, previous: this.#segments[index - 1]!, segment });
@@ -327,10 +325,15 @@ class Inspection {
     } else if (!isCutOff && !hasZeroedSectors(file.readNow(position, (nextValid ?? tail.to) - position), position)) {
       corrupt(`${at}, ${isFlushed ? flushed : 'followed by valid batches'}`);
     } else if ((!isFlushed && recoveryPoint !== undefined) || (isInJournal(nextOffset) && (isCutOff || !isFlushed))) {
-      endWith('lostWrite');
+      endWith(isInJournal(nextOffset) ? 'lostWrite' : this.#kindOfLostWrite(later));
     } else {
       corrupt(`${at}, ${isFlushed ? flushed : 'followed by valid batches'}`);
     }
+  }
+
+  /** Indexes are written by a flush. So those of the later segments show that the recovery point may be stale. */
+  #kindOfLostWrite(later: readonly Segment[]): FindingKind {
+    return !this.#evidence.isStrict && later.some((each) => each.size > 0 && this.#indexed.has(each)) ? 'shortenedLog' : 'lostWrite';
   }
 
   /** Decides which gaps compaction explains. This needs all batches, because any of them can show that the log was compacted. */
