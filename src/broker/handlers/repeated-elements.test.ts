@@ -35,6 +35,7 @@ const allowed: Record<string, readonly string[]> = {
     'JoinGroup',
     'LeaveGroup',
     'Produce',
+    'SalvageReplica.damagedRanges',
     'ShareAcknowledge.topics.partitions.acknowledgementBatches',
     'ShareFetch.topics.partitions.acknowledgementBatches',
     'StreamsGroupHeartbeat',

@@ -20,7 +20,7 @@ export const describeReplicas = defineApi({
   versions: '0',
   flexible: '0+',
   listeners: ['broker'],
-  request: { partitions: array(offlinePartition()) },
+  request: { partitions: array(offlinePartition(), { unique: ['topicId', 'partition'] }) },
   response: {
     ...outcome(),
     brokerEpoch: int64({ default: -1n }),
@@ -55,12 +55,15 @@ export const electDesignatedLeaders = defineApi({
   flexible: '0+',
   listeners: ['broker', 'controller'],
   request: {
-    partitions: array({
-      ...offlinePartition(),
-      leaderId: int32(),
-      /** The epoch from DescribeReplicas. After a restart, the broker may have other records, so the election fails. */
-      brokerEpoch: int64(),
-    }),
+    partitions: array(
+      {
+        ...offlinePartition(),
+        leaderId: int32(),
+        /** The epoch from DescribeReplicas. After a restart, the broker may have other records, so the election fails. */
+        brokerEpoch: int64(),
+      },
+      { unique: ['topicId', 'partition'] },
+    ),
   },
   response: {
     ...outcome(),
