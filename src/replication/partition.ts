@@ -413,7 +413,7 @@ export class Partition {
     records: Buffer,
     acks: number,
     timeoutMs: number | undefined,
-    how: Pick<AppendOptions, 'origin' | 'transactionVersion'>,
+    { origin, transactionVersion = 0 }: Pick<AppendOptions, 'origin' | 'transactionVersion'>,
   ): AppendResult {
     this.checkLeader();
     const leader = this.#leader!;
@@ -423,7 +423,7 @@ export class Partition {
       throw new KafkaError('NOT_ENOUGH_REPLICAS', this.#isrTooSmallMessage(leader));
     }
     leader.beforeAppend(this.log.logEndOffset);
-    const info = this.log.append(records, { leaderEpoch: leader.epoch, ...how });
+    const info = this.log.append(records, { leaderEpoch: leader.epoch, origin, transactionVersion });
     if (!info.duplicate) this.#countTraffic(info, records.length);
     const waits = acks === -1 && timeoutMs !== undefined && info.lastOffset >= this.highWatermark;
     const committed = waits ? this.#writes.producers.add(info.lastOffset, this.#now + timeoutMs) : undefined;

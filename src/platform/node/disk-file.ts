@@ -4,6 +4,8 @@ import { runDiskOperation, toDiskError } from './disk-error.ts';
 import { loadLibc } from './libc.ts';
 import type { OpenFiles, ReopenableFile } from './open-files.ts';
 
+const writeThroughFlags = fs.constants.O_WRONLY | fs.constants.O_DSYNC;
+
 /**
  * An open file on the file system of the host. Its descriptor may be closed while the file is not used; see {@link OpenFiles}. The next
  * operation then opens the path again.
@@ -28,12 +30,13 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
   #isDeleted = false;
   /** Error of the file system when the descriptor was closed after unsynced writes. The next sync fails with it. */
   #closeError: DiskError | undefined;
+  #writeThroughFile: NodeDiskFile | undefined;
 
-  constructor(options: { path: string; descriptor: number; size: number; isReadOnly: boolean; openFiles: OpenFiles }) {
+  constructor(options: { path: string; descriptor: number; size: number; reopenFlags: number; openFiles: OpenFiles }) {
     this.#path = options.path;
     this.#descriptor = options.descriptor;
     this.#size = options.size;
-    this.#reopenFlags = options.isReadOnly ? fs.constants.O_RDONLY : fs.constants.O_RDWR;
+    this.#reopenFlags = options.reopenFlags;
     this.#openFiles = options.openFiles;
     this.#openFiles.add(this);
   }
@@ -72,25 +75,50 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
   }
 
   writeInBackground(buffers: readonly Uint8Array[], position: number, { isWriteThrough = false } = {}): Promise<void> {
+    if (isWriteThrough) return this.#writeThrough(buffers, position);
     return this.#withDescriptor(async (descriptor) => {
-      const syncing = isWriteThrough && !this.#closeError ? openForWriteThrough(descriptor) : undefined;
-      if (syncing === undefined) this.isUnsynced = true;
-      try {
-        let rest = buffers.filter((buffer) => buffer.length > 0);
-        let at = position;
-        while (rest.length > 0) {
-          const parts = rest as NodeJS.ArrayBufferView[];
-          at += await this.#inThreadPool<number>('write', (done) => fs.writev(syncing ?? descriptor, parts, at, done));
-          if (at > this.#size) this.#size = at;
-          rest = dropBytes(buffers, at - position);
-        }
-      } finally {
-        if (syncing !== undefined) runDiskOperation(this.path, 'close', () => fs.closeSync(syncing));
+      this.isUnsynced = this.#reopenFlags !== writeThroughFlags;
+      let rest = buffers.filter((buffer) => buffer.length > 0);
+      let at = position;
+      while (rest.length > 0) {
+        at += await this.#inThreadPool<number>('write', (done) => fs.writev(descriptor, rest as NodeJS.ArrayBufferView[], at, done));
+        if (at > this.#size) this.#size = at;
+        rest = dropBytes(buffers, at - position);
       }
-      if (!isWriteThrough || syncing !== undefined) return;
-      // The caller would repeat a write that has failed with ENOSPC. A failed sync must not be repeated.
-      await this.#sync(descriptor).catch((cause: unknown) => Promise.reject(new DiskError('EIO', this.path, String(cause), { cause })));
     });
+  }
+
+  async #writeThrough(buffers: readonly Uint8Array[], position: number): Promise<void> {
+    this.#assertOpen();
+    const file = this.#closeError ? undefined : (this.#writeThroughFile ??= this.#openForWriteThrough());
+    if (file === undefined) {
+      await this.writeInBackground(buffers, position);
+      // The caller would repeat a write that has failed with ENOSPC. A failed sync must not be repeated.
+      return this.sync().catch((cause: unknown) => Promise.reject(new DiskError('EIO', this.path, String(cause), { cause })));
+    }
+    file.#size = this.#size;
+    try {
+      await file.writeInBackground(buffers, position);
+    } finally {
+      this.#size = Math.max(this.#size, file.#size);
+    }
+  }
+
+  /** Opens this file a second time, with O_DSYNC. Returns undefined if it was deleted, or without /proc or a free descriptor. */
+  #openForWriteThrough(): NodeDiskFile | undefined {
+    if (this.#isDeleted) return undefined;
+    try {
+      const descriptor = this.#openFiles.open(() => fs.openSync(`/proc/self/fd/${this.#useDescriptor()}`, writeThroughFlags));
+      return new NodeDiskFile({
+        path: this.path,
+        descriptor,
+        size: this.#size,
+        reopenFlags: writeThroughFlags,
+        openFiles: this.#openFiles,
+      });
+    } catch {
+      return undefined;
+    }
   }
 
   readNow(position: number, length: number): Buffer {
@@ -152,18 +180,17 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
   }
 
   sync(): Promise<void> {
-    return this.#withDescriptor((descriptor) => this.#sync(descriptor));
-  }
-
-  async #sync(descriptor: number): Promise<void> {
-    if (this.#closeError) throw this.#closeError;
-    this.isUnsynced = false;
-    await this.#inThreadPool<void>('sync', (done) => fs.fdatasync(descriptor, done));
+    return this.#withDescriptor(async (descriptor) => {
+      if (this.#closeError) throw this.#closeError;
+      this.isUnsynced = false;
+      await this.#inThreadPool<void>('sync', (done) => fs.fdatasync(descriptor, done));
+    });
   }
 
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
+    this.#writeThroughFile?.close();
     if (this.#pendingOperations === 0) this.#closeFile();
   }
 
@@ -245,15 +272,6 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
 
   #assertOpen(): void {
     if (this.#closed) throw new Error(`the file ${this.path} is already closed`);
-  }
-}
-
-/** Opens the file of a descriptor again with O_DSYNC, even if it was renamed. Returns undefined without /proc or a free descriptor. */
-function openForWriteThrough(descriptor: number): number | undefined {
-  try {
-    return fs.openSync(`/proc/self/fd/${descriptor}`, fs.constants.O_WRONLY | fs.constants.O_DSYNC);
-  } catch {
-    return undefined;
   }
 }
 

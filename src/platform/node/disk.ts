@@ -39,7 +39,8 @@ export class NodeDisk implements Disk {
       const descriptor = this.#openFiles.open(() => fs.openSync(path, openFlags[mode], permissions));
       try {
         const { size } = fs.fstatSync(descriptor);
-        return new NodeDiskFile({ path, descriptor, size, isReadOnly: mode === 'read', openFiles: this.#openFiles });
+        const reopenFlags = openFlags[mode === 'read' ? 'read' : 'write'];
+        return new NodeDiskFile({ path, descriptor, size, reopenFlags, openFiles: this.#openFiles });
       } catch (error) {
         fs.closeSync(descriptor);
         throw error;
