@@ -20,6 +20,8 @@ export interface SimulatedHost {
   readonly broker: Broker | undefined;
   /** Increases each time the broker starts or stops. */
   readonly incarnation: number;
+  /** Whether the host has lost its power, and no broker has recovered the logs since then. */
+  readonly mayHaveTornLogs: boolean;
 }
 
 /** Receives events of a simulated cluster. The checkers implement this interface. */
@@ -53,6 +55,7 @@ interface HostState extends SimulatedHost {
   broker: Broker | undefined;
   listener: HttpListener | undefined;
   incarnation: number;
+  mayHaveTornLogs: boolean;
   processId: number | undefined;
 }
 
@@ -85,6 +88,7 @@ export class SimulatedCluster {
       broker: undefined,
       listener: undefined,
       incarnation: 0,
+      mayHaveTornLogs: false,
       processId: undefined,
     }));
     this.names = this.#members.map(({ name }) => name);
@@ -212,6 +216,7 @@ export class SimulatedCluster {
       onOpened: (broker) => {
         if (member.incarnation !== incarnation) return;
         member.broker = broker;
+        member.mayHaveTornLogs = false;
         this.#running = undefined;
         for (const observer of this.#options.observers ?? []) observer.brokerOpened?.(name, broker);
       },
@@ -230,6 +235,7 @@ export class SimulatedCluster {
   cutPower(name: string, mode: CrashMode): void {
     this.#options.timeline.note(`${name} loses its power (${mode})`);
     this.#processEnded(name);
+    this.#hostState(name).mayHaveTornLogs = true;
     this.world.node(name).cutPower(mode);
   }
 

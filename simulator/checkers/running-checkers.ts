@@ -21,7 +21,7 @@ export class RunningCheckers {
   /**
    * @param options.mayLose true if power failures may lose committed records
    * @param options.areLogsIntact true if no fault corrupts a log
-   * @param options.hasOlderHints true if a fault restores older versions of hint files
+   * @param options.hasOlderHints true if a fault deletes hint files, or restores older versions
    */
   constructor(options: {
     timeline: Timeline;

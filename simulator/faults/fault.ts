@@ -123,8 +123,9 @@ export interface Downtime {
 export type FaultKind = Fault['kind'];
 export type FaultOf<K extends FaultKind> = Extract<Fault, { kind: K }>;
 
+/** Whether a log start offset may move back. The leader epochs on disk can be older than a deleted checkpoint, too. */
 export function hasOlderHints(faults: readonly Fault[]): boolean {
-  return faults.some((fault) => fault.kind === 'lose-hints' && fault.olderByMs !== null);
+  return faults.some((fault) => fault.kind === 'lose-hints');
 }
 
 /** Faults after which a broker may report a log as corrupt. */

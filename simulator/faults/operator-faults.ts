@@ -29,9 +29,11 @@ export const operatorFaultInjectors: OperatorFaultInjectors = {
     const loseHintsOf = (name: string): void => {
       const { disk } = world.node(name);
       const older = olderHints.get(name) ?? new Map<string, Buffer>();
-      const paths = [...new Set([...copyHints(name).keys(), ...older.keys()])].filter(
-        (path) => disk.stat(path.slice(0, path.lastIndexOf('/'))) !== undefined && random.chance(share),
-      );
+      // Only the recovery point tells lost sectors from corruption. Without it, a torn log stays offline until an operator decides.
+      const { mayHaveTornLogs } = scheduler.cluster.members[scheduler.cluster.nodeIdOf(name) - 1]!;
+      const paths = [...new Set([...copyHints(name).keys(), ...older.keys()])]
+        .filter((path) => disk.stat(path.slice(0, path.lastIndexOf('/'))) !== undefined && random.chance(share))
+        .filter((path) => !(mayHaveTornLogs && path.endsWith('/recovery-point-offset-checkpoint')));
       for (const path of paths) {
         if (older.has(path)) writeFile(disk, path, older.get(path)!);
         else disk.remove(path);
