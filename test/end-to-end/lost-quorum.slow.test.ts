@@ -4,7 +4,7 @@ import { BrokerProcesses } from '../support/broker-processes.ts';
 import { codeBlocksOf } from '../support/pages.ts';
 import { eventually, http, runCommand } from './cluster.ts';
 
-const [steps] = codeBlocksOf('docs/operating/lost-disks.md');
+const steps = codeBlocksOf('docs/operating/lost-disks.md').find(({ code }) => code.startsWith('kafka-lite-cluster quorum recover'));
 const [look, recover] = steps!.code.trimEnd().split('\n');
 
 test('a cluster that has lost two of three disks reports this, and `quorum recover` restores the cluster from the third disk', {
