@@ -162,6 +162,12 @@ const cases: Record<FindingKind, Case> = {
     offsets: all,
     setAside: { [`${segment(4)}.from-byte-${2 * batchBytes}`]: batchAt(6).subarray(0, 65) },
   },
+  damagedEnd: {
+    after: 'kill',
+    change: (s) => s.write(4, batchAt(4), batchAt(5), batchAt(6).fill('damage', 62)),
+    offsets: all,
+    setAside: { [`${segment(4)}.from-byte-${2 * batchBytes}`]: batchAt(6).fill('damage', 62) },
+  },
   lostWrite: {
     after: 'kill',
     change: (s) => s.write(7, batchAt(7)),

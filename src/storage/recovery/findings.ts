@@ -112,10 +112,16 @@ const rows = {
 
   // Records
   tornWrite: {
-    found: 'invalid bytes at the end of the log, above the recovery point',
+    found: 'an incomplete batch or zeroed sectors at the end of the log, above the recovery point',
     means: 'a crash has interrupted a write',
     action: 'set aside',
     isNormal: true,
+  },
+  damagedEnd: {
+    found: 'other invalid bytes there, which the journal cannot replace',
+    means: 'the last batch may have become corrupt after its fsync',
+    action: 'set aside',
+    mayLoseRecords: true,
   },
   lostWrite: {
     found: 'zeroed sectors or missing offsets before other records, above the recovery point or covered by the journal',

@@ -26,6 +26,8 @@ const sectorBytes = 512;
 const minLostZeros = 20;
 const minLostZerosAtSectorEnd = 1;
 const minLostZerosAtWriteEnd = 2;
+/** How much of an invalid tail is searched for such zeros. */
+const maxTornBytes = 16 * 1024 * 1024;
 
 /** A partition directory, and what the data directory says about it. */
 export interface LogEvidence extends PartitionFiles, Pick<SegmentOptions, 'indexCache'> {
@@ -319,7 +321,9 @@ class Inspection {
     const nextValid = findValidBatchAfter(file, position + 1, tail.to, nextOffset);
     const isCutOff = nextValid === undefined && isIncompleteBatch;
     if (nextValid === undefined && later.every(({ size }) => size === 0)) {
-      if (!isFlushed) endWith('tornWrite');
+      // A crash cuts off a batch or leaves zeros. Other damage may have hit a batch that was acknowledged after the last checkpoint.
+      const isTorn = isCutOff || hasZeroedSectors(file.readNow(position, Math.min(tail.to - position, maxTornBytes)), position);
+      if (!isFlushed) endWith(isTorn || this.#evidence.isStrict || isInJournal(nextOffset) ? 'tornWrite' : 'damagedEnd');
       else if (isCutOff || isZeroHeader(file, position)) endWith('shortenedLog');
       else corrupt(`${at}, ${flushed}`);
     } else if (!isCutOff && !hasZeroedSectors(file.readNow(position, (nextValid ?? tail.to) - position), position)) {

@@ -72,7 +72,8 @@ export class Repairs {
     };
     if (content.files.length + content.ranges.length === 0 || (await setAside.add(owner, reason, content))) return;
     // The journal must be replayed even on a full disk, so only a log can wait for the next start.
-    if (kind === 'shortenedLog') throw new DiskError('ENOSPC', path, `the disk has no space to set aside the end of ${path}`);
+    if (kind === 'shortenedLog' || kind === 'damagedEnd')
+      throw new DiskError('ENOSPC', path, `the disk has no space to set aside the end of ${path}`);
     logger.error({ finding: kind, file: path }, 'the disk is full: removing bytes that cannot be used, without setting them aside');
   }
 
