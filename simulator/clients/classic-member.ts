@@ -85,7 +85,8 @@ export class ClassicMember extends GroupMember {
     // A static member that joins with its member id must get an error if another member has replaced it.
     if (isFirst) this.history.recordJoin(this.incarnation, this.link.host);
     this.history.recordResponse(this.incarnation, sentMs, sentAt, this.link.host);
-    this.history.recordJoin(this.incarnation, this.link.host);
+    // The response to a replaced member may have waited for a commit, and arrive after the response to its successor.
+    if (this.incarnation.replacedAt === undefined) this.history.recordJoin(this.incarnation, this.link.host);
     this.#memberId = memberId;
     this.#generation = generation;
     this.#protocolName = protocolName!;
