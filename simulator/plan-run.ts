@@ -158,7 +158,7 @@ export class PlanRun {
     this.#timeline.note(`the disk of ${name} accepts no more writes: ${fault.kind}`);
     const retryTimeoutMs = FullOrHungDisk.maxBlockedMs * (this.#cluster.controller === name ? 2 : 1);
     const disk = new FullOrHungDisk(this.#cluster, name, fault.kind as 'disk-stall' | 'full-disk');
-    await this.#run({ forMs: retryTimeoutMs });
+    await this.#run({ forMs: retryTimeoutMs, until: () => disk.hasRegainedSpace });
     const { blockedPartitions: blocked } = disk;
     disk.recover();
     if (blocked.length > 0) throw new Violation('L6', `${name} accepts no writes, but still leads ${blocked.join(', ')}`);

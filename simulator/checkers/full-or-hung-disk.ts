@@ -25,6 +25,11 @@ export class FullOrHungDisk {
     this.#freeBytes = disk.freeBytes('/') ?? 0;
   }
 
+  /** Whether deletions have freed so much space that the broker accepts records again. It may then fill its disk a second time. */
+  get hasRegainedSpace(): boolean {
+    return this.#freeBytes > 0 && (this.#cluster.world.node(this.#name).disk.freeBytes('/') ?? 0) > 2 * this.#freeBytes;
+  }
+
   /**
    * Partitions that producers cannot write to, because the broker with the full or hung disk is still in the ISR (L6). Partitions without
    * any other ISR member are not included.
