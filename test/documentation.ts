@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createHandlers } from '#broker/handlers/index.ts';
+import { createHandlers } from '#broker/handlers.ts';
 import type { Handler } from '#broker/requests/handler.ts';
 import { brokerConfigs, type ConfigDefinition, ignoredConfigs, topicConfigs } from '#metadata';
 import { createCollectors, type MetricDefinition, type MetricSource, scrapeMetrics } from '#metrics';

@@ -1,6 +1,6 @@
 import { Partition } from '#replication';
 import { PartitionLog } from '#storage';
-import { CachedPartition, CachedPartitions } from '../../src/broker/requests/cached-partitions.ts';
+import { CachedPartition, CachedPartitions } from '../../src/broker/fetch/cached-partitions.ts';
 import { Follower } from '../../src/replication/follower.ts';
 import { IsrState } from '../../src/replication/isr-state.ts';
 import { type FollowerFetch, Leader, type LogOffsets } from '../../src/replication/leader.ts';

@@ -12,10 +12,10 @@ import { describeListeners } from './listeners/describe-listeners.ts';
 import { loadInterBrokerTls } from './listeners/inter-broker-tls.ts';
 import { listenerSecurityOf } from './listeners/listener-protocol.ts';
 import { advertisedEndpoints, listenersOf, openListeners } from './listeners/listeners.ts';
+import { createAuditLog } from './logins/create-authorizer.ts';
 import { createBrokerCredentials } from './membership/create-broker-credentials.ts';
 import { Identity } from './membership/identity.ts';
 import { ClientQuotas } from './quotas/client-quotas.ts';
-import { createAuditLog } from './requests/create-authorizer.ts';
 import { readStartupSettings, type StartupSettings } from './settings.ts';
 
 /** The parts of a broker that are created before the broker itself. */

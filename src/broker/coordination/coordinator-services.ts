@@ -4,12 +4,12 @@ import type { Clock, Logger, Random } from '#platform';
 import { writeTxnMarkers } from '#protocol/apis/write-txn-markers.ts';
 import type { ReplicaManager } from '#replication';
 import type { Authorizer } from '#security';
+import { GroupService, type GroupServiceOptions } from '../groups/group-service.ts';
 import { ShareGroups } from '../share/share-groups.ts';
 import type { ShareStateClientOptions } from '../share/share-state-client.ts';
+import { type ProducerIdBlock, ProducerIdManager } from '../transactions/producer-id-manager.ts';
+import { startTransactionCoordinator } from '../transactions/transaction-coordinator.ts';
 import { Coordinators } from './coordinators.ts';
-import { GroupService, type GroupServiceOptions } from './group-service.ts';
-import { type ProducerIdBlock, ProducerIdManager } from './producer-id-manager.ts';
-import { startTransactionCoordinator } from './transactions.ts';
 
 const markerTimeoutMs = 10_000;
 

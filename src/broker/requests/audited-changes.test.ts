@@ -3,7 +3,7 @@ import { type Api, type RequestInput, withDefaults } from '#protocol';
 import { createAcls } from '#protocol/apis/create-acls.ts';
 import { deleteGroups } from '#protocol/apis/delete-groups.ts';
 import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
-import { createHandlers } from '../handlers/index.ts';
+import { createHandlers } from '../handlers.ts';
 import { auditResponse, isAudited } from './audited-changes.ts';
 
 /** The APIs that are not in `changesByApi`, by the reason. Names that start with Describe or List only read. */

@@ -11,17 +11,17 @@ import type { BrokerActivity } from '../activity/activity.ts';
 import type { ClientProblems } from '../activity/client-problems.ts';
 import type { ClientMetrics } from '../client-metrics/client-metrics.ts';
 import type { Coordinators } from '../coordination/coordinators.ts';
-import type { GroupService } from '../coordination/group-service.ts';
-import type { ProducerIdManager } from '../coordination/producer-id-manager.ts';
-import type { TransactionVerifier } from '../coordination/transaction-verifier.ts';
+import type { FetchSessions } from '../fetch/fetch-sessions.ts';
+import type { GroupService } from '../groups/group-service.ts';
 import type { DeadBrokerDetector } from '../membership/dead-broker-detector.ts';
 import type { BatchValidator } from '../produce/batch-validator.ts';
 import type { ClientQuotas } from '../quotas/client-quotas.ts';
 import type { ShareGroups } from '../share/share-groups.ts';
 import type { NewTopics } from '../topics/new-topics.ts';
 import type { PendingTopicCreations } from '../topics/pending-topic-creations.ts';
+import type { ProducerIdManager } from '../transactions/producer-id-manager.ts';
+import type { TransactionVerifier } from '../transactions/transaction-verifier.ts';
 import type { Caller } from './caller.ts';
-import type { FetchSessions } from './fetch-sessions.ts';
 
 /** Services of a running broker that request handlers use. */
 export interface Services {

@@ -21,7 +21,7 @@ import { type FetchRequest, fetch } from '#protocol/apis/fetch.ts';
 import type { Authorizer } from '#security';
 import { type ClientConnection, type Principal, RequestCounts, type ResponseOrPromise } from '#transport';
 import { findErrors } from '../activity/find-errors.ts';
-import { unsupportedApiVersions } from '../handlers/api-versions.ts';
+import { unsupportedApiVersions } from './api-versions.ts';
 import { auditResponse, isAudited } from './audited-changes.ts';
 import { Caller, hasValidLogin } from './caller.ts';
 import type { CatchUpGate } from './catch-up-gate.ts';

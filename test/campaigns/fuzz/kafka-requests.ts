@@ -1,4 +1,4 @@
-import { createHandlers } from '#broker/handlers/index.ts';
+import { createHandlers } from '#broker/handlers.ts';
 import type { SeededRandom } from '#platform';
 import { type Api, allApis, includesVersion, type Message, zeroUuid } from '#protocol';
 import { fetch } from '#protocol/apis/fetch.ts';

@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
-import { createHandlers } from '#broker/handlers/index.ts';
+import { createHandlers } from '#broker/handlers.ts';
 import { supportedVersionsOf } from '#broker/testing.ts';
 import { decodeResponse, encodeRequest, encodeResponse, errorNames, KafkaError, withDefaults } from '#protocol';
 import { BrokersInProcess } from '../../support/brokers-in-process.ts';

@@ -1,6 +1,6 @@
 /** The access in access-table.ts is enough to use each API and HTTP route, and nothing in the table is superfluous. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { createHandlers } from '#broker/handlers/index.ts';
+import { createHandlers } from '#broker/handlers.ts';
 import { supportedVersionsOf } from '#broker/testing.ts';
 import { routes } from '#http/v1/routes.ts';
 import {

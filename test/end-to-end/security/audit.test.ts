@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import kafkajs from 'kafkajs';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { createHandlers } from '#broker/handlers/index.ts';
+import { createHandlers } from '#broker/handlers.ts';
 import { isAudited } from '#broker/requests/audited-changes.ts';
 import { Gateway } from '#http/gateway/index.ts';
 import { type AuditLine, nodePlatform, silentLogger } from '#platform';

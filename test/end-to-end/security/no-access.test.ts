@@ -1,6 +1,6 @@
 /** A client without any permission: every API and every HTTP route refuses it, reveals no names and changes nothing. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { createHandlers } from '#broker/handlers/index.ts';
+import { createHandlers } from '#broker/handlers.ts';
 import { supportedVersionsOf } from '#broker/testing.ts';
 import { decodeResponse, encodeRequest } from '#protocol';
 import type { BrokersInProcess } from '../../support/brokers-in-process.ts';

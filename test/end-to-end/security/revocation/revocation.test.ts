@@ -1,6 +1,6 @@
 /** A user who loses access during an operation writes and reads no further records. revocation.slow.test.ts has all combinations. */
 import { expect, onTestFinished, test } from 'vitest';
-import { createHandlers } from '#broker/handlers/index.ts';
+import { createHandlers } from '#broker/handlers.ts';
 import { routes as originalRoutes } from '#http/application.ts';
 import { routes } from '#http/v1/routes.ts';
 import { operations, readsThatWaitForLeader, withoutRecords } from './operations.ts';

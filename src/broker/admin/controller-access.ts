@@ -1,0 +1,153 @@
+import { toConfigResource } from '#metadata';
+import { type Api, KafkaError, type RequestOf, type ResponseInput, zeroUuid } from '#protocol';
+import { alterConfigs } from '#protocol/apis/alter-configs.ts';
+import { createPartitions } from '#protocol/apis/create-partitions.ts';
+import { createTopics } from '#protocol/apis/create-topics.ts';
+import { deleteTopics } from '#protocol/apis/delete-topics.ts';
+import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
+import type { Caller } from '../requests/caller.ts';
+import type { Context } from '../requests/context.ts';
+import { authorizeDeadLetterTopic } from '../share/dead-letter-access.ts';
+import { configAccessResource } from './config-access.ts';
+
+/** A request for the controller after authorization. */
+interface AuthorizedRequest<A extends Api> {
+  /** The request without the topics or resources that the caller may not change; undefined if all were removed. */
+  readonly request: RequestOf<A> | undefined;
+  /** Adds the errors for the removed items to the response of the controller. */
+  readonly complete: (response: ResponseInput<A>) => ResponseInput<A>;
+}
+
+type Authorize<A extends Api> = (request: RequestOf<A>, context: Context) => AuthorizedRequest<A>;
+
+/**
+ * Authorization of the controller APIs whose access is `per resource`. An item that the caller may not change gets an authorization error,
+ * and does not affect the others.
+ */
+const authorizeByApi = new Map<number, Authorize<Api>>([
+  rule(createTopics, ({ topics, ...request }, { caller }) => {
+    const mayCreateAll = caller.mayAsFilter('create', 'cluster');
+    const { allowed, denied, isAllDenied } = split(topics, ({ name }) => mayCreateAll || caller.may('create', { topic: name }));
+    return {
+      request: isAllDenied ? undefined : { ...request, topics: allowed },
+      complete: (response) => ({
+        ...response,
+        topics: [
+          ...response.topics.map((row) => (row.errorCode === 'NONE' ? withoutHiddenConfigs(row, caller) : row)),
+          ...denied.map(({ name }) => ({ name, topicId: zeroUuid, ...topicDenied, configs: [] })),
+        ],
+      }),
+    };
+  }),
+  rule(createPartitions, ({ topics, ...request }, { caller }) => {
+    const { allowed, denied, isAllDenied } = split(topics, ({ name }) => caller.may('alter', { topic: name }));
+    return {
+      request: isAllDenied ? undefined : { ...request, topics: allowed },
+      complete: (response) => ({ ...response, results: [...response.results, ...denied.map(({ name }) => ({ name, ...topicDenied }))] }),
+    };
+  }),
+  rule(deleteTopics, ({ topicNames, topics, ...request }, context) => {
+    const byName = split(topicNames, (name) => mayDelete(name, context));
+    const byId = split(topics, ({ name, topicId }) => {
+      if (name !== null && topicId !== zeroUuid) return true; // The controller rejects a topic with both without looking it up.
+      const known = name ?? context.image.topics.byId(topicId)?.name;
+      // This broker may not know a new topic yet. Without its name, only the access to the cluster can be checked.
+      return known === undefined ? context.caller.mayAsFilter('delete', 'cluster') : mayDelete(known, context);
+    });
+    return {
+      request:
+        byName.allowed.length + byId.allowed.length === 0 && byName.denied.length + byId.denied.length > 0
+          ? undefined
+          : { ...request, topicNames: byName.allowed, topics: byId.allowed },
+      complete: (response) => ({
+        ...response,
+        responses: [
+          ...response.responses,
+          ...byName.denied.map((name) => ({ name, topicId: zeroUuid, ...topicDenied })),
+          ...byId.denied.map((topic) => deniedDeletion(topic, context)),
+        ],
+      }),
+    };
+  }),
+  rule(alterConfigs, authorizeConfigs),
+  rule(incrementalAlterConfigs, authorizeConfigs),
+]);
+
+const topicDenied = { errorCode: 'TOPIC_AUTHORIZATION_FAILED', errorMessage: 'Topic authorization failed.' } as const;
+
+/**
+ * Authorizes the items of a controller request, such as the topics that it creates, and calls `handle` with the allowed ones. Does nothing
+ * for APIs that need access to the cluster, because the dispatcher authorizes them.
+ */
+export async function withAuthorizedItems<A extends Api>(
+  api: A,
+  request: RequestOf<A>,
+  context: Context,
+  handle: (request: RequestOf<A>) => Promise<ResponseInput<A> | 'close'>,
+): Promise<ResponseInput<A> | 'close'> {
+  const authorize = authorizeByApi.get(api.key) as Authorize<A> | undefined;
+  if (authorize === undefined) return handle(request);
+  const authorized = authorize(request, context);
+  const response = authorized.request === undefined ? emptyResponse(api) : await handle(authorized.request);
+  return response === 'close' ? response : authorized.complete(response);
+}
+
+function rule<A extends Api>(api: A, authorize: Authorize<A>): [number, Authorize<Api>] {
+  return [api.key, authorize as unknown as Authorize<Api>];
+}
+
+/** Response without items, for a request whose items were all denied. */
+function emptyResponse<A extends Api>(api: A): ResponseInput<A> {
+  const lists = { throttleTimeMs: 0, topics: [], results: [], responses: [] };
+  return Object.fromEntries(Object.entries(lists).filter(([name]) => name in api.response.fields)) as unknown as ResponseInput<A>;
+}
+
+function split<Item>(items: readonly Item[], isAllowed: (item: Item) => boolean) {
+  const { allowed = [], denied = [] } = Object.groupBy(items, (item) => (isAllowed(item) ? 'allowed' : 'denied'));
+  return { allowed, denied, isAllDenied: denied.length > 0 && allowed.length === 0 };
+}
+
+/** Removes the configs of a new topic from the response if the caller may not read them. */
+function withoutHiddenConfigs<Row extends { readonly name: string }>(row: Row, caller: Caller): Row {
+  if (caller.mayAsFilter('describe-configs', { topic: row.name })) return row;
+  return { ...row, topicConfigErrorCode: 'TOPIC_AUTHORIZATION_FAILED', numPartitions: -1, replicationFactor: -1, configs: [] };
+}
+
+function mayDelete(topic: string, { caller }: Context): boolean {
+  return caller.mayAsFilter('delete', 'cluster') || caller.may('delete', { topic });
+}
+
+/** Error for a topic that the caller may not delete. Contains the name only if the caller has sent it, or may describe the topic. */
+function deniedDeletion({ name, topicId }: { readonly name: string | null; readonly topicId: string }, { image, caller }: Context) {
+  if (name !== null) return { name, topicId, ...topicDenied };
+  const topic = image.topics.byId(topicId);
+  if (topic !== undefined && caller.mayAsFilter('describe', { topic: topic.name })) return { name: topic.name, topicId, ...topicDenied };
+  if (topic !== undefined) return { name: null, topicId, ...topicDenied };
+  return { name: null, topicId, errorCode: 'UNKNOWN_TOPIC_ID', errorMessage: `topic id ${topicId} does not exist` } as const;
+}
+
+function authorizeConfigs<A extends typeof alterConfigs | typeof incrementalAlterConfigs>(
+  { resources, ...request }: RequestOf<A>,
+  context: Context,
+): AuthorizedRequest<A> {
+  const errors = new Map<object, KafkaError>();
+  for (const resource of resources) {
+    try {
+      context.caller.authorize('alter-configs', configAccessResource(resource));
+      if (toConfigResource(resource.resourceType) === 'group') authorizeDeadLetterTopic(resource.resourceName, resource.configs, context);
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      errors.set(resource, error);
+    }
+  }
+  const { allowed, isAllDenied } = split(resources, (resource) => !errors.has(resource));
+  const denied = resources.flatMap((resource) => {
+    const error = errors.get(resource);
+    const { resourceType, resourceName } = resource;
+    return error === undefined ? [] : [{ errorCode: error.errorName, errorMessage: error.message, resourceType, resourceName }];
+  });
+  return {
+    request: isAllDenied ? undefined : ({ ...request, resources: allowed } as RequestOf<A>),
+    complete: (response) => ({ ...response, responses: [...response.responses, ...denied] }),
+  };
+}

@@ -1,0 +1,96 @@
+import type { Clock } from '#platform';
+import type { ReadOptions, ReadResult } from '#replication';
+import type { ClientConnection, MemoryAccount } from '#transport';
+import { waitWithTimeout } from '../requests/client-waits.ts';
+
+/** Maximum bytes that a fetch reads from each partition while the memory for responses is used up. */
+const smallReadBytes = 64 * 1024;
+/** Maximum time that a fetch waits for memory. Then it gets a response without records, and the client repeats it. */
+const maxWaitMs = 10_000;
+
+type SizedResult = ReadResult<{ readonly length: number }>;
+
+/**
+ * Limits the memory for the records of a fetch until its response is sent. While the memory for responses is used up, a fetch reads at most
+ * 64 KiB from each partition. If the first batch is larger, the fetch waits for free memory.
+ */
+export class ResponseMemory {
+  readonly #account: MemoryAccount;
+  readonly #client: { readonly clock: Clock; readonly connection: ClientConnection | undefined };
+  readonly #beforeWait: (() => Promise<void>) | undefined;
+  #heldBytes = 0;
+
+  /** @param beforeWait called before a read waits for memory. It must release the memory of other reads */
+  constructor(
+    account: MemoryAccount,
+    client: { readonly clock: Clock; readonly connection: ClientConnection | undefined },
+    beforeWait?: () => Promise<void>,
+  ) {
+    this.#beforeWait = beforeWait;
+    this.#account = account;
+    this.#client = client;
+  }
+
+  /** Whether other clients wait for memory while this fetch holds more than 64 KiB. */
+  get isContended(): boolean {
+    return this.#heldBytes > smallReadBytes && this.#account.waitingCount > 0;
+  }
+
+  /**
+   * Reads records, but fewer if there is not enough memory.
+   * @param maxBatchBytes maximum size of a batch in this log. The first batch can exceed the limits of the request
+   */
+  async read<Options extends ReadOptions, Result extends SizedResult>(
+    options: Options,
+    maxBatchBytes: number,
+    read: (options: Options) => Promise<Result>,
+  ): Promise<Result> {
+    const { atLeastOne } = options;
+    const maxBytes = Math.min(options.maxBytes, this.#account.limitBytes / 4);
+    const limited = { ...options, maxBytes };
+    const neededBytes = atLeastOne ? Math.max(maxBytes, maxBatchBytes) : maxBytes;
+    if (this.#account.tryReserve(neededBytes)) return this.#readReserved(limited, neededBytes, read);
+    const small = { ...options, maxBytes: Math.min(maxBytes, smallReadBytes), atLeastOne: false };
+    this.#account.add(smallReadBytes);
+    const result = await this.#readReserved(small, smallReadBytes, read);
+    if (result.records.length > 0 || !result.isLimited || !atLeastOne) return result;
+    await this.#beforeWait?.();
+    return (await this.#waitForMemory(neededBytes)) ? this.#readReserved(limited, neededBytes, read) : result;
+  }
+
+  /** Releases the memory of records that the fetch no longer needs. */
+  release(bytes = this.#heldBytes): void {
+    this.#heldBytes -= bytes;
+    this.#account.release(bytes);
+  }
+
+  /** Reads records, and replaces the reservation with their actual size. */
+  async #readReserved<Options, Result extends SizedResult>(
+    options: Options,
+    reservedBytes: number,
+    read: (options: Options) => Promise<Result>,
+  ): Promise<Result> {
+    let bytes = 0;
+    try {
+      const result = await read(options);
+      bytes = result.records.length;
+      return result;
+    } finally {
+      this.#heldBytes += bytes;
+      this.#account.release(reservedBytes - bytes);
+    }
+  }
+
+  async #waitForMemory(bytes: number): Promise<boolean> {
+    const reserved = Promise.withResolvers<void>();
+    let isReserved = false;
+    const cancel = this.#account.reserve(bytes, () => {
+      isReserved = true;
+      reserved.resolve();
+    });
+    if (cancel === undefined) return true;
+    await waitWithTimeout(maxWaitMs, reserved.promise, this.#client);
+    if (!isReserved) cancel();
+    return isReserved;
+  }
+}

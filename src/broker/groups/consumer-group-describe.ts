@@ -1,0 +1,58 @@
+import { TimeSlice } from '#platform';
+import { asKafkaError, KafkaError } from '#protocol';
+import { type ConsumerGroupDescribeResponseInput, consumerGroupDescribe } from '#protocol/apis/consumer-group-describe.ts';
+import { authorizedGroupOperations, operationsNotRequested } from '../requests/authorized-operations.ts';
+import type { Context } from '../requests/context.ts';
+import { handler } from '../requests/handler.ts';
+import { checkGroupFeature } from './group-features.ts';
+
+type DescribedGroup = ConsumerGroupDescribeResponseInput['groups'][number];
+
+/** ConsumerGroupDescribe: returns the state and members of consumer groups (KIP-848). */
+export const handleConsumerGroupDescribe = handler(
+  consumerGroupDescribe,
+  {
+    versions: '0-1',
+    access: 'per resource',
+    hasLongResponse: true,
+    afterCatchUp: true,
+    failed: (request, error) => ({ throttleTimeMs: 0, groups: request.groupIds.map((groupId) => groupErrorResponse(groupId, error)) }),
+  },
+  async (request, context) => {
+    checkGroupFeature('consumer', context);
+    const groups = await new TimeSlice(context.clock).mapAll(request.groupIds, (groupId) => describeGroup(groupId, context));
+    const operationsOf = ({ groupId, errorCode }: DescribedGroup) =>
+      request.includeAuthorizedOperations && errorCode !== 'GROUP_AUTHORIZATION_FAILED'
+        ? authorizedGroupOperations(groupId, context.caller)
+        : operationsNotRequested;
+    return { throttleTimeMs: 0, groups: groups.map((group) => ({ ...group, authorizedOperations: operationsOf(group) })) };
+  },
+);
+
+async function describeGroup(groupId: string, context: Context): Promise<DescribedGroup> {
+  try {
+    const found = await context.groups.run('describe', groupId, context, (groups) => groups.describeConsumerGroup(groupId));
+    const assigned = found.members.flatMap(({ assignment, targetAssignment }) => [
+      ...assignment.topicPartitions,
+      ...targetAssignment.topicPartitions,
+    ]);
+    if (assigned.some(({ topicName }) => !context.caller.may('describe', { topic: topicName })))
+      throw new KafkaError('TOPIC_AUTHORIZATION_FAILED', 'the group reads topics that the client is not authorized to describe');
+    return { errorCode: 'NONE', errorMessage: null, groupId, ...found };
+  } catch (error) {
+    return groupErrorResponse(groupId, asKafkaError(error));
+  }
+}
+
+function groupErrorResponse(groupId: string, { errorName, message }: KafkaError): DescribedGroup {
+  return {
+    errorCode: errorName,
+    errorMessage: message,
+    groupId,
+    groupState: '',
+    groupEpoch: 0,
+    assignmentEpoch: 0,
+    assignorName: '',
+    members: [],
+  };
+}

@@ -1,0 +1,140 @@
+import {
+  CoordinatorRuntime,
+  type Decide,
+  type GroupConfig,
+  GroupCoordinator,
+  type GroupRecord,
+  groupRecordCodec,
+  type ModernGroupConfig,
+  StateMemory,
+  type StreamsGroupConfig,
+} from '#coordinators';
+import type { EffectiveConfigs, MetadataDelta, MetadataImage } from '#metadata';
+import type { Clock, Logger, Random } from '#platform';
+import type { Coordinators } from '../coordination/coordinators.ts';
+import { offsetsTopic } from '../coordination/internal-topics.ts';
+import type { Context } from '../requests/context.ts';
+import { TopicMatcher } from './topic-matcher.ts';
+
+export interface GroupServiceOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly random: Random;
+  readonly configs: EffectiveConfigs;
+  readonly coordinators: Coordinators;
+  /** Limits the state of the groups. No limit if undefined. */
+  readonly memory?: StateMemory;
+  image(): MetadataImage;
+  /** Called when a group has a new generation. */
+  onRebalance?(groupId: string, generation: number, members: number): void;
+  onFatalError?: ((error: unknown) => void) | undefined;
+}
+
+/** Group coordinator of this broker. Manages the groups whose partition of __consumer_offsets this broker leads. */
+export class GroupService {
+  readonly #options: GroupServiceOptions;
+  readonly runtime: CoordinatorRuntime<GroupCoordinator, GroupRecord>;
+  readonly topicMatcher: TopicMatcher;
+  #config: { readonly image: MetadataImage; readonly value: GroupConfig } | undefined;
+
+  constructor(options: GroupServiceOptions) {
+    this.#options = options;
+    const { clock, logger, random, configs, coordinators, image, memory = new StateMemory() } = options;
+    this.topicMatcher = new TopicMatcher(clock, () => image().topics);
+    this.runtime = new CoordinatorRuntime({
+      topic: offsetsTopic.name,
+      clock,
+      logger,
+      codec: groupRecordCodec,
+      commitTimeoutMs: configs.brokerNumber(image(), 'offsets.commit.timeout.ms'),
+      memory,
+      createCore: () =>
+        new GroupCoordinator({
+          memory,
+          config: () => this.#currentConfig(),
+          configOf: (groupId) => this.#groupConfigOf('consumer', groupId),
+          shareConfigOf: (groupId) => this.#groupConfigOf('share', groupId),
+          streamsConfigOf: (groupId) => this.#streamsGroupConfigOf(groupId),
+          topics: () => image().topics,
+          acls: () => image().acls,
+          metadataVersion: () => image().offset,
+          matchTopics: this.topicMatcher.match,
+          newId: () => random.uuid(),
+          onRebalance: (groupId, generation, members) => options.onRebalance?.(groupId, generation, members),
+        }),
+      onFatalError: (error) => options.onFatalError?.(error),
+    });
+    coordinators.add('group', offsetsTopic, this.runtime);
+  }
+
+  /**
+   * Runs an operation of the group coordinator for a caller that is authorized for `access` on the group.
+   * @throws KafkaError GROUP_AUTHORIZATION_FAILED; NOT_COORDINATOR if another broker coordinates the group; COORDINATOR_LOAD_IN_PROGRESS; COORDINATOR_NOT_AVAILABLE;
+   * any error of the operation
+   */
+  async run<Response>(
+    access: 'read' | 'describe' | 'delete',
+    groupId: string,
+    context: Pick<Context, 'image' | 'caller'>,
+    decide: Decide<GroupCoordinator, Response, GroupRecord>,
+  ): Promise<Response> {
+    context.caller.authorize(access, { group: groupId });
+    return this.runtime.request(this.#options.coordinators.partitionOf('group', groupId, context), decide);
+  }
+
+  /** Deletes the committed offsets of deleted topics. Called after each metadata change. */
+  apply(_image: MetadataImage, delta: MetadataDelta): void {
+    const deleted = new Set(delta.topics.deleted.map(({ name }) => name));
+    if (deleted.size > 0) this.runtime.notifyAll((coordinator, scope) => coordinator.offsets.deleteOffsetsOfTopics(deleted, scope));
+  }
+
+  close(): void {
+    this.runtime.close();
+  }
+
+  #groupConfigOf(type: 'consumer' | 'share' | 'streams', groupId: string): ModernGroupConfig {
+    const image = this.#options.image();
+    const number = (name: string) => this.#options.configs.groupNumber(image, groupId, `${type}.${name}`);
+    return {
+      sessionTimeoutMs: number('session.timeout.ms'),
+      heartbeatIntervalMs: number('heartbeat.interval.ms'),
+      assignmentIntervalMs: number('assignment.interval.ms'),
+    };
+  }
+
+  #streamsGroupConfigOf(groupId: string): StreamsGroupConfig {
+    const number = (name: string) => this.#options.configs.groupNumber(this.#options.image(), groupId, name);
+    return {
+      ...this.#groupConfigOf('streams', groupId),
+      initialRebalanceDelayMs: number('streams.initial.rebalance.delay.ms'),
+      standbyReplicas: number('streams.num.standby.replicas'),
+      taskOffsetIntervalMs: number('streams.task.offset.interval.ms'),
+      acceptableRecoveryLag: BigInt(number('streams.acceptable.recovery.lag')),
+    };
+  }
+
+  #currentConfig(): GroupConfig {
+    const image = this.#options.image();
+    if (this.#config?.image !== image) this.#config = { image, value: groupCoordinatorConfig(this.#options.configs, image) };
+    return this.#config.value;
+  }
+}
+
+function groupCoordinatorConfig(configs: EffectiveConfigs, image: MetadataImage): GroupConfig {
+  const number = (name: string) => configs.brokerNumber(image, name);
+  const policy = configs.broker(image, 'group.consumer.migration.policy');
+  return {
+    minSessionTimeoutMs: number('group.min.session.timeout.ms'),
+    maxSessionTimeoutMs: number('group.max.session.timeout.ms'),
+    initialRebalanceDelayMs: number('group.initial.rebalance.delay.ms'),
+    maxSize: number('group.max.size'),
+    maxMetadataBytes: number('offset.metadata.max.bytes'),
+    offsetsRetentionMs: number('offsets.retention.minutes') * 60_000,
+    retentionCheckMs: number('offsets.retention.check.interval.ms'),
+    consumerMaxSize: number('group.consumer.max.size'),
+    shareMaxSize: number('group.share.max.size'),
+    streamsMaxSize: number('group.streams.max.size'),
+    canConvertToConsumerGroup: policy === 'bidirectional' || policy === 'upgrade',
+    canConvertToClassicGroup: policy === 'bidirectional' || policy === 'downgrade',
+  };
+}

@@ -1,0 +1,66 @@
+import { type StreamsHeartbeatResult, streamsStatusCodes } from '#coordinators';
+import { isInternalTopic, isValidTopicName } from '#metadata';
+import { KafkaError } from '#protocol';
+import { type StreamsGroupHeartbeatRequest, streamsGroupHeartbeat } from '#protocol/apis/streams-group-heartbeat.ts';
+import type { Context } from '../requests/context.ts';
+import { handler } from '../requests/handler.ts';
+import { createStreamsTopics } from '../topics/streams-topics.ts';
+import { checkGroupFeature } from './group-features.ts';
+import { groupClientOf } from './join-group.ts';
+
+/** StreamsGroupHeartbeat: keeps a member of a streams group alive, and returns the tasks that it should run (KIP-1071). */
+export const handleStreamsGroupHeartbeat = handler(
+  streamsGroupHeartbeat,
+  {
+    versions: '0-1',
+    access: 'per resource',
+    afterCatchUp: true,
+    failed: (_, error) => ({
+      throttleTimeMs: 0,
+      errorCode: error.errorName,
+      errorMessage: error.message,
+      memberId: '',
+      memberEpoch: 0,
+      heartbeatIntervalMs: 0,
+      taskOffsetIntervalMs: 0,
+      status: [],
+      endpointInformationEpoch: 0,
+    }),
+  },
+  async (request, context) => {
+    checkGroupFeature('streams', context);
+    const { groupId, memberEpoch } = request;
+    context.caller.authorize('read', { group: groupId });
+    if (request.topology !== null) checkTopics(request.topology, context);
+    const caller = groupClientOf(context);
+    const run = () => context.groups.run('read', groupId, context, (groups, scope) => groups.streams.heartbeat(request, caller, scope));
+    const result = await run();
+    if (result.topicsToCreate.length === 0) return result.response;
+    const problem = await createStreamsTopics(result.topicsToCreate, context);
+    if (problem !== undefined) return withDetail(result, problem);
+    // Join again with the new topics. Otherwise, the member would get its tasks only with its next heartbeat.
+    return memberEpoch === 0 ? (await run()).response : result.response;
+  },
+);
+
+/** @throws KafkaError STREAMS_INVALID_TOPOLOGY, TOPIC_AUTHORIZATION_FAILED */
+function checkTopics({ subtopologies }: NonNullable<StreamsGroupHeartbeatRequest['topology']>, { caller }: Context): void {
+  const names = new Set<string>();
+  for (const { sourceTopics, repartitionSinkTopics, repartitionSourceTopics, stateChangelogTopics } of subtopologies) {
+    for (const name of [...sourceTopics, ...repartitionSinkTopics]) names.add(name);
+    for (const { name } of [...repartitionSourceTopics, ...stateChangelogTopics]) names.add(name);
+  }
+  for (const name of names) {
+    if (isInternalTopic(name)) throw new KafkaError('STREAMS_INVALID_TOPOLOGY', `a topology must not use the internal topic ${name}`);
+    if (!isValidTopicName(name)) throw new KafkaError('STREAMS_INVALID_TOPOLOGY', 'the topology contains an invalid topic name');
+  }
+  for (const topic of names) caller.authorize('describe', { topic });
+}
+
+/** Adds to the response why missing topics could not be created. */
+function withDetail({ response }: StreamsHeartbeatResult, problem: string): StreamsHeartbeatResult['response'] {
+  const status = response.status?.map((each) =>
+    each.statusCode === streamsStatusCodes.missingInternalTopics ? { ...each, statusDetail: `${each.statusDetail}; ${problem}` } : each,
+  );
+  return { ...response, status: status ?? null };
+}

@@ -1,0 +1,55 @@
+import { type EffectiveConfigs, emptyImage, type MetadataLoader } from '#metadata';
+import type { Logger, Platform } from '#platform';
+import { KafkaError } from '#protocol';
+import { type AuditLog, type BrokerAuthenticator, type BrokerLogin, ClientLogins, ListenerLogins, readSaslSettings } from '#security';
+import { type ListenerSecurity, usesSasl } from '#transport';
+import type { ClientProblems } from '../activity/client-problems.ts';
+import type { CatchUpGate } from '../requests/catch-up-gate.ts';
+
+interface Services {
+  /** The logins of this broker, by listener name. */
+  readonly brokerLogins: ReadonlyMap<string, BrokerLogin>;
+  readonly audit: AuditLog;
+  readonly problems: ClientProblems;
+  readonly brokers: Pick<BrokerAuthenticator, keyof BrokerAuthenticator>;
+  readonly catchUpGate: CatchUpGate;
+  readonly loader: Pick<MetadataLoader, 'image' | 'onImage'>;
+}
+
+/**
+ * Reads the SASL settings of all listeners, and creates the service with which clients log in.
+ * @throws KafkaError INVALID_CONFIG
+ */
+export function createClientLogins(
+  { clock, disk, random }: Pick<Platform, 'clock' | 'disk' | 'random'>,
+  { log, configs, servers }: { log: Logger; configs: EffectiveConfigs; servers: readonly { readonly listener: ListenerSecurity }[] },
+  { audit, problems, brokers, brokerLogins, catchUpGate, loader }: Services,
+): ClientLogins {
+  const common = { clock, disk, log, random: random.fork('logins') };
+  // A broker that has not read the users yet must not reject their passwords.
+  const credentials = async () => {
+    if (!catchUpGate.isOpen && !(await catchUpGate.pass(undefined)))
+      throw new KafkaError('BROKER_NOT_AVAILABLE', 'this broker has not read the users from the metadata log yet');
+    return loader.image.scramCredentials;
+  };
+  const listeners = servers.flatMap(({ listener }) => {
+    if (!usesSasl(listener)) return [];
+    const settings = readSaslSettings(listener.name, (name) => configs.listener(emptyImage, listener.name, name) ?? undefined);
+    const brokerLogin = brokerLogins.get(listener.name);
+    return [[listener.name, new ListenerLogins({ ...common, listener, settings, credentials, brokerLogin })] as const];
+  });
+  const failures: Pick<AuditLog, 'login' | 'failedLogin'> = {
+    login: (client, mechanism) => audit.login(client, mechanism),
+    failedLogin(failure) {
+      audit.failedLogin(failure);
+      const { user, host, mechanism, reason } = failure;
+      // A client that logs in with SASL gets a response. The error in it is recorded with the client id.
+      if (mechanism === 'none') problems.addRefusal({ host }, reason.replace(/^the client /, ''));
+      else if (mechanism.startsWith('HTTP'))
+        problems.addRefusal({ host }, `failed to log in over HTTP${user === undefined ? '' : ` as ${user}`}: ${reason}`);
+    },
+  };
+  const logins = new ClientLogins({ clock, audit: failures, brokers, listeners: new Map(listeners) });
+  loader.onImage((image) => logins.applyCredentials(image.scramCredentials));
+  return logins;
+}

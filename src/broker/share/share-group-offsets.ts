@@ -1,0 +1,212 @@
+import { mapInParallel, mapInTimeSlices } from '#platform';
+import { asKafkaError, KafkaError, zeroUuid } from '#protocol';
+import { alterShareGroupOffsets } from '#protocol/apis/alter-share-group-offsets.ts';
+import { deleteShareGroupOffsets } from '#protocol/apis/delete-share-group-offsets.ts';
+import { type DescribeShareGroupOffsetsResponseInput, describeShareGroupOffsets } from '#protocol/apis/describe-share-group-offsets.ts';
+import { checkGroupFeature } from '../groups/group-features.ts';
+import type { Context } from '../requests/context.ts';
+import { handler } from '../requests/handler.ts';
+import { shareKeyType, waitForCoordinatorTopic } from '../topics/usable-topics.ts';
+import { deleteShareStates } from './delete-share-states.ts';
+
+type DescribedGroup = DescribeShareGroupOffsetsResponseInput['groups'][number];
+
+/** Handlers that show and change where share groups read (KIP-932). */
+export const shareGroupOffsetHandlers = [
+  handler(
+    describeShareGroupOffsets,
+    {
+      versions: '0-1',
+      access: 'per resource',
+      afterCatchUp: true,
+      failed: ({ groups }, { errorName, message }) => ({
+        throttleTimeMs: 0,
+        groups: groups.map(({ groupId }) => ({ groupId, topics: [], errorCode: errorName, errorMessage: message })),
+      }),
+    },
+    async ({ groups }, context) => {
+      checkGroupFeature('share', context);
+      const startedAt = context.clock.monotonic();
+      return {
+        throttleTimeMs: 0,
+        groups: await mapInParallel(context.clock, groups, (group) => describeOffsets(group, startedAt, context)),
+      };
+    },
+  ),
+  handler(
+    alterShareGroupOffsets,
+    {
+      versions: '0',
+      access: 'per resource',
+      afterCatchUp: true,
+      failed: (_, { errorName, message }) => ({ throttleTimeMs: 0, errorCode: errorName, errorMessage: message, responses: [] }),
+    },
+    async ({ groupId, topics }, context) => {
+      checkGroupFeature('share', context);
+      context.caller.authorize('read', { group: groupId });
+      const found = topics.map(({ topicName, partitions }) => ({ ...findTopic(topicName, context), topicName, partitions }));
+      if (found.some(isReadable)) {
+        await context.groups.run('read', groupId, context, (coordinator) => coordinator.share.checkOffsetsCanChange(groupId));
+        await waitForCoordinatorTopic(shareKeyType, context);
+      }
+      const startedAt = context.clock.monotonic();
+      // A deletion that did not finish would later delete the new offsets.
+      if (found.some(isReadable)) await deleteShareStates(groupId, 'read', startedAt, context);
+      const responses = await mapInParallel(context.clock, found, async ({ topicName, partitions, ...topic }) => ({
+        topicName,
+        topicId: topic.topicId,
+        partitions: await mapInParallel(context.clock, partitions, async ({ partitionIndex, startOffset }) => ({
+          partitionIndex,
+          ...(await errorOf(async () => {
+            const key = { groupId, topicId: topic.topicId, partition: findPartition(topic, partitionIndex) };
+            const { stateEpoch } = await context.share.states.summarize(key, startedAt);
+            await context.share.states.initialize(key, { stateEpoch: stateEpoch + 1, startOffset }, startedAt);
+          })),
+        })),
+      }));
+      const changed = responses.flatMap(({ topicId, topicName, partitions }) => {
+        const indexes = partitions.flatMap(({ partitionIndex, errorCode }) => (errorCode === 'NONE' ? [partitionIndex] : []));
+        return indexes.length === 0 ? [] : [{ topicId, topicName, partitions: indexes }];
+      });
+      if (changed.length > 0)
+        await context.groups.run('read', groupId, context, (coordinator, scope) =>
+          coordinator.share.addInitialized(groupId, changed, scope, { mayCreate: true }),
+        );
+      return { throttleTimeMs: 0, errorCode: 'NONE' as const, errorMessage: null, responses };
+    },
+  ),
+  handler(
+    deleteShareGroupOffsets,
+    {
+      versions: '0',
+      access: 'per resource',
+      afterCatchUp: true,
+      failed: (_, { errorName, message }) => ({ throttleTimeMs: 0, errorCode: errorName, errorMessage: message, responses: [] }),
+    },
+    async ({ groupId, topics }, context) => {
+      checkGroupFeature('share', context);
+      context.caller.authorize('delete', { group: groupId });
+      const found = topics.map(({ topicName }) => ({ ...findTopic(topicName, context), topicName }));
+      if (found.some(isReadable))
+        await context.groups.run('delete', groupId, context, (coordinator) => coordinator.share.checkIsEmpty(groupId));
+      const startedAt = context.clock.monotonic();
+      const names = new Set(found.flatMap(({ topicName, error }) => (error === undefined ? [topicName] : [])));
+      const deleted =
+        names.size === 0
+          ? names
+          : await context.groups.run('delete', groupId, context, (coordinator, scope) =>
+              coordinator.share.startDeletingStates(groupId, names, scope),
+            );
+      const result = await errorOf(async () => {
+        if (deleted.size > 0) await deleteShareStates(groupId, 'delete', startedAt, context);
+      });
+      const responses = await mapInTimeSlices(context.clock, found, ({ topicName, topicId, error }) => {
+        const missing = new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `share group ${groupId} has no offsets for topic ${topicName}`);
+        return { topicName, topicId, ...(deleted.has(topicName) ? result : errorResult(error ?? missing)) };
+      });
+      return { throttleTimeMs: 0, errorCode: 'NONE' as const, errorMessage: null, responses };
+    },
+  ),
+];
+
+async function describeOffsets(
+  {
+    groupId,
+    topics: requested,
+  }: {
+    readonly groupId: string;
+    readonly topics: readonly { readonly topicName: string; readonly partitions: readonly number[] }[] | null;
+  },
+  startedAt: number,
+  context: Context,
+): Promise<DescribedGroup> {
+  try {
+    const known = await context.groups.run('describe', groupId, context, (coordinator) => coordinator.share.listInitialized(groupId));
+    const initialized = new Map(known.map(({ topicId, partitions }) => [topicId, new Set(partitions)]));
+    const wanted = requested ?? known.map(({ topicName, partitions }) => ({ topicName, partitions }));
+    const visible = wanted.filter(({ topicName }) => requested !== null || context.caller.mayAsFilter('describe', { topic: topicName }));
+    const topics = await mapInParallel(context.clock, visible, async ({ topicName, partitions }) => {
+      const topic = findTopic(topicName, context, 'describe');
+      return {
+        topicName,
+        topicId: topic.topicId,
+        partitions: await mapInParallel(context.clock, partitions, (partition) =>
+          describePartition(groupId, { ...topic, initialized: initialized.get(topic.topicId) }, partition, startedAt, context),
+        ),
+      };
+    });
+    return { groupId, topics, errorCode: 'NONE', errorMessage: null };
+  } catch (thrown) {
+    const { errorName, message } = asKafkaError(thrown);
+    return { groupId, topics: [], errorCode: errorName, errorMessage: message };
+  }
+}
+
+async function describePartition(
+  groupId: string,
+  topic: FoundTopic & { readonly initialized: ReadonlySet<number> | undefined },
+  partition: number,
+  startedAt: number,
+  context: Context,
+) {
+  const unknown = { partitionIndex: partition, startOffset: -1n, leaderEpoch: 0, lag: -1n };
+  try {
+    // As in Kafka, a topic that does not exist has no offsets.
+    if (topic.error !== undefined && !isReadable(topic)) throw topic.error;
+    if (!topic.initialized?.has(partition)) return { ...unknown, errorCode: 'NONE' as const, errorMessage: null };
+    const key = { groupId, topicId: topic.topicId, partition };
+    const { startOffset, leaderEpoch, deliveryCompleteCount } = await context.share.states.summarize(key, startedAt);
+    const end = startOffset < 0n ? undefined : await context.share.endOffsetOf(topic.topicId, partition, startedAt);
+    const lag = end === undefined ? -1n : end - startOffset - BigInt(Math.max(0, deliveryCompleteCount));
+    return { partitionIndex: partition, startOffset, leaderEpoch, lag, errorCode: 'NONE' as const, errorMessage: null };
+  } catch (thrown) {
+    const { errorName, message } = asKafkaError(thrown);
+    return { ...unknown, errorCode: errorName, errorMessage: message };
+  }
+}
+
+interface FoundTopic {
+  readonly topicId: string;
+  readonly partitionCount: number;
+  /** Why the caller cannot use the topic. */
+  readonly error?: KafkaError;
+}
+
+function findTopic(topic: string, { image, caller }: Context, operation: 'read' | 'describe' = 'read'): FoundTopic {
+  const unknown = { topicId: zeroUuid, partitionCount: 0 };
+  // Do not reveal whether the topic exists.
+  if (!caller.may(operation, { topic })) return { ...unknown, error: new KafkaError('TOPIC_AUTHORIZATION_FAILED') };
+  const found = image.topics.byName(topic);
+  if (found === undefined) return { ...unknown, error: new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic} does not exist`) };
+  return { topicId: found.id, partitionCount: found.partitions.length };
+}
+
+/** As Apache Kafka does, ignore errors of the group if the client may read none of the topics. */
+function isReadable({ error }: FoundTopic): boolean {
+  return error?.errorName !== 'TOPIC_AUTHORIZATION_FAILED';
+}
+
+/**
+ * Returns the partition if it exists, so that a client cannot cause requests to the share coordinator for partitions that do not exist.
+ * @throws KafkaError the error of the topic, or UNKNOWN_TOPIC_OR_PARTITION
+ */
+function findPartition({ error, partitionCount }: FoundTopic, partition: number): number {
+  if (error !== undefined) throw error;
+  if (partition < 0 || partition >= partitionCount)
+    throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `the topic has no partition ${partition}`);
+  return partition;
+}
+
+async function errorOf(run: () => Promise<void>) {
+  try {
+    await run();
+    return { errorCode: 'NONE' as const, errorMessage: null };
+  } catch (thrown) {
+    return errorResult(thrown);
+  }
+}
+
+function errorResult(thrown: unknown) {
+  const { errorName, message } = asKafkaError(thrown);
+  return { errorCode: errorName, errorMessage: message };
+}

@@ -1,0 +1,103 @@
+import { fromStored, type SharePartitionKey, toStored } from '#coordinators';
+import { TimeSlice } from '#platform';
+import { asKafkaError, type ErrorName } from '#protocol';
+import { deleteShareGroupState } from '#protocol/apis/delete-share-group-state.ts';
+import { initializeShareGroupState } from '#protocol/apis/initialize-share-group-state.ts';
+import { readShareGroupState } from '#protocol/apis/read-share-group-state.ts';
+import { readShareGroupStateSummary } from '#protocol/apis/read-share-group-state-summary.ts';
+import { writeShareGroupState } from '#protocol/apis/write-share-group-state.ts';
+import type { Context } from '../requests/context.ts';
+import { handler } from '../requests/handler.ts';
+import { anyBroker } from '../requests/sender.ts';
+import { coordinatorKeyOf } from './share-coordinator-service.ts';
+
+const access = { access: 'broker', sender: anyBroker } as const;
+const noState = { stateEpoch: 0, leaderEpoch: 0, startOffset: -1n, deliveryCompleteCount: -1, stateBatches: [] };
+const failed = ({ topics }: StateRequest, { errorName, message }: { readonly errorName: ErrorName; readonly message: string }) => ({
+  results: topics.map(({ topicId, partitions }) => ({
+    topicId,
+    partitions: partitions.map(({ partition }) => ({ partition, errorCode: errorName, errorMessage: message, ...noState })),
+  })),
+});
+
+interface StateRequest<Partition extends { readonly partition: number } = { readonly partition: number }> {
+  readonly groupId: string;
+  readonly topics: readonly { readonly topicId: string; readonly partitions: readonly Partition[] }[];
+}
+
+/**
+ * Handlers of the share coordinator (KIP-932): the leaders of partitions read and write the state of share groups. Only brokers may use them.
+ */
+export const shareGroupStateHandlers = [
+  handler(initializeShareGroupState, { versions: '0', ...access, failed }, (request, context) =>
+    forEachPartition(request, context, async (key, { stateEpoch, startOffset }) => {
+      await runOnCoordinator(key, context, (coordinator, scope) => coordinator.initialize(key, { stateEpoch, startOffset }, scope));
+      return {};
+    }),
+  ),
+  handler(readShareGroupState, { versions: '0', ...access, failed }, (request, context) =>
+    forEachPartition(request, context, async (key, { leaderEpoch }) => {
+      const { batches, stateEpoch, startOffset } = await runOnCoordinator(key, context, (coordinator) =>
+        coordinator.read(key, leaderEpoch),
+      );
+      return { stateEpoch, startOffset, stateBatches: batches.map(toStored) };
+    }),
+  ),
+  handler(writeShareGroupState, { versions: '0-1', ...access, failed }, (request, context) =>
+    forEachPartition(request, context, async (key, { stateBatches, partition: _, ...state }) => {
+      const batches = stateBatches.map(fromStored);
+      await runOnCoordinator(key, context, (coordinator, scope) => coordinator.write(key, { ...state, batches }, scope));
+      return {};
+    }),
+  ),
+  handler(deleteShareGroupState, { versions: '0', ...access, failed }, (request, context) =>
+    forEachPartition(request, context, async (key) => {
+      await runOnCoordinator(key, context, (coordinator) => coordinator.delete(key));
+      return {};
+    }),
+  ),
+  handler(readShareGroupStateSummary, { versions: '0-1', ...access, failed }, (request, context) =>
+    forEachPartition(request, context, async (key) => {
+      const { state = noState } = await runOnCoordinator(key, context, (coordinator) => coordinator.summarize(key));
+      const { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } = state;
+      return { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount };
+    }),
+  ),
+];
+
+type RunOnCoordinator = Context['share']['coordinator']['runtime']['request'];
+
+/** @throws KafkaError NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, and errors of the operation */
+function runOnCoordinator<Response>(
+  key: SharePartitionKey,
+  context: Context,
+  decide: Parameters<RunOnCoordinator>[1] extends (...input: infer Input) => unknown
+    ? (...input: Input) => ReturnType<Parameters<typeof context.share.coordinator.runtime.request<Response>>[1]>
+    : never,
+): Promise<Response> {
+  const index = context.coordinators.partitionOf('share', coordinatorKeyOf(key), context);
+  return context.share.coordinator.runtime.request<Response>(index, decide);
+}
+
+/** Runs an operation for each partition of a request. An error affects only its partition. */
+async function forEachPartition<Partition extends { readonly partition: number }, Result extends object>(
+  { groupId, topics }: StateRequest<Partition>,
+  context: Context,
+  run: (key: SharePartitionKey, partition: Partition) => Promise<Result>,
+) {
+  const slice = new TimeSlice(context.clock);
+  const results = await slice.mapAll(topics, async ({ topicId, partitions }) => ({
+    topicId,
+    partitions: await slice.mapAll(partitions, async (requested) => {
+      const { partition } = requested;
+      try {
+        const result = await run({ groupId, topicId, partition }, requested);
+        return { partition, errorCode: 'NONE' as ErrorName, errorMessage: null, ...noState, ...result };
+      } catch (thrown) {
+        const { errorName, message } = asKafkaError(thrown);
+        return { partition, errorCode: errorName, errorMessage: message, ...noState };
+      }
+    }),
+  }));
+  return { results };
+}
