@@ -38,7 +38,6 @@ export {
   describeGroupWithLag,
   type GroupOffset,
   type GroupOverview,
-  groupToJson,
   lagOfGroups,
   overviewAsJson,
   sumLagsByGroup,

@@ -106,16 +106,16 @@ test('a waitFor method reports the last state when it times out, and the abort r
 test('waitFor.lag resolves when the lag of the group is at most the given number', async () => {
   await cluster.produce('audit', ['1', '2', '3']);
   const commit = (offset: number) =>
-    fetch(`${cluster.httpUrl}/groups/readers/offsets`, {
+    fetch(`${cluster.httpUrl}/v1/groups/readers/offsets`, {
       method: 'PUT',
       headers: { connection: 'close', 'content-type': 'application/json' },
       body: JSON.stringify({ offsets: [{ topic: 'audit', partition: 0, offset }] }),
     });
-  expect((await commit(1)).status).toBe(200);
+  expect((await commit(1)).status).toBe(204);
 
   await expect(cluster.waitFor.lag('readers', 0, { timeout: 20 })).rejects.toThrow('Last state: audit-0 at 1 of 3.');
   await cluster.waitFor.lag('readers', 2);
-  expect((await commit(3)).status).toBe(200);
+  expect((await commit(3)).status).toBe(204);
   await cluster.waitFor.lag('readers', 0, { topic: 'audit' });
 });
 

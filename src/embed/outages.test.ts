@@ -71,7 +71,7 @@ test('advanceTime expires group offsets and aborts transactions after their time
   await admin.connect();
   const offsets = JSON.stringify({ offsets: [{ topic: 'orders', partition: 0, offset: 0 }] });
   const headers = { connection: 'close', 'content-type': 'application/json' };
-  expect((await fetch(`${cluster.httpUrl}/groups/gone/offsets`, { method: 'PUT', body: offsets, headers })).status).toBe(200);
+  expect((await fetch(`${cluster.httpUrl}/v1/groups/gone/offsets`, { method: 'PUT', body: offsets, headers })).status).toBe(204);
   const producer = kafka.producer({ transactionalId: 'slow', transactionTimeout: 60_000, maxInFlightRequests: 1, retry: { retries: 1 } });
   await producer.connect();
   const transaction = await producer.transaction();

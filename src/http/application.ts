@@ -11,8 +11,6 @@ import { consumeRoute } from './routes/consume.ts';
 import type { ContextFactory, HttpResponse, RouteContext } from './routes/context.ts';
 import { createTopicRoute } from './routes/create-topic.ts';
 import { entryPointsRoute } from './routes/entry-points.ts';
-import { commitOffsetsRoute, deleteOffsetsRoute, groupOffsetsRoute, resetOffsetsRoute } from './routes/group-offsets.ts';
-import { deleteGroupRoute, describeGroupRoute, listGroupsRoute } from './routes/groups.ts';
 import { healthRoute, readinessRoute } from './routes/health.ts';
 import { listTopicsRoute } from './routes/list-topics.ts';
 import { metadataRoute } from './routes/metadata.ts';
@@ -24,8 +22,6 @@ import { toHttpProblem } from './thrown-problem.ts';
 interface RouteInput {
   readonly body: Buffer;
   readonly query: Readonly<Record<string, unknown>>;
-  /** Group id from the path. Empty if the route has no `{group}` parameter. */
-  readonly group: string;
   /** The Accept header. */
   readonly accept: string;
   /** The broker's address that the client connected to. */
@@ -33,20 +29,12 @@ interface RouteInput {
 }
 
 interface Route {
-  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
+  readonly method: 'GET' | 'POST';
   readonly path: string;
   /** What the route does, in Markdown without a full stop. */
   readonly summary: string;
-  /** Set if the request body selects the dry run. In read-only mode, the route itself must then reject requests that are not dry runs. */
-  readonly hasDryRunInBody?: true;
   handle(input: RouteInput, context: RouteContext): Promise<HttpResponse>;
 }
-
-/**
- * Maximum length of a group id in a URL path. Requests with a longer group id get status 414. Kafka itself allows group ids of up to 32,767
- * bytes.
- */
-const maxGroupNameLength = 1_000;
 
 /** All routes outside `/v1`. GET routes also accept HEAD requests. */
 export const routes: readonly Route[] = [
@@ -75,44 +63,6 @@ export const routes: readonly Route[] = [
     path: '/consume',
     summary: 'Read the message at an offset',
     handle: ({ query }, context) => consumeRoute(query, context),
-  },
-  { method: 'GET', path: '/groups', summary: 'List groups', handle: (_, context) => listGroupsRoute(context) },
-  {
-    method: 'GET',
-    path: '/groups/{group}',
-    summary: 'Describe a group with its members',
-    handle: ({ group }, context) => describeGroupRoute(group, context),
-  },
-  {
-    method: 'DELETE',
-    path: '/groups/{group}',
-    summary: 'Delete a group',
-    handle: ({ group }, context) => deleteGroupRoute(group, context),
-  },
-  {
-    method: 'GET',
-    path: '/groups/{group}/offsets',
-    summary: 'Describe a group with its offsets and lag',
-    handle: ({ group }, context) => groupOffsetsRoute(group, context),
-  },
-  {
-    method: 'PUT',
-    path: '/groups/{group}/offsets',
-    summary: 'Commit offsets',
-    handle: ({ group, body }, context) => commitOffsetsRoute(group, body, context),
-  },
-  {
-    method: 'DELETE',
-    path: '/groups/{group}/offsets',
-    summary: 'Delete committed offsets',
-    handle: ({ group, query }, context) => deleteOffsetsRoute(group, query, context),
-  },
-  {
-    method: 'POST',
-    path: '/groups/{group}/offsets/reset',
-    summary: 'Plan a reset of offsets, or apply it with `"dryRun":false`',
-    hasDryRunInBody: true,
-    handle: ({ group, body }, context) => resetOffsetsRoute(group, body, context),
   },
   { method: 'GET', path: '/healthz', summary: 'Check that the process responds', handle: () => healthRoute() },
   {
@@ -144,27 +94,23 @@ export async function buildApplication(contextOf: ContextFactory, options: Appli
   const slice = new TimeSlice(options.clock);
   const application = fastify({
     bodyLimit: limits.bodyBytes,
-    routerOptions: { maxParamLength: maxGroupNameLength },
     frameworkErrors: (error, _request, reply) => sendError(reply as FastifyReply, error, log),
   });
   // Accept JSON bodies with any Content-Type, because curl -d sends application/x-www-form-urlencoded.
   application.removeAllContentTypeParsers();
   application.addContentTypeParser('*', (request: FastifyRequest, body: IncomingMessage) => readBody(body, request.routeOptions.bodyLimit));
   addRequestHooks(application, options, style);
-  for (const { method, path, hasDryRunInBody, handle } of routes) {
+  for (const { method, path, handle } of routes) {
     await slice.pause();
     application.route({
       method,
-      url: path.replace('{group}', ':group'),
-      config: { hasDryRunInBody },
+      url: path,
       handler: async (request, reply) => {
         const body = Buffer.isBuffer(request.body) ? request.body : emptyBody;
-        const { group = '' } = request.params as { group?: string };
-        if (group === '' && path.includes('{group}')) throw unknownRouteError(request.method, request.url);
         const { accept = '' } = request.headers;
         const client = callerOf(request.socket, request.login);
         const context = contextOf(client);
-        const input = { body, query: request.query as Record<string, unknown>, group, accept, local: localAddressOf(request.socket) };
+        const input = { body, query: request.query as Record<string, unknown>, accept, local: localAddressOf(request.socket) };
         const {
           status,
           json,
@@ -188,20 +134,13 @@ export async function buildApplication(contextOf: ContextFactory, options: Appli
 
 function unknownRouteError(method: string, url: string): HttpProblem {
   const path = url.split('?', 1)[0] ?? '';
-  const methods = routes.filter((route) => matchesRoutePath(route, path)).map((route) => route.method);
+  const methods = routes.filter((route) => route.path === path).map((route) => route.method);
   if (methods.length > 0) {
     const allowed = methods.flatMap((known) => (known === 'GET' ? ['GET', 'HEAD'] : [known])).join(', ');
     return new HttpProblem(405, 'METHOD_NOT_ALLOWED', `${path} supports ${allowed}, but not ${method}.`, { headers: { allow: allowed } });
   }
   const known = routes.map((route) => `${route.method} ${route.path}`).join(', ');
   return new HttpProblem(404, 'NOT_FOUND', `Unknown path. The API is in /v1, and /docs describes all routes. Paths outside /v1: ${known}.`);
-}
-
-function matchesRoutePath({ path }: Route, requested: string): boolean {
-  const [pattern, parts] = [path.split('/'), requested.split('/')];
-  return (
-    pattern.length === parts.length && pattern.every((part, index) => part === parts[index] || (part === '{group}' && parts[index] !== ''))
-  );
 }
 
 function sendError(reply: FastifyReply, thrown: Error, log: Logger): FastifyReply {

@@ -39,7 +39,11 @@ function appendRecords(partition: number, ageMs: number, count = 1): void {
 
 async function send(method: 'GET' | 'PUT' | 'POST' | 'DELETE', url: string, payload?: object) {
   const response = await listener.inject({ method, url, ...(payload === undefined ? {} : { payload: JSON.stringify(payload) }) });
-  return { status: response.statusCode, body: response.json() as Record<string, unknown>, headers: response.headers };
+  return {
+    status: response.statusCode,
+    body: (response.body === '' ? {} : response.json()) as Record<string, unknown>,
+    headers: response.headers,
+  };
 }
 
 describe('HTTP routes for consumer groups', () => {
@@ -48,7 +52,7 @@ describe('HTTP routes for consumer groups', () => {
     cluster.members.set('writers', ['alice']);
     router.intercept = respondToListGroups(['readers', 'writers']);
 
-    expect(await send('GET', '/groups')).toMatchObject({
+    expect(await send('GET', '/v1/groups')).toMatchObject({
       status: 200,
       body: {
         groups: [
@@ -57,7 +61,7 @@ describe('HTTP routes for consumer groups', () => {
         ],
       },
     });
-    expect(await send('GET', '/groups/writers')).toMatchObject({
+    expect(await send('GET', '/v1/groups/writers')).toMatchObject({
       status: 200,
       body: {
         group: 'writers',
@@ -66,18 +70,18 @@ describe('HTTP routes for consumer groups', () => {
         members: [{ member: 'alice', client: 'client-of-alice', host: '127.0.0.1' }],
       },
     });
-    expect(await send('DELETE', '/groups/readers')).toMatchObject({ status: 200, body: { status: 'deleted' } });
-    expect(await send('GET', '/groups/readers')).toMatchObject({ status: 404, body: { code: 'GROUP_ID_NOT_FOUND' } });
-    expect(await send('DELETE', '/groups/readers')).toMatchObject({ status: 404, body: { code: 'GROUP_ID_NOT_FOUND' } });
+    expect(await send('DELETE', '/v1/groups/readers')).toMatchObject({ status: 204 });
+    expect(await send('GET', '/v1/groups/readers')).toMatchObject({ status: 404, body: { code: 'GROUP_ID_NOT_FOUND' } });
+    expect(await send('DELETE', '/v1/groups/readers')).toMatchObject({ status: 404, body: { code: 'GROUP_ID_NOT_FOUND' } });
   });
 
-  test('DELETE /groups/{group} returns an error that lists the members if the group has members', async () => {
+  test('DELETE /v1/groups/{group} returns an error that lists the members if the group has members', async () => {
     cluster.members.set('writers', ['alice']);
 
-    const { status, body } = await send('DELETE', '/groups/writers');
+    const { status, body } = await send('DELETE', '/v1/groups/writers');
 
     expect([status, body['code']]).toEqual([409, 'NON_EMPTY_GROUP']);
-    expect(body['error']).toMatch(
+    expect(body['detail']).toMatch(
       /^Group writers has 1 member: alice \(client client-of-alice at 127\.0\.0\.1\)\. It cannot be deleted while it has members\./,
     );
   });
@@ -85,19 +89,18 @@ describe('HTTP routes for consumer groups', () => {
   test('group routes accept percent-encoded group names of up to 1,000 characters', async () => {
     cluster.offsets.set('a/b c?', new Map());
 
-    expect(await send('GET', `/groups/${encodeURIComponent('a/b c?')}`)).toMatchObject({ status: 200, body: { group: 'a/b c?' } });
-    expect(await send('GET', `/groups/${'x'.repeat(1_000)}`)).toMatchObject({ status: 404, body: { code: 'GROUP_ID_NOT_FOUND' } });
-    expect((await send('GET', `/groups/${'x'.repeat(1_001)}`)).status).toBe(414);
-    expect(await send('GET', '/groups/%zz')).toMatchObject({ status: 400, body: { code: 'INVALID_REQUEST' } });
-    expect(await send('GET', '/groups/')).toMatchObject({ status: 404, body: { code: 'NOT_FOUND' } });
+    expect(await send('GET', `/v1/groups/${encodeURIComponent('a/b c?')}`)).toMatchObject({ status: 200, body: { group: 'a/b c?' } });
+    expect(await send('GET', `/v1/groups/${'x'.repeat(1_000)}`)).toMatchObject({ status: 404, body: { code: 'GROUP_ID_NOT_FOUND' } });
+    expect((await send('GET', `/v1/groups/${'x'.repeat(1_001)}`)).status).toBe(414);
+    expect(await send('GET', '/v1/groups/%zz')).toMatchObject({ status: 400, body: { code: 'INVALID_REQUEST' } });
   });
 
   test('group routes return 405 with the Allow header for unsupported methods', async () => {
-    expect(await send('POST', '/groups/readers/offsets', {})).toMatchObject({
+    expect(await send('POST', '/v1/groups/readers/offsets', {})).toMatchObject({
       status: 405,
-      headers: { allow: 'GET, HEAD, PUT, DELETE' },
+      headers: { allow: 'GET, PUT, DELETE, HEAD' },
     });
-    expect(await send('GET', '/groups/readers/offsets/reset')).toMatchObject({ status: 405, headers: { allow: 'POST' } });
+    expect(await send('GET', '/v1/groups/readers/offsets/reset')).toMatchObject({ status: 405, headers: { allow: 'POST' } });
   });
 });
 
@@ -117,8 +120,8 @@ function respondToListGroups(names: readonly string[]): NonNullable<FakeRouter['
   };
 }
 
-describe('GET /groups/{group}/offsets', () => {
-  test('GET /groups/{group}/offsets returns committed offsets and the lag in records and seconds', async () => {
+describe('GET /v1/groups/{group}', () => {
+  test('GET /v1/groups/{group} returns committed offsets and the lag in records and seconds', async () => {
     appendRecords(0, 60_000, 3);
     appendRecords(0, 20_000, 2);
     appendRecords(1, 5_000);
@@ -131,7 +134,7 @@ describe('GET /groups/{group}/offsets', () => {
     );
 
     const before = Date.now();
-    const { status, body } = await send('GET', '/groups/readers/offsets');
+    const { status, body } = await send('GET', '/v1/groups/readers');
 
     expect(status).toBe(200);
     expect(body).toMatchObject({
@@ -147,29 +150,26 @@ describe('GET /groups/{group}/offsets', () => {
     expect(body['lagSeconds']).toBeLessThanOrEqual(20 + (Date.now() - before + 100) / 1000);
   });
 
-  test('GET /groups/{group}/offsets returns offsets above 2^53 without rounding', async () => {
+  test('GET /v1/groups/{group} returns offsets above 2^53 without rounding', async () => {
     cluster.offsets.set('readers', new Map([['orders-0', 9007199254740993n]]));
 
-    const { body } = await listener.inject('/groups/readers/offsets');
+    const { body } = await listener.inject('/v1/groups/readers');
 
-    expect(body).toContain('"currentOffset":9007199254740993,');
+    expect(body).toContain('"currentOffset":"9007199254740993",');
   });
 
-  test('GET /groups/{group}/offsets returns 404 if the group does not exist', async () => {
-    expect(await send('GET', '/groups/nobody/offsets')).toMatchObject({ status: 404, body: { code: 'GROUP_ID_NOT_FOUND' } });
+  test('GET /v1/groups/{group} returns 404 if the group does not exist', async () => {
+    expect(await send('GET', '/v1/groups/nobody')).toMatchObject({ status: 404, body: { code: 'GROUP_ID_NOT_FOUND' } });
   });
 });
 
-describe('PUT /groups/{group}/offsets', () => {
-  const put = (...offsets: object[]) => send('PUT', '/groups/readers/offsets', { offsets });
+describe('PUT /v1/groups/{group}/offsets', () => {
+  const put = (...offsets: object[]) => send('PUT', '/v1/groups/readers/offsets', { offsets });
 
-  test('PUT /groups/{group}/offsets commits the offsets and creates the group if it does not exist', async () => {
+  test('PUT /v1/groups/{group}/offsets commits the offsets and creates the group if it does not exist', async () => {
     expect(
       await put({ topic: 'orders', partition: 0, offset: 7 }, { topic: 'orders', partition: 1, offset: 0, metadata: 'why' }),
-    ).toMatchObject({
-      status: 200,
-      body: { status: 'committed' },
-    });
+    ).toMatchObject({ status: 204 });
     expect(cluster.offsets.get('readers')).toEqual(
       new Map([
         ['orders-0', 7n],
@@ -183,17 +183,17 @@ describe('PUT /groups/{group}/offsets', () => {
     });
   });
 
-  test('PUT /groups/{group}/offsets returns 409 and lists the members if the group has members', async () => {
+  test('PUT /v1/groups/{group}/offsets returns 409 and lists the members if the group has members', async () => {
     cluster.members.set('readers', ['alice', 'bob']);
 
     expect(await put({ topic: 'orders', partition: 0, offset: 7 })).toMatchObject({
       status: 409,
-      body: { code: 'NON_EMPTY_GROUP', error: expect.stringContaining('has 2 members: alice') },
+      body: { code: 'NON_EMPTY_GROUP', detail: expect.stringContaining('has 2 members: alice') },
     });
     expect(cluster.offsets.has('readers')).toBe(false);
   });
 
-  test('PUT /groups/{group}/offsets commits no offset if one of the partitions does not exist', async () => {
+  test('PUT /v1/groups/{group}/offsets commits no offset if one of the partitions does not exist', async () => {
     expect(await put({ topic: 'orders', partition: 0, offset: 7 }, { topic: 'orders', partition: 2, offset: 7 })).toMatchObject({
       status: 404,
       body: { code: 'UNKNOWN_TOPIC_OR_PARTITION' },
@@ -201,7 +201,7 @@ describe('PUT /groups/{group}/offsets', () => {
     expect(cluster.offsets.has('readers')).toBe(false);
   });
 
-  test('PUT /groups/{group}/offsets returns 504 if the connection to the coordinator breaks on each attempt', async () => {
+  test('PUT /v1/groups/{group}/offsets returns 504 if the connection to the coordinator breaks on each attempt', async () => {
     const plain = router.intercept!;
     router.intercept = (sent) => {
       if (sent.api === 'OffsetCommit') throw new NetworkError('ECONNRESET', 'reset');
@@ -211,7 +211,7 @@ describe('PUT /groups/{group}/offsets', () => {
     expect(await put({ topic: 'orders', partition: 0, offset: 7 })).toMatchObject({ status: 504, body: { code: 'OUTCOME_UNKNOWN' } });
   });
 
-  test('PUT /groups/{group}/offsets retries the commit with the new coordinator if the old coordinator crashes', async () => {
+  test('PUT /v1/groups/{group}/offsets retries the commit with the new coordinator if the old coordinator crashes', async () => {
     const plain = router.intercept!;
     let failures = 2;
     router.intercept = (sent) => {
@@ -219,10 +219,10 @@ describe('PUT /groups/{group}/offsets', () => {
       return plain(sent);
     };
 
-    expect((await put({ topic: 'orders', partition: 0, offset: 7 })).status).toBe(200);
+    expect((await put({ topic: 'orders', partition: 0, offset: 7 })).status).toBe(204);
   });
 
-  test('PUT /groups/{group}/offsets returns 503 with Retry-After if the group has no coordinator', async () => {
+  test('PUT /v1/groups/{group}/offsets returns 503 with Retry-After if the group has no coordinator', async () => {
     const plain = router.intercept!;
     router.intercept = (sent) =>
       sent.api === 'FindCoordinator'
@@ -242,19 +242,19 @@ describe('PUT /groups/{group}/offsets', () => {
 
     expect(await put({ topic: 'orders', partition: 0, offset: 7 })).toMatchObject({
       status: 503,
-      body: { code: 'COORDINATOR_NOT_AVAILABLE', error: 'No coordinator elected.' },
+      body: { code: 'COORDINATOR_NOT_AVAILABLE', detail: 'No coordinator elected.' },
       headers: { 'retry-after': '1' },
     });
   });
 
   test.each([
     [{}, '"offsets" is missing'],
-    [{ offsets: [] }, '"offsets" is empty'],
-    [{ offsets: [7] }, '"offsets[0]" must be an object, not a number'],
-    [{ offsets: [{ topic: 'orders', partition: 0 }] }, '"offset" is missing'],
-    [{ offsets: [{ topic: 'orders', partition: 0, offset: -1 }] }, '"offset" must be 0 or more'],
-    [{ offsets: [{ topic: 'orders', partition: -1, offset: 0 }] }, '"partition" must be 0 or more'],
-    [{ offsets: [{ topic: 'orders', partition: 0, offset: 0, metadata: 7 }] }, '"metadata" must be a string'],
+    [{ offsets: [] }, '"offsets" must NOT have fewer than 1 items'],
+    [{ offsets: [7] }, '"offsets.0" must be an object, not 7'],
+    [{ offsets: [{ topic: 'orders', partition: 0 }] }, '"offsets.0.offset" is missing'],
+    [{ offsets: [{ topic: 'orders', partition: 0, offset: -1 }] }, '"offsets.0.offset" must be at least 0'],
+    [{ offsets: [{ topic: 'orders', partition: -1, offset: 0 }] }, '"offsets.0.partition" must be at least 0'],
+    [{ offsets: [{ topic: 'orders', partition: 0, offset: 0, metadata: 7 }] }, '"offsets.0.metadata" must be a string'],
     [
       {
         offsets: [
@@ -264,16 +264,16 @@ describe('PUT /groups/{group}/offsets', () => {
       },
       'contains a partition twice',
     ],
-  ])('PUT /groups/{group}/offsets returns 400 for the body %j', async (body, error) => {
-    expect(await send('PUT', '/groups/readers/offsets', body)).toMatchObject({
+  ])('PUT /v1/groups/{group}/offsets returns 400 for the body %j', async (body, error) => {
+    expect(await send('PUT', '/v1/groups/readers/offsets', body)).toMatchObject({
       status: 400,
-      body: { error: expect.stringContaining(error) },
+      body: { detail: expect.stringContaining(error) },
     });
   });
 });
 
-describe('POST /groups/{group}/offsets/reset', () => {
-  const reset = (body: object) => send('POST', '/groups/readers/offsets/reset', body);
+describe('POST /v1/groups/{group}/offsets/reset', () => {
+  const reset = (body: object, query = '') => send('POST', `/v1/groups/readers/offsets/reset${query}`, body);
 
   beforeEach(() => {
     appendRecords(0, 3_600_000, 5);
@@ -290,16 +290,16 @@ describe('POST /groups/{group}/offsets/reset', () => {
     [{ shiftBy: -3 }, 1],
     [{ byDuration: 'PT30M' }, 5],
     [{ toDatetime: '2020-01-01T00:00:00.000+01:00' }, 0],
-  ])('without dryRun=false, an offset reset with %j returns the new offset %d and changes nothing', async (target, newOffset) => {
-    expect(await reset({ topics: [{ topic: 'orders', partitions: [0] }], ...target })).toMatchObject({
+  ])('with dryRun=true, an offset reset with %j returns the new offset %d and changes nothing', async (target, newOffset) => {
+    expect(await reset({ topics: [{ topic: 'orders', partitions: [0] }], ...target }, '?dryRun=true')).toMatchObject({
       status: 200,
       body: { group: 'readers', dryRun: true, offsets: [{ topic: 'orders', partition: 0, currentOffset: 4, newOffset }] },
     });
     expect(cluster.offsets.get('readers')).toEqual(new Map([['orders-0', 4n]]));
   });
 
-  test('POST /groups/{group}/offsets/reset commits the new offsets if dryRun is false', async () => {
-    expect(await reset({ topics: ['orders'], to: 'latest', dryRun: false })).toMatchObject({ status: 200, body: { dryRun: false } });
+  test('POST /v1/groups/{group}/offsets/reset commits the new offsets without dryRun', async () => {
+    expect(await reset({ topics: ['orders'], to: 'latest' })).toMatchObject({ status: 200, body: { dryRun: false } });
     expect(cluster.offsets.get('readers')).toEqual(
       new Map([
         ['orders-0', 10n],
@@ -307,10 +307,10 @@ describe('POST /groups/{group}/offsets/reset', () => {
       ]),
     );
 
-    await reset({ allTopics: true, shiftBy: -1, dryRun: false, topics: undefined }).then(({ status, body }) =>
+    await reset({ allTopics: true, shiftBy: -1 }).then(({ status, body }) =>
       expect([status, (body['offsets'] as unknown[]).length]).toEqual([200, 2]),
     );
-    await reset({ offsets: [{ topic: 'orders', partition: 0, offset: 2 }], dryRun: false });
+    await reset({ offsets: [{ topic: 'orders', partition: 0, offset: 2 }] });
     expect(cluster.offsets.get('readers')).toEqual(
       new Map([
         ['orders-0', 2n],
@@ -319,43 +319,46 @@ describe('POST /groups/{group}/offsets/reset', () => {
     );
   });
 
-  test('POST /groups/{group}/offsets/reset returns 409 if the group has members, even for a dry run', async () => {
+  test('POST /v1/groups/{group}/offsets/reset returns 409 if the group has members, even for a dry run', async () => {
     cluster.members.set('readers', ['alice']);
 
-    expect(await reset({ topics: ['orders'], to: 'latest' })).toMatchObject({ status: 409, body: { code: 'NON_EMPTY_GROUP' } });
-    expect(await reset({ topics: ['orders'], to: 'latest', dryRun: false })).toMatchObject({ status: 409 });
+    expect(await reset({ topics: ['orders'], to: 'latest' }, '?dryRun=true')).toMatchObject({
+      status: 409,
+      body: { code: 'NON_EMPTY_GROUP' },
+    });
+    expect(await reset({ topics: ['orders'], to: 'latest' })).toMatchObject({ status: 409 });
   });
 
   test.each([
     [{ topics: ['orders'] }, 'with exactly one of "to"'],
     [{ topics: ['orders'], to: 'latest', shiftBy: 1 }, 'with exactly one of "to"'],
-    [{ topics: ['orders'], to: 'soon' }, '"to" must be "earliest", "latest" or "current"'],
+    [{ topics: ['orders'], to: 'soon' }, '"to" must be "earliest" or "latest" or "current"'],
     [{ to: 'latest' }, 'Select the partitions to reset'],
     [{ to: 'latest', topics: ['orders'], allTopics: true }, 'Select the partitions to reset'],
-    [{ to: 'latest', topics: [] }, '"topics" is empty'],
-    [{ to: 'latest', topics: [7] }, '"topics[0]" must be an object'],
-    [{ to: 'latest', topics: [{ topic: 'orders' }] }, '"partitions" is missing'],
-    [{ to: 'latest', topics: ['orders'], dryRun: 'no' }, '"dryRun" must be true or false, not a string'],
+    [{ to: 'latest', topics: [] }, '"topics" must NOT have fewer than 1 items'],
+    [{ to: 'latest', topics: [7] }, '"topics.0" must be a string or an object'],
+    [{ to: 'latest', topics: [{ topic: 'orders' }] }, '"topics.0.partitions" is missing'],
+    [{ to: 'latest', topics: ['orders'], dryRun: 'no' }, '"dryRun" is not allowed in the body'],
     [{ topics: ['orders'], toDatetime: 'yesterday' }, '"toDatetime" must be a date and time'],
     [{ topics: ['orders'], byDuration: '1h' }, '"byDuration" must have the format PnDTnHnMnS'],
     [{ topics: ['orders'], offsets: [{ topic: 'orders', partition: 0, offset: 1 }] }, 'remove "topics" and "allTopics"'],
     [{ topics: ['orders'], shiftBy: 1 }, 'orders-1 cannot be shifted'],
-  ])('POST /groups/{group}/offsets/reset returns 400 for the body %j', async (body, error) => {
-    expect(await reset(body)).toMatchObject({ status: 400, body: { code: 'INVALID_REQUEST', error: expect.stringContaining(error) } });
+  ])('POST /v1/groups/{group}/offsets/reset returns 400 for the body %j', async (body, error) => {
+    expect(await reset(body)).toMatchObject({ status: 400, body: { code: 'INVALID_REQUEST', detail: expect.stringContaining(error) } });
   });
 
-  test('POST /groups/{group}/offsets/reset returns 404 if the topic does not exist', async () => {
+  test('POST /v1/groups/{group}/offsets/reset returns 404 if the topic does not exist', async () => {
     expect(await reset({ topics: ['nope'], to: 'latest' })).toMatchObject({ status: 404, body: { code: 'UNKNOWN_TOPIC_OR_PARTITION' } });
   });
 });
 
-describe('DELETE /groups/{group}/offsets', () => {
+describe('DELETE /v1/groups/{group}/offsets', () => {
   test.each([
-    { errorCode: 'NONE', partitionError: 'NONE', status: 200, code: undefined },
+    { errorCode: 'NONE', partitionError: 'NONE', status: 204, code: undefined },
     { errorCode: 'NONE', partitionError: 'GROUP_SUBSCRIBED_TO_TOPIC', status: 409, code: 'GROUP_SUBSCRIBED_TO_TOPIC' },
     { errorCode: 'NON_EMPTY_GROUP', partitionError: 'NONE', status: 409, code: 'NON_EMPTY_GROUP' },
     { errorCode: 'GROUP_ID_NOT_FOUND', partitionError: 'NONE', status: 404, code: 'GROUP_ID_NOT_FOUND' },
-  ])('DELETE /groups/{group}/offsets returns $status if OffsetDelete returns $errorCode and the partition error $partitionError', async ({
+  ])('DELETE /v1/groups/{group}/offsets returns $status if OffsetDelete returns $errorCode and the partition error $partitionError', async ({
     errorCode,
     partitionError,
     status,
@@ -369,20 +372,20 @@ describe('DELETE /groups/{group}/offsets', () => {
       return { errorCode, topics: [{ name: 'orders', partitions: [{ partitionIndex: 1, errorCode: partitionError }] }] };
     };
 
-    const response = await send('DELETE', '/groups/readers/offsets?topic=orders&partition=1');
+    const response = await send('DELETE', '/v1/groups/readers/offsets?topic=orders&partition=1');
 
     expect([response.status, response.body['code']]).toEqual([status, code]);
     expect(deleteRequest).toEqual({ groupId: 'readers', topics: [{ name: 'orders', partitions: [{ partitionIndex: 1 }] }] });
   });
 
-  test('DELETE /groups/{group}/offsets returns 400 if the topic parameter is missing, and 404 if the topic does not exist', async () => {
-    expect((await send('DELETE', '/groups/readers/offsets')).status).toBe(400);
-    expect((await send('DELETE', '/groups/readers/offsets?topic=nope')).status).toBe(404);
+  test('DELETE /v1/groups/{group}/offsets returns 400 if the topic parameter is missing, and 404 if the topic does not exist', async () => {
+    expect((await send('DELETE', '/v1/groups/readers/offsets')).status).toBe(400);
+    expect((await send('DELETE', '/v1/groups/readers/offsets?topic=nope')).status).toBe(404);
   });
 });
 
 test('group routes return 503 until the cluster is ready', async () => {
   router.ready = false;
 
-  expect(await send('GET', '/groups')).toMatchObject({ status: 503, body: { code: 'NOT_READY' } });
+  expect(await send('GET', '/v1/groups')).toMatchObject({ status: 503, body: { code: 'NOT_READY' } });
 });

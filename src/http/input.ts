@@ -1,11 +1,11 @@
 import { isUtf8 } from 'node:buffer';
-import { HttpProblem } from './problem.ts';
+import { type HttpProblem, invalidRequestError } from './problem.ts';
 
 /** Maximum nesting depth of a JSON body. */
 const maxNestingDepth = 32;
 
 /** A parsed JSON object whose keys and values are not validated yet. */
-export type JsonObject = Readonly<Record<string, unknown>>;
+type JsonObject = Readonly<Record<string, unknown>>;
 
 /**
  * Parses a request body as a JSON object. Ignores the content type, because curl -d sends application/x-www-form-urlencoded.
@@ -71,35 +71,6 @@ export function readInteger(body: JsonObject, key: string): number {
   return value;
 }
 
-export function hasKey(body: JsonObject, key: string): boolean {
-  return ownProperty(body, key) !== undefined;
-}
-
-/** Reads an array from a JSON object. @throws HttpProblem 400 if it is missing or not an array */
-export function readArray(body: JsonObject, key: string): readonly unknown[] {
-  const value = ownProperty(body, key);
-  if (!Array.isArray(value)) throw wrongTypeError(key, 'an array', value);
-  return value;
-}
-
-/** Reads an optional boolean from a JSON object. @throws HttpProblem 400 if it is not a boolean */
-export function readBoolean(body: JsonObject, key: string, defaultValue: boolean): boolean {
-  const value = ownProperty(body, key);
-  if (value === undefined) return defaultValue;
-  if (typeof value !== 'boolean') throw wrongTypeError(key, 'true or false', value);
-  return value;
-}
-
-/**
- * Checks that a nested JSON value is an object.
- * @param where path of the value in the body, such as "topics[0]", for the error message
- * @throws HttpProblem 400 if the value is not an object
- */
-export function assertObject(value: unknown, where: string): JsonObject {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw wrongTypeError(where, 'an object', value);
-  return value as JsonObject;
-}
-
 /** Reads a required query parameter. @throws HttpProblem 400 if it is missing, empty or repeated */
 export function readStringParameter(query: Readonly<Record<string, unknown>>, name: string): string {
   const value = query[name];
@@ -151,8 +122,4 @@ function describeJsonType(value: unknown): string {
 
 function truncate(text: string): string {
   return text.length > 40 ? `${text.slice(0, 40)}...` : text;
-}
-
-function invalidRequestError(message: string): HttpProblem {
-  return new HttpProblem(400, 'INVALID_REQUEST', message);
 }

@@ -115,6 +115,10 @@ export function httpProblemOfException(thrown: unknown, effect: RequestEffect, t
   return new HttpProblem(503, 'NETWORK_EXCEPTION', `The connection to ${target} failed (${thrown.code}). Retry later.`);
 }
 
+export function invalidRequestError(message: string): HttpProblem {
+  return new HttpProblem(400, 'INVALID_REQUEST', message);
+}
+
 /** Creates the 504 error for a write that may or may not have taken effect. */
 export function unknownOutcomeError(message: string): HttpProblem {
   return new HttpProblem(504, 'OUTCOME_UNKNOWN', `${asSentence(message)} ${outcomeUnknownAdvice}`);

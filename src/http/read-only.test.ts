@@ -29,7 +29,7 @@ test.each([
   ['DELETE', '/v1/acls'],
   ['POST', '/create-topic'],
   ['POST', '/produce'],
-  ['DELETE', '/groups/billing'],
+  ['DELETE', '/v1/groups/billing'],
 ] as const)('in read-only mode, %s %s gets status 403', async (method, url) => {
   const { status, body } = await request(method, url, {});
 
@@ -44,12 +44,5 @@ test('in read-only mode, reads, dry runs and tickets work', async () => {
   // These requests pass the check, and then fail for their own reason.
   expect((await request('POST', '/v1/groups/billing/offsets/reset?dryRun=true', {})).body.code).toBe('INVALID_REQUEST');
   expect((await request('POST', '/v1/tickets', {})).body.code).toBe('INVALID_REQUEST');
-  expect((await request('POST', '/groups/billing/offsets/reset', {})).body.code).toBe('INVALID_REQUEST');
   expect((await request('POST', '/v1/unknown', {})).body.code).toBe('NOT_FOUND');
-});
-
-test('in read-only mode, the original route for resets only accepts dry runs', async () => {
-  const reset = { to: 'earliest', topics: ['orders'], dryRun: false };
-
-  expect((await request('POST', '/groups/billing/offsets/reset', reset)).body.code).toBe('READ_ONLY');
 });

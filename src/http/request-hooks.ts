@@ -82,7 +82,7 @@ export function addRequestHooks(application: FastifyInstance, options: Applicati
   limitBodyMemory(application, { memory, clock, limits, problems: style.problems });
 }
 
-/** Converts Fastify's route pattern to the documented form, such as `/groups/{group}`. Empty for an unknown path. */
+/** Converts Fastify's route pattern to the documented form, such as `/v1/groups/{group}`. Empty for an unknown path. */
 function documentedRoutePattern(url: string | undefined): string {
   return url?.replace(/:(\w+)/g, '{$1}') ?? '';
 }

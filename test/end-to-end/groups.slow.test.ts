@@ -210,10 +210,10 @@ describe('the HTTP API for consumer groups, with three brokers', { timeout: 120_
   const send = async (id: number, method: 'PUT' | 'POST' | 'DELETE', path: string, body?: object) => {
     const init = { method, ...(body === undefined ? {} : { body: JSON.stringify(body) }) };
     const response = await fetch(`http://${cluster.address(id)}${path}`, init);
-    return { status: response.status, body: JSON.parse(await response.text()) };
+    return { status: response.status, body: response.status === 204 ? undefined : JSON.parse(await response.text()) };
   };
   const offsetsOf = async (id: number, group: string) => {
-    const { status, body } = await cluster.get(id, `/groups/${group}/offsets`);
+    const { status, body } = await cluster.get(id, `/v1/groups/${group}`);
     expect(status, body).toBe(200);
     return JSON.parse(body);
   };
@@ -228,12 +228,9 @@ describe('the HTTP API for consumer groups, with three brokers', { timeout: 120_
     // Create enough groups, so that each broker is the coordinator of at least one.
     const groups = Array.from({ length: 9 }, (_, i) => `group-${i}`);
     for (const [index, group] of groups.entries())
-      expect(await send((index % 3) + 1, 'PUT', `/groups/${group}/offsets`, all(0))).toEqual({
-        status: 200,
-        body: { status: 'committed' },
-      });
+      expect(await send((index % 3) + 1, 'PUT', `/v1/groups/${group}/offsets`, all(0))).toEqual({ status: 204 });
 
-    const seen = await Promise.all(cluster.ids.map((id) => cluster.get(id, '/groups')));
+    const seen = await Promise.all(cluster.ids.map((id) => cluster.get(id, '/v1/groups')));
     for (const { body } of seen) expect(body).toBe(seen[0]!.body);
     const listed = JSON.parse(seen[0]!.body).groups as { group: string; coordinator: number }[];
     expect(listed.map(({ group }) => group)).toEqual(groups);
@@ -242,8 +239,8 @@ describe('the HTTP API for consumer groups, with three brokers', { timeout: 120_
       const responses = await Promise.all(cluster.ids.map((id) => offsetsOf(id, group)));
       for (const one of responses) expect(one).toEqual(responses[0]);
     }
-    for (const group of groups.slice(1)) expect((await send(2, 'DELETE', `/groups/${group}`)).status).toBe(200);
-    expect(JSON.parse((await cluster.get(3, '/groups')).body).groups).toHaveLength(1);
+    for (const group of groups.slice(1)) expect((await send(2, 'DELETE', `/v1/groups/${group}`)).status).toBe(204);
+    expect(JSON.parse((await cluster.get(3, '/v1/groups')).body).groups).toHaveLength(1);
   });
 
   test('the HTTP API returns the age of the first unread record as the lag in seconds', async () => {
@@ -253,7 +250,7 @@ describe('the HTTP API for consumer groups, with three brokers', { timeout: 120_
     await new Promise((resolve) => setTimeout(resolve, 200));
 
     for (const [offset, written] of [first, second].entries()) {
-      await send(1, 'PUT', '/groups/late/offsets', { offsets: [{ topic: 'orders', partition: 0, offset }] });
+      await send(1, 'PUT', '/v1/groups/late/offsets', { offsets: [{ topic: 'orders', partition: 0, offset }] });
       const requestedAtMs = Date.now();
       const { lag, lagSeconds } = await offsetsOf(2, 'late');
       expect(lag).toBe(2 - offset);
@@ -261,22 +258,22 @@ describe('the HTTP API for consumer groups, with three brokers', { timeout: 120_
       expect(lagSeconds * 1000).toBeGreaterThanOrEqual(requestedAtMs - written.after);
       expect(lagSeconds * 1000).toBeLessThanOrEqual(Date.now() - written.before);
     }
-    await send(1, 'PUT', '/groups/late/offsets', { offsets: [{ topic: 'orders', partition: 0, offset: 2 }] });
+    await send(1, 'PUT', '/v1/groups/late/offsets', { offsets: [{ topic: 'orders', partition: 0, offset: 2 }] });
     expect(await offsetsOf(3, 'late')).toMatchObject({ lag: 0, lagSeconds: 0 });
   });
 
-  test('an offset reset over HTTP changes nothing, unless the request sets dryRun to false', async () => {
-    await send(1, 'PUT', '/groups/moved/offsets', all(0));
-    const shown = await send(2, 'POST', '/groups/moved/offsets/reset', { topics: ['orders'], to: 'latest' });
+  test('an offset reset over HTTP changes nothing with dryRun=true', async () => {
+    await send(1, 'PUT', '/v1/groups/moved/offsets', all(0));
+    const shown = await send(2, 'POST', '/v1/groups/moved/offsets/reset?dryRun=true', { topics: ['orders'], to: 'latest' });
     expect(shown).toMatchObject({
       status: 200,
       body: { dryRun: true, offsets: [{ partition: 0, currentOffset: 0, newOffset: 2 }, {}, {}] },
     });
     expect((await offsetsOf(3, 'moved')).offsets[0].currentOffset).toBe(0);
 
-    await send(2, 'POST', '/groups/moved/offsets/reset', { topics: ['orders'], to: 'latest', dryRun: false });
+    await send(2, 'POST', '/v1/groups/moved/offsets/reset', { topics: ['orders'], to: 'latest' });
     expect((await offsetsOf(3, 'moved')).offsets[0].currentOffset).toBe(2);
-    expect((await send(3, 'DELETE', '/groups/moved/offsets?topic=orders&partition=0')).status).toBe(200);
+    expect((await send(3, 'DELETE', '/v1/groups/moved/offsets?topic=orders&partition=0')).status).toBe(204);
     expect((await offsetsOf(1, 'moved')).offsets.map((each: { partition: number }) => each.partition)).toEqual([1, 2]);
   });
 
@@ -289,28 +286,28 @@ describe('the HTTP API for consumer groups, with three brokers', { timeout: 120_
     expect([state, members.length]).toEqual(['Stable', 1]);
     expect(offsets.map((each: { member: string }) => each.member)).toEqual(Array(3).fill(members[0].member));
     for (const refused of [
-      await send(2, 'PUT', '/groups/busy/offsets', all(0)),
-      await send(3, 'POST', '/groups/busy/offsets/reset', { topics: ['orders'], to: 'earliest', dryRun: false }),
-      await send(1, 'DELETE', '/groups/busy'),
+      await send(2, 'PUT', '/v1/groups/busy/offsets', all(0)),
+      await send(3, 'POST', '/v1/groups/busy/offsets/reset', { topics: ['orders'], to: 'earliest' }),
+      await send(1, 'DELETE', '/v1/groups/busy'),
     ]) {
       expect(refused).toMatchObject({ status: 409, body: { code: 'NON_EMPTY_GROUP' } });
-      expect(refused.body.error).toContain(members[0].member);
+      expect(refused.body.detail).toContain(members[0].member);
     }
     member.signal('SIGINT');
     expect(await member.ended).toBe(130);
-    expect((await send(1, 'DELETE', '/groups/busy')).status).toBe(200);
+    expect((await send(1, 'DELETE', '/v1/groups/busy')).status).toBe(204);
   });
 
   test('no committed offset is lost when the group coordinator is killed (G3)', async () => {
-    await send(1, 'PUT', '/groups/lasting/offsets', all(1));
-    const { coordinator } = JSON.parse((await cluster.get(1, '/groups/lasting')).body);
+    await send(1, 'PUT', '/v1/groups/lasting/offsets', all(1));
+    const { coordinator } = JSON.parse((await cluster.get(1, '/v1/groups/lasting')).body);
     await cluster.end(coordinator, 'SIGKILL');
     const others = cluster.ids.filter((id) => id !== coordinator);
 
     expect((await offsetsOf(others[0]!, 'lasting')).offsets.map((each: { currentOffset: number }) => each.currentOffset)).toEqual([
       1, 1, 1,
     ]);
-    expect(await send(others[1]!, 'PUT', '/groups/lasting/offsets', all(2))).toMatchObject({ status: 200 });
+    expect(await send(others[1]!, 'PUT', '/v1/groups/lasting/offsets', all(2))).toMatchObject({ status: 204 });
     const responses = await offsetsOf(others[0]!, 'lasting');
     expect(responses.coordinator).not.toBe(coordinator);
     expect(responses.offsets.map((each: { currentOffset: number }) => each.currentOffset)).toEqual([2, 2, 2]);

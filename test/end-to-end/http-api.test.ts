@@ -49,7 +49,7 @@ test('the five curl lines create a topic, write, read and follow records, and sh
   expect(JSON.parse(line)).toMatchObject(record);
 
   const offsets = { offsets: [{ topic: 'orders', partition, offset: 1 }] };
-  await curl(here(`curl -X PUT --json '${JSON.stringify(offsets)}' localhost:8080/groups/billing/offsets`));
+  await fetch(`http://${cluster.address(1)}/v1/groups/billing/offsets`, { method: 'PUT', body: JSON.stringify(offsets) });
   expect(await curl(lag!)).toMatchObject({ groups: [{ group: 'billing', state: 'Empty', lag: expect.any(Number) }] });
 });
 

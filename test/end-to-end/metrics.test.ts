@@ -50,8 +50,8 @@ async function createTopic(topic: string, numPartitions: number, replicationFact
 
 async function commitOffsets(group: string, topic: string, offsets: readonly number[]): Promise<void> {
   const body = JSON.stringify({ offsets: offsets.map((offset, partition) => ({ topic, partition, offset })) });
-  const response = await fetch(cluster.url(0, `/groups/${group}/offsets`), { method: 'PUT', body });
-  expect({ status: response.status, text: await response.text() }).toMatchObject({ status: 200 });
+  const response = await fetch(cluster.url(0, `/v1/groups/${group}/offsets`), { method: 'PUT', body });
+  expect({ status: response.status, text: await response.text() }).toMatchObject({ status: 204 });
 }
 
 describe('the metrics page', () => {
@@ -215,7 +215,7 @@ describe('metrics after a known number of requests', () => {
   test('the metrics contain the duration of HTTP requests by route and status', async () => {
     const before = await fetchMetricsPage(0);
     await fetch(cluster.url(0, '/consume?topic=nowhere&partition=0&offset=0'));
-    await fetch(cluster.url(0, '/groups/some-group'));
+    await fetch(cluster.url(0, '/v1/groups/some-group'));
     await fetch(cluster.url(0, '/no/such/route'));
 
     const after = await fetchMetricsPage(0);
@@ -223,7 +223,7 @@ describe('metrics after a known number of requests', () => {
     const more = (route: string, status: number) =>
       after.sum('kafkalite_http_request_duration_seconds_count', { route, status: String(status) }) -
       before.sum('kafkalite_http_request_duration_seconds_count', { route, status: String(status) });
-    expect([more('/consume', 404), more('/groups/{group}', 404), more('', 404)]).toEqual([1, 1, 1]);
+    expect([more('/consume', 404), more('/v1/groups/{group}', 404), more('', 404)]).toEqual([1, 1, 1]);
   });
 
   test('the metrics of a topic disappear after it is deleted', async () => {
@@ -447,6 +447,6 @@ describe('a single broker', () => {
 
 /** Finds the coordinator with FindCoordinator, because kafkajs does not expose it. */
 async function coordinatorOf(group: string): Promise<number> {
-  const response = await fetch(cluster.url(0, `/groups/${group}`));
+  const response = await fetch(cluster.url(0, `/v1/groups/${group}`));
   return ((await response.json()) as { coordinator: number }).coordinator;
 }

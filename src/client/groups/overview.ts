@@ -112,7 +112,7 @@ export async function sumLagsByGroup(
   return new Map([...byGroup].map(([groupId, each]) => [groupId, sumOfLags(each)]));
 }
 
-export function groupToJson({ groupId, type, state, coordinator, assignor, members }: DescribedGroup) {
+function groupToJson({ groupId, type, state, coordinator, assignor, members }: DescribedGroup) {
   return {
     group: groupId,
     type,

@@ -52,7 +52,7 @@ describe('routes in /v1', () => {
   test('/docs also lists the routes outside /v1', async () => {
     const page = (await listener.inject({ url: '/docs', headers: { host: 'localhost' } })).body;
 
-    for (const path of ['/create-topic', '/groups/{group}', '/readyz', '/metrics']) expect(page).toContain(`<code>${path}</code></td>`);
+    for (const path of ['/create-topic', '/readyz', '/metrics']) expect(page).toContain(`<code>${path}</code></td>`);
   });
 
   test.each([

@@ -85,7 +85,7 @@ function describeInputError(errors: readonly ErrorObject[], where: Where): strin
       const known = Object.keys((parentSchema as JsonSchema).properties ?? {});
       const list = known.length === 0 ? 'none is supported here' : `supported: ${known.join(', ')}`;
       const key = String(params['additionalProperty']);
-      // The routes outside /v1 read dryRun from the body. A user who just removes it would make a real change.
+      // A user who just removes the unknown key would make a real change.
       if (key === 'dryRun' && where === 'body' && path === '')
         return '"dryRun" is not allowed in the body. Use ?dryRun=true if the route supports it. A request without it applies the change.';
       return toSentence(`${nameOf(key)} is unknown; ${list}`);

@@ -4,7 +4,7 @@ import { type Collector, defineHistogram, type ScrapeContext } from '../definiti
 /** Durations of HTTP requests with the same method, route pattern and status. */
 export interface HttpLatency {
   readonly method: string;
-  /** The route pattern, such as /groups/{group}. Used instead of the path, because each new path would create a new series. */
+  /** The route pattern, such as /v1/groups/{group}. Used instead of the path, because each new path would create a new series. */
   readonly route: string;
   readonly status: number;
   readonly times: DurationHistogram;

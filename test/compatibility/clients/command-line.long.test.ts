@@ -235,7 +235,7 @@ describe.runIf(thirdParty.kafkaTools !== undefined).each(clusters)(
       expect(after.map(({ lag }) => lag)).toEqual(['0', '1', '0']);
       expect(await rowsByTheirs('readers')).toEqual(after);
       if (cluster instanceof BrokerProcesses) {
-        const { offsets } = (await (await fetch(cluster.url(2, '/groups/readers/offsets'))).json()) as {
+        const { offsets } = (await (await fetch(cluster.url(2, '/v1/groups/readers'))).json()) as {
           offsets: Record<string, unknown>[];
         };
         const toolOutput = offsets.map(({ topic, partition, currentOffset, logEndOffset, lag }) => [

@@ -64,8 +64,8 @@ describe.runIf(thirdParty.prometheus !== undefined)('scraping our brokers with P
     }
     await producer.disconnect();
     const offsets = [0, 1, 2].map((partition) => ({ topic: 'orders', partition, offset: 100 + partition }));
-    const put = await fetch(brokers.url(1, '/groups/slow/offsets'), { method: 'PUT', body: JSON.stringify({ offsets }) });
-    expect(put.status).toBe(200);
+    const put = await fetch(brokers.url(1, '/v1/groups/slow/offsets'), { method: 'PUT', body: JSON.stringify({ offsets }) });
+    expect(put.status).toBe(204);
     const consumer = kafka.consumer({ groupId: 'quick', maxWaitTimeInMs: 100 });
     await consumer.connect();
     await consumer.subscribe({ topic: 'orders', fromBeginning: true });

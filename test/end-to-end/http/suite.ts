@@ -160,7 +160,7 @@ export function describeHttpApi(name: string, start: () => Promise<HttpTarget>):
         await post('/produce', { topic, partition: 1, message }),
         await get('/consume?topic=missing&partition=0&offset=0'),
         await get('/nowhere'),
-        await get('/groups/missing'),
+        await get('/v1/groups/missing'),
       ];
 
       expect(replies.map(({ status, body }) => `${status} ${body.code}`)).toEqual([
@@ -179,16 +179,19 @@ export function describeHttpApi(name: string, start: () => Promise<HttpTarget>):
       for (const message of ['a', 'b', 'c']) await post('/produce', { topic, partition: 0, message });
       const group = `readers-of-${topic}`;
 
-      const committed = await send('PUT', `/groups/${group}/offsets`, { offsets: [{ topic, partition: 0, offset: 1 }] });
-      expect(committed).toMatchObject({ status: 200, body: { status: 'committed' } });
-      expect((await get('/groups')).body.groups).toContainEqual(expect.objectContaining({ group, state: 'Empty', members: 0 }));
-      expect((await get(`/groups/${group}/offsets`)).body).toMatchObject({ lag: 2, offsets: [{ currentOffset: 1, logEndOffset: 3 }] });
+      const committed = await send('PUT', `/v1/groups/${group}/offsets`, { offsets: [{ topic, partition: 0, offset: 1 }] });
+      expect(committed).toMatchObject({ status: 204 });
+      expect((await get('/v1/groups')).body.groups).toContainEqual(expect.objectContaining({ group, state: 'Empty', members: 0 }));
+      expect((await get(`/v1/groups/${group}`)).body).toMatchObject({ lag: 2, offsets: [{ currentOffset: 1, logEndOffset: 3 }] });
       const reset = { topics: [topic], to: 'latest' };
-      expect((await post(`/groups/${group}/offsets/reset`, reset)).body).toMatchObject({ dryRun: true, offsets: [{ newOffset: 3 }] });
-      expect((await post(`/groups/${group}/offsets/reset`, { ...reset, dryRun: false })).status).toBe(200);
-      expect((await get(`/groups/${group}/offsets`)).body).toMatchObject({ lag: 0 });
-      expect((await send('DELETE', `/groups/${group}`)).status).toBe(200);
-      expect((await get(`/groups/${group}`)).status).toBe(404);
+      expect((await post(`/v1/groups/${group}/offsets/reset?dryRun=true`, reset)).body).toMatchObject({
+        dryRun: true,
+        offsets: [{ newOffset: 3 }],
+      });
+      expect((await post(`/v1/groups/${group}/offsets/reset`, reset)).status).toBe(200);
+      expect((await get(`/v1/groups/${group}`)).body).toMatchObject({ lag: 0 });
+      expect((await send('DELETE', `/v1/groups/${group}`)).status).toBe(204);
+      expect((await get(`/v1/groups/${group}`)).status).toBe(404);
     });
 
     test('a running server is healthy and ready', async () => {

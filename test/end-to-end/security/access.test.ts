@@ -122,8 +122,6 @@ describe('access to HTTP routes', () => {
   const bodies: Readonly<Record<string, object>> = {
     'POST /create-topic': { topic: 'orders', partitions: 1 },
     'POST /produce': { topic: 'orders', partition: 0, message: 'm' },
-    'PUT /groups/{group}/offsets': { offsets: [{ topic: 'orders', partition: 0, offset: 0 }] },
-    'POST /groups/{group}/offsets/reset': { topics: ['orders'], to: 'earliest', dryRun: false },
     'PATCH /v1/cluster/settings': { 'log.retention.ms': 1_000_000 },
     'PATCH /v1/brokers/{broker}/settings': { 'log.retention.ms': 1_000_000 },
     'POST /v1/topics': { name: 'orders' },
@@ -142,7 +140,6 @@ describe('access to HTTP routes', () => {
   };
   const queries: Readonly<Record<string, string>> = {
     'GET /consume': '?topic=orders&partition=0&offset=0',
-    'DELETE /groups/{group}/offsets': '?topic=orders',
     'DELETE /v1/groups/{group}/offsets': '?topic=orders',
     'DELETE /v1/acls': '?user=alice',
     'GET /v1/records': '?topic=orders',

@@ -63,7 +63,7 @@ test('the changes of a Kafka admin are logged once with the user, and the commit
   const admin = new kafkajs.Kafka({ ...cluster.clientSettings('alice').kafkajs, logLevel: kafkajs.logLevel.NOTHING }).admin();
   const commit = (offset: number) =>
     send(
-      urlOf(1, '/groups/readers/offsets'),
+      urlOf(1, '/v1/groups/readers/offsets'),
       { method: 'PUT', auth: 'alice:hunter2' },
       { offsets: [{ topic: 'orders', partition: 0, offset }] },
     );

@@ -1,9 +1,24 @@
-import Type from 'typebox';
-import { applyOffsetReset, listPartitionsInScope, planReset } from '#client';
-import { parseOffsetReset, parseOffsetsToCommit } from '../../group-input.ts';
+import Type, { type Static } from 'typebox';
+import {
+  applyOffsetReset,
+  type Cluster,
+  commitAsNonMember,
+  deleteOffsets,
+  deleteShareOffsets,
+  describeGroup,
+  listPartitionsInScope,
+  nameOf,
+  type OffsetToCommit,
+  parseDatetime,
+  planReset,
+  type ResetScope,
+  type ResetTarget,
+} from '#client';
+import { parseDuration } from '#platform';
+import { KafkaError } from '#protocol';
+import { HttpProblem, httpProblemOfErrorCode, invalidRequestError } from '../../problem.ts';
 import { jsonRoute, type Route } from '../../v1/route.ts';
 import { dryRun, Int64, nullable, oneOf } from '../../v1/schemas.ts';
-import { commitExisting, deleteOffsetsOf } from '../group-offsets.ts';
 
 const partition = Type.Integer({ minimum: 0 });
 const Offset = Type.Object(
@@ -14,6 +29,25 @@ const Offset = Type.Object(
     metadata: Type.Optional(Type.String()),
   },
   { title: 'OffsetToCommit' },
+);
+
+const Reset = Type.Object(
+  {
+    to: Type.Optional(oneOf(['earliest', 'latest', 'current'], 'The first record, the end, or the committed offset')),
+    toOffset: Type.Optional(Type.Integer({ description: 'This offset' })),
+    shiftBy: Type.Optional(Type.Integer({ description: 'The committed offset plus this number' })),
+    toDatetime: Type.Optional(Type.String({ description: 'The first record from this time on, such as `2026-11-25T08:30:00.000`' })),
+    byDuration: Type.Optional(Type.String({ description: 'How far to go back in time, such as `PT1H` for one hour' })),
+    offsets: Type.Optional(Type.Array(Offset, { minItems: 1, description: 'An offset for each partition' })),
+    topics: Type.Optional(
+      Type.Array(Type.Union([Type.String(), Type.Object({ topic: Type.String(), partitions: Type.Array(partition) })]), {
+        minItems: 1,
+        description: 'Topics, or some of their partitions, as in `["test",{"topic":"orders","partitions":[0,1]}]`',
+      }),
+    ),
+    allTopics: Type.Optional(Type.Boolean({ description: 'All partitions with a committed offset' })),
+  },
+  { examples: [{ to: 'earliest', topics: ['orders'] }] },
 );
 
 export const groupOffsetRoutes: readonly Route[] = [
@@ -28,7 +62,10 @@ export const groupOffsetRoutes: readonly Route[] = [
       'not exist. Fails with 409 while the group has members.',
     body: Type.Object({ offsets: Type.Array(Offset, { minItems: 1 }) }),
     async handle({ params, body }, { cluster }) {
-      await commitExisting(cluster, params['group']!, parseOffsetsToCommit(body));
+      const offsets = toOffsetsToCommit(body.offsets);
+      // Fails before the commit if a partition does not exist.
+      await listPartitionsInScope(cluster, params['group']!, scopeOfOffsets(offsets));
+      await commitAsNonMember(cluster, params['group']!, offsets);
       return undefined;
     },
   }),
@@ -42,23 +79,7 @@ export const groupOffsetRoutes: readonly Route[] = [
       'Needs one key for the new position. Needs `topics` or `allTopics` too, unless the key is `offsets`. The reset takes effect immediately. ' +
       'With `dryRun=true`, the response only shows the new offsets. Fails with 409 while the group has members.',
     query: Type.Object({ dryRun }),
-    body: Type.Object(
-      {
-        to: Type.Optional(oneOf(['earliest', 'latest', 'current'], 'The first record, the end, or the committed offset')),
-        toOffset: Type.Optional(Type.Integer({ description: 'This offset' })),
-        shiftBy: Type.Optional(Type.Integer({ description: 'The committed offset plus this number' })),
-        toDatetime: Type.Optional(Type.String({ description: 'The first record from this time on, such as `2026-11-25T08:30:00.000`' })),
-        byDuration: Type.Optional(Type.String({ description: 'How far to go back in time, such as `PT1H` for one hour' })),
-        offsets: Type.Optional(Type.Array(Offset, { minItems: 1, description: 'An offset for each partition' })),
-        topics: Type.Optional(
-          Type.Array(Type.Union([Type.String(), Type.Object({ topic: Type.String(), partitions: Type.Array(partition) })]), {
-            description: 'Topics, or some of their partitions, as in `["test",{"topic":"orders","partitions":[0,1]}]`',
-          }),
-        ),
-        allTopics: Type.Optional(Type.Boolean({ description: 'All partitions with a committed offset' })),
-      },
-      { examples: [{ to: 'earliest', topics: ['orders'] }] },
-    ),
+    body: Reset,
     response: Type.Object({
       group: Type.String(),
       dryRun: Type.Boolean(),
@@ -68,7 +89,8 @@ export const groupOffsetRoutes: readonly Route[] = [
     }),
     async handle({ params, query, body }, { clock, cluster }) {
       const group = params['group']!;
-      const { scope, target } = parseOffsetReset(body, clock.now());
+      const target = targetOfReset(body, clock.now());
+      const scope = scopeOfReset(body);
       const plan = await planReset(cluster, group, await listPartitionsInScope(cluster, group, scope), target);
       if (!query.dryRun && plan.length > 0) await applyOffsetReset(cluster, group, plan);
       return { group, dryRun: query.dryRun ?? false, offsets: plan };
@@ -88,3 +110,76 @@ export const groupOffsetRoutes: readonly Route[] = [
     },
   }),
 ];
+
+/** @throws HttpProblem 400 if a partition appears twice */
+function toOffsetsToCommit(offsets: readonly Static<typeof Offset>[]): OffsetToCommit[] {
+  if (new Set(offsets.map(nameOf)).size < offsets.length)
+    throw invalidRequestError('"offsets" contains a partition twice; specify each partition once.');
+  return offsets.map((each) => ({ ...each, offset: BigInt(each.offset) }));
+}
+
+function scopeOfOffsets(offsets: readonly { topic: string; partition: number }[]): ResetScope {
+  return offsets.map(({ topic, partition }) => ({ topic, partitions: [partition] }));
+}
+
+const targetKeys = ['to', 'toOffset', 'shiftBy', 'toDatetime', 'byDuration', 'offsets'] as const;
+
+/** @throws HttpProblem 400 */
+function targetOfReset(reset: Static<typeof Reset>, now: number): ResetTarget {
+  if (targetKeys.filter((key) => key in reset).length !== 1)
+    throw invalidRequestError(`Specify the new position with exactly one of ${targetKeys.map((key) => `"${key}"`).join(', ')}.`);
+  const { to, toOffset, shiftBy, toDatetime, byDuration, offsets } = reset;
+  if (to !== undefined) return { to };
+  if (toOffset !== undefined) return { to: 'offset', offset: BigInt(toOffset) };
+  if (shiftBy !== undefined) return { to: 'shift', by: BigInt(shiftBy) };
+  if (offsets !== undefined) return { to: 'given', offsets: toOffsetsToCommit(offsets) };
+  if (byDuration !== undefined) {
+    const durationMs = parseDuration(byDuration);
+    if (durationMs === undefined) throw invalidRequestError('"byDuration" must have the format PnDTnHnMnS, such as "P1D" or "PT90S".');
+    return { to: 'time', timestamp: BigInt(now - durationMs) };
+  }
+  const time = parseDatetime(toDatetime!);
+  if (time === undefined)
+    throw invalidRequestError(
+      '"toDatetime" must be a date and time, such as "2026-11-25T08:30:00.000". The default time zone is UTC; append an offset such as +01:00 for another.',
+    );
+  return { to: 'time', timestamp: BigInt(time) };
+}
+
+/** @throws HttpProblem 400 */
+function scopeOfReset({ offsets, topics, allTopics }: Static<typeof Reset>): ResetScope {
+  if (offsets !== undefined) {
+    if (topics === undefined && allTopics === undefined) return scopeOfOffsets(offsets);
+    throw invalidRequestError('"offsets" already selects the partitions; remove "topics" and "allTopics".');
+  }
+  if ((allTopics === true) === (topics !== undefined))
+    throw invalidRequestError('Select the partitions to reset with either "topics" or "allTopics": true.');
+  return topics?.map((each) => (typeof each === 'string' ? { topic: each, partitions: 'all' as const } : each)) ?? 'committed';
+}
+
+/**
+ * Deletes committed offsets of a group, or the start offsets of a share group.
+ * @throws HttpProblem 409 if members of the group read the topic
+ */
+async function deleteOffsetsOf(cluster: Cluster, group: string, scope: Exclude<ResetScope, 'committed'>): Promise<void> {
+  let outcomes: Awaited<ReturnType<typeof deleteOffsets>>;
+  try {
+    outcomes = await deleteOffsets(cluster, group, await listPartitionsInScope(cluster, group, scope));
+  } catch (error) {
+    // Share groups have no committed offsets.
+    const isUnknown = error instanceof KafkaError && error.errorName === 'GROUP_ID_NOT_FOUND';
+    if (!isUnknown || (await describeGroup(cluster, group)).type !== 'share') throw error;
+    if (scope.some(({ partitions }) => partitions !== 'all'))
+      throw new HttpProblem(
+        400,
+        'INVALID_REQUEST',
+        'The offsets of a share group can only be deleted for whole topics. Leave out "partition".',
+      );
+    const topics = scope.map(({ topic }) => topic);
+    return deleteShareOffsets(cluster, group, topics);
+  }
+  const failed = outcomes.find(({ errorCode }) => errorCode !== 'NONE');
+  if (failed?.errorCode === 'GROUP_SUBSCRIBED_TO_TOPIC')
+    throw new HttpProblem(409, 'GROUP_SUBSCRIBED_TO_TOPIC', `Members of group ${group} are reading ${failed.topic}. Stop them first.`);
+  if (failed !== undefined) throw httpProblemOfErrorCode(failed.errorCode, 'write', `The offset of ${nameOf(failed)} was not deleted.`);
+}

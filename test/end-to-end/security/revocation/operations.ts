@@ -191,9 +191,7 @@ export const readsThatWaitForLeader: readonly string[] = ['GET /consume', 'readR
 
 /** Routes and Kafka APIs without records in their requests and responses. Some of them wait, such as JoinGroup. */
 export const withoutRecords: readonly string[] = [
-  ...`GET /, POST /create-topic, GET /list-topics, GET /metadata, GET /groups, GET /groups/{group}, DELETE /groups/{group},
-    GET /groups/{group}/offsets, PUT /groups/{group}/offsets, DELETE /groups/{group}/offsets, POST /groups/{group}/offsets/reset,
-    GET /healthz, GET /readyz, GET /metrics`.split(/,\s+/),
+  ...`GET /, POST /create-topic, GET /list-topics, GET /metadata, GET /healthz, GET /readyz, GET /metrics`.split(/,\s+/),
   ...`getServer getCluster listBrokers getBroker getBrokerMetrics listClients listEvents listFaults injectFaults listTopics createTopic
     getTopic updateTopic deleteTopic listPartitions deleteRecords listTopicGroups getTopicSettings updateTopicSettings getGroupSettings
     updateGroupSettings getBrokerSettings updateBrokerSettings getClusterSettings updateClusterSettings getSchema listGroups getGroup
