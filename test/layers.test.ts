@@ -27,7 +27,7 @@ const rootFiles = new Map([
  * it loads anything else.
  */
 const importedByFile =
-  /^#(protocol\/(apis|extensions|stored)\/[a-z0-9-]+|protocol\/records\/index|client\/exact-json|platform\/(control-characters|node\/code-directory)|http\/cluster-controls|http\/gateway\/index)\.ts$/;
+  /^#(protocol\/(apis|extensions|stored)\/[a-z0-9-]+|protocol\/records\/index|client\/exact-json|platform\/(steps|control-characters|node\/code-directory)|http\/cluster-controls|http\/gateway\/index)\.ts$/;
 
 /** Test helpers that tests of other folders may import. */
 const testHelperPattern = /\/testing\.ts$/;
@@ -230,6 +230,8 @@ function describeForbiddenFolder(
   folder: string | undefined,
   allowed: readonly string[],
 ): string | undefined {
+  // Types and two functions without imports. protocol/ needs them to describe long work.
+  if (specifier === '#platform/steps.ts') return undefined;
   const target = folderOf(specifier);
   return target === folder || allowed.includes(target) ? undefined : `${name} may not import ${target}`;
 }

@@ -1,4 +1,3 @@
-import { mapInParallel } from '#platform';
 import { errorSentence, type LogRecord } from '#protocol';
 import type { Cluster } from './cluster.ts';
 import { batchesOf, type FetchedPartition, type FetchPosition, fetchFrom } from './fetch.ts';
@@ -32,7 +31,9 @@ export function findFirstCommittedRecords(
     const positions = distinct.map((request) => positionAt(request, request.item.from));
     const fetched = await fetchOnce(cluster, leader, positions, maxSharedFetchBytes, maxSharedPartitionBytes);
     const first = new Map(distinct.map((request, index) => [request, fetched[index]!]));
-    return mapInParallel(cluster.clock, requests, (request) => findFirstInRange(cluster, leader, request, first.get(request)));
+    return cluster.clock.scheduler.map(requests, (request) => findFirstInRange(cluster, leader, request, first.get(request)), {
+      parallel: 8,
+    });
   });
 }
 

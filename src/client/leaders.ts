@@ -1,4 +1,4 @@
-import { mapInTimeSlices, NetworkError, sleep, TimeSlice } from '#platform';
+import { NetworkError, sleep } from '#platform';
 import { asKafkaError, type ErrorName, KafkaError } from '#protocol';
 import type { Cluster } from './cluster.ts';
 import { type KnownPartition, type KnownTopic, partitionOf, readMetadata, type TopicPartition } from './metadata.ts';
@@ -34,7 +34,7 @@ export async function sendToLeaders<T extends TopicPartition, R>(
   for (let pending: readonly T[] = items; pending.length > 0; ) {
     const byLeader = new Map<number, PartitionRequest<T>[]>();
     const { topics } = await readMetadata(cluster, new Set(pending.map(({ topic }) => topic)));
-    const slice = new TimeSlice(cluster.clock);
+    const { scheduler } = cluster.clock;
     for (const item of pending) {
       const topic = topics.get(item.topic);
       const current = partitionOf(topic, item.partition);
@@ -49,25 +49,25 @@ export async function sendToLeaders<T extends TopicPartition, R>(
         if (requested === undefined) byLeader.set(current.leader, (requested = []));
         requested.push({ item, topic, current });
       }
-      const pause = slice.pause();
+      const pause = scheduler.pause();
       if (pause !== undefined) await pause;
     }
     await mapConcurrently([...byLeader], maxConcurrentRequests, async ([leader, requested]) => {
       const responses = await sendToLeader(leader, requested, send);
       let next = 0;
-      await mapInTimeSlices(cluster.clock, requested, ({ item }) => {
+      await cluster.clock.scheduler.map(requested, ({ item }) => {
         const missing = () => createPartitionError('UNKNOWN_SERVER_ERROR', item, `missing from the response of broker ${leader}`);
         results.set(item, responses[next++] ?? missing());
       });
     });
-    const failed = await mapInTimeSlices(cluster.clock, pending, (item) =>
+    const failed = await cluster.clock.scheduler.map(pending, (item) =>
       shouldRetry(results.get(item)!, () => partitionOf(topics.get(item.topic), item.partition)),
     );
     pending = pending.filter((_, index) => failed[index]);
     if (pending.length === 0 || cluster.clock.monotonic() + retryBackoffMs > deadline) break;
     await sleep(cluster.clock, retryBackoffMs);
   }
-  return mapInTimeSlices(cluster.clock, items, (item) => results.get(item)!);
+  return cluster.clock.scheduler.map(items, (item) => results.get(item)!);
 }
 
 /** Sends one request to a leader. If the request fails, all its partitions get the error. */

@@ -1,4 +1,3 @@
-import { mapInTimeSlices } from '#platform';
 import { errorSentence } from '#protocol';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
 import type { Cluster } from './cluster.ts';
@@ -36,7 +35,7 @@ export function findOffsets(
 ): Promise<PartitionResult<FoundOffset>[]> {
   return sendToLeaders(cluster, partitions, async (leader, requests) => {
     const byTopic = new Map<string, { partitionIndex: number; currentLeaderEpoch: number; timestamp: bigint }[]>();
-    await mapInTimeSlices(cluster.clock, requests, ({ item, topic: { name }, current }) => {
+    await cluster.clock.scheduler.map(requests, ({ item, topic: { name }, current }) => {
       let partitions = byTopic.get(name);
       if (partitions === undefined) byTopic.set(name, (partitions = []));
       partitions.push({ partitionIndex: item.partition, currentLeaderEpoch: current.leaderEpoch, timestamp: item.timestamp });
@@ -46,7 +45,7 @@ export function findOffsets(
     const byName = new Map(
       response.topics.map(({ name, partitions }) => [name, new Map(partitions.map((partition) => [partition.partitionIndex, partition]))]),
     );
-    return mapInTimeSlices(cluster.clock, requests, ({ item }) => {
+    return cluster.clock.scheduler.map(requests, ({ item }) => {
       const found = byName.get(item.topic)?.get(item.partition);
       if (found === undefined) return undefined;
       const { errorCode, offset, leaderEpoch } = found;

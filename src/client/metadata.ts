@@ -1,4 +1,4 @@
-import { type Address, mapInTimeSlices } from '#platform';
+import type { Address } from '#platform';
 import { type ErrorName, errorSentence, KafkaError } from '#protocol';
 import { metadata } from '#protocol/apis/metadata.ts';
 import type { Cluster } from './cluster.ts';
@@ -50,7 +50,7 @@ export async function readMetadata(cluster: Cluster, names: Iterable<string> | n
     if (name === null || unknownTopicErrors.has(errorCode)) continue;
     if (errorCode !== 'NONE' && errorCode !== 'LEADER_NOT_AVAILABLE')
       throw new KafkaError(errorCode, `no metadata for topic ${name}: ${errorSentence(errorCode)}`);
-    const sorted = await mapInTimeSlices(cluster.clock, partitions, ({ partitionIndex, leaderId, leaderEpoch, replicaNodes }) => ({
+    const sorted = await cluster.clock.scheduler.map(partitions, ({ partitionIndex, leaderId, leaderEpoch, replicaNodes }) => ({
       partition: partitionIndex,
       leader: leaderId,
       leaderEpoch,

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
-import { type Address, type Logger, TimeSlice } from '#platform';
+import type { Address, Logger } from '#platform';
 import { HttpProblem } from './problem.ts';
 import { jsonContentType, originalFormat, sendProblem } from './problem-format.ts';
 import { readBody } from './records/read-body.ts';
@@ -91,7 +91,7 @@ const emptyBody = Buffer.alloc(0);
 /** Builds the application with the routes outside `/v1`. */
 export async function buildApplication(contextOf: ContextFactory, options: ApplicationOptions): Promise<FastifyInstance> {
   const { limits, log } = options;
-  const slice = new TimeSlice(options.clock);
+  const { scheduler } = options.clock;
   const application = fastify({
     bodyLimit: limits.bodyBytes,
     frameworkErrors: (error, _request, reply) => sendError(reply as FastifyReply, error, log),
@@ -101,7 +101,7 @@ export async function buildApplication(contextOf: ContextFactory, options: Appli
   application.addContentTypeParser('*', (request: FastifyRequest, body: IncomingMessage) => readBody(body, request.routeOptions.bodyLimit));
   addRequestHooks(application, options, style);
   for (const { method, path, handle } of routes) {
-    await slice.pause();
+    await scheduler.pause();
     application.route({
       method,
       url: path,

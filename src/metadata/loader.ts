@@ -1,5 +1,5 @@
 import assert, { AssertionError } from 'node:assert/strict';
-import { type Clock, finishSteps, type Logger, mapInTimeSlices, runInTimeSlices, type Steps } from '#platform';
+import { type Clock, finishSteps, type Logger, type Steps } from '#platform';
 import { ProtocolError } from '#protocol';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { MetadataDelta } from './image/delta.ts';
@@ -120,13 +120,13 @@ export class MetadataLoader {
    * batch.
    */
   async prepareCommit(batch: CommittedBatch): Promise<void> {
-    const records = await mapInTimeSlices(this.#clock, batch.records, (record) => this.#decode(record));
+    const records = await this.#clock.scheduler.map(batch.records, (record) => this.#decode(record));
     let builder: ImageBuilder | undefined;
     // The state of a metadata transaction must not change before the commit.
     if (this.#transaction === undefined && !records.some((loaded) => loaded !== undefined && isTransactionRecord(loaded.record))) {
       const next = new ImageBuilder(this.#image);
-      await mapInTimeSlices(this.#clock, records, (loaded) => loaded !== undefined && this.#apply(loaded, next));
-      await runInTimeSlices(this.#clock, next.calculateDelta());
+      await this.#clock.scheduler.map(records, (loaded) => loaded !== undefined && this.#apply(loaded, next));
+      await this.#clock.scheduler.run(next.calculateDelta());
       builder = next;
     }
     this.#prepared = { batch, records, builder };
@@ -152,7 +152,7 @@ export class MetadataLoader {
    * same snapshot.
    */
   async prepareSnapshot(snapshot: LoadedSnapshot): Promise<void> {
-    this.#preparedSnapshot = { snapshot, loaded: await runInTimeSlices(this.#clock, this.#loadSnapshot(snapshot)) };
+    this.#preparedSnapshot = { snapshot, loaded: await this.#clock.scheduler.run(this.#loadSnapshot(snapshot)) };
   }
 
   handleSnapshot(snapshot: LoadedSnapshot): void {

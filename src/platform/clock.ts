@@ -1,3 +1,5 @@
+import type { Scheduler } from './scheduler.ts';
+
 /** A timer that {@link Clock.after} or {@link Clock.every} started. */
 export interface Timer {
   /** Cancels the timer, so that its callback is not called again. Does nothing if the timer is already cancelled. */
@@ -16,13 +18,28 @@ export interface Clock {
   after(delayMs: number, callback: () => void): Timer;
   /** Calls `callback` about every `intervalMs`, first after one interval. The timer does not keep the process alive. */
   every(intervalMs: number, callback: () => void): Timer;
-  /** Resolves after the event loop has processed all pending events. Keeps the process alive until then. See {@link TimeSlice}. */
+  /** Resolves after the event loop has processed all pending events. Keeps the process alive until then. Long work uses {@link scheduler} instead. */
   nextTurn(): Promise<void>;
+  /** The one scheduler of the process that has this clock. */
+  readonly scheduler: Scheduler;
 }
 
-/** Resolves after `delayMs`, measured in monotonic time. */
-export function sleep(clock: Clock, delayMs: number): Promise<void> {
+/** Resolves after `delayMs`, measured in monotonic time, or as soon as `signal` aborts. */
+export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Promise<void> {
+  return waitUpTo(clock, delayMs, undefined, signal);
+}
+
+/** Waits until `event` resolves or rejects, but at most `timeoutMs`, and only until `signal` aborts. Never rejects. */
+export function waitUpTo(clock: Clock, timeoutMs: number, event: Promise<unknown> | undefined, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
-    clock.after(delayMs, resolve);
+    const end = () => {
+      timer.cancel();
+      signal?.removeEventListener('abort', end);
+      resolve();
+    };
+    const timer = clock.after(timeoutMs, end);
+    signal?.addEventListener('abort', end);
+    event?.then(end, end);
+    if (signal?.aborted) end();
   });
 }

@@ -15,7 +15,6 @@ export { type ApiName, apiNames } from './api-names.ts';
 export { allApis, apiByKey } from './apis/index.ts';
 export { compressInBackground, decompressInBackground, type RunSteps } from './compression/background.ts';
 export { type Codec, codecById, codecId, compress, decompress, requireCodec } from './compression/codec.ts';
-export { finish, type Steps } from './compression/steps.ts';
 export { crc32c, loadCrc32c } from './crc32c.ts';
 export {
   asKafkaError,

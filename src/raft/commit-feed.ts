@@ -1,4 +1,4 @@
-import { type Clock, type Logger, mapInTimeSlices, TimeSlice } from '#platform';
+import type { Clock, Logger, Scheduler } from '#platform';
 import { batchesIn, type LogRecord, type RecordBatch } from '#protocol';
 import type { Log } from '#storage';
 import type { SnapshotContent } from './snapshot-store.ts';
@@ -148,10 +148,10 @@ export class CommitFeed {
    * the batches while the time slice is used up.
    */
   #deliverBatches(bytes: Buffer): Promise<void> | undefined {
-    return this.#deliverNext(batchesIn(bytes), new TimeSlice(this.#clock));
+    return this.#deliverNext(batchesIn(bytes), this.#clock.scheduler);
   }
 
-  #deliverNext(batches: Iterator<RecordBatch>, slice: TimeSlice): Promise<void> | undefined {
+  #deliverNext(batches: Iterator<RecordBatch>, scheduler: Scheduler): Promise<void> | undefined {
     for (let next = batches.next(); !next.done; next = batches.next()) {
       const batch = next.value;
       if (this.#closed) return undefined;
@@ -159,17 +159,17 @@ export class CommitFeed {
       if (batch.isControl) this.#position = batch.lastOffset + 1n;
       else if (batch.recordCount > maxRecordsAtOnce) return this.#deliverLargeBatch(batch);
       else this.#deliver(committedRecords(batch, [...batch.records()]));
-      const pause = this.#position < this.#queuedEnd ? slice.pause() : undefined;
+      const pause = this.#position < this.#queuedEnd ? scheduler.pause() : undefined;
       if (pause === undefined) continue;
       const resets = this.#snapshotCount;
-      return pause.then(() => (resets === this.#snapshotCount ? this.#deliverNext(batches, slice) : undefined));
+      return pause.then(() => (resets === this.#snapshotCount ? this.#deliverNext(batches, scheduler) : undefined));
     }
     return undefined;
   }
 
   async #deliverLargeBatch(batch: RecordBatch): Promise<void> {
     const resets = this.#snapshotCount;
-    const records = await mapInTimeSlices(this.#clock, batch.records(), (record) => record);
+    const records = await this.#clock.scheduler.map(batch.records(), (record) => record);
     const committed = committedRecords(batch, records);
     for (const listener of this.#listeners) await listener.prepareCommit?.(committed);
     if (!this.#closed && resets === this.#snapshotCount) this.#deliver(committed);

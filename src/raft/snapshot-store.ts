@@ -1,4 +1,4 @@
-import { type Clock, type Disk, type DiskFile, finishSteps, type Logger, runInTimeSlices, type Steps, TimeSlice } from '#platform';
+import { type Clock, type Disk, type DiskFile, finishSteps, type Logger, type Steps } from '#platform';
 import { batchesIn, buildRecordBatch, KafkaError, type RecordBatch } from '#protocol';
 import { buildRaftBatch, encodeControlRecord, readControlBatch, snapshotFooter, snapshotHeader } from './control-records.ts';
 import type { SnapshotId, Voter } from './types.ts';
@@ -120,10 +120,10 @@ export class SnapshotStore {
     const path = `${this.#path(id)}.new.part`;
     const file = this.#disk.open(path, 'create');
     try {
-      const slice = new TimeSlice(clock);
+      const { scheduler } = clock;
       for (const bytes of encodeSnapshot(id, lastContainedLogTimestamp, voters, records)) {
         if (bytes !== undefined) file.write([bytes], file.size);
-        const pause = slice.pause();
+        const pause = scheduler.pause();
         if (pause !== undefined) await pause;
       }
       await file.sync();
@@ -239,7 +239,7 @@ export class SnapshotStore {
 
   async #decode(id: SnapshotId, bytes: Buffer): Promise<SnapshotContent> {
     const steps = decodeSnapshot(id, bytes);
-    return this.#clock === undefined ? finishSteps(steps) : runInTimeSlices(this.#clock, steps);
+    return this.#clock === undefined ? finishSteps(steps) : this.#clock.scheduler.run(steps);
   }
 
   async #readFile(path: string): Promise<Buffer> {

@@ -1,5 +1,5 @@
 import type { MetadataDelta, MetadataImage, PartitionImage, TopicImage } from '#metadata';
-import { type Clock, forEachInTimeSlices, type Logger } from '#platform';
+import type { Clock, Logger } from '#platform';
 import { KafkaError } from '#protocol';
 import {
   type AcceptedDamage,
@@ -158,7 +158,7 @@ export class LocalLogs {
   async deleteStrays(image: MetadataImage): Promise<void> {
     const { logDirectory, nodeId, clock } = this.#options;
     const logs = [...logDirectory.partitions(), ...logDirectory.failedPartitions()];
-    await forEachInTimeSlices(clock, logs, async ({ topic, partition, topicId }) => {
+    await clock.scheduler.forEach(logs, async ({ topic, partition, topicId }) => {
       // Keep a log without a topic id, because it is unknown which topic the log belongs to.
       if (topic === metadataTopic || topicId === undefined) return;
       const partitionImage = image.topics.byId(topicId)?.partitions[partition];

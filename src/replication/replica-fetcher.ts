@@ -1,5 +1,5 @@
 import { AssertionError } from 'node:assert/strict';
-import { awaitLater, type Clock, type Logger, NetworkError, type Timer, TimeSlice } from '#platform';
+import { awaitLater, type Clock, type Logger, NetworkError, type Timer } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import type { FetchRequestInput, FetchResponse } from '#protocol/apis/fetch.ts';
 import { CorruptLogError, LogStartWithinBatchError, NoSpaceError, OffsetGapError } from '#storage';
@@ -160,13 +160,13 @@ export class ReplicaFetcher {
     const changed = [...this.#changed];
     this.#changed.clear();
     await Promise.all(changed.filter(isDirty).map((partition) => this.#runForPartition(partition, () => partition.log.flush())));
-    const slice = new TimeSlice(this.#options.clock);
+    const { scheduler } = this.#options.clock;
     for (const partition of changed) {
       const { following: follower, log } = partition;
       if (!this.#partitions.has(partition) || follower?.leaderId !== this.leaderId) this.#removeFromSession(partition);
       else if (log.flushedOffset === log.logEndOffset) this.#session.set(fetchPositionOf(partition, follower));
       // Partitions that change during a pause are updated again before the next fetch.
-      const pause = slice.pause();
+      const pause = scheduler.pause();
       if (pause !== undefined) await pause;
     }
   }
@@ -218,7 +218,7 @@ export class ReplicaFetcher {
 
   /** Applies a fetch response: appends the records of all partitions. {@link #updatePositions} then flushes all logs together. */
   async #applyResponse({ responses }: FetchResponse): Promise<void> {
-    const slice = new TimeSlice(this.#options.clock);
+    const { scheduler } = this.#options.clock;
     const work: Promise<void>[] = [];
     for (const { topicId, partitions } of responses) {
       for (const partitionResponse of partitions) {
@@ -228,7 +228,7 @@ export class ReplicaFetcher {
         this.#options.throttle.count(requested.replica, partitionResponse.records?.length ?? 0);
         if (this.#matchesReplica(requested))
           work.push(awaitLater(this.#runForPartition(requested.replica, () => this.#applyPartition(requested, partitionResponse))));
-        const pause = slice.pause();
+        const pause = scheduler.pause();
         if (pause !== undefined) await pause;
       }
     }

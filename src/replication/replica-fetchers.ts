@@ -1,4 +1,3 @@
-import { TimeSlice } from '#platform';
 import type { Partition } from './partition.ts';
 import { type FetcherOptions, ReplicaFetcher } from './replica-fetcher.ts';
 
@@ -25,12 +24,12 @@ export class ReplicaFetchers {
     try {
       await open();
     } finally {
-      const slice = new TimeSlice(this.#options.clock);
+      const { scheduler } = this.#options.clock;
       // The other partitions stay deferred during a pause. Their leaders can change, and they can be removed.
       for (const partition of deferred) {
         deferred.delete(partition);
         this.fetchFromLeader(partition);
-        const pause = slice.pause();
+        const pause = scheduler.pause();
         if (pause !== undefined) await pause;
       }
       this.#deferred = undefined;

@@ -1,6 +1,6 @@
 import { AssertionError } from 'node:assert/strict';
 import { areAllDirectoriesCordoned, type MetadataDelta, type MetadataImage, type PartitionImage, type TopicImage } from '#metadata';
-import { type Clock, forEachInTimeSlices, type Logger, type Timer, TimeSlice } from '#platform';
+import type { Clock, Logger, Timer } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import type { AlterPartitionRequestInput, AlterPartitionResponse } from '#protocol/apis/alter-partition.ts';
 import type { AssignReplicasToDirsRequestInput, AssignReplicasToDirsResponse } from '#protocol/apis/assign-replicas-to-dirs.ts';
@@ -202,13 +202,13 @@ export class ReplicaManager {
    * logs. Works in time slices, because a broker that fails can change the leaders of thousands of partitions.
    */
   async #updateRolesNow(delta: MetadataDelta): Promise<void> {
-    const slice = new TimeSlice(this.#options.clock);
+    const { scheduler } = this.#options.clock;
     for (const topic of delta.topics.deleted) {
       for (const partition of this.partitions.ofTopic(topic.name)) {
         if (partition.topicId !== topic.id) continue;
         partition.changes.removeFollowers();
         this.#stopReplicating(partition);
-        const pause = slice.pause();
+        const pause = scheduler.pause();
         if (pause !== undefined) await pause;
       }
     }
@@ -217,7 +217,7 @@ export class ReplicaManager {
       const partition = this.partitions.replica(topic.name, image.partition);
       if (partition?.topicId !== topic.id) continue;
       void this.#updateRole(partition);
-      const pause = slice.pause();
+      const pause = scheduler.pause();
       if (pause !== undefined) await pause;
     }
   }
@@ -248,7 +248,7 @@ export class ReplicaManager {
 
   /** Calls `act` for each item, in time slices, because thousands of partitions would otherwise block the event loop. */
   #forEach<Item>(items: readonly Item[], act: (item: Item) => unknown): Promise<void> {
-    return forEachInTimeSlices(this.#options.clock, items, act, { parallel: parallelPartitions });
+    return this.#options.clock.scheduler.forEach(items, act, { parallel: parallelPartitions });
   }
 
   #reportApplied({ offset }: MetadataImage): void {
@@ -475,14 +475,14 @@ export class ReplicaManager {
   async #checkPartitions(): Promise<void> {
     if (this.#isChecking) return;
     this.#isChecking = true;
-    const slice = new TimeSlice(this.#options.clock);
+    const { scheduler } = this.#options.clock;
     let index = this.#checks++;
     for (const partition of this.partitions) {
       const isDue = index++ % checksPerIdleCheck === 0;
       const { failure } = partition.log;
       if (failure instanceof CorruptLogError) this.#takeReplicaOffline(partition, failure);
       else if (isDue || partition.isWaitingForFollowers) partition.tick();
-      const pause = slice.pause();
+      const pause = scheduler.pause();
       if (pause !== undefined) await pause;
     }
     this.#isChecking = false;

@@ -1,5 +1,5 @@
 /** Test helpers for storage: a simulated disk that can crash, a manual clock, and functions to create and read logs. */
-import { type Clock, type Logger, SeededRandom, SimulatedDisk, silentLogger, type Timer } from '#platform';
+import { type Clock, type Logger, Scheduler, SeededRandom, SimulatedDisk, silentLogger, type Timer } from '#platform';
 import { batchesIn, buildRecordBatch, type RecordBatchInput } from '#protocol';
 import { defaultLogConfig, type LogConfig } from './format/log-config.ts';
 import { type FileBatches, type Log, LogDirectory, type LogDirectoryOptions, type PartitionLog } from './index.ts';
@@ -8,6 +8,7 @@ export const topicId = 'dGhlLW9yZGVycy10b3BpYw';
 
 /** A clock that advances only when a test calls {@link advance}. */
 export class ManualClock implements Clock {
+  readonly scheduler: Scheduler = new Scheduler(this);
   #now = 1_700_000_000_000;
   #aheadMs = 0;
   #timers: { at: number; every: number | undefined; callback: () => void }[] = [];

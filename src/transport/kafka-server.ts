@@ -6,7 +6,6 @@ import { type ListenerSecurity, plaintextListener } from './listener-security.ts
 import type { ListenerTls } from './listener-tls.ts';
 import { MemoryBudget } from './memory-budget.ts';
 import { RepeatLimiter } from './repeat-limiter.ts';
-import { RequestTurn } from './request-turn.ts';
 import { ServerConnection, type ServerConnectionOwner } from './server-connection.ts';
 import { SurplusConnections } from './surplus-connections.ts';
 
@@ -104,7 +103,6 @@ export class KafkaServer {
       limits: this.#limits,
       memory: options.memory ?? new MemoryBudget(defaultMemoryBytes),
       clock: options.clock,
-      turn: new RequestTurn(options.clock),
       log: options.log,
       supportsHttp: options.onHttp !== undefined,
       handleRequest: (frame, connection) => this.#handleRequest(frame, connection),

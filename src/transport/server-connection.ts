@@ -10,7 +10,6 @@ import { type MemoryBudget, smallRequestBytes } from './memory-budget.ts';
 import { anonymous, type Principal } from './principal.ts';
 import { explainRefusedProtocol, httpsRequired, tlsRequired } from './refused-protocol.ts';
 import type { RequestCounts } from './request-counts.ts';
-import type { RequestTurn } from './request-turn.ts';
 import { type QueuedResponse, ResponseQueue } from './response-queue.ts';
 import { detectProtocol, type WireProtocol } from './sniff.ts';
 
@@ -27,8 +26,6 @@ export interface ServerConnectionOwner {
   readonly limits: ServerLimits;
   readonly memory: MemoryBudget;
   readonly clock: Clock;
-  /** Shared by all connections of the server. */
-  readonly turn: RequestTurn;
   readonly log: Logger;
   handleRequest(frame: Buffer, connection: ClientConnection): ResponseOrPromise;
   /** Whether no part of a request is used after its response. If so, its memory is freed without waiting for the garbage collector. */
@@ -87,7 +84,7 @@ export class ServerConnection implements ClientConnection {
   #unmuteTimer: Timer | undefined;
   #mutedUntil = 0;
   #processing = false;
-  /** Whether the next request waits for the next turn of the event loop. */
+  /** Whether the next request waits for the scheduler. */
   #waitsForTurn = false;
   #flushScheduled = false;
   readonly #closeCallbacks: (() => void)[] = [];
@@ -351,7 +348,7 @@ export class ServerConnection implements ClientConnection {
   #handleFrames(): boolean {
     while (!this.#isEnding && !this.#isAtLimit) {
       if (this.#responses.readyBytes > this.#limits.maxPendingBytes) return true;
-      if (this.#splitter.hasPartialFrame && !this.#waitsForTurn) this.#waitsForTurn = !this.#owner.turn.admit(this.#continue);
+      if (this.#splitter.hasPartialFrame && !this.#waitsForTurn) this.#waitsForTurn = !this.#owner.clock.scheduler.admit(this.#continue);
       if (this.#waitsForTurn) return false;
       const frame = this.#nextFrame();
       if (frame === undefined) return false;

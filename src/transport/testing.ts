@@ -1,9 +1,11 @@
 /** Fake clock, connection and network for tests. */
+
 import type { Address, Clock, Connection, Listener, Logger, Network, PeerCertificate, Timer } from '#platform';
-import { NetworkError } from '#platform';
+import { NetworkError, Scheduler } from '#platform';
 
 /** A clock that advances only when a test calls {@link advance}. */
 export class FakeClock implements Clock {
+  readonly scheduler: Scheduler = new Scheduler(this);
   #now = 0;
   #timers: { at: number; intervalMs?: number; callback: () => void }[] = [];
 

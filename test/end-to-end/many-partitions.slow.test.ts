@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { forEachInTimeSlices, nodePlatform, silentLogger } from '#platform';
+import { nodePlatform, silentLogger } from '#platform';
 import { buildRecordBatch } from '#protocol';
 import { LogDirectory } from '#storage';
 import { BrokersInProcess } from '../support/brokers-in-process.ts';
@@ -28,7 +28,7 @@ test('the event loop is never blocked for long while 5,000 partitions are create
     longest[name] = ticks.stop();
     return result;
   };
-  const forEach = (act: (partition: number) => Promise<unknown>) => forEachInTimeSlices(platform.clock, partitions, act);
+  const forEach = (act: (partition: number) => Promise<unknown>) => platform.clock.scheduler.forEach(partitions, act);
   try {
     const first = await LogDirectory.open({ platform, path });
     const create = async (partition: number) => {

@@ -1,4 +1,4 @@
-import { type Clock, TimeSlice } from '#platform';
+import type { Clock } from '#platform';
 import { apiByKey } from '#protocol';
 import { brokerIdOf, type ClientConnection } from '#transport';
 import type { ClientMetrics } from '../client-metrics/client-metrics.ts';
@@ -55,10 +55,10 @@ export async function listClients(
   const clients = new Map(failing.slice(0, limit).map(({ client, ...rest }) => [client.address, listClient(client, rest)]));
   const isFailing = new Set(failing.map(({ client }) => client.address));
   let freeMetrics = includesMetrics ? maxListedMetrics : 0;
-  const slice = new TimeSlice(clock);
+  const { scheduler } = clock;
   let total = 0;
   for (const connection of [...connections].reverse()) {
-    const pause = slice.pause();
+    const pause = scheduler.pause();
     if (pause !== undefined) await pause;
     const { requests, clientSoftware, principal, remote } = connection;
     if (requests === undefined || brokerIdOf(principal) !== undefined) continue;

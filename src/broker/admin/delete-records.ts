@@ -1,5 +1,4 @@
 import { isInternalTopic } from '#metadata';
-import { TimeSlice } from '#platform';
 import { asKafkaError, KafkaError, type ResponseInput } from '#protocol';
 import { deleteRecords } from '#protocol/apis/delete-records.ts';
 import type { Context } from '../requests/context.ts';
@@ -22,10 +21,10 @@ export const handleDeleteRecords = handler(
     }),
   },
   async (request, context) => {
-    const slice = new TimeSlice(context.clock);
-    const topics = await slice.mapAll(request.topics, async ({ name, partitions }) => ({
+    const { scheduler } = context.clock;
+    const topics = await scheduler.map(request.topics, async ({ name, partitions }) => ({
       name,
-      partitions: await slice.mapAll(partitions, ({ partitionIndex, offset }) =>
+      partitions: await scheduler.map(partitions, ({ partitionIndex, offset }) =>
         deletePartitionRecords(name, partitionIndex, offset, request.timeoutMs, context),
       ),
     }));

@@ -1,5 +1,5 @@
 import { brokerLoggerCode, configSourceCodes, configTypeCodes, type DescribedConfig, isValidTopicName, toConfigResource } from '#metadata';
-import { levelsOf, mapInTimeSlices } from '#platform';
+import { levelsOf } from '#platform';
 import { asKafkaError, KafkaError, type ResponseInput } from '#protocol';
 import { type DescribeConfigsRequest, describeConfigs } from '#protocol/apis/describe-configs.ts';
 import type { Context } from '../requests/context.ts';
@@ -39,7 +39,7 @@ export const handleDescribeConfigs = handler(
       );
     return {
       throttleTimeMs: 0,
-      results: await mapInTimeSlices(context.clock, request.resources, (resource) => describeResource(resource, request, context)),
+      results: await context.clock.scheduler.map(request.resources, (resource) => describeResource(resource, request, context)),
     };
   },
 );

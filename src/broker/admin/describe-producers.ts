@@ -1,4 +1,3 @@
-import { TimeSlice } from '#platform';
 import { asKafkaError, type ResponseInput } from '#protocol';
 import { describeProducers } from '#protocol/apis/describe-producers.ts';
 import type { Partition } from '#replication';
@@ -23,10 +22,10 @@ export const handleDescribeProducers = handler(
     }),
   },
   async (request, context) => {
-    const slice = new TimeSlice(context.clock);
-    const topics = await slice.mapAll(request.topics, async ({ name, partitionIndexes }) => ({
+    const { scheduler } = context.clock;
+    const topics = await scheduler.map(request.topics, async ({ name, partitionIndexes }) => ({
       name,
-      partitions: await slice.mapAll(partitionIndexes, async (index) => describeProducersOf(name, index, context)),
+      partitions: await scheduler.map(partitionIndexes, async (index) => describeProducersOf(name, index, context)),
     }));
     return { throttleTimeMs: 0, topics };
   },

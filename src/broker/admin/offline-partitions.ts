@@ -1,5 +1,4 @@
 import { findOfflinePartition, isDiskReplaced } from '#metadata';
-import { TimeSlice } from '#platform';
 import { KafkaError, type RequestOf, type ResponseInput } from '#protocol';
 import { describeReplicas, salvageReplica } from '#protocol/extensions/offline-partitions.ts';
 import type { Context } from '../requests/context.ts';
@@ -17,7 +16,7 @@ export const handleDescribeReplicas = handler(
       throw new KafkaError('INVALID_REQUEST', 'the request names a partition twice');
     const brokerEpoch = context.image.brokers.get(context.nodeId)?.epoch ?? -1n;
     const replicas: DescribedReplica[] = [];
-    const slice = new TimeSlice(context.clock);
+    const { scheduler } = context.clock;
     for (const requested of partitions) {
       try {
         replicas.push(await describeReplica(requested, context));
@@ -25,7 +24,7 @@ export const handleDescribeReplicas = handler(
         if (!(error instanceof KafkaError)) throw error;
         replicas.push({ errorCode: error.errorName, errorMessage: error.message, epochs: [], damagedRanges: [] });
       }
-      await slice.pause();
+      await scheduler.pause();
     }
     return { errorCode: 'NONE' as const, brokerEpoch, replicas };
   },

@@ -1,5 +1,5 @@
 import type { MetadataImage } from '#metadata';
-import { type Clock, type Random, runInTimeSlices } from '#platform';
+import type { Clock, Random, Steps } from '#platform';
 import { codecById, decompressInBackground, KafkaError, requireCodec, zeroUuid } from '#protocol';
 import type { PushTelemetryRequest } from '#protocol/apis/push-telemetry.ts';
 import type { ClientConnection } from '#transport';
@@ -157,7 +157,7 @@ export class ClientMetrics {
   }
 
   async #decode({ compressionType, metrics }: PushTelemetryRequest): Promise<ClientMetric[]> {
-    const run = <Result>(steps: Iterator<unknown, Result, undefined>) => runInTimeSlices(this.#clock, steps);
+    const run = async <Result>(steps: Steps<Result>) => this.#clock.scheduler.run(steps);
     try {
       const payload = await decompressInBackground(requireCodec(compressionType), metrics, this.maxBytes, run);
       return await run(decodeMetrics(payload, maxSeriesPerClient + 1));

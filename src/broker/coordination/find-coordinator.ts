@@ -1,4 +1,3 @@
-import { mapInTimeSlices } from '#platform';
 import { asKafkaError, type Resource, type ResponseInput } from '#protocol';
 import { findCoordinator } from '#protocol/apis/find-coordinator.ts';
 import type { Context } from '../requests/context.ts';
@@ -38,7 +37,7 @@ export const handleFindCoordinator = handler(
     if (context.apiVersion >= 4)
       return {
         throttleTimeMs: 0,
-        coordinators: await mapInTimeSlices(context.clock, request.coordinatorKeys, (key) => findCoordinatorOf(keyType, key, context)),
+        coordinators: await context.clock.scheduler.map(request.coordinatorKeys, (key) => findCoordinatorOf(keyType, key, context)),
       };
     const { key: _key, ...found } = findCoordinatorOf(keyType, request.key, context);
     return { throttleTimeMs: 0, ...found, errorMessage: context.apiVersion > 0 ? found.errorMessage : null };

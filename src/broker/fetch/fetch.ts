@@ -1,4 +1,4 @@
-import { awaitLater, sleep, TimeSlice } from '#platform';
+import { awaitLater, sleep } from '#platform';
 import { asKafkaError, type ErrorName, type KafkaError, type ResponseInput } from '#protocol';
 import { type FetchRequest, fetch } from '#protocol/apis/fetch.ts';
 import { metadataTopicId, metadataTopicName } from '#raft';
@@ -149,7 +149,7 @@ async function updateFollowerProgress(
   { session, targets }: FetchContext,
   context: Context,
 ): Promise<CachedPartition[]> {
-  const slice = new TimeSlice(context.clock);
+  const { scheduler } = context.clock;
   const rejected: CachedPartition[] = [];
   for (const target of targets.changedPartitions) {
     // While this loop was paused, the follower's next fetch may have removed the partition from the fetch session.
@@ -161,7 +161,7 @@ async function updateFollowerProgress(
       asKafkaError(error);
       rejected.push(target);
     }
-    const pause = slice.pause();
+    const pause = scheduler.pause();
     if (pause !== undefined) await pause;
   }
   return rejected;
@@ -232,7 +232,7 @@ class PendingFetch {
    * response has room for the maximum size of all of them.
    */
   async read(targets: readonly CachedPartition[]): Promise<ResponseUrgency> {
-    const slice = new TimeSlice(this.#context.clock);
+    const { scheduler } = this.#context.clock;
     let urgency: ResponseUrgency = 'none';
     for (const target of targets) this.#bytes -= this.#release(this.reads.get(target));
     for (const [index, target] of targets.entries()) {
@@ -252,7 +252,7 @@ class PendingFetch {
       if (isLimited || needsClientAction(found)) urgency = 'now';
       else if (urgency === 'none' && this.#reader.type === 'follower' && !isThrottled && hasNewOffsets(found, target.requested))
         urgency = 'soon';
-      const pause = slice.pause();
+      const pause = scheduler.pause();
       if (pause !== undefined) await pause;
     }
     return urgency;

@@ -1,4 +1,4 @@
-import { TimeSlice } from '#platform';
+import type { Scheduler } from '#platform';
 import { asKafkaError, KafkaError, type ResponseInput } from '#protocol';
 import { type ListOffsetsRequest, listOffsets } from '#protocol/apis/list-offsets.ts';
 import type { Partition } from '#replication';
@@ -35,10 +35,10 @@ export const handleListOffsets = handler(
     }),
   },
   async (request, context) => {
-    const slice = new TimeSlice(context.clock);
-    const topics = await slice.mapAll(request.topics, async ({ name, partitions }) => ({
+    const { scheduler } = context.clock;
+    const topics = await scheduler.map(request.topics, async ({ name, partitions }) => ({
       name,
-      partitions: await findOffsets(name, partitions, { committedOnly: request.isolationLevel === 1, slice }, context),
+      partitions: await findOffsets(name, partitions, { committedOnly: request.isolationLevel === 1, scheduler }, context),
     }));
     return { throttleTimeMs: 0, topics };
   },
@@ -48,11 +48,11 @@ export const handleListOffsets = handler(
 function findOffsets(
   topic: string,
   requested: readonly RequestedPartition[],
-  { committedOnly, slice }: { committedOnly: boolean; slice: TimeSlice },
+  { committedOnly, scheduler }: { committedOnly: boolean; scheduler: Scheduler },
   context: Context,
 ): Promise<PartitionResponse[]> {
   const byPartition = Map.groupBy(requested, ({ partitionIndex }) => partitionIndex);
-  return slice.mapAll(byPartition.values(), async ([first, second]) => {
+  return scheduler.map(byPartition.values(), async ([first, second]) => {
     if (second !== undefined)
       return partitionErrorResponse(
         first!,

@@ -1,4 +1,3 @@
-import { TimeSlice } from '#platform';
 import { asKafkaError, type ResponseInput } from '#protocol';
 import { type OffsetForLeaderEpochRequest, offsetForLeaderEpoch } from '#protocol/apis/offset-for-leader-epoch.ts';
 import { endOffsetForEpoch } from '#replication';
@@ -27,10 +26,10 @@ export const handleOffsetForLeaderEpoch = handler(
     }),
   },
   async (request, context) => {
-    const slice = new TimeSlice(context.clock);
-    const topics = await slice.mapAll(request.topics, async ({ topic, partitions }) => ({
+    const { scheduler } = context.clock;
+    const topics = await scheduler.map(request.topics, async ({ topic, partitions }) => ({
       topic,
-      partitions: await slice.mapAll(partitions, (requested) => findEpochEnd(topic, requested, context)),
+      partitions: await scheduler.map(partitions, (requested) => findEpochEnd(topic, requested, context)),
     }));
     return { throttleTimeMs: 0, topics };
   },

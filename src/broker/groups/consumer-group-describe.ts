@@ -1,4 +1,3 @@
-import { TimeSlice } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import { type ConsumerGroupDescribeResponseInput, consumerGroupDescribe } from '#protocol/apis/consumer-group-describe.ts';
 import { authorizedGroupOperations, operationsNotRequested } from '../requests/authorized-operations.ts';
@@ -20,7 +19,7 @@ export const handleConsumerGroupDescribe = handler(
   },
   async (request, context) => {
     checkGroupFeature('consumer', context);
-    const groups = await new TimeSlice(context.clock).mapAll(request.groupIds, (groupId) => describeGroup(groupId, context));
+    const groups = await context.clock.scheduler.map(request.groupIds, (groupId) => describeGroup(groupId, context));
     const operationsOf = ({ groupId, errorCode }: DescribedGroup) =>
       request.includeAuthorizedOperations && errorCode !== 'GROUP_AUTHORIZATION_FAILED'
         ? authorizedGroupOperations(groupId, context.caller)

@@ -1,4 +1,3 @@
-import { TimeSlice } from '#platform';
 import { asKafkaError } from '#protocol';
 import { deleteGroups } from '#protocol/apis/delete-groups.ts';
 import type { Context } from '../requests/context.ts';
@@ -18,8 +17,8 @@ export const handleDeleteGroups = handler(
   },
   async (request, context) => {
     const startedAt = context.clock.monotonic();
-    const slice = new TimeSlice(context.clock);
-    return { throttleTimeMs: 0, results: await slice.mapAll(request.groupsNames, (groupId) => deleteGroup(groupId, startedAt, context)) };
+    const { scheduler } = context.clock;
+    return { throttleTimeMs: 0, results: await scheduler.map(request.groupsNames, (groupId) => deleteGroup(groupId, startedAt, context)) };
   },
 );
 

@@ -1,4 +1,3 @@
-import { TimeSlice } from '#platform';
 import { asKafkaError, type KafkaError } from '#protocol';
 import { type DescribeGroupsResponseInput, describeGroups } from '#protocol/apis/describe-groups.ts';
 import { authorizedGroupOperations, operationsNotRequested } from '../requests/authorized-operations.ts';
@@ -20,7 +19,7 @@ export const handleDescribeGroups = handler(
     }),
   },
   async (request, context) => {
-    const groups = await new TimeSlice(context.clock).mapAll(request.groups, (groupId) => describeGroup(groupId, context));
+    const groups = await context.clock.scheduler.map(request.groups, (groupId) => describeGroup(groupId, context));
     const operationsOf = ({ groupId, errorCode }: DescribedGroup) =>
       request.includeAuthorizedOperations && errorCode !== 'GROUP_AUTHORIZATION_FAILED'
         ? authorizedGroupOperations(groupId, context.caller)

@@ -1,5 +1,4 @@
 import type { FetchedTopic, TopicToFetch } from '#coordinators';
-import { TimeSlice } from '#platform';
 import { asKafkaError, type ErrorName, zeroUuid } from '#protocol';
 import { type OffsetFetchRequest, type OffsetFetchResponseInput, offsetFetch } from '#protocol/apis/offset-fetch.ts';
 import type { Context } from '../requests/context.ts';
@@ -24,8 +23,8 @@ export const handleOffsetFetch = handler(
   async (request, context) => {
     const { requireStable } = request;
     if (context.apiVersion >= 8) {
-      const slice = new TimeSlice(context.clock);
-      const groups = await slice.mapAll(request.groups, (group) => fetchGroupOffsets(group, requireStable, context));
+      const { scheduler } = context.clock;
+      const groups = await scheduler.map(request.groups, (group) => fetchGroupOffsets(group, requireStable, context));
       return { throttleTimeMs: 0, groups };
     }
     const topics = request.topics?.map((topic) => ({ ...topic, topicId: zeroUuid })) ?? null;

@@ -1,4 +1,3 @@
-import { TimeSlice } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import { type StreamsGroupDescribeResponseInput, streamsGroupDescribe } from '#protocol/apis/streams-group-describe.ts';
 import { authorizedGroupOperations, operationsNotRequested } from '../requests/authorized-operations.ts';
@@ -22,9 +21,7 @@ export const handleStreamsGroupDescribe = handler(
   },
   async ({ groupIds, includeAuthorizedOperations, includeTopologyDescription }, context) => {
     checkGroupFeature('streams', context);
-    const groups = await new TimeSlice(context.clock).mapAll(groupIds, (groupId) =>
-      describeGroup(groupId, includeTopologyDescription, context),
-    );
+    const groups = await context.clock.scheduler.map(groupIds, (groupId) => describeGroup(groupId, includeTopologyDescription, context));
     const operationsOf = ({ groupId, errorCode }: DescribedGroup) =>
       includeAuthorizedOperations && errorCode === 'NONE' ? authorizedGroupOperations(groupId, context.caller) : operationsNotRequested;
     return { throttleTimeMs: 0, groups: groups.map((group) => ({ ...group, authorizedOperations: operationsOf(group) })) };

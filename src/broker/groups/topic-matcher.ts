@@ -1,5 +1,5 @@
 import { compileNamePattern, type MetadataImage } from '#metadata';
-import { type Clock, TimeSlice } from '#platform';
+import type { Clock } from '#platform';
 
 type TopicsImage = MetadataImage['topics'];
 
@@ -52,14 +52,14 @@ export class TopicMatcher {
   /** Starts a search. With few topics, the search finishes before this function returns. */
   #start(regularExpression: string, topics: TopicsImage): Evaluation {
     const matches = compileNamePattern(regularExpression);
-    const slice = new TimeSlice(this.#clock);
+    const { scheduler } = this.#clock;
     const rest = topics.all().values();
     const names: string[] = [];
     const evaluation: Evaluation = { names: undefined, done: undefined };
     const run = (): Promise<void> | undefined => {
       for (const { name } of rest) {
         if (matches(name)) names.push(name);
-        const pause = slice.pause();
+        const pause = scheduler.pause();
         if (pause !== undefined) return pause.then(run);
       }
       evaluation.names = names;

@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
-import { type Clock, SimulatedWorld, type Timer } from '#platform';
+import { type Clock, Scheduler, SimulatedWorld, type Timer } from '#platform';
 import { Broker } from '../broker.ts';
 import { StallDetector } from './stall-detector.ts';
 
 /** A clock that advances only when the test says so, and whose timers can fire late. */
 class ManualClock implements Clock {
+  readonly scheduler: Scheduler = new Scheduler(this);
   time = 0;
   fire: () => void = () => {};
 
@@ -72,7 +73,8 @@ test('a broker that was suspended while it started has a session with the contro
   let suspendedMs = 0;
   const monotonic = () => platform.clock.monotonic() + suspendedMs;
   const clock = new Proxy(platform.clock, {
-    get: (target, name: keyof Clock) => (name === 'monotonic' ? monotonic : target[name].bind(target)),
+    get: (target, name: keyof Clock) =>
+      name === 'monotonic' ? monotonic : name === 'scheduler' ? target.scheduler : target[name].bind(target),
   });
   const config = { nodeId: 1, port: 9092, hosts: ['host'], advertisedHost: 'host', peers: [], directory: '/data', properties: new Map() };
   const broker = await world.finish(Broker.start({ platform: { ...platform, clock }, config }));

@@ -1,10 +1,9 @@
-import { type Clock, runInTimeSlices } from '#platform';
+import { type Clock, finishSteps } from '#platform';
 import {
   type Codec,
   compress,
   compressInBackground,
   decompressInBackground,
-  finish,
   KafkaError,
   RecordBatch,
   type RecordContent,
@@ -50,7 +49,7 @@ export class BatchValidator {
   constructor(clock: Clock, maxInBackground = 2) {
     this.#clock = clock;
     this.#maxInBackground = maxInBackground;
-    this.#run = (steps) => runInTimeSlices(clock, steps);
+    this.#run = async (steps) => clock.scheduler.run(steps);
   }
 
   /**
@@ -68,7 +67,7 @@ export class BatchValidator {
     }
     const content = decompressAtOnce(batch);
     if (content === undefined) return this.#validateInBackground(batch, context);
-    const summary = finish(checkRecords(batch, content, context));
+    const summary = finishSteps(checkRecords(batch, content, context));
     const codec = requiredCodec(batch, config);
     if (codec === undefined) return buildBatchToAppend(batch, summary, config);
     const recompressed = compress(codec, content.bytes.subarray(content.from), config.compressionLevel);

@@ -1,6 +1,6 @@
 import { AssertionError } from 'node:assert/strict';
 import { isInternalTopic } from '#metadata';
-import { awaitLater, TimeSlice } from '#platform';
+import { awaitLater } from '#platform';
 import { asKafkaError, type ErrorName, expectedEndOffsetOf, KafkaError, RecordBatch, type ResponseInput } from '#protocol';
 import { type ProduceRequest, produce } from '#protocol/apis/produce.ts';
 import type { AppendResult, Partition, TopicTraffic, TransactionVerification } from '#replication';
@@ -64,7 +64,7 @@ export const handleProduce = handler(
 const maxPartitionsAtOnce = 500;
 
 async function appendInTimeSlices(request: ProduceRequest, context: Context): Promise<HandlerResult<typeof produce>> {
-  const slice = new TimeSlice(context.clock);
+  const { scheduler } = context.clock;
   const started: TopicAppends[] = [];
   for (const topic of request.topicData) {
     const partitions: PartitionAppend[] = [];
@@ -73,7 +73,7 @@ async function appendInTimeSlices(request: ProduceRequest, context: Context): Pr
       const partition = appendToPartition(topic, requested, request, context, undefined);
       partitions.push(partition);
       if (partition.committed !== undefined) awaitLater(watchCommit(partition, request, context));
-      const pause = slice.pause();
+      const pause = scheduler.pause();
       if (pause !== undefined) await pause;
     }
     started.push({ topic, partitions });

@@ -2,15 +2,8 @@
  * The rules for the record batches of producers. They run in the order of their lists, and the first violation decides the error code, as
  * in Kafka. The log checks the rest, because it depends on the log's state: producer epoch, sequence number and segment.bytes.
  */
-import {
-  expectedEndOffsetOf,
-  KafkaError,
-  type LogRecord,
-  type RecordBatch,
-  type RecordContent,
-  type RecordSummary,
-  type Steps,
-} from '#protocol';
+import type { Steps } from '#platform';
+import { expectedEndOffsetOf, KafkaError, type LogRecord, type RecordBatch, type RecordContent, type RecordSummary } from '#protocol';
 import { checkBatchSize, type LogConfig } from '#storage';
 import { InvalidRecordsError, maxListedRecords, type RecordError } from './record-errors.ts';
 

@@ -1,5 +1,5 @@
 import { AssertionError } from 'node:assert/strict';
-import { type Clock, type Logger, NetworkError, runInTimeSlices } from '#platform';
+import { type Clock, type Logger, NetworkError } from '#platform';
 import {
   type Api,
   apiByKey,
@@ -325,7 +325,8 @@ export class Dispatcher {
       if (!hasLongResponse || (hasLongResponse === 'to long requests' && !isLongRequest))
         return encodeResponse(handler.api, apiVersion, correlationId, response, rememberErrors);
       const steps = encodeResponseInSteps(handler.api, apiVersion, correlationId, response, rememberErrors);
-      return runInTimeSlices(this.#options.services.clock, steps).catch(handleFailure);
+      const encoded = this.clock.scheduler.run(steps);
+      return encoded instanceof Promise ? encoded.catch(handleFailure) : encoded;
     } catch (error) {
       return handleFailure(error);
     }

@@ -1,5 +1,5 @@
 import type { MetadataImage } from '#metadata';
-import { type Address, NetworkError, TimeSlice } from '#platform';
+import { type Address, NetworkError } from '#platform';
 import { type Api, asKafkaError, KafkaError, type RequestInput, type ResponseOf, withDefaults } from '#protocol';
 import { fetch } from '#protocol/apis/fetch.ts';
 import { shareFetch } from '#protocol/apis/share-fetch.ts';
@@ -250,10 +250,10 @@ export class LocalRouter implements BrokerRouter {
     const { dispatcher } = this.#options;
     try {
       const response = await dispatcher.dispatchLocal(api, withDefaults(api.request, request) as never, this.#caller);
-      const slice = new TimeSlice(dispatcher.clock);
+      const { scheduler } = dispatcher.clock;
       const complete = withDefaults(api.response, response) as ResponseOf<A>;
       // The caller probably needs even longer to process a long response.
-      await slice.waitForSlice();
+      await scheduler.pause();
       return complete;
     } catch (error) {
       throw error instanceof NetworkError ? error : asKafkaError(error);

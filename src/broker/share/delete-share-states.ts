@@ -1,4 +1,3 @@
-import { forEachInTimeSlices } from '#platform';
 import type { Context } from '../requests/context.ts';
 
 /**
@@ -30,6 +29,6 @@ async function deleteStates(groupId: string, access: 'read' | 'delete', startedA
   const topics = await groups.run(access, groupId, context, (coordinator) => coordinator.share.listDeleting(groupId));
   if (topics.length === 0) return;
   const keys = topics.flatMap(({ topicId, partitions }) => partitions.map((partition) => ({ groupId, topicId, partition })));
-  await forEachInTimeSlices(clock, keys, (key) => share.states.delete(key, startedAt));
+  await clock.scheduler.forEach(keys, (key) => share.states.delete(key, startedAt));
   await groups.run(access, groupId, context, (coordinator, scope) => coordinator.share.finishDeletingStates(groupId, topics, scope));
 }

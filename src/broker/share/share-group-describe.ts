@@ -1,4 +1,3 @@
-import { TimeSlice } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import { type ShareGroupDescribeResponseInput, shareGroupDescribe } from '#protocol/apis/share-group-describe.ts';
 import { checkGroupFeature } from '../groups/group-features.ts';
@@ -19,7 +18,7 @@ export const handleShareGroupDescribe = handler(
   },
   async ({ groupIds, includeAuthorizedOperations }, context) => {
     checkGroupFeature('share', context);
-    const groups = await new TimeSlice(context.clock).mapAll(groupIds, (groupId) => describeGroup(groupId, context));
+    const groups = await context.clock.scheduler.map(groupIds, (groupId) => describeGroup(groupId, context));
     const operationsOf = ({ groupId, errorCode }: DescribedGroup) =>
       includeAuthorizedOperations && errorCode === 'NONE' ? authorizedGroupOperations(groupId, context.caller) : operationsNotRequested;
     return { throttleTimeMs: 0, groups: groups.map((group) => ({ ...group, authorizedOperations: operationsOf(group) })) };

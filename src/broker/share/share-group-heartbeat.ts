@@ -1,5 +1,4 @@
 import type { InitializedTopic, UninitializedTopic } from '#coordinators';
-import { forEachInTimeSlices } from '#platform';
 import { asKafkaError } from '#protocol';
 import { shareGroupHeartbeat } from '#protocol/apis/share-group-heartbeat.ts';
 import { checkGroupFeature } from '../groups/group-features.ts';
@@ -99,7 +98,7 @@ async function initializePartitions(groupId: string, topics: readonly Uninitiali
   const partitions = topics.flatMap((topic) => topic.partitions.map((partition) => [topic, partition] as const));
   // Start with a different partition each time, so that partitions without a coordinator do not block the others.
   const first = random.below(partitions.length);
-  const work = forEachInTimeSlices(clock, [...partitions.slice(first), ...partitions.slice(0, first)], initialize);
+  const work = clock.scheduler.forEach([...partitions.slice(first), ...partitions.slice(0, first)], initialize);
   await waitWithTimeout(maxInitializationMs, work, { clock, connection: caller.connection });
   isDue = true;
   return [...created].flatMap(([topic, found]) => (found.length === 0 ? [] : [{ ...topic, partitions: [...found] }]));

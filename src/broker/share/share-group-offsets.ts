@@ -1,4 +1,3 @@
-import { mapInParallel, mapInTimeSlices } from '#platform';
 import { asKafkaError, KafkaError, zeroUuid } from '#protocol';
 import { alterShareGroupOffsets } from '#protocol/apis/alter-share-group-offsets.ts';
 import { deleteShareGroupOffsets } from '#protocol/apis/delete-share-group-offsets.ts';
@@ -29,7 +28,7 @@ export const shareGroupOffsetHandlers = [
       const startedAt = context.clock.monotonic();
       return {
         throttleTimeMs: 0,
-        groups: await mapInParallel(context.clock, groups, (group) => describeOffsets(group, startedAt, context)),
+        groups: await context.clock.scheduler.map(groups, (group) => describeOffsets(group, startedAt, context), { parallel: 8 }),
       };
     },
   ),
@@ -52,18 +51,26 @@ export const shareGroupOffsetHandlers = [
       const startedAt = context.clock.monotonic();
       // A deletion that did not finish would later delete the new offsets.
       if (found.some(isReadable)) await deleteShareStates(groupId, 'read', startedAt, context);
-      const responses = await mapInParallel(context.clock, found, async ({ topicName, partitions, ...topic }) => ({
-        topicName,
-        topicId: topic.topicId,
-        partitions: await mapInParallel(context.clock, partitions, async ({ partitionIndex, startOffset }) => ({
-          partitionIndex,
-          ...(await errorOf(async () => {
-            const key = { groupId, topicId: topic.topicId, partition: findPartition(topic, partitionIndex) };
-            const { stateEpoch } = await context.share.states.summarize(key, startedAt);
-            await context.share.states.initialize(key, { stateEpoch: stateEpoch + 1, startOffset }, startedAt);
-          })),
-        })),
-      }));
+      const responses = await context.clock.scheduler.map(
+        found,
+        async ({ topicName, partitions, ...topic }) => ({
+          topicName,
+          topicId: topic.topicId,
+          partitions: await context.clock.scheduler.map(
+            partitions,
+            async ({ partitionIndex, startOffset }) => ({
+              partitionIndex,
+              ...(await errorOf(async () => {
+                const key = { groupId, topicId: topic.topicId, partition: findPartition(topic, partitionIndex) };
+                const { stateEpoch } = await context.share.states.summarize(key, startedAt);
+                await context.share.states.initialize(key, { stateEpoch: stateEpoch + 1, startOffset }, startedAt);
+              })),
+            }),
+            { parallel: 8 },
+          ),
+        }),
+        { parallel: 8 },
+      );
       const changed = responses.flatMap(({ topicId, topicName, partitions }) => {
         const indexes = partitions.flatMap(({ partitionIndex, errorCode }) => (errorCode === 'NONE' ? [partitionIndex] : []));
         return indexes.length === 0 ? [] : [{ topicId, topicName, partitions: indexes }];
@@ -100,7 +107,7 @@ export const shareGroupOffsetHandlers = [
       const result = await errorOf(async () => {
         if (deleted.size > 0) await deleteShareStates(groupId, 'delete', startedAt, context);
       });
-      const responses = await mapInTimeSlices(context.clock, found, ({ topicName, topicId, error }) => {
+      const responses = await context.clock.scheduler.map(found, ({ topicName, topicId, error }) => {
         const missing = new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `share group ${groupId} has no offsets for topic ${topicName}`);
         return { topicName, topicId, ...(deleted.has(topicName) ? result : errorResult(error ?? missing)) };
       });
@@ -125,16 +132,23 @@ async function describeOffsets(
     const initialized = new Map(known.map(({ topicId, partitions }) => [topicId, new Set(partitions)]));
     const wanted = requested ?? known.map(({ topicName, partitions }) => ({ topicName, partitions }));
     const visible = wanted.filter(({ topicName }) => requested !== null || context.caller.mayAsFilter('describe', { topic: topicName }));
-    const topics = await mapInParallel(context.clock, visible, async ({ topicName, partitions }) => {
-      const topic = findTopic(topicName, context, 'describe');
-      return {
-        topicName,
-        topicId: topic.topicId,
-        partitions: await mapInParallel(context.clock, partitions, (partition) =>
-          describePartition(groupId, { ...topic, initialized: initialized.get(topic.topicId) }, partition, startedAt, context),
-        ),
-      };
-    });
+    const topics = await context.clock.scheduler.map(
+      visible,
+      async ({ topicName, partitions }) => {
+        const topic = findTopic(topicName, context, 'describe');
+        return {
+          topicName,
+          topicId: topic.topicId,
+          partitions: await context.clock.scheduler.map(
+            partitions,
+            (partition) =>
+              describePartition(groupId, { ...topic, initialized: initialized.get(topic.topicId) }, partition, startedAt, context),
+            { parallel: 8 },
+          ),
+        };
+      },
+      { parallel: 8 },
+    );
     return { groupId, topics, errorCode: 'NONE', errorMessage: null };
   } catch (thrown) {
     const { errorName, message } = asKafkaError(thrown);

@@ -1,5 +1,4 @@
 import { fromStored, type SharePartitionKey, toStored } from '#coordinators';
-import { TimeSlice } from '#platform';
 import { asKafkaError, type ErrorName } from '#protocol';
 import { deleteShareGroupState } from '#protocol/apis/delete-share-group-state.ts';
 import { initializeShareGroupState } from '#protocol/apis/initialize-share-group-state.ts';
@@ -85,10 +84,10 @@ async function forEachPartition<Partition extends { readonly partition: number }
   context: Context,
   run: (key: SharePartitionKey, partition: Partition) => Promise<Result>,
 ) {
-  const slice = new TimeSlice(context.clock);
-  const results = await slice.mapAll(topics, async ({ topicId, partitions }) => ({
+  const { scheduler } = context.clock;
+  const results = await scheduler.map(topics, async ({ topicId, partitions }) => ({
     topicId,
-    partitions: await slice.mapAll(partitions, async (requested) => {
+    partitions: await scheduler.map(partitions, async (requested) => {
       const { partition } = requested;
       try {
         const result = await run({ groupId, topicId, partition }, requested);

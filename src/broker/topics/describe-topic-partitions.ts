@@ -1,5 +1,4 @@
 import { findOfflineReplicas, isInternalTopic, isValidTopicName, type TopicImage } from '#metadata';
-import { mapInTimeSlices, TimeSlice } from '#platform';
 import { KafkaError, type ResponseInput, zeroUuid } from '#protocol';
 import { type DescribeTopicPartitionsRequest, describeTopicPartitions } from '#protocol/apis/describe-topic-partitions.ts';
 import { authorizedTopicOperations, operationsNotRequested } from '../requests/authorized-operations.ts';
@@ -39,7 +38,7 @@ export const handleDescribeTopicPartitions = handler(
     );
     const topics: TopicResponse[] = [];
     let left = limit;
-    const slice = new TimeSlice(context.clock);
+    const { scheduler } = context.clock;
     const { names, denied } = await requestedTopicNames(request, context);
     const respond = (nextCursor: TopicPartitionsResponse['nextCursor']) => ({
       throttleTimeMs: 0,
@@ -47,7 +46,7 @@ export const handleDescribeTopicPartitions = handler(
       nextCursor,
     });
     for (const name of names) {
-      const pause = slice.pause();
+      const pause = scheduler.pause();
       if (pause !== undefined) await pause;
       const topic = context.image.topics.byName(name);
       if (topic === undefined) {
@@ -75,7 +74,7 @@ async function requestedTopicNames(
   const names = all ? image.topics.all().map(({ name }) => name) : request.topics.map(({ name }) => name);
   const from = request.cursor?.topicName ?? '';
   const mayDescribe = (topic: string) => (all ? caller.mayAsFilter('describe', { topic }) : caller.may('describe', { topic }));
-  const isAllowed = await mapInTimeSlices(clock, names, mayDescribe);
+  const isAllowed = await clock.scheduler.map(names, mayDescribe);
   const allowed = names.filter((name, index) => isAllowed[index] && name >= from);
   return { names: allowed.sort(compareTopicNames), denied: all ? [] : names.filter((_, index) => !isAllowed[index]) };
 }

@@ -1,5 +1,4 @@
 import { findOfflineReplicas, isInternalTopic, isValidTopicName, type PartitionImage, type TopicImage } from '#metadata';
-import { mapInTimeSlices } from '#platform';
 import { KafkaError, type ResponseInput, zeroUuid } from '#protocol';
 import { type MetadataRequest, metadata } from '#protocol/apis/metadata.ts';
 import { advertisedControllerId } from '../membership/advertised-controller.ts';
@@ -69,7 +68,7 @@ function requestsAllTopics({ topics }: MetadataRequest, { apiVersion }: Context)
 
 /** Returns the valid names of the requested topics that the caller may describe, including names of topics that do not exist. */
 async function requestedTopicNames(request: MetadataRequest, context: Context): Promise<string[]> {
-  const names = await mapInTimeSlices(context.clock, request.topics!, ({ name: requested, topicId }) => {
+  const names = await context.clock.scheduler.map(request.topics!, ({ name: requested, topicId }) => {
     const name = topicId === zeroUuid ? requested : context.image.topics.byId(topicId)?.name;
     return typeof name === 'string' && isValidTopicName(name) && context.caller.mayAsFilter('describe', { topic: name }) ? name : undefined;
   });
@@ -80,9 +79,9 @@ async function findTopics(request: MetadataRequest, context: Context): Promise<T
   const { topics } = context.image;
   if (requestsAllTopics(request, context)) {
     const visible = topics.all().filter(({ name }) => context.caller.mayAsFilter('describe', { topic: name }));
-    return mapInTimeSlices(context.clock, visible, (topic) => describeTopic(topic, context));
+    return context.clock.scheduler.map(visible, (topic) => describeTopic(topic, context));
   }
-  return mapInTimeSlices(context.clock, request.topics!, (requested) => {
+  return context.clock.scheduler.map(request.topics!, (requested) => {
     const byId = requested.topicId !== zeroUuid;
     if (context.apiVersion < 12 && (byId || requested.name === null))
       throw new KafkaError('INVALID_REQUEST', `Metadata version ${context.apiVersion} does not support topic ids, request topics by name`);

@@ -1,4 +1,3 @@
-import { TimeSlice } from '#platform';
 import { asKafkaError, type ErrorName, type ResponseInput } from '#protocol';
 import { type AddPartitionsToTxnRequest, addPartitionsToTxn } from '#protocol/apis/add-partitions-to-txn.ts';
 import type { Context } from '../requests/context.ts';
@@ -33,7 +32,7 @@ export const handleAddPartitionsToTxn = handler(
       return {
         throttleTimeMs: 0,
         errorCode: 'NONE',
-        resultsByTransaction: await new TimeSlice(context.clock).mapAll(request.transactions, (transaction) =>
+        resultsByTransaction: await context.clock.scheduler.map(request.transactions, (transaction) =>
           addOrVerifyPartitions(transaction, context),
         ),
       };

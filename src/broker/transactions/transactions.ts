@@ -1,6 +1,5 @@
 import { type Transaction, type TransactionFilter, transactionStatuses } from '#coordinators';
 import { compileNamePattern } from '#metadata';
-import { mapInTimeSlices, TimeSlice } from '#platform';
 import { asKafkaError, KafkaError, type ResponseInput } from '#protocol';
 import { addOffsetsToTxn } from '#protocol/apis/add-offsets-to-txn.ts';
 import { describeTransactions } from '#protocol/apis/describe-transactions.ts';
@@ -66,7 +65,7 @@ export const handleDescribeTransactions = handler(
   },
   async ({ transactionalIds }, context) => ({
     throttleTimeMs: 0,
-    transactionStates: await new TimeSlice(context.clock).mapAll(transactionalIds, (id) => describeTransaction(id, context)),
+    transactionStates: await context.clock.scheduler.map(transactionalIds, (id) => describeTransaction(id, context)),
   }),
 );
 
@@ -83,8 +82,7 @@ export const handleListTransactions = handler(
     const unknownStateFilters = request.stateFilters.filter((state) => !transactionStatuses.some((known) => known === state));
     const matchesName = request.transactionalIdPattern ? compileNamePattern(request.transactionalIdPattern) : () => true;
     const found = await context.transactions.list(buildTransactionFilter(request));
-    const isWanted = await mapInTimeSlices(
-      context.clock,
+    const isWanted = await context.clock.scheduler.map(
       found,
       ({ transactionalId }) => context.caller.mayAsFilter('describe', { transactionalId }) && matchesName(transactionalId),
     );

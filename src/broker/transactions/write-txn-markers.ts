@@ -1,4 +1,4 @@
-import { TimeSlice } from '#platform';
+import type { Scheduler } from '#platform';
 import { asKafkaError, buildEndTransactionMarker, type ErrorName } from '#protocol';
 import { type WriteTxnMarkersRequest, writeTxnMarkers } from '#protocol/apis/write-txn-markers.ts';
 import { offsetsTopic } from '../coordination/internal-topics.ts';
@@ -31,17 +31,17 @@ export const handleWriteTxnMarkers = handler(
   },
   async (request, context) => {
     if (!context.caller.mayAsFilter('alter', 'cluster')) context.caller.authorize('cluster-action', 'cluster');
-    const slice = new TimeSlice(context.clock);
-    return { markers: await slice.mapAll(request.markers, (marker) => writeToAllPartitions(marker, slice, context)) };
+    const { scheduler } = context.clock;
+    return { markers: await scheduler.map(request.markers, (marker) => writeToAllPartitions(marker, scheduler, context)) };
   },
 );
 
-async function writeToAllPartitions(marker: TransactionMarker, slice: TimeSlice, context: Context) {
+async function writeToAllPartitions(marker: TransactionMarker, scheduler: Scheduler, context: Context) {
   return {
     producerId: marker.producerId,
-    topics: await slice.mapAll(marker.topics, async ({ name, partitionIndexes }) => ({
+    topics: await scheduler.map(marker.topics, async ({ name, partitionIndexes }) => ({
       name,
-      partitions: await slice.mapAll(partitionIndexes, async (partitionIndex) => ({
+      partitions: await scheduler.map(partitionIndexes, async (partitionIndex) => ({
         partitionIndex,
         errorCode: await writeToPartition(marker, name, partitionIndex, context),
       })),

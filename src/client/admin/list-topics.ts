@@ -1,4 +1,3 @@
-import { mapInTimeSlices } from '#platform';
 import { KafkaError } from '#protocol';
 import { type MetadataResponse, metadata } from '#protocol/apis/metadata.ts';
 import type { Cluster } from '../cluster.ts';
@@ -24,7 +23,7 @@ export async function findTopics(cluster: Cluster, names: readonly string[]): Pr
   if (names.length === 0) return [];
   const request = { topics: names.map((name) => ({ name })), allowAutoTopicCreation: false };
   const { topics } = await cluster.send('anyone', metadata, request);
-  const found = await mapInTimeSlices(cluster.clock, topics, toListedTopic);
+  const found = await cluster.clock.scheduler.map(topics, toListedTopic);
   const byName = new Map(found.map((topic) => [topic.name, topic]));
   return names.flatMap((name) => {
     const topic = byName.get(name);

@@ -1,4 +1,3 @@
-import { mapInTimeSlices } from '#platform';
 import { decodeMessageAt, type ErrorName, errorSentence, KafkaError, type RequestInput } from '#protocol';
 import { type ConsumerGroupDescribeResponse, consumerGroupDescribe } from '#protocol/apis/consumer-group-describe.ts';
 import { type DescribeGroupsResponse, describeGroups } from '#protocol/apis/describe-groups.ts';
@@ -88,10 +87,10 @@ export async function describeGroupsOf(
     throw new KafkaError(failed.errorCode, `cannot describe group ${failed.groupId}: ${errorSentence(failed.errorCode)}`);
   const exists = ({ errorCode }: { errorCode: ErrorName }) => errorCode === 'NONE';
   return [
-    ...(await mapInTimeSlices(cluster.clock, classicGroups.filter(exists), (group) => toClassicGroup(group, coordinator))),
-    ...(await mapInTimeSlices(cluster.clock, consumerGroups.filter(exists), (group) => toConsumerGroup(group, coordinator))),
-    ...(await mapInTimeSlices(cluster.clock, shareGroups.filter(exists), (group) => toShareGroup(group, coordinator))),
-    ...(await mapInTimeSlices(cluster.clock, streamsGroups.filter(exists), (group) => toStreamsGroup(group, coordinator))),
+    ...(await cluster.clock.scheduler.map(classicGroups.filter(exists), (group) => toClassicGroup(group, coordinator))),
+    ...(await cluster.clock.scheduler.map(consumerGroups.filter(exists), (group) => toConsumerGroup(group, coordinator))),
+    ...(await cluster.clock.scheduler.map(shareGroups.filter(exists), (group) => toShareGroup(group, coordinator))),
+    ...(await cluster.clock.scheduler.map(streamsGroups.filter(exists), (group) => toStreamsGroup(group, coordinator))),
   ];
 }
 

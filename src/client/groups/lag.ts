@@ -1,4 +1,3 @@
-import { mapInTimeSlices } from '#platform';
 import type { Cluster } from '../cluster.ts';
 import { findFirstCommittedRecords, type OffsetRange } from '../first-committed.ts';
 import { earliestTimestamp, findOffsets, type Isolation, latestTimestamp } from '../list-offsets.ts';
@@ -46,7 +45,7 @@ export async function lagOf(
 ): Promise<Lag[]> {
   const ends = await fetchLogEndOffsets(cluster, committed);
   let next = 0;
-  const places = await mapInTimeSlices(cluster.clock, committed, ({ topic, partition, offset }) => {
+  const places = await cluster.clock.scheduler.map(committed, ({ topic, partition, offset }) => {
     const { start, logEnd, stableEnd } = ends[next++]!;
     const lag = offset === null || logEnd === null ? null : logEnd - offset;
     const range =
@@ -58,7 +57,7 @@ export async function lagOf(
   const behind = places.flatMap(({ range }) => (range !== undefined && range.from < range.to ? [range] : []));
   const firstUnread = await cache.firstRecords(cluster, behind, timeLimitMs);
   const now = cluster.clock.now();
-  return mapInTimeSlices(cluster.clock, places, ({ range, ...place }) => {
+  return cluster.clock.scheduler.map(places, ({ range, ...place }) => {
     if (range === undefined) return { ...place, lagMs: null };
     if (range.from >= range.to) return { ...place, lagMs: 0 };
     const first = firstUnread(range);
@@ -83,14 +82,14 @@ async function fetchLogEndOffsets(cluster: Cluster, places: readonly TopicPartit
   const { clock } = cluster;
   const indexes = new Map<string, number>();
   const distinct: TopicPartition[] = [];
-  const indexOfPlace = await mapInTimeSlices(clock, places, (place) => {
+  const indexOfPlace = await clock.scheduler.map(places, (place) => {
     const name = nameOf(place);
     let index = indexes.get(name);
     if (index === undefined) indexes.set(name, (index = distinct.push(place) - 1));
     return index;
   });
   const find = async (timestamp: bigint, isolation?: Isolation) => {
-    const requests = await mapInTimeSlices(clock, distinct, ({ topic, partition }) => ({ topic, partition, timestamp }));
+    const requests = await clock.scheduler.map(distinct, ({ topic, partition }) => ({ topic, partition, timestamp }));
     const results = await findOffsets(cluster, requests, isolation);
     return (index: number) => {
       const result = results[index]!;
@@ -102,7 +101,7 @@ async function fetchLogEndOffsets(cluster: Cluster, places: readonly TopicPartit
     find(latestTimestamp, 'read_committed'),
     find(earliestTimestamp),
   ]);
-  return mapInTimeSlices(clock, indexOfPlace, (index) => ({ start: start(index), logEnd: logEnd(index), stableEnd: stableEnd(index) }));
+  return clock.scheduler.map(indexOfPlace, (index) => ({ start: start(index), logEnd: logEnd(index), stableEnd: stableEnd(index) }));
 }
 
 /** Timestamp of the first unread record, or `none` if the group has consumed all committed records. */

@@ -1,4 +1,3 @@
-import { mapInTimeSlices } from '#platform';
 import { errorSentence, KafkaError } from '#protocol';
 import { type OffsetFetchResponse, offsetFetch } from '#protocol/apis/offset-fetch.ts';
 import type { Cluster } from '../cluster.ts';
@@ -81,20 +80,20 @@ async function committedOffsetsOf(
     cluster,
     found.flatMap(({ topics }) => topics),
   );
-  return mapInTimeSlices(cluster.clock, found, (group) => [group.groupId, offsetsIn(group, names)] as const);
+  return cluster.clock.scheduler.map(found, (group) => [group.groupId, offsetsIn(group, names)] as const);
 }
 
 /** Counts the records that each group has not read yet. Does not compute their age, which would be slower. */
 export async function countUnreadRecords(cluster: Cluster, groups: readonly GroupState[]): Promise<ReadonlyMap<string, bigint>> {
   const committed = await committedOffsetsOfGroups(cluster, groups);
   const places = new Map<string, TopicPartition>();
-  await mapInTimeSlices(cluster.clock, committed.values(), (offsets) => {
+  await cluster.clock.scheduler.map(committed.values(), (offsets) => {
     for (const { topic, partition } of offsets) places.set(nameOf({ topic, partition }), { topic, partition });
   });
   const distinct = [...places.values()].map((place) => ({ ...place, timestamp: latestTimestamp }));
   const found = await findOffsets(cluster, distinct);
   const ends = new Map(found.map((result, index) => [nameOf(distinct[index]!), 'value' in result ? result.value.offset : undefined]));
-  const counts = await mapInTimeSlices(cluster.clock, committed, ([groupId, offsets]) => {
+  const counts = await cluster.clock.scheduler.map(committed, ([groupId, offsets]) => {
     const lags = offsets.map(({ topic, partition, offset }) => (ends.get(nameOf({ topic, partition })) ?? offset) - offset);
     return [groupId, lags.reduce((sum, lag) => sum + lag, 0n)] as const;
   });

@@ -1,4 +1,3 @@
-import { TimeSlice } from '#platform';
 import { type ErrorName, errorSentence, KafkaError } from '#protocol';
 import { metadata } from '#protocol/apis/metadata.ts';
 import { offsetCommit } from '#protocol/apis/offset-commit.ts';
@@ -49,7 +48,7 @@ export async function committedOffsets(cluster: Cluster, groupId: string, requir
   if (errorCode === 'GROUP_ID_NOT_FOUND') return [];
   if (errorCode !== 'NONE') throw new KafkaError(errorCode, `cannot fetch the offsets of group ${groupId}: ${errorSentence(errorCode)}`);
   const names = await readTopicNames(cluster, topics);
-  const slice = new TimeSlice(cluster.clock);
+  const { scheduler } = cluster.clock;
   const offsets: CommittedOffset[] = [];
   for (const { name, topicId, partitions } of topics) {
     const topic = name || names.get(topicId);
@@ -63,7 +62,7 @@ export async function committedOffsets(cluster: Cluster, groupId: string, requir
           leaderEpoch: committedLeaderEpoch,
           metadata: metadata ?? '',
         });
-      const pause = slice.pause();
+      const pause = scheduler.pause();
       if (pause !== undefined) await pause;
     }
   }

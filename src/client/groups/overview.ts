@@ -1,4 +1,3 @@
-import { mapInTimeSlices, TimeSlice } from '#platform';
 import type { Cluster } from '../cluster.ts';
 import { nameOf, type TopicPartition } from '../metadata.ts';
 import { shareGroupOffsets } from '../share/share-offsets.ts';
@@ -38,11 +37,11 @@ export async function describeGroupWithLag(cluster: Cluster, groupId: string): P
 async function listGroupOffsets(cluster: Cluster, { groupId, type, members }: DescribedGroup): Promise<GroupOffset[]> {
   const offsets: readonly (TopicPartition & { offset: bigint; metadata?: string; lag?: bigint | undefined })[] =
     type === 'share' ? await shareGroupOffsets(cluster, groupId) : await committedOffsets(cluster, groupId);
-  const slice = new TimeSlice(cluster.clock);
+  const { scheduler } = cluster.clock;
   const rows = new Map<string, OffsetRow>();
   for (const { topic, partition, offset, metadata = null, lag } of offsets) {
     rows.set(nameOf({ topic, partition }), { topic, partition, offset, metadata, lag, member: null });
-    const pause = slice.pause();
+    const pause = scheduler.pause();
     if (pause !== undefined) await pause;
   }
   for (const member of members) {
@@ -51,14 +50,14 @@ async function listGroupOffsets(cluster: Cluster, { groupId, type, members }: De
       let row = rows.get(name);
       if (row === undefined) rows.set(name, (row = { topic, partition, offset: null, metadata: null, lag: undefined, member: null }));
       if (type !== 'share') row.member = member;
-      const pause = slice.pause();
+      const pause = scheduler.pause();
       if (pause !== undefined) await pause;
     }
   }
   const sorted = [...rows.values()].sort(compareTopicPartitions);
   const lags = await lagOf(cluster, sorted);
   let next = 0;
-  return mapInTimeSlices(cluster.clock, lags, (lag) => {
+  return cluster.clock.scheduler.map(lags, (lag) => {
     const row = sorted[next++]!;
     return { ...lag, lag: row.lag ?? lag.lag, currentOffset: row.offset, metadata: row.metadata, member: row.member };
   });

@@ -1,4 +1,4 @@
-import type { TimeSlice } from '#platform';
+import type { Scheduler } from '#platform';
 import { batchesIn, ProtocolError, type RecordBatch, readEndTransactionMarker } from '#protocol';
 import type { CoordinatorCore, CoordinatorLog, RecordCodec } from './core.ts';
 
@@ -17,7 +17,7 @@ export async function loadCoordinator<CoordinatorRecord>(
   core: ReplayingCore<CoordinatorRecord>,
   log: CoordinatorLog,
   codec: RecordCodec<CoordinatorRecord>,
-  slice: TimeSlice,
+  scheduler: Scheduler,
   isUnloaded: () => boolean,
   onMalformed: (offset: bigint, error: ProtocolError) => void,
 ): Promise<boolean> {
@@ -31,7 +31,7 @@ export async function loadCoordinator<CoordinatorRecord>(
     let next = offset;
     for (const batch of batchesIn(bytes)) {
       for (const _ of replayBatch(core, batch, offset, codec, onMalformed)) {
-        for (let pause = slice.pause(); pause !== undefined; pause = slice.pause()) await pause;
+        await scheduler.pause();
         if (isUnloaded()) return false;
       }
       next = batch.lastOffset + 1n;

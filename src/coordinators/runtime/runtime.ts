@@ -1,4 +1,4 @@
-import { type Clock, type Logger, TimeSlice } from '#platform';
+import type { Clock, Logger, Scheduler } from '#platform';
 import { KafkaError } from '#protocol';
 import type { CoordinatorCore, CoordinatorLog, RecordCodec } from './core.ts';
 import type { Decide } from './decision.ts';
@@ -29,11 +29,11 @@ export interface CoordinatorRuntimeOptions<Core, CoordinatorRecord, Effect> {
 export class CoordinatorRuntime<Core extends CoordinatorCore<CoordinatorRecord, Effect>, CoordinatorRecord, Effect = never> {
   readonly #options: CoordinatorRuntimeOptions<Core, CoordinatorRecord, Effect>;
   readonly #shards = new Map<number, Shard<Core, CoordinatorRecord, Effect>>();
-  readonly #slice: TimeSlice;
+  readonly #scheduler: Scheduler;
 
   constructor(options: CoordinatorRuntimeOptions<Core, CoordinatorRecord, Effect>) {
     this.#options = options;
-    this.#slice = new TimeSlice(options.clock);
+    this.#scheduler = options.clock.scheduler;
   }
 
   /** Starts the coordinator of a partition, or sets its new leader epoch if it is already running. */
@@ -53,7 +53,7 @@ export class CoordinatorRuntime<Core extends CoordinatorCore<CoordinatorRecord, 
           clock,
           logger,
           log,
-          slice: this.#slice,
+          scheduler: this.#scheduler,
           codec,
           commitTimeoutMs,
           totalSize: memory?.size,

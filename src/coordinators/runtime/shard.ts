@@ -1,5 +1,5 @@
 import assert, { AssertionError } from 'node:assert/strict';
-import type { Clock, Logger, Steps, Timer, TimeSlice } from '#platform';
+import type { Clock, Logger, Scheduler, Steps, Timer } from '#platform';
 import { asKafkaError, buildEndTransactionMarker, KafkaError, RecordBatchBuilder } from '#protocol';
 import type { CoordinatorCore, CoordinatorLog, EndTransactionMarker, RecordCodec } from './core.ts';
 import type { Decide, Decision, DecisionContext, DeferredResponse, RequestId } from './decision.ts';
@@ -20,7 +20,7 @@ export interface ShardOptions<Core, CoordinatorRecord, Effect> {
   readonly logger: Logger;
   readonly log: CoordinatorLog;
   /** Shared by all coordinators, so that together they do not block the event loop. */
-  readonly slice: TimeSlice;
+  readonly scheduler: Scheduler;
   readonly codec: RecordCodec<CoordinatorRecord>;
   /** How long a request waits until its records are committed, before it fails. */
   readonly commitTimeoutMs: number;
@@ -63,7 +63,7 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
     this.#options = options;
     this.#leaderEpoch = leaderEpoch;
     this.#outbox = new Outbox((effects) => options.runEffects(effects, this.#leaderEpoch));
-    this.#tasks = new TaskQueue(options.slice, () => this.#scheduleTimer());
+    this.#tasks = new TaskQueue(options.scheduler, () => this.#scheduleTimer());
     void this.#load();
   }
 
@@ -202,13 +202,13 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
   }
 
   async #load(): Promise<void> {
-    const { clock, logger, log, slice, codec, name } = this.#options;
+    const { clock, logger, log, scheduler, codec, name } = this.#options;
     const startedAt = clock.monotonic();
     try {
       const core = this.#options.createCore();
       const onMalformed = (offset: bigint, error: Error) =>
         logger.error({ partition: name, offset: String(offset), error: error.message }, 'skipping a malformed coordinator record');
-      if (!(await loadCoordinator(core, log, codec, slice, () => this.#isUnloaded, onMalformed))) return;
+      if (!(await loadCoordinator(core, log, codec, scheduler, () => this.#isUnloaded, onMalformed))) return;
       this.#core = core;
       core.stateSize?.moveTo(this.#options.totalSize);
       this.#stopWatching = log.watchHighWatermark(() => this.#runAndReportErrors(() => this.#outbox.sendCommitted(log.highWatermark)));

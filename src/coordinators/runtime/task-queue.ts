@@ -1,4 +1,4 @@
-import type { Steps, TimeSlice } from '#platform';
+import type { Scheduler, Steps } from '#platform';
 
 /** A request or event that a coordinator processes. */
 export interface Task {
@@ -13,17 +13,14 @@ export interface Task {
  * tasks, and the coordinators of other partitions are not blocked.
  */
 export class TaskQueue {
-  readonly #slice: TimeSlice;
+  readonly #scheduler: Scheduler;
   readonly #onIdle: () => void;
   readonly #tasks: Task[] = [];
   #isRunning = false;
 
-  /**
-   * @param slice shared by all coordinators, so that together they do not block the event loop
-   * @param onIdle called when all tasks have finished
-   */
-  constructor(slice: TimeSlice, onIdle: () => void) {
-    this.#slice = slice;
+  /** @param onIdle called when all tasks have finished */
+  constructor(scheduler: Scheduler, onIdle: () => void) {
+    this.#scheduler = scheduler;
     this.#onIdle = onIdle;
   }
 
@@ -47,20 +44,14 @@ export class TaskQueue {
     for (let task = this.#tasks[0]; task !== undefined; task = this.#tasks[0]) {
       const isDone = runStep(task);
       if (isDone && this.#tasks[0] === task) this.#tasks.shift();
-      const pause = this.#tasks.length === 0 ? undefined : this.#slice.pause();
+      const pause = this.#tasks.length === 0 ? undefined : this.#scheduler.pause();
       if (pause !== undefined) {
-        void this.#runAfter(pause);
+        void pause.then(() => this.#run());
         return;
       }
     }
     this.#isRunning = false;
     this.#onIdle();
-  }
-
-  async #runAfter(pause: Promise<void>): Promise<void> {
-    await pause;
-    await this.#slice.waitForSlice();
-    this.#run();
   }
 }
 

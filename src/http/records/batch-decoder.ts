@@ -1,5 +1,5 @@
 import { type FetchedPartition, positionAfter, type ReadBatch } from '#client';
-import { BackgroundThread, type TimeSlice } from '#platform';
+import { BackgroundThread, type Scheduler } from '#platform';
 import { batchesIn, KafkaError, type LogRecord, RecordBatch, type RecordContent } from '#protocol';
 import type { RecordFilter } from './record-filter.ts';
 import { type BatchSearch, type FoundBatch, searchBatches } from './search-batches.ts';
@@ -28,7 +28,7 @@ export interface BatchDecoderOptions {
   readonly filter?: RecordFilter | undefined;
   /** Number of matching records that the reader needs. */
   readonly limit?: number | undefined;
-  readonly slice: TimeSlice;
+  readonly scheduler: Scheduler;
 }
 
 /** Fetched batches that contain only the matching records. */
@@ -91,7 +91,7 @@ export class BatchDecoder {
     const records: LogRecord[] = [];
     for (const record of batch.select(decompressed, findNext, offset)) {
       if (record !== undefined && records.push(record) === limit) break;
-      const pause = records.length % recordsPerStep === 0 ? this.#options.slice.pause() : undefined;
+      const pause = records.length % recordsPerStep === 0 ? this.#options.scheduler.pause() : undefined;
       if (pause !== undefined) await pause;
     }
     return records;

@@ -1,5 +1,5 @@
 import { batchesOf, type Cluster, type KnownTopic, type ReadBatch } from '#client';
-import type { Timer, TimeSlice } from '#platform';
+import type { Scheduler, Timer } from '#platform';
 import type { MemoryAccount } from '#transport';
 import { HttpProblem } from '../problem.ts';
 import { BatchDecoder, hasLargeBatch } from './batch-decoder.ts';
@@ -21,7 +21,7 @@ const maxMemoryWaitMs = 5_000;
 export interface LogBatchesOptions {
   readonly cluster: Cluster;
   readonly memory: MemoryAccount;
-  readonly slice: TimeSlice;
+  readonly scheduler: Scheduler;
   readonly topics: readonly KnownTopic[];
   /** Omits most records that do not match. */
   readonly filter: RecordFilter | undefined;
@@ -60,11 +60,11 @@ export class LogBatches {
 
   constructor(options: LogBatchesOptions) {
     this.#options = options;
-    const { cluster, memory, topics, filter, limit, slice } = options;
+    const { cluster, memory, topics, filter, limit, scheduler } = options;
     this.#fetchBytes = options.fetchBytes ?? (filter === undefined ? defaultFetchBytes : searchFetchBytes);
     this.#fetcher = new LogFetcher(cluster, topics);
     this.#ahead = new ReadAhead(this.#fetcher, memory, this.#fetchBytes);
-    this.#decoder = new BatchDecoder({ filter, limit, slice });
+    this.#decoder = new BatchDecoder({ filter, limit, scheduler });
   }
 
   get isEmpty(): boolean {
@@ -78,7 +78,7 @@ export class LogBatches {
 
   /** Fetches the next batches of these partitions. Returns the ranges of offsets whose records no longer exist. */
   async fetch(positions: readonly ReadPosition[]): Promise<{ position: ReadPosition; gap: RecordGap }[]> {
-    const { cluster, memory, slice, filter } = this.#options;
+    const { cluster, memory, scheduler, filter } = this.#options;
     const fetchBytes = this.#fetchBytes;
     const prefetched = await this.#ahead.take(positions);
     if (prefetched === undefined && !(await this.#reserve(fetchBytes))) {
@@ -113,7 +113,7 @@ export class LogBatches {
       this.#isSearching = filter !== undefined && heldBytes === 0;
       memory.release(fetchBytes - heldBytes);
     }
-    await slice.waitForSlice();
+    await scheduler.pause();
     return gaps;
   }
 

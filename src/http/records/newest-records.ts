@@ -110,7 +110,7 @@ async function readTimestamps(services: SearchServices, ends: readonly Partition
         owner.records.push({ owner, offset: item.record.offset, timestamp: Number(item.record.timestamp) });
         if (owner.records.length >= 2 * count) owner.records.splice(0, count);
       }
-      const pause = tails.slice.pause();
+      const pause = tails.scheduler.pause();
       if (pause !== undefined) await pause;
     }
   } finally {

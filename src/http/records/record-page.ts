@@ -1,5 +1,5 @@
 import type { ValueFormat } from '#client';
-import type { Clock, TimeSlice } from '#platform';
+import type { Clock, Scheduler } from '#platform';
 import type { MemoryAccount } from '#transport';
 import type { RecordGap } from './positions.ts';
 import type { RecordFilter } from './record-filter.ts';
@@ -22,7 +22,7 @@ export interface PageRequest {
 
 export interface PageServices {
   readonly clock: Clock;
-  readonly slice: TimeSlice;
+  readonly scheduler: Scheduler;
   readonly memory: MemoryAccount;
 }
 
@@ -53,7 +53,7 @@ export async function readPage(reader: RecordReader, request: PageRequest, servi
 async function readRecords(
   reader: RecordReader,
   request: PageRequest,
-  { clock, slice, memory }: PageServices,
+  { clock, scheduler, memory }: PageServices,
   used: { bytes: number },
 ): Promise<RecordPage> {
   const { limit, maxBytes, waitMs, retryMs, values, filter } = request;
@@ -83,7 +83,7 @@ async function readRecords(
       memory.add(json.length);
       if (records.length >= limit || used.bytes >= maxBytes || memory.isFull) return { records, gaps, isAtEnd: false };
     }
-    const pause = slice.pause();
+    const pause = scheduler.pause();
     if (pause !== undefined) await pause;
   }
 }

@@ -82,7 +82,7 @@ export class RecordReader {
     const { cluster, memory, tails, filter, fetchBytes, limit } = options;
     const topics = options.topics.map(({ known }) => known);
     const isCancelled = () => this.#isInterrupted;
-    this.#log = new LogBatches({ cluster, memory, slice: tails.slice, topics, filter, fetchBytes, limit, isCancelled });
+    this.#log = new LogBatches({ cluster, memory, scheduler: tails.scheduler, topics, filter, fetchBytes, limit, isCancelled });
   }
 
   /** Returns the next record or gap that is in memory, and moves the position past it. @throws HttpProblem 401, 403 */
@@ -312,6 +312,6 @@ export class RecordReader {
     this.#wake = undefined;
     for (const { tail } of this.#topics) tail?.stopWaiting(resolve);
     // A tail wakes all its readers at once. Spread their work over several turns of the event loop.
-    await this.#options.tails.slice.waitForSlice();
+    await this.#options.tails.scheduler.pause();
   }
 }

@@ -1,5 +1,5 @@
 import type { ValueFormat } from '#client';
-import type { Clock, TimeSlice } from '#platform';
+import type { Clock, Scheduler } from '#platform';
 import { CursorWriter } from './cursor.ts';
 import type { RecordFilter } from './record-filter.ts';
 import type { RecordReader } from './record-reader.ts';
@@ -38,7 +38,7 @@ export interface StreamServices {
    */
   knowsLatestRecords(): boolean;
   /** Limits how many streams continue in one turn of the event loop. */
-  readonly slice: TimeSlice;
+  readonly scheduler: Scheduler;
 }
 
 /** Why a stream has ended: the client has all requested records, or it should send another request. */
@@ -61,7 +61,7 @@ export class RecordStream {
 
   /** @throws HttpProblem, KafkaError */
   async run(): Promise<StreamEnd> {
-    const { reader, format, output, clock, slice } = this.#services;
+    const { reader, format, output, clock, scheduler } = this.#services;
     const { limit, waitMs, progress } = this.#request;
     const endsAt = clock.monotonic() + maxStreamMs;
     let checkedAt = clock.monotonic();
@@ -80,7 +80,7 @@ export class RecordStream {
         checkedAt = now;
         if (now >= this.#lastRecordAt + keepAliveIntervalMs) await this.#write(format.keepAlive(this.#cursors.current()));
       }
-      await slice.pause();
+      await scheduler.pause();
       const [idleUntil, checkAt] = [this.#lastRecordAt + waitMs, checkedAt + keepAliveIntervalMs];
       if (await reader.load(Math.min(idleUntil, checkAt), checkAt)) continue;
       if (clock.monotonic() < idleUntil || reader.failure !== undefined || reader.isInterrupted) continue;

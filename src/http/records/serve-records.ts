@@ -108,7 +108,7 @@ export async function serveRecords(
       values,
       filter,
     };
-    const page = await readPage(reader, pageRequest, { clock: context.clock, slice: tails.slice, memory });
+    const page = await readPage(reader, pageRequest, { clock: context.clock, scheduler: tails.scheduler, memory });
     if (page.isAtEnd && page.records.length === 0) await assertEndIsCurrent(context, retryMs);
     const json = pageAsJson(page, continueUrl(request.url, new CursorWriter(reader.topics).current()));
     quota.count(json.length);
@@ -274,7 +274,7 @@ async function sendStream(
   const countBytes = (bytes: number) => quota.countAndWait(bytes, output);
   try {
     const end = await new RecordStream(
-      { reader, format, output, clock, slice: tails.slice, countBytes, knowsLatestRecords },
+      { reader, format, output, clock, scheduler: tails.scheduler, countBytes, knowsLatestRecords },
       streamRequest,
     ).run();
     const { waitMs, limit } = streamRequest;

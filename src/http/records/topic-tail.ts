@@ -8,7 +8,7 @@ import {
   partitionOf,
   readMetadata,
 } from '#client';
-import { sleep, type Timer, TimeSlice } from '#platform';
+import { type Scheduler, sleep, type Timer } from '#platform';
 import { KafkaError } from '#protocol';
 import type { MemoryAccount } from '#transport';
 import { BatchDecoder, hasLargeBatch } from './batch-decoder.ts';
@@ -40,13 +40,13 @@ export interface TopicTailsOptions {
 /** One {@link TopicTail} for each topic that HTTP clients follow. */
 export class TopicTails {
   /** Limits how many readers continue in one turn of the event loop. */
-  readonly slice: TimeSlice;
+  readonly scheduler: Scheduler;
   readonly #options: TopicTailsOptions;
   readonly #tails = new Map<string, TopicTail>();
 
   constructor(options: TopicTailsOptions) {
     this.#options = options;
-    this.slice = new TimeSlice(options.cluster.clock);
+    this.scheduler = options.cluster.clock.scheduler;
   }
 
   /** Returns the tail of a topic. Call {@link TopicTail.leave} when it is no longer needed. */
@@ -54,7 +54,7 @@ export class TopicTails {
     const key = `${topic.id} ${topic.name}`;
     let tail = this.#tails.get(key);
     if (tail === undefined) {
-      tail = new TopicTail({ ...this.#options, slice: this.slice, topic, onStopped: () => this.#tails.delete(key) });
+      tail = new TopicTail({ ...this.#options, scheduler: this.scheduler, topic, onStopped: () => this.#tails.delete(key) });
       this.#tails.set(key, tail);
     }
     tail.join();
@@ -63,7 +63,7 @@ export class TopicTails {
 }
 
 interface TopicTailOptions extends TopicTailsOptions {
-  readonly slice: TimeSlice;
+  readonly scheduler: Scheduler;
   readonly topic: KnownTopic;
   onStopped(): void;
 }
@@ -103,7 +103,7 @@ export class TopicTail {
   constructor(options: TopicTailOptions) {
     this.#options = options;
     this.#topic = options.topic;
-    this.#decoder = new BatchDecoder({ slice: options.slice });
+    this.#decoder = new BatchDecoder({ scheduler: options.scheduler });
     this.#metadataTimer = options.cluster.clock.every(metadataIntervalMs, () => void this.#refresh());
     options.closing.addEventListener('abort', this.#stop);
   }
@@ -204,7 +204,7 @@ export class TopicTail {
 
   /** Fetches new records from one leader, until it has no more partitions to read. Never rejects. */
   async #fetchFrom(leader: number): Promise<void> {
-    const { cluster, slice } = this.#options;
+    const { cluster, scheduler } = this.#options;
     for (;;) {
       const followed = [...this.#followed.values()].filter(({ partition }) => this.#leaderOf(partition) === leader);
       if (followed.length === 0 || this.#isStopped) {
@@ -221,7 +221,7 @@ export class TopicTail {
           channel: `tail-${this.#topic.name}`,
           timeoutMs: fetchTimeoutMs,
         });
-        await slice.waitForSlice();
+        await scheduler.pause();
         for (const [index, response] of responses.entries())
           if (!(await this.#append(followed[index]!, requested[index]!.offset, response))) isLeaderValid = false;
       } catch (error) {
@@ -261,7 +261,7 @@ export class TopicTail {
       bytes = 0;
       next = followed.offset = batch.nextOffset;
       followed.leaderEpoch = batch.leaderEpoch;
-      const pause = this.#options.slice.pause();
+      const pause = this.#options.scheduler.pause();
       if (pause !== undefined) {
         this.#wakeReaders();
         await pause;

@@ -1,7 +1,7 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { findOffsets, isJsonArray, latestTimestamp, type ParsedRecord, parseRecords, RecordJsonError } from '#client';
 import type { TopicImage } from '#metadata';
-import { TimeSlice } from '#platform';
+import type { Scheduler } from '#platform';
 import { anonymous } from '#transport';
 import { afterEarlierRequests } from '../connection-order.ts';
 import { HttpProblem } from '../problem.ts';
@@ -72,13 +72,13 @@ async function writeBody({ topic, query, context, quota, request, reply }: Write
       ? undefined
       : identifyRequest(String(key), topic.name, context.client.principal ?? anonymous, [type, JSON.stringify(query), body]);
   const writes = new RecordWrites({ caller: context.caller, topic, producer: context.producer, identity, expectedEndOffset });
-  const slice = new TimeSlice(context.clock);
+  const { scheduler } = context.clock;
   const defaults = toDefaults(query);
   let isArray = false;
   if (type === 'application/json') {
     const text = decodeText(body);
     isArray = isJsonArray(text);
-    await addRecords(text, writes, defaults, slice);
+    await addRecords(text, writes, defaults, scheduler);
   } else {
     checkRawValue(type, body);
     writes.add({ ...noDefaults, ...defaults, value: body });
@@ -87,20 +87,20 @@ async function writeBody({ topic, query, context, quota, request, reply }: Write
     throw new HttpProblem(400, 'INVALID_REQUEST', 'With If-Match, all records must go to the same partition.');
   await writes.send();
   const { problem } = writes;
-  if (problem !== undefined) return sendProblem(problem, { topic, writes, isArray, context, slice, reply });
+  if (problem !== undefined) return sendProblem(problem, { topic, writes, isArray, context, scheduler, reply });
   if (expectedEndOffset !== undefined && writes.count > 0) reply.header('etag', `"${writes.endOffset}"`);
   reply.header('content-type', jsonContentType);
-  const results = await formatResults(writes, slice);
+  const results = await formatResults(writes, scheduler);
   // The text is ASCII. Encoding it as Latin-1 gives the same bytes, and is much faster than UTF-8.
   return isArray ? Buffer.from(`[${results}]`, 'latin1') : results;
 }
 
 /** Parses a JSON body and adds its records. Nothing is written if one of them is invalid. */
-async function addRecords(text: string, writes: RecordWrites, defaults: RecordDefaults | undefined, slice: TimeSlice): Promise<void> {
+async function addRecords(text: string, writes: RecordWrites, defaults: RecordDefaults | undefined, scheduler: Scheduler): Promise<void> {
   try {
     for (const records of parseRecords(text)) {
       for (const record of records) writes.add(defaults === undefined ? record : withDefaults(record, defaults));
-      const pause = slice.pause();
+      const pause = scheduler.pause();
       if (pause !== undefined) await pause;
     }
   } catch (error) {
@@ -117,11 +117,11 @@ function invalidJsonError(error: SyntaxError, text: string): HttpProblem {
   return new HttpProblem(400, 'INVALID_REQUEST', `The body is not JSON: ${error.message}.`, { details });
 }
 
-async function formatResults(writes: RecordWrites, slice: TimeSlice): Promise<string> {
+async function formatResults(writes: RecordWrites, scheduler: Scheduler): Promise<string> {
   let results = '';
   for (const text of writes.results(',')) {
     results += text;
-    const pause = slice.pause();
+    const pause = scheduler.pause();
     if (pause !== undefined) await pause;
   }
   return results;
@@ -130,11 +130,11 @@ async function formatResults(writes: RecordWrites, slice: TimeSlice): Promise<st
 interface FailedRequest extends Pick<WriteRequest, 'topic' | 'context' | 'reply'> {
   readonly writes: RecordWrites;
   readonly isArray: boolean;
-  readonly slice: TimeSlice;
+  readonly scheduler: Scheduler;
 }
 
 /** Sends an error. For an array of records, the error has one result per record, because some may have been written. */
-async function sendProblem(problem: HttpProblem, { topic, writes, isArray, context, slice, reply }: FailedRequest): Promise<string> {
+async function sendProblem(problem: HttpProblem, { topic, writes, isArray, context, scheduler, reply }: FailedRequest): Promise<string> {
   const { status, code, message, headers } = problem;
   if (status === 412) {
     const [end] = await findOffsets(context.cluster, [{ topic: topic.name, partition: writes.partitions[0]!, timestamp: latestTimestamp }]);
@@ -147,7 +147,7 @@ async function sendProblem(problem: HttpProblem, { topic, writes, isArray, conte
   const text = failed === 1 ? '1 record' : `${failed} records`;
   const summary = new HttpProblem(status, code, `${text} of ${writes.count} failed. The first error: ${message}`);
   reply.code(status).headers(headers).header('content-type', problemDetails.contentType);
-  return `${problemDetails.serialize(summary).slice(0, -1)},"results":[${await formatResults(writes, slice)}]}`;
+  return `${problemDetails.serialize(summary).slice(0, -1)},"results":[${await formatResults(writes, scheduler)}]}`;
 }
 
 type RecordDefaults = Partial<Pick<ParsedRecord, 'key' | 'partition' | 'timestamp' | 'headers'>>;

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
-import { type Logger, TimeSlice } from '#platform';
+import type { Logger } from '#platform';
 import { acceptsLogins } from '../authentication.ts';
 import { serveConsole } from '../console/serve-console.ts';
 import { parseJson } from '../input.ts';
@@ -36,7 +36,7 @@ const style: ApplicationStyle = {
 /** Builds the application of the HTTP API v1 from its route table. */
 export async function buildV1Application(contextOf: ContextFactory, options: ApplicationOptions): Promise<FastifyInstance> {
   const { limits, log, memory, tickets, schemas, controls } = options;
-  const slice = new TimeSlice(options.clock);
+  const { scheduler } = options.clock;
   const application = fastify({
     // On a busy machine, loading may take longer than the default of 10 s.
     pluginTimeout: 0,
@@ -74,14 +74,14 @@ export async function buildV1Application(contextOf: ContextFactory, options: App
     );
     for (const route of served) {
       if (route.kind === 'json') addJsonRoute(scope, route, validator, createContext);
-      await slice.pause();
+      await scheduler.pause();
     }
   });
   await application.register(async (scope) => {
     scope.addContentTypeParser('*', (_request, stream, done) => done(null, stream));
     for (const route of served) {
       if (route.kind === 'raw') addRawRoute(scope, route, validator, createContext, log);
-      await slice.pause();
+      await scheduler.pause();
     }
   });
   serveDocumentation(application, options.clock);

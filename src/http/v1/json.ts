@@ -1,4 +1,4 @@
-import { type Clock, runInTimeSlices, type Steps } from '#platform';
+import type { Clock, Steps } from '#platform';
 
 /** Serializes a response. Writes integers above 2^53 as strings, because many JSON parsers would round them. */
 export function toJson(value: unknown): string {
@@ -16,7 +16,7 @@ export async function toJsonInTimeSlices(response: unknown, clock: Clock): Promi
   if (typeof response !== 'object' || response === null || !Object.values(response).some(isLong)) return toJson(response);
   const fields: string[] = [];
   for (const [name, value] of Object.entries(response)) {
-    const json = isLong(value) ? await runInTimeSlices(clock, serializeList(value)) : toJson(value);
+    const json = isLong(value) ? await clock.scheduler.run(serializeList(value)) : toJson(value);
     if (json !== undefined) fields.push(`${JSON.stringify(name)}:${json}`);
   }
   return `{${fields.join()}}`;

@@ -519,7 +519,8 @@ describe('with thousands of partitions', () => {
 
     expect(large.value).toBeDefined();
     expect(steps).toBeGreaterThan(10);
-    expect(maxStepsInTurn).toBeLessThan(5);
+    // Each step takes 1 ms, and a tick has a budget of 4 ms.
+    expect(maxStepsInTurn).toBeLessThanOrEqual(5);
     expect(names.length).toBeGreaterThan(20);
     expect(names.filter((name) => test.loader.image.topics.byName(name) === undefined)).toEqual([]);
   });

@@ -1,5 +1,5 @@
 import { AssertionError } from 'node:assert/strict';
-import { type Clock, finishSteps, type Logger, type MaybeSteps, type Random, type Steps, sleep, TimeSlice } from '#platform';
+import { type Clock, finishSteps, type Logger, type MaybeSteps, type Random, type Steps, sleep } from '#platform';
 import { type Api, KafkaError, type RequestOf, type ResponseInput } from '#protocol';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { EffectiveConfigs } from '../configs/effective-configs.ts';
@@ -301,7 +301,7 @@ export class ControllerService {
         }
         active.controller.nextOffset = metadataLog.logEndOffset;
         const steps = prepareChange(active.controller, act);
-        const slice = new TimeSlice(clock);
+        const { scheduler } = clock;
         for (let isCurrent = true; isCurrent; ) {
           const { done, value } = rejectContradictions(() => steps.next());
           if (done) {
@@ -313,7 +313,7 @@ export class ControllerService {
             if (offset !== undefined) for (const name of names) active.lastChanges.set(name, offset);
             return { ...value, offset };
           }
-          const pause = attempt > maxSlicedAttempts ? undefined : slice.pause();
+          const pause = attempt > maxSlicedAttempts ? undefined : scheduler.pause();
           if (pause === undefined) continue;
           const before = readInputs(active.controller);
           await pause;

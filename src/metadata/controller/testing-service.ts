@@ -1,4 +1,4 @@
-import { type Clock, type Logger, SeededRandom, SimulatedWorld, silentLogger, simulatedPlatform } from '#platform';
+import { type Clock, type Logger, Scheduler, SeededRandom, SimulatedWorld, silentLogger, simulatedPlatform } from '#platform';
 import { KafkaError } from '#protocol';
 import { EffectiveConfigs } from '../configs/effective-configs.ts';
 import { type CommittedBatch, MetadataLoader } from '../loader.ts';
@@ -114,7 +114,10 @@ export class TestService {
 function createSlowClock(clock: Clock): Clock {
   let passedMs = 0;
   const monotonic = () => clock.monotonic() + passedMs++;
-  return new Proxy(clock, { get: (target, name: keyof Clock) => (name === 'monotonic' ? monotonic : target[name].bind(target)) });
+  const scheduler = new Scheduler({ monotonic, nextTurn: () => clock.nextTurn() });
+  return new Proxy(clock, {
+    get: (target, name: keyof Clock) => (name === 'monotonic' ? monotonic : name === 'scheduler' ? scheduler : target[name].bind(target)),
+  });
 }
 
 /** Waits for the response to a broker. Converts a thrown KafkaError to a response with its error code, as the request dispatcher does. */

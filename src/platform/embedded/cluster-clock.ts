@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../clock.ts';
+import { Scheduler } from '../scheduler.ts';
 
 /** Interval at which the clock reads the host clock, to detect that the Node process was stalled. */
 const stallCheckIntervalMs = 50;
@@ -14,6 +15,7 @@ const stallThresholdMs = 250;
  * stops at a breakpoint.
  */
 export class ClusterClock implements Clock {
+  readonly scheduler: Scheduler = new Scheduler(this);
   readonly #real: Clock;
   readonly #readTimer: Timer;
   #aheadMs = 0;

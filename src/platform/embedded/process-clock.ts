@@ -1,10 +1,12 @@
 import { type Clock, sleep, type Timer } from '../clock.ts';
+import { Scheduler } from '../scheduler.ts';
 
 /**
  * The clock of an embedded broker process. Timers do not fire while the process is stopped. Timers that expire while it is stopped fire
  * when it resumes. After a kill, no timer fires.
  */
 export class ProcessClock implements Clock {
+  readonly scheduler: Scheduler = new Scheduler(this);
   readonly #clock: Clock;
   readonly #timers = new Set<ProcessTimer>();
   #state: 'running' | 'stopped' | 'killed' = 'running';

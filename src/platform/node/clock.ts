@@ -1,11 +1,13 @@
 import { uptime } from 'node:os';
 import type { Clock, Timer } from '../clock.ts';
+import { Scheduler } from '../scheduler.ts';
 
 /** Maximum delay of setTimeout. A timeout with a longer delay fires immediately. */
 const maxTimeoutMs = 2 ** 31 - 1;
 
 /** Clock and timers of the host. */
 export class NodeClock implements Clock {
+  readonly scheduler: Scheduler = new Scheduler(this);
   now(): number {
     return Date.now();
   }

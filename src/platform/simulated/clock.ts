@@ -1,17 +1,18 @@
 import { type Clock, sleep, type Timer } from '../clock.ts';
+import { Scheduler } from '../scheduler.ts';
+import type { EventScheduler } from './event-scheduler.ts';
 import type { EventOwner, SimulatedEvent } from './events.ts';
-import type { Scheduler } from './scheduler.ts';
 
 /** The hardware clock of a simulated host. Tests can change its rate, to simulate drift, and its wall-clock time. */
 export class HostClock {
-  readonly #scheduler: Scheduler;
+  readonly #scheduler: EventScheduler;
   #rate = 1;
   /** Local time and simulation time, in microseconds, when the clock rate was last changed. */
   #localAtRateChange = 0;
   #simulationAtRateChange = 0;
   #wallOffsetMs: number;
 
-  constructor(scheduler: Scheduler, wallStartMs: number) {
+  constructor(scheduler: EventScheduler, wallStartMs: number) {
     this.#scheduler = scheduler;
     this.#wallOffsetMs = wallStartMs;
   }
@@ -47,12 +48,13 @@ export class HostClock {
 
 /** The clock of one process on a simulated host. */
 export class SimulatedClock implements Clock {
-  readonly #scheduler: Scheduler;
+  readonly scheduler: Scheduler = new Scheduler(this);
+  readonly #scheduler: EventScheduler;
   readonly #host: HostClock;
   readonly #owner: EventOwner | undefined;
   readonly #startUs: number;
 
-  constructor(scheduler: Scheduler, host: HostClock, owner: EventOwner | undefined) {
+  constructor(scheduler: EventScheduler, host: HostClock, owner: EventOwner | undefined) {
     this.#scheduler = scheduler;
     this.#host = host;
     this.#owner = owner;
@@ -85,7 +87,7 @@ export class SimulatedClock implements Clock {
 }
 
 class SimulatedTimer implements Timer {
-  readonly #scheduler: Scheduler;
+  readonly #scheduler: EventScheduler;
   readonly #host: HostClock;
   readonly #owner: EventOwner | undefined;
   /** Delay in microseconds. It is at least 1 ms, as in Node, so that time advances even if code repeatedly waits for 0 ms. */
@@ -96,7 +98,7 @@ class SimulatedTimer implements Timer {
   #event: SimulatedEvent;
 
   constructor(
-    scheduler: Scheduler,
+    scheduler: EventScheduler,
     host: HostClock,
     owner: EventOwner | undefined,
     delayMs: number,

@@ -2,8 +2,8 @@ import type { Socket } from 'node:net';
 import type { FileRange } from '../disk.ts';
 import { type Address, type Connection, NetworkError } from '../network.ts';
 import { maxPendingWriteBytes } from '../write-buffer-limit.ts';
+import type { EventScheduler } from './event-scheduler.ts';
 import type { EventOwner } from './events.ts';
-import type { Scheduler } from './scheduler.ts';
 import { SimulatedSocket } from './socket.ts';
 import type { Stream } from './stream.ts';
 
@@ -28,7 +28,7 @@ export class SimulatedConnection implements Connection {
   readonly local: Address;
   readonly peerCertificate = undefined;
   readonly sendsFiles = true;
-  readonly #scheduler: Scheduler;
+  readonly #scheduler: EventScheduler;
   readonly #holder: ConnectionOwner;
   #outgoing: Stream | undefined;
   /** The stream from the peer. When the process has read bytes, this stream acknowledges them to the peer. */
@@ -50,7 +50,7 @@ export class SimulatedConnection implements Connection {
   #drainHandler: (() => void) | undefined;
   #closeHandler: ((error?: NetworkError) => void) | undefined;
 
-  constructor(scheduler: Scheduler, holder: ConnectionOwner, addresses: { remote: Address; local: Address }) {
+  constructor(scheduler: EventScheduler, holder: ConnectionOwner, addresses: { remote: Address; local: Address }) {
     this.#scheduler = scheduler;
     this.#holder = holder;
     this.remote = addresses.remote;

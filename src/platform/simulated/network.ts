@@ -1,8 +1,8 @@
 import { type Address, type Connection, type Listener, type Network, NetworkError } from '../network.ts';
 import { type ConnectionOwner, SimulatedConnection } from './connection.ts';
+import type { EventScheduler } from './event-scheduler.ts';
 import { defaultConditions, Link, type LinkConditions, loopbackConditions } from './link.ts';
 import type { SeededRandom } from './random.ts';
-import type { Scheduler } from './scheduler.ts';
 import { Stream, type StreamContext } from './stream.ts';
 
 const loopbackHosts = ['localhost', '127.0.0.1', '::1'];
@@ -32,7 +32,7 @@ interface SimulatedListener {
  * connections, and resets after a part of the data was delivered.
  */
 export class SimulatedNetwork implements StreamContext {
-  readonly scheduler: Scheduler;
+  readonly scheduler: EventScheduler;
   readonly random: SeededRandom;
   #conditions: LinkConditions = defaultConditions;
   readonly #hosts = new Map<string, Host>();
@@ -43,7 +43,7 @@ export class SimulatedNetwork implements StreamContext {
   /** Called with the bytes of each write on any connection. A test can use it to replay a request on another connection. */
   intercept: ((from: Address, to: Address, bytes: Buffer) => void) | undefined;
 
-  constructor(scheduler: Scheduler, random: SeededRandom) {
+  constructor(scheduler: EventScheduler, random: SeededRandom) {
     this.scheduler = scheduler;
     this.random = random;
   }

@@ -5,15 +5,15 @@ import { HostClock, SimulatedClock } from './clock.ts';
 import type { ConnectionOwner, SimulatedConnection } from './connection.ts';
 import { SimulatedDisk } from './disk.ts';
 import type { CrashMode } from './disk-image.ts';
+import type { EventScheduler } from './event-scheduler.ts';
 import type { EventOwner, SimulatedEvent } from './events.ts';
 import type { SimulatedNetwork } from './network.ts';
 import type { SeededRandom } from './random.ts';
-import type { Scheduler } from './scheduler.ts';
 import type { SimulatedDiskOptions } from './shared-disk-state.ts';
 
 /** Dependencies that all nodes of a simulation share. */
 export interface NodeContext {
-  readonly scheduler: Scheduler;
+  readonly scheduler: EventScheduler;
   readonly network: SimulatedNetwork;
   readonly random: SeededRandom;
   readonly wallStartMs: number;

@@ -1,8 +1,8 @@
 import type { SimulatedConnection } from './connection.ts';
+import type { EventScheduler } from './event-scheduler.ts';
 import type { SimulatedEvent } from './events.ts';
 import type { Link } from './link.ts';
 import type { SeededRandom } from './random.ts';
-import type { Scheduler } from './scheduler.ts';
 
 /** TCP window: maximum number of bytes in flight or not yet read by the receiver. Further bytes wait in the sending process. */
 const windowBytes = 256 * 1024;
@@ -22,7 +22,7 @@ interface Segment {
 
 /** The services of {@link SimulatedNetwork} that a stream uses. */
 export interface StreamContext {
-  readonly scheduler: Scheduler;
+  readonly scheduler: EventScheduler;
   readonly random: SeededRandom;
   isCut(link: Link): boolean;
 }

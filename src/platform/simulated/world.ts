@@ -1,10 +1,10 @@
 import { type Logger, silentLogger } from '../log.ts';
 import type { Platform } from '../platform.ts';
+import { EventScheduler, type RunOptions, type RunOutcome } from './event-scheduler.ts';
 import type { SimulatedEvent } from './events.ts';
 import { SimulatedNetwork } from './network.ts';
 import { type NodeContext, SimulatedNode } from './node.ts';
 import { SeededRandom } from './random.ts';
-import { type RunOptions, type RunOutcome, Scheduler } from './scheduler.ts';
 
 export interface SimulatedWorldOptions {
   /** Seed for all random decisions. Runs with the same seed are identical. */
@@ -21,7 +21,7 @@ export interface SimulatedWorldOptions {
 export class SimulatedWorld {
   readonly random: SeededRandom;
   readonly network: SimulatedNetwork;
-  readonly #scheduler = new Scheduler();
+  readonly #scheduler = new EventScheduler();
   readonly #nodes = new Map<string, SimulatedNode>();
   readonly #context: NodeContext;
 

@@ -1,9 +1,9 @@
 import zlib from 'node:zlib';
+import type { Steps } from '#platform/steps.ts';
 import { type Codec, compress, decompress } from './codec.ts';
 import { createMalformedError, createTooLargeError } from './failures.ts';
 import { compressLz4, decompressLz4 } from './lz4.ts';
 import { compressSnappy, decompressSnappy } from './snappy.ts';
-import type { Steps } from './steps.ts';
 
 const chunkSize = 256 * 1024;
 

@@ -1,11 +1,11 @@
 // Do not import zlib functions by name, because old Node versions lack some of them.
 // In such a version, an import by name would fail before the program can report that Node is too old.
 import zlib from 'node:zlib';
+import { finishSteps } from '#platform/steps.ts';
 import { KafkaError } from '../errors.ts';
 import { createMalformedError, createTooLargeError } from './failures.ts';
 import { compressLz4, decompressLz4 } from './lz4.ts';
 import { compressSnappy, decompressSnappy } from './snappy.ts';
-import { finish } from './steps.ts';
 
 const codecs = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;
 
@@ -37,9 +37,9 @@ export function compress(codec: Codec, bytes: Uint8Array, level?: number): Buffe
     case 'gzip':
       return zlib.gzipSync(bytes, level === undefined ? {} : { level });
     case 'snappy':
-      return finish(compressSnappy(bytes));
+      return finishSteps(compressSnappy(bytes));
     case 'lz4':
-      return finish(compressLz4(bytes));
+      return finishSteps(compressLz4(bytes));
     case 'zstd':
       return zlib.zstdCompressSync(bytes, level === undefined ? {} : { params: { [zlib.constants.ZSTD_c_compressionLevel]: level } });
   }
@@ -59,9 +59,9 @@ export function decompress(codec: Codec, bytes: Uint8Array, maxBytes: number): B
     case 'gzip':
       return decompressGzip(bytes, maxBytes);
     case 'snappy':
-      return finish(decompressSnappy(bytes, maxBytes));
+      return finishSteps(decompressSnappy(bytes, maxBytes));
     case 'lz4':
-      return finish(decompressLz4(bytes, maxBytes));
+      return finishSteps(decompressLz4(bytes, maxBytes));
     case 'zstd':
       return decompressZstd(bytes, maxBytes);
   }

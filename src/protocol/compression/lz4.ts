@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
+import type { Steps } from '#platform/steps.ts';
 import { wasmUtils } from '../wasm.ts';
 import { copyBytes, copyWithinOutput, copyWords, maxOverrun, maxWordCopy } from './copy.ts';
 import { createMalformedError, createTooLargeError } from './failures.ts';
-import type { Steps } from './steps.ts';
 import { xxhash32 } from './xxhash32.ts';
 
 const frameMagic = 0x184d2204;

@@ -1,7 +1,7 @@
+import type { Steps } from '#platform/steps.ts';
 import { wasmUtils } from '../wasm.ts';
 import { copyBytes, copyWithinOutput, copyWords, maxOverrun, maxWordCopy } from './copy.ts';
 import { createMalformedError, createTooLargeError } from './failures.ts';
-import type { Steps } from './steps.ts';
 
 /**
  * Magic number at the start of snappy-java's stream format ("xerial"). Java clients can read only this format, so `compressSnappy` writes

@@ -1,3 +1,4 @@
+import type { Steps } from '#platform/steps.ts';
 import { KafkaError } from '../errors.ts';
 import { RecordScan } from './scan-records.ts';
 import { VarintReader } from './varint.ts';
@@ -107,7 +108,7 @@ const recordsPerStep = 10_000;
  * Validates the records of a batch like `readRecords`, but does not create objects for them. Yields after a few thousand records, so that
  * the caller can pause.
  */
-export function* summarizeRecords(content: RecordContent, frame: BatchHeaderFields): Generator<undefined, RecordSummary, undefined> {
+export function* summarizeRecords(content: RecordContent, frame: BatchHeaderFields): Steps<RecordSummary> {
   const { baseTimestamp, logAppendTime, recordCount } = frame;
   const timestampAfter = (delta: number | bigint) =>
     logAppendTime ?? (delta === 0 ? baseTimestamp : BigInt.asIntN(64, baseTimestamp + BigInt(delta)));

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { finishSteps } from '#platform/steps.ts';
 import { type Codec, compress } from '../compression/codec.ts';
-import { finish } from '../compression/steps.ts';
 import { batchesIn, batchSizeAt, nextBatch } from './batches.ts';
 import { buildRecordBatch } from './build.ts';
 import { layout, recordBatchHeaderSize } from './layout.ts';
@@ -27,7 +27,7 @@ test.each(codecs)('records survive encoding and decoding with compression %s', (
       const batch = new RecordBatch(buildRecordBatch({ ...input, compression }));
 
       expect(errorNameOf(() => batch.validateForProduce())).toBe('NONE');
-      expect(errorNameOf(() => finish(batch.summarize()))).toBe('NONE');
+      expect(errorNameOf(() => finishSteps(batch.summarize()))).toBe('NONE');
       expect([...batch.records()]).toEqual(input.records.map((record, index) => ({ offset: input.baseOffset + BigInt(index), ...record })));
       expect(batch.baseOffset).toBe(input.baseOffset);
       expect(batch.lastOffset).toBe(input.baseOffset + BigInt(input.records.length - 1));
@@ -317,7 +317,7 @@ describe('decoding malformed records', () => {
   ])('the result of records() for a batch with $content is $error', ({ records, error }) => {
     const batch = new RecordBatch(withRecordData(one, Buffer.from(records)));
 
-    expect(errorNameOf(() => finish(batch.summarize()))).toBe(error);
+    expect(errorNameOf(() => finishSteps(batch.summarize()))).toBe(error);
     expect(errorNameOf(() => [...batch.records()])).toBe(error);
   });
 
@@ -325,7 +325,7 @@ describe('decoding malformed records', () => {
     const two = buildRecordBatch({ records: [{ value: 'v' }, { value: 'v' }] });
     const batch = new RecordBatch(withRecordData(two, Buffer.from([...good, ...good])));
 
-    expect(errorNameOf(() => finish(batch.summarize()))).toBe('INVALID_RECORD');
+    expect(errorNameOf(() => finishSteps(batch.summarize()))).toBe('INVALID_RECORD');
   });
 
   test('records() rejects a record count of 2^31-1 without allocating memory for it', () => {
@@ -353,7 +353,7 @@ describe('decoding malformed records', () => {
         const error = errorNameOf(() => [...batch.records(batch.content(10_000))]);
 
         expect(['NONE', 'INVALID_RECORD', 'MESSAGE_TOO_LARGE']).toContain(error);
-        expect(errorNameOf(() => finish(batch.summarize(batch.content(10_000))))).toBe(error);
+        expect(errorNameOf(() => finishSteps(batch.summarize(batch.content(10_000))))).toBe(error);
       }),
       { numRuns: 700 },
     );
@@ -364,7 +364,7 @@ describe('decoding malformed records', () => {
       fc.property(fc.array(arbitraryRecord, { minLength: 1, maxLength: 20 }), (records) => {
         const timestamps = records.map(({ timestamp }) => timestamp).sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
 
-        expect(finish(new RecordBatch(buildRecordBatch({ records })).summarize())).toMatchObject({
+        expect(finishSteps(new RecordBatch(buildRecordBatch({ records })).summarize())).toMatchObject({
           minTimestamp: timestamps[0],
           maxTimestamp: timestamps.at(-1),
           hasNullKey: records.some(({ key }) => key === null),

@@ -1,3 +1,4 @@
+import type { Steps } from '#platform/steps.ts';
 import { type Codec, codecById, codecId, decompress, requireCodec } from '../compression/codec.ts';
 import { crc32c } from '../crc32c.ts';
 import { KafkaError } from '../errors.ts';
@@ -287,7 +288,7 @@ export class RecordBatch {
    * Validates all records and throws the same errors as `records`, but does not create objects for them. Yields regularly, so that the
    * caller can pause between the steps, or run them all with `finish`.
    */
-  summarize(content = this.content()): Generator<undefined, RecordSummary, undefined> {
+  summarize(content = this.content()): Steps<RecordSummary> {
     return summarizeRecords(content, this.#headerFields());
   }
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { finish } from '../compression/steps.ts';
+import { finishSteps } from '#platform/steps.ts';
 import { type BatchHeaderFields, readRecords, summarizeRecords } from './read-records.ts';
 import { RecordScan } from './scan-records.ts';
 import { errorNameOf } from './testing.ts';
@@ -102,11 +102,11 @@ test('for records with a wrong or padded varint, the summary agrees with the dec
 
       const error = errorNameOf(() => [...readRecords(content, frame)]);
 
-      expect(errorNameOf(() => finish(summarizeRecords(content, frame)))).toBe(error);
+      expect(errorNameOf(() => finishSteps(summarizeRecords(content, frame)))).toBe(error);
       if (error !== 'NONE') return;
       const decoded = [...readRecords(content, frame)];
       const timestamps = decoded.map(({ timestamp }) => Number(timestamp));
-      expect(finish(summarizeRecords(content, frame))).toEqual({
+      expect(finishSteps(summarizeRecords(content, frame))).toEqual({
         minTimestamp: BigInt(Math.min(...timestamps)),
         maxTimestamp: BigInt(Math.max(...timestamps)),
         hasNullKey: decoded.some(({ key }) => key === null),

@@ -1,4 +1,4 @@
-import { type Clock, type Disk, forEachInTimeSlices, mapInTimeSlices, SingleFlight } from '#platform';
+import { type Clock, type Disk, SingleFlight } from '#platform';
 import {
   cleanedOffsetFile,
   highWatermarkFile,
@@ -59,7 +59,7 @@ class DirectoryCheckpoint {
 
   async #write(): Promise<void> {
     const { clock, logs, offsetOf, runDiskOperation: guarded, prepare } = this.#options;
-    const collected = await mapInTimeSlices(clock, logs(), (log) => {
+    const collected = await clock.scheduler.map(logs(), (log) => {
       const offset = offsetOf(log);
       return offset === undefined ? undefined : { log, entry: this.#entryOf(log, offset) };
     });
@@ -106,7 +106,7 @@ export class DirectoryCheckpoints {
     this.recoveryPoints = saved(recoveryPointFile, (log) => (log.segments.hasFiles ? log.recoveryPoint : undefined), {
       prepare: async () => {
         const changed = logs().filter((log) => log.epochs.hasUnsavedChanges);
-        await forEachInTimeSlices(clock, changed, (log) => guarded(() => log.saveEpochs()));
+        await clock.scheduler.forEach(changed, (log) => guarded(() => log.saveEpochs()));
       },
     });
     this.logStartOffsets = saved(logStartOffsetFile, (log) => undefinedIfZero(log.logStartOffset), { isStamped: true });

@@ -5,12 +5,11 @@ import {
   DiskError,
   type DiskLock,
   DurationHistogram,
-  forEachInTimeSlices,
   type Logger,
+  type Scheduler,
   SingleFlight,
   sleep,
   type Timer,
-  TimeSlice,
 } from '#platform';
 import { KafkaError } from '#protocol';
 import { type CleanerSettings, LogCleaner } from '../cleaner/log-cleaner.ts';
@@ -124,7 +123,7 @@ export class LogDirectory {
   readonly #cleaner: LogCleaner;
   readonly #journal: Journal | undefined;
   readonly #writes: BackgroundWrites;
-  readonly #creations: TimeSlice;
+  readonly #creations: Scheduler;
   #timers: Timer[] = [];
   #isClosing = false;
   #closed = false;
@@ -167,7 +166,7 @@ export class LogDirectory {
       maxBytes: options.setAsideBytes ?? defaultSetAsideBytes,
       remove: (path) => this.#removeDirectoryLater(path.slice(this.path.length + 1), 0),
     });
-    this.#creations = new TimeSlice(clock);
+    this.#creations = clock.scheduler;
     this.#checkpoints = new DirectoryCheckpoints({
       disk,
       clock,
@@ -346,7 +345,7 @@ export class LogDirectory {
     let log: PartitionLog | undefined;
     try {
       await this.#checkpoints.removePartition(topic, partition);
-      await this.#creations.waitForSlice();
+      await this.#creations.pause();
       const logConfig = config ?? this.#configOf(topic);
       log = this.#createLog({ topic, partition, topicId, config: logConfig });
       // The metadata log must be durable before the broker takes part in Raft.
@@ -476,10 +475,10 @@ export class LogDirectory {
    * rolled segments are on disk and can be compacted.
    */
   async applyRetention(): Promise<void> {
-    const slice = new TimeSlice(this.#host.clock);
+    const { scheduler } = this.#host.clock;
     const rolled: Promise<void>[] = [];
     for (const log of [...this.#usedLogs]) {
-      await slice.pause();
+      await scheduler.pause();
       if (this.#health.failure || this.#closed) return;
       try {
         const now = this.retentionClock.now();
@@ -507,9 +506,9 @@ export class LogDirectory {
    */
   async saveIdleLogs(): Promise<void> {
     const { clock } = this.#host;
-    const slice = new TimeSlice(clock);
+    const { scheduler } = clock;
     for (const log of [...this.#usedLogs]) {
-      await slice.pause();
+      await scheduler.pause();
       if (this.#health.failure || this.#isClosing || this.monitor.isFull) return;
       const startedAt = clock.monotonic();
       if (await log.saveIfIdle()) await sleep(clock, idleSavePause * (clock.monotonic() - startedAt));
@@ -518,11 +517,11 @@ export class LogDirectory {
 
   /** Calls {@link forgetEvictedRecords} for all logs. */
   async forgetEvictedRecords(): Promise<void> {
-    const slice = new TimeSlice(this.#host.clock);
+    const { scheduler } = this.#host.clock;
     for (const log of [...this.#usedLogs]) {
-      await slice.pause();
+      await scheduler.pause();
       if (this.#health.failure || this.#isClosing) return;
-      await forgetEvictedRecords(log.segments, slice);
+      await forgetEvictedRecords(log.segments, scheduler);
     }
   }
 
@@ -574,7 +573,7 @@ export class LogDirectory {
       if (log.failure) isIntact = false;
       return log.close().catch((error) => failures.push(error));
     };
-    await forEachInTimeSlices(this.#host.clock, logs, close, { parallel: 64 });
+    await this.#host.clock.scheduler.forEach(logs, close, { parallel: 64 });
     if (failures.length > 0) throw failures[0];
     await this.checkpoint();
     await this.#directorySync.run();
@@ -627,13 +626,13 @@ export class LogDirectory {
       isStrict,
       createLog: (partition, recovered) => this.#createLog(partition, recovered),
     });
-    await forEachInTimeSlices(clock, names, (name) => this.#loadEntry(name, loader));
+    await clock.scheduler.forEach(names, (name) => this.#loadEntry(name, loader));
     const logs = this.partitions();
     this.monitor.measureFreeSpace();
     const setAsideOutdated = (journalFile: string, logName: string) =>
       repairs.carryOut(journalOwner, [outdatedJournal(journalFile, logName)]);
     await restoreFromJournal({ disk, clock, logger, directory: path, logs, failed: this.failedPartitions(), setAsideOutdated });
-    await forEachInTimeSlices(clock, logs, (log) => loader.restoreHighWatermark(log));
+    await clock.scheduler.forEach(logs, (log) => loader.restoreHighWatermark(log));
     if (await loader.saveRecovered()) await this.#lastRun.finishRecovery();
     // A log that cannot be read now may still have records to write again at the next start.
     if (hadFailure && this.#failed.size === 0) removeDiskFailureMarker(disk, this.path);

@@ -1,4 +1,4 @@
-import { DiskError, forEachInTimeSlices } from '#platform';
+import { DiskError } from '#platform';
 import type { KafkaError } from '#protocol';
 import { syncPartitionMetadata } from '../disk/rewrite-file.ts';
 import { CorruptLogError, FailedWriteError, NoSpaceError } from '../format/errors.ts';
@@ -111,9 +111,9 @@ export class PartitionLoader {
     const { clock, logger } = host;
     try {
       if (ending !== 'clean') await this.#syncRecovered();
-      await forEachInTimeSlices(clock, this.#unsaved, (log) => log.syncFiles(), { parallel: 64 });
+      await clock.scheduler.forEach(this.#unsaved, (log) => log.syncFiles(), { parallel: 64 });
       await this.#saveCheckpoints();
-      await forEachInTimeSlices(clock, this.#deferred, ({ owner, findings }) => repairs.carryOut(owner, findings));
+      await clock.scheduler.forEach(this.#deferred, ({ owner, findings }) => repairs.carryOut(owner, findings));
       return true;
     } catch (error) {
       if (!(error instanceof NoSpaceError)) throw error;
@@ -187,7 +187,7 @@ export class PartitionLoader {
     return health.runDiskOperation(async () => {
       const isFlushed = ({ topic, partition }: PartitionLog) => (checkpoints.recoveryPoints.find(topic, partition) ?? 0n) > 0n;
       const unflushed = this.#unsaved.filter((log) => !isFlushed(log));
-      await forEachInTimeSlices(host.clock, unflushed, (log) => syncPartitionMetadata(log.directory, options));
+      await host.clock.scheduler.forEach(unflushed, (log) => syncPartitionMetadata(log.directory, options));
       await host.disk.syncDirectory(path);
     });
   }

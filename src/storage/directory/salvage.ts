@@ -7,7 +7,7 @@
  * checkpoints of the data directory are those of the copy. The marker has the old values.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { type Clock, type Disk, DiskError, TimeSlice } from '#platform';
+import { type Clock, type Disk, DiskError } from '#platform';
 import { batchesIn, buildEmptyBatch, KafkaError, maxOffset, minOffset, type RecordBatch } from '#protocol';
 import { CorruptLogError } from '../format/errors.ts';
 import { derivedSuffixes, parseStrayDirectoryName, partitionDirectoryName, segmentFileName } from '../format/file-names.ts';
@@ -141,7 +141,7 @@ async function scan(log: CorruptLog, visit: Visit | undefined): Promise<Scan> {
   const transactions = new Map<bigint, bigint>();
   let openTransactionOffset: bigint | undefined;
   let timestamp = -1n;
-  const slice = new TimeSlice(log.clock);
+  const { scheduler } = log.clock;
   for await (const { batch, damagedFrom } of intact) {
     const { baseOffset, lastOffset, producerId, partitionLeaderEpoch: leaderEpoch } = batch;
     if (damagedFrom !== undefined) {
@@ -158,7 +158,7 @@ async function scan(log: CorruptLog, visit: Visit | undefined): Promise<Scan> {
     epochEnds.set(leaderEpoch, lastOffset + 1n);
     timestamp = batch.maxTimestamp;
     await visit?.(batch.buffer);
-    await slice.pause();
+    await scheduler.pause();
   }
   const logEndOffset = maxOffset(intact.endOffset, logStartOffset);
   const formerEndOffset = maxOffset(logEndOffset, maxOffset(log.endOffset, log.highWatermark));

@@ -1,4 +1,4 @@
-import { type Clock, type Timer, TimeSlice } from '#platform';
+import type { Clock, Timer } from '#platform';
 import type { BufferedFile } from './buffered-file.ts';
 
 /** A file with this many appended bytes in memory is written without delay. Larger writes would save almost no CPU time. */
@@ -107,7 +107,7 @@ export class BackgroundWrites {
   }
 
   async #writeDueFiles(): Promise<void> {
-    const slice = new TimeSlice(this.#options.clock);
+    const { scheduler } = this.#options.clock;
     for (let file = this.#takeNext(); file !== undefined; file = this.#takeNext()) {
       if (!this.hasSpaceFor(file)) {
         this.#retryLater(file);
@@ -121,7 +121,7 @@ export class BackgroundWrites {
         this.#retryLater(file);
         continue;
       }
-      await slice.pause();
+      await scheduler.pause();
     }
   }
 

@@ -1,4 +1,4 @@
-import { type Clock, forEachInTimeSlices } from '#platform';
+import type { Clock } from '#platform';
 
 /** With 1,000 logs, each append has a few kilobytes. */
 const capacityBytes = 4 * 1024 * 1024;
@@ -54,7 +54,7 @@ export class JoinedAppends {
 
   /** Appends the batches to their logs. @throws the errors of {@link Log.restore} */
   async flush(): Promise<void> {
-    await forEachInTimeSlices(this.#clock, this.#lists, ([log, { first }]) => this.#append(log, first));
+    await this.#clock.scheduler.forEach(this.#lists, ([log, { first }]) => this.#append(log, first));
     this.#lists.clear();
     this.#length = 0;
   }

@@ -1,4 +1,4 @@
-import { type Clock, type Disk, type DurationHistogram, forEachInTimeSlices } from '#platform';
+import type { Clock, Disk, DurationHistogram } from '#platform';
 import type { KafkaError } from '#protocol';
 import type { NoSpaceError } from '../format/errors.ts';
 import { entriesOf, FrameBuilder } from './frame.ts';
@@ -331,7 +331,7 @@ export class Journal {
     const { clock } = this.#options;
     try {
       const sync = async ([log, to]: [JournaledLog, bigint]) => (log.syncedOffset < to ? log.syncFiles() : undefined);
-      await forEachInTimeSlices(clock, [...file.logs], sync, { parallel: parallelSyncs });
+      await clock.scheduler.forEach([...file.logs], sync, { parallel: parallelSyncs });
       // A closed log cannot be fsynced. Keep its records until its deletion is durable, which removes the log from the map.
       if ([...file.logs].every(([log, to]) => log.syncedOffset >= to)) {
         this.#eraseHeader(file);

@@ -1,4 +1,4 @@
-import { type Clock, type Disk, DiskError, forEachInTimeSlices, type Logger, TimeSlice } from '#platform';
+import { type Clock, type Disk, DiskError, type Logger } from '#platform';
 import { batchesIn } from '#protocol';
 import { LogDirectoryError, NoSpaceError } from '../format/errors.ts';
 import type { JournalEntry } from './frame.ts';
@@ -55,7 +55,7 @@ export async function restoreFromJournal(options: RestoreOptions): Promise<void>
     try {
       await restoreRecords(options, restorations);
       // Fsync all logs with records in the journal, because their own records may be only in the page cache.
-      await forEachInTimeSlices(clock, restorations.values(), ({ log }) => log.syncFiles(), { parallel: 64 });
+      await clock.scheduler.forEach(restorations.values(), ({ log }) => log.syncFiles(), { parallel: 64 });
       await keepEntriesOf(failed, { disk, directory, entries: readEntries(options), isRestored: (entry) => recovered.has(keyOf(entry)) });
       const outdated = [...restorations.values()].find(({ isOutdated }) => isOutdated);
       if (outdated) for (const path of await shrinkJournal(disk, directory)) await options.setAsideOutdated(path, outdated.log.name);
@@ -79,13 +79,13 @@ function isDiskFull(error: unknown): boolean {
 
 /** Reads the entries that an earlier start has kept, then the journal. */
 async function* readEntries({ clock, disk, directory }: RestoreOptions): AsyncGenerator<JournalEntry> {
-  const slice = new TimeSlice(clock);
+  const { scheduler } = clock;
   for await (const entry of readKeptEntries(disk, directory)) {
-    await slice.pause();
+    await scheduler.pause();
     yield entry;
   }
   for await (const entry of readJournal(disk, directory)) {
-    await slice.pause();
+    await scheduler.pause();
     yield entry;
   }
 }

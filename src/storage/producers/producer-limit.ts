@@ -1,4 +1,4 @@
-import { type Clock, TimeSlice } from '#platform';
+import type { Clock } from '#platform';
 import type { ProducerStates } from './producer-state.ts';
 
 const longestIdleMs = 24 * 3_600_000;
@@ -17,13 +17,13 @@ export async function limitProducers(
   maxCount: number,
   { now, clock }: { now: number; clock: Clock },
 ): Promise<void> {
-  const slice = new TimeSlice(clock);
+  const { scheduler } = clock;
   for (let idleMs = Number.POSITIVE_INFINITY; ; idleMs = Math.max(shortestIdleMs, Math.min(idleMs / 2, longestIdleMs))) {
     let count = 0;
     for (const producers of logs) {
       producers.expire(now, idleMs);
       count += producers.count;
-      await slice.pause();
+      await scheduler.pause();
     }
     if (count <= maxCount || idleMs === shortestIdleMs) return;
   }

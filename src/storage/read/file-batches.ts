@@ -1,4 +1,4 @@
-import { DiskError, type FileRange, type TimeSlice } from '#platform';
+import { DiskError, type FileRange, type Scheduler } from '#platform';
 import { RecordBatch, recordBatchHeaderSize } from '#protocol';
 import { batchSizeAt, describeInvalidHeader } from '../format/batch-scan.ts';
 import type { Segment } from '../segment/segment.ts';
@@ -109,12 +109,12 @@ function findEnd(
  * Finds the records that the operating system has evicted from the page cache. They must be verified again before they are sent, even if
  * another program, such as a backup, has read them from the disk.
  */
-export async function forgetEvictedRecords(segments: Segments, slice: TimeSlice): Promise<void> {
+export async function forgetEvictedRecords(segments: Segments, scheduler: Scheduler): Promise<void> {
   for (const segment of segments.list) {
     if (segment.size < minFileBatchesBytes || !segment.verifiedParts.overlaps(0, segment.size) || !segments.contains(segment, 0)) continue;
     try {
       const file = segment.open();
-      await slice.run(file.forgetAllEvicted()).finally(() => segment.release());
+      await scheduler.run(file.forgetAllEvicted()).finally(() => segment.release());
     } catch (error) {
       // There may be too many open files.
       if (!(error instanceof DiskError)) throw error;

@@ -1,4 +1,4 @@
-import { type Clock, type Disk, type DiskFile, freeMemory, TimeSlice } from '#platform';
+import { type Clock, type Disk, type DiskFile, freeMemory } from '#platform';
 import { blockBytes, entriesOf, frameHeaderBytes, type JournalEntry, readFrameHeader, roundUpToBlocks } from '../journal/frame.ts';
 import { maxParallelSyncs } from '../journal/journal-file.ts';
 import { type JournaledPartition, readKeptEntries } from '../journal/kept-entries.ts';
@@ -33,7 +33,7 @@ export class JournalContent {
 export async function inspectJournal(disk: Disk, clock: Clock, directory: string): Promise<JournalContent> {
   const content = new JournalContent();
   for await (const entry of readKeptEntries(disk, directory)) content.add(entry);
-  const slice = new TimeSlice(clock);
+  const { scheduler } = clock;
   const files = openJournalFiles(disk, directory);
   const add = (kind: Finding['kind'], path: string, from: number, to: number) =>
     content.findings.push({ kind, path, detail: `${path} cannot be replayed from byte ${from} on`, tail: { path, from, to } });
@@ -54,7 +54,7 @@ export async function inspectJournal(disk: Disk, clock: Clock, directory: string
           for (const entry of entriesOf(frame)) content.add(entry);
           end += roundUpToBlocks(frame.length);
           next++;
-          await slice.pause();
+          await scheduler.pause();
         }
         const { count, to } = await findFrames(file, end, next);
         if (count > 0) add(kindOf(count), path, end, to);

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { batchesIn, buildRecordBatch, controlRecordType, finish, RecordBatch, readEndTransactionMarker } from '#protocol';
+import { finishSteps } from '#platform';
+import { batchesIn, buildRecordBatch, controlRecordType, RecordBatch, readEndTransactionMarker } from '#protocol';
 import { describeBatches } from './describe-batches.ts';
 
 interface Golden {
@@ -48,7 +49,7 @@ test.each(all)('every record batch that Kafka wrote to $file is valid, and there
     if (!batch.isControl && batch.timestampType === 'CreateTime' && batch.deleteHorizonMs === undefined) {
       expect(() => new RecordBatch(batch.buffer).validateForProduce()).not.toThrow();
     }
-    expect(() => finish(batch.summarize())).not.toThrow();
+    expect(() => finishSteps(batch.summarize())).not.toThrow();
     position += batch.sizeInBytes;
   }
 

@@ -1,7 +1,7 @@
 import Type from 'typebox';
 import type { RequestRouter } from '#broker';
 import { describeBrokers, describeLogDirectories, type LogDirectory, type Quorum, readQuorum } from '#client';
-import { type Clock, NetworkError, programVersion, TimeSlice } from '#platform';
+import { type Clock, NetworkError, programVersion } from '#platform';
 import { KafkaError } from '#protocol';
 import { isAnonymous } from '#transport';
 import { brokerAddresses } from '../../broker-addresses.ts';
@@ -171,10 +171,10 @@ function brokerToJson({ brokerId, host, port, rack, isFenced }: BrokerAddress) {
 async function countLeaders({ image, refresh }: RequestRouter, clock: Clock): Promise<ReadonlyMap<number, number> | undefined> {
   if (refresh !== undefined) return undefined;
   const leaders = new Map<number, number>();
-  const slice = new TimeSlice(clock);
+  const { scheduler } = clock;
   for (const { partitions } of image.topics.all()) {
     for (const { leader } of partitions) leaders.set(leader, (leaders.get(leader) ?? 0) + 1);
-    await slice.pause();
+    await scheduler.pause();
   }
   return leaders;
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type EventOwner, EventQueue, type SimulatedEvent } from './events.ts';
 
-/** Reason why {@link Scheduler.run} has ended: `forMs` has passed, `until` returned true, or no events were left. */
+/** Reason why {@link EventScheduler.run} has ended: `forMs` has passed, `until` returned true, or no events were left. */
 export type RunOutcome = 'time' | 'until' | 'idle';
 
 export interface RunOptions {
@@ -20,7 +20,7 @@ const maxCancelledEvents = 4096;
  * A deterministic event loop with simulated time. It runs one event at a time, ordered by time and then by scheduling order. Idle time is
  * skipped. All promises settle before the next event runs, so a run is reproducible.
  */
-export class Scheduler {
+export class EventScheduler {
   readonly #queue = new EventQueue();
   #now = 0;
   #sequence = 0;

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { HostClock, SimulatedClock } from './clock.ts';
-import { Scheduler } from './scheduler.ts';
+import { EventScheduler } from './event-scheduler.ts';
 
 test('events run in order of their time, and events with the same time in the order of scheduling', async () => {
-  const scheduler = new Scheduler();
+  const scheduler = new EventScheduler();
   const log: string[] = [];
   for (const [delay, name] of [
     [30, 'c'],
@@ -19,7 +19,7 @@ test('events run in order of their time, and events with the same time in the or
 });
 
 test('thousands of events run in order, and cancelled events do not run', async () => {
-  const scheduler = new Scheduler();
+  const scheduler = new EventScheduler();
   const times: number[] = [];
   let next = 1;
   for (let index = 0; index < 20_000; index++) {
@@ -33,7 +33,7 @@ test('thousands of events run in order, and cancelled events do not run', async 
 });
 
 test('all pending promise chains complete before the next event runs', async () => {
-  const scheduler = new Scheduler();
+  const scheduler = new EventScheduler();
   const happened: string[] = [];
   for (let index = 0; index < 300; index++) {
     scheduler.schedule(1, 'test', undefined, () => {
@@ -48,8 +48,8 @@ test('all pending promise chains complete before the next event runs', async () 
   expect(happened).toEqual(Array.from({ length: 300 }, (_, index) => [`event ${index}`, `promise ${index}`]).flat());
 });
 
-test('Scheduler.run() ends when forMs has passed, until() returns true or no events are left', async () => {
-  const scheduler = new Scheduler();
+test('EventScheduler.run() ends when forMs has passed, until() returns true or no events are left', async () => {
+  const scheduler = new EventScheduler();
   let ticks = 0;
   const clock = new SimulatedClock(scheduler, new HostClock(scheduler, 0), undefined);
   const timer = clock.every(10, () => {
@@ -65,7 +65,7 @@ test('Scheduler.run() ends when forMs has passed, until() returns true or no eve
 });
 
 test('run() rejects with the error of an event, and the next run() continues with the following event', async () => {
-  const scheduler = new Scheduler();
+  const scheduler = new EventScheduler();
   scheduler.schedule(1, 'test', undefined, () => {
     throw new Error('invariant broken');
   });
@@ -80,7 +80,7 @@ test('run() rejects with the error of an event, and the next run() continues wit
 });
 
 test('timers use the drifting clock of their host, and ignore jumps of the wall clock', async () => {
-  const scheduler = new Scheduler();
+  const scheduler = new EventScheduler();
   const host = new HostClock(scheduler, 1_000_000);
   const clock = new SimulatedClock(scheduler, host, undefined);
   host.setRate(1.25);

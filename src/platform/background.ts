@@ -1,0 +1,14 @@
+import { AssertionError } from 'node:assert/strict';
+import type { Logger } from './log.ts';
+
+/**
+ * Lets work continue that nobody waits for. Logs its error, unless it was aborted. A failed assertion stays unhandled, which stops the broker.
+ * @param what completes "could not ...", such as "delete the segment"
+ */
+export function background(work: unknown, log: Logger, what: string, level: 'debug' | 'warn' = 'warn'): void {
+  if (!(work instanceof Promise)) return;
+  work.catch((error: unknown) => {
+    if (error instanceof AssertionError) throw error;
+    if ((error as Error | undefined)?.name !== 'AbortError') log[level]({ error: String(error) }, `could not ${what}`);
+  });
+}

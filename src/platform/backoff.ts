@@ -1,0 +1,63 @@
+import { type Clock, sleep } from './clock.ts';
+import type { Random } from './random.ts';
+
+/** Delays between attempts: the first is `initialMs`, and each is twice as long as the one before, up to `maxMs`. */
+export interface BackoffPolicy {
+  readonly initialMs: number;
+  readonly maxMs: number;
+}
+
+/** Exponential backoff for one thing that can fail, such as a connection. */
+export class Backoff {
+  readonly #policy: BackoffPolicy;
+  readonly #random: Random | undefined;
+  #failures = 0;
+
+  /** @param random if set, each delay varies by up to 20 %, so that many clients do not retry at the same moment (KIP-580) */
+  constructor(policy: BackoffPolicy, random?: Random) {
+    this.#policy = policy;
+    this.#random = random;
+  }
+
+  /** Number of failures since the last {@link reset}. */
+  get failures(): number {
+    return this.#failures;
+  }
+
+  /** Counts a failure, and returns the delay until the next attempt. */
+  nextDelayMs(): number {
+    const delayMs = Math.min(this.#policy.maxMs, this.#policy.initialMs * 2 ** this.#failures++);
+    return this.#random === undefined ? delayMs : delayMs * (0.8 + 0.4 * this.#random.fraction());
+  }
+
+  /** Call it after a success. */
+  reset(): void {
+    this.#failures = 0;
+  }
+}
+
+export interface RetryOptions {
+  readonly backoff: BackoffPolicy;
+  /** No attempt starts later than this after the first. Default: no limit. */
+  readonly timeoutMs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+  /** Whether another attempt may succeed after this error. Default: always. */
+  readonly isRetriable?: (error: unknown) => boolean;
+}
+
+/** Repeats `attempt` until it succeeds. @throws the error of the last attempt; the reason of `signal` */
+export async function retry<Result>(clock: Clock, options: RetryOptions, attempt: () => Promise<Result>): Promise<Result> {
+  const { timeoutMs = Number.POSITIVE_INFINITY, signal, isRetriable } = options;
+  const deadline = clock.monotonic() + timeoutMs;
+  const backoff = new Backoff(options.backoff);
+  for (;;) {
+    signal?.throwIfAborted();
+    try {
+      return await attempt();
+    } catch (error) {
+      const delayMs = backoff.nextDelayMs();
+      if (isRetriable?.(error) === false || clock.monotonic() + delayMs > deadline) throw error;
+      await sleep(clock, delayMs, signal);
+    }
+  }
+}

@@ -1,0 +1,191 @@
+import type { Task } from './steps.ts';
+
+/** Time in milliseconds that all work together may take in one tick of the event loop. */
+const tickBudgetMs = 4;
+/** Budget in simulated time, which stands still while code runs. It is small, so that simulations pause work in many places. */
+const simulatedBudgetSteps = 64;
+
+/** The part of a `Clock` that the scheduler uses. */
+interface Ticks {
+  monotonic(): number;
+  nextTurn(): Promise<void>;
+}
+
+/**
+ * Shares the event loop among all work of a process. Each tick has one budget, however many requests and tasks there are. When it is used up,
+ * work waits for a later tick, so timers and sockets are served in between.
+ *
+ * There are two queues, and each is sure of half of a tick. Long work takes turns in one. New work waits in the other, so a heartbeat does not
+ * wait for a turn of every long task.
+ */
+export class Scheduler {
+  readonly #clock: Ticks;
+  readonly #newWork = new Queue();
+  readonly #longWork = new Queue();
+  /** Monotonic time at which the budget ends. Undefined until the first work of a tick. */
+  #endsAt: number | undefined;
+  #lastReadAt = 0;
+  #stepsSinceTimeAdvanced = 0;
+
+  constructor(clock: Ticks) {
+    this.#clock = clock;
+  }
+
+  /** Runs a task synchronously while the budget lasts. Returns a promise only if the task had to pause or wait. */
+  run<Result>(task: Task<Result>): Result | Promise<Result> {
+    while (this.#hasTime()) {
+      const { done, value } = task.next();
+      if (done) return value;
+      if (value instanceof Promise) return this.#finishLater(task, value);
+    }
+    return this.#finishLater(task, undefined);
+  }
+
+  /** For loops in async functions: await it after each item. Returns undefined while the budget lasts. */
+  pause(): Promise<void> | undefined {
+    return this.#hasTime() ? undefined : this.#waitIn(this.#longWork);
+  }
+
+  /** Whether new work, such as a request, may start now. If not, calls `resume` when it may. */
+  admit(resume: () => void): boolean {
+    if (this.#hasTime()) return true;
+    this.#newWork.push(resume);
+    return false;
+  }
+
+  /**
+   * Converts each item, like `Promise.all(items.map(convert))`, but within the budget. After an error, it starts no further items.
+   * @param options.parallel maximum number of conversions that wait at the same time. Set it if each item sends a request or opens a file
+   * @throws the first error, after all started conversions have ended
+   */
+  async map<Item, Result>(
+    items: Iterable<Item>,
+    convert: (item: Item) => Result,
+    { parallel = Number.POSITIVE_INFINITY }: { parallel?: number } = {},
+  ): Promise<Awaited<Result>[]> {
+    return this.run(convertAll(items, convert, parallel));
+  }
+
+  /** {@link map} without results, by default for 16 items at a time. */
+  async forEach<Item>(items: Iterable<Item>, act: (item: Item) => unknown, { parallel = 16 }: { parallel?: number } = {}): Promise<void> {
+    await this.map(items, act, { parallel });
+  }
+
+  async #finishLater<Result>(task: Task<Result>, firstAwaited: Promise<void> | undefined): Promise<Result> {
+    let queue = this.#newWork;
+    for (let awaited: unknown = firstAwaited; ; ) {
+      if (awaited instanceof Promise) await awaited;
+      if (!this.#hasTime()) {
+        await this.#waitIn(queue);
+        queue = this.#longWork;
+      }
+      const { done, value } = task.next();
+      if (done) return value;
+      awaited = value;
+    }
+  }
+
+  #waitIn(queue: Queue): Promise<void> {
+    return new Promise((resolve) => queue.push(resolve));
+  }
+
+  #hasTime(): boolean {
+    const now = this.#clock.monotonic();
+    if (this.#endsAt === undefined) {
+      this.#startTick(now + tickBudgetMs);
+    } else if (now !== this.#lastReadAt) {
+      this.#stepsSinceTimeAdvanced = 0;
+    } else if (++this.#stepsSinceTimeAdvanced >= simulatedBudgetSteps) {
+      this.#endsAt = now;
+    }
+    this.#lastReadAt = now;
+    return now < this.#endsAt!;
+  }
+
+  #startTick(endsAt: number): void {
+    this.#setBudget(endsAt);
+    void this.#clock.nextTurn().then(this.#endTick);
+  }
+
+  #setBudget(endsAt: number): void {
+    this.#endsAt = endsAt;
+    this.#stepsSinceTimeAdvanced = 0;
+  }
+
+  readonly #endTick = (): void => {
+    if (this.#newWork.isEmpty && this.#longWork.isEmpty) this.#endsAt = undefined;
+    else void this.#resumeWaitingWork();
+  };
+
+  async #resumeWaitingWork(): Promise<void> {
+    const startedAt = this.#clock.monotonic();
+    this.#setBudget(startedAt + tickBudgetMs / 2);
+    try {
+      await this.#resume(this.#longWork);
+      this.#setBudget(Math.max(startedAt + tickBudgetMs, this.#clock.monotonic() + tickBudgetMs / 2));
+      await this.#resume(this.#newWork);
+    } finally {
+      void this.#clock.nextTurn().then(this.#endTick);
+    }
+  }
+
+  /** Resumes waiting work in its order of arrival. Resumes at least one, so that neither queue can starve. */
+  async #resume(queue: Queue): Promise<void> {
+    for (let resume = queue.shift(); resume !== undefined; resume = this.#hasTime() ? queue.shift() : undefined) {
+      resume();
+      // An async function continues in a microtask. Let it run before measuring what is left.
+      await undefined;
+    }
+  }
+}
+
+/** A first-in, first-out queue. `Array.shift` copies long arrays. */
+class Queue {
+  #incoming: (() => void)[] = [];
+  #outgoing: (() => void)[] = [];
+
+  get isEmpty(): boolean {
+    return this.#incoming.length === 0 && this.#outgoing.length === 0;
+  }
+
+  push(resume: () => void): void {
+    this.#incoming.push(resume);
+  }
+
+  shift(): (() => void) | undefined {
+    if (this.#outgoing.length === 0) [this.#outgoing, this.#incoming] = [this.#incoming.reverse(), this.#outgoing];
+    return this.#outgoing.pop();
+  }
+}
+
+function* convertAll<Item, Result>(items: Iterable<Item>, convert: (item: Item) => Result, parallel: number): Task<Awaited<Result>[]> {
+  const results: unknown[] = [];
+  let failure: { error: unknown } | undefined;
+  let waitingCount = 0;
+  let onEnd: (() => void) | undefined;
+  const nextEnd = () => new Promise<void>((resolve) => (onEnd = resolve));
+  const storeLater = async (index: number, result: Promise<unknown>) => {
+    waitingCount++;
+    try {
+      results[index] = await result;
+    } catch (error) {
+      failure ??= { error };
+    }
+    waitingCount--;
+    onEnd?.();
+  };
+  try {
+    for (const item of items) {
+      const result = convert(item);
+      const index = results.push(result) - 1;
+      if (result instanceof Promise) void storeLater(index, result);
+      yield waitingCount < parallel ? undefined : nextEnd();
+      if (failure !== undefined) break;
+    }
+  } catch (error) {
+    failure ??= { error };
+  }
+  while (waitingCount > 0) yield nextEnd();
+  if (failure !== undefined) throw failure.error;
+  return results as Awaited<Result>[];
+}

@@ -1,0 +1,78 @@
+import { AssertionError } from 'node:assert/strict';
+import { expect, test, vi } from 'vitest';
+import { Backoff, BoundedMap, background, retry, Semaphore, SimulatedWorld, silentLogger, sleep } from './index.ts';
+
+const world = new SimulatedWorld({ seed: 'toolkit' });
+const { clock } = world.node('host').platform;
+
+test('a semaphore starts waiting work in order, skips aborted work, and gets its permit back after an error', async () => {
+  const semaphore = new Semaphore(1);
+  const started: string[] = [];
+  const abort = new AbortController();
+  const run = (name: string, signal?: AbortSignal) =>
+    semaphore.run(async () => {
+      started.push(name);
+      await sleep(clock, 5);
+      throw new Error(name);
+    }, signal);
+
+  const all = Promise.allSettled([run('a'), run('b', abort.signal), run('c'), run('d')]);
+  expect(started).toEqual(['a']);
+  abort.abort();
+  await world.finish(all);
+
+  expect(started).toEqual(['a', 'c', 'd']);
+  expect(semaphore.acquire()).toBeUndefined();
+});
+
+test('backoff doubles up to its maximum, and starts again after a reset', () => {
+  const backoff = new Backoff({ initialMs: 10, maxMs: 50 });
+
+  expect(Array.from({ length: 2000 }, () => backoff.nextDelayMs()).slice(0, 5)).toEqual([10, 20, 40, 50, 50]);
+  expect(backoff.nextDelayMs()).toBe(50);
+  backoff.reset();
+  expect(backoff.nextDelayMs()).toBe(10);
+});
+
+test.each([
+  { until: 'its timeout', options: () => ({ timeoutMs: 100 }), error: 'attempt 4' },
+  { until: 'an error is final', options: () => ({ isRetriable: (error: unknown) => !`${error}`.endsWith('2') }), error: 'attempt 2' },
+  { until: 'it is aborted', options: (signal: AbortSignal) => ({ signal }), error: 'stopped' },
+])('retry repeats an attempt until $until', async ({ options, error }) => {
+  const abort = new AbortController();
+  clock.after(500, () => abort.abort(new Error('stopped')));
+  let attempts = 0;
+
+  const result = retry(clock, { backoff: { initialMs: 10, maxMs: 1000 }, ...options(abort.signal) }, async () => {
+    throw new Error(`attempt ${++attempts}`);
+  });
+
+  await expect(world.finish(result)).rejects.toThrow(error);
+});
+
+test('a bounded map evicts the entry that was set or used longest ago', () => {
+  const evicted: string[] = [];
+  const map = new BoundedMap<string, number>(2, (_, key) => evicted.push(key));
+
+  map.set('a', 1).set('b', 2).use('a');
+  map.set('c', 3).set('d', 4);
+
+  expect(evicted).toEqual(['b', 'a']);
+  expect([...map.keys()]).toEqual(['c', 'd']);
+});
+
+test('background logs an error, ignores an abort, and rethrows a failed assertion', async () => {
+  const log = { ...silentLogger, warn: vi.fn() };
+  const fail = (error: unknown) => {
+    const work = Promise.reject(error);
+    const handler = vi.spyOn(work, 'catch');
+    background(work, log, 'sync');
+    return handler.mock.results[0]!.value as Promise<void>;
+  };
+
+  await fail(new Error('no disk'));
+  await fail(AbortSignal.abort().reason);
+
+  await expect(fail(new AssertionError({ message: 'corrupt' }))).rejects.toThrow('corrupt');
+  expect(log.warn.mock.calls).toEqual([[{ error: 'Error: no disk' }, 'could not sync']]);
+});
