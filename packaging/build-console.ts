@@ -6,7 +6,7 @@ import type { ConsoleFile, ConsoleFiles } from '#http/console/files.ts';
 const root = join(import.meta.dirname, '..');
 const cache = join(root, 'node_modules', '.cache');
 /** Everything that the console is built from. */
-const inputs = ['src/console', 'src/http/client', 'packaging/build-console.ts', 'package-lock.json'];
+const inputs = ['src/console', 'src/notation', 'src/http/client', 'packaging/build-console.ts', 'package-lock.json'];
 
 const contentTypes: Readonly<Record<string, string>> = {
   '.css': 'text/css; charset=utf-8',

@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 
 /** The folders of src/ that each folder may import from. Folders in the same row must not import each other. */
 const mayImport = layers([
+  ['notation'],
   ['platform', 'protocol'],
   ['transport'],
   ['storage'],
@@ -105,7 +106,7 @@ test('each folder of storage/ imports only from the folders before it', () => {
   expect(upward).toEqual([]);
 });
 
-test('the web console runs in browsers, so it imports nothing but the HTTP client and its libraries', () => {
+test('the web console runs in browsers, so it imports nothing but notation/, the HTTP client and its libraries', () => {
   const root = join(import.meta.dirname, '..', 'src', 'console');
   const names = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter(
     (name) => /\.tsx?$/.test(name) && !name.endsWith('.test.ts'),
@@ -117,7 +118,7 @@ test('the web console runs in browsers, so it imports nothing but the HTTP clien
 
   expect(names.length).toBeGreaterThan(10);
   expect(new Set(imported.filter((specifier) => !specifier.startsWith('.')))).toEqual(
-    new Set(['#http/client/index.ts', 'preact', 'preact/hooks', 'uplot', 'uplot/dist/uPlot.min.css']),
+    new Set(['#http/client/index.ts', '#notation', 'preact', 'preact/hooks', 'uplot', 'uplot/dist/uPlot.min.css']),
   );
 });
 

@@ -1,3 +1,4 @@
+import { parseProperties } from '#notation';
 import { type Disk, DiskError, nodePlatform } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ClientCredentials } from '#security';
@@ -5,7 +6,6 @@ import { defaultDataDirectory } from './broker-options.ts';
 import { CliError } from './cli-error.ts';
 import { exitCodes } from './exit-codes.ts';
 import { promptPassword } from './prompt-password.ts';
-import { parseProperties } from './settings.ts';
 
 /** The environment variable with the file for commands without --command-config. */
 const fileVariable = 'KAFKA_LITE_COMMAND_CONFIG';

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { parseProperties } from '#notation';
 import { memoryDisk } from '#platform';
-import { parseProperties, readSettings } from './settings.ts';
+import { readSettings } from './settings.ts';
 
 function diskWithPropertiesFile(text: string) {
   const disk = memoryDisk();

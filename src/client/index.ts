@@ -42,7 +42,6 @@ export {
   overviewAsJson,
   sumLagsByGroup,
 } from './groups/overview.ts';
-export { parseDatetime } from './groups/parse-datetime.ts';
 export {
   commitAsNonMember,
   executeReset as applyOffsetReset,
@@ -53,7 +52,6 @@ export {
   type ResetTarget,
 } from './groups/reset.ts';
 export { findTopicGroups } from './groups/topic-groups.ts';
-export { splitArray as splitJsonArray } from './json-source.ts';
 export {
   createPartitionError,
   type PartitionRequest,
@@ -91,15 +89,7 @@ export { maxBatchBytes, maxBatchRecords, SharedWriter, type WriteSeries } from '
 export { TopicLeaders } from './producer/topic-leaders.ts';
 export { findLastRecords } from './reader/last-records.ts';
 export { type ReadRange, TopicReader } from './reader/topic-reader.ts';
-export {
-  isJsonArray,
-  type ParsedRecord,
-  parseRecord,
-  parseRecords,
-  RecordJsonError,
-  recordAsJson,
-  type ValueFormat,
-} from './record-json.ts';
+export { type ParsedRecord, recordJson } from './record-json.ts';
 export { RemoteCluster } from './remote-cluster.ts';
 export { isRetriableFailure, withRetry } from './retry.ts';
 export {

@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import type { ValueFormat } from '#notation';
 import type { LogRecord } from '#protocol';
-import { type ParsedRecord, parseRecord, parseRecords, recordAsJson, type ValueFormat } from './record-json.ts';
+import { type ParsedRecord, recordJson } from './record-json.ts';
 
 const arbitraryBytes = fc.option(
   fc
@@ -31,9 +32,9 @@ const written = ({ key, value, headers, timestamp, ...rest }: ParsedRecord) => (
 test.each<ValueFormat>(['json', 'text', 'base64'])('a record is unchanged after it is formatted as %s and parsed again', (format) => {
   fc.assert(
     fc.property(arbitraryRecord, (record) => {
-      const line = recordAsJson(JSON.stringify('orders'), 3, record, format);
+      const line = recordJson.recordAsJson(JSON.stringify('orders'), 3, record, format);
 
-      const { sourceOffset, ...read } = written(parseRecord(line));
+      const { sourceOffset, ...read } = written(recordJson.parseRecord(line));
 
       expect(line).not.toContain('\n');
       expect({ ...read, offset: sourceOffset }).toEqual({ topic: 'orders', partition: 3, ...record });
@@ -51,15 +52,15 @@ test.each([
   { value: '', json: '""', because: 'it is empty' },
   { value: '{"base64":"AA=="}', json: '{"base64":"eyJiYXNlNjQiOiJBQT09In0="}', because: 'it would be decoded when it is written again' },
 ])('the value $value is formatted as $json, because $because', ({ value, json }) => {
-  const line = recordAsJson('"a"', 0, recordWith(value));
+  const line = recordJson.recordAsJson('"a"', 0, recordWith(value));
 
   expect(line).toBe(`{"topic":"a","partition":0,"offset":7,"timestamp":5,"key":null,"value":${json},"headers":[]}`);
-  expect(String(toBytes(parseRecord(line).value))).toBe(value.trimStart().replaceAll(/[\r\n]/g, ' '));
+  expect(String(toBytes(recordJson.parseRecord(line).value))).toBe(value.trimStart().replaceAll(/[\r\n]/g, ' '));
 });
 
 test('a value that is nested more than 50 levels deep is formatted as a string, because many parsers would reject it', () => {
   const nested = (depth: number) => `${'[{"a":"]"},'.repeat(depth - 1)}[]${']'.repeat(depth - 1)}`;
-  const formatted = (value: string) => (JSON.parse(recordAsJson('"a"', 0, recordWith(value))) as { value: unknown }).value;
+  const formatted = (value: string) => (JSON.parse(recordJson.recordAsJson('"a"', 0, recordWith(value))) as { value: unknown }).value;
 
   expect(formatted(nested(50))).toEqual(JSON.parse(nested(50)));
   expect(formatted(nested(51))).toBe(nested(51));
@@ -74,8 +75,8 @@ test.each([
   { json: '{"value":"text"}', value: 'text' },
   { json: '{"value":null}', value: null },
 ])('the JSON $json is parsed as a record with the value $value', ({ json, value }) => {
-  expect(parseRecord(json).value).toBe(value);
-  expect([...parseRecords(` [{"value":"first"} , ${json}, ${json}] `)].flat().map((record) => record.value)).toEqual([
+  expect(recordJson.parseRecord(json).value).toBe(value);
+  expect([...recordJson.parseRecords(` [{"value":"first"} , ${json}, ${json}] `)].flat().map((record) => record.value)).toEqual([
     'first',
     value,
     value,
@@ -85,7 +86,7 @@ test.each([
 test('a long array of records is parsed in groups', () => {
   const values = Array.from({ length: 20_000 }, (_, index) => (index % 2 === 0 ? `text ${index}` : [index, '],[']));
 
-  const groups = [...parseRecords(JSON.stringify(values.map((value) => ({ value }))))];
+  const groups = [...recordJson.parseRecords(JSON.stringify(values.map((value) => ({ value }))))];
 
   expect(groups.length).toBeGreaterThan(5);
   expect(groups.flat().map(({ value }) => value)).toEqual(values.map((value) => (Array.isArray(value) ? JSON.stringify(value) : value)));
@@ -99,11 +100,11 @@ test.each([
   { text: `[${longArray}] 1`, because: 'text follows the array' },
   { text: `[${longArray},{"value":"x"]}`, because: 'the brackets do not match' },
 ])('a long array of records is rejected if $because', ({ text }) => {
-  expect(() => [...parseRecords(text)]).toThrow(SyntaxError);
+  expect(() => [...recordJson.parseRecords(text)]).toThrow(SyntaxError);
 });
 
 test('the error for an invalid record in a long array has the position of the record', () => {
-  expect(() => [...parseRecords(`[${longArray},{}]`)]).toThrow(expect.objectContaining({ index: 10_001 }));
+  expect(() => [...recordJson.parseRecords(`[${longArray},{}]`)]).toThrow(expect.objectContaining({ index: 10_001 }));
 });
 
 test('parsing a record from JSON keeps duplicate headers, in order', () => {
@@ -113,7 +114,7 @@ test('parsing a record from JSON keeps duplicate headers, in order', () => {
     ['a', '2'],
   ];
 
-  expect(parseRecord(JSON.stringify({ value: '', headers })).headers).toEqual([
+  expect(recordJson.parseRecord(JSON.stringify({ value: '', headers })).headers).toEqual([
     { key: 'a', value: '1' },
     { key: 'b', value: null },
     { key: 'a', value: '2' },
@@ -135,5 +136,5 @@ test.each([
   { json: { value: '', headers: { '\ud800': 'a' } }, error: '"headers" is not valid Unicode' },
   { json: { value: '', headers: ['a'] }, error: 'a header must be a pair' },
 ])('the JSON $json is rejected as a record: $error', ({ json, error }) => {
-  expect(() => parseRecord(JSON.stringify(json))).toThrow(error);
+  expect(() => recordJson.parseRecord(JSON.stringify(json))).toThrow(error);
 });

@@ -1,16 +1,5 @@
 import { expect, test } from 'vitest';
-import { formatBytes, formatCount, formatDuration, formatRate, pluralize } from './format.ts';
-
-test.each([
-  [0, '0 B'],
-  [1023, '1023 B'],
-  [1536, '1.5 KiB'],
-  [150 * 1024 ** 2, '150 MiB'],
-  ['9007199254740993', '8192 TiB'],
-  [null, '-'],
-])('%s bytes are formatted as %s', (value, expected) => {
-  expect(formatBytes(value)).toBe(expected);
-});
+import { formatCount, formatCountOf, formatDuration, formatRate } from './format.ts';
 
 test.each([
   [0.0004, '0 ms'],
@@ -33,5 +22,5 @@ test('small rates have one decimal place', () => {
 });
 
 test('a noun gets an s unless there is exactly one', () => {
-  expect([0, 1, 2000].map((count) => pluralize(count, 'topic'))).toEqual(['0 topics', '1 topic', '2,000 topics']);
+  expect([0, 1, 2000].map((count) => formatCountOf(count, 'topic'))).toEqual(['0 topics', '1 topic', '2,000 topics']);
 });

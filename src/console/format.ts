@@ -1,7 +1,8 @@
 /** Formats numbers and times in the same way on all pages. */
 
+import { pluralize } from '#notation';
+
 const counts = new Intl.NumberFormat('en');
-const sizes = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
 
 /** Formats an integer of the HTTP API with thousands separators. `-` if it is unknown. */
 export function formatCount(value: number | string | null | undefined): string {
@@ -13,18 +14,6 @@ export function formatCount(value: number | string | null | undefined): string {
 export function formatShortCount(value: number): string {
   if (value < 10_000) return counts.format(value);
   return value < 1_000_000 ? `${(value / 1_000).toFixed(1)} K` : `${(value / 1_000_000).toFixed(1)} M`;
-}
-
-/** Formats a size with the unit that fits, such as `1.5 MiB`. */
-export function formatBytes(value: number | string | null | undefined): string {
-  if (value === null || value === undefined) return '-';
-  let size = Number(value);
-  let unit = 0;
-  while (size >= 1024 && unit < sizes.length - 1) {
-    size /= 1024;
-    unit++;
-  }
-  return `${unit === 0 || size >= 100 ? Math.round(size) : size.toFixed(1)} ${sizes[unit]}`;
 }
 
 /** Formats a rate: `0`, `0.4`, `12` or `1,234`. */
@@ -58,7 +47,7 @@ export function formatTime(timestampMs: number | string): string {
   return `${day} ${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}.${String(date.getMilliseconds()).padStart(3, '0')}`;
 }
 
-/** `1 topic`, `2 topics`. */
-export function pluralize(count: number, noun: string): string {
-  return `${counts.format(count)} ${noun}${count === 1 ? '' : 's'}`;
+/** `1 topic`, `2,000 topics`. */
+export function formatCountOf(count: number, noun: string): string {
+  return pluralize(count, noun, formatCount);
 }

@@ -340,7 +340,7 @@ describe('POST /v1/groups/{group}/offsets/reset', () => {
     [{ to: 'latest', topics: [{ topic: 'orders' }] }, '"topics.0.partitions" is missing'],
     [{ to: 'latest', topics: ['orders'], dryRun: 'no' }, '"dryRun" is not allowed in the body'],
     [{ topics: ['orders'], toDatetime: 'yesterday' }, '"toDatetime" must be a date and time'],
-    [{ topics: ['orders'], byDuration: '1h' }, '"byDuration" must have the format PnDTnHnMnS'],
+    [{ topics: ['orders'], byDuration: 'long' }, '"byDuration" must be a duration'],
     [{ topics: ['orders'], offsets: [{ topic: 'orders', partition: 0, offset: 1 }] }, 'remove "topics" and "allTopics"'],
     [{ topics: ['orders'], shiftBy: 1 }, 'orders-1 cannot be shifted'],
   ])('POST /v1/groups/{group}/offsets/reset returns 400 for the body %j', async (body, error) => {

@@ -11,7 +11,6 @@ export { BoundedMap } from './bounded-map.ts';
 export { type Clock, sleep, type Timer, waitUpTo } from './clock.ts';
 export { escapeControlCharacters, escapeTerminalSequences } from './control-characters.ts';
 export { type Disk, DiskError, type DiskFile, type DiskLock, type FileRange, type PlatformFile } from './disk.ts';
-export { parseDuration } from './duration.ts';
 export { type BucketCounts, bucketBoundsMs, DurationHistogram, durationQuantile } from './duration-histogram.ts';
 export { ClusterClock } from './embedded/cluster-clock.ts';
 export { LocalNetwork } from './embedded/local-network.ts';

@@ -1,4 +1,5 @@
 import type { BrokerChange, MetadataDelta } from '#metadata';
+import { pluralize } from '#notation';
 import { type Clock, shortText } from '#platform';
 
 const maxEvents = 1_000;
@@ -75,7 +76,7 @@ export class EventLog {
     if (previous?.generation === generation) return;
     this.#groups.set(group, { generation, members });
     if (this.#groups.size > maxEvents) this.#groups.delete(this.#groups.keys().next().value!);
-    const count = `${members} member${members === 1 ? '' : 's'}`;
+    const count = pluralize(members, 'member');
     const change = previous === undefined || previous.members === members ? '' : `, previously ${previous.members}`;
     this.#add({
       type: 'rebalance',

@@ -1,6 +1,7 @@
 import { type DeliveryConfig, partitionBytes, SharePartition, type SharePartitionKey, StateMemory } from '#coordinators';
 import type { EffectiveConfigs, MetadataImage } from '#metadata';
-import { type Clock, parseDuration } from '#platform';
+import { parseDuration } from '#notation';
+import type { Clock } from '#platform';
 import type { Partition } from '#replication';
 import type { DeadLetterTopics } from './dead-letter-topics.ts';
 import { clientErrorOf, OpenSharePartition } from './open-share-partition.ts';

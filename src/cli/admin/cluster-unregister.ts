@@ -1,8 +1,8 @@
 import { type Cluster, nameOf, readMetadata, readQuorum } from '#client';
+import { pluralize } from '#notation';
 import { unregisterBroker } from '#protocol/apis/unregister-broker.ts';
 import { CliError } from '../cli-error.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
-import { pluralize } from '../pluralize.ts';
 import { print, printNotice } from '../print.ts';
 import type { AdminFlags } from './admin-flags.ts';
 import { kafkaErrorAsCliError } from './kafka-failure.ts';

@@ -54,7 +54,7 @@ function addGroupResetCommand(group: Command, done: (code: ExitCode) => void): v
       '--to-datetime <datetime>',
       'to the first record at or after this time: 2026-11-25T08:30:00.000, in UTC unless it has a time zone',
     )
-    .option('--by-duration <duration>', 'to the first record of the last P1D (one day), PT90S (90 seconds) or another ISO 8601 duration')
+    .option('--by-duration <duration>', 'to the first record of the last 90s, 1h30m, P1D or another duration')
     .option('--to-current', 'to the committed offset, or the end if there is none')
     .option('--from-file <file>', 'to the offsets in a file with lines of topic,partition,offset')
     .option('--dry-run', 'change nothing (the default)')

@@ -8,9 +8,9 @@ import {
   stripLeadingSlash,
   type TopicPartition,
 } from '#client';
+import { pluralize } from '#notation';
 import { escapeControlCharacters } from '#platform/control-characters.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
-import { pluralize } from '../pluralize.ts';
 import { print } from '../print.ts';
 import type { AdminFlags } from './admin-flags.ts';
 import { formatTable } from './table.ts';

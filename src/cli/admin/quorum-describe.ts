@@ -1,7 +1,7 @@
 import { type Quorum, readQuorum } from '#client';
+import { pluralize } from '#notation';
 import { zeroUuid } from '#protocol';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
-import { pluralize } from '../pluralize.ts';
 import { print } from '../print.ts';
 import type { AdminFlags } from './admin-flags.ts';
 import { formatTable } from './table.ts';

@@ -1,11 +1,11 @@
 import { type Cluster, type Quorum, readQuorum } from '#client';
+import { pluralize } from '#notation';
 import { addRaftVoter } from '#protocol/apis/add-raft-voter.ts';
 import { describeCluster } from '#protocol/apis/describe-cluster.ts';
 import { removeRaftVoter } from '#protocol/apis/remove-raft-voter.ts';
 import { parseInteger } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
-import { pluralize } from '../pluralize.ts';
 import { print } from '../print.ts';
 import type { AdminFlags } from './admin-flags.ts';
 import { kafkaErrorAsCliError } from './kafka-failure.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseDatetimeFlag, parseDurationFlag, type ResetTargetFlags, readResetScope, readResetTarget } from './reset-flags.ts';
+import { parseDatetimeFlag, type ResetTargetFlags, readResetScope, readResetTarget } from './reset-flags.ts';
 
 const now = Date.UTC(2026, 10, 25, 12);
 const parseTarget = (flags: ResetTargetFlags, file = '') => readResetTarget(flags, 'readers', now, () => file);
@@ -16,21 +16,12 @@ test.each([
 });
 
 test.each([
-  ['P1D', 86_400_000],
-  ['PT1H30M', 5_400_000],
-  ['PT0.5S', 500],
-  ['P2DT3H4M5S', 183_845_000],
-  ['pt10s', 10_000],
-])('--by-duration=%s is parsed as %d ms', (text, expected) => {
-  expect(parseDurationFlag(text)).toBe(expected);
-});
-
-test.each([
   { flags: { toEarliest: true }, expected: { to: 'earliest' } },
   { flags: { shiftBy: '-10' }, expected: { to: 'shift', by: -10n } },
   { flags: { shiftBy: '+10' }, expected: { to: 'shift', by: 10n } },
   { flags: { toOffset: '9007199254740993' }, expected: { to: 'offset', offset: 9007199254740993n } },
   { flags: { toDatetime: '2026-11-25' }, expected: { to: 'time', timestamp: BigInt(Date.UTC(2026, 10, 25)) } },
+  { flags: { byDuration: '1h' }, expected: { to: 'time', timestamp: BigInt(Date.UTC(2026, 10, 25, 11)) } },
   { flags: { byDuration: 'PT1H' }, expected: { to: 'time', timestamp: BigInt(Date.UTC(2026, 10, 25, 11)) } },
 ])('the group reset flags $flags are parsed as $expected', ({ flags, expected }) => {
   expect(parseTarget(flags)).toEqual(expected);
@@ -55,7 +46,7 @@ test.each([
   { flags: { shiftBy: 'x' }, error: '--shift-by=x: not an integer' },
   { flags: { toDatetime: '2026-11' }, error: '--to-datetime=2026-11: not a datetime' },
   { flags: { toDatetime: '2026-13-25T00:00' }, error: 'not a datetime' },
-  { flags: { byDuration: '1h' }, error: '--by-duration=1h: not a duration' },
+  { flags: { byDuration: '1y' }, error: '--by-duration=1y: not a duration' },
   { flags: { byDuration: 'PT' }, error: 'not a duration' },
 ])('the group reset flags $flags are rejected: $error', ({ flags, error }) => {
   expect(() => parseTarget(flags)).toThrow(error);

@@ -1,5 +1,5 @@
-import { parseDatetime, type ResetScope, type ResetTarget, type TopicPartition } from '#client';
-import { parseDuration } from '#platform';
+import type { ResetScope, ResetTarget, TopicPartition } from '#client';
+import { datetimeExamples, durationExamples, parseDatetime, parseDuration } from '#notation';
 import { parseInteger } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
@@ -97,15 +97,14 @@ function parseIntegerFlag(flag: string, text: string): bigint {
 export function parseDatetimeFlag(text: string): number {
   const time = parseDatetime(text);
   if (time !== undefined) return time;
-  const fix = 'Use for example 2026-11-25T08:30:00.000, in UTC unless a time zone such as +01:00 follows';
-  throw new UsageError('--to-datetime', text, 'not a datetime', fix);
+  throw new UsageError('--to-datetime', text, 'not a datetime', `Use for example ${datetimeExamples}`);
 }
 
 /** Parses --by-duration to milliseconds. @throws UsageError */
-export function parseDurationFlag(text: string): number {
+function parseDurationFlag(text: string): number {
   const durationMs = parseDuration(text);
   if (durationMs !== undefined) return durationMs;
-  throw new UsageError('--by-duration', text, 'not a duration', 'Use PnDTnHnMnS, for example P1D, PT1H30M or PT90S');
+  throw new UsageError('--by-duration', text, 'not a duration', `Use for example ${durationExamples}`);
 }
 
 /** Parses lines of topic,partition,offset or group,topic,partition,offset, as exported by kafka-consumer-groups. @throws UsageError */

@@ -1,7 +1,7 @@
+import { pluralize } from '#notation';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { UsageError } from '../cli-error.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
-import { pluralize } from '../pluralize.ts';
 import { print } from '../print.ts';
 import type { AdminFlags } from './admin-flags.ts';
 import { maxPartitionCount, maxReplicationFactor, parseCountFlag } from './count-flag.ts';

@@ -1,7 +1,7 @@
 import { type DescribedPartition, type DescribedTopic, describeTopics, listTopicNames } from '#client';
+import { pluralize } from '#notation';
 import { CliError } from '../cli-error.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
-import { pluralize } from '../pluralize.ts';
 import { print, printNotice } from '../print.ts';
 import type { AdminFlags } from './admin-flags.ts';
 import { topicNotFoundMessage } from './did-you-mean.ts';

@@ -1,5 +1,5 @@
+import { formatBytes } from '#notation';
 import type { SetAsideItem } from '#storage';
-import { formatBytes } from '../records/progress.ts';
 import type { Finding } from './finding.ts';
 
 /** A data directory, from DescribeLogDirs. */

@@ -1,4 +1,4 @@
-import { pluralize } from '../pluralize.ts';
+import { pluralize } from '#notation';
 import type { Finding } from './finding.ts';
 
 /** The state of a voter of the metadata quorum, as seen by its leader. */

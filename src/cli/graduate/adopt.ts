@@ -1,4 +1,5 @@
 import { brokerConfigs, type EndpointImage, listenerConfigDefinition } from '#metadata';
+import { parseProperties } from '#notation';
 import type { Address, Disk } from '#platform';
 import { isLoopback } from '#platform';
 import type { SecurityFiles } from '#security';
@@ -6,7 +7,6 @@ import { formatAddress } from '../addresses.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation, printNotice } from '../print.ts';
 import { quoteForShell } from '../quote-for-shell.ts';
-import { parseProperties } from '../settings.ts';
 import { clientEndpoints, replicationSettings, withoutBrokers } from './kafka-properties.ts';
 import { readListenHosts, readOwnSecuritySettings, settingsFromKafka } from './saved-settings.ts';
 import { securityAfterAdopt } from './security-settings.ts';

@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { resolve } from 'node:path';
+import { pluralize } from '#notation';
 import type { Disk } from '#platform';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
-import { pluralize } from '../pluralize.ts';
 
 /** Apache Kafka 4 needs at least this version of Java. */
 const minJavaVersion = 17;

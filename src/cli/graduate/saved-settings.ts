@@ -1,9 +1,9 @@
 import { resolve } from 'node:path';
 import { brokerConfigs, isMissingInKafka, listenerConfigDefinition } from '#metadata';
+import { parseProperties } from '#notation';
 import type { Disk } from '#platform';
 import { formatProperties } from '#security';
 import type { BrokerSettings } from '../broker-options.ts';
-import { parseProperties } from '../settings.ts';
 import { clientEndpoints, securitySettings } from './kafka-properties.ts';
 import { changedSettings, hiddenValue, isSecuritySetting, securityForKafka } from './security-settings.ts';
 import type { StoppedBroker } from './stopped-cluster.ts';

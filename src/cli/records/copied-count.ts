@@ -1,4 +1,4 @@
-import { pluralize } from '../pluralize.ts';
+import { pluralize } from '#notation';
 
 /** Explains the number of copied records, for example why no record was copied. @param left number of offsets that are not copied yet */
 export function explainCopiedCount({ written, left, isContinued }: { written: number; left: number; isContinued: boolean }): string {

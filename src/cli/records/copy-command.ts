@@ -8,6 +8,7 @@ import {
   readMetadata,
   TopicReader,
 } from '#client';
+import { pluralize } from '#notation';
 import { SingleFlight, sleep } from '#platform';
 import { type LogRecord, type RecordInput, zeroUuid } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
@@ -17,7 +18,6 @@ import { requireTopic } from '../admin/require-topic.ts';
 import { withCluster } from '../admin/with-cluster.ts';
 import { CliError } from '../cli-error.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
-import { pluralize } from '../pluralize.ts';
 import { print, printNotice } from '../print.ts';
 import { explainCopiedCount } from './copied-count.ts';
 import { CopiedGroups } from './copied-groups.ts';

@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer';
-import { iterateLines, LineSplitter, type ParsedRecord, parseRecord, parseRecords, RecordJsonError } from '#client';
+import { iterateLines, LineSplitter, type ParsedRecord, recordJson } from '#client';
+import { RecordJsonError } from '#notation';
 import { CliError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 
@@ -99,7 +100,7 @@ class NdjsonInput implements RecordInputReader {
     this.#line++;
     if (line === '' || line === '\r') return;
     try {
-      yield parseRecord(this.#line === 1 ? withoutByteOrderMark(line) : line);
+      yield recordJson.parseRecord(this.#line === 1 ? withoutByteOrderMark(line) : line);
     } catch (error) {
       if (error instanceof SyntaxError) throw this.#error(`${problem} (${error.message})`);
       throw error instanceof RecordJsonError ? this.#error(error.message) : error;
@@ -137,7 +138,7 @@ function withoutByteOrderMark(text: string): string {
 
 function parseJsonInput(bytes: Buffer): ParsedRecord[] {
   try {
-    return [...parseRecords(withoutByteOrderMark(bytes.toString('utf8')))].flat();
+    return [...recordJson.parseRecords(withoutByteOrderMark(bytes.toString('utf8')))].flat();
   } catch (error) {
     if (error instanceof RecordJsonError) throw new CliError(`Record ${error.index + 1} of the input: ${error.message}.`, exitCodes.usage);
     if (!(error instanceof SyntaxError)) throw error;

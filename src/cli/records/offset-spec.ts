@@ -7,9 +7,9 @@ import {
   type KnownTopic,
   latestTimestamp,
   nameOf,
-  parseDatetime,
   type ReadRange,
 } from '#client';
+import { parseDatetime } from '#notation';
 import { parseInteger } from '../addresses.ts';
 import { UsageError } from '../cli-error.ts';
 

@@ -1,4 +1,4 @@
-import { recordAsJson } from '#client';
+import { recordJson } from '#client';
 import { UsageError } from '../cli-error.ts';
 import type { ByteSink } from './byte-sink.ts';
 import { parseFormat, type RecordWriter } from './format.ts';
@@ -37,7 +37,7 @@ export function createOutput(topic: string, flags: { output: OutputFormat; forma
       };
     case 'ndjson':
       return {
-        write: (sink, partition, record) => sink.text(`${recordAsJson(name, partition, record, 'text')}\n`),
+        write: (sink, partition, record) => sink.text(`${recordJson.recordAsJson(name, partition, record, 'text')}\n`),
         begin: noop,
         end: noop,
       };
@@ -45,7 +45,7 @@ export function createOutput(topic: string, flags: { output: OutputFormat; forma
       let isFirst = true;
       return {
         write: (sink, partition, record) => {
-          sink.text(`${isFirst ? '\n' : ',\n'}${recordAsJson(name, partition, record, 'text')}`);
+          sink.text(`${isFirst ? '\n' : ',\n'}${recordJson.recordAsJson(name, partition, record, 'text')}`);
           isFirst = false;
         },
         begin: (sink) => sink.text('['),

@@ -1,15 +1,15 @@
 import { type Cluster, ExactCopy, type KnownTopic, newIdentity, type ParsedRecord, Partitioner, Producer } from '#client';
+import { formatBytes, pluralize } from '#notation';
 import { describeStandardInput, nodePlatform, silentLogger, sleep } from '#platform';
 import type { RecordInput } from '#protocol';
 import { requireTopic } from '../admin/require-topic.ts';
 import { withCluster } from '../admin/with-cluster.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
-import { pluralize } from '../pluralize.ts';
 import { print, printNotice } from '../print.ts';
 import { createInputReader } from './inputs.ts';
 import { type ProduceFlags, type ProducePlan, readProduceFlags } from './produce-flags.ts';
-import { formatBytes, type Progress, progressBar } from './progress.ts';
+import { type Progress, progressBar } from './progress.ts';
 import { StopRequest } from './stop-request.ts';
 import { topicNameFrom } from './topic-name.ts';
 

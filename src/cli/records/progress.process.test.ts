@@ -2,7 +2,6 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { Program } from '../testing.ts';
-import { formatBytes } from './progress.ts';
 
 const showCursorSequence = '\u001b[?25h';
 
@@ -20,13 +19,3 @@ test.skipIf(spawnSync('script', ['--version']).status !== 0)(
     expect(program.output.lastIndexOf(showCursorSequence)).toBeGreaterThan(program.output.lastIndexOf('50%'));
   },
 );
-
-test.each([
-  [0, '0 B'],
-  [999, '999 B'],
-  [1_500, '1.5 kB'],
-  [20_000_000, '20.0 MB'],
-  [3e15, '3000.0 TB'],
-])('%d bytes are formatted as %s', (amount, shown) => {
-  expect(formatBytes(amount)).toBe(shown);
-});

@@ -49,10 +49,3 @@ export async function progressBar(
     },
   };
 }
-
-/** Formats a number of bytes, for example 1.5 MB, in powers of 1000. */
-export function formatBytes(amount: number): string {
-  const units = ['B', 'kB', 'MB', 'GB', 'TB'];
-  const power = Math.min(units.length - 1, Math.max(0, Math.floor(Math.log10(Math.max(1, amount)) / 3)));
-  return `${(amount / 1000 ** power).toFixed(power === 0 ? 0 : 1)} ${units[power]}`;
-}

@@ -152,7 +152,7 @@ describe('produce and consume with a running broker', { timeout: 60_000 }, () =>
         const program = runMainInTerminal(['produce', 'filed', server], { input: file });
 
         expect(await program.ended).toBe(0);
-        expect(program.output).toMatch(/filed =+ 100% \| 200\.0 kB\/200\.0 kB \| [\d.]+ [kM]?B\/s \| \S+ left/);
+        expect(program.output).toMatch(/filed =+ 100% \| 195 KiB\/195 KiB \| [\d.]+ (Ki|Mi)?B\/s \| \S+ left/);
         expect(program.output).toContain('Wrote 2000 records to filed.');
       } finally {
         rmSync(directory, { recursive: true });

@@ -1,3 +1,4 @@
+import { parseProperties } from '#notation';
 import type { Clock, Disk, Platform } from '#platform';
 import { SecurityFiles } from '#security';
 import { readMetaProperties } from '#storage';
@@ -6,7 +7,7 @@ import { type BrokerFlags, type BrokerSettings, defaultDataDirectory, readBroker
 import { CliError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { HostEnvironment } from '../host-environment.ts';
-import { type EnvironmentSettings, parseProperties, readSettings } from '../settings.ts';
+import { type EnvironmentSettings, readSettings } from '../settings.ts';
 import { BrokerCertificateFiles } from './certificate-files.ts';
 import { certificateHosts } from './certificate-hosts.ts';
 import { updateClientSettings } from './client-settings.ts';

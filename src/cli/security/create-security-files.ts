@@ -1,10 +1,10 @@
+import { parseProperties } from '#notation';
 import { type Disk, DiskError, type Platform } from '#platform';
 import { type Authority, type Credentials, SecurityFiles } from '#security';
 import type { BrokerSettings } from '../broker-options.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { HostEnvironment } from '../host-environment.ts';
-import { parseProperties } from '../settings.ts';
 import { credentialsIn } from './client-settings.ts';
 
 type Environment = HostEnvironment['environment'];

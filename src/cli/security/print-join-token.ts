@@ -1,8 +1,8 @@
+import { pluralize } from '#notation';
 import { nodePlatform } from '#platform';
 import { createJoinToken, maxJoinsPerToken, type SecurityFiles } from '#security';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
-import { pluralize } from '../pluralize.ts';
 import { print, printNotice } from '../print.ts';
 import { findSecureBrokers } from './broker-settings.ts';
 import { openSecurityFiles } from './create-security-files.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { indentJson, sourceOfMember } from './json-text.ts';
+import { indentJson } from './json-text.ts';
 
 test('indented JSON keeps the text of numbers and the order of keys', () => {
   expect(indentJson('{"b":12345678901234567890,"1":[],"0":[1.0,{}]}')).toBe(
@@ -17,5 +17,4 @@ test('a string with millions of escapes keeps its text', () => {
   const string = `"${'\\"\\\\'.repeat(3_000_000)}"`;
 
   expect(indentJson(`{"a":${string}}`)).toBe(`{\n  "a": ${string}\n}`);
-  expect(sourceOfMember(`{"b":1,"a":${string}}`, 'a')).toBe(string);
 });

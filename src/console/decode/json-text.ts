@@ -2,6 +2,8 @@
  * Works on JSON as text. `JSON.parse` and `JSON.stringify` would round large numbers, and change the order of some keys.
  */
 
+import { endOfString } from '#notation';
+
 /** A bracket, a comma, a colon, the start of a string, or a number or literal. */
 const tokenStart = /[{}[\]:,"]|[^\s"{}[\]:,]+/g;
 
@@ -27,23 +29,13 @@ export function findJsonError(text: string): string | undefined {
 }
 
 /** Finds the parts of valid JSON. A regular expression for whole strings would fail for one with millions of escapes. */
-function* tokensOf(text: string): Generator<{ readonly part: string; readonly index: number }, void, undefined> {
+function* tokensOf(text: string): Generator<string, void, undefined> {
   const start = new RegExp(tokenStart);
   for (let found = start.exec(text); found !== null; found = start.exec(text)) {
     const { 0: part, index } = found;
     if (part === '"') start.lastIndex = endOfString(text, index);
-    yield { part: part === '"' ? text.slice(index, start.lastIndex) : part, index };
+    yield part === '"' ? text.slice(index, start.lastIndex) : part;
   }
-}
-
-/** Returns the position after the string that starts at `from`. */
-function endOfString(text: string, from: number): number {
-  for (let at = text.indexOf('"', from + 1); at >= 0; at = text.indexOf('"', at + 1)) {
-    let escapes = 0;
-    while (text[at - 1 - escapes] === '\\') escapes++;
-    if (escapes % 2 === 0) return at + 1;
-  }
-  return text.length;
 }
 
 /** Formats valid JSON with one member per line. All names and values keep their text. */
@@ -51,7 +43,7 @@ export function indentJson(text: string): string {
   let result = '';
   let depth = 0;
   let previous = '';
-  for (const { part } of tokensOf(text)) {
+  for (const part of tokensOf(text)) {
     const isEnd = part === '}' || part === ']';
     const isFirst = previous === '{' || previous === '[';
     if (isEnd) depth--;
@@ -62,26 +54,4 @@ export function indentJson(text: string): string {
     previous = part;
   }
   return result;
-}
-
-/**
- * Returns the text of a member's value in a valid JSON object. If several members have this name, the last one counts, as for `JSON.parse`.
- */
-export function sourceOfMember(text: string, name: string): string | undefined {
-  let found: string | undefined;
-  let depth = 0;
-  let from = -1;
-  /** The last string at the top level, which may be a name. */
-  let string = '';
-  for (const { part, index } of tokensOf(text)) {
-    if (depth === 1 && from >= 0 && (part === ',' || part === '}')) {
-      found = text.slice(from, index).trim();
-      from = -1;
-    }
-    if (part === '{' || part === '[') depth++;
-    else if (part === '}' || part === ']') depth--;
-    else if (depth === 1 && part === ':' && JSON.parse(string) === name) from = index + 1;
-    else if (depth === 1 && part.startsWith('"')) string = part;
-  }
-  return found;
 }

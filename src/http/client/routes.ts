@@ -1073,8 +1073,8 @@ export interface KafkaHttp {
     topic: string | string[];
     /** Maximum number of records. Default: 100. */
     limit?: number;
-    /** How many seconds to wait for records. Default: 0. */
-    wait?: number;
+    /** How long to wait for records, such as `30s`. A number is in seconds. At most one minute. Default: 0. */
+    wait?: string | number;
   }, options?: RequestOptions): Promise<ClaimedRecords>;
   /**
    * Acknowledge the records of a claim.

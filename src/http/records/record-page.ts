@@ -1,4 +1,4 @@
-import type { ValueFormat } from '#client';
+import type { ValueFormat } from '#notation';
 import type { Clock, Scheduler } from '#platform';
 import type { MemoryAccount } from '#transport';
 import type { RecordGap } from './positions.ts';

@@ -1,4 +1,5 @@
-import { type Cluster, findOffsets, type KnownTopic, latestTimestamp, partitionForRecordKey, type ValueFormat } from '#client';
+import { type Cluster, findOffsets, type KnownTopic, latestTimestamp, partitionForRecordKey } from '#client';
+import type { ValueFormat } from '#notation';
 import type { LogRecord } from '#protocol';
 import type { MemoryAccount } from '#transport';
 import type { LiveCaller } from '../live-caller.ts';

@@ -1,4 +1,4 @@
-import type { ValueFormat } from '#client';
+import type { ValueFormat } from '#notation';
 import type { Clock, Scheduler } from '#platform';
 import { CursorWriter } from './cursor.ts';
 import type { RecordFilter } from './record-filter.ts';

@@ -1,7 +1,8 @@
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
-import { iterateLines, LineSplitter, type ParsedRecord, parseRecord, RecordJsonError, type WriteSeries } from '#client';
+import { iterateLines, LineSplitter, type ParsedRecord, recordJson, type WriteSeries } from '#client';
 import type { TopicImage } from '#metadata';
+import { RecordJsonError } from '#notation';
 import type { Timer } from '#platform';
 import { memoryUsedUpError } from '../body-memory.ts';
 import { HttpProblem } from '../problem.ts';
@@ -242,7 +243,7 @@ function* decodeLines(lines: Buffer): Generator<string, void, undefined> {
 
 function parseLine(line: string): ParsedRecord {
   try {
-    return parseRecord(line);
+    return recordJson.parseRecord(line);
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     throw new RecordJsonError(

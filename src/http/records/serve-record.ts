@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { recordAsJson } from '#client';
+import { recordJson } from '#client';
 import type { LogRecord } from '#protocol';
 import { HttpProblem } from '../problem.ts';
 import type { V1Context } from '../v1/context.ts';
@@ -37,7 +37,7 @@ export async function serveRecord(
     reply.header('etag', etag).header('cache-control', 'private, no-cache');
     if (request.headers['if-none-match'] === etag) return reply.code(304).send();
     const { value } = record;
-    const metadata = recordAsJson(JSON.stringify(topic), partition, { ...record, value: null });
+    const metadata = recordJson.recordAsJson(JSON.stringify(topic), partition, { ...record, value: null });
     if (metadata.length <= maxMetadataLength) reply.header('kafka-record', escapeNonAscii(metadata));
     if (value === null) return reply.code(204).send();
     quota.count(value.length);

@@ -1,6 +1,7 @@
 import type { OutgoingHttpHeaders } from 'node:http';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { findOffsets, latestTimestamp, partitionOf, readMetadata, type ValueFormat } from '#client';
+import { findOffsets, latestTimestamp, partitionOf, readMetadata } from '#client';
+import type { ValueFormat } from '#notation';
 import { sleep } from '#platform';
 import { HttpProblem, httpProblemOfException } from '../problem.ts';
 import { jsonContentType } from '../problem-format.ts';
@@ -20,6 +21,7 @@ import { SearchProgress } from './search-progress.ts';
 import { findStartPositions, type KnownPositions } from './start-positions.ts';
 import { eventStream, finalEventId, jsonLines, type StreamFormat } from './stream-format.ts';
 import { StreamOutput } from './stream-output.ts';
+import { parseWait } from './wait-parameter.ts';
 
 const defaultPageRecords = 100;
 const defaultPageBytes = 1024 * 1024;
@@ -123,13 +125,6 @@ export async function serveRecords(
 function selectFormat(accept = ''): StreamFormat | undefined {
   if (accept.includes('text/event-stream')) return eventStream;
   return /application\/(x-ndjson|ndjson|jsonl)/.test(accept) ? jsonLines : undefined;
-}
-
-/** Parses `500ms`, `30s` or `5m`. Without a unit, the number is in seconds. */
-function parseWait(text: string): number {
-  const [, digits, unit = 's'] = /^([0-9]{1,9})(ms|s|m)?$/.exec(text) ?? [];
-  if (digits === undefined) throw new HttpProblem(400, 'INVALID_REQUEST', '"wait" must be a duration such as 30s, 500ms or 5m.');
-  return Number(digits) * (unit === 'ms' ? 1 : unit === 's' ? 1_000 : 60_000);
 }
 
 /** Checks that the client may read the topics, and finds the first offset of each partition. @throws HttpProblem, KafkaError */

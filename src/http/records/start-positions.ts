@@ -8,9 +8,9 @@ import {
   type KnownTopic,
   latestTimestamp,
   nameOf,
-  parseDatetime,
   partitionOf,
 } from '#client';
+import { parseDatetime } from '#notation';
 import { HttpProblem } from '../problem.ts';
 import { type CursorTopic, checksumOf, decodeCursor, isCursor } from './cursor.ts';
 import { findNewestRecords, type SearchServices } from './newest-records.ts';

@@ -1,4 +1,5 @@
-import { type ReadBatch, recordAsJson, type ValueFormat } from '#client';
+import { type ReadBatch, recordJson } from '#client';
+import type { ValueFormat } from '#notation';
 import type { LogRecord } from '#protocol';
 
 /** A batch of committed records. Readers that share it also share the JSON text of its records. */
@@ -30,6 +31,6 @@ export class TopicBatch {
   recordAsJson(index: number, values: ValueFormat): string {
     let texts = this.#texts.get(values);
     if (texts === undefined) this.#texts.set(values, (texts = []));
-    return (texts[index] ??= recordAsJson(this.#topicAsJson, this.partition, this.records[index]!, values));
+    return (texts[index] ??= recordJson.recordAsJson(this.#topicAsJson, this.partition, this.records[index]!, values));
   }
 }

@@ -1,4 +1,4 @@
-import { RecordJsonError } from '#client';
+import { RecordJsonError } from '#notation';
 import type { RecordsIdentity } from '../message-producer.ts';
 import { HttpProblem, hasUnknownOutcome } from '../problem.ts';
 

@@ -1,6 +1,7 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { findOffsets, isJsonArray, latestTimestamp, type ParsedRecord, parseRecords, RecordJsonError } from '#client';
+import { findOffsets, latestTimestamp, type ParsedRecord, recordJson } from '#client';
 import type { TopicImage } from '#metadata';
+import { isJsonArray, RecordJsonError } from '#notation';
 import type { Scheduler } from '#platform';
 import { anonymous } from '#transport';
 import { afterEarlierRequests } from '../connection-order.ts';
@@ -98,7 +99,7 @@ async function writeBody({ topic, query, context, quota, request, reply }: Write
 /** Parses a JSON body and adds its records. Nothing is written if one of them is invalid. */
 async function addRecords(text: string, writes: RecordWrites, defaults: RecordDefaults | undefined, scheduler: Scheduler): Promise<void> {
   try {
-    for (const records of parseRecords(text)) {
+    for (const records of recordJson.parseRecords(text)) {
       for (const record of records) writes.add(defaults === undefined ? record : withDefaults(record, defaults));
       const pause = scheduler.pause();
       if (pause !== undefined) await pause;

@@ -1,4 +1,4 @@
-import { splitJsonArray } from '#client';
+import { splitJsonArray } from '#notation';
 import { parseJson } from '../input.ts';
 
 /** Returns the media type without parameters, in lower case. */

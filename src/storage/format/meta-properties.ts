@@ -1,3 +1,4 @@
+import { parseProperties } from '#notation';
 import { type Disk, DiskError } from '#platform';
 import { LogDirectoryError } from './errors.ts';
 
@@ -67,14 +68,4 @@ export function checkMetaProperties(directory: string, found: MetaProperties, ex
       `${directory} belongs to broker ${found.nodeId}, not to broker ${expected.nodeId}. Use another data directory, or the right node id.`,
     );
   }
-}
-
-/** Parses a Java properties file. Supports only the syntax that Kafka writes. */
-export function parseProperties(text: string): Map<string, string> {
-  const properties = new Map<string, string>();
-  for (const line of text.split(/\r?\n/)) {
-    const match = /^\s*([^#!=:\s][^=:\s]*)\s*[=:]\s*(.*)$/.exec(line);
-    if (match) properties.set(match[1]!, match[2]!.replace(/\\(.)/g, '$1'));
-  }
-  return properties;
 }

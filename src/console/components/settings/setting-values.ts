@@ -1,20 +1,10 @@
 /** The values of settings: which control fits, and what they mean in words. */
-import { formatBytes, formatDuration, pluralize } from '../../format.ts';
+
+import { formatBytes, parseDuration } from '#notation';
+import { formatCountOf, formatDuration } from '../../format.ts';
 
 const units = { day: 86_400_000, hour: 3_600_000, minute: 60_000, second: 1_000 };
 
-/** Milliseconds per unit, by the names of the unit that users can type. */
-const durationUnits: Readonly<Record<string, number>> = {
-  ms: 1,
-  s: 1_000,
-  sec: 1_000,
-  m: 60_000,
-  min: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-  w: 604_800_000,
-  week: 604_800_000,
-};
 const sizeUnits: Readonly<Record<string, number>> = {
   b: 1,
   kb: 2 ** 10,
@@ -57,23 +47,23 @@ export function explainValue(name: string, value: string | null): string | undef
 
 function durationInWords(ms: number): string | undefined {
   if (ms < 1000) return undefined;
-  for (const [name, length] of Object.entries(units)) if (ms % length === 0) return pluralize(ms / length, name);
+  for (const [name, length] of Object.entries(units)) if (ms % length === 0) return formatCountOf(ms / length, name);
   return formatDuration(ms / 1000);
 }
 
 /** Converts a duration or a size with a unit, such as `7 days` or `1 GiB`, to the number that Kafka expects. Other text stays the same. */
 export function parseValue(name: string, text: string): string {
   const unit = unitOf(name);
-  const [, number, word = ''] = /^(\d+(?:\.\d+)?)\s*([a-z]+)$/i.exec(text.trim()) ?? [];
-  if (unit === undefined || number === undefined) return text.trim();
-  const factor = unit === 'bytes' ? sizeUnits[word.toLowerCase()] : durationUnitOf(word.toLowerCase());
-  if (factor === undefined) return text.trim();
-  return String(Math.round((Number(number) * factor) / (unit === 'bytes' ? 1 : unit)));
+  const value = text.trim();
+  if (unit === undefined) return value;
+  const amount = unit === 'bytes' ? parseSize(value) : (parseDuration(value) ?? Number.NaN) / unit;
+  return Number.isNaN(amount) ? value : String(Math.round(amount));
 }
 
-function durationUnitOf(word: string): number | undefined {
-  const singular = word.replace(/s$/, '') as keyof typeof units;
-  return units[singular] ?? durationUnits[word] ?? durationUnits[singular];
+/** Parses a size with a unit to bytes. NaN for other text. */
+function parseSize(text: string): number {
+  const [, number, word = ''] = /^(\d+(?:\.\d+)?)\s*([a-z]+)$/i.exec(text) ?? [];
+  return Number(number) * (sizeUnits[word.toLowerCase()] ?? Number.NaN);
 }
 
 /** Examples of values with units, for the hint of a text field. */

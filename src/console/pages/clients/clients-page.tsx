@@ -5,7 +5,7 @@ import type { PageProps } from '../../app.tsx';
 import { LoadResult } from '../../components/load-result.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { SearchField } from '../../components/search-field.tsx';
-import { pluralize } from '../../format.ts';
+import { formatCountOf } from '../../format.ts';
 import { useParameter } from '../../router.tsx';
 import { useFeature, useServer } from '../../server.ts';
 import { ClientTable } from './client-table.tsx';
@@ -42,7 +42,7 @@ function Clients(): JSX.Element {
       <div class="toolbar">
         <SearchField things="clients" label="Search clients by id, software, user or address" value={search} onChange={setSearch} />
         <span class="muted" role="status">
-          {data !== undefined && `${pluralize(clients.length, 'client')} with ${pluralize(open.length, 'connection')}`}
+          {data !== undefined && `${formatCountOf(clients.length, 'client')} with ${formatCountOf(open.length, 'connection')}`}
         </span>
       </div>
       <LoadResult error={error} what="clients" needs="DESCRIBE on the cluster" retry={reload} />
@@ -64,7 +64,7 @@ function Clients(): JSX.Element {
           )}
           {data.total > open.length && (
             <p class="muted">
-              Shows {open.length} of {pluralize(data.total, 'connection')}. Search to find others.
+              Shows {open.length} of {formatCountOf(data.total, 'connection')}. Search to find others.
             </p>
           )}
         </>

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { formatDuration, formatTime, pluralize } from '../../format.ts';
+import { formatCountOf, formatDuration, formatTime } from '../../format.ts';
 import { ClientName } from './client-name.tsx';
 import { hostOf, type Problem } from './problems.ts';
 
@@ -28,7 +28,7 @@ export function ProblemList({ problems }: { problems: readonly Problem[] }): JSX
       )}
       {hidden > 0 && (
         <button type="button" onClick={() => setShowsAll(true)}>
-          Show {pluralize(hidden, 'more problem')}
+          Show {formatCountOf(hidden, 'more problem')}
         </button>
       )}
     </section>
@@ -53,7 +53,7 @@ function ProblemDetails({ title, text, lastAt, count, clients, address, error, m
             {client.user !== null && `, user ${client.user}`}, {hostOf(client.address)}
           </div>
         ))}
-        {clients.length > shownClients && <div>and {pluralize(clients.length - shownClients, 'more client')}</div>}
+        {clients.length > shownClients && <div>and {formatCountOf(clients.length - shownClients, 'more client')}</div>}
         {clients.length === 0 && address}
         {error !== undefined && (
           <>

@@ -1,4 +1,4 @@
-import { pluralize } from '../../format.ts';
+import { formatCountOf } from '../../format.ts';
 import type { Cluster, LogDir } from './overview-view.tsx';
 
 const minFreeShare = 0.05;
@@ -14,11 +14,11 @@ export function findProblems(
   const spare = Math.ceil(quorum.voters.length / 2) - 1 - votersDown;
   return [
     withoutLeader > 0 &&
-      `${pluralize(withoutLeader, 'partition')} ${withoutLeader === 1 ? 'has' : 'have'} no leader. Clients cannot read or write ${withoutLeader === 1 ? 'it' : 'them'} until a broker with an in-sync replica is back.`,
+      `${formatCountOf(withoutLeader, 'partition')} ${withoutLeader === 1 ? 'has' : 'have'} no leader. Clients cannot read or write ${withoutLeader === 1 ? 'it' : 'them'} until a broker with an in-sync replica is back.`,
     belowMinIsr > 0 &&
-      `${pluralize(belowMinIsr, 'partition')} ${belowMinIsr === 1 ? 'has' : 'have'} fewer in-sync replicas than min.insync.replicas. Producers with acks=all get NOT_ENOUGH_REPLICAS.`,
+      `${formatCountOf(belowMinIsr, 'partition')} ${belowMinIsr === 1 ? 'has' : 'have'} fewer in-sync replicas than min.insync.replicas. Producers with acks=all get NOT_ENOUGH_REPLICAS.`,
     underReplicated > 0 &&
-      `${pluralize(underReplicated, 'partition')} ${underReplicated === 1 ? 'has a replica' : 'have replicas'} that ${underReplicated === 1 ? 'is' : 'are'} not in sync. Clients are not affected, but fewer copies protect the records.`,
+      `${formatCountOf(underReplicated, 'partition')} ${underReplicated === 1 ? 'has a replica' : 'have replicas'} that ${underReplicated === 1 ? 'is' : 'are'} not in sync. Clients are not affected, but fewer copies protect the records.`,
     votersDown > 0 &&
       spare <= 0 &&
       'If one more voter of the metadata quorum stops, the cluster has no controller. It then cannot elect leaders or change topics.',

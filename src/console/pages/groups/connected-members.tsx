@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { pluralize } from '../../format.ts';
+import { formatCountOf } from '../../format.ts';
 import type { Group } from './group-page.tsx';
 
 const maxListed = 10;
@@ -9,7 +9,7 @@ export function ConnectedMembers({ group: { group, members } }: { group: Group }
   if (members.length === 0) return null;
   return (
     <div class="notice warning" role="status">
-      Group {group} has {pluralize(members.length, 'member')}. Stop {members.length === 1 ? 'this client' : 'these clients'} first. A
+      Group {group} has {formatCountOf(members.length, 'member')}. Stop {members.length === 1 ? 'this client' : 'these clients'} first. A
       crashed client leaves the group after its session timeout.
       <ul>
         {members.slice(0, maxListed).map(({ member, client, host }) => (
@@ -17,7 +17,7 @@ export function ConnectedMembers({ group: { group, members } }: { group: Group }
             {client} at {host}
           </li>
         ))}
-        {members.length > maxListed && <li>{pluralize(members.length - maxListed, 'more client')}</li>}
+        {members.length > maxListed && <li>{formatCountOf(members.length - maxListed, 'more client')}</li>}
       </ul>
     </div>
   );

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { api } from '../../api.ts';
 import { Dialog } from '../../components/dialog.tsx';
 import { notify } from '../../components/toasts.tsx';
-import { pluralize } from '../../format.ts';
+import { formatCountOf } from '../../format.ts';
 import { ConnectedMembers } from './connected-members.tsx';
 import type { Group } from './group-page.tsx';
 
@@ -24,8 +24,8 @@ export function DeleteGroupDialog({ group, onDeleted, onClose }: { group: Group;
     >
       <ConnectedMembers group={group} />
       <p>
-        This deletes {pluralize(committedIn(group.offsets), 'committed offset')}. Records are not deleted. If a consumer joins a group with
-        this name again, its setting <code>auto.offset.reset</code> decides where it starts. This cannot be undone.
+        This deletes {formatCountOf(committedIn(group.offsets), 'committed offset')}. Records are not deleted. If a consumer joins a group
+        with this name again, its setting <code>auto.offset.reset</code> decides where it starts. This cannot be undone.
       </p>
     </Dialog>
   );
@@ -40,7 +40,7 @@ export function DeleteOffsetsDialog({ group, topic, onClose }: { group: Group; t
   return (
     <Dialog title={`Delete offsets for ${topic}`} action="Delete offsets" isDangerous submit={submit} onClose={onClose}>
       <p>
-        This deletes {pluralize(committedIn(offsets), 'committed offset')} of group {group.group}. If the group reads {topic} again, the
+        This deletes {formatCountOf(committedIn(offsets), 'committed offset')} of group {group.group}. If the group reads {topic} again, the
         setting <code>auto.offset.reset</code> of its consumers decides where it starts. This cannot be undone.
       </p>
     </Dialog>

@@ -6,7 +6,7 @@ import { useLazyRows } from '../../components/lazy-table/use-lazy-rows.ts';
 import { LongName } from '../../components/long-name.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { SearchField } from '../../components/search-field.tsx';
-import { formatCount, pluralize } from '../../format.ts';
+import { formatCount, formatCountOf } from '../../format.ts';
 import { Link, pathOf, useParameter } from '../../router.tsx';
 import { formatLagTime, StateBadge } from './group-format.tsx';
 
@@ -48,7 +48,7 @@ export function GroupList(): JSX.Element {
         <Filter label="State" value={state} options={states} onChange={setState} />
         <Filter label="Type" value={type} options={types} onChange={setType} />
         <span class="muted" role="status">
-          {rows.total !== undefined && pluralize(rows.total, 'group')}
+          {rows.total !== undefined && formatCountOf(rows.total, 'group')}
         </span>
       </div>
       <ErrorNotice error={rows.error} retry={rows.reload} />

@@ -1,10 +1,11 @@
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
+import { formatBytes } from '#notation';
 import { api, useLoad } from '../../api.ts';
 import { ErrorNotice } from '../../components/error-notice.tsx';
 import { LazyTable } from '../../components/lazy-table/lazy-table.tsx';
 import { rowsOf } from '../../components/lazy-table/use-lazy-rows.ts';
-import { formatBytes, formatCount, formatRate } from '../../format.ts';
+import { formatCount, formatRate } from '../../format.ts';
 import { Rates } from '../../rates.ts';
 import { Link, pathOf } from '../../router.tsx';
 import type { TopicViewProps } from './topic-page.tsx';

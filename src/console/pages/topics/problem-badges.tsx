@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { pluralize } from '../../format.ts';
+import { formatCountOf } from '../../format.ts';
 
 /** Says that partitions of a topic have no leader, or too few in-sync replicas. */
 export function ProblemBadges({
@@ -12,14 +12,14 @@ export function ProblemBadges({
   return (
     <>
       {partitionsWithoutLeader > 0 && (
-        <span class="badge bad" title={`${pluralize(partitionsWithoutLeader, 'partition')} cannot be read or written`}>
+        <span class="badge bad" title={`${formatCountOf(partitionsWithoutLeader, 'partition')} cannot be read or written`}>
           No leader
         </span>
       )}
       {partitionsUnderReplicated > 0 && (
         <span
           class="badge warning"
-          title={`${pluralize(partitionsUnderReplicated, 'partition')} with fewer in-sync replicas than replicas`}
+          title={`${formatCountOf(partitionsUnderReplicated, 'partition')} with fewer in-sync replicas than replicas`}
         >
           Under-replicated
         </span>

@@ -1,7 +1,7 @@
 import { api } from '../../api.ts';
 import { explainValue } from '../../components/settings/setting-values.ts';
 import type { Setting } from '../../components/settings/settings-list.tsx';
-import { formatCount, pluralize } from '../../format.ts';
+import { formatCount, formatCountOf } from '../../format.ts';
 
 /** Says which records of a topic the brokers would delete because of a new setting. Undefined if none. */
 export async function findConsequences(
@@ -34,7 +34,7 @@ async function describeOldRecords(topic: string, retentionMs: string): Promise<s
   }
   if (old === 0) return undefined;
   const age = explainValue('retention.ms', retentionMs) ?? `${formatCount(retentionMs)} ms`;
-  return `${formatCount(old)} of ${pluralize(all, 'record')} are older than ${age}. The brokers will delete them within minutes. This cannot be undone.`;
+  return `${formatCount(old)} of ${formatCountOf(all, 'record')} are older than ${age}. The brokers will delete them within minutes. This cannot be undone.`;
 }
 
 async function describeLargePartitions(topic: string, retentionBytes: string): Promise<string | undefined> {
@@ -44,5 +44,5 @@ async function describeLargePartitions(topic: string, retentionBytes: string): P
   const larger = partitions.filter(({ bytes }) => Number(bytes) > limit).length;
   if (larger === 0) return undefined;
   const size = explainValue('retention.bytes', retentionBytes) ?? `${formatCount(retentionBytes)} B`;
-  return `${pluralize(larger, 'partition')} ${larger === 1 ? 'is' : 'are'} larger than ${size}. The brokers will delete the oldest records there within minutes. This cannot be undone.`;
+  return `${formatCountOf(larger, 'partition')} ${larger === 1 ? 'is' : 'are'} larger than ${size}. The brokers will delete the oldest records there within minutes. This cannot be undone.`;
 }

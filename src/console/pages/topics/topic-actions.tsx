@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { lazy } from '../../components/lazy.tsx';
 import { notify } from '../../components/toasts.tsx';
-import { pluralize } from '../../format.ts';
+import { formatCountOf } from '../../format.ts';
 import { navigate, pathOf } from '../../router.tsx';
 import type { Topic } from './topic-list.tsx';
 
@@ -35,7 +35,7 @@ export function TopicActions({ topic, onChanged }: { topic: Topic; onChanged(): 
         <AddPartitions
           topic={topic}
           onAdded={(partitions) => {
-            notify(`${name} now has ${pluralize(partitions, 'partition')}.`);
+            notify(`${name} now has ${formatCountOf(partitions, 'partition')}.`);
             onChanged();
           }}
           onClose={close}

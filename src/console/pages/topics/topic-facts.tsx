@@ -1,7 +1,8 @@
 import type { JSX } from 'preact';
+import { formatBytes } from '#notation';
 import { api, useLoad } from '../../api.ts';
 import { explainValue } from '../../components/settings/setting-values.ts';
-import { formatBytes, formatCount, pluralize } from '../../format.ts';
+import { formatCount, formatCountOf } from '../../format.ts';
 import type { Topic } from './topic-list.tsx';
 
 export interface TopicFactsProps {
@@ -20,8 +21,8 @@ export function TopicFacts({ topic, data, version }: TopicFactsProps): JSX.Eleme
     ...(data === undefined
       ? []
       : [
-          pluralize(data.partitions, 'partition'),
-          pluralize(data.replicas, 'replica'),
+          formatCountOf(data.partitions, 'partition'),
+          formatCountOf(data.replicas, 'replica'),
           `${formatCount(data.records)} ${Number(data.records) === 1 ? 'record' : 'records'}`,
           formatBytes(data.bytes),
         ]),

@@ -1,6 +1,7 @@
 import './topics.css';
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
+import { formatBytes } from '#notation';
 import { api, useLoad } from '../../api.ts';
 import { ErrorNotice } from '../../components/error-notice.tsx';
 import { lazy } from '../../components/lazy.tsx';
@@ -9,7 +10,7 @@ import { useLazyRows } from '../../components/lazy-table/use-lazy-rows.ts';
 import { LongName } from '../../components/long-name.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { SearchField } from '../../components/search-field.tsx';
-import { formatBytes, formatCount, formatRate, pluralize } from '../../format.ts';
+import { formatCount, formatCountOf, formatRate } from '../../format.ts';
 import { Rates } from '../../rates.ts';
 import { Link, navigate, pathOf, useParameter } from '../../router.tsx';
 import { useMayChange } from '../../server.ts';
@@ -60,7 +61,7 @@ export function TopicList(): JSX.Element {
         <Checkbox label="Internal topics" value={internal} onChange={setInternal} />
         <Checkbox label="Only topics with problems" value={problems} onChange={setProblems} />
         <span class="muted" role="status">
-          {rows.total !== undefined && pluralize(rows.total, 'topic')}
+          {rows.total !== undefined && formatCountOf(rows.total, 'topic')}
         </span>
       </div>
       <ErrorNotice error={rows.error} retry={rows.reload} />
@@ -116,7 +117,7 @@ function ProblemNotice({ isShown, show }: { isShown: boolean; show(): void }): J
   if (!isShown || data === undefined || data.total === 0) return null;
   return (
     <div class="notice warning">
-      {pluralize(data.total, 'topic')} with partitions that have no leader or out-of-sync replicas.
+      {formatCountOf(data.total, 'topic')} with partitions that have no leader or out-of-sync replicas.
       <button type="button" class="plain" onClick={show}>
         Show
       </button>

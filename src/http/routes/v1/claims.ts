@@ -8,7 +8,7 @@ import {
   type KnownTopic,
   prepareShareGroup,
   readMetadata,
-  recordAsJson,
+  recordJson,
 } from '#client';
 import { SystemRandom } from '#platform';
 import { KafkaError } from '#protocol';
@@ -16,6 +16,7 @@ import { HttpProblem, httpProblemOfException } from '../../problem.ts';
 import { jsonContentType } from '../../problem-format.ts';
 import { decodeClaim, encodeClaim } from '../../records/claim-token.ts';
 import { ReadQuota } from '../../records/read-quota.ts';
+import { parseWait } from '../../records/wait-parameter.ts';
 import type { V1Context } from '../../v1/context.ts';
 import { jsonRoute, type Route, rawRoute } from '../../v1/route.ts';
 import { oneOf } from '../../v1/schemas.ts';
@@ -23,7 +24,7 @@ import { KafkaRecord } from './read-records.ts';
 
 const defaultRecords = 100;
 const maxFetchBytes = 1024 * 1024;
-const maxWaitSeconds = 60;
+const maxWaitMs = 60_000;
 /** How long to assume that the offsets of a group still exist. */
 const preparedMs = 60_000;
 
@@ -54,7 +55,10 @@ export const claimRoutes: readonly Route[] = [
           Type.Integer({ minimum: 1, maximum: 1_000, description: `Maximum number of records. Default: ${defaultRecords}.` }),
         ),
         wait: Type.Optional(
-          Type.Integer({ minimum: 0, maximum: maxWaitSeconds, description: 'How many seconds to wait for records. Default: 0.' }),
+          Type.Unsafe<string>({
+            anyOf: [{ type: 'string' }, { type: 'integer', minimum: 0 }],
+            description: 'How long to wait for records, such as `30s`. A number is in seconds. At most one minute. Default: 0.',
+          }),
         ),
       },
       { additionalProperties: false },
@@ -87,7 +91,7 @@ export const claimRoutes: readonly Route[] = [
           memberId: random.uuid(),
           topics,
           limits: { records: limit, bytes: maxFetchBytes },
-          waitMs: wait * 1_000,
+          waitMs: Math.min(parseWait(wait), maxWaitMs),
           random,
           isCancelled: () => request.raw.destroyed || context.closing.aborted,
         });
@@ -98,7 +102,7 @@ export const claimRoutes: readonly Route[] = [
       for (const topic of names) context.caller.authorize('read', { topic });
       const records = claimed.records.map(
         ({ topic, partition, record, deliveryCount }) =>
-          `${recordAsJson(JSON.stringify(topic), partition, record).slice(0, -1)},"deliveryCount":${deliveryCount}}`,
+          `${recordJson.recordAsJson(JSON.stringify(topic), partition, record).slice(0, -1)},"deliveryCount":${deliveryCount}}`,
       );
       const body = `{"records":[${records.join(',')}],"claim":"${encodeClaim(claimed.claim)}","lockMs":${claimed.lockMs}}`;
       quota.count(body.length);

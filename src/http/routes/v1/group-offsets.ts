@@ -9,12 +9,11 @@ import {
   listPartitionsInScope,
   nameOf,
   type OffsetToCommit,
-  parseDatetime,
   planReset,
   type ResetScope,
   type ResetTarget,
 } from '#client';
-import { parseDuration } from '#platform';
+import { durationExamples, parseDatetime, parseDuration } from '#notation';
 import { KafkaError } from '#protocol';
 import { HttpProblem, httpProblemOfErrorCode, invalidRequestError } from '../../problem.ts';
 import { jsonRoute, type Route } from '../../v1/route.ts';
@@ -135,7 +134,7 @@ function targetOfReset(reset: Static<typeof Reset>, now: number): ResetTarget {
   if (offsets !== undefined) return { to: 'given', offsets: toOffsetsToCommit(offsets) };
   if (byDuration !== undefined) {
     const durationMs = parseDuration(byDuration);
-    if (durationMs === undefined) throw invalidRequestError('"byDuration" must have the format PnDTnHnMnS, such as "P1D" or "PT90S".');
+    if (durationMs === undefined) throw invalidRequestError(`"byDuration" must be a duration such as ${durationExamples}.`);
     return { to: 'time', timestamp: BigInt(now - durationMs) };
   }
   const time = parseDatetime(toDatetime!);

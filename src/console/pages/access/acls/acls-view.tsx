@@ -6,7 +6,7 @@ import { DataTable } from '../../../components/data-table.tsx';
 import { Dialog } from '../../../components/dialog.tsx';
 import { hasCode, LoadResult } from '../../../components/load-result.tsx';
 import { notify } from '../../../components/toasts.tsx';
-import { pluralize } from '../../../format.ts';
+import { formatCountOf } from '../../../format.ts';
 import { setParameters, useParameter } from '../../../router.tsx';
 import { useMayChange } from '../../../server.ts';
 import { describeAcl, describeResource, formatPrincipal, toConstant } from './acl-words.ts';
@@ -48,7 +48,7 @@ export function AclsView(): JSX.Element {
           />
         )}
         <span class="muted" role="status">
-          {pluralize(data.acls.length, 'ACL')}
+          {formatCountOf(data.acls.length, 'ACL')}
         </span>
         {mayChange && (
           <button type="button" class="primary" onClick={() => setDialog('new')}>

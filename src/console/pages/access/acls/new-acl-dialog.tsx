@@ -4,7 +4,7 @@ import { api } from '../../../api.ts';
 import { Dialog } from '../../../components/dialog.tsx';
 import { SelectField, TextField } from '../../../components/field.tsx';
 import { notify } from '../../../components/toasts.tsx';
-import { pluralize } from '../../../format.ts';
+import { formatCountOf } from '../../../format.ts';
 import { type AclForm, emptyForm, roles, toAcls } from './acl-form.ts';
 import { describeAcl, operationsOf, resourceTypes } from './acl-words.ts';
 
@@ -17,7 +17,7 @@ export function NewAclDialog({ user = '', onClose }: { user?: string; onClose():
   const acls = toAcls(form);
   const submit = async () => {
     await api.createAcls({ acls });
-    notify(`Created ${pluralize(acls.length, 'ACL')}.`);
+    notify(`Created ${formatCountOf(acls.length, 'ACL')}.`);
   };
   return (
     <Dialog title="Create ACL" action="Create" isComplete={acls.length > 0} submit={submit} onClose={onClose}>

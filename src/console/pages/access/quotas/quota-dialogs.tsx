@@ -1,10 +1,10 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { formatBytes } from '#notation';
 import { api } from '../../../api.ts';
 import { Dialog } from '../../../components/dialog.tsx';
 import { SelectField, TextField } from '../../../components/field.tsx';
 import { notify } from '../../../components/toasts.tsx';
-import { formatBytes } from '../../../format.ts';
 import { describeClients, formatQuota, type QuotaClients, quotaKinds } from './quota-names.ts';
 
 export interface Quota {

@@ -1,4 +1,4 @@
-import { formatBytes } from '../../../format.ts';
+import { formatBytes } from '#notation';
 
 export type QuotaClients = Readonly<Partial<Record<'user' | 'client-id' | 'ip', string | null>>>;
 

@@ -4,7 +4,7 @@ import { api, useLoad } from '../../../api.ts';
 import { DataTable } from '../../../components/data-table.tsx';
 import { LoadResult } from '../../../components/load-result.tsx';
 import { SearchField } from '../../../components/search-field.tsx';
-import { pluralize } from '../../../format.ts';
+import { formatCountOf } from '../../../format.ts';
 import { Link, useParameter } from '../../../router.tsx';
 import { useMayChange } from '../../../server.ts';
 import { DeleteUserDialog, PasswordDialog } from './user-dialogs.tsx';
@@ -34,7 +34,7 @@ export function UsersView(): JSX.Element {
       <div class="toolbar access-toolbar">
         <SearchField things="users" value={search} onChange={setSearch} />
         <span class="muted" role="status">
-          {pluralize(users.length, 'user')}
+          {formatCountOf(users.length, 'user')}
         </span>
         {mayChange && (
           <button type="button" class="primary" onClick={() => setChange({ type: 'password' })}>

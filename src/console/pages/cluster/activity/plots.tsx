@@ -1,6 +1,7 @@
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { formatBytes, formatRate } from '../../../format.ts';
+import { formatBytes } from '#notation';
+import { formatRate } from '../../../format.ts';
 import type { Sample } from './history.ts';
 import { Plot, type Series } from './plot.tsx';
 

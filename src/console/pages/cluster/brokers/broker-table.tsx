@@ -1,9 +1,10 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { formatBytes } from '#notation';
 import { api } from '../../../api.ts';
 import { DataTable } from '../../../components/data-table.tsx';
 import { notify } from '../../../components/toasts.tsx';
-import { formatBytes, formatCount } from '../../../format.ts';
+import { formatCount } from '../../../format.ts';
 import { useMayChange, useServer } from '../../../server.ts';
 import type { BrokerFaults, Cluster, LogDir } from '../overview-view.tsx';
 import { hasFaults, stateOf } from './broker-state.ts';

@@ -4,7 +4,7 @@ import { api } from '../../../api.ts';
 import { Dialog } from '../../../components/dialog.tsx';
 import { TextField } from '../../../components/field.tsx';
 import { notify } from '../../../components/toasts.tsx';
-import { pluralize } from '../../../format.ts';
+import { formatCountOf } from '../../../format.ts';
 import type { BrokerFaults, Cluster } from '../overview-view.tsx';
 import { losesController } from './lost-majority.ts';
 
@@ -66,7 +66,7 @@ export function FaultDialog({ broker, cluster, faults, onChanged, onClose }: Fau
     >
       <fieldset class="failures">
         <legend>
-          See how your clients react.{leaders ? ` The broker leads ${pluralize(leaders, 'partition')}.` : ''} To end the failure, press
+          See how your clients react.{leaders ? ` The broker leads ${formatCountOf(leaders, 'partition')}.` : ''} To end the failure, press
           "Recover".
         </legend>
         {Object.entries(failures).map(([name, { title, text }]) => (

@@ -5,7 +5,7 @@ import { Dialog } from '../../../components/dialog.tsx';
 import { ErrorNotice } from '../../../components/error-notice.tsx';
 import { SelectField, TextField } from '../../../components/field.tsx';
 import { notify } from '../../../components/toasts.tsx';
-import { pluralize } from '../../../format.ts';
+import { formatCountOf } from '../../../format.ts';
 import { ConnectedMembers } from '../connected-members.tsx';
 import type { Group } from '../group-page.tsx';
 import { ResetPreview } from './reset-preview.tsx';
@@ -39,7 +39,7 @@ export function ResetDialog({ group, topic = '', onClose }: ResetDialogProps): J
     // Apply the offsets in the preview, because the end of a partition may have moved.
     const offsets = plan!.map((each) => ({ topic: each.topic, partition: each.partition, offset: Number(each.newOffset) }));
     await api.resetGroupOffsets({ group: group.group, offsets });
-    notify(`Reset ${pluralize(offsets.length, 'offset')} of group ${group.group}.`);
+    notify(`Reset ${formatCountOf(offsets.length, 'offset')} of group ${group.group}.`);
   };
   const topics = [...new Set(group.offsets.map((each) => each.topic))];
   return (

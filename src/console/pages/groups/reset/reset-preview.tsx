@@ -3,7 +3,7 @@ import { api, useLoad } from '../../../api.ts';
 import { LazyTable } from '../../../components/lazy-table/lazy-table.tsx';
 import { rowsOf } from '../../../components/lazy-table/use-lazy-rows.ts';
 import { LongName } from '../../../components/long-name.tsx';
-import { formatCount, pluralize } from '../../../format.ts';
+import { formatCount, formatCountOf } from '../../../format.ts';
 import { toShownRecord } from '../../topics/records/shown-record.ts';
 
 type PlannedOffset = Awaited<ReturnType<typeof api.resetGroupOffsets>>['offsets'][number];
@@ -52,8 +52,8 @@ function summarize(plan: readonly PlannedOffset[]): string {
   const skipped = sum(distances.map((distance) => (distance > 0n ? distance : 0n)));
   if (repeated === 0 && skipped === 0) return 'The group reads and skips the same records as now.';
   const effects = [
-    repeated > 0 && `reads ${pluralize(repeated, 'record')} again`,
-    skipped > 0 && `skips ${pluralize(skipped, 'record')} that it has not read`,
+    repeated > 0 && `reads ${formatCountOf(repeated, 'record')} again`,
+    skipped > 0 && `skips ${formatCountOf(skipped, 'record')} that it has not read`,
   ];
   return `The group ${effects.filter(Boolean).join(', and ')}.`;
 }

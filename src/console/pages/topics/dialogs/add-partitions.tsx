@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { api } from '../../../api.ts';
 import { Dialog } from '../../../components/dialog.tsx';
 import { TextField } from '../../../components/field.tsx';
-import { pluralize } from '../../../format.ts';
+import { formatCountOf } from '../../../format.ts';
 import type { Topic } from '../topic-list.tsx';
 import { shareOfMovedKeys } from './moved-keys.ts';
 
@@ -35,7 +35,7 @@ export function AddPartitions({ topic: { name, partitions }, onAdded, onClose }:
         <div class="notice warning">
           <ul>
             <li>
-              The topic will have {pluralize(count, 'partition')} instead of {partitions}. This cannot be undone.
+              The topic will have {formatCountOf(count, 'partition')} instead of {partitions}. This cannot be undone.
             </li>
             <li>
               About {Math.round(shareOfMovedKeys(partitions, count) * 100)}% of the keys move to another partition. Consumers may then read

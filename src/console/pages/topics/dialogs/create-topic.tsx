@@ -6,7 +6,7 @@ import { Dialog } from '../../../components/dialog.tsx';
 import { ErrorNotice } from '../../../components/error-notice.tsx';
 import { TextField } from '../../../components/field.tsx';
 import { parseValue } from '../../../components/settings/setting-values.ts';
-import { formatCount, pluralize } from '../../../format.ts';
+import { formatCount, formatCountOf } from '../../../format.ts';
 import { untilTypingPauses } from '../../../typing.ts';
 import { Choice } from '../records/write/choice.tsx';
 import type { RecordWriter } from '../records/write/record-writer.ts';
@@ -120,7 +120,7 @@ export function CreateTopic({ original, onCreated, onClose }: CreateTopicProps):
       </div>
       {original !== undefined && Number(original.records) > 0 && (
         <Choice
-          label={`Copy the ${pluralize(Number(original.records), 'record')} with keys, values, headers and timestamps. Offsets start at 0. Later records and the offsets of groups are not copied.`}
+          label={`Copy the ${formatCountOf(Number(original.records), 'record')} with keys, values, headers and timestamps. Offsets start at 0. Later records and the offsets of groups are not copied.`}
           isChosen={copiesRecords}
           onChange={setCopiesRecords}
         />

@@ -1,10 +1,11 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { formatBytes } from '#notation';
 import { api, useLoad } from '../../../api.ts';
 import { Dialog } from '../../../components/dialog.tsx';
 import { ErrorNotice } from '../../../components/error-notice.tsx';
 import { TextField } from '../../../components/field.tsx';
-import { formatBytes, formatCount, pluralize } from '../../../format.ts';
+import { formatCount, formatCountOf } from '../../../format.ts';
 import type { Topic } from '../topic-list.tsx';
 
 type Group = Awaited<ReturnType<typeof api.listTopicGroups>>['groups'][number];
@@ -57,9 +58,9 @@ export function DeleteTopic({ topic, isOnlyRecords = false, onDeleted, onClose }
             <li>
               {data.groups.total === 0
                 ? 'No group reads this topic.'
-                : `${pluralize(data.groups.total, 'group')} ${data.groups.total === 1 ? 'reads' : 'read'} this topic: `}
+                : `${formatCountOf(data.groups.total, 'group')} ${data.groups.total === 1 ? 'reads' : 'read'} this topic: `}
               {data.groups.groups.map(describeGroup).join(', ')}
-              {data.groups.total > shownGroups && ` and ${pluralize(data.groups.total - shownGroups, 'other')}`}
+              {data.groups.total > shownGroups && ` and ${formatCountOf(data.groups.total - shownGroups, 'other')}`}
             </li>
           </ul>
         </div>
@@ -86,7 +87,7 @@ function describeRecords({ records, bytes }: Topic): string {
 }
 
 function describeTopic(topic: Topic): string {
-  return `The topic with its ${pluralize(topic.partitions, 'partition')} will be deleted. ${describeRecords(topic)}`;
+  return `The topic with its ${formatCountOf(topic.partitions, 'partition')} will be deleted. ${describeRecords(topic)}`;
 }
 
 function describeGroup({ group, lag }: Group): string {

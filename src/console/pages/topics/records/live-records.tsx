@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import { ErrorNotice } from '../../../components/error-notice.tsx';
-import { formatCount, formatDuration, formatRate, pluralize } from '../../../format.ts';
+import { formatCount, formatCountOf, formatDuration, formatRate } from '../../../format.ts';
 import { LiveTail } from './live-tail.ts';
 import { maxShownRecords } from './record-buffer.ts';
 import { RecordTable } from './record-table.tsx';
@@ -59,7 +59,7 @@ export function LiveRecords({ topic, query, current, actions, ...table }: ListPr
       </div>
       <ErrorNotice error={error} retry={() => tail.start()} />
       {tail.deleted > 0 && (
-        <p class="notice warning">The topic deleted {pluralize(tail.deleted, 'record')} before the page could read them.</p>
+        <p class="notice warning">The topic deleted {formatCountOf(tail.deleted, 'record')} before the page could read them.</p>
       )}
       <RecordTable records={buffer.records} current={current} isFollowing={!isPaused} onScroll={follow} {...table} />
       {buffer.records.length === 0 && <p class="empty">New records appear here as soon as they are written.</p>}
@@ -68,6 +68,6 @@ export function LiveRecords({ topic, query, current, actions, ...table }: ListPr
 }
 
 function describePause({ buffer, newSincePause }: LiveTail): string {
-  const count = `${pluralize(newSincePause, 'new record')} below.`;
+  const count = `${formatCountOf(newSincePause, 'new record')} below.`;
   return buffer.isFull ? `${count} The list is full. Resume to see later records.` : count;
 }

@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { formatBytes } from '#notation';
 import { useLoad } from '../../../api.ts';
 import { CopyButton } from '../../../components/copy-button.tsx';
 import { ErrorNotice } from '../../../components/error-notice.tsx';
@@ -7,7 +8,7 @@ import { notify } from '../../../components/toasts.tsx';
 import { decodeText, toHex } from '../../../decode/bytes.ts';
 import { FormatSelect } from '../../../decode/format-select.tsx';
 import type { Decoder } from '../../../decode/use-decoder.ts';
-import { formatBytes, formatTime } from '../../../format.ts';
+import { formatTime } from '../../../format.ts';
 import { navigate } from '../../../router.tsx';
 import { findNext, findPrevious, readRecord } from './read-record.ts';
 import { pathOfList, pathOfRecord, type RecordAddress } from './record-address.ts';

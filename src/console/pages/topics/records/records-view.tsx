@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import type { KafkaRecord } from '#http/client/index.ts';
 import { useDecoder } from '../../../decode/use-decoder.ts';
-import { pluralize } from '../../../format.ts';
+import { formatCountOf } from '../../../format.ts';
 import { useLocation } from '../../../router.tsx';
 import type { TopicViewProps } from '../topic-page.tsx';
 import { LiveRecords } from './live-records.tsx';
@@ -83,7 +83,7 @@ function SelectionBar({ selection, onSent }: { selection: RecordSelection & { cl
   const records = useMemo(() => [...selection.records.values()].map(toShownRecord), [selection.records]);
   return (
     <div class="toolbar selection">
-      <span>{pluralize(records.length, 'record')} selected</span>
+      <span>{formatCountOf(records.length, 'record')} selected</span>
       <RecordActions records={records} onSent={onSent} />
       <button type="button" class="plain" onClick={selection.clear}>
         Clear

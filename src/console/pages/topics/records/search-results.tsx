@@ -1,7 +1,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import { ErrorNotice } from '../../../components/error-notice.tsx';
-import { formatCount, formatShortCount, pluralize } from '../../../format.ts';
+import { formatCount, formatCountOf, formatShortCount } from '../../../format.ts';
 import { EmptyTopic } from './empty-topic.tsx';
 import { hasFilter, type RecordQuery } from './record-query.ts';
 import { RecordSearch } from './record-search.ts';
@@ -75,7 +75,7 @@ function describe({ status, source }: RecordSearch, isFiltered: boolean): string
   const found = records.length + removed;
   const kept = removed > 0 ? ` The first ${formatCount(removed)} are no longer in the list.` : '';
   if (!isFiltered && status === 'searching' && found === 0) return 'Loading...';
-  if (!isFiltered) return `${pluralize(found, 'record')}${status === 'complete' ? '' : ' loaded'}.${kept}`;
+  if (!isFiltered) return `${formatCountOf(found, 'record')}${status === 'complete' ? '' : ' loaded'}.${kept}`;
   const { scanned, total } = progress;
   const matches = found === 1 ? '1 match' : `${formatCount(found)} matches`;
   return `${matches} in ${formatShortCount(scanned)} of ${formatShortCount(total)} records.${kept}`;

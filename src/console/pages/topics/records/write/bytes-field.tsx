@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
+import { formatBytes } from '#notation';
 import { Field } from '../../../../components/field.tsx';
-import { formatBytes } from '../../../../format.ts';
 import { changeFormat, type EditedBytes, type EditFormat } from './edited-bytes.ts';
 
 export interface BytesFieldProps {

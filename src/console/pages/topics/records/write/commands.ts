@@ -1,6 +1,6 @@
 import { decodeText, toBase64 } from '../../../../decode/bytes.ts';
 import type { ShownRecord } from '../shown-record.ts';
-import { bytesToJson, valueToJson } from './record-json.ts';
+import { losslessFormatOf, recordJson } from './record-json.ts';
 
 export type CommandTool = 'curl' | 'kcat' | 'kafkajs' | 'kafka-lite-cluster';
 
@@ -38,12 +38,12 @@ const unsafe = /['\\\p{Cc}\u2028\u2029]/u;
 
 /** Formats a record as JSON that can stand between single quotes. */
 function toShellJson({ key, value, headers }: ShownRecord): string {
-  const embedded = valueToJson(value);
+  const embedded = recordJson.valueAsJson(value, losslessFormatOf(value));
   // An embedded value is written as it is, so it cannot contain escapes.
-  const fields = [`"value":${unsafe.test(embedded) ? bytesToJson(value) : embedded}`];
-  if (key !== null) fields.unshift(`"key":${bytesToJson(key)}`);
+  const fields = [`"value":${unsafe.test(embedded) ? recordJson.bytesAsJson(value) : embedded}`];
+  if (key !== null) fields.unshift(`"key":${recordJson.bytesAsJson(key)}`);
   if (headers.length > 0)
-    fields.push(`"headers":[${headers.map(([name, content]) => `[${JSON.stringify(name)},${bytesToJson(content)}]`)}]`);
+    fields.push(`"headers":[${headers.map(([name, content]) => `[${JSON.stringify(name)},${recordJson.bytesAsJson(content)}]`)}]`);
   // In JSON, these characters occur only in strings. An escaped backslash would become a single one in fish.
   return `{${fields}}`.replaceAll(
     /\\\\|['\u007f-\u009f\u2028\u2029]/g,

@@ -1,10 +1,11 @@
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { formatBytes } from '#notation';
 import { Dialog } from '../../../../components/dialog.tsx';
 import { SelectField } from '../../../../components/field.tsx';
 import { notify } from '../../../../components/toasts.tsx';
 import { useDecoder } from '../../../../decode/use-decoder.ts';
-import { formatBytes, pluralize } from '../../../../format.ts';
+import { formatCountOf } from '../../../../format.ts';
 import type { ShownRecord } from '../shown-record.ts';
 import { csvHeader, recordToCsv } from './csv.ts';
 import { type ExportProgress, exportQuery } from './export-query.ts';
@@ -44,8 +45,8 @@ export default function ExportDialog({ query, onClose }: { query: ExportQuery; o
       });
       notify(
         signal.aborted
-          ? `Stopped. The file contains the first ${pluralize(records, 'record')}.`
-          : `Exported ${pluralize(records, 'record')}.`,
+          ? `Stopped. The file contains the first ${formatCountOf(records, 'record')}.`
+          : `Exported ${formatCountOf(records, 'record')}.`,
       );
     } finally {
       setProgress(undefined);
@@ -64,7 +65,7 @@ export default function ExportDialog({ query, onClose }: { query: ExportQuery; o
         <p class="muted">Exports all existing records that match the current filter.</p>
       ) : (
         <p role="status">
-          <progress aria-label="Part of the topic that was read" value={progress.part} /> {pluralize(progress.records, 'record')},{' '}
+          <progress aria-label="Part of the topic that was read" value={progress.part} /> {formatCountOf(progress.records, 'record')},{' '}
           {formatBytes(progress.characters)}{' '}
           <button type="button" onClick={() => running.current?.abort()}>
             Stop

@@ -1,10 +1,11 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { formatBytes } from '#notation';
 import { useLoad } from '../../../../api.ts';
 import { Dialog } from '../../../../components/dialog.tsx';
 import { Field, TextArea } from '../../../../components/field.tsx';
 import { notify } from '../../../../components/toasts.tsx';
-import { formatBytes, pluralize } from '../../../../format.ts';
+import { formatCountOf } from '../../../../format.ts';
 import { Choice } from './choice.tsx';
 import { checkImport, readImport } from './import-lines.ts';
 import { RecordWriter } from './record-writer.ts';
@@ -35,7 +36,7 @@ export function ImportDialog({ topic, children, onSent, onClose }: ImportDialogP
       writer.current = { key, writer: new RecordWriter(readImport(input, { topic, ...keeps })) };
     const current = writer.current.writer;
     await current.run({ signal: closing.signal, onProgress: setWritten });
-    notify(`Wrote ${pluralize(current.written, 'record')} to ${topic}.`);
+    notify(`Wrote ${formatCountOf(current.written, 'record')} to ${topic}.`);
     onSent();
   };
   const isEmpty = input.size === 0;
@@ -82,7 +83,7 @@ export function ImportDialog({ topic, children, onSent, onClose }: ImportDialogP
   function describe(): string {
     if (error !== undefined) return error.message;
     if (isLoading || found === undefined) return 'Checking the records...';
-    if (written > 0) return `${pluralize(written, 'record')} of ${found.records} written.`;
-    return `Writes ${pluralize(found.records, 'record')} (${formatBytes(found.bytes)}) to ${topic}.`;
+    if (written > 0) return `${formatCountOf(written, 'record')} of ${found.records} written.`;
+    return `Writes ${formatCountOf(found.records, 'record')} (${formatBytes(found.bytes)}) to ${topic}.`;
   }
 }

@@ -48,7 +48,7 @@ function toRecord(line: string, number: number, { topic, keepsPartition, keepsTi
     const { partition, timestamp, ...record } = parseRecord(line);
     return { ...record, topic, partition: keepsPartition ? partition : undefined, timestamp: keepsTimestamp ? timestamp : undefined };
   } catch (error) {
-    throw new Error(`Line ${number}: ${(error as Error).message}`);
+    throw new Error(`Line ${number}: ${error instanceof SyntaxError ? 'This is not JSON: ' : ''}${(error as Error).message}`);
   }
 }
 

@@ -41,14 +41,6 @@ test('a JSON value is embedded, so that other tools can read it', () => {
   expect(line).toBe('{"topic":"a","partition":0,"offset":1,"timestamp":2,"key":null,"value":{"n": 1.0},"headers":[]}');
 });
 
-test.each([
-  ['{', 'This is not JSON:'],
-  ['[]', 'A record must be a JSON object.'],
-  ['{"key":"a"}', '"value" is missing. Use null for a tombstone.'],
-  ['{"value":1,"key":2}', '"key" must be a string, null or {"base64":"..."}.'],
-  ['{"value":{"base64":"%"}}', '"value" is not base64.'],
-  ['{"value":1,"headers":[["a"]]}', '"headers" must be an object, or a list of pairs such as [["name","value"]].'],
-  ['{"value":1,"partition":-1}', '"partition" must be a whole number.'],
-])('%s is rejected with an explanation', (line, message) => {
-  expect(() => parseRecord(line)).toThrow(message);
+test('a value that is not base64 is rejected with an explanation', () => {
+  expect(() => parseRecord('{"value":{"base64":"%"}}')).toThrow('"value" is not base64');
 });

@@ -1,6 +1,6 @@
 import { KafkaHttpError } from '#http/client/index.ts';
 import { api } from '../../../../api.ts';
-import { pluralize } from '../../../../format.ts';
+import { formatCountOf } from '../../../../format.ts';
 import { type NewRecord, sizeOf } from './new-record.ts';
 import { randomUuid } from './placeholders.ts';
 
@@ -91,6 +91,9 @@ export class RecordWriter {
     if (written === 0) return error;
     const { detail } = results[failed]?.error ?? error.problem;
     const number = this.written + Math.max(failed, 0) + 1;
-    return new KafkaHttpError({ ...error.problem, detail: `${pluralize(written, 'record')} written, but not record ${number}: ${detail}` });
+    return new KafkaHttpError({
+      ...error.problem,
+      detail: `${formatCountOf(written, 'record')} written, but not record ${number}: ${detail}`,
+    });
   }
 }

@@ -1,9 +1,10 @@
 import type { JSX } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
+import { formatBytes } from '#notation';
 import { Dialog } from '../../../../components/dialog.tsx';
 import { SelectField } from '../../../../components/field.tsx';
 import { notify } from '../../../../components/toasts.tsx';
-import { formatBytes, pluralize } from '../../../../format.ts';
+import { formatCountOf } from '../../../../format.ts';
 import type { ShownRecord } from '../shown-record.ts';
 import { Choice } from './choice.tsx';
 import { sizeOf } from './new-record.ts';
@@ -32,12 +33,12 @@ export default function ResendDialog({ records, onSent, onClose }: ResendDialogP
     // After an error, the records that are still missing are written.
     if (writer.current?.plan !== plan) writer.current = { plan, writer: new RecordWriter(plan) };
     await writer.current.writer.run();
-    notify(`Wrote ${pluralize(plan.length, 'record')}.`);
+    notify(`Wrote ${formatCountOf(plan.length, 'record')}.`);
     onSent();
   };
   return (
     <Dialog
-      title={`Resend ${pluralize(records.length, 'record')}`}
+      title={`Resend ${formatCountOf(records.length, 'record')}`}
       action="Resend"
       isComplete={plan.length > 0 && (isBack || topic !== '')}
       submit={submit}
@@ -72,11 +73,11 @@ export default function ResendDialog({ records, onSent, onClose }: ResendDialogP
       <div class="notice" role="status">
         {[...countTopics(plan)].map(([name, count]) => (
           <div key={name}>
-            Writes {pluralize(count, 'record')} to <strong>{name}</strong>.
+            Writes {formatCountOf(count, 'record')} to <strong>{name}</strong>.
           </div>
         ))}
         {plan.length < records.length && (
-          <div>Skips {pluralize(records.length - plan.length, 'record')} whose headers name no original topic.</div>
+          <div>Skips {formatCountOf(records.length - plan.length, 'record')} whose headers name no original topic.</div>
         )}
         <div>
           Keys and values stay as they are ({formatBytes(plan.reduce((sum, record) => sum + sizeOf(record), 0))}). The existing records stay

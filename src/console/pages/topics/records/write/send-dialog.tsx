@@ -3,7 +3,7 @@ import { useRef, useState } from 'preact/hooks';
 import { Dialog } from '../../../../components/dialog.tsx';
 import { SelectField } from '../../../../components/field.tsx';
 import { notify } from '../../../../components/toasts.tsx';
-import { pluralize } from '../../../../format.ts';
+import { formatCountOf } from '../../../../format.ts';
 import type { ShownRecord } from '../shown-record.ts';
 import { ImportDialog } from './import-dialog.tsx';
 import { originalTopicOf } from './original-topic.ts';
@@ -52,7 +52,7 @@ function RecordDialog({ topic, original, children, onSent, onClose }: SendDialog
     notify(
       current.written === 1
         ? `Wrote the record to ${topic}, partition ${partition}, offset ${offset}.`
-        : `Wrote ${pluralize(current.written, 'record')} to ${topic}.`,
+        : `Wrote ${formatCountOf(current.written, 'record')} to ${topic}.`,
     );
     onSent();
   };

@@ -34,7 +34,8 @@ function endOfValue(text: string, at: number): number {
   return text.length;
 }
 
-function endOfString(text: string, at: number): number {
+/** Returns the position after the string that starts at `at`. */
+export function endOfString(text: string, at: number): number {
   for (at++; at < text.length; at++) {
     const char = text.charCodeAt(at);
     if (char === backslash) at++;

@@ -1,0 +1,18 @@
+const sizes = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+
+/** Formats a size with the unit that fits, such as `1.5 MiB`. `-` if it is unknown. */
+export function formatBytes(value: number | string | null | undefined): string {
+  if (value === null || value === undefined) return '-';
+  let size = Number(value);
+  let unit = 0;
+  while (size >= 1024 && unit < sizes.length - 1) {
+    size /= 1024;
+    unit++;
+  }
+  return `${unit === 0 || size >= 100 ? Math.round(size) : size.toFixed(1)} ${sizes[unit]}`;
+}
+
+/** Formats a count with its noun: `1 topic`, `2 topics`. */
+export function pluralize(count: number, noun: string, formatCount: (count: number) => string = String): string {
+  return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;
+}

@@ -1,0 +1,45 @@
+const second = 1_000;
+const minute = 60 * second;
+const hour = 60 * minute;
+const day = 24 * hour;
+
+const unitMs = new Map(
+  Object.entries({
+    ms: 1,
+    s: second,
+    sec: second,
+    second,
+    m: minute,
+    min: minute,
+    minute,
+    h: hour,
+    hour,
+    d: day,
+    day,
+    w: 7 * day,
+    week: 7 * day,
+  }),
+);
+
+const iso8601 = /^P(?:\d{1,9}D)?(?:T(?:\d{1,9}H)?(?:\d{1,9}M)?(?:\d{1,9}(?:\.\d{1,3})?S)?)?$/i;
+const withUnits = /^(?:\d{1,15}(?:\.\d{1,9})? ?[a-z]{1,7} ?){1,6}$/i;
+
+/** For error messages. */
+export const durationExamples = '500ms, 30s, 1h30m, 7d or PT90S';
+
+/**
+ * Parses a duration to milliseconds: numbers with units as in rpk (`30s`, `1h30m`, `7 days`), or ISO 8601 as in Kafka's tools (`PT90S`).
+ * Returns undefined if the text is invalid.
+ */
+export function parseDuration(text: string): number | undefined {
+  if (!iso8601.test(text) && !withUnits.test(text)) return undefined;
+  // Without the letters P and T, an ISO 8601 duration is also a list of numbers with units.
+  const units = iso8601.test(text) ? text.replaceAll(/[PT]/gi, '') : text;
+  const parts = Array.from(units.toLowerCase().matchAll(/([\d.]+) ?([a-z]+)/g), ([, number, unit]) => Number(number) * lengthOf(unit!));
+  const totalMs = Math.round(parts.reduce((sum, partMs) => sum + partMs, 0));
+  return parts.length > 0 && Number.isSafeInteger(totalMs) ? totalMs : undefined;
+}
+
+function lengthOf(unit: string): number {
+  return unitMs.get(unit) ?? unitMs.get(unit.replace(/s$/, '')) ?? Number.NaN;
+}

@@ -1,0 +1,7 @@
+/** The text formats that the command line, the HTTP API and the console share. This folder imports nothing, and also runs in browsers. */
+export { formatBytes, pluralize } from './amounts.ts';
+export { durationExamples, parseDuration } from './duration.ts';
+export { endOfString, splitArray as splitJsonArray } from './json-source.ts';
+export { parseProperties } from './properties.ts';
+export { isJsonArray, type JsonRecord, RecordJson, RecordJsonError, type ValueFormat } from './record-json.ts';
+export { datetimeExamples, parseDatetime } from './time.ts';

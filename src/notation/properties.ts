@@ -1,0 +1,25 @@
+/**
+ * Parses a Java properties file: one `name=value`, `name: value` or `name value` per line. `#` and `!` start a comment, a backslash at
+ * the end continues the line.
+ */
+export function parseProperties(text: string): Map<string, string> {
+  const settings = new Map<string, string>();
+  const lines = text
+    .replace(/\r\n?/g, '\n')
+    .replace(/(?<!\\)((?:\\\\)*)\\\n[ \t]*/g, '$1')
+    .split('\n');
+  for (const line of lines) {
+    const trimmed = line.trim();
+    if (trimmed === '' || trimmed.startsWith('#') || trimmed.startsWith('!')) continue;
+    const [, name = '', value = ''] = /^((?:\\.|[^\s:=\\])+)\s*[:=\s]\s*(.*)$/.exec(trimmed) ?? [undefined, trimmed, ''];
+    settings.set(unescapeProperty(name), unescapeProperty(value));
+  }
+  return settings;
+}
+
+function unescapeProperty(text: string): string {
+  return text.replace(/\\(u[0-9a-fA-F]{4}|.)/g, (_, sequence: string) => {
+    if (sequence.length === 5) return String.fromCharCode(Number.parseInt(sequence.slice(1), 16));
+    return { n: '\n', t: '\t', r: '\r', f: '\f' }[sequence] ?? sequence;
+  });
+}
