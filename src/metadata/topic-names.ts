@@ -1,4 +1,5 @@
-const maxNameLength = 249;
+import { maxBytesOfKind } from '#protocol';
+
 const validNamePattern = /^[a-zA-Z0-9._-]+$/;
 const internalTopics: ReadonlySet<string> = new Set(['__consumer_offsets', '__transaction_state', '__share_group_state']);
 /**
@@ -11,7 +12,7 @@ export const clusterMetadataTopic = '__cluster_metadata';
 export function explainInvalidTopicName(name: string): string | undefined {
   if (name === '') return 'it is empty';
   if (name === '.' || name === '..') return "it is '.' or '..'";
-  if (name.length > maxNameLength) return `it has ${name.length} characters, the maximum is ${maxNameLength}`;
+  if (name.length > maxBytesOfKind.topicName) return `it has more than ${maxBytesOfKind.topicName} characters`;
   if (!validNamePattern.test(name)) return "it has characters other than ASCII letters, digits, '.', '_' and '-'";
   return undefined;
 }

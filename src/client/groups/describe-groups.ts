@@ -1,4 +1,4 @@
-import { decodeMessageAt, type ErrorName, errorSentence, KafkaError, type RequestInput } from '#protocol';
+import { decodeMessageAt, type ErrorName, errorSentence, InputMeter, KafkaError, type RequestInput } from '#protocol';
 import { type ConsumerGroupDescribeResponse, consumerGroupDescribe } from '#protocol/apis/consumer-group-describe.ts';
 import { type DescribeGroupsResponse, describeGroups } from '#protocol/apis/describe-groups.ts';
 import { type ShareGroupDescribeResponse, shareGroupDescribe } from '#protocol/apis/share-group-describe.ts';
@@ -220,7 +220,7 @@ function decodeAssignment(bytes: Buffer): TopicPartition[] | null {
   if (bytes.length === 0) return [];
   try {
     const version = Math.min(bytes.readInt16BE(0), 3);
-    const { assignedPartitions } = decodeMessageAt(consumerProtocolAssignment, version, bytes, 2).value;
+    const { assignedPartitions } = decodeMessageAt(consumerProtocolAssignment, version, bytes, 2, new InputMeter()).value;
     return assignedPartitions.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })));
   } catch {
     return null;

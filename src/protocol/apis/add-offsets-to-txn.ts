@@ -8,10 +8,10 @@ export const addOffsetsToTxn = defineApi({
   flexible: '3+',
   listeners: ['broker'],
   request: {
-    transactionalId: string(),
+    transactionalId: string('transactionalId'),
     producerId: int64(),
     producerEpoch: int16(),
-    groupId: string(),
+    groupId: string('groupId'),
   },
   response: { throttleTimeMs: int32(), errorCode: errorCode() },
 });

@@ -12,7 +12,7 @@ import {
   string,
 } from '../schema/index.ts';
 
-const addPartitionsToTxnTopic = { name: string(), partitions: array(int32(), { unique: true }) };
+const addPartitionsToTxnTopic = { name: string('topicName'), partitions: array(int32(), { unique: true }) };
 
 const addPartitionsToTxnPartitionResult = { partitionIndex: int32(), partitionErrorCode: errorCode() };
 
@@ -31,7 +31,7 @@ export const addPartitionsToTxn = defineApi({
   request: {
     transactions: array(
       {
-        transactionalId: string(),
+        transactionalId: string('transactionalId'),
         producerId: int64(),
         producerEpoch: int16(),
         /** True to verify that the transaction contains the partitions, without adding them (KIP-890). */
@@ -40,7 +40,7 @@ export const addPartitionsToTxn = defineApi({
       },
       { versions: '4+', unique: ['transactionalId', 'producerId', 'producerEpoch', 'verifyOnly'] },
     ),
-    v3AndBelowTransactionalId: string({ versions: '0-3' }),
+    v3AndBelowTransactionalId: string('transactionalId', { versions: '0-3' }),
     v3AndBelowProducerId: int64({ versions: '0-3' }),
     v3AndBelowProducerEpoch: int16({ versions: '0-3' }),
     v3AndBelowTopics: array(addPartitionsToTxnTopic, { versions: '0-3', unique: ['name'] }),

@@ -8,11 +8,11 @@ export const addRaftVoter = defineApi({
   flexible: '0+',
   listeners: ['controller', 'broker'],
   request: {
-    clusterId: string({ nullable: '0+' }),
+    clusterId: string('identifier', { nullable: '0+' }),
     timeoutMs: int32(),
     voterId: int32(),
     voterDirectoryId: uuid(),
-    listeners: array({ name: string(), host: string(), port: uint16() }),
+    listeners: array({ name: string('identifier'), host: string('identifier'), port: uint16() }),
     ackWhenCommitted: bool({ versions: '1+', default: true }),
   },
   response: {

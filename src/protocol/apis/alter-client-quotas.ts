@@ -9,8 +9,8 @@ export const alterClientQuotas = defineApi({
   listeners: ['broker', 'controller'],
   request: {
     entries: array({
-      entity: array({ entityType: string(), entityName: string({ nullable: '0+' }) }),
-      ops: array({ key: string(), value: float64(), remove: bool() }),
+      entity: array({ entityType: string('identifier'), entityName: string('resourceName', { nullable: '0+' }) }),
+      ops: array({ key: string('configName'), value: float64(), remove: bool() }),
     }),
     validateOnly: bool(),
   },

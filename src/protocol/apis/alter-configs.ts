@@ -11,8 +11,8 @@ export const alterConfigs = defineApi({
     resources: array({
       /** Resource type: 2 topic, 4 broker, 8 broker logger, 16 client metrics, 32 group. */
       resourceType: int8(),
-      resourceName: string(),
-      configs: array({ name: string(), value: string({ nullable: '0+' }) }),
+      resourceName: string('resourceName'),
+      configs: array({ name: string('configName'), value: string('text', { nullable: '0+' }) }),
     }),
     validateOnly: bool(),
   },

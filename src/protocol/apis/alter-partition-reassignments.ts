@@ -11,7 +11,7 @@ export const alterPartitionReassignments = defineApi({
     timeoutMs: int32({ default: 60000 }),
     allowReplicationFactorChange: bool({ versions: '1+', default: true }),
     topics: array({
-      name: string(),
+      name: string('topicName'),
       partitions: array({
         partitionIndex: int32(),
         /** Broker ids of the new replicas; null cancels the ongoing reassignment of the partition. */

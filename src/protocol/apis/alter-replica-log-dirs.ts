@@ -8,7 +8,7 @@ export const alterReplicaLogDirs = defineApi({
   flexible: '2+',
   listeners: ['broker'],
   request: {
-    dirs: array({ path: string(), topics: array({ name: string(), partitions: array(int32()) }) }),
+    dirs: array({ path: string('identifier'), topics: array({ name: string('topicName'), partitions: array(int32()) }) }),
   },
   response: {
     throttleTimeMs: int32(),

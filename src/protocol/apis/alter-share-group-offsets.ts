@@ -8,10 +8,10 @@ export const alterShareGroupOffsets = defineApi({
   flexible: '0+',
   listeners: ['broker'],
   request: {
-    groupId: string(),
+    groupId: string('groupId'),
     topics: array(
       {
-        topicName: string(),
+        topicName: string('topicName'),
         partitions: array({ partitionIndex: int32(), startOffset: int64() }, { unique: ['partitionIndex'] }),
       },
       { unique: ['topicName'] },

@@ -19,9 +19,9 @@ export const alterUserScramCredentials = defineApi({
   flexible: '0+',
   listeners: ['broker', 'controller'],
   request: {
-    deletions: array({ name: string(), mechanism: int8() }),
+    deletions: array({ name: string('principal'), mechanism: int8() }),
     upsertions: array({
-      name: string(),
+      name: string('principal'),
       mechanism: int8(),
       iterations: int32(),
       salt: bytes(),

@@ -9,10 +9,10 @@ export const apiVersions = defineApi({
   flexible: '3+',
   listeners: ['broker', 'controller'],
   request: {
-    clientSoftwareName: string({ versions: '3+', ignorable: true }),
-    clientSoftwareVersion: string({ versions: '3+', ignorable: true }),
+    clientSoftwareName: string('identifier', { versions: '3+', ignorable: true }),
+    clientSoftwareVersion: string('identifier', { versions: '3+', ignorable: true }),
     /** The cluster to which the client intended to connect. Null skips the check for misrouted connections (KIP-1242). */
-    clusterId: string({ versions: '5+', nullable: '5+', default: null, ignorable: true }),
+    clusterId: string('identifier', { versions: '5+', nullable: '5+', default: null, ignorable: true }),
     /** The broker to which the client intended to connect. -1 skips the check for misrouted connections (KIP-1242). */
     nodeId: int32({ versions: '5+', default: -1, ignorable: true }),
     ...apiVersionsRequestExtensions,

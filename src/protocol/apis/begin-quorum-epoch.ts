@@ -8,10 +8,10 @@ export const beginQuorumEpoch = defineApi({
   flexible: '1+',
   listeners: ['controller'],
   request: {
-    clusterId: string({ nullable: '0+', default: null }),
+    clusterId: string('identifier', { nullable: '0+', default: null }),
     voterId: int32({ versions: '1+', default: -1, ignorable: true }),
     topics: array({
-      topicName: string(),
+      topicName: string('topicName'),
       partitions: array({
         partitionIndex: int32(),
         voterDirectoryId: uuid({ versions: '1+', ignorable: true }),
@@ -19,7 +19,7 @@ export const beginQuorumEpoch = defineApi({
         leaderEpoch: int32(),
       }),
     }),
-    leaderEndpoints: array({ name: string(), host: string(), port: uint16() }, { versions: '1+', ignorable: true }),
+    leaderEndpoints: array({ name: string('identifier'), host: string('identifier'), port: uint16() }, { versions: '1+', ignorable: true }),
   },
   response: {
     errorCode: errorCode(),

@@ -23,15 +23,15 @@ export const brokerRegistration = defineApi({
   listeners: ['controller'],
   request: {
     brokerId: int32(),
-    clusterId: string(),
+    clusterId: string('identifier'),
     /**
      * Random id that the broker process generates when it starts. The controller uses this id to tell a repeated registration of the same
      * process from another process with the same broker id.
      */
     incarnationId: uuid(),
-    listeners: array({ name: string(), host: string(), port: uint16(), securityProtocol: int16() }),
-    features: array({ name: string(), minSupportedVersion: int16(), maxSupportedVersion: int16() }),
-    rack: string({ nullable: '0+' }),
+    listeners: array({ name: string('identifier'), host: string('identifier'), port: uint16(), securityProtocol: int16() }),
+    features: array({ name: string('identifier'), minSupportedVersion: int16(), maxSupportedVersion: int16() }),
+    rack: string('identifier', { nullable: '0+' }),
     isMigratingZkBroker: bool({ versions: '1+', default: false }),
     logDirs: array(uuid(), { versions: '2+', ignorable: true }),
     /** The broker epoch of the previous run if the broker was shut down cleanly, otherwise -1 (KIP-966). */

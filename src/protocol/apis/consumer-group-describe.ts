@@ -23,7 +23,7 @@ export const consumerGroupDescribe = defineApi({
   versions: '0-1',
   flexible: '0+',
   listeners: ['broker'],
-  request: { groupIds: array(string(), { unique: true }), includeAuthorizedOperations: bool() },
+  request: { groupIds: array(string('groupId'), { unique: true }), includeAuthorizedOperations: bool() },
   response: {
     throttleTimeMs: int32(),
     groups: array({

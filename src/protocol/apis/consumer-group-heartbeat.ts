@@ -25,21 +25,21 @@ export const consumerGroupHeartbeat = defineApi({
   flexible: '0+',
   listeners: ['broker'],
   request: {
-    groupId: string(),
-    memberId: string(),
+    groupId: string('groupId'),
+    memberId: string('memberId'),
     /**
      * The member's current epoch; 0 to join the group, and -1 to leave it. With -2, a static member leaves temporarily and keeps its
      * assignment.
      */
     memberEpoch: int32(),
-    instanceId: string({ nullable: '0+', default: null }),
-    rackId: string({ nullable: '0+', default: null }),
+    instanceId: string('memberId', { nullable: '0+', default: null }),
+    rackId: string('identifier', { nullable: '0+', default: null }),
     /** Rebalance timeout of the member; -1 if unchanged since the previous heartbeat. */
     rebalanceTimeoutMs: int32({ default: -1 }),
     /** Topics to which the member subscribes; null if unchanged since the previous heartbeat. */
-    subscribedTopicNames: array(string(), { unique: true, nullable: '0+', default: null }),
-    subscribedTopicRegex: string({ versions: '1+', nullable: '1+', default: null }),
-    serverAssignor: string({ nullable: '0+', default: null }),
+    subscribedTopicNames: array(string('topicName'), { unique: true, nullable: '0+', default: null }),
+    subscribedTopicRegex: string('regex', { versions: '1+', nullable: '1+', default: null }),
+    serverAssignor: string('identifier', { nullable: '0+', default: null }),
     /** The partitions that the member currently owns; null if unchanged since the previous heartbeat. */
     topicPartitions: array(
       { topicId: uuid(), partitions: array(int32(), { unique: true }) },

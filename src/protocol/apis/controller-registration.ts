@@ -11,8 +11,8 @@ export const controllerRegistration = defineApi({
     controllerId: int32(),
     incarnationId: uuid(),
     zkMigrationReady: bool(),
-    listeners: array({ name: string(), host: string(), port: uint16(), securityProtocol: int16() }),
-    features: array({ name: string(), minSupportedVersion: int16(), maxSupportedVersion: int16() }),
+    listeners: array({ name: string('identifier'), host: string('identifier'), port: uint16(), securityProtocol: int16() }),
+    features: array({ name: string('identifier'), minSupportedVersion: int16(), maxSupportedVersion: int16() }),
   },
   response: {
     throttleTimeMs: int32(),

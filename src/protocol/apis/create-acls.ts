@@ -20,10 +20,10 @@ export const createAcls = defineApi({
   request: {
     creations: array({
       resourceType: int8(),
-      resourceName: string(),
+      resourceName: string('resourceName'),
       resourcePatternType: int8({ default: 3 }),
-      principal: string(),
-      host: string(),
+      principal: string('principal'),
+      host: string('identifier'),
       operation: int8(),
       permissionType: int8(),
     }),

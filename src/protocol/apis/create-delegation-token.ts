@@ -8,9 +8,9 @@ export const createDelegationToken = defineApi({
   flexible: '2+',
   listeners: ['broker', 'controller'],
   request: {
-    ownerPrincipalType: string({ versions: '3+', nullable: '3+' }),
-    ownerPrincipalName: string({ versions: '3+', nullable: '3+' }),
-    renewers: array({ principalType: string(), principalName: string() }),
+    ownerPrincipalType: string('identifier', { versions: '3+', nullable: '3+' }),
+    ownerPrincipalName: string('principal', { versions: '3+', nullable: '3+' }),
+    renewers: array({ principalType: string('identifier'), principalName: string('principal') }),
     maxLifetimeMs: int64(),
   },
   response: {

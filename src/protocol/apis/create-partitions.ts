@@ -9,7 +9,7 @@ export const createPartitions = defineApi({
   listeners: ['broker', 'controller'],
   request: {
     topics: array({
-      name: string(),
+      name: string('topicName'),
       count: int32(),
       assignments: array({ brokerIds: array(int32()) }, { nullable: '0+' }),
     }),

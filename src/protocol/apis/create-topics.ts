@@ -23,14 +23,14 @@ export const createTopics = defineApi({
   listeners: ['broker', 'controller'],
   request: {
     topics: array({
-      name: string(),
+      name: string('topicName'),
       /** Number of partitions. -1 uses the default of the cluster, and is required if `assignments` is set. */
       numPartitions: int32(),
       /** Number of replicas per partition. -1 uses the default of the cluster, and is required if `assignments` is set. */
       replicationFactor: int16(),
       /** The replicas of each partition. If empty, the controller chooses the brokers. */
       assignments: array({ partitionIndex: int32(), brokerIds: array(int32()) }),
-      configs: array({ name: string(), value: string({ nullable: '0+' }) }),
+      configs: array({ name: string('configName'), value: string('text', { nullable: '0+' }) }),
     }),
     timeoutMs: int32({ default: 60000 }),
     validateOnly: bool({ default: false }),

@@ -10,10 +10,10 @@ export const deleteAcls = defineApi({
   request: {
     filters: array({
       resourceTypeFilter: int8(),
-      resourceNameFilter: string({ nullable: '0+' }),
+      resourceNameFilter: string('resourceName', { nullable: '0+' }),
       patternTypeFilter: int8({ default: 3 }),
-      principalFilter: string({ nullable: '0+' }),
-      hostFilter: string({ nullable: '0+' }),
+      principalFilter: string('principal', { nullable: '0+' }),
+      hostFilter: string('identifier', { nullable: '0+' }),
       operation: int8(),
       permissionType: int8(),
     }),

@@ -7,7 +7,7 @@ export const deleteGroups = defineApi({
   versions: '0-3',
   flexible: '2+',
   listeners: ['broker'],
-  request: { groupsNames: array(string(), { unique: true }) },
+  request: { groupsNames: array(string('groupId'), { unique: true }) },
   response: {
     throttleTimeMs: int32(),
     results: array({

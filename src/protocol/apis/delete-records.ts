@@ -10,7 +10,7 @@ export const deleteRecords = defineApi({
   request: {
     topics: array(
       {
-        name: string(),
+        name: string('topicName'),
         partitions: array(
           {
             partitionIndex: int32(),

@@ -7,7 +7,7 @@ export const deleteShareGroupOffsets = defineApi({
   versions: '0',
   flexible: '0+',
   listeners: ['broker'],
-  request: { groupId: string(), topics: array({ topicName: string() }, { unique: ['topicName'] }) },
+  request: { groupId: string('groupId'), topics: array({ topicName: string('topicName') }, { unique: ['topicName'] }) },
   response: {
     throttleTimeMs: int32(),
     errorCode: errorCode(),

@@ -8,7 +8,7 @@ export const deleteShareGroupState = defineApi({
   flexible: '0+',
   listeners: ['broker'],
   request: {
-    groupId: string(),
+    groupId: string('groupId'),
     topics: array({ topicId: uuid(), partitions: array({ partition: int32() }) }),
   },
   response: {

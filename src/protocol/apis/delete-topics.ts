@@ -8,8 +8,8 @@ export const deleteTopics = defineApi({
   flexible: '4+',
   listeners: ['broker', 'controller'],
   request: {
-    topics: array({ name: string({ nullable: '6+', default: null }), topicId: uuid() }, { versions: '6+' }),
-    topicNames: array(string(), { versions: '0-5', ignorable: true }),
+    topics: array({ name: string('topicName', { nullable: '6+', default: null }), topicId: uuid() }, { versions: '6+' }),
+    topicNames: array(string('topicName'), { versions: '0-5', ignorable: true }),
     timeoutMs: int32(),
   },
   response: {

@@ -9,10 +9,10 @@ export const describeAcls = defineApi({
   listeners: ['broker', 'controller'],
   request: {
     resourceTypeFilter: int8(),
-    resourceNameFilter: string({ nullable: '0+' }),
+    resourceNameFilter: string('resourceName', { nullable: '0+' }),
     patternTypeFilter: int8({ default: 3 }),
-    principalFilter: string({ nullable: '0+' }),
-    hostFilter: string({ nullable: '0+' }),
+    principalFilter: string('principal', { nullable: '0+' }),
+    hostFilter: string('identifier', { nullable: '0+' }),
     operation: int8(),
     permissionType: int8(),
   },

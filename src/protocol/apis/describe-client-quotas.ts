@@ -8,7 +8,7 @@ export const describeClientQuotas = defineApi({
   flexible: '1+',
   listeners: ['broker'],
   request: {
-    components: array({ entityType: string(), matchType: int8(), match: string({ nullable: '0+' }) }),
+    components: array({ entityType: string('identifier'), matchType: int8(), match: string('resourceName', { nullable: '0+' }) }),
     strict: bool(),
   },
   response: {

@@ -12,8 +12,8 @@ export const describeConfigs = defineApi({
       {
         /** Resource type: 2 topic, 4 broker, 8 broker logger, 16 client metrics, 32 group. */
         resourceType: int8(),
-        resourceName: string(),
-        configurationKeys: array(string(), { nullable: '0+', unique: true }),
+        resourceName: string('resourceName'),
+        configurationKeys: array(string('configName'), { nullable: '0+', unique: true }),
       },
       { unique: ['resourceType', 'resourceName'] },
     ),

@@ -8,7 +8,7 @@ export const describeDelegationToken = defineApi({
   flexible: '2+',
   listeners: ['broker', 'controller'],
   request: {
-    owners: array({ principalType: string(), principalName: string() }, { nullable: '0+' }),
+    owners: array({ principalType: string('identifier'), principalName: string('principal') }, { nullable: '0+' }),
   },
   response: {
     errorCode: errorCode(),

@@ -7,7 +7,7 @@ export const describeGroups = defineApi({
   versions: '0-6',
   flexible: '5+',
   listeners: ['broker'],
-  request: { groups: array(string(), { unique: true }), includeAuthorizedOperations: bool({ versions: '3+' }) },
+  request: { groups: array(string('groupId'), { unique: true }), includeAuthorizedOperations: bool({ versions: '3+' }) },
   response: {
     throttleTimeMs: int32({ versions: '1+', ignorable: true }),
     groups: array({

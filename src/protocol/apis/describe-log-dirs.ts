@@ -10,7 +10,7 @@ export const describeLogDirs = defineApi({
   listeners: ['broker'],
   request: {
     /** Topics to describe; null returns all topics. */
-    topics: array({ topic: string(), partitions: array(int32(), { unique: true }) }, { nullable: '0+', unique: ['topic'] }),
+    topics: array({ topic: string('topicName'), partitions: array(int32(), { unique: true }) }, { nullable: '0+', unique: ['topic'] }),
   },
   response: {
     throttleTimeMs: int32(),

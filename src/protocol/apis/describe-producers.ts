@@ -7,7 +7,7 @@ export const describeProducers = defineApi({
   versions: '0',
   flexible: '0+',
   listeners: ['broker'],
-  request: { topics: array({ name: string(), partitionIndexes: array(int32(), { unique: true }) }, { unique: ['name'] }) },
+  request: { topics: array({ name: string('topicName'), partitionIndexes: array(int32(), { unique: true }) }, { unique: ['name'] }) },
   response: {
     throttleTimeMs: int32(),
     topics: array({

@@ -30,7 +30,7 @@ export const describeQuorum = defineApi({
   listeners: ['broker', 'controller'],
   request: {
     topics: array(
-      { topicName: string(), partitions: array({ partitionIndex: int32() }, { unique: ['partitionIndex'] }) },
+      { topicName: string('topicName'), partitions: array({ partitionIndex: int32() }, { unique: ['partitionIndex'] }) },
       { unique: ['topicName'] },
     ),
   },

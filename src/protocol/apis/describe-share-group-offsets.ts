@@ -10,8 +10,11 @@ export const describeShareGroupOffsets = defineApi({
   request: {
     groups: array(
       {
-        groupId: string(),
-        topics: array({ topicName: string(), partitions: array(int32(), { unique: true }) }, { nullable: '0+', unique: ['topicName'] }),
+        groupId: string('groupId'),
+        topics: array(
+          { topicName: string('topicName'), partitions: array(int32(), { unique: true }) },
+          { nullable: '0+', unique: ['topicName'] },
+        ),
       },
       { unique: ['groupId'] },
     ),

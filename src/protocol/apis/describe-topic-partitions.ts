@@ -8,9 +8,9 @@ export const describeTopicPartitions = defineApi({
   flexible: '0+',
   listeners: ['broker'],
   request: {
-    topics: array({ name: string() }, { unique: ['name'] }),
+    topics: array({ name: string('topicName') }, { unique: ['name'] }),
     responsePartitionLimit: int32({ default: 2000 }),
-    cursor: struct({ topicName: string(), partitionIndex: int32() }, { nullable: '0+', default: null }),
+    cursor: struct({ topicName: string('topicName'), partitionIndex: int32() }, { nullable: '0+', default: null }),
   },
   response: {
     throttleTimeMs: int32({ ignorable: true }),

@@ -7,7 +7,7 @@ export const describeTransactions = defineApi({
   versions: '0',
   flexible: '0+',
   listeners: ['broker'],
-  request: { transactionalIds: array(string(), { unique: true }) },
+  request: { transactionalIds: array(string('transactionalId'), { unique: true }) },
   response: {
     throttleTimeMs: int32(),
     transactionStates: array({

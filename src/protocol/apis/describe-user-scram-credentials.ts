@@ -7,7 +7,7 @@ export const describeUserScramCredentials = defineApi({
   versions: '0',
   flexible: '0+',
   listeners: ['broker', 'controller'],
-  request: { users: array({ name: string() }, { nullable: '0+' }) },
+  request: { users: array({ name: string('principal') }, { nullable: '0+' }) },
   response: {
     throttleTimeMs: int32(),
     errorCode: errorCode(),

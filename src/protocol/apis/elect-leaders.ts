@@ -13,7 +13,10 @@ export const electLeaders = defineApi({
   request: {
     /** Election type: 0 preferred replica, 1 unclean. */
     electionType: int8({ versions: '1+' }),
-    topicPartitions: array({ topic: string(), partitions: array(int32(), { unique: true }) }, { nullable: '0+', unique: ['topic'] }),
+    topicPartitions: array(
+      { topic: string('topicName'), partitions: array(int32(), { unique: true }) },
+      { nullable: '0+', unique: ['topic'] },
+    ),
     timeoutMs: int32({ default: 60000 }),
   },
   response: {

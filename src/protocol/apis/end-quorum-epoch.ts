@@ -11,9 +11,9 @@ export const endQuorumEpoch = defineApi({
   flexible: '1+',
   listeners: ['controller'],
   request: {
-    clusterId: string({ nullable: '0+', default: null }),
+    clusterId: string('identifier', { nullable: '0+', default: null }),
     topics: array({
-      topicName: string(),
+      topicName: string('topicName'),
       partitions: array({
         partitionIndex: int32(),
         leaderId: int32(),
@@ -22,7 +22,7 @@ export const endQuorumEpoch = defineApi({
         preferredCandidates: array({ candidateId: int32(), candidateDirectoryId: uuid() }, { versions: '1+', ignorable: true }),
       }),
     }),
-    leaderEndpoints: array({ name: string(), host: string(), port: uint16() }, { versions: '1+', ignorable: true }),
+    leaderEndpoints: array({ name: string('identifier'), host: string('identifier'), port: uint16() }, { versions: '1+', ignorable: true }),
   },
   response: {
     errorCode: errorCode(),

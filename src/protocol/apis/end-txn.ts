@@ -8,7 +8,7 @@ export const endTxn = defineApi({
   flexible: '3+',
   listeners: ['broker'],
   request: {
-    transactionalId: string(),
+    transactionalId: string('transactionalId'),
     producerId: int64(),
     producerEpoch: int16(),
     /** True to commit the transaction, false to abort it. */

@@ -22,11 +22,11 @@ export const fetchSnapshot = defineApi({
   flexible: '0+',
   listeners: ['controller'],
   request: {
-    clusterId: string({ nullable: '0+', tag: 0, default: null }),
+    clusterId: string('identifier', { nullable: '0+', tag: 0, default: null }),
     replicaId: int32({ default: -1 }),
     maxBytes: int32({ default: 0x7fffffff }),
     topics: array({
-      name: string(),
+      name: string('topicName'),
       partitions: array({
         partition: int32(),
         currentLeaderEpoch: int32(),

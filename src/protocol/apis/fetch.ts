@@ -27,7 +27,7 @@ export const fetch = defineApi({
   flexible: '12+',
   listeners: ['broker', 'controller'],
   request: {
-    clusterId: string({ versions: '12+', nullable: '12+', tag: 0, default: null, ignorable: true }),
+    clusterId: string('identifier', { versions: '12+', nullable: '12+', tag: 0, default: null, ignorable: true }),
     /** Broker id of a follower, or -1 for a consumer. Version 15 replaces this field with replicaState. */
     replicaId: int32({ versions: '0-14', default: -1 }),
     replicaState: struct({ replicaId: int32({ default: -1 }), replicaEpoch: int64({ default: -1n }) }, { versions: '15+', tag: 1 }),
@@ -45,7 +45,7 @@ export const fetch = defineApi({
      */
     sessionEpoch: int32({ versions: '7+', default: -1, ignorable: true }),
     topics: array({
-      topic: string({ versions: '0-12', ignorable: true }),
+      topic: string('topicName', { versions: '0-12', ignorable: true }),
       topicId: uuid({ versions: '13+', ignorable: true }),
       partitions: array({
         partition: int32(),
@@ -71,13 +71,13 @@ export const fetch = defineApi({
     /** Partitions to remove from the fetch session. */
     forgottenTopicsData: array(
       {
-        topic: string({ versions: '7-12', ignorable: true }),
+        topic: string('topicName', { versions: '7-12', ignorable: true }),
         topicId: uuid({ versions: '13+', ignorable: true }),
         partitions: array(int32()),
       },
       { versions: '7+' },
     ),
-    rackId: string({ versions: '11+', default: '', ignorable: true }),
+    rackId: string('identifier', { versions: '11+', default: '', ignorable: true }),
   },
   response: {
     throttleTimeMs: int32({ ignorable: true }),

@@ -8,10 +8,10 @@ export const findCoordinator = defineApi({
   flexible: '3+',
   listeners: ['broker'],
   request: {
-    key: string({ versions: '0-3' }),
+    key: string('coordinatorKey', { versions: '0-3' }),
     /** Type of the keys: 0 group id, 1 transactional id, 2 share partition (`groupId:topicId:partition`). */
     keyType: int8({ versions: '1+', default: 0 }),
-    coordinatorKeys: array(string(), { versions: '4+', unique: true }),
+    coordinatorKeys: array(string('coordinatorKey'), { versions: '4+', unique: true }),
   },
   response: {
     throttleTimeMs: int32({ versions: '1+', ignorable: true }),

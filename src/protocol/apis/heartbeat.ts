@@ -8,11 +8,11 @@ export const heartbeat = defineApi({
   flexible: '4+',
   listeners: ['broker'],
   request: {
-    groupId: string(),
+    groupId: string('groupId'),
     generationId: int32(),
-    memberId: string(),
+    memberId: string('memberId'),
     /** The `group.instance.id` of a static member (KIP-345); null for a dynamic member. */
-    groupInstanceId: string({ versions: '3+', nullable: '3+', default: null }),
+    groupInstanceId: string('memberId', { versions: '3+', nullable: '3+', default: null }),
   },
   response: { throttleTimeMs: int32({ versions: '1+', ignorable: true }), errorCode: errorCode() },
 });

@@ -11,12 +11,12 @@ export const incrementalAlterConfigs = defineApi({
     resources: array({
       /** Resource type: 2 topic, 4 broker, 8 broker logger, 16 client metrics, 32 group. */
       resourceType: int8(),
-      resourceName: string(),
+      resourceName: string('resourceName'),
       configs: array({
-        name: string(),
+        name: string('configName'),
         /** Operation: 0 set the value, 1 reset to the default, 2 append to a list, 3 subtract from a list. */
         configOperation: int8(),
-        value: string({ nullable: '0+' }),
+        value: string('text', { nullable: '0+' }),
       }),
     }),
     validateOnly: bool(),

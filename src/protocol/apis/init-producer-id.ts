@@ -12,7 +12,7 @@ export const initProducerId = defineApi({
   latestVersionUnstable: true,
   listeners: ['broker'],
   request: {
-    transactionalId: string({ nullable: '0+' }),
+    transactionalId: string('transactionalId', { nullable: '0+' }),
     transactionTimeoutMs: int32(),
     /**
      * -1 for a new producer. After an error, a producer sends its current producer id, and the coordinator increases the producer's epoch

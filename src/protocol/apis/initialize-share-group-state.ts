@@ -8,7 +8,7 @@ export const initializeShareGroupState = defineApi({
   flexible: '0+',
   listeners: ['broker'],
   request: {
-    groupId: string(),
+    groupId: string('groupId'),
     topics: array({
       topicId: uuid(),
       partitions: array({ partition: int32(), stateEpoch: int32(), startOffset: int64() }),

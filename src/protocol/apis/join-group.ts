@@ -19,15 +19,15 @@ export const joinGroup = defineApi({
   flexible: '6+',
   listeners: ['broker'],
   request: {
-    groupId: string(),
+    groupId: string('groupId'),
     sessionTimeoutMs: int32(),
     rebalanceTimeoutMs: int32({ versions: '1+', default: -1, ignorable: true }),
     /** Empty when a new member joins. The coordinator then assigns the member id. */
-    memberId: string(),
-    groupInstanceId: string({ versions: '5+', nullable: '5+', default: null }),
-    protocolType: string(),
-    protocols: array({ name: string(), metadata: bytes() }),
-    reason: string({ versions: '8+', nullable: '8+', default: null, ignorable: true }),
+    memberId: string('memberId'),
+    groupInstanceId: string('memberId', { versions: '5+', nullable: '5+', default: null }),
+    protocolType: string('identifier'),
+    protocols: array({ name: string('identifier'), metadata: bytes() }),
+    reason: string('text', { versions: '8+', nullable: '8+', default: null, ignorable: true }),
   },
   response: {
     throttleTimeMs: int32({ versions: '2+', ignorable: true }),

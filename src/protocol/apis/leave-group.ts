@@ -8,13 +8,13 @@ export const leaveGroup = defineApi({
   flexible: '4+',
   listeners: ['broker'],
   request: {
-    groupId: string(),
-    memberId: string({ versions: '0-2' }),
+    groupId: string('groupId'),
+    memberId: string('memberId', { versions: '0-2' }),
     members: array(
       {
-        memberId: string(),
-        groupInstanceId: string({ nullable: '3+', default: null }),
-        reason: string({ versions: '5+', nullable: '5+', default: null, ignorable: true }),
+        memberId: string('memberId'),
+        groupInstanceId: string('memberId', { nullable: '3+', default: null }),
+        reason: string('text', { versions: '5+', nullable: '5+', default: null, ignorable: true }),
       },
       { versions: '3+' },
     ),

@@ -8,8 +8,8 @@ export const listGroups = defineApi({
   flexible: '3+',
   listeners: ['broker'],
   request: {
-    statesFilter: array(string(), { versions: '4+', unique: true }),
-    typesFilter: array(string(), { versions: '5+', unique: true }),
+    statesFilter: array(string('identifier'), { versions: '4+', unique: true }),
+    typesFilter: array(string('identifier'), { versions: '5+', unique: true }),
   },
   response: {
     throttleTimeMs: int32({ versions: '1+', ignorable: true }),

@@ -13,7 +13,7 @@ export const listOffsets = defineApi({
     isolationLevel: int8({ versions: '2+' }),
     topics: array(
       {
-        name: string(),
+        name: string('topicName'),
         partitions: array({
           partitionIndex: int32(),
           currentLeaderEpoch: int32({ versions: '4+', default: -1, ignorable: true }),

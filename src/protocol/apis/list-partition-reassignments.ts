@@ -10,7 +10,7 @@ export const listPartitionReassignments = defineApi({
   request: {
     timeoutMs: int32({ default: 60000 }),
     topics: array(
-      { name: string(), partitionIndexes: array(int32(), { unique: true }) },
+      { name: string('topicName'), partitionIndexes: array(int32(), { unique: true }) },
       { nullable: '0+', default: null, unique: ['name'] },
     ),
   },

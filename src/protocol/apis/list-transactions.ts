@@ -8,10 +8,10 @@ export const listTransactions = defineApi({
   flexible: '0+',
   listeners: ['broker'],
   request: {
-    stateFilters: array(string(), { unique: true }),
+    stateFilters: array(string('identifier'), { unique: true }),
     producerIdFilters: array(int64(), { unique: true }),
     durationFilter: int64({ versions: '1+', default: -1n }),
-    transactionalIdPattern: string({ versions: '2+', nullable: '2+', default: null }),
+    transactionalIdPattern: string('regex', { versions: '2+', nullable: '2+', default: null }),
   },
   response: {
     throttleTimeMs: int32(),

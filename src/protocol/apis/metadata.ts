@@ -24,7 +24,7 @@ export const metadata = defineApi({
       {
         topicId: uuid({ versions: '10+', ignorable: true }),
         /** Topic name; null if the request identifies the topic by topicId (version 12+). */
-        name: string({ nullable: '10+' }),
+        name: string('topicName', { nullable: '10+' }),
       },
       { nullable: '1+', unique: ['topicId', 'name'] },
     ),

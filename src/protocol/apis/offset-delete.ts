@@ -8,8 +8,11 @@ export const offsetDelete = defineApi({
   flexible: 'none',
   listeners: ['broker'],
   request: {
-    groupId: string(),
-    topics: array({ name: string(), partitions: array({ partitionIndex: int32() }, { unique: ['partitionIndex'] }) }, { unique: ['name'] }),
+    groupId: string('groupId'),
+    topics: array(
+      { name: string('topicName'), partitions: array({ partitionIndex: int32() }, { unique: ['partitionIndex'] }) },
+      { unique: ['name'] },
+    ),
   },
   response: {
     errorCode: errorCode(),

@@ -20,21 +20,21 @@ export const offsetFetch = defineApi({
   flexible: '6+',
   listeners: ['broker'],
   request: {
-    groupId: string({ versions: '0-7' }),
+    groupId: string('groupId', { versions: '0-7' }),
     /** Partitions whose offsets to return; null returns all committed offsets of the group. */
     topics: array(
-      { name: string(), partitionIndexes: array(int32(), { unique: true }) },
+      { name: string('topicName'), partitionIndexes: array(int32(), { unique: true }) },
       { versions: '0-7', nullable: '2-7', unique: ['name'] },
     ),
     groups: array(
       {
-        groupId: string(),
-        memberId: string({ versions: '9+', nullable: '9+', default: null, ignorable: true }),
+        groupId: string('groupId'),
+        memberId: string('memberId', { versions: '9+', nullable: '9+', default: null, ignorable: true }),
         memberEpoch: int32({ versions: '9+', default: -1, ignorable: true }),
         /** Partitions whose offsets to return; null returns all committed offsets of the group. */
         topics: array(
           {
-            name: string({ versions: '8-9', ignorable: true }),
+            name: string('topicName', { versions: '8-9', ignorable: true }),
             topicId: uuid({ versions: '10+', ignorable: true }),
             partitionIndexes: array(int32(), { unique: true }),
           },

@@ -14,7 +14,7 @@ export const offsetForLeaderEpoch = defineApi({
     replicaId: int32({ versions: '3+', default: -2, ignorable: true }),
     topics: array(
       {
-        topic: string(),
+        topic: string('topicName'),
         partitions: array(
           {
             partition: int32(),

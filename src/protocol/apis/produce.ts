@@ -22,14 +22,14 @@ export const produce = defineApi({
   listeners: ['broker'],
   request: {
     /** Null if the producer is not transactional. */
-    transactionalId: string({ nullable: '3+', default: null }),
+    transactionalId: string('transactionalId', { nullable: '3+', default: null }),
     /**
      * Acknowledgements that the producer waits for: 0 none (the broker sends no response), 1 from the leader, -1 from all in-sync replicas.
      */
     acks: int16(),
     timeoutMs: int32(),
     topicData: array({
-      name: string({ versions: '0-12', ignorable: true }),
+      name: string('topicName', { versions: '0-12', ignorable: true }),
       topicId: uuid({ versions: '13+', ignorable: true }),
       partitionData: array({ index: int32(), records: records({ nullable: '0+' }) }),
     }),

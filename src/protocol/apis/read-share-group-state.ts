@@ -8,7 +8,7 @@ export const readShareGroupState = defineApi({
   flexible: '0+',
   listeners: ['broker'],
   request: {
-    groupId: string(),
+    groupId: string('groupId'),
     topics: array({ topicId: uuid(), partitions: array({ partition: int32(), leaderEpoch: int32() }) }),
   },
   response: {

@@ -7,7 +7,7 @@ export const removeRaftVoter = defineApi({
   versions: '0',
   flexible: '0+',
   listeners: ['controller', 'broker'],
-  request: { clusterId: string({ nullable: '0+' }), voterId: int32(), voterDirectoryId: uuid() },
+  request: { clusterId: string('identifier', { nullable: '0+' }), voterId: int32(), voterDirectoryId: uuid() },
   response: {
     throttleTimeMs: int32(),
     errorCode: errorCode(),

@@ -7,6 +7,6 @@ export const saslHandshake = defineApi({
   versions: '0-1',
   flexible: 'none',
   listeners: ['broker', 'controller'],
-  request: { mechanism: string() },
+  request: { mechanism: string('identifier') },
   response: { errorCode: errorCode(), mechanisms: array(string()) },
 });

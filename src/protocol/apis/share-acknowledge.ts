@@ -22,8 +22,8 @@ export const shareAcknowledge = defineApi({
   flexible: '0+',
   listeners: ['broker'],
   request: {
-    groupId: string({ nullable: '0+', default: null }),
-    memberId: string({ nullable: '0+' }),
+    groupId: string('groupId', { nullable: '0+', default: null }),
+    memberId: string('memberId', { nullable: '0+' }),
     shareSessionEpoch: int32(),
     isRenewAck: bool({ versions: '2+', default: false }),
     topics: array(

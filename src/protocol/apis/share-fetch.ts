@@ -25,8 +25,8 @@ export const shareFetch = defineApi({
   flexible: '0+',
   listeners: ['broker'],
   request: {
-    groupId: string({ nullable: '0+', default: null }),
-    memberId: string({ nullable: '0+' }),
+    groupId: string('groupId', { nullable: '0+', default: null }),
+    memberId: string('memberId', { nullable: '0+' }),
     /** Epoch of the share session: 0 opens the session, -1 closes it, and each request in between increases the epoch by 1. */
     shareSessionEpoch: int32(),
     maxWaitMs: int32(),

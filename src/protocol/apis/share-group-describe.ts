@@ -11,7 +11,7 @@ export const shareGroupDescribe = defineApi({
   versions: '1',
   flexible: '0+',
   listeners: ['broker'],
-  request: { groupIds: array(string(), { unique: true }), includeAuthorizedOperations: bool() },
+  request: { groupIds: array(string('groupId'), { unique: true }), includeAuthorizedOperations: bool() },
   response: {
     throttleTimeMs: int32(),
     groups: array({

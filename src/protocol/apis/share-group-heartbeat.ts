@@ -21,11 +21,11 @@ export const shareGroupHeartbeat = defineApi({
   flexible: '0+',
   listeners: ['broker'],
   request: {
-    groupId: string(),
-    memberId: string(),
+    groupId: string('groupId'),
+    memberId: string('memberId'),
     memberEpoch: int32(),
-    rackId: string({ nullable: '0+', default: null }),
-    subscribedTopicNames: array(string(), { nullable: '0+', default: null, unique: true }),
+    rackId: string('identifier', { nullable: '0+', default: null }),
+    subscribedTopicNames: array(string('topicName'), { nullable: '0+', default: null, unique: true }),
   },
   response: {
     throttleTimeMs: int32(),

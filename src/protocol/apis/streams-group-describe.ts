@@ -61,7 +61,7 @@ export const streamsGroupDescribe = defineApi({
   flexible: '0+',
   listeners: ['broker'],
   request: {
-    groupIds: array(string(), { unique: true }),
+    groupIds: array(string('groupId'), { unique: true }),
     includeAuthorizedOperations: bool(),
     includeTopologyDescription: bool({ versions: '1+', default: false }),
   },

@@ -15,20 +15,20 @@ import {
   uint16,
 } from '../schema/index.ts';
 
-const keyValue = { key: string(), value: string() };
+const keyValue = { key: string('identifier'), value: string('text') };
 
 const topicInfo = {
-  name: string(),
+  name: string('topicName'),
   partitions: int32(),
   replicationFactor: int16(),
   topicConfigs: array(keyValue),
 };
 
-const endpoint = { host: string(), port: uint16() };
+const endpoint = { host: string('identifier'), port: uint16() };
 
-const taskOffset = { subtopologyId: string(), partition: int32(), offset: int64() };
+const taskOffset = { subtopologyId: string('identifier'), partition: int32(), offset: int64() };
 
-const taskIds = { subtopologyId: string(), partitions: array(int32()) };
+const taskIds = { subtopologyId: string('identifier'), partitions: array(int32()) };
 
 const status = { statusCode: int8(), statusDetail: string() };
 
@@ -45,22 +45,22 @@ export const streamsGroupHeartbeat = defineApi({
   flexible: '0+',
   listeners: ['broker'],
   request: {
-    groupId: string(),
-    memberId: string(),
+    groupId: string('groupId'),
+    memberId: string('memberId'),
     memberEpoch: int32(),
     endpointInformationEpoch: int32(),
-    instanceId: string({ nullable: '0+', default: null }),
-    rackId: string({ nullable: '0+', default: null }),
+    instanceId: string('memberId', { nullable: '0+', default: null }),
+    rackId: string('identifier', { nullable: '0+', default: null }),
     rebalanceTimeoutMs: int32({ default: -1 }),
     topology: struct(
       {
         epoch: int32(),
         subtopologies: array({
-          subtopologyId: string(),
-          sourceTopics: array(string()),
-          sourceTopicRegex: array(string()),
+          subtopologyId: string('identifier'),
+          sourceTopics: array(string('topicName')),
+          sourceTopicRegex: array(string('regex')),
           stateChangelogTopics: array(topicInfo),
-          repartitionSinkTopics: array(string()),
+          repartitionSinkTopics: array(string('topicName')),
           repartitionSourceTopics: array(topicInfo),
           copartitionGroups: array({
             sourceTopics: array(int16()),
@@ -74,7 +74,7 @@ export const streamsGroupHeartbeat = defineApi({
     activeTasks: array(taskIds, { nullable: '0+', default: null }),
     standbyTasks: array(taskIds, { nullable: '0+', default: null }),
     warmupTasks: array(taskIds, { nullable: '0+', default: null }),
-    processId: string({ nullable: '0+', default: null }),
+    processId: string('identifier', { nullable: '0+', default: null }),
     userEndpoint: struct(endpoint, { nullable: '0+', default: null }),
     clientTags: array(keyValue, { nullable: '0+', default: null }),
     taskOffsets: array(taskOffset, { nullable: '0+', default: null }),

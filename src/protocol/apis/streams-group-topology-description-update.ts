@@ -1,15 +1,15 @@
 import { array, defineApi, errorCode, int8, int32, string, struct } from '../schema/index.ts';
 
 const topologyDescriptionNode = {
-  name: string(),
+  name: string('identifier'),
   nodeType: int8(),
-  sourceTopics: array(string()),
-  sinkTopic: string({ nullable: '0+', default: null }),
-  stores: array(string()),
-  successors: array(string()),
+  sourceTopics: array(string('topicName')),
+  sinkTopic: string('topicName', { nullable: '0+', default: null }),
+  stores: array(string('identifier')),
+  successors: array(string('identifier')),
 };
 
-const topologyDescriptionSubtopology = { subtopologyId: string(), nodes: array(topologyDescriptionNode) };
+const topologyDescriptionSubtopology = { subtopologyId: string('identifier'), nodes: array(topologyDescriptionNode) };
 
 const topologyDescriptionGlobalStore = { source: struct(topologyDescriptionNode), processor: struct(topologyDescriptionNode) };
 
@@ -29,8 +29,8 @@ export const streamsGroupTopologyDescriptionUpdate = defineApi({
   flexible: '0+',
   listeners: ['broker'],
   request: {
-    groupId: string(),
-    memberId: string(),
+    groupId: string('groupId'),
+    memberId: string('memberId'),
     topologyEpoch: int32(),
     topologyDescription: struct(topologyDescription),
   },

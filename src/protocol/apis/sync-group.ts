@@ -18,14 +18,14 @@ export const syncGroup = defineApi({
   flexible: '4+',
   listeners: ['broker'],
   request: {
-    groupId: string(),
+    groupId: string('groupId'),
     generationId: int32(),
-    memberId: string(),
-    groupInstanceId: string({ versions: '3+', nullable: '3+', default: null }),
-    protocolType: string({ versions: '5+', nullable: '5+', default: null, ignorable: true }),
-    protocolName: string({ versions: '5+', nullable: '5+', default: null, ignorable: true }),
+    memberId: string('memberId'),
+    groupInstanceId: string('memberId', { versions: '3+', nullable: '3+', default: null }),
+    protocolType: string('identifier', { versions: '5+', nullable: '5+', default: null, ignorable: true }),
+    protocolName: string('identifier', { versions: '5+', nullable: '5+', default: null, ignorable: true }),
     /** The assignment of each member. Only the group leader sends it; other members send an empty list. */
-    assignments: array({ memberId: string(), assignment: bytes() }),
+    assignments: array({ memberId: string('memberId'), assignment: bytes() }),
   },
   response: {
     throttleTimeMs: int32({ versions: '1+', ignorable: true }),

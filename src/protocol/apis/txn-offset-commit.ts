@@ -10,23 +10,23 @@ export const txnOffsetCommit = defineApi({
   flexible: '3+',
   listeners: ['broker'],
   request: {
-    transactionalId: string(),
-    groupId: string(),
+    transactionalId: string('transactionalId'),
+    groupId: string('groupId'),
     producerId: int64(),
     producerEpoch: int16(),
     generationIdOrMemberEpoch: int32({ versions: '3+', default: -1 }),
-    memberId: string({ versions: '3+', default: '' }),
-    groupInstanceId: string({ versions: '3+', nullable: '3+', default: null }),
+    memberId: string('memberId', { versions: '3+', default: '' }),
+    groupInstanceId: string('memberId', { versions: '3+', nullable: '3+', default: null }),
     topics: array(
       {
-        name: string({ versions: '0-5', ignorable: true }),
+        name: string('topicName', { versions: '0-5', ignorable: true }),
         topicId: uuid({ versions: '6+', ignorable: true }),
         partitions: array(
           {
             partitionIndex: int32(),
             committedOffset: int64(),
             committedLeaderEpoch: int32({ versions: '2+', default: -1, ignorable: true }),
-            committedMetadata: string({ nullable: '0+' }),
+            committedMetadata: string('text', { nullable: '0+' }),
           },
           { unique: ['partitionIndex'] },
         ),

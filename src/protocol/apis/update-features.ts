@@ -10,7 +10,7 @@ export const updateFeatures = defineApi({
   request: {
     timeoutMs: int32({ default: 60000 }),
     featureUpdates: array({
-      feature: string(),
+      feature: string('identifier'),
       maxVersionLevel: int16(),
       allowDowngrade: bool({ versions: '0' }),
       upgradeType: int8({ versions: '1+', default: 1 }),

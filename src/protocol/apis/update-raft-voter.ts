@@ -20,11 +20,11 @@ export const updateRaftVoter = defineApi({
   flexible: '0+',
   listeners: ['controller'],
   request: {
-    clusterId: string({ nullable: '0+' }),
+    clusterId: string('identifier', { nullable: '0+' }),
     currentLeaderEpoch: int32(),
     voterId: int32(),
     voterDirectoryId: uuid(),
-    listeners: array({ name: string(), host: string(), port: uint16() }),
+    listeners: array({ name: string('identifier'), host: string('identifier'), port: uint16() }),
     kRaftVersionFeature: struct({ minSupportedVersion: int16(), maxSupportedVersion: int16() }),
   },
   response: {

@@ -20,10 +20,10 @@ export const vote = defineApi({
   flexible: '0+',
   listeners: ['controller'],
   request: {
-    clusterId: string({ nullable: '0+', default: null }),
+    clusterId: string('identifier', { nullable: '0+', default: null }),
     voterId: int32({ versions: '1+', default: -1, ignorable: true }),
     topics: array({
-      topicName: string(),
+      topicName: string('topicName'),
       partitions: array({
         partitionIndex: int32(),
         replicaEpoch: int32(),

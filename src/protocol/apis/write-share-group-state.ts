@@ -8,7 +8,7 @@ export const writeShareGroupState = defineApi({
   flexible: '0+',
   listeners: ['broker'],
   request: {
-    groupId: string(),
+    groupId: string('groupId'),
     topics: array({
       topicId: uuid(),
       partitions: array({

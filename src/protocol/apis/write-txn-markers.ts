@@ -25,7 +25,7 @@ export const writeTxnMarkers = defineApi({
       producerId: int64(),
       producerEpoch: int16(),
       transactionResult: bool(),
-      topics: array({ name: string(), partitionIndexes: array(int32(), { unique: true }) }, { unique: ['name'] }),
+      topics: array({ name: string('topicName'), partitionIndexes: array(int32(), { unique: true }) }, { unique: ['name'] }),
       coordinatorEpoch: int32(),
       transactionVersion: int8({ versions: '2+', default: 0, ignorable: true }),
     }),

@@ -10,7 +10,7 @@ export const awaitTopics = defineApi({
   request: {
     /** The broker that sends the request. */
     brokerId: int32(),
-    topicNames: array(string()),
+    topicNames: array(string('topicName')),
     timeoutMs: int32(),
   },
   response: {

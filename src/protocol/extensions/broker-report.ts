@@ -9,7 +9,7 @@ export const brokerReport = defineApi({
   listeners: ['broker'],
   request: {
     /** Name of the report: metrics, clients or events. */
-    name: string(),
+    name: string('identifier'),
     /** Parameters of the report, as a JSON object. */
     query: bytes(),
   },

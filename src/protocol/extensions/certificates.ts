@@ -32,7 +32,7 @@ export const issueCertificate = defineApi({
   versions: '0',
   flexible: '0+',
   listeners: ['broker'],
-  request: { authorityId: string(), brokerId: int32(), hosts: array(string()), publicKey: string() },
+  request: { authorityId: string('identifier'), brokerId: int32(), hosts: array(string('identifier')), publicKey: string('text') },
   response: { ...outcome(), chain: string(), ticketSecret: string() },
 });
 
@@ -50,11 +50,11 @@ export const alterCertificates = defineApi({
      * - `retire`: stops trusting all CAs but the newest.
      * - `finish`: stops sending the cross-signed certificate to clients.
      */
-    step: string(),
+    step: string('identifier'),
     /** The CAs of the broker before the step. The step fails if the broker has others. */
-    expectedAuthorityIds: array(string()),
-    certificates: string(),
-    secret: string(),
+    expectedAuthorityIds: array(string('identifier')),
+    certificates: string('text'),
+    secret: string('text'),
   },
   response: outcome(),
 });

@@ -1,6 +1,7 @@
 import { apiByKey } from '../apis/index.ts';
 import {
   type Api,
+  InputMeter,
   includesVersion,
   ProtocolError,
   Reader,
@@ -13,11 +14,6 @@ import {
 import { requestHeader, responseHeader } from './headers.ts';
 
 const apiVersionsKey = 18;
-/**
- * Maximum number of elements in all arrays of a request together. Clients send far fewer. Without this limit, a request of 100 MiB could
- * be decoded to gigabytes of objects.
- */
-const maxRequestElements = 100_000;
 
 export interface RequestHeader {
   readonly apiKey: number;
@@ -38,7 +34,7 @@ export function decodeRequestHeader(frame: Buffer): RequestHeader {
   const apiKey = frame.readInt16BE(0);
   const api = apiByKey(apiKey);
   if (api === undefined) throw new ProtocolError(`the request has the unknown API key ${apiKey}`);
-  const reader = new Reader(frame);
+  const reader = new Reader(frame, 0, frame.length, new InputMeter());
   const header = requestHeader.decode(requestHeaderVersion(api, frame.readInt16BE(2)), reader);
   return {
     apiKey,
@@ -51,10 +47,16 @@ export function decodeRequestHeader(frame: Buffer): RequestHeader {
 
 /**
  * Decodes the request body that starts at `bodyOffset`. Like Apache Kafka, ignores extra bytes at its end.
- * @throws ProtocolError for malformed bytes, KafkaError UNSUPPORTED_VERSION for an unsupported version
+ * @throws ProtocolError for malformed bytes or a request above the limits of {@link InputMeter}, KafkaError UNSUPPORTED_VERSION for an unsupported version
  */
-export function decodeRequest<A extends Api>(api: A, version: number, frame: Buffer, bodyOffset: number): RequestOf<A> {
-  return api.request.decode(version, new Reader(frame, bodyOffset, frame.length, maxRequestElements));
+export function decodeRequest<A extends Api>(
+  api: A,
+  version: number,
+  frame: Buffer,
+  bodyOffset: number,
+  meter = new InputMeter(),
+): RequestOf<A> {
+  return api.request.decode(version, new Reader(frame, bodyOffset, frame.length, meter));
 }
 
 /**

@@ -9,7 +9,7 @@ export const requestHeader = defineMessage({
     requestApiKey: int16(),
     requestApiVersion: int16(),
     correlationId: int32(),
-    clientId: string({ nullable: '1+', flexible: 'none' }),
+    clientId: string('clientId', { nullable: '1+', flexible: 'none' }),
   },
 });
 

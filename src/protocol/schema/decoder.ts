@@ -52,6 +52,7 @@ function createStructDecoder(fields: Fields, context: FieldContext): DecodeFunct
 /** Decodes the tagged fields at the end of a struct. Unknown tags are skipped. */
 function decodeTaggedFields(reader: Reader, value: Record<string, unknown>, tagged: readonly (TaggedField | undefined)[]): void {
   const count = reader.unsignedVarint();
+  if (count > 0) reader.meter?.addElements(count);
   for (let i = 0; i < count; i++) {
     const tag = reader.unsignedVarint();
     const size = reader.unsignedVarint();
@@ -105,8 +106,7 @@ function createFieldDecoder(field: Field, context: FieldContext): DecodeFunction
     case 'errorCode':
       return (reader) => errorName(reader.int16());
     case 'string':
-      if (compact) return nullable ? (reader) => reader.compactNullableString() : (reader) => reader.compactString();
-      return nullable ? (reader) => reader.nullableString() : (reader) => reader.string();
+      return createStringDecoder(field, nullable, compact);
     case 'bytes':
     case 'records':
       if (compact) return nullable ? (reader) => reader.compactNullableBytes() : (reader) => reader.compactBytes();
@@ -118,6 +118,15 @@ function createFieldDecoder(field: Field, context: FieldContext): DecodeFunction
       return nullable ? (reader) => (reader.int8() < 0 ? null : decode(reader)) : decode;
     }
   }
+}
+
+function createStringDecoder({ stringKind = 'text' }: Field, nullable: boolean, compact: boolean): DecodeFunction {
+  return (reader) => {
+    let text: string | null;
+    if (compact) text = nullable ? reader.compactNullableString() : reader.compactString();
+    else text = nullable ? reader.nullableString() : reader.string();
+    return text === null || reader.meter === undefined ? text : reader.meter.addString(stringKind, text);
+  };
 }
 
 function createArrayDecoder(field: Field, nullable: boolean, context: FieldContext): DecodeFunction {

@@ -1,4 +1,5 @@
 import type { ErrorName } from '../errors.ts';
+import type { StringKind } from './string-kinds.ts';
 import { everyVersion, intersectVersions, parseVersions, type VersionRange } from './versions.ts';
 
 /** Type of a field in Kafka's protocol. */
@@ -67,6 +68,8 @@ export interface Field<Decoded = unknown, Input = unknown, Omittable extends boo
   readonly ignorable: boolean;
   /** True if the field never has a compact length, even in flexible versions. */
   readonly neverFlexible: boolean;
+  /** What a string contains. Undefined for other fields, and for strings that clients never send. */
+  readonly stringKind: StringKind | undefined;
   /** Value of the option `unique`; empty if the elements are not structs. */
   readonly unique: readonly string[] | undefined;
   /** Type of the elements if the field is an array. */
@@ -100,7 +103,7 @@ type Scalar<T, O> = Field<NullableType<T, O>, NullableType<T, O>, IsOmittable<O>
 function field(
   kind: FieldKind,
   options: StringOptions | ArrayOptions | NullableOptions<unknown> = {},
-  inner: { element?: Field; fields?: Fields } = {},
+  inner: { element?: Field; fields?: Fields; stringKind?: StringKind } = {},
 ): Field {
   const versions = options.versions === undefined ? everyVersion : parseVersions(options.versions);
   const within = (text: string | undefined) => intersectVersions(versions, text === undefined ? everyVersion : parseVersions(text));
@@ -114,6 +117,7 @@ function field(
     ignorable: options.ignorable ?? false,
     neverFlexible: 'flexible' in options && options.flexible === 'none',
     unique: 'unique' in options ? (options.unique === true ? [] : options.unique) : undefined,
+    stringKind: inner.stringKind,
     element: inner.element,
     fields: inner.fields,
   };
@@ -152,9 +156,11 @@ export function bool<const O extends FieldOptions<boolean> = NoOptions>(options?
   return field('bool', options) as Scalar<boolean, O>;
 }
 
-/** A string field of up to 32,767 bytes in UTF-8. */
-export function string<const O extends StringOptions = NoOptions>(options?: O): Scalar<string, O> {
-  return field('string', options) as Scalar<string, O>;
+/** A string field of up to 32,767 bytes in UTF-8. A string that clients send needs a kind, which selects its limits. */
+export function string<const O extends StringOptions = NoOptions>(kind: StringKind, options?: O): Scalar<string, O>;
+export function string<const O extends StringOptions = NoOptions>(options?: O): Scalar<string, O>;
+export function string(first?: StringKind | StringOptions, options?: StringOptions): Field {
+  return typeof first === 'string' ? field('string', options, { stringKind: first }) : field('string', first);
 }
 
 /** A field of arbitrary bytes, decoded as a view of the frame without copying. */

@@ -23,6 +23,7 @@ export {
   uint32,
   uuid,
 } from './fields.ts';
+export { InputMeter } from './input-meter.ts';
 export {
   type Api,
   type DecodedOf,
@@ -42,6 +43,7 @@ export {
 } from './message.ts';
 export { ProtocolError } from './protocol-error.ts';
 export { Reader } from './reader.ts';
+export { maxBytesOfKind, type StringKind } from './string-kinds.ts';
 export { zeroUuid } from './uuid.ts';
 export { formatVersions, includesVersion, parseVersions, type VersionRange } from './versions.ts';
 export { withDefaults } from './with-defaults.ts';

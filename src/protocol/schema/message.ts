@@ -3,6 +3,7 @@ import { KafkaError } from '../errors.ts';
 import { compileDecoder, type DecodeFunction } from './decoder.ts';
 import { compileEncoder, compileSteppedEncoder, type EncodeFunction, type SteppedEncodeFunction } from './encoder.ts';
 import type { DecodedObject, Fields, InputObject } from './fields.ts';
+import type { InputMeter } from './input-meter.ts';
 import { ProtocolError } from './protocol-error.ts';
 import { Reader } from './reader.ts';
 import { formatVersions, includesVersion, parseVersions, type VersionRange } from './versions.ts';
@@ -185,10 +186,17 @@ export function decodeMessage<D>(message: Message<D>, version: number, buffer: B
 
 /**
  * Decodes the message that starts at `position`. Returns the message and the position after it.
+ * @param meter required for bytes that a client has sent, such as a subscription
  * @throws ProtocolError for malformed bytes
  */
-export function decodeMessageAt<D>(message: Message<D>, version: number, buffer: Buffer, position: number): { value: D; end: number } {
-  const reader = new Reader(buffer, position);
+export function decodeMessageAt<D>(
+  message: Message<D>,
+  version: number,
+  buffer: Buffer,
+  position: number,
+  meter?: InputMeter,
+): { value: D; end: number } {
+  const reader = new Reader(buffer, position, buffer.length, meter);
   const value = message.decode(version, reader);
   return { value, end: reader.position };
 }

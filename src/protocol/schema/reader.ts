@@ -1,9 +1,8 @@
 import { isUtf8 } from 'node:buffer';
+import type { InputMeter } from './input-meter.ts';
 import { ProtocolError } from './protocol-error.ts';
+import { maxStringBytes } from './string-kinds.ts';
 import { uuidText } from './uuid.ts';
-
-/** Maximum length of a string in bytes. */
-export const maxStringBytes = 0x7fff;
 
 /**
  * Reads consecutive values of Kafka's basic types from a buffer, up to the position `end`. Throws a {@link ProtocolError} for malformed
@@ -14,16 +13,15 @@ export class Reader {
   readonly #view: DataView;
   position: number;
   end: number;
-  /** How many more array elements may be decoded from this buffer. */
-  #remainingElements: number;
+  /** Limits what the bytes decode to. Undefined if they do not come from a client. */
+  readonly meter: InputMeter | undefined;
 
-  /** @param maxElements maximum number of elements in all arrays together, which limits the memory for decoded objects */
-  constructor(buffer: Buffer, position = 0, end = buffer.length, maxElements = Number.POSITIVE_INFINITY) {
+  constructor(buffer: Buffer, position = 0, end = buffer.length, meter?: InputMeter) {
     this.buffer = buffer;
     this.#view = new DataView(buffer.buffer, buffer.byteOffset, buffer.length);
     this.position = position;
     this.end = end;
-    this.#remainingElements = maxElements;
+    this.meter = meter;
   }
 
   get remaining(): number {
@@ -133,9 +131,7 @@ export class Reader {
     if (count < 0) this.fail(`the array ${path} has the invalid element count ${count}`);
     if (count * minElementBytes > this.remaining)
       this.fail(`the array ${path} has ${count} elements, but the message has only ${this.remaining} more bytes`);
-    if (count > this.#remainingElements)
-      this.fail(`with the ${count} elements of ${path}, the message exceeds the limit for array elements`);
-    this.#remainingElements -= count;
+    this.meter?.addElements(count);
   }
 
   #text(length: number): string | null {

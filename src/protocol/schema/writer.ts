@@ -1,5 +1,5 @@
 import { KafkaError } from '../errors.ts';
-import { maxStringBytes } from './reader.ts';
+import { maxStringBytes } from './string-kinds.ts';
 import { uuidWords } from './uuid.ts';
 
 /** Maximum size of a byte field that is copied to the output. A larger field becomes a separate buffer in the result. */

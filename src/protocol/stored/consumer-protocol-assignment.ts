@@ -6,7 +6,7 @@ export const consumerProtocolAssignment = defineMessage({
   versions: '0-3',
   flexible: 'none',
   fields: {
-    assignedPartitions: array({ topic: string(), partitions: array(int32()) }),
+    assignedPartitions: array({ topic: string('topicName'), partitions: array(int32()) }),
     userData: bytes({ nullable: '0+', default: null }),
   },
 });

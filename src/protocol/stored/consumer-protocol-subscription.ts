@@ -6,11 +6,11 @@ export const consumerProtocolSubscription = defineMessage({
   versions: '0-3',
   flexible: 'none',
   fields: {
-    topics: array(string()),
+    topics: array(string('topicName')),
     userData: bytes({ nullable: '0+', default: null }),
-    ownedPartitions: array({ topic: string(), partitions: array(int32()) }, { versions: '1+', ignorable: true }),
+    ownedPartitions: array({ topic: string('topicName'), partitions: array(int32()) }, { versions: '1+', ignorable: true }),
     generationId: int32({ versions: '2+', default: -1, ignorable: true }),
-    rackId: string({ versions: '3+', nullable: '3+', default: null, ignorable: true }),
+    rackId: string('identifier', { versions: '3+', nullable: '3+', default: null, ignorable: true }),
   },
 });
 

@@ -5,5 +5,5 @@ export const defaultPrincipalData = defineMessage({
   name: 'DefaultPrincipalData',
   versions: '0',
   flexible: '0+',
-  fields: { type: string(), name: string(), tokenAuthenticated: bool() },
+  fields: { type: string('identifier'), name: string('principal'), tokenAuthenticated: bool() },
 });

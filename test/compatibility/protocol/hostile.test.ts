@@ -90,5 +90,5 @@ test('a request with an array of more than 100,000 elements is rejected, even if
   const bytes = Buffer.alloc(4 + 2 * 100_001);
   bytes.writeInt32BE(100_001, 0);
 
-  expect(() => decodeRequest(metadata, 1, bytes, 0)).toThrow(/the 100001 elements of topics, the message exceeds the limit/);
+  expect(() => decodeRequest(metadata, 1, bytes, 0)).toThrow(/more than 100000 list elements/);
 });

@@ -1,4 +1,4 @@
-import { decodeMessageAt } from '#protocol';
+import { decodeMessageAt, InputMeter } from '#protocol';
 import { type ConsumerProtocolSubscription, consumerProtocolSubscription } from '#protocol/stored/consumer-protocol-subscription.ts';
 
 /**
@@ -18,7 +18,7 @@ export function decodeSubscription(metadata: Buffer): (ConsumerProtocolSubscript
   if (metadata.length < 2) return undefined;
   for (let version = Math.max(0, Math.min(metadata.readInt16BE(0), latestKnownVersion)); version >= 0; version--) {
     try {
-      return { ...decodeMessageAt(consumerProtocolSubscription, version, metadata, 2).value, version };
+      return { ...decodeMessageAt(consumerProtocolSubscription, version, metadata, 2, new InputMeter()).value, version };
     } catch {
       // Each version only appends fields, so try the previous one.
     }

@@ -1,4 +1,4 @@
-import { decodeMessageAt, KafkaError } from '#protocol';
+import { decodeMessageAt, InputMeter, KafkaError } from '#protocol';
 import { consumerProtocolAssignment } from '#protocol/stored/consumer-protocol-assignment.ts';
 import type { ClassicGroup } from '../classic/classic-group.ts';
 import { type ClassicMember, protocolMetadataOf } from '../classic/member.ts';
@@ -109,7 +109,7 @@ function toConsumerMember(group: ClassicGroup, member: ClassicMember, topics: To
 function decodeClassicAssignment({ assignment }: ClassicMember, topics: TopicsImage): Assignment {
   if (assignment.length < 2) return emptyAssignment;
   const version = Math.min(assignment.readInt16BE(0), 3);
-  const { assignedPartitions } = decodeMessageAt(consumerProtocolAssignment, version, assignment, 2).value;
+  const { assignedPartitions } = decodeMessageAt(consumerProtocolAssignment, version, assignment, 2, new InputMeter()).value;
   return toAssignment(
     assignedPartitions.flatMap(({ topic, partitions }) => {
       const known = topics.byName(topic);

@@ -1,0 +1,107 @@
+import { expect, test } from 'vitest';
+import { describeGroups } from '../apis/describe-groups.ts';
+import { allApis } from '../apis/index.ts';
+import { metadata } from '../apis/metadata.ts';
+import { offsetCommit } from '../apis/offset-commit.ts';
+import { privateApis } from '../extensions/private-apis.ts';
+import { decodeRequest, decodeRequestHeader } from '../frames/frames.ts';
+import { requestHeader } from '../frames/headers.ts';
+import { consumerProtocolAssignment } from '../stored/consumer-protocol-assignment.ts';
+import { consumerProtocolSubscription } from '../stored/consumer-protocol-subscription.ts';
+import { type Api, encodeMessage, type Field, type Fields, InputMeter, type RequestInput, Writer } from './index.ts';
+
+function decode<A extends Api>(api: A, version: number, request: RequestInput<A>, meter = new InputMeter()) {
+  return decodeRequest(api, version, encodeMessage(api.request, version, request), 0, meter);
+}
+
+function stringsOf(path: string, fields: Fields): { path: string; kind: Field['stringKind'] }[] {
+  return Object.entries(fields).flatMap(([name, field]) => {
+    const { kind, stringKind, fields: inner = {} } = field.element ?? field;
+    return kind === 'string' ? { path: `${path}.${name}`, kind: stringKind } : stringsOf(`${path}.${name}`, inner);
+  });
+}
+
+const clientMessages = [
+  ...[...allApis.values(), ...privateApis.values()].map((api) => api.request),
+  requestHeader,
+  consumerProtocolSubscription,
+  consumerProtocolAssignment,
+];
+const clientStrings = clientMessages.flatMap(({ name, fields }) => stringsOf(name, fields));
+
+test('every string that a client can send has a kind', () => {
+  expect(clientStrings.length).toBeGreaterThan(200);
+  expect(clientStrings.filter(({ kind }) => kind === undefined)).toEqual([]);
+});
+
+test.each([
+  { kind: 'topicName', pattern: /\.(topic|\w*[tT]opicNames?|\w*[tT]opics(\.name)?)$/ },
+  { kind: 'groupId', pattern: /\.groupIds?$/ },
+  { kind: 'transactionalId', pattern: /[tT]ransactionalIds?$/ },
+  { kind: 'memberId', pattern: /(memberId|[iI]nstanceId)$/ },
+])('every string that is named like a $kind has this kind', ({ kind, pattern }) => {
+  expect(clientStrings.filter((string) => pattern.test(string.path) && string.kind !== kind)).toEqual([]);
+});
+
+test('a topic name above 249 characters is decoded to a short stand-in that starts like it, and equal names get the same stand-in', () => {
+  const [valid, first, second] = ['a'.repeat(249), `${'a'.repeat(30_000)}1`, `${'a'.repeat(30_000)}2`];
+  const meter = new InputMeter();
+
+  const { topics } = decode(metadata, 9, { topics: [valid, first, second, first].map((name) => ({ name })) }, meter);
+
+  const standIn = expect.stringMatching(/^a{249}\.\.\. \(\w+\)$/);
+  expect(topics!.map(({ name }) => name)).toEqual([valid, standIn, standIn]);
+  expect(topics!.map(({ name }) => meter.originalNames!.get(name!))).toEqual([undefined, first, second]);
+});
+
+const commit = (groupId: string, partitionCount: number, committedMetadata = '') => ({
+  groupId,
+  memberId: '',
+  topics: [
+    {
+      name: 'orders',
+      partitions: Array.from({ length: partitionCount }, (_, partitionIndex) => ({
+        partitionIndex,
+        committedOffset: 0n,
+        committedMetadata,
+      })),
+    },
+  ],
+});
+
+test('an id of 32,767 characters is decoded unchanged, but limits the number of elements that could repeat it', () => {
+  const groupId = 'g'.repeat(32_767);
+
+  expect(decode(offsetCommit, 8, commit(groupId, 128)).groupId).toBe(groupId);
+  expect(() => decode(offsetCommit, 8, commit(groupId, 129))).toThrow(/an id of 32767 characters, and therefore may have only 129 list/);
+});
+
+test('a list of many long ids is rejected before they are compared with each other', () => {
+  const groups = Array.from({ length: 300 }, (_, index) => String(index).padStart(20_000));
+
+  expect(() => decode(describeGroups, 5, { groups })).toThrow(/may have only 212 list elements/);
+});
+
+test('free text does not limit the number of elements, but all strings together may have at most 16 MiB', () => {
+  const text = 't'.repeat(16_384);
+
+  expect(decode(offsetCommit, 8, commit('group', 1_000, text)).topics[0]!.partitions).toHaveLength(1_000);
+  expect(() => decode(offsetCommit, 8, commit('group', 1_024, text))).toThrow(/more than 16777216 characters/);
+});
+
+test('unknown tagged fields count as elements, also in the header', () => {
+  const writer = new Writer();
+  requestHeader.encode(1, writer, { requestApiKey: metadata.key, requestApiVersion: 9, correlationId: 1, clientId: null });
+  writer.unsignedVarint(100_001);
+  const frame = Buffer.concat([...writer.finish(), Buffer.alloc(200_002)]);
+
+  expect(() => decodeRequestHeader(frame)).toThrow(/more than 100000 list elements/);
+});
+
+test('a request is measured by what it decodes to, not by its size', () => {
+  const meter = new InputMeter();
+
+  decode(describeGroups, 5, { groups: Array.from({ length: 50_000 }, () => '') }, meter);
+
+  expect(meter.decodedBytes).toBe(50_000 * 256);
+});

@@ -1,0 +1,72 @@
+import { crc32 } from 'node:zlib';
+import { ProtocolError } from './protocol-error.ts';
+import { maxBytesOfKind, type StringKind } from './string-kinds.ts';
+
+/** Maximum number of list elements and tagged fields in a message. Clients send far fewer. */
+const maxElements = 100_000;
+/** Maximum length of all strings of a message together, in characters. */
+const maxTextLength = 16 * 1024 * 1024;
+/** Ids up to this length are short. They do not reduce the number of elements that a message may have. */
+const maxShortIdLength = 256;
+/**
+ * Maximum product of the number of elements and the length of the longest id. Handlers repeat an id for each element: in map keys, records
+ * and error messages. They also compare long ids with each other, because V8 hashes a string above 16,383 characters only by its length.
+ */
+const maxRepeatedIdLength = 4 * 1024 * 1024;
+/** Estimated memory of a list element: the decoded object, and the item for it in the response. */
+const elementBytes = 256;
+
+/**
+ * Measures a message of a client while it is decoded, and enforces the limits on what it decodes to. Its size on the wire says little: two
+ * bytes can become an object of a hundred.
+ */
+export class InputMeter {
+  /** The topic names that are too long, by the stand-ins that replace them in the decoded message. Responses contain the original names. */
+  originalNames: Map<string, string> | undefined;
+  #elements = 0;
+  #textLength = 0;
+  /** Length by which the longest id exceeds a short one. */
+  #longIdLength = 0;
+
+  /** Estimated memory for the decoded message and for handling it. Byte fields do not count, because they are views of the frame. */
+  get decodedBytes(): number {
+    return this.#elements * (elementBytes + this.#longIdLength) + 2 * this.#textLength;
+  }
+
+  /** Counts the elements of a list before they are decoded. @throws ProtocolError if the message has too many */
+  addElements(count: number): void {
+    this.#elements += count;
+    if (this.#elements > maxElements) throw new ProtocolError(`the message has more than ${maxElements} list elements`);
+    this.#checkRepeatedIds();
+  }
+
+  /**
+   * Counts a string, and returns the string to use in its place. A topic name that is too long gets a short stand-in, which is no valid
+   * name either. Handlers therefore respond with their usual error for an invalid or unknown topic.
+   * @throws ProtocolError if the strings of the message are too long
+   */
+  addString(kind: StringKind, text: string): string {
+    this.#textLength += text.length;
+    if (this.#textLength > maxTextLength) throw new ProtocolError(`the strings of the message have more than ${maxTextLength} characters`);
+    if (kind === 'topicName') return text.length > maxBytesOfKind.topicName ? this.#replaceName(text) : text;
+    if (kind !== 'text' && text.length > maxShortIdLength + this.#longIdLength) {
+      this.#longIdLength = text.length - maxShortIdLength;
+      this.#checkRepeatedIds();
+    }
+    return text;
+  }
+
+  /** The stand-in starts like the name, so that the same prefixed ACLs apply to it. The checksum distinguishes the names of a message. */
+  #replaceName(name: string): string {
+    const standIn = `${name.slice(0, maxBytesOfKind.topicName).toWellFormed()}... (${crc32(name).toString(16)})`;
+    (this.originalNames ??= new Map()).set(standIn, name);
+    return standIn;
+  }
+
+  #checkRepeatedIds(): void {
+    if (this.#elements * this.#longIdLength <= maxRepeatedIdLength) return;
+    const allowed = Math.floor(maxRepeatedIdLength / this.#longIdLength);
+    const length = maxShortIdLength + this.#longIdLength;
+    throw new ProtocolError(`the message has an id of ${length} characters, and therefore may have only ${allowed} list elements`);
+  }
+}
