@@ -211,27 +211,44 @@ export class KafkaServer {
   }
 
   /** Returns a description of the exceeded connection limit, or undefined if no limit is exceeded. */
-  #exceededLimit(): string | undefined {
+  #exceededLimit(openCount = this.#openCount): string | undefined {
     const { connectionLimit = Number.POSITIVE_INFINITY } = this.#options.network;
     const { maxConnections } = this.#limits;
-    if (this.#openCount > maxConnections) return `${maxConnections} connections are open, the limit of max.connections`;
-    if (this.#openCount > connectionLimit)
+    if (openCount > maxConnections) return `${maxConnections} connections are open, the limit of max.connections`;
+    if (openCount > connectionLimit)
       return `${connectionLimit} connections are open, the limit that the number of open files allows (ulimit -n)`;
     return undefined;
   }
 
-  #handleRequest(frame: Buffer, connection: ClientConnection): ResponseOrPromise {
+  #handleRequest(frame: Buffer, connection: ServerConnection): ResponseOrPromise {
     return this.#isRefused(connection, frame) ? 'close' : this.#options.onRequest(frame, connection);
   }
 
   /** Whether a connection must be closed, because it exceeds the connection limit and does not belong to a broker. */
-  #isRefused(connection: ClientConnection, frame?: Buffer): boolean {
+  #isRefused(connection: ServerConnection, frame?: Buffer): boolean {
     if (!this.#surplus.has(connection)) return false;
     const exceeded = this.#exceededLimit();
     if (exceeded !== undefined && frame !== undefined && this.#surplus.admits(frame, connection)) return false;
+    const isRefused = exceeded !== undefined && !this.#replaceStranger(connection, exceeded);
     this.#surplus.delete(connection);
-    if (exceeded !== undefined) this.#countRefusal(connection.remote, exceeded);
-    return exceeded !== undefined;
+    if (isRefused) this.#countRefusal(connection.remote, exceeded);
+    return isRefused;
+  }
+
+  /**
+   * Gives a client above the connection limit the place of the oldest connection without a login. An HTTP client logs in only later, so it
+   * gets the place too. Returns false if the other clients alone reach the limit.
+   */
+  #replaceStranger(connection: ServerConnection, exceeded: string): boolean {
+    if (connection.isStranger && !connection.closed) return false;
+    const strangers = [...this.#connections].filter((other) => other.isStranger && other !== connection);
+    if (this.#exceededLimit(this.#openCount - strangers.length) !== undefined) return false;
+    const oldest = strangers.find((other) => !this.#surplus.has(other));
+    if (oldest !== undefined) {
+      this.#countRefusal(oldest.remote, exceeded);
+      oldest.destroy();
+    }
+    return true;
   }
 
   #countRefusal(remote: Address, reason: string): void {

@@ -1,3 +1,5 @@
+import { LoginBudget } from './login-budget.ts';
+
 /** Requests up to this size are read even if the memory budget is used up, so that small requests always get through. */
 export const smallRequestBytes = 64 * 1024;
 
@@ -19,6 +21,8 @@ export class MemoryBudget {
   readonly responses: MemoryAccount;
   /** Bodies of HTTP requests and responses. */
   readonly http: MemoryAccount;
+  /** Kafka requests and responses of connections that have not logged in. They count towards no account. */
+  readonly logins: LoginBudget;
 
   /** @param nextTurn see {@link MemoryAccount} */
   constructor(limitBytes: number, nextTurn?: () => Promise<void>) {
@@ -26,6 +30,7 @@ export class MemoryBudget {
     this.requests = new MemoryAccount(limitBytes / 2, nextTurn);
     this.responses = new MemoryAccount(limitBytes / 4, nextTurn);
     this.http = new MemoryAccount(limitBytes / 4, nextTurn);
+    this.logins = new LoginBudget(limitBytes / 16);
   }
 }
 

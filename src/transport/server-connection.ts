@@ -6,6 +6,7 @@ import type { ServerLimits } from './limits.ts';
 import { type ListenerSecurity, usesSasl, usesTls } from './listener-security.ts';
 import type { ListenerTls } from './listener-tls.ts';
 import { certificateLogin, type LiveLogin } from './live-login.ts';
+import type { Stranger } from './login-budget.ts';
 import { type MemoryBudget, smallRequestBytes } from './memory-budget.ts';
 import { anonymous, type Principal } from './principal.ts';
 import { explainRefusedProtocol, httpsRequired, tlsRequired } from './refused-protocol.ts';
@@ -27,7 +28,7 @@ export interface ServerConnectionOwner {
   readonly memory: MemoryBudget;
   readonly clock: Clock;
   readonly log: Logger;
-  handleRequest(frame: Buffer, connection: ClientConnection): ResponseOrPromise;
+  handleRequest(frame: Buffer, connection: ServerConnection): ResponseOrPromise;
   /** Whether no part of a request is used after its response. If so, its memory is freed without waiting for the garbage collector. */
   isDisposable(frame: Buffer): boolean;
   readonly supportsHttp: boolean;
@@ -46,7 +47,7 @@ export interface ServerConnectionOwner {
  * the responses in the order of the requests. While this limit is reached, the server does not read from the connection, so that the client
  * gets backpressure.
  */
-export class ServerConnection implements ClientConnection {
+export class ServerConnection implements ClientConnection, Stranger {
   readonly id: number;
   principal: Principal = anonymous;
   readonly remote: Address;
@@ -80,6 +81,8 @@ export class ServerConnection implements ClientConnection {
   #cancelReservation: (() => void) | undefined;
   /** Response bytes that the client has not received yet, as counted in the memory budget. */
   #unsentBytes = 0;
+  /** Size of the requests in progress that arrived before the login. */
+  #loginRequestBytes = 0;
   /** The timer that unmutes the connection; undefined unless it is muted. */
   #unmuteTimer: Timer | undefined;
   #mutedUntil = 0;
@@ -126,8 +129,18 @@ export class ServerConnection implements ClientConnection {
   }
 
   set trusted(trusted: boolean) {
+    if (this.#awaitsLogin) this.#memory.logins.update(this, 0);
     this.#trusted = trusted;
     this.#splitter.maxFrameBytes = trusted ? this.#limits.maxFrameBytes : this.#limits.maxUntrustedFrameBytes;
+  }
+
+  /** Whether the client has not proven who it is, on a listener that requires a login or a TLS handshake. */
+  get isStranger(): boolean {
+    return this.#awaitsLogin || (this.#state === 'sniffing' && usesTls(this.listener));
+  }
+
+  get #awaitsLogin(): boolean {
+    return !this.#trusted && usesSasl(this.listener);
   }
 
   get peerCertificate(): PeerCertificate | undefined {
@@ -171,6 +184,13 @@ export class ServerConnection implements ClientConnection {
     if (this.#state !== 'gone') this.#connection.destroy();
   }
 
+  evict(heldBytes: number): void {
+    this.#owner.logClientError('login', this, `holds ${heldBytes} bytes before its login, and memory is scarce; closing the connection`);
+    this.#isEnding = true;
+    this.#splitter.clear();
+    this.destroy();
+  }
+
   /** Closes the connection if one of its timeouts has expired. Called once per second. */
   checkTimeouts(now: number): void {
     const { pendingBytes, pendingFileBytes = 0 } = this.#connection;
@@ -180,7 +200,7 @@ export class ServerConnection implements ClientConnection {
       state: this.#state,
       tlsSince: this.#tlsSince,
       isMuted: this.#unmuteTimer !== undefined,
-      awaitsLogin: this.restricted && !this.#trusted,
+      awaitsLogin: this.#awaitsLogin,
       requestsInProgress: this.#responses.waitingCount,
       unsentBytes: pendingBytes,
       partialRequestBytes: isReceivingRequest ? this.#splitter.bufferedBytes : undefined,
@@ -207,11 +227,11 @@ export class ServerConnection implements ClientConnection {
 
   /**
    * Reserves memory for a request before its body is read, so that a request that has been started can always be completed. Small requests
-   * need no reservation.
+   * need no reservation, and requests before the login have a budget of their own.
    * @returns false if the connection must wait
    */
   #reserveMemory(frameBytes: number): boolean {
-    if (frameBytes <= smallRequestBytes || this.#reservedBytes > 0) return true;
+    if (frameBytes <= smallRequestBytes || this.#reservedBytes > 0 || this.#awaitsLogin) return true;
     if (this.#cancelReservation !== undefined) return false;
     this.#cancelReservation = this.#memory.requests.reserve(frameBytes, () => {
       if (this.#cancelReservation === undefined) return;
@@ -232,7 +252,7 @@ export class ServerConnection implements ClientConnection {
   }
 
   #countUnsentBytes(bytes: number): void {
-    if (bytes === this.#unsentBytes) return;
+    if (bytes === this.#unsentBytes || this.#awaitsLogin) return;
     this.#memory.responses.release(this.#unsentBytes - bytes);
     this.#unsentBytes = bytes;
   }
@@ -333,6 +353,8 @@ export class ServerConnection implements ClientConnection {
     const isDone = this.#responses.waitingCount === 0 && (this.#isEnding || (this.#peerEnded && !this.#isAtLimit && !this.#waitsForTurn));
     if (this.#responses.hasEnded || isDone) this.#end();
     else this.#setPaused(this.#mustPause);
+    if (this.#awaitsLogin && !this.closed)
+      this.#memory.logins.update(this, this.#splitter.allocatedBytes + this.#loginRequestBytes + this.#connection.pendingBytes);
   }
 
   /** Whether to stop reading, because received bytes cannot be handled yet. */
@@ -377,6 +399,7 @@ export class ServerConnection implements ClientConnection {
     const reservedBytes = this.#reservedBytes;
     this.#reservedBytes = 0;
     this.#timeouts.endRequest();
+    const isBeforeLogin = this.#awaitsLogin;
     let response: ResponseOrPromise;
     try {
       response = this.#owner.handleRequest(frame, this);
@@ -385,19 +408,16 @@ export class ServerConnection implements ClientConnection {
     }
     if (response instanceof Promise) {
       const queued = this.#responses.addRequest();
-      if (reservedBytes === 0) this.#memory.requests.add(frame.length);
       const size = frame.length;
+      if (isBeforeLogin) this.#loginRequestBytes += size;
+      else if (reservedBytes === 0) this.#memory.requests.add(size);
       const disposable = reservedBytes > 0 && this.#owner.isDisposable(frame) ? frame : undefined;
-      response.then(
-        (settled) => {
-          this.#releaseRequest(size, disposable);
-          this.#completeResponse(queued, settled);
-        },
-        (error) => {
-          this.#releaseRequest(size, disposable);
-          this.#completeResponse(queued, this.#handleRequestError(error));
-        },
-      );
+      const complete = (settled: RawResponse) => {
+        if (isBeforeLogin) this.#loginRequestBytes -= size;
+        else this.#releaseRequest(size, disposable);
+        this.#completeResponse(queued, settled);
+      };
+      response.then(complete, (error) => complete(this.#handleRequestError(error)));
       return;
     }
     if (reservedBytes > 0) this.#releaseRequest(frame.length, this.#owner.isDisposable(frame) ? frame : undefined);
@@ -475,6 +495,7 @@ export class ServerConnection implements ClientConnection {
     this.#responses.clear();
     this.#releaseReservation();
     this.#countUnsentBytes(0);
+    this.#memory.logins.update(this, 0);
     for (const callback of this.#closeCallbacks.splice(0)) callback();
   }
 }
