@@ -16,7 +16,7 @@ export interface Progress {
   leaderEndAtLastFetch: bigint;
 }
 
-/** Maximum number of tracked replicas. Further observers can fetch, but DescribeQuorum does not report them. */
+/** Maximum number of tracked replicas. A further replica replaces an observer. */
 const maxReplicas = 1000;
 /** An observer that has not fetched for this long is no longer reported by DescribeQuorum. */
 const observerTimeoutMs = 300_000;
@@ -31,7 +31,8 @@ export class ReplicaProgress {
     if (known !== undefined) {
       known.previousFetchMs = known.lastFetchMs;
       known.lastFetchMs = now;
-    } else if (replica.id >= 0 && (findVoter(voters, replica) !== undefined || this.#canTrackObserver(voters, now))) {
+    } else if (replica.id >= 0) {
+      if (this.#known.size >= maxReplicas) this.#evictObserver(replica.id, voters);
       const fresh = {
         replica,
         endOffset: undefined,
@@ -81,11 +82,14 @@ export class ReplicaProgress {
     return times[needed - 1] ?? since;
   }
 
-  #canTrackObserver(voters: readonly Voter[], now: number): boolean {
-    if (this.#known.size < maxReplicas) return true;
-    for (const [key, { replica, lastFetchMs }] of this.#known) {
-      if (findVoter(voters, replica) === undefined && now - lastFetchMs >= observerTimeoutMs) this.#known.delete(key);
-    }
-    return this.#known.size < maxReplicas;
+  /**
+   * Forgets the observer that has not fetched for the longest time. Prefers one with the id of the new replica, so that a node that invents
+   * directory ids replaces only its own entries.
+   */
+  #evictObserver(newId: number, voters: readonly Voter[]): void {
+    const observers = [...this.#known.values()].filter(({ replica }) => findVoter(voters, replica) === undefined);
+    const ofSameId = observers.filter(({ replica }) => replica.id === newId);
+    const oldest = (ofSameId.length > 0 ? ofSameId : observers).reduce((a, b) => (b.lastFetchMs < a.lastFetchMs ? b : a));
+    this.#known.delete(replicaKeyString(oldest.replica));
   }
 }
