@@ -3,7 +3,7 @@ import { createTopics } from '../../testing.ts';
 import { statusCodes } from '../status.ts';
 import { createSubtopology } from '../testing.ts';
 import { configureTopology } from './configure-topology.ts';
-import type { Subtopology } from './topology.ts';
+import { type Subtopology, validateTopology } from './topology.ts';
 
 function configure(subtopologies: Subtopology[], topics: Record<string, number>) {
   return configureTopology({ epoch: 0, subtopologies }, createTopics(topics));
@@ -142,4 +142,25 @@ test('the time for a topology grows linearly, even if its subtopologies are in r
 
   expect(configureTopology({ epoch: 0, subtopologies }, { ...topics, byName }).topicsToCreate).toHaveLength(1000);
   expect(byName.mock.calls.length).toBeLessThan(5000);
+});
+
+test('a topology with more than 20,000 tasks is not ready, and its topics are not created', () => {
+  const withTasks = (count: number) =>
+    configure([createSubtopology('0', { sources: ['in'] }), createSubtopology('1', { repartitioned: [['r', count - 2]] })], { in: 2 });
+
+  expect(withTasks(20_000).topicsToCreate).toHaveLength(1);
+  expect(withTasks(20_001)).toMatchObject({
+    problem: { statusCode: statusCodes.incorrectlyPartitionedTopics, statusDetail: expect.stringContaining('has 20001 tasks') },
+    topicsToCreate: [],
+  });
+});
+
+const names = (length: number) => Array.from({ length }, (_, index) => String(index));
+
+test.each([
+  { subtopologies: names(1001).map((id) => createSubtopology(id, { sources: ['in'] })), says: 'more than 1000 subtopologies' },
+  { subtopologies: [createSubtopology('0', { sources: names(5000), sinks: names(5001) })], says: 'uses 10001 topics' },
+  { subtopologies: [createSubtopology('x'.repeat(250), { sources: ['in'] })], says: 'id has more than 249 characters' },
+])('a topology above a limit is rejected: $says', ({ subtopologies, says }) => {
+  expect(() => validateTopology({ epoch: 0, subtopologies })).toThrow(says);
 });

@@ -3,7 +3,7 @@ import type { TopicsImage } from '../../decision-builder.ts';
 import type { MemberStatus } from '../status.ts';
 import { type CountPartitions, countTasks, decidePartitionCounts } from './partition-counts.ts';
 import { summarizeTopics, TopicProblem } from './topic-problem.ts';
-import type { InternalTopic, Subtopology, Topology } from './topology.ts';
+import { type InternalTopic, maxTasks, type Subtopology, type Topology } from './topology.ts';
 
 export type TopicToCreate = CreateTopicsRequestInput['topics'][number];
 
@@ -37,17 +37,18 @@ export function configureTopology({ subtopologies }: Topology, topics: TopicsIma
   try {
     checkSourceTopics(subtopologies, existing);
     const partitionCounts = decidePartitionCounts(subtopologies, existing);
+    const taskGroups = subtopologies.map((subtopology) => ({
+      subtopologyId: subtopology.subtopologyId,
+      tasks: countTasks(subtopology, partitionCounts, existing),
+      isStateful: subtopology.stateChangelogTopics.length > 0,
+    }));
+    checkTaskCount(taskGroups);
     const topicsToCreate = findMissingTopics(subtopologies, partitionCounts, existing);
     if (topicsToCreate.length > 0) {
       const names = topicsToCreate.map(({ name }) => name).sort();
       const { status } = new TopicProblem('missingInternalTopics', `Internal topics are missing: ${summarizeTopics(names)}`);
       return { ...notReady(status), topicsToCreate };
     }
-    const taskGroups = subtopologies.map((subtopology) => ({
-      subtopologyId: subtopology.subtopologyId,
-      tasks: countTasks(subtopology, partitionCounts, existing),
-      isStateful: subtopology.stateChangelogTopics.length > 0,
-    }));
     return { problem: undefined, taskGroups, topicsToCreate, partitionCounts };
   } catch (error) {
     if (error instanceof TopicProblem) return notReady(error.status);
@@ -63,6 +64,16 @@ function checkSourceTopics(subtopologies: readonly Subtopology[], existing: Coun
   const names = new Set(subtopologies.flatMap(({ sourceTopics }) => sourceTopics));
   const missing = [...names].filter((name) => existing(name) === undefined).sort();
   if (missing.length > 0) throw new TopicProblem('missingSourceTopics', `Source topics are missing: ${summarizeTopics(missing)}`);
+}
+
+/** Too many tasks are a status and not an error, because a running group can reach the limit when its topics get more partitions. */
+function checkTaskCount(taskGroups: readonly TaskGroup[]): void {
+  const count = taskGroups.reduce((sum, { tasks }) => sum + tasks, 0);
+  if (count <= maxTasks) return;
+  throw new TopicProblem(
+    'incorrectlyPartitionedTopics',
+    `The topology has ${count} tasks, but the maximum is ${maxTasks}. Use fewer partitions or subtopologies.`,
+  );
 }
 
 function findMissingTopics(

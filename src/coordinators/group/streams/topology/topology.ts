@@ -1,4 +1,4 @@
-import { KafkaError } from '#protocol';
+import { KafkaError, maxBytesOfKind } from '#protocol';
 import type { StreamsGroupTopologyValue } from '#protocol/stored/streams-group-topology-value.ts';
 
 /** The topology of a Kafka Streams application, as its clients send it and as the log stores it. */
@@ -10,8 +10,14 @@ export type Subtopology = Topology['subtopologies'][number];
 /** A repartition topic or changelog topic. `partitions` is 0 if the coordinator decides the number. */
 export type InternalTopic = Subtopology['repartitionSourceTopics'][number];
 
-/** Maximum number of subtopologies. It limits the time for processing a topology. */
+// Apache Kafka has none of these limits. They bound the time and memory for processing a topology.
 const maxSubtopologies = 1000;
+/** Maximum number of topics in all subtopologies together. A topic counts each time it is used. */
+const maxTopics = 10_000;
+/** The name of each task repeats the id of its subtopology. Kafka Streams uses numbers as ids. */
+const maxSubtopologyIdLength = maxBytesOfKind.topicName;
+/** Maximum number of active tasks. It depends on the partitions of the source topics, so it is checked whenever they change. */
+export const maxTasks = 20_000;
 
 /**
  * Validates the topology of a joining member.
@@ -23,8 +29,14 @@ export function validateTopology({ epoch, subtopologies }: Topology): void {
   };
   require(epoch >= 0, `invalid topology epoch ${epoch}`);
   require(subtopologies.length <= maxSubtopologies, `the topology has more than ${maxSubtopologies} subtopologies`);
+  const topicCount = subtopologies.reduce(
+    (sum, { repartitionSinkTopics }) => sum + repartitionSinkTopics.length,
+    [...requiredTopics({ subtopologies })].length,
+  );
+  require(topicCount <= maxTopics, `the topology uses ${topicCount} topics, but the maximum is ${maxTopics}`);
   const ids = new Set<string>();
   for (const { subtopologyId, sourceTopics, sourceTopicRegex, repartitionSourceTopics, ...subtopology } of subtopologies) {
+    require(subtopologyId.length <= maxSubtopologyIdLength, `a subtopology id has more than ${maxSubtopologyIdLength} characters`);
     require(!ids.has(subtopologyId), `the topology contains subtopology ${subtopologyId} twice`);
     ids.add(subtopologyId);
     if (sourceTopicRegex.length > 0)
