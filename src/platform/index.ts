@@ -17,6 +17,7 @@ export { LocalNetwork } from './embedded/local-network.ts';
 export { EmbeddedProcess, type EmbeddedProcessOptions } from './embedded/process.ts';
 export { ProcessNetwork, ReservedPort } from './embedded/process-network.ts';
 export { freeMemory } from './free-memory.ts';
+export { IdMap, IdSet, idKey } from './id-map.ts';
 export { type IpNetwork, isIpAddress, parseIpNetwork } from './ip-address.ts';
 export { type Logger, silentLogger } from './log.ts';
 export { createLeveledLogger, type LogLevel, LogLevels, levelsOf, logLevels } from './log-levels.ts';

@@ -1,4 +1,5 @@
 import { type AccessControlEntry, findAcls } from '#metadata';
+import { idKey } from '#platform';
 import {
   aclOperationCodes,
   aclPatternTypeCodes,
@@ -16,7 +17,10 @@ export const handleDescribeAcls = handler(
   { versions: '1-3', access: 'describe cluster', afterCatchUp: true },
   (filter, { configs, image }): ResponseInput<typeof describeAcls> => {
     if (!configs.hasAuthorizer) throw new KafkaError('SECURITY_DISABLED');
-    const byPattern = Map.groupBy(findAcls(image.acls, filter), (acl) => `${acl.resourceType} ${acl.patternType} ${acl.resourceName}`);
+    const byPattern = Map.groupBy(
+      findAcls(image.acls, filter),
+      (acl) => `${acl.resourceType} ${acl.patternType} ${idKey(acl.resourceName)}`,
+    );
     return { throttleTimeMs: 0, errorCode: 'NONE', errorMessage: '', resources: Array.from(byPattern.values(), toResource) };
   },
 );

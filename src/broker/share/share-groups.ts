@@ -1,4 +1,5 @@
 import type { MetadataDelta, MetadataImage } from '#metadata';
+import { IdMap } from '#platform';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
 import { DeadLetterTopics, type DeadLetterTopicsOptions } from './dead-letter-topics.ts';
 import { type ShareCoordinatorOptions, ShareCoordinatorService } from './share-coordinator-service.ts';
@@ -17,7 +18,7 @@ export class ShareGroups {
   readonly partitions: SharePartitions;
   readonly sessions: ShareSessions;
   /** The last deletion of states that was started for each group, until it ends. */
-  readonly deletions = new Map<string, Promise<void>>();
+  readonly deletions = new IdMap<string, Promise<void>>();
 
   readonly #options: ShareGroupsOptions;
 

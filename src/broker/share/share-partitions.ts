@@ -1,7 +1,7 @@
 import { type DeliveryConfig, partitionBytes, SharePartition, type SharePartitionKey, StateMemory } from '#coordinators';
 import type { EffectiveConfigs, MetadataImage } from '#metadata';
 import { parseDuration } from '#notation';
-import type { Clock } from '#platform';
+import { type Clock, idKey } from '#platform';
 import type { Partition } from '#replication';
 import type { DeadLetterTopics } from './dead-letter-topics.ts';
 import { clientErrorOf, OpenSharePartition } from './open-share-partition.ts';
@@ -174,5 +174,5 @@ export class SharePartitions {
 }
 
 function nameOf({ groupId, topicId, partition }: SharePartitionKey): string {
-  return `${topicId}:${partition}:${groupId}`;
+  return `${topicId}:${partition}:${idKey(groupId)}`;
 }

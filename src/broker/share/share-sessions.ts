@@ -1,5 +1,5 @@
 import type { SharePartitionKey } from '#coordinators';
-import type { Clock } from '#platform';
+import { type Clock, idKey } from '#platform';
 import { KafkaError } from '#protocol';
 
 const firstEpoch = 0;
@@ -124,7 +124,7 @@ export class ShareSessions {
 
   /** Whether the session of any member of the group contains the partition. */
   isUsed({ groupId, ...partition }: SharePartitionKey): boolean {
-    return this.#uses.has(`${partitionName(partition)}:${groupId}`);
+    return this.#uses.has(`${partitionName(partition)}:${idKey(groupId)}`);
   }
 
   /**
@@ -154,7 +154,7 @@ export class ShareSessions {
     if (session.partitions.has(name)) return;
     session.partitions.set(name, { topicId, partition });
     this.#partitionCount++;
-    const use = `${name}:${session.groupId}`;
+    const use = `${name}:${idKey(session.groupId)}`;
     this.#uses.set(use, (this.#uses.get(use) ?? 0) + 1);
   }
 
@@ -163,7 +163,7 @@ export class ShareSessions {
     const name = partitionName({ topicId, partition });
     if (!partitions.delete(name)) return;
     this.#partitionCount--;
-    const use = `${name}:${groupId}`;
+    const use = `${name}:${idKey(groupId)}`;
     const uses = this.#uses.get(use)! - 1;
     if (uses > 0) this.#uses.set(use, uses);
     else {
@@ -174,7 +174,7 @@ export class ShareSessions {
 }
 
 function sessionName(groupId: string, memberId: string): string {
-  return `${memberId}:${groupId}`;
+  return `${idKey(memberId)}:${idKey(groupId)}`;
 }
 
 function partitionName({ topicId, partition }: SessionPartition): string {

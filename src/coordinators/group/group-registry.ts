@@ -1,3 +1,4 @@
+import { IdMap } from '#platform';
 import { KafkaError } from '#protocol';
 import { type DecisionContext, type EndTransactionMarker, type RecordPosition, StateSize } from '../runtime/index.ts';
 import { ShareGroup } from '../share/group/share-group.ts';
@@ -15,7 +16,7 @@ export class GroupRegistry {
   /** Memory of all groups and their offsets. */
   readonly stateSize = new StateSize();
   readonly offsets = new GroupOffsetStore(this.stateSize);
-  readonly #groups = new Map<string, Group>();
+  readonly #groups = new IdMap<string, Group>();
   /** Wall time of the last request or timer. A group that is created by a replayed record gets this time as its creation time. */
   #now = 0;
 

@@ -1,3 +1,4 @@
+import { IdMap, IdSet } from '#platform';
 import { zeroUuid } from '#protocol';
 import type { OffsetCommitValueInput } from '#protocol/stored/offset-commit-value.ts';
 import type { EndTransactionMarker, RecordPosition, StateSize } from '../runtime/index.ts';
@@ -103,8 +104,8 @@ export class GroupOffsetStore {
    * Applies a transaction marker: commits or discards the pending offsets of the producer.
    * @returns the groups that have new committed offsets
    */
-  replayEndTransactionMarker({ producerId, committed: isCommitted }: EndTransactionMarker): Set<string> {
-    const changed = new Set<string>();
+  replayEndTransactionMarker({ producerId, committed: isCommitted }: EndTransactionMarker): IdSet<string> {
+    const changed = new IdSet<string>();
     for (const { group, topic, partition, byProducer } of this.#openTransactions.get(producerId) ?? []) {
       const committed = byProducer.get(producerId)!;
       byProducer.delete(producerId);
@@ -157,7 +158,7 @@ export class GroupOffsetStore {
  * request can contain 100,000 partitions.
  */
 class OffsetMap<Value> {
-  readonly byGroup = new Map<string, Map<string, Map<number, Value>>>();
+  readonly byGroup = new IdMap<string, Map<string, Map<number, Value>>>();
 
   get(group: string, topic: string, partition: number): Value | undefined {
     return this.byGroup.get(group)?.get(topic)?.get(partition);

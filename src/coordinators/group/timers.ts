@@ -1,3 +1,4 @@
+import { IdMap } from '#platform';
 import { Deadlines } from '../runtime/index.ts';
 import type { DecisionBuilder } from './decision-builder.ts';
 
@@ -6,7 +7,7 @@ const retryBackoffMs = 500;
 /** Timers of the group coordinator, such as session timeouts. Setting a timer replaces an earlier timer with the same name. */
 export class GroupTimers {
   readonly #deadlines = new Deadlines();
-  readonly #actions = new Map<string, (builder: DecisionBuilder) => void>();
+  readonly #actions = new IdMap<string, (builder: DecisionBuilder) => void>();
 
   get next(): number | undefined {
     return this.#deadlines.next;

@@ -1,3 +1,5 @@
+import { IdMap } from '#platform';
+
 interface Deadline {
   readonly key: string;
   readonly at: number;
@@ -9,7 +11,7 @@ interface Deadline {
  * entries are outdated.
  */
 export class Deadlines {
-  readonly #byKey = new Map<string, Deadline>();
+  readonly #byKey = new IdMap<string, Deadline>();
   #heap: Deadline[] = [];
 
   set(key: string, at: number): void {

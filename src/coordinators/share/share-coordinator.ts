@@ -1,3 +1,4 @@
+import { idKey } from '#platform';
 import { KafkaError } from '#protocol';
 import {
   type CoordinatorCore,
@@ -262,7 +263,7 @@ function mergeProgress(stored: DeliveryProgress, writtenStart: bigint, changes: 
 }
 
 function nameOf({ groupId, topicId, partition }: SharePartitionKey): string {
-  return `${topicId}:${partition}:${groupId}`;
+  return `${topicId}:${partition}:${idKey(groupId)}`;
 }
 
 function snapshotOf(

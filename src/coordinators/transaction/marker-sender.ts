@@ -1,4 +1,4 @@
-import type { Clock, Logger, Timer } from '#platform';
+import { type Clock, IdMap, type Logger, type Timer } from '#platform';
 import type { ErrorName } from '#protocol';
 import type { WriteTxnMarkersRequestInput, WriteTxnMarkersResponse } from '#protocol/apis/write-txn-markers.ts';
 import type { MarkersToWrite } from './decision.ts';
@@ -48,7 +48,7 @@ export class MarkerSender {
    * lower epochs (KAFKA-9144).
    */
   readonly #coordinatorEpochs = new Map<number, number>();
-  readonly #jobs = new Map<string, TransactionCompletion>();
+  readonly #jobs = new IdMap<string, TransactionCompletion>();
   readonly #waiting = new Map<number, PendingMarker[]>();
   readonly #busy = new Set<number>();
   #retries: PendingMarker[] = [];

@@ -1,3 +1,4 @@
+import { IdMap, IdSet } from '#platform';
 import { KafkaError } from '#protocol';
 import { type CoordinatorCore, type DecisionContext, StateMemory, StateSize } from '../runtime/index.ts';
 import { type AddPartitionsRequest, addPartitions, verifyPartition } from './add-partitions.ts';
@@ -41,9 +42,9 @@ export class TransactionCoordinator implements CoordinatorCore<TransactionRecord
   readonly stateSize = new StateSize();
   readonly #settings: TransactionSettings;
   readonly #memory: StateMemory;
-  readonly #transactions = new Map<string, Transaction>();
+  readonly #transactions = new IdMap<string, Transaction>();
   /** Transactional ids that have an open transaction. */
-  readonly #ongoing = new Set<string>();
+  readonly #ongoing = new IdSet<string>();
   #nextTimeoutCheck: number | undefined;
   #nextExpiryCheck: number | undefined;
 

@@ -1,3 +1,4 @@
+import { IdMap } from '#platform';
 import {
   type AclOperation,
   type AclPatternType,
@@ -182,7 +183,7 @@ function changeIndex(
   added: readonly AccessControlEntry[],
 ): PatternIndex {
   const removedIds = new Set(removed.map(({ id }) => id));
-  const changed = new Map<string, AccessControlEntry[]>();
+  const changed = new IdMap<string, AccessControlEntry[]>();
   for (const { resourceName } of removed) {
     if (!changed.has(resourceName))
       changed.set(

@@ -1,4 +1,4 @@
-import type { Steps } from '#platform';
+import { IdMap, type Steps } from '#platform';
 import type { BrokerImage, ConfigResource, MetadataImage, PartitionImage, TopicImage } from './image.ts';
 
 export interface PartitionChange {
@@ -52,7 +52,7 @@ export function configKey(resource: ConfigResource, name: string): string {
 
 /** Lists all topics, brokers and configs of both images, in order to compare the images completely. */
 export function idsInEitherImage(a: ComparedParts, b: ComparedParts): ChangedIds {
-  const configs = new Map<string, ConfigChange>();
+  const configs = new IdMap<string, ConfigChange>();
   for (const image of [a, b]) {
     for (const resource of ['topic', 'broker', 'group', 'client-metrics'] as const) {
       for (const name of image.configs.names(resource)) configs.set(configKey(resource, name), { resource, name });

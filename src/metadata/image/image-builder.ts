@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { finishSteps, type Steps } from '#platform';
+import { finishSteps, IdMap, type Steps } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { PartitionChangeRecord } from '#protocol/stored/partition-change-record.ts';
 import type { PartitionRecord } from '#protocol/stored/partition-record.ts';
@@ -49,7 +49,7 @@ export class ImageBuilder {
   readonly #openTopics = new Map<string, ChangedTopic>();
   readonly #topicIds = new Set<string>();
   readonly #brokerIds = new Set<number>();
-  readonly #changedConfigs = new Map<string, ConfigChange>();
+  readonly #changedConfigs = new IdMap<string, ConfigChange>();
   #topics: TopicsMap;
   #brokers: Brokers;
   #configs: Configs;

@@ -1,13 +1,16 @@
+import { idKey } from '#platform';
+
 const minBucketCount = 8;
 const entriesPerBucket = 16;
-/** Maximum part of a key that is hashed: the end. A client can request 100,000 partitions of a topic whose name has 32 KB. */
+/** Maximum part of a key that is hashed: the end. For a long id, that is a digest, so a bucket has few long keys. */
 const maxHashedLength = 256;
 
 function hashOf(key: string | number): number {
   if (typeof key === 'number') return Math.imul(key, 0x9e3779b1) >>> 0;
+  const text = idKey(key);
   let hash = 0x811c9dc5;
-  for (let index = Math.max(0, key.length - maxHashedLength); index < key.length; index++)
-    hash = Math.imul(hash ^ key.charCodeAt(index), 0x01000193);
+  for (let index = Math.max(0, text.length - maxHashedLength); index < text.length; index++)
+    hash = Math.imul(hash ^ text.charCodeAt(index), 0x01000193);
   return (hash ^ (hash >>> 15)) >>> 0;
 }
 

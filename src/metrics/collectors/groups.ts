@@ -1,7 +1,7 @@
 import type { Telemetry } from '#broker';
 import { type Cluster, type Lag, lagOf, UnreadRecordCache } from '#client';
 import type { GroupSnapshot } from '#coordinators';
-import { sleep } from '#platform';
+import { IdMap, idKey, sleep } from '#platform';
 import { zeroUuid } from '#protocol';
 import { type Collector, defineGauge, type ScrapeContext } from '../definition.ts';
 
@@ -100,7 +100,7 @@ function groupByGroupAndTopic(committed: readonly CommittedPartition[]): Map<str
   const sums = new Map<string, number[]>();
   for (const [index, { group, topic }] of committed.entries()) {
     // Separate the topic and the group by a space, because topic names contain no spaces.
-    const key = `${topic} ${group}`;
+    const key = `${topic} ${idKey(group)}`;
     const found = sums.get(key);
     if (found === undefined) sums.set(key, [index]);
     else found.push(index);
@@ -137,7 +137,7 @@ async function reportOffsetsAndLags(
     samples.set(lagSum, sum, group, topic);
     samples.set(lagSumForExporters, sum, group, group, topic);
   }
-  const maxLagMs = new Map<string, number>();
+  const maxLagMs = new IdMap<string, number>();
   for (const [index, { group }] of committed.entries()) {
     const ms = lags?.[index]?.lagMs;
     if (ms != null) maxLagMs.set(group, Math.max(maxLagMs.get(group) ?? 0, ms));

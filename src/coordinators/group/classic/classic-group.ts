@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { IdMap, IdSet } from '#platform';
 import { KafkaError } from '#protocol';
 import type { GroupMetadataValueInput } from '#protocol/stored/group-metadata-value.ts';
 import { StateSize } from '../../runtime/index.ts';
@@ -16,6 +17,9 @@ import { stable } from './states/stable.ts';
 import { consumerProtocolType, decodeSubscription } from './subscription.ts';
 import { checkGeneration } from './sync-group.ts';
 
+/** The record of a group has at most 1 MiB by default, and contains the subscriptions for one of the usual two protocols. */
+const maxDecodedBytes = 2 * 1024 * 1024;
+
 const emptyBuffer = Buffer.alloc(0);
 
 /**
@@ -30,13 +34,13 @@ export class ClassicGroup implements Group {
   protocolType: string | null = null;
   protocolName: string | null = null;
   leaderId: string | null = null;
-  readonly members = new Map<string, ClassicMember>();
+  readonly members = new IdMap<string, ClassicMember>();
   /** Member ids of the static members, by `group.instance.id`. */
-  readonly memberIdByInstanceId = new Map<string, string>();
+  readonly memberIdByInstanceId = new IdMap<string, string>();
   /** Member ids returned with MEMBER_ID_REQUIRED whose clients have not sent their second JoinGroup yet (KIP-394). */
   readonly pendingMemberIds = new PendingMembers(this.stateSize);
   /** Ids of the members that have not sent SyncGroup in this generation yet. */
-  readonly membersWithoutSync = new Set<string>();
+  readonly membersWithoutSync = new IdSet<string>();
   /** Whether the coordinator is delaying the first rebalance (group.initial.rebalance.delay.ms). */
   isInitialDelayRunning = false;
   hasNewMembers = false;
@@ -208,7 +212,7 @@ export class ClassicGroup implements Group {
 
   /** Selects the group's assignment protocol: among those that all members support, the one that most members prefer. */
   selectProtocol(): string {
-    const votes = new Map<string, number>();
+    const votes = new IdMap<string, number>();
     for (const { protocols } of this.members.values()) {
       const choice = protocols.find(({ name }) => this.#isCommonProtocol(name));
       assert(choice !== undefined, `group ${this.groupId} has members without a common protocol`);
@@ -227,7 +231,7 @@ export class ClassicGroup implements Group {
   /** Restores the group from its stored record. Members that are already in memory keep their pending JoinGroup requests. */
   restoreFromRecord(value: GroupMetadataValueInput, now: number): void {
     const { protocolType, generation, protocol, leader, members, currentStateTimestamp = -1n } = value;
-    const known = new Map(this.members);
+    const known = new IdMap(this.members);
     this.members.clear();
     for (const member of known.values()) {
       this.stateSize.add(-member.stateBytes);
@@ -302,8 +306,16 @@ export class ClassicGroup implements Group {
     return this.#protocolSupport.countOf(name) === this.members.size;
   }
 
+  /** Whether decoding the subscriptions and assignments of all members would block the event loop. */
+  get isTooLargeToDecode(): boolean {
+    let bytes = 0;
+    for (const { protocols, assignment } of this.members.values())
+      bytes += protocols.reduce((sum, { metadata }) => sum + metadata.length, assignment.length);
+    return bytes > maxDecodedBytes;
+  }
+
   #readSubscriptions(): ReadonlySet<string> | undefined {
-    if (this.protocolType !== consumerProtocolType) return undefined;
+    if (this.protocolType !== consumerProtocolType || this.isTooLargeToDecode) return undefined;
     const topics = new Set<string>();
     for (const member of this.members.values()) {
       const subscription = decodeSubscription(protocolMetadataOf(member, this.protocolName));

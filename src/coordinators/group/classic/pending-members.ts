@@ -1,8 +1,9 @@
+import { IdSet } from '#platform';
 import type { StateSize } from '../../runtime/index.ts';
 import { bytesOfPendingMember } from '../state-bytes.ts';
 
 /** Member ids whose clients have not joined the group yet. Counts their memory. */
-export class PendingMembers extends Set<string> {
+export class PendingMembers extends IdSet<string> {
   readonly #size: StateSize;
 
   constructor(size: StateSize) {
@@ -10,9 +11,9 @@ export class PendingMembers extends Set<string> {
     this.#size = size;
   }
 
-  override add(memberId: string): this {
+  override add(memberId: string): void {
     if (!this.has(memberId)) this.#size.add(bytesOfPendingMember(memberId));
-    return super.add(memberId);
+    super.add(memberId);
   }
 
   override delete(memberId: string): boolean {

@@ -1,8 +1,9 @@
+import { IdMap } from '#platform';
 import type { MemberProtocol } from './member.ts';
 
 /** Counts how many members of a group support each assignment protocol, so that a JoinGroup request need not check all members. */
 export class ProtocolSupport {
-  readonly #counts = new Map<string, number>();
+  readonly #counts = new IdMap<string, number>();
 
   countOf(name: string): number {
     return this.#counts.get(name) ?? 0;

@@ -1,3 +1,4 @@
+import { IdMap } from '#platform';
 import { decodeMessageAt, InputMeter, KafkaError } from '#protocol';
 import { consumerProtocolAssignment } from '#protocol/stored/consumer-protocol-assignment.ts';
 import type { ClassicGroup } from '../classic/classic-group.ts';
@@ -24,6 +25,7 @@ import { restartConsumerSession } from './sessions.ts';
 export function convertToConsumerGroup(classic: ClassicGroup, builder: DecisionBuilder, fence: RemoveTimedOutMember): ConsumerGroup {
   const { groupId, generationId } = classic;
   const group = new ConsumerGroup(groupId, builder.now.wall);
+  if (classic.isTooLargeToDecode) rejectConversion(groupId, 'the subscriptions and assignments of its members are too large');
   const members = [...classic.members.values()].map((member) => toConsumerMember(classic, member, builder.services.topics));
   if (members.length > 0 && !builder.services.config.canConvertToConsumerGroup)
     rejectConversion(groupId, 'group.consumer.migration.policy forbids it');
@@ -74,7 +76,7 @@ export function convertToClassicGroup(draft: ConsumerGroupDraft, classic: Classi
       encodeClassicAssignment(group.targetAssignments.get(member.memberId) ?? emptyAssignment, protocol, builder.services.topics),
     ];
   });
-  builder.records.push(...group.tombstones(), classic.toRecord(builder.now.wall, new Map(assignments)));
+  builder.records.push(...group.tombstones(), classic.toRecord(builder.now.wall, new IdMap(assignments)));
   builder.services.timers.set(`downgraded ${groupId}`, builder.now.monotonic, (later) => {
     const now = later.services.groupOf(groupId);
     if (now?.type !== 'classic') return;

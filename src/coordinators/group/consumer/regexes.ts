@@ -1,4 +1,5 @@
 import { isInternalTopic } from '#metadata';
+import { IdSet } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ConsumerGroupDraft } from './draft.ts';
 
@@ -49,7 +50,7 @@ function updateMatchingTopics(draft: ConsumerGroupDraft, regularExpression: stri
 /** Deletes regular expressions to which no member subscribes. */
 export function deleteUnusedRegexes(draft: ConsumerGroupDraft): void {
   if (draft.group.topicsByRegex.size === 0) return;
-  const used = new Set(Array.from(draft.group.subscriptions, ({ subscribedTopicRegex }) => subscribedTopicRegex));
+  const used = new IdSet(Array.from(draft.group.subscriptions, ({ subscribedTopicRegex }) => subscribedTopicRegex));
   for (const regularExpression of [...draft.group.topicsByRegex.keys()]) {
     if (!used.has(regularExpression))
       draft.writeRecords({ kind: 'regex', key: { groupId: draft.groupId, regularExpression }, value: null });

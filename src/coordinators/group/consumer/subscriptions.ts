@@ -1,3 +1,4 @@
+import { idKey } from '#platform';
 import { MapFork } from '../modern/map-fork.ts';
 import type { ConsumerMember } from './member.ts';
 
@@ -36,5 +37,5 @@ export class Subscriptions {
 
 /** Returns a string that identifies a subscription. Members with equal subscriptions have the same string. */
 export function subscriptionKey({ subscribedTopicNames, subscribedTopicRegex }: Subscription): string {
-  return JSON.stringify([subscribedTopicRegex, subscribedTopicNames]);
+  return idKey(JSON.stringify([subscribedTopicRegex, subscribedTopicNames]));
 }

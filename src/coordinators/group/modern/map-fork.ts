@@ -1,11 +1,13 @@
+import { IdMap, IdSet } from '#platform';
+
 /**
  * A copy of a map that takes constant time: it stores only the changes, and reads all other entries from the original. The original must not
  * change while the copy is used.
  */
-export class MapFork<K, V> extends Map<K, V> {
+export class MapFork<K, V> extends IdMap<K, V> {
   readonly #original: ReadonlyMap<K, V>;
   /** Keys of the original that were changed or deleted in this copy. */
-  readonly #hidden = new Set<K>();
+  readonly #hidden = new IdSet<K>();
 
   constructor(original: ReadonlyMap<K, V>) {
     super();
@@ -46,19 +48,7 @@ export class MapFork<K, V> extends Map<K, V> {
     yield* super.entries();
   }
 
-  override *keys(): MapIterator<K> {
-    for (const [key] of this.entries()) yield key;
-  }
-
   override *values(): MapIterator<V> {
     for (const [, value] of this.entries()) yield value;
-  }
-
-  override [Symbol.iterator](): MapIterator<[K, V]> {
-    return this.entries();
-  }
-
-  override forEach(callback: (value: V, key: K, map: Map<K, V>) => void): void {
-    for (const [key, value] of this.entries()) callback(value, key, this);
   }
 }

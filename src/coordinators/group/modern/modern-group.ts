@@ -1,3 +1,4 @@
+import { IdMap } from '#platform';
 import { KafkaError } from '#protocol';
 import { StateSize } from '../../runtime/index.ts';
 import type { TopicsImage } from '../decision-builder.ts';
@@ -123,5 +124,5 @@ export abstract class ModernGroup<Member extends ModernMember, Target> {
 
 /** Copies a map in constant time. */
 export function forkOf<K, V>(map: Map<K, V> | undefined): Map<K, V> {
-  return map === undefined ? new Map() : new MapFork(map);
+  return map === undefined ? new IdMap() : new MapFork(map);
 }

@@ -1,3 +1,4 @@
+import { idKey } from '#platform';
 import type { StreamsGroupHeartbeatResponseInput } from '#protocol/apis/streams-group-heartbeat.ts';
 import type { TopicsImage } from '../decision-builder.ts';
 import { hashText } from '../topics-hash.ts';
@@ -14,7 +15,7 @@ type EndpointPartitions = NonNullable<StreamsGroupHeartbeatResponseInput['partit
 export function listEndpoints(group: StreamsGroup, topics: TopicsImage): EndpointPartitions[] {
   const byEndpoint = Map.groupBy(
     [...group.members.values()].filter(({ metadata }) => metadata.userEndpoint !== null),
-    ({ metadata: { userEndpoint } }) => `${userEndpoint!.host}:${userEndpoint!.port}`,
+    ({ metadata: { userEndpoint } }) => `${idKey(userEndpoint!.host)}:${userEndpoint!.port}`,
   );
   return Array.from(byEndpoint.values(), (members) => {
     const lists = members.map(({ assigned }) => toTaskLists(assigned));

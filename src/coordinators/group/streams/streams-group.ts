@@ -1,3 +1,4 @@
+import { IdMap } from '#platform';
 import type { TopicsImage } from '../decision-builder.ts';
 import type { Group, OffsetCommitter } from '../group.ts';
 import type { Assignment } from '../modern/assignment.ts';
@@ -37,7 +38,7 @@ export class StreamsGroup extends ModernGroup<StreamsMember, Assignment> impleme
    */
   shutdownRequestedBy: string | undefined;
   /** The last task offsets of each member, for StreamsGroupDescribe. Not stored, because members report them periodically. */
-  readonly taskOffsets = new Map<string, TaskOffsets>();
+  readonly taskOffsets = new IdMap<string, TaskOffsets>();
   /** The subtopology that reads each source topic. */
   #subtopologyBySource: ReadonlyMap<string, string> = new Map();
   #emptySince: number;

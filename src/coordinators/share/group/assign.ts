@@ -1,4 +1,4 @@
-import type { Steps } from '#platform';
+import { IdMap, type Steps } from '#platform';
 import type { Assignment } from '../../group/modern/assignment.ts';
 
 interface AssignableMember {
@@ -16,8 +16,8 @@ export function* assignSharePartitions(
   partitionsOf: (topicId: string) => readonly number[],
 ): Steps<Map<string, Assignment>> {
   const sorted = [...members].sort((a, b) => (a.memberId < b.memberId ? -1 : 1));
-  const assigned = new Map(sorted.map(({ memberId }) => [memberId, new Map<string, Set<number>>()]));
-  const partitionsOfMember = new Map<string, number>();
+  const assigned = new IdMap(sorted.map(({ memberId }) => [memberId, new Map<string, Set<number>>()]));
+  const partitionsOfMember = new IdMap<string, number>();
   const membersOfPartition = new Map<string, number>();
   const assign = (memberId: string, topicId: string, partition: number) => {
     const topics = assigned.get(memberId)!;

@@ -1,3 +1,4 @@
+import { IdMap } from '#platform';
 import { waitForJoin } from '../join-group.ts';
 import { haveSameProtocols } from '../member.ts';
 import { markMemberSynced, prepareRebalance } from '../rebalance.ts';
@@ -41,7 +42,7 @@ export const stable: ClassicState = {
     const previousLeader = group.isLeader(member.memberId) ? previous.memberId : (group.leaderId ?? '');
     restartSessionTimeout(group, member, builder);
     builder.records.push(
-      group.toRecord(builder.now.wall, new Map([...group.members.values()].map((each) => [each.memberId, each.assignment]))),
+      group.toRecord(builder.now.wall, new IdMap([...group.members.values()].map((each) => [each.memberId, each.assignment]))),
     );
     builder.onAppendFailure((error, later) => {
       Object.assign(member, { sessionTimeoutMs, rebalanceTimeoutMs });

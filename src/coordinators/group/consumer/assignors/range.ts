@@ -1,3 +1,4 @@
+import { IdMap } from '#platform';
 import { type Assignor, type AssignorMember, compareByInstanceAndMemberId } from './assignor.ts';
 
 /**
@@ -7,7 +8,7 @@ import { type Assignor, type AssignorMember, compareByInstanceAndMemberId } from
 export const rangeAssignor: Assignor = {
   name: 'range',
   *assign(members, partitionsOf) {
-    const assignments = new Map(members.map(({ memberId }) => [memberId, new Map<string, Set<number>>()]));
+    const assignments = new IdMap(members.map(({ memberId }) => [memberId, new Map<string, Set<number>>()]));
     const subscribersByTopic = new Map<string, AssignorMember[]>();
     for (const member of [...members].sort(compareByInstanceAndMemberId)) {
       for (const topicId of member.topicIds) {

@@ -1,4 +1,4 @@
-import type { Steps } from '#platform';
+import { IdMap, type Steps } from '#platform';
 import { eachPartition } from '../../modern/assignment.ts';
 import { type Assignor, type AssignorMember, compareByInstanceAndMemberId } from './assignor.ts';
 import { SubscriberPools } from './subscriber-pools.ts';
@@ -31,7 +31,7 @@ export const uniformAssignor: Assignor = {
       yield;
     }
     for (let round = 0; round < maxBalancingRounds && (yield* balanceLoads(loads, pools)); round++);
-    const assigned = new Map<string, Map<string, Set<number>>>();
+    const assigned = new IdMap<string, Map<string, Set<number>>>();
     for (const { member, partitions } of loads) {
       const assignment = new Map<string, Set<number>>();
       for (const [topicId, partition] of partitions) {

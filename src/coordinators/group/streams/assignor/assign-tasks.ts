@@ -1,4 +1,4 @@
-import type { Steps } from '#platform';
+import { IdMap, type Steps } from '#platform';
 import { type Assignment, eachPartition } from '../../modern/assignment.ts';
 import { parseTaskKey, type TaskRole, taskKey } from '../tasks.ts';
 import type { TaskGroup } from '../topology/configure-topology.ts';
@@ -28,7 +28,7 @@ export function* assignTasks(
   taskGroups: readonly TaskGroup[],
   standbyReplicas: number,
 ): Steps<Map<string, Assignment>> {
-  const assigned = new Map(members.map(({ memberId }) => [memberId, new Map<string, Set<number>>()]));
+  const assigned = new IdMap(members.map(({ memberId }) => [memberId, new Map<string, Set<number>>()]));
   if (members.length === 0) return assigned;
   const { processes, threads } = groupByProcess(members);
   const previous = yield* findPreviousThreads(members, threads);
@@ -87,8 +87,8 @@ function groupByProcess(members: readonly AssignableMember[]): {
   readonly processes: readonly Process[];
   readonly threads: ReadonlyMap<string, Thread>;
 } {
-  const processes = new Map<string, Process>();
-  const threads = new Map<string, Thread>();
+  const processes = new IdMap<string, Process>();
+  const threads = new IdMap<string, Thread>();
   for (const { memberId, processId } of [...members].sort((a, b) => (a.memberId < b.memberId ? -1 : 1))) {
     let process = processes.get(processId);
     if (process === undefined) processes.set(processId, (process = new Process()));
