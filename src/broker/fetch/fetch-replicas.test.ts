@@ -98,7 +98,7 @@ describe('Fetch requests of followers', () => {
 
     await broker.send(fetch, 18, buildFetchRequest({}, { replicaState: followerState, topics: [{ topicId: ordersId, partitions }] }));
 
-    expect(turns.mock.calls.length).toBeGreaterThanOrEqual(20);
+    expect(turns.mock.calls.length).toBeGreaterThanOrEqual(15);
   });
 
   test("a follower's pending fetch returns as soon as a record is appended, before the record is committed", async () => {

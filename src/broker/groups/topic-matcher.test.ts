@@ -3,8 +3,8 @@ import type { MetadataImage } from '#metadata';
 import { type Clock, NodeClock } from '#platform';
 import { TopicMatcher } from './topic-matcher.ts';
 
-/** A clock that stands still, so that a slow machine does not use up the time slice. */
-const stoppedClock = { monotonic: () => 0 } as Clock;
+/** A clock that stands still, so that a slow machine does not use up the budget of a tick. */
+const stoppedClock = Object.assign(new NodeClock(), { monotonic: () => 0 });
 
 function matcherFor(count: number, clock: Clock = new NodeClock()): TopicMatcher {
   const all = Array.from({ length: count }, (_, index) => ({ name: `orders-${index}` }));

@@ -129,6 +129,8 @@ describe('TxnOffsetCommit', () => {
     const marker = { ...producer, transactionResult: false, topics, coordinatorEpoch: 0, transactionVersion: 0 };
 
     const ended = Promise.resolve(broker.dispatch(writeTxnMarkers, 2, { markers: [marker] }));
+    // The marker now waits in the queue of the coordinator.
+    await broker.pass(3);
     const response = dispatchOffsetCommit(5n, 4);
 
     expect(await broker.done(response)).toBe('COORDINATOR_LOAD_IN_PROGRESS');

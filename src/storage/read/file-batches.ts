@@ -114,7 +114,11 @@ export async function forgetEvictedRecords(segments: Segments, scheduler: Schedu
     if (segment.size < minFileBatchesBytes || !segment.verifiedParts.overlaps(0, segment.size) || !segments.contains(segment, 0)) continue;
     try {
       const file = segment.open();
-      await scheduler.run(file.forgetAllEvicted()).finally(() => segment.release());
+      try {
+        await scheduler.run(file.forgetAllEvicted());
+      } finally {
+        segment.release();
+      }
     } catch (error) {
       // There may be too many open files.
       if (!(error instanceof DiskError)) throw error;
