@@ -31,8 +31,8 @@ export interface BrokerProcessOptions {
    * True to append the output of each broker to the file broker-N.log in {@link directory}. By default, the output is collected in memory.
    */
   readonly logsToFiles?: boolean;
-  /** Returns additional Node arguments and environment variables for a broker id. */
-  readonly launch?: (id: number) => { nodeArgs: readonly string[]; env: Readonly<Record<string, string>> };
+  /** Returns additional Node arguments and environment variables for a broker id. `wrapper` is a command that executes Node. */
+  readonly launch?: (id: number) => { nodeArgs: readonly string[]; env: Readonly<Record<string, string>>; wrapper?: readonly string[] };
   /** Limit of open files for each broker (`ulimit -n`). */
   readonly openFilesLimit?: number;
 }
@@ -136,10 +136,11 @@ export class BrokerProcesses {
   startBroker(id: number): void {
     const member = this.#processOf(id);
     member.isKilled = false;
-    const { nodeArgs, env } = this.#options.launch?.(id) ?? { nodeArgs: [], env: {} };
+    const { nodeArgs, env, wrapper = [] } = this.#options.launch?.(id) ?? { nodeArgs: [], env: {} };
     const { program = mainFile, openFilesLimit } = this.#options;
     const command = [
       ...(openFilesLimit === undefined ? [] : ['sh', '-c', 'ulimit -n "$0" && exec "$@"', String(openFilesLimit)]),
+      ...wrapper,
       process.execPath,
       ...nodeArgs,
       typeof program === 'string' ? program : program(id),

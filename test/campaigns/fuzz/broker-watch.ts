@@ -1,38 +1,63 @@
 import { closeSync, existsSync, openSync, readSync } from 'node:fs';
 import type { BrokerProcesses } from '../../support/broker-processes.ts';
-import { residentMegabytes } from '../../support/memory.ts';
+import { peakResidentMegabytes, residentMegabytes } from '../../support/memory.ts';
+import type { LongTick } from './event-loop-monitor.ts';
+import { limitMegabytes, type MemoryCgroup } from './memory-limit.ts';
 
-const maxResidentMegabytes = 1_000;
 const readBytes = 1_000_000;
+const longTickStart = '{"longTick":';
 
-/** Finds broker processes that have exited, use too much memory, or have logged an error. Cheap enough to call after every request. */
+/** The news about one broker. */
+export interface BrokerNews {
+  readonly broker: number;
+  /** `isFatal` means that the cluster cannot be used any longer. */
+  readonly problems: readonly { readonly what: string; readonly isFatal: boolean }[];
+  readonly longTicks: readonly LongTick[];
+}
+
+/** Finds brokers that have exited, use too much memory, or have logged an error or a long tick. Cheap enough to call after every request. */
 export class BrokerWatch {
   readonly #cluster: BrokerProcesses;
+  readonly #cgroups: ReadonlyMap<number, MemoryCgroup | undefined>;
   /** Bytes of each broker's log that have been read. */
   readonly #positions = new Map<number, number>();
   readonly #incompleteLines = new Map<number, string>();
   readonly #buffer = Buffer.alloc(readBytes);
-  /** Highest memory usage of a broker so far. */
+  /** Highest resident memory of a broker so far. */
   highestMegabytes = 0;
 
-  constructor(cluster: BrokerProcesses) {
+  constructor(cluster: BrokerProcesses, cgroups: ReadonlyMap<number, MemoryCgroup | undefined>) {
     this.#cluster = cluster;
+    this.#cgroups = cgroups;
   }
 
-  /** @returns new problems. `isFatal` means that the cluster cannot be used any longer. */
-  check(): { what: string; isFatal: boolean }[] {
-    return this.#cluster.ids.flatMap((id) => {
-      const errors = this.#newErrorLines(id).map((line) => ({ what: `broker ${id} logged an error: ${line}`, isFatal: false }));
-      if (!this.#cluster.isRunning(id))
-        return [...errors, { what: `broker ${id} exited. ${errors.map(({ what }) => what).join(' ')}`, isFatal: true }];
-      const megabytes = residentMegabytes(this.#cluster.pid(id));
-      this.highestMegabytes = Math.max(this.highestMegabytes, megabytes);
-      if (megabytes > maxResidentMegabytes) errors.push({ what: `broker ${id} uses more than ${maxResidentMegabytes} MB`, isFatal: true });
-      return errors;
+  check(): BrokerNews[] {
+    return this.#cluster.ids.map((broker) => {
+      const lines = this.#newLines(broker);
+      const errors = lines.filter(isErrorLine);
+      const fatal = this.#findFatalProblem(broker, errors);
+      const problems =
+        fatal === undefined
+          ? errors.map((line) => ({ what: `broker ${broker} logged an error: ${line}`, isFatal: false }))
+          : [{ what: fatal, isFatal: true }];
+      const longTicks = lines.filter((line) => line.startsWith(longTickStart)).map((line) => JSON.parse(line).longTick as LongTick);
+      return { broker, problems, longTicks };
     });
   }
 
-  #newErrorLines(id: number): string[] {
+  #findFatalProblem(id: number, errors: readonly string[]): string | undefined {
+    const cgroup = this.#cgroups.get(id);
+    if (!this.#cluster.isRunning(id))
+      return cgroup?.hasKilled
+        ? `broker ${id} was killed at the memory limit of ${limitMegabytes} MiB`
+        : `broker ${id} exited. ${errors.join(' ')}`;
+    const megabytes = (process.platform === 'linux' ? peakResidentMegabytes : residentMegabytes)(this.#cluster.pid(id));
+    this.highestMegabytes = Math.max(this.highestMegabytes, megabytes);
+    // Resident memory includes the code of Node, which a cgroup can evict.
+    return cgroup === undefined && megabytes > limitMegabytes ? `broker ${id} used more than ${limitMegabytes} MiB` : undefined;
+  }
+
+  #newLines(id: number): string[] {
     const path = this.#cluster.outputFileOf(id);
     if (!existsSync(path)) return [];
     const file = openSync(path, 'r');
@@ -43,7 +68,7 @@ export class BrokerWatch {
       this.#positions.set(id, position + length);
       const lines = ((this.#incompleteLines.get(id) ?? '') + this.#buffer.toString('utf8', 0, length)).split('\n');
       this.#incompleteLines.set(id, lines.pop()!);
-      return lines.filter(isErrorLine);
+      return lines;
     } finally {
       closeSync(file);
     }

@@ -1,8 +1,10 @@
 import { type Api, allApis, buildRecordBatch, type Codec, crc32c, encodeRequest, privateApis, zeroUuid } from '#protocol';
+import { buildBomb } from './bombs.ts';
 import { surrogateMarker } from './hostile-values.ts';
 import type { KnownValues } from './known-values.ts';
 import type { BatchValue, Change, FuzzRequest, HttpRequest, KafkaRequest, SpecialValue, Value } from './request.ts';
-import { restrictRequest } from './restrictions.ts';
+import { restrictHttpRequest, restrictRequest } from './restrictions.ts';
+import { authorizationOf } from './users.ts';
 
 const encodedMarker = Buffer.from(surrogateMarker);
 const encodedSurrogate = Buffer.from('eda080', 'hex');
@@ -10,9 +12,12 @@ const encodedSurrogate = Buffer.from('eda080', 'hex');
 const maxCompressedRecords = 40_000_000;
 const maxPlainRecords = 1_500_000;
 /** A repeated element gets fewer copies above this size. Lists in lists could otherwise have gigabytes. */
-const maxListBytes = 50_000_000;
-/** {@link withNumber} changes only names up to this length, and partitions below this number. */
+const maxListBytes = 30_000_000;
+/** {@link withNumber} changes only ordinary strings up to this length, and partitions below this number. */
 const maxNumberedName = 200;
+/** End of a `name` that has no number yet. {@link withNumber} replaces the first half, {@link numberNames} the second. */
+const noListNumber = '-l000000';
+const noSeriesNumber = '-s000000';
 const crcPosition = 17;
 const crcStart = 21;
 
@@ -28,6 +33,14 @@ export function encodeFuzzRequest(request: FuzzRequest, known: KnownValues): Buf
   return applyChanges(bytes, request.changes);
 }
 
+/** Returns a copy of an encoded request in which each `name` contains this number. */
+export function numberNames(request: Buffer, number: number): Buffer {
+  const copy = Buffer.from(request);
+  const end = `-s${String(number % 1_000_000).padStart(6, '0')}`;
+  for (let at = copy.indexOf(noSeriesNumber); at >= 0; at = copy.indexOf(noSeriesNumber, at + 1)) copy.write(end, at);
+  return copy;
+}
+
 function encodeKafkaRequest({ api: name, version, body }: Pick<KafkaRequest, 'api' | 'version' | 'body'>, known: KnownValues): Buffer {
   const api = apiNamed(name);
   const resolved = resolve(body, known) as Record<string, unknown>;
@@ -37,20 +50,47 @@ function encodeKafkaRequest({ api: name, version, body }: Pick<KafkaRequest, 'ap
   return frame;
 }
 
-function encodeHttpRequest({ method, path, headers, body }: HttpRequest, known: KnownValues): Buffer {
-  const resolvedBody = resolve(body, known);
-  const text = typeof resolvedBody === 'string' ? resolvedBody : toJson(resolvedBody);
-  const names = headers.map((header) => String(resolve(header, known)));
-  const has = (name: string) => names.some((header) => header.toLowerCase().startsWith(`${name}:`));
-  const head = [`${method} ${resolve(path, known)} HTTP/1.1`, ...(has('host') ? [] : ['Host: localhost']), ...names];
-  if (text !== '' && !has('content-length') && !has('transfer-encoding')) head.push(`Content-Length: ${Buffer.byteLength(text)}`);
-  return Buffer.from(`${head.join('\r\n')}\r\n\r\n${text}`);
+function encodeHttpRequest(request: HttpRequest, known: KnownValues): Buffer {
+  const { method, path, suffix = '', user } = request;
+  const resolveAll = (values: HttpRequest['params'] = {}) => resolve(values, known) as Record<string, unknown>;
+  const [params, query, body] = [resolveAll(request.params), resolveAll(request.query), resolve(request.body, known)];
+  restrictHttpRequest(path, query, body);
+  const headers = { host: 'localhost', connection: 'close', ...authorizationOf(user), ...resolveAll(request.headers) } as typeof query;
+  const isLines = headers['content-type'] === 'application/x-ndjson' && Array.isArray(body);
+  const text = isLines ? body.map((line) => `${toJson(line)}\n`).join('') : toText(body);
+  if (text !== '' && !('transfer-encoding' in headers)) headers['content-length'] ??= Buffer.byteLength(text);
+  const search = Object.entries(query).flatMap(([name, values]) => [values].flat().map((value) => `${name}=${toUrlText(value)}`));
+  const url = `${path.replaceAll(/\{(\w+)\}/g, (_, name) => toUrlText(params[name] ?? ''))}${search.length === 0 ? '' : '?'}${search.join('&')}`;
+  const lines = Object.entries(headers).map(([name, value]) => `${name}: ${toText(value)}\r\n`);
+  return Buffer.from(`${method} ${url}${suffix} HTTP/1.1\r\n${lines.join('')}\r\n${text}`);
+}
+
+/** JSON that is already text, because it is too deep or too slow for JSON.stringify. */
+class JsonText {
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
+  }
+}
+
+function toText(value: unknown): string {
+  return typeof value === 'string' ? value : toJson(value);
+}
+
+function toUrlText(value: unknown): string {
+  return encodeURIComponent(toText(value)).replaceAll(encodeURIComponent(surrogateMarker), '%ED%A0%80');
 }
 
 /** Int64 values become JSON numbers, even above 2^53. */
 function toJson(value: unknown): string {
-  const text = JSON.stringify(value, (_, each) => (typeof each === 'bigint' ? `int64:${each}` : each));
-  return text.replaceAll(/"int64:(-?\d+)"/g, '$1').replaceAll(surrogateMarker, '\\ud800');
+  if (typeof value === 'bigint') return String(value);
+  if (value instanceof JsonText) return value.text;
+  if (value === null || typeof value !== 'object') return JSON.stringify(value).replaceAll(surrogateMarker, '\\ud800');
+  if (!Array.isArray(value)) return `{${Object.entries(value).map(([key, field]) => `${toJson(key)}:${toJson(field)}`)}}`;
+  // A list can have millions of identical elements.
+  const isRepeated = value.length > 1 && value.every((element) => element === value[0]);
+  return `[${isRepeated ? `${toJson(value[0])},`.repeat(value.length).slice(0, -1) : value.map(toJson)}]`;
 }
 
 function applyChanges(bytes: Buffer, changes: readonly Change[]): Buffer {
@@ -67,7 +107,11 @@ function resolve(value: Value, known: KnownValues): unknown {
       if (repeated?.$ !== 'repeat') return [resolve(element, known)];
       const once = resolve(repeated.of, known);
       const length = Math.min(repeated.count, Math.ceil(maxListBytes / Math.max(1, sizeOf(once))));
-      return Array.from({ length }, (_, index) => (repeated.isNumbered ? withNumber(once, index) : once));
+      const { isNumbered, only } = repeated;
+      if (!isNumbered) return Array(length).fill(once);
+      if (only === undefined) return Array.from({ length }, (_, index) => withNumber(once, index));
+      const fields = once as Record<string, unknown>;
+      return Array.from({ length }, (_, index) => ({ ...fields, [only]: withNumber(fields[only], index) }));
     });
   }
   if ('$' in value) return resolveSpecial(value as SpecialValue, known);
@@ -83,10 +127,12 @@ function sizeOf(value: unknown): number {
 
 /** Returns a copy with the index added to its names and partitions, so that the copies in a list differ. */
 function withNumber(value: unknown, index: number, field = 'partition'): unknown {
+  if (typeof value === 'string' && value.endsWith(noListNumber + noSeriesNumber))
+    return `${value.slice(0, -2 * noListNumber.length)}-l${String(index).padStart(6, '0')}${noSeriesNumber}`;
   if (typeof value === 'string') return value.length > maxNumberedName || value.length === zeroUuid.length ? value : `${value}-${index}`;
   if (typeof value === 'number') return /partition/i.test(field) && value >= 0 && value < maxNumberedName ? value + index : value;
   if (Array.isArray(value)) return value.map((element) => withNumber(element, index, field));
-  if (value === null || typeof value !== 'object' || Buffer.isBuffer(value)) return value;
+  if (value === null || typeof value !== 'object' || Buffer.isBuffer(value) || value instanceof JsonText) return value;
   return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, withNumber(inner, index, name)]));
 }
 
@@ -100,6 +146,19 @@ function resolveSpecial(value: SpecialValue, known: KnownValues): unknown {
       const { of, count } = value;
       return of.repeat(Math.floor(count / Buffer.byteLength(of)));
     }
+    case 'name':
+      // The names differ only at the end, so comparing two of them reads every character.
+      return value.prefix.padEnd(value.length - 2 * noListNumber.length, 'n') + noListNumber + noSeriesNumber;
+    case 'nested': {
+      const [open, close] = value.of === 'arrays' ? ['[', ']'] : ['{"a":', '}'];
+      return new JsonText(`${open.repeat(value.count)}1${close.repeat(value.count)}`);
+    }
+    case 'keys': {
+      const [key, field] = [resolve(value.key, known), toJson(resolve(value.of, known))];
+      return new JsonText(`{${Array.from({ length: value.count }, (_, index) => `${toJson(withNumber(key, index))}:${field}`).join()}}`);
+    }
+    case 'bomb':
+      return buildBomb(value);
     case 'bytes': {
       const once = Buffer.from(value.base64, 'base64');
       return Buffer.alloc(once.length * value.count, once);

@@ -6,7 +6,7 @@ import type { FuzzRequest } from './request.ts';
 export interface SavedFailure {
   readonly what: string;
   readonly seed: number;
-  /** The smallest requests that reproduce the failure. Before they are known: all requests that the cluster received until the failure. */
+  /** The smallest requests that reproduce the failure. Before they are known: the suspects, or all requests if there are none. */
   readonly requests: readonly FuzzRequest[];
 }
 

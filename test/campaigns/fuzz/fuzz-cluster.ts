@@ -1,26 +1,58 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '#platform';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
+import { freePorts } from '../../support/ports.ts';
 import { BackgroundLoad } from './background-load.ts';
 import { BrokerWatch } from './broker-watch.ts';
-import { fuzzTopics } from './kafka-requests.ts';
+import type { LongTick } from './event-loop-monitor.ts';
+import { generateValidHttpRequest } from './http-requests.ts';
+import { httpRoutes } from './http-routes.ts';
 import { KnownValues } from './known-values.ts';
-import type { FuzzRequest } from './request.ts';
+import { limitBytes, MemoryCgroup } from './memory-limit.ts';
+import { type FuzzRequest, nameOf } from './request.ts';
+import { isHeavy, RequestHistory } from './request-history.ts';
+import { resetCluster } from './reset-cluster.ts';
 import { type Outcome, RequestSender } from './send-request.ts';
+import { listenerEnvironment } from './users.ts';
 
 /** A broker bug that requests have triggered, for example a crash, a lost record or a missing response. */
 export interface Failure {
   readonly what: string;
   /** True if the cluster cannot be used any longer. */
   readonly isFatal: boolean;
-  /** The requests that were in progress or had just finished. */
+  /** The requests that were in progress or had just finished, with the earlier steps of their attacks. */
   readonly suspects: readonly FuzzRequest[];
+  /** The request that most likely caused the failure. */
+  readonly culprit?: FuzzRequest | undefined;
+  readonly stack?: readonly string[] | undefined;
 }
 
+export interface FuzzClusterOptions {
+  readonly seed: number;
+  /** True to find the busiest functions of long ticks. The profiler needs memory. */
+  readonly isProfiled: boolean;
+  /** Called with the outcome of each request. */
+  count?(request: FuzzRequest, outcome: Outcome): void;
+}
+
+export const maxTickMs = 250;
+/** After such a tick, the other brokers may have fenced the broker. It may also never end. */
+const fatalTickMs = 5_000;
 const brokerCount = 3;
 const concurrentRequests = 8;
-/** Without memory.max.bytes, V8 collects garbage too late on a machine with a lot of memory, and the limit of BrokerWatch means nothing. */
-const memoryMegabytes = 768;
+/** Users may create any number of groups, transactional ids and producers, as in Apache Kafka. These settings let them expire during a run. */
+const settings = {
+  'memory.max.bytes': limitBytes,
+  'log.cleaner.backoff.ms': 500,
+  'offsets.topic.num.partitions': 6,
+  'transaction.state.log.num.partitions': 6,
+  'share.coordinator.state.topic.num.partitions': 6,
+  'offsets.retention.minutes': 1,
+  'offsets.retention.check.interval.ms': 10_000,
+  'transactional.id.expiration.ms': 60_000,
+  'transaction.remove.expired.transaction.cleanup.interval.ms': 10_000,
+};
 const wrongBrokerErrors = new Set(['NOT_LEADER_OR_FOLLOWER', 'NOT_COORDINATOR', 'NOT_CONTROLLER']);
 /** Topics of the background load and of the health check. Generated requests never contain their names. */
 const loadTopic = 'load-7c41e9';
@@ -38,43 +70,60 @@ export class FuzzCluster {
   readonly #sender: RequestSender;
   readonly #client: KafkaClient;
   readonly #load: BackgroundLoad;
-  readonly #count: (request: FuzzRequest, outcome: Outcome) => void;
-  readonly #inProgress = new Set<FuzzRequest>();
+  readonly #options: FuzzClusterOptions;
+  readonly #loginPorts: readonly number[];
+  readonly #cgroups: ReadonlyMap<number, MemoryCgroup | undefined>;
+  readonly #history = new RequestHistory();
   #isBroken = false;
   #isAborted = false;
+  /** The tick with the most CPU time so far, and the request that most likely caused it. */
+  worstTick: { readonly cpuMs: number; readonly culprit: FuzzRequest | undefined } = { cpuMs: 0, culprit: undefined };
 
   private constructor(
     cluster: BrokerProcesses,
     client: KafkaClient,
-    seed: number,
-    count: (request: FuzzRequest, outcome: Outcome) => void,
+    options: FuzzClusterOptions & { loginPorts: readonly number[]; cgroups: ReadonlyMap<number, MemoryCgroup | undefined> },
   ) {
     this.#cluster = cluster;
     this.#client = client;
-    this.#count = count;
-    this.#watch = new BrokerWatch(cluster);
+    this.#options = options;
+    this.#loginPorts = options.loginPorts;
+    this.#cgroups = options.cgroups;
+    this.#watch = new BrokerWatch(cluster, options.cgroups);
     this.#sender = new RequestSender(new KnownValues([loadTopic, probeTopic]));
-    this.#load = new BackgroundLoad(cluster, { topic: loadTopic, partitions: loadPartitions, random: new SeededRandom(seed) });
+    this.#load = new BackgroundLoad(cluster, { topic: loadTopic, partitions: loadPartitions, random: new SeededRandom(options.seed) });
   }
 
-  /** @param count called with the outcome of each request */
-  static async start(seed: number, count: (request: FuzzRequest, outcome: Outcome) => void = () => {}): Promise<FuzzCluster> {
-    const cluster = await BrokerProcesses.start(brokerCount, {
-      args: [`--config=memory.max.bytes=${memoryMegabytes * 2 ** 20}`],
+  static async start(options: FuzzClusterOptions): Promise<FuzzCluster> {
+    const loginPorts = await freePorts(brokerCount);
+    const cgroups = new Map(loginPorts.map((port, index) => [index + 1, MemoryCgroup.create(`fuzz-${process.pid}-${port}`)]));
+    const cluster: BrokerProcesses = await BrokerProcesses.prepare(brokerCount, {
+      args: Object.entries(settings).map(([name, value]) => `--config=${name}=${value}`),
       logsToFiles: true,
-      launch: () => ({ nodeArgs: ['--import', monitor], env: {} }),
+      launch: (id) => ({
+        nodeArgs: ['--import', monitor],
+        env: { ...listenerEnvironment(cluster.port(id), loginPorts[id - 1]!), FUZZ_PROFILE: String(options.isProfiled) },
+        wrapper: cgroups.get(id)?.wrapper ?? [],
+      }),
     });
-    process.once('exit', () => killNow(cluster));
+    process.once('exit', () => killNow(cluster, cgroups));
+    for (const id of cluster.ids) cluster.startBroker(id);
+    await cluster.waitUntilReady(cluster.ids, 120_000, (health) => health.votes);
     const client = new KafkaClient(cluster.bootstrap);
-    for (const topic of [loadTopic, probeTopic, ...fuzzTopics]) {
+    for (const topic of [loadTopic, probeTopic]) {
       let error = await client.createTopic(topic, loadPartitions);
       // On a busy machine the controller can change, and the topic may or may not have been created.
       if (error === 'REQUEST_TIMED_OUT') error = await client.createTopic(topic, loadPartitions);
       if (error !== 'NONE' && error !== 'TOPIC_ALREADY_EXISTS') throw new Error(`cannot create topic ${topic}: ${error}`);
     }
-    const started = new FuzzCluster(cluster, client, seed, count);
+    const started = new FuzzCluster(cluster, client, { ...options, loginPorts, cgroups });
     await started.#warmUp();
     return started;
+  }
+
+  /** True if the kernel enforces the memory limit. Otherwise, the fuzzer compares the peak resident memory with it. */
+  get hasCgroups(): boolean {
+    return [...this.#cgroups.values()].every((cgroup) => cgroup !== undefined);
   }
 
   get acknowledged(): number {
@@ -98,21 +147,22 @@ export class FuzzCluster {
   /** Sends requests, a few at a time, and then checks that the cluster still works. Stops at the first fatal failure. */
   async send(requests: readonly FuzzRequest[]): Promise<Failure[]> {
     const failures: Failure[] = [];
-    const waiting = [...requests];
-    const lane = async () => {
-      for (let request = waiting.shift(); request !== undefined && !this.#isBroken && !this.#isAborted; request = waiting.shift()) {
-        this.#inProgress.add(request);
-        const outcome = await this.#sendToRightBroker(request);
-        this.#count(request, outcome);
-        if (outcome.failure !== undefined) failures.push({ what: outcome.failure, isFatal: false, suspects: [request] });
-        failures.push(...this.#check([...this.#inProgress]));
-        this.#inProgress.delete(request);
-      }
+    const attacks = Object.values(Object.groupBy(requests, ({ number }) => number)) as FuzzRequest[][];
+    const lane = async (waiting: FuzzRequest[][]) => {
+      for (let steps = waiting.shift(); steps !== undefined; steps = waiting.shift()) failures.push(...(await this.#sendSteps(steps)));
     };
-    await Promise.all(Array.from({ length: concurrentRequests }, lane));
+    const kindOf = (steps: FuzzRequest[]) => (steps[0]!.delivery === 'silent' ? 'silent' : isHeavy(steps) ? 'heavy' : 'light');
+    const { silent = [], heavy = [], light = [] } = Object.groupBy(attacks, kindOf);
+    // A broker that is blocked forever sends no response, after which the fuzzer would check it.
+    const timer = setInterval(() => failures.push(...this.#check()), 200);
+    await Promise.all([lane(heavy), ...Array.from({ length: concurrentRequests - 1 }, () => lane(light))]);
+    // Silent connections come last and alone. Other requests could use up the memory for requests, too.
+    await lane(silent);
+    clearInterval(timer);
     if (this.#isBroken || this.#isAborted) return failures;
     const problem = await this.#findWhatDoesNotWork();
-    failures.push(...this.#check(requests));
+    if (problem === undefined) await this.#reset();
+    failures.push(...this.#check());
     if (problem !== undefined && !this.#isBroken) {
       this.#isBroken = true;
       failures.push({ what: problem, isFatal: true, suspects: requests });
@@ -126,29 +176,81 @@ export class FuzzCluster {
     const problems = await this.#load.stop(!this.#isBroken && !this.#isAborted);
     this.#client.close();
     await this.#cluster.stop(options).catch(() => {}); // A broker that exited is already a failure.
+    for (const cgroup of this.#cgroups.values()) cgroup?.remove();
     return problems.map((what) => ({ what, isFatal: true, suspects: [] }));
   }
 
+  async #sendSteps(steps: readonly FuzzRequest[]): Promise<Failure[]> {
+    const failures: Failure[] = [];
+    for (const [index, request] of steps.entries()) {
+      if (this.#isBroken || this.#isAborted) break;
+      if (request.delayMs !== undefined) await sleep(request.delayMs);
+      const suspects = steps.slice(0, index + 1);
+      const outcome = await this.#sendToRightBroker(request, suspects, steps.length > 1);
+      this.#options.count?.(request, outcome);
+      failures.push(...this.#check());
+      if (outcome.failure !== undefined && !this.#isBroken)
+        failures.push({ what: outcome.failure, isFatal: false, suspects, culprit: request });
+    }
+    return failures;
+  }
+
   /** Sends a request to one broker after another, until it reaches the leader, the coordinator or the controller. */
-  async #sendToRightBroker(request: FuzzRequest): Promise<Outcome> {
+  async #sendToRightBroker(request: FuzzRequest, steps: readonly FuzzRequest[], isAwaited: boolean): Promise<Outcome> {
     for (let attempt = 0; ; attempt++) {
       const broker = 1 + ((request.broker - 1 + attempt) % brokerCount);
-      const outcome = await this.#sender.send(request, this.#cluster.port(broker));
+      const port = request.user === 'admin' ? this.#cluster.port(broker) : this.#loginPorts[broker - 1]!;
+      const outcome = await this.#history.record(steps, () => this.#sender.send(request, port, isAwaited && 'api' in request));
       if (!wrongBrokerErrors.has(outcome.name) || attempt === brokerCount - 1) return outcome;
     }
   }
 
-  /** Sends the first requests to each broker, which then loads its HTTP server and metrics. Ignores errors that brokers log until then. */
+  /**
+   * Sends a valid request for each route that only reads, to each broker. The brokers then load their code, and Node strips its types.
+   * Ignores errors and long ticks until then.
+   */
   async #warmUp(): Promise<void> {
     await this.#findWhatDoesNotWork();
-    for (const id of this.#cluster.ids) await fetch(this.#cluster.url(id, '/metrics')).then((response) => response.text());
+    await this.#reset();
+    const random = new SeededRandom(0);
+    const requests = httpRoutes
+      .filter(({ method }) => method === 'GET')
+      .map((route) => generateValidHttpRequest(random, route, { topic: probeTopic, group: probeTopic }));
+    const common = { number: 0, user: 'admin', delivery: 'whole', changes: [] } as const;
+    const findCoordinator = { api: 'FindCoordinator', version: 4, body: { keyType: 1, coordinatorKeys: [probeTopic] } };
+    await Promise.all(
+      this.#cluster.ids.map(async (broker) => {
+        for (const request of [findCoordinator, ...requests])
+          await this.#sender.send({ ...common, broker, ...request }, this.#cluster.port(broker));
+      }),
+    );
     this.#watch.check();
   }
 
-  #check(suspects: readonly FuzzRequest[]): Failure[] {
-    const found = this.#watch.check().map((problem) => ({ ...problem, suspects }));
+  #reset(): Promise<void> {
+    return resetCluster(this.#cluster.url(1), [loadTopic, probeTopic]);
+  }
+
+  #check(): Failure[] {
+    if (this.#isBroken) return [];
+    const found = this.#watch
+      .check()
+      .flatMap(({ broker, problems, longTicks }) => [
+        ...longTicks.flatMap((tick) => this.#checkTick(broker, tick)),
+        ...problems.map((problem) => ({ ...problem, ...this.#history.findSuspects(Date.now() - 100, Date.now()) })),
+      ]);
     this.#isBroken ||= found.some(({ isFatal }) => isFatal);
+    // The fuzzer need not wait for the responses of a broken cluster.
+    if (this.#isBroken) for (const id of this.#cluster.ids) void this.#cluster.kill(id);
     return found;
+  }
+
+  #checkTick(broker: number, { cpuMs, startedAt, endedAt, stack }: LongTick): Failure[] {
+    const { suspects, culprit } = this.#history.findSuspects(startedAt, endedAt);
+    if (cpuMs > this.worstTick.cpuMs) this.worstTick = { cpuMs, culprit };
+    if (cpuMs <= maxTickMs) return [];
+    const what = `${culprit === undefined ? 'background work' : nameOf(culprit)} blocked the event loop of broker ${broker} for ${cpuMs} ms`;
+    return [{ what, isFatal: cpuMs >= fatalTickMs, suspects, culprit, stack }];
   }
 
   /**
@@ -162,7 +264,7 @@ export class FuzzCluster {
       const problem = problems.find((each) => each !== undefined);
       if (problem === undefined || performance.now() > deadline || this.#isAborted) return problem;
       if (this.#cluster.ids.some((id) => !this.#cluster.isRunning(id))) return problem;
-      await new Promise((resolve) => setTimeout(resolve, 500));
+      await sleep(500);
     }
   }
 
@@ -190,6 +292,10 @@ export class FuzzCluster {
   }
 }
 
-function killNow(cluster: BrokerProcesses): void {
-  for (const id of cluster.ids) if (cluster.isRunning(id)) process.kill(cluster.pid(id), 'SIGKILL');
+/** Kills the brokers and removes their cgroups while this process exits. It cannot wait for events then. */
+function killNow(cluster: BrokerProcesses, cgroups: ReadonlyMap<number, MemoryCgroup | undefined>): void {
+  const running = cluster.ids.filter((id) => cluster.isRunning(id));
+  for (const id of running) process.kill(cluster.pid(id), 'SIGKILL');
+  if (running.length > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_000);
+  for (const cgroup of cgroups.values()) cgroup?.remove();
 }

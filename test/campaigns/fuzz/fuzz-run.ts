@@ -1,17 +1,17 @@
 import { join } from 'node:path';
 import { saveFailure, signatureOf } from './failures.ts';
-import { type Failure, FuzzCluster } from './fuzz-cluster.ts';
-import { generateRequest } from './generate-request.ts';
+import { type Failure, FuzzCluster, maxTickMs } from './fuzz-cluster.ts';
+import { generateRequests } from './generate-request.ts';
+import { httpRoutes } from './http-routes.ts';
+import { limitMegabytes } from './memory-limit.ts';
 import { describeRequest, type FuzzRequest, nameOf } from './request.ts';
 import type { Outcome } from './send-request.ts';
 import { shrinkRequests } from './shrink-requests.ts';
 
-const requestsPerCheck = 50;
-/** Maximum lifetime of a cluster. After this time, the fuzzer checks the records of the background load and starts a new cluster. */
-const maxClusterMs = 5 * 60_000;
+const requestsPerCheck = 200;
 const progressIntervalMs = 10_000;
-const maxDescribedRequests = 4;
 const maxDescriptionLength = 600;
+const routeNames = httpRoutes.map(({ method, path }) => `${method} ${path}`);
 
 export interface FuzzOptions {
   readonly seed: number;
@@ -20,6 +20,9 @@ export interface FuzzOptions {
   readonly minutes: number;
   /** Maximum time to shrink one failure; 0 to skip this. */
   readonly shrinkMinutes: number;
+  /** Sends only the attacks with a request whose description matches. */
+  readonly only: RegExp | undefined;
+  readonly isProfiled: boolean;
   /** Directory for replay files. */
   readonly directory: string;
   print(line: string): void;
@@ -32,7 +35,7 @@ interface ReportedFailure {
   readonly path: string;
 }
 
-/** Sends generated requests to one cluster after another, reports each kind of failure once, and shrinks the requests at the end. */
+/** Sends generated requests to a cluster, and to a new one if it breaks. Reports each kind of failure once, and shrinks the requests at the end. */
 export class FuzzRun {
   readonly #options: FuzzOptions;
   readonly #outcomes = new Map<string, Map<string, number>>();
@@ -41,6 +44,8 @@ export class FuzzRun {
   #sentCount = 0;
   #acknowledged = 0;
   #highestMegabytes = 0;
+  #worstTick: FuzzCluster['worstTick'] = { cpuMs: 0, culprit: undefined };
+  #hasCgroups = false;
   #isAborted = false;
 
   constructor(options: FuzzOptions) {
@@ -75,14 +80,17 @@ export class FuzzRun {
    * @returns the number of the next request
    */
   async #useOneCluster(next: number, endsAt: number): Promise<number> {
-    const { seed, print } = this.#options;
+    const { seed, only, print } = this.#options;
     const cluster = await this.#startCluster((request, outcome) => this.#countOutcome(request, outcome));
-    const stopsAt = Math.min(endsAt, performance.now() + maxClusterMs);
+    this.#hasCgroups = cluster.hasCgroups;
+    print(`Each broker is limited to ${this.#describeLimit()}`);
     const sent: FuzzRequest[] = [];
     let isBroken = false;
     let printedAt = performance.now();
-    while (!isBroken && performance.now() < stopsAt && !this.#isAborted) {
-      const requests = Array.from({ length: requestsPerCheck }, () => generateRequest(seed, next++));
+    while (!isBroken && performance.now() < endsAt && !this.#isAborted) {
+      const attacks = Array.from({ length: requestsPerCheck }, () => generateRequests(seed, next++));
+      const requests = attacks.filter((steps) => steps.some((request) => only?.test(describeRequest(request)) ?? true)).flat();
+      if (requests.length === 0) continue;
       sent.push(...requests);
       for (const failure of await cluster.send(requests)) {
         isBroken ||= failure.isFatal;
@@ -91,7 +99,7 @@ export class FuzzRun {
       if (performance.now() - printedAt > progressIntervalMs) {
         printedAt = performance.now();
         print(
-          `${next} requests, ${cluster.acknowledged} records, ${Math.round(cluster.highestMegabytes)} MB, ${this.#failures.size} failures`,
+          `${this.#sentCount} requests, ${cluster.acknowledged} records, ${Math.round(cluster.highestMegabytes)} MiB, worst tick ${cluster.worstTick.cpuMs} ms, ${this.#failures.size} failures`,
         );
       }
     }
@@ -102,19 +110,21 @@ export class FuzzRun {
     if (isBroken) print(`The logs of the brokers are in ${cluster.directory}`);
     this.#acknowledged += cluster.acknowledged;
     this.#highestMegabytes = Math.max(this.#highestMegabytes, cluster.highestMegabytes);
+    if (cluster.worstTick.cpuMs > this.#worstTick.cpuMs) this.#worstTick = cluster.worstTick;
     return next;
   }
 
   async #startCluster(count?: (request: FuzzRequest, outcome: Outcome) => void): Promise<FuzzCluster> {
-    this.#cluster = await FuzzCluster.start(this.#options.seed, count);
+    this.#cluster = await FuzzCluster.start({ ...this.#options, ...(count && { count }) });
     if (this.#isAborted) this.#cluster.abort();
     return this.#cluster;
   }
 
   #countOutcome(request: FuzzRequest, { name }: Outcome): void {
     this.#sentCount++;
-    const outcomes = this.#outcomes.get(nameOf(request)) ?? new Map<string, number>();
-    this.#outcomes.set(nameOf(request), outcomes);
+    const row = 'api' in request || routeNames.includes(nameOf(request)) ? nameOf(request) : 'unknown HTTP routes';
+    const outcomes = this.#outcomes.get(row) ?? new Map<string, number>();
+    this.#outcomes.set(row, outcomes);
     outcomes.set(name, (outcomes.get(name) ?? 0) + 1);
   }
 
@@ -123,13 +133,13 @@ export class FuzzRun {
     if (this.#isAborted || this.#failures.has(signature)) return;
     const { directory, seed, print } = this.#options;
     const path = join(directory, `failure-${this.#failures.size + 1}.json`);
-    const { what, suspects } = failure;
-    const isSmall = !failure.isFatal && suspects.length > 0;
-    saveFailure(path, { what, seed, requests: isSmall ? suspects : sent });
+    const { what, suspects, culprit, stack = [] } = failure;
+    saveFailure(path, { what, seed, requests: suspects.length > 0 ? suspects : sent });
     this.#failures.set(signature, { failure, sent: [...sent], path });
     print(`FAILURE: ${what.slice(0, 2_000)}`);
-    for (const request of suspects.slice(-maxDescribedRequests)) print(`  ${describeRequest(request).slice(0, maxDescriptionLength)}`);
-    if (suspects.length > maxDescribedRequests) print(`  and ${suspects.length - maxDescribedRequests} earlier requests`);
+    if (culprit !== undefined) print(`  ${describeRequest(culprit).slice(0, maxDescriptionLength)}`);
+    if (suspects.length > 1) print(`  and ${suspects.length - 1} other requests`);
+    for (const line of stack) print(`    ${line}`);
     print(`  npm run campaign fuzz -- --replay ${path}`);
   }
 
@@ -155,14 +165,32 @@ export class FuzzRun {
     }
   }
 
-  /** Returns a table with the outcomes of each API, and the totals. */
+  /** Returns a table with the outcomes of each API and route, and the totals. */
   summary(): string {
-    const rows = [...this.#outcomes].sort().map(([name, outcomes]) => {
-      const counts = [...outcomes].sort((a, b) => b[1] - a[1]).map(([outcome, count]) => `${count} ${outcome}`);
-      return `${name.padEnd(36)} ${counts.slice(0, 8).join(', ')}`;
-    });
-    const load = `${this.#acknowledged} records acknowledged to the background load`;
-    return [...rows, '', `${this.#sentCount} requests; ${load}; at most ${Math.round(this.#highestMegabytes)} MB per broker`].join('\n');
+    const rows = [...this.#outcomes]
+      .sort(([a], [b]) => a.localeCompare(b))
+      .map(([name, outcomes]) => {
+        const counts = [...outcomes].sort((a, b) => b[1] - a[1]);
+        const total = counts.reduce((sum, [, count]) => sum + count, 0);
+        const commonest = counts.slice(0, 6).map(([outcome, count]) => `${outcome} (${count})`);
+        return `${String(total).padStart(6)} ${name.padEnd(42)} ${commonest.join(', ')}`;
+      });
+    const neverSucceeded = routeNames.filter(
+      (name) => ![...(this.#outcomes.get(name)?.keys() ?? [])].some((status) => status.startsWith('2')),
+    );
+    const { cpuMs, culprit } = this.#worstTick;
+    return [
+      ...rows,
+      '',
+      `${this.#sentCount} requests; ${this.#acknowledged} records acknowledged to the background load`,
+      `Routes that never returned 2xx: ${neverSucceeded.join(', ') || 'none'}`,
+      `Worst tick: ${cpuMs === 0 ? 'below 50' : cpuMs} ms of CPU time, limit ${maxTickMs} ms${culprit ? `; ${describeRequest(culprit).slice(0, 200)}` : ''}`,
+      `Peak resident memory of a broker: ${Math.round(this.#highestMegabytes)} MiB, limit ${this.#describeLimit()}`,
+    ].join('\n');
+  }
+
+  #describeLimit(): string {
+    return `${limitMegabytes} MiB (${this.#hasCgroups ? 'cgroup and memory.max.bytes' : 'memory.max.bytes and peak RSS; cannot create a cgroup'})`;
   }
 }
 

@@ -1,29 +1,50 @@
 import { expect, test } from 'vitest';
-import { encodeFuzzRequest } from './encode-request.ts';
-import { generateRequest } from './generate-request.ts';
+import { encodeFuzzRequest, numberNames } from './encode-request.ts';
+import { generateRequests } from './generate-request.ts';
+import { longName, repeated } from './hostile-values.ts';
+import { httpRoutes } from './http-routes.ts';
 import { handlers } from './kafka-requests.ts';
 import { KnownValues } from './known-values.ts';
-import type { FuzzRequest } from './request.ts';
+import { type FuzzRequest, nameOf } from './request.ts';
 import { shrinkRequests } from './shrink-requests.ts';
 
+const common = { broker: 1, user: 'admin', delivery: 'whole', changes: [] } as const;
+
 test('the same seed generates the same requests, and saving them as JSON does not change them', () => {
-  const first = Array.from({ length: 500 }, (_, number) => generateRequest(1, number));
-  const second = Array.from({ length: 500 }, (_, number) => generateRequest(1, number));
+  const first = Array.from({ length: 500 }, (_, number) => generateRequests(1, number));
+  const second = Array.from({ length: 500 }, (_, number) => generateRequests(1, number));
 
   expect(second).toEqual(first);
   expect(JSON.parse(JSON.stringify(first))).toEqual(first);
-  expect(generateRequest(2, 0)).not.toEqual(first[0]);
+  expect(generateRequests(2, 0)).not.toEqual(first[0]);
 });
 
-test('generated requests cover every supported API and can be encoded', () => {
+test('generated requests cover every supported API and every HTTP route', () => {
+  const names = new Set(Array.from({ length: 4_000 }, (_, number) => generateRequests(3, number).map(nameOf)).flat());
+
+  const expected = [...handlers.map(({ api }) => api.name), ...httpRoutes.map(({ method, path }) => `${method} ${path}`)];
+  expect(expected.filter((name) => !names.has(name))).toEqual([]);
+});
+
+test('generated requests can be encoded', () => {
   const known = new KnownValues();
-  const apis = new Set<string>();
-  for (let number = 0; number < 1_200; number++) {
-    const request = generateRequest(3, number);
-    if ('api' in request) apis.add(request.api);
-    expect(encodeFuzzRequest(request, known).length).toBeGreaterThan(10);
-  }
-  expect(handlers.map(({ api }) => api.name).filter((name) => !apis.has(name))).toEqual([]);
+  for (let number = 0; number < 600; number++)
+    for (const request of generateRequests(3, number)) expect(encodeFuzzRequest(request, known).length).toBeGreaterThan(10);
+});
+
+test('long names keep their length, and differ in each copy of a list and in each request of a series', () => {
+  const body = { groups: repeated(longName('group-1', 16_384), 2, true), includeAuthorizedOperations: false };
+  const bytes = encodeFuzzRequest({ ...common, number: 0, api: 'DescribeGroups', version: 5, body }, new KnownValues());
+
+  const names = [1, 2].flatMap(
+    (number) =>
+      numberNames(bytes, number)
+        .toString('latin1')
+        .match(/group-1[\w-]+/g)!,
+  );
+
+  expect(new Set(names).size).toBe(4);
+  expect(names.map(({ length }) => length)).toEqual([16_384, 16_384, 16_384, 16_384]);
 });
 
 test('shrinkRequests removes all requests, fields and repetitions that are not needed to reproduce the failure', async () => {
@@ -35,10 +56,9 @@ test('shrinkRequests removes all requests, fields and repetitions that are not n
     timeoutMs: 1,
   };
   const request = (number: number): FuzzRequest => ({
+    ...common,
     number,
-    broker: 1,
     delivery: 'pipelined',
-    changes: [],
     api: 'Fetch',
     version: 12,
     body,

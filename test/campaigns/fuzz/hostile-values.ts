@@ -15,8 +15,13 @@ const integers: Readonly<Record<string, { bits: bigint; signed: boolean }>> = {
   uint16: { bits: 16n, signed: false },
   uint32: { bits: 32n, signed: false },
 };
-const longTexts = [249, 250, 1_000, 32_767];
-const texts = [
+/**
+ * Topic names have at most 249 characters, and other strings 32,767 bytes. V8 hashes strings of more than 16,383 characters by their length
+ * only, so a map with such keys becomes a list.
+ */
+export const nameLengths = [249, 250, 16_384, 32_767];
+const longTexts = [...nameLengths, 1_000];
+export const hostileTexts = [
   '',
   ' ',
   '.',
@@ -69,7 +74,7 @@ export function hostileValue(random: SeededRandom, field: Field, current: Value,
     case 'string':
       return random.chance(0.25)
         ? special({ $: 'text', of: pick(random, ['x', '.', 'é']), count: pick(random, longTexts) })
-        : pick(random, texts);
+        : pick(random, hostileTexts);
     case 'uuid':
       return random.chance(0.5) ? pick(random, uuids) : random.uuid();
     case 'errorCode':
@@ -99,9 +104,7 @@ function hostileArray(random: SeededRandom, current: Value, elementKind: Field['
   const first = current[0]! as { $?: Value; of?: Value };
   // Clone the element, because a later mutation of the original could add a `repeat` and exceed `maxElements`.
   const of = structuredClone(first?.$ === 'repeat' ? first.of! : current[0]!);
-  return count * countElements(of) > maxElements
-    ? [of, of]
-    : [special({ $: 'repeat', of, count, isNumbered: random.chance(0.5) && elementKind !== 'int8' })];
+  return count * countElements(of) > maxElements ? [of, of] : repeated(of, count, random.chance(0.5) && elementKind !== 'int8');
 }
 
 function countElements(value: Value): number {
@@ -129,6 +132,15 @@ export function hostileChanges(random: SeededRandom, from: number): Change[] {
       random.bytes(2).toString('hex'),
     ]),
   }));
+}
+
+/** Returns a long name that starts like `current`, so that the same ACLs apply to it. */
+export function longName(current: Value, length: number): Value {
+  return special({ $: 'name', prefix: typeof current === 'string' ? current.slice(0, 20) : '', length });
+}
+
+export function repeated(of: Value, count: number, isNumbered: boolean): Value[] {
+  return [special({ $: 'repeat', of, count, isNumbered })];
 }
 
 export function special(value: SpecialValue): Value {

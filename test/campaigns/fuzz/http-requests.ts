@@ -1,142 +1,250 @@
+import type { JsonSchema } from '#http/v1/schema.ts';
 import type { SeededRandom } from '#platform';
-import { pick, special, surrogateMarker } from './hostile-values.ts';
-import { fuzzTopics } from './kafka-requests.ts';
-import type { HttpRequest, Value } from './request.ts';
+import { hostileTexts, longName, nameLengths, pick, repeated, special } from './hostile-values.ts';
+import { type HttpRoute, httpRoutes } from './http-routes.ts';
+import type { CommonRequest, HttpRequest, Value } from './request.ts';
+import { fuzzGroups, fuzzTopics, wideTopic } from './users.ts';
 
-type GeneratedRequest = Pick<HttpRequest, 'method' | 'path' | 'headers' | 'body'>;
+export type HttpContent = Omit<HttpRequest, keyof CommonRequest>;
+type Fields = { [field: string]: Value };
 
-const partition = { topic: 'fuzz-1', partition: 0 };
-const json = 'Content-Type: application/json';
-const record = { value: { a: 1 }, key: 'a', headers: [['a', 'b']], timestamp: 1_800_000_000_000 };
-interface ValidRequest {
-  readonly method: string;
-  readonly path: string;
-  readonly query?: Readonly<Record<string, Value>>;
-  readonly body?: Readonly<Record<string, Value>>;
-  readonly headers?: readonly string[];
+/** The names that a request uses. */
+export interface Names {
+  readonly topic: string;
+  readonly group: string;
 }
 
-/** Valid requests for the routes of the HTTP API. */
-const validRequests: readonly ValidRequest[] = [
-  { method: 'POST', path: '/create-topic', body: { topic: 'fuzz-1', partitions: 3 } },
-  { method: 'GET', path: '/list-topics' },
-  { method: 'GET', path: '/metadata' },
-  { method: 'POST', path: '/produce', body: { ...partition, message: 'Hello' } },
-  { method: 'GET', path: '/consume', query: { ...partition, offset: 0 } },
-  { method: 'GET', path: '/v1/groups' },
-  { method: 'GET', path: '/v1/groups/group-1' },
-  { method: 'GET', path: '/v1/groups/group-1/offsets' },
-  { method: 'PUT', path: '/v1/groups/group-1/offsets', body: { offsets: [{ ...partition, offset: 0, metadata: 'm' }] } },
-  { method: 'POST', path: '/v1/groups/group-1/offsets/reset', body: { topics: ['fuzz-1'], to: 'earliest' } },
-  { method: 'POST', path: '/v1/groups/group-1/offsets/reset', body: { allTopics: true, byDuration: 'PT1H' } },
-  { method: 'DELETE', path: '/v1/groups/group-1/offsets', query: partition },
-  { method: 'DELETE', path: '/v1/groups/group-1' },
-  { method: 'GET', path: '/readyz' },
-  { method: 'GET', path: '/metrics', query: { detail: 'partition' } },
-  ...['/v1/topics/fuzz-1/records', '/v1/topics/fuzz-2/records'].flatMap((path): ValidRequest[] => [
-    { method: 'POST', path, headers: [json], body: record },
-    { method: 'POST', path, headers: [json, 'Idempotency-Key: fuzz'], body: record },
-    { method: 'POST', path, headers: [json, 'If-Match: "0"'], body: { ...record, partition: 0 } },
-    { method: 'POST', path, headers: ['Content-Type: application/x-ndjson'], body: record },
-    { method: 'POST', path, headers: ['Content-Type: text/plain'], query: { key: 'a', partition: 0, header: 'a:b' }, body: record },
-    { method: 'GET', path, query: { from: '-3', limit: 5, maxBytes: 1000, wait: '10ms', key: 'a', header: 'a:b', value: 'base64' } },
-    { method: 'GET', path, query: { from: '5.AQAC' } },
-    { method: 'GET', path, query: { partition: 0, offset: 1 }, headers: ['Accept: application/x-ndjson'] },
-    { method: 'GET', path, headers: ['Accept: text/event-stream', 'Last-Event-ID: 0.AQAC'] },
-  ]),
-  { method: 'GET', path: '/v1/records', query: { topic: 'fuzz-1' }, headers: ['Accept: text/event-stream'] },
-  { method: 'GET', path: '/v1/topics', query: { search: 'f', sort: '-bytes', limit: 2, totals: true } },
-  { method: 'POST', path: '/v1/topics', headers: [json], body: { name: 'fuzz-1', partitions: 3, replicas: 1, settings: {} } },
-  { method: 'PATCH', path: '/v1/topics/fuzz-1/settings', headers: [json], body: { 'retention.ms': '60000' } },
-  { method: 'DELETE', path: '/v1/topics/fuzz-1/records' },
-  { method: 'GET', path: '/v1/topics/fuzz-1/partitions/0/records/0' },
-  { method: 'GET', path: '/v1/groups', query: { search: 'g', limit: 1 } },
-  { method: 'PUT', path: '/v1/groups/group-1/offsets', headers: [json], body: { offsets: [{ ...partition, offset: 0 }] } },
-  { method: 'POST', path: '/v1/groups/group-1/offsets/reset', headers: [json], body: { topics: ['fuzz-1'], to: 'earliest' } },
-  { method: 'PUT', path: '/v1/stream/fuzz', headers: [json], body: record },
-  { method: 'POST', path: '/v1/stream/fuzz', headers: [json, 'Producer-Id: a', 'Producer-Epoch: 0', 'Producer-Seq: 0'], body: record },
-  { method: 'GET', path: '/v1/stream/fuzz', query: { offset: '-1', live: 'sse' } },
-];
+/** A value in a request that can be replaced with a hostile one. */
+interface Site {
+  readonly schema: JsonSchema;
+  readonly holder: Fields;
+  readonly key: string;
+  /** Approximate space for the value. A URL has much less than a body. */
+  readonly maxBytes: number;
+  /** The innermost list that contains the value. */
+  readonly list: Site | undefined;
+}
+
+/** Slightly below the limits of the server, because it rejects larger requests before it parses them. */
+const maxHeadBytes = 15_000;
+const maxBodyBytes = 4_000_000;
+const mutationCounts = [0, 0, 1, 1, 1, 2];
+/** Valid values that a schema does not tell, by the name of the field. */
+const validValues: Readonly<Record<string, readonly Value[]>> = {
+  broker: [1, 2, 3],
+  partition: [0],
+  partitions: [3, 6],
+  offset: [0],
+  user: ['user-1'],
+  principal: ['User:user-1'],
+  host: ['*'],
+  ip: ['10.0.0.1'],
+  from: ['earliest', 'earliest', '-3', '-10000', '2023-01-01T00:00:00Z', 'group:group-1', known('cursor', 'latest')],
+  until: ['latest', '2030-01-01T00:00:00Z'],
+  wait: [0],
+  key: ['k'],
+  header: ['a:b'],
+  contains: ['vvvvvvvvx'],
+  where: ['$[0]>1', '$[*].a=1', '$~x', '$.a=9007199254740993'],
+  timestamp: [1_700_000_000_000],
+  toDatetime: ['2023-01-01T00:00:00Z'],
+  byDuration: ['PT1H'],
+  quotas: [{ producer_byte_rate: 1_000_000 }],
+  claim: [known('claim', 'WyJtIiwxLDEsW11d')],
+  'if-match': ['"0"'],
+};
 const methods = ['HEAD', 'OPTIONS', 'TRACE', 'PATCH', 'CONNECT', 'get', 'PUT', 'X'.repeat(5_000)];
-const paths = [
-  '*',
-  '//',
-  '/..%2f..',
-  '/v1/groups/%00',
-  '/v1/groups/%',
-  '/v1/groups/%ff%fe',
-  '/v1/groups/__proto__',
-  'http://example.com/metadata',
-  '/metadata#x',
+const paths = ['*', '//', '/..%2f..', '/console/..%2f..', '/v1/groups/%', '/v1/groups/%ff%fe', 'http://example.com/metadata'];
+const suffixes = ['/', '#x', '%', '%00', '?', '&__proto__=1', '&limit=1&limit=2', '&a'.repeat(7_000)];
+const numbers: readonly Value[] = [-1, 0, 0.5, 1e308, 2 ** 31 - 1, 2 ** 31, 2 ** 53, special({ $: 'int64', value: '9223372036854775808' })];
+const otherTypes: readonly Value[] = [null, true, 0, '', [], {}];
+const tinyItems: readonly Value[] = [1, '', [], {}];
+const hostileHeaders: readonly Fields[] = [
+  { host: '' },
+  { host: 'evil.example' },
+  { host: 'a\0b' },
+  { origin: 'http://evil.example' },
+  { origin: 'null' },
+  { 'content-length': -1 },
+  { 'content-length': 5 },
+  { 'content-length': 99_999_999_999 },
+  { 'transfer-encoding': 'chunked' },
+  { expect: '100-continue' },
+  { connection: 'Upgrade', upgrade: 'h2c' },
+  { 'content-encoding': 'gzip' },
+  { 'content-type': 'text/plain; charset=utf-16' },
+  { range: 'bytes=0-0' },
+  { 'last-event-id': '0.AQAC' },
+  { accept: special({ $: 'text', of: 'a/b;q=0.1, ', count: maxHeadBytes }) },
+  { 'x-long': special({ $: 'text', of: 'x', count: 20_000 }) },
 ];
-const jsonValues: readonly Value[] = [
-  null,
-  true,
-  -1,
-  0,
-  0.5,
-  1e308,
-  2 ** 31,
-  2 ** 53,
-  '',
-  'a\0b',
-  surrogateMarker,
-  '__proto__',
-  [],
-  {},
-  special({ $: 'int64', value: '9223372036854775808' }),
-  special({ $: 'text', of: 'x', count: 300_000 }),
-  special({ $: 'text', of: 'x', count: 5_000_000 }),
-  [special({ $: 'repeat', of: { topic: 'fuzz-1', partition: 0, offset: 0 }, count: 50_000, isNumbered: true })],
-  [special({ $: 'repeat', of: 'fuzz-1', count: 100_000, isNumbered: false })],
-];
-const queryValues = ['', '-1', '1e3', '99999999999999999999', '%00', '%', '0&offset=1', 'NaN', `${'9'.repeat(9_000)}`];
-const headers: readonly Value[] = [
-  'Host: ',
-  'Host: evil.example',
-  'Host: a\0b',
-  'Origin: http://evil.example',
-  'Origin: null',
-  'Content-Length: -1',
-  'Content-Length: 5',
-  'Content-Length: 99999999999',
-  'Transfer-Encoding: chunked',
-  'Expect: 100-continue',
-  'Connection: Upgrade',
-  'Upgrade: h2c',
-  'Content-Encoding: gzip',
-  'Content-Type: text/plain; charset=utf-16',
-  'Range: bytes=0-0',
-  special({ $: 'text', of: 'X-Long: x ', count: 20_000 }),
-];
-const texts: readonly Value[] = [
+const malformedBodies: readonly Value[] = [
   '{',
-  '[]',
-  'null',
   '{"topic":"fuzz-1",}',
   '\u0000',
-  special({ $: 'text', of: '{"a":', count: 500_000 }),
-  special({ $: 'text', of: '[', count: 4_000_000 }),
+  special({ $: 'text', of: '\n', count: maxBodyBytes }),
+  special({ $: 'text', of: '[', count: maxBodyBytes }),
+  special({ $: 'text', of: 'x', count: 5_000_000 }),
 ];
 
-/** Returns a valid HTTP request for a random route, with hostile keys, parameters, headers or paths. */
-export function generateHttpRequest(random: SeededRandom): GeneratedRequest {
-  const valid = pick(random, validRequests);
-  const query: Record<string, Value> = { ...valid.query };
-  const body: Record<string, Value> | undefined = structuredClone(valid.body);
-  for (const values of [query, body]) if (values?.['topic'] !== undefined) values['topic'] = pick(random, fuzzTopics);
-  if (random.chance(0.6)) {
-    if (body !== undefined) body[pick(random, Object.keys(body))] = pick(random, jsonValues);
-    else if (Object.keys(query).length > 0) query[pick(random, Object.keys(query))] = pick(random, queryValues);
+/** Returns a request for a random route. It follows the route's schemas, except for a few hostile values. */
+export function generateHttpRequest(random: SeededRandom): HttpContent {
+  const { request, sites } = realisticRequest(random, pick(random, httpRoutes), pickNames(random));
+  for (let left = pick(random, mutationCounts); left > 0 && sites.length > 0; left--) {
+    const site = pick(random, sites);
+    if (random.chance(0.3)) makeHuge(random, site);
+    else site.holder[site.key] = hostileValue(random, site);
   }
-  const search = Object.entries(query).map(([name, value]) => `${name}=${value}`);
   return {
-    method: random.chance(0.05) ? pick(random, methods) : valid.method,
-    path: random.chance(0.1) ? pick(random, paths) : `${valid.path}${search.length === 0 ? '' : `?${search.join('&')}`}`,
-    headers: [
-      ...(valid.headers ?? []),
-      ...(random.chance(0.2) ? Array.from({ length: 1 + random.below(2) }, () => pick(random, headers)) : []),
-    ],
-    body: random.chance(0.1) ? pick(random, texts) : (body ?? ''),
+    ...request,
+    ...(random.chance(0.03) && { method: pick(random, methods) }),
+    ...(random.chance(0.03) && { path: pick(random, paths) }),
+    ...(random.chance(0.03) && { suffix: pick(random, suffixes) }),
+    ...(random.chance(0.1) && { headers: { ...request.headers, ...pick(random, hostileHeaders) } }),
+    ...(random.chance(0.03) && { body: pick(random, malformedBodies) }),
   };
+}
+
+/** Returns a request in which one value fills the space that the server allows. It has the right type more often than not. */
+export function generateHugeHttpRequest(random: SeededRandom, route: HttpRoute, names = pickNames(random)): HttpContent {
+  const { request, sites } = realisticRequest(random, route, names);
+  const inBody = sites.filter(({ maxBytes }) => maxBytes === maxBodyBytes);
+  if (sites.length > 0) makeHuge(random, pick(random, inBody.length > 0 ? inBody : sites));
+  return request;
+}
+
+/** Returns a request that follows the schemas of a route, with a random choice of the optional values. */
+export function generateValidHttpRequest(random: SeededRandom, route: HttpRoute, names: Names): HttpContent {
+  return realisticRequest(random, route, names).request;
+}
+
+function pickNames(random: SeededRandom): Names {
+  return { topic: random.chance(0.1) ? wideTopic.name : pick(random, fuzzTopics), group: pick(random, fuzzGroups) };
+}
+
+function realisticRequest(random: SeededRandom, route: HttpRoute, names: Names): { request: HttpContent; sites: Site[] } {
+  const { method, path, bodies, accepts = [] } = route;
+  const generator = new ValueGenerator(random, names);
+  const required = [...path.matchAll(/\{(\w+)\}/g)].map(([, name]) => name!);
+  const properties = { ...Object.fromEntries(required.map((name) => [name, { type: 'string' }])), ...route.params?.properties };
+  const [params, query, headers] = [{ properties, required }, route.query, route.headers].map((schema) => generator.fields(schema));
+  const request = { method, path, params: params!, query: query!, headers: headers!, body: '' };
+  if (accepts.length > 0) request.headers['accept'] = pick(random, accepts);
+  if (bodies === undefined) return { request, sites: generator.sites };
+  const [type, schema] = pick(random, Object.entries(bodies));
+  request.headers['content-type'] = type !== '*/*' ? type : random.chance(0.8) ? 'application/json' : 'text/plain';
+  const isLines = type === 'application/x-ndjson';
+  generator.fill({
+    schema: isLines ? { type: 'array', items: schema } : schema,
+    holder: request,
+    key: 'body',
+    maxBytes: maxBodyBytes,
+    list: undefined,
+  });
+  return { request, sites: generator.sites };
+}
+
+/** Generates values that follow a JSON schema. Lists the values that can be replaced. */
+class ValueGenerator {
+  readonly #random: SeededRandom;
+  readonly #names: Readonly<Record<string, string>>;
+  readonly sites: Site[] = [];
+
+  constructor(random: SeededRandom, { topic, group }: Names) {
+    this.#random = random;
+    this.#names = { topic, topics: topic, name: topic, resourceName: topic, group };
+  }
+
+  /** Returns an object with the required properties and some of the others. */
+  fields(schema: JsonSchema = {}, maxBytes = maxHeadBytes, list?: Site): Fields {
+    const { properties = {}, required = [] } = this.#choose(schema);
+    const holder: Fields = {};
+    const optionalChance = Math.min(0.4, 2 / Object.keys(properties).length);
+    for (const [key, property] of Object.entries(properties))
+      if (required.includes(key) || this.#random.chance(optionalChance)) this.fill({ schema: property, holder, key, maxBytes, list });
+    return holder;
+  }
+
+  /** Sets the value at a site. @param name name of the field; for an element, name of its list */
+  fill(place: Site, name = place.key): void {
+    const site = { ...place, schema: this.#choose(place.schema) };
+    this.sites.push(site);
+    site.holder[site.key] = this.#value(site, name);
+  }
+
+  #choose(schema: JsonSchema): JsonSchema {
+    return schema.anyOf === undefined ? schema : this.#choose(pick(this.#random, schema.anyOf));
+  }
+
+  #value(site: Site, name: string): Value {
+    const { schema, maxBytes, list } = site;
+    const choices = (schema.const === undefined ? schema.enum : [schema.const]) as Value[] | undefined;
+    if (choices !== undefined) return pick(this.#random, choices);
+    if (schema.properties !== undefined) return this.fields(schema, maxBytes, list);
+    if (schema.items !== undefined) {
+      const elements: Value[] = [];
+      for (let index = 0; index < Math.max(1, schema.minItems ?? 0); index++)
+        this.fill({ schema: schema.items, holder: elements as unknown as Fields, key: String(index), maxBytes, list: site }, name);
+      return elements;
+    }
+    if (schema.type === 'null') return null;
+    if (schema.type === 'boolean') return this.#random.chance(0.5);
+    const values = name in this.#names ? [this.#names[name]!] : (validValues[name] ?? (schema.examples as Value[] | undefined));
+    if (values !== undefined) return structuredClone(pick(this.#random, values));
+    if (schema.type === 'integer' || schema.type === 'number') return pick(this.#random, [schema.minimum ?? 0, maximumOf(schema) ?? 1]);
+    return schema.type === 'string' ? 'text' : { a: 'b' };
+  }
+}
+
+function hostileValue(random: SeededRandom, { schema }: Site): Value {
+  if (random.chance(0.2)) return structuredClone(pick(random, otherTypes));
+  return pick(random, schema.type === 'integer' || schema.type === 'number' ? numbers : hostileTexts);
+}
+
+/** Replaces a value with long names, a huge list, an object with many keys, or deep JSON. */
+function makeHuge(random: SeededRandom, site: Site): void {
+  const { schema, holder, key, maxBytes, list } = site;
+  const current = holder[key]!;
+  const bytes = pick(random, [maxBytes, maxBytes, maxBytes / 4, maxBytes / 40]);
+  const length = pick(random, maxBytes === maxHeadBytes ? [249, 250, 999, maxBytes] : nameLengths);
+  const fitting = (element: Value) => Math.ceil(bytes / (JSON.stringify(element).length + 1));
+  const hasRightType = schema.type !== undefined && random.chance(0.75);
+  if (hasRightType && schema.type === 'string') {
+    holder[key] = random.chance(0.8)
+      ? longName(current, length)
+      : special({ $: 'text', of: pick(random, ['x', '1', '\0', ' ']), count: bytes / 6 });
+    if (list !== undefined) repeatElement(list, (element) => Math.ceil(bytes / (length + JSON.stringify(element).length)), true);
+  } else if (hasRightType && schema.type === 'array') {
+    const isNumbered = random.chance(0.5);
+    const limit = Math.min(random.chance(0.8) ? (schema.maxItems ?? Infinity) : Infinity, isNumbered ? 100_000 : Infinity);
+    repeatElement(site, (element) => Math.min(limit, Math.ceil(fitting(element) / (isNumbered ? 1.5 : 1))), isNumbered);
+  } else if ((hasRightType && schema.type === 'object') || random.chance(0.2)) {
+    const isLong = random.chance(0.5);
+    holder[key] = special({
+      $: 'keys',
+      key: isLong ? longName('', length) : 'k',
+      of: '1',
+      count: Math.ceil(bytes / (isLong ? length + 8 : 16)),
+    });
+  } else if (random.chance(0.4)) {
+    const of = pick(random, ['arrays', 'objects'] as const);
+    holder[key] = special({ $: 'nested', of, count: Math.floor(bytes / (of === 'arrays' ? 2 : 6)) });
+  } else {
+    const item = pick(random, tinyItems);
+    holder[key] = repeated(item, fitting(item), false);
+  }
+}
+
+function repeatElement({ holder, key }: Site, countOf: (element: Value) => number, isNumbered: boolean): void {
+  const element = [holder[key]!].flat()[0] ?? null;
+  // An earlier mutation may have repeated it already.
+  if (!JSON.stringify(element).includes('"count"')) holder[key] = repeated(element, countOf(element), isNumbered);
+}
+
+function maximumOf(schema: JsonSchema): number | undefined {
+  return (schema as { maximum?: number }).maximum;
+}
+
+function known(field: string, otherwise: Value): Value {
+  return special({ $: 'known', field, age: 0, otherwise });
 }

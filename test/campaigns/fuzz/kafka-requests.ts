@@ -4,21 +4,20 @@ import { type Api, allApis, includesVersion, type Message, zeroUuid } from '#pro
 import { fetch } from '#protocol/apis/fetch.ts';
 import { produce } from '#protocol/apis/produce.ts';
 import { typicalRequest } from '../../support/typical-requests.ts';
-import { hostileChanges, hostileValue, pick, special } from './hostile-values.ts';
+import { hostileChanges, hostileValue, longName, nameLengths, pick, repeated, special } from './hostile-values.ts';
 import { maxValuesPerField, rememberedField } from './known-values.ts';
-import type { Value } from './request.ts';
+import type { KafkaRequest, Value } from './request.ts';
+import { fuzzGroups, fuzzTopics, fuzzTransactionalIds, wideTopic } from './users.ts';
 
 type Field = Message['fields'][string];
 
-/** The topics, groups and transactional ids that requests name. Some requests create them, others delete them. */
-export const fuzzTopics = ['fuzz-1', 'fuzz-2', 'fuzz-3', 'fuzz-4'];
-const groups = ['group-1', 'group-2', 'group-3'];
-const transactionalIds = ['transaction-1', 'transaction-2'];
+type KafkaContent = Pick<KafkaRequest, 'api' | 'version' | 'body'>;
+
 /** The request handlers of a broker. They list the supported APIs and versions. */
 export const handlers = createHandlers(() => {
   throw new Error('a request handler was called, but the fuzzer only lists the handlers');
 });
-const codecs = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
+export const codecs = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 /** Valid values for fields that are null in typical requests. Group members send these fields when they join. */
 const optionalValues: Readonly<Record<string, Value>> = {
   subscribedTopicNames: ['fuzz-1', 'fuzz-2'],
@@ -34,6 +33,10 @@ const mutationCounts = [0, 1, 1, 1, 1, 2, 2, 3, 8];
 /** These APIs have the most complicated requests, and are sent more often than the others. */
 const frequentApis: readonly Api[] = [produce, fetch];
 const frequentHandlers = handlers.filter(({ api }) => frequentApis.includes(api));
+/** Numbers of elements in a huge list. A request may have 100,000 elements in all its lists together. */
+const hugeCounts = [20_000, 30_000, 45_000, 99_000, 1_000_000];
+/** Total sizes of the long names in a request. */
+const nameBytes = [1_000_000, 2_000_000, 4_000_000, 8_000_000, 25_000_000];
 
 /** A field of a request whose value can be replaced with a hostile one. */
 interface Site {
@@ -41,18 +44,72 @@ interface Site {
   readonly isNullable: boolean;
   readonly holder: { [key: string]: Value };
   readonly key: string;
+  /** The lists that contain the field, the outermost first. */
+  readonly lists: readonly Site[];
 }
 
 /** Returns a realistic request for a random API and version, with a few hostile fields. */
-export function generateKafkaRequest(random: SeededRandom): { api: string; version: number; body: Value } {
-  const { api, version } = pickVersion(random);
-  const sites: Site[] = [];
-  const body = new RequestGenerator(random, version, sites).struct(api.request.fields, typicalBody(random, api, version));
+export function generateKafkaRequest(random: SeededRandom): KafkaContent {
+  const { request, sites } = realisticRequest(random);
   for (let left = pick(random, mutationCounts); left > 0 && sites.length > 0; left--) {
     const { field, isNullable, holder, key } = pick(random, sites);
     holder[key] = hostileValue(random, field, holder[key]!, isNullable);
   }
-  return { api: api.name, version, body };
+  return request;
+}
+
+/** Returns a request in which one string is a long name. With `isRepeated`, a list around it has many different names. */
+export function generateLongNames(random: SeededRandom, isRepeated: boolean): KafkaContent {
+  const listsOf = (site: Site) => (site.field.kind === 'array' ? [...site.lists, site] : site.lists);
+  const { request, site } = pickSite(random, (each) => isText(each) && (!isRepeated || listsOf(each).length > 0));
+  const length = pick(random, nameLengths);
+  setLongName(site, length);
+  if (isRepeated) repeatElement(pick(random, listsOf(site)), Math.min(30_000, Math.floor(pick(random, nameBytes) / length)), true);
+  return request;
+}
+
+/** Returns a request with a huge list of small elements. Often a name outside the list is long, as for a topic with many partitions. */
+export function generateHugeList(random: SeededRandom): KafkaContent {
+  const { request, site, sites } = pickSite(random, isList);
+  const names = sites.filter((each) => isText(each) && each !== site && each.lists.every((list) => site.lists.includes(list)));
+  if (names.length > 0 && random.chance(0.6)) setLongName(pick(random, names), pick(random, nameLengths));
+  const count = pick(random, hugeCounts);
+  repeatElement(site, count, count < 100_000 && site.field.element!.kind !== 'int8' && random.chance(0.8));
+  return request;
+}
+
+function isList({ field, holder, key }: Site): boolean {
+  return field.kind === 'array' && (holder[key] as Value[] | null)?.[0] !== undefined;
+}
+
+/** True for a string, and for a list of strings. */
+function isText({ field }: Site): boolean {
+  return (field.element ?? field).kind === 'string';
+}
+
+function setLongName({ field, holder, key }: Site, length: number): void {
+  const name = longName([holder[key]!].flat()[0] ?? null, length);
+  holder[key] = field.kind === 'array' ? [name] : name;
+}
+
+function repeatElement({ holder, key }: Site, count: number, isNumbered: boolean): void {
+  holder[key] = repeated((holder[key] as Value[])[0]!, count, isNumbered);
+}
+
+/** Generates realistic requests until one has a suitable field. */
+function pickSite(random: SeededRandom, isSuitable: (site: Site) => boolean): { request: KafkaContent; site: Site; sites: Site[] } {
+  for (;;) {
+    const { request, sites } = realisticRequest(random, 'for an attack');
+    const suitable = sites.filter(isSuitable);
+    if (suitable.length > 0) return { request, site: pick(random, suitable), sites };
+  }
+}
+
+function realisticRequest(random: SeededRandom, purpose?: 'for an attack'): { request: KafkaContent; sites: Site[] } {
+  const { api, version } = pickVersion(random);
+  const generator = new RequestGenerator(random, version, purpose === undefined);
+  const body = generator.struct(api.request.fields, typicalBody(random, api, version, purpose === undefined ? 0 : 0.3), []);
+  return { request: { api: api.name, version, body }, sites: generator.sites };
 }
 
 /** Picks an API and a version. The broker does not support a few of them. */
@@ -67,12 +124,12 @@ function pickVersion(random: SeededRandom): { api: Api; version: number } {
   return { api, version: min + random.below(max - min + 1) };
 }
 
-function typicalBody(random: SeededRandom, api: Api, version: number): Record<string, unknown> {
+function typicalBody(random: SeededRandom, api: Api, version: number, wideChance: number): Record<string, unknown> {
   return typicalRequest(api, version, {
-    topic: pick(random, fuzzTopics),
+    topic: random.chance(wideChance) ? wideTopic.name : pick(random, fuzzTopics),
     topicId: zeroUuid,
-    group: pick(random, groups),
-    transactionalId: pick(random, transactionalIds),
+    group: pick(random, fuzzGroups),
+    transactionalId: pick(random, fuzzTransactionalIds),
     brokerId: 1 + random.below(3),
   }) as Record<string, unknown>;
 }
@@ -81,30 +138,38 @@ function typicalBody(random: SeededRandom, api: Api, version: number): Record<st
 class RequestGenerator {
   readonly #random: SeededRandom;
   readonly #version: number;
-  readonly #sites: Site[];
+  readonly #hasHostileBatches: boolean;
+  readonly sites: Site[] = [];
 
-  constructor(random: SeededRandom, version: number, sites: Site[]) {
+  constructor(random: SeededRandom, version: number, hasHostileBatches: boolean) {
     this.#random = random;
     this.#version = version;
-    this.#sites = sites;
+    this.#hasHostileBatches = hasHostileBatches;
   }
 
-  struct(fields: Message['fields'], typical: Record<string, unknown>): { [field: string]: Value } {
+  struct(fields: Message['fields'], typical: Record<string, unknown>, lists: readonly Site[]): { [field: string]: Value } {
     const holder: { [field: string]: Value } = {};
     for (const [key, field] of Object.entries(fields)) {
       if (!includesVersion(field.versions, this.#version)) continue;
-      holder[key] = this.#value(key, field, typical[key]);
-      this.#sites.push({ field, holder, key, isNullable: field.nullable !== undefined && includesVersion(field.nullable, this.#version) });
+      const site = {
+        field,
+        holder,
+        key,
+        lists,
+        isNullable: field.nullable !== undefined && includesVersion(field.nullable, this.#version),
+      };
+      holder[key] = this.#value(key, field, typical[key], field.kind === 'array' ? [...lists, site] : lists);
+      this.sites.push(site);
     }
     return holder;
   }
 
-  #value(name: string, field: Field, typical: unknown): Value {
-    if (field.kind === 'records') return this.#batch();
+  #value(name: string, field: Field, typical: unknown, lists: readonly Site[]): Value {
+    if (field.kind === 'records' && this.#hasHostileBatches) return this.#batch();
     if (name === 'requestData') return special({ $: 'request', ...generateKafkaRequest(this.#random) });
     if (typical === null) return this.#random.chance(0.5) ? null : structuredClone(optionalValues[name] ?? null);
-    if (field.kind === 'struct') return this.struct(field.fields!, typical as Record<string, unknown>);
-    if (field.kind === 'array') return (typical as unknown[]).map((element) => this.#value(name, field.element!, element));
+    if (field.kind === 'struct') return this.struct(field.fields!, typical as Record<string, unknown>, lists);
+    if (field.kind === 'array') return (typical as unknown[]).map((element) => this.#value(name, field.element!, element, lists));
     const otherwise = toValue(typical);
     const known = rememberedField(name);
     if (known === undefined || this.#random.chance(0.2)) return otherwise;

@@ -16,6 +16,8 @@ const remembered = new Set([
   'incarnationId',
   'highWatermark',
   'coordinatorEpoch',
+  'claim',
+  'cursor',
 ]);
 /** Request fields that take their values from a remembered field with another name. */
 const aliases: Readonly<Record<string, string>> = {

@@ -7,13 +7,15 @@ import { FuzzCluster } from './fuzz-cluster.ts';
 import { FuzzRun } from './fuzz-run.ts';
 import { describeRequest } from './request.ts';
 
-const usage = `usage: npm run campaign fuzz -- [--minutes 10] [--seed N] [--from N] [--shrink-minutes 2]
-       npm run campaign fuzz -- --replay FILE
-Sends hostile requests to clusters of three brokers under load, and reports what no client may be able to cause.
+const usage = `usage: npm run campaign fuzz -- [--minutes 10] [--seed N] [--from N] [--only REGEX] [--shrink-minutes 2] [--profile]
+       npm run campaign fuzz -- --replay FILE [--profile]
+Sends hostile requests to a cluster of three brokers under load, and reports what no client may be able to cause.
   --minutes N          how long to send requests (10)
   --seed N             seed of the requests; a run prints its seed
   --from N             number of the first request (0)
+  --only REGEX         send only requests whose description matches, such as "nobody.*Fetch"
   --shrink-minutes N   maximum time to find the smallest requests for each failure; 0 to skip this (2)
+  --profile            print the busiest functions of each long tick; the brokers need more memory
   --replay FILE        send the requests of a saved failure to a new cluster`;
 
 const { values } = parseArgs({
@@ -22,6 +24,8 @@ const { values } = parseArgs({
     seed: { type: 'string', default: String(Math.floor(Math.random() * 1_000_000)) },
     from: { type: 'string', default: '0' },
     'shrink-minutes': { type: 'string', default: '2' },
+    profile: { type: 'boolean', default: false },
+    only: { type: 'string' },
     replay: { type: 'string' },
     help: { type: 'boolean' },
   },
@@ -41,7 +45,17 @@ else if (!(minutes > 0) || !(shrinkMinutes >= 0) || !Number.isSafeInteger(seed) 
 async function fuzz(): Promise<number> {
   console.log(`npm run campaign fuzz -- --minutes ${minutes} --seed ${seed}${from === 0 ? '' : ` --from ${from}`}`);
   const directory = mkdtempSync(join(tmpdir(), 'fuzz-'));
-  const run = new FuzzRun({ seed, from, minutes, shrinkMinutes, directory, print: (line) => console.log(line) });
+  const only = values.only === undefined ? undefined : new RegExp(values.only);
+  const run = new FuzzRun({
+    seed,
+    from,
+    only,
+    minutes,
+    shrinkMinutes,
+    isProfiled: values.profile,
+    directory,
+    print: (line) => console.log(line),
+  });
   onInterrupt(() => run.abort());
   await run.run();
   console.log(`\n${run.summary()}`);
@@ -57,14 +71,17 @@ async function fuzz(): Promise<number> {
 async function replay(path: string): Promise<number> {
   const saved = loadFailure(path);
   console.log(`${saved.requests.length} requests that caused: ${saved.what}`);
-  const cluster = await FuzzCluster.start(saved.seed, (request, { name }) => {
-    console.log(`${name}: ${describeRequest(request).slice(0, 300)}`);
+  const cluster = await FuzzCluster.start({
+    seed: saved.seed,
+    isProfiled: values.profile,
+    count: (request, { name }) => console.log(`${name}: ${describeRequest(request).slice(0, 300)}`),
   });
   onInterrupt(() => cluster.abort());
   const failures = await cluster.send(saved.requests);
   const hasFailed = failures.length > 0;
   failures.push(...(await cluster.stop({ keep: hasFailed })));
-  for (const { what } of failures) console.log(`FAILURE: ${what}`);
+  for (const { what, stack = [] } of failures) console.log([`FAILURE: ${what}`, ...stack].join('\n    '));
+  console.log(`Worst tick: ${cluster.worstTick.cpuMs} ms; peak resident memory: ${Math.round(cluster.highestMegabytes)} MiB`);
   console.log(hasFailed ? `The logs of the brokers are in ${cluster.directory}` : 'no failure');
   return failures.length > 0 ? 1 : 0;
 }

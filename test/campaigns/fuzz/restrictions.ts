@@ -36,6 +36,12 @@ export function restrictRequest(api: string, version: number, request: Record<st
   restrictions[api]?.(request, version);
 }
 
+/** Like {@link restrictRequest}, for the query and the body of an HTTP request. */
+export function restrictHttpRequest(path: string, query: Record<string, unknown>, body: unknown): void {
+  if (/^\/v1\/(quotas|(cluster|brokers\/.*)\/settings)$/.test(path) && body !== '') query['dryRun'] = true;
+  if (typeof body === 'object' && body !== null) limitCount(body as Record<string, number>, 'partitions');
+}
+
 function validateOnly(request: Record<string, unknown>): void {
   request['validateOnly'] = true;
 }
@@ -51,9 +57,13 @@ function nameOtherBroker(request: Record<string, unknown>, field: string): void 
 }
 
 function limitPartitions(request: Record<string, unknown>, field: string): void {
-  request['topics'] = ((request['topics'] ?? []) as unknown[]).slice(0, maxTopics);
-  for (const topic of request['topics'] as Record<string, number>[]) {
-    const count = topic[field]!;
-    if (count > maxPartitions && count < minInvalidPartitions) topic[field] = maxPartitions;
-  }
+  const topics = (request['topics'] ?? []) as Record<string, number>[];
+  const hasManyAssignments = topics.some((topic) => (topic['assignments'] as unknown as unknown[] | null)?.[maxPartitions] !== undefined);
+  if (topics.length > maxTopics || hasManyAssignments) validateOnly(request);
+  else for (const topic of topics) limitCount(topic, field);
+}
+
+function limitCount(holder: Record<string, number>, field: string): void {
+  const count = holder[field]!;
+  if (count > maxPartitions && count < minInvalidPartitions) holder[field] = maxPartitions;
 }

@@ -1,9 +1,11 @@
 import { connect, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { decodeResponse, encodeRequest } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
-import { apiNamed, encodeFuzzRequest } from './encode-request.ts';
+import { apiNamed, encodeFuzzRequest, numberNames } from './encode-request.ts';
 import type { KnownValues } from './known-values.ts';
-import type { FuzzRequest, KafkaRequest } from './request.ts';
+import { type FuzzRequest, type HttpRequest, type KafkaRequest, nameOf } from './request.ts';
+import { loginRequestsOf } from './users.ts';
 
 /** The result of a request. */
 export interface Outcome {
@@ -24,10 +26,23 @@ const unreadMs = 300;
 const maxPipelinedCopies = 500;
 const maxPipelinedBytes = 4_000_000;
 const maxHeldConnections = 40;
+const parallelCopies = 6;
 const pieces = 200;
+const seriesLength = 300;
+const maxSeriesBytes = 10_000_000;
+const silentConnections = 250;
+/** A request is starved if the same broker responds to this many small requests, one per interval, while it waits. */
+const starvedAfterResponses = 30;
+const starvedIntervalMs = 100;
+/** The fuzzer reads on after this many bytes of an HTTP response, but does not keep them. */
+const maxKeptBytes = 100_000;
 /** Fields that set how long the broker may wait. A hostile value can be several weeks. */
 const waitFields = /"(timeoutMs|maxWaitMs|rebalanceTimeoutMs|requestData)":/;
 const waitingApis = new Set(['SyncGroup']);
+/** Parameters with which an HTTP response may wait for records. */
+const waitParameters = ['wait', 'live'];
+/** Headers that can make the server expect more bytes than the fuzzer sends. */
+const framingHeaders = ['content-length', 'transfer-encoding'];
 
 /** The first request of every client. Brokers accept large requests only after a valid one. */
 const firstRequest = Buffer.concat(
@@ -47,11 +62,17 @@ export class RequestSender {
     for (const socket of this.#held.splice(0)) socket.destroy();
   }
 
-  async send(request: FuzzRequest, port: number): Promise<Outcome> {
+  /** @param isAwaited true to wait for the response even if the request has fields that let the broker hold it */
+  async send(request: FuzzRequest, port: number, isAwaited = false): Promise<Outcome> {
     const bytes = encodeFuzzRequest(request, this.#known);
-    const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true });
-    socket.on('error', () => {}); // A reset connection counts as closed.
-    if ('api' in request) socket.write(firstRequest);
+    if (request.delivery === 'silent') return await this.#sendSilently(request, bytes, port);
+    const copies = request.delivery === 'parallel' ? parallelCopies : 1;
+    const outcomes = await Promise.all(Array.from({ length: copies }, () => this.#sendBytes(request, bytes, port, isAwaited)));
+    return outcomes.find(({ failure }) => failure !== undefined) ?? outcomes[0]!;
+  }
+
+  async #sendBytes(request: FuzzRequest, bytes: Buffer, port: number, isAwaited: boolean): Promise<Outcome> {
+    const socket = await open(request, port);
     if (request.delivery === 'unfinished') {
       socket.write(bytes.subarray(0, -1 - (request.number % Math.ceil(bytes.length / 2))));
       this.#held.push(socket);
@@ -62,29 +83,62 @@ export class RequestSender {
       if (request.delivery === 'pipelined') {
         const copies = Math.max(2, Math.min(maxPipelinedCopies, Math.floor(maxPipelinedBytes / bytes.length)));
         for (let i = 0; i < copies; i++) socket.write(bytes);
-        await new Promise((resolve) => setTimeout(resolve, unreadMs));
+        await sleep(unreadMs);
         return { name: 'not read' };
       }
-      if (request.delivery === 'whole') socket.write(bytes);
-      else await writeInPieces(socket, bytes);
-      return await this.#receive(request, socket);
+      const count = request.delivery === 'series' ? Math.min(seriesLength, Math.ceil(maxSeriesBytes / bytes.length)) : 1;
+      if (request.delivery === 'in small pieces') await writeInPieces(socket, bytes);
+      else for (let i = 0; i < count; i++) socket.write(count === 1 ? bytes : numberNames(bytes, request.number * count + i));
+      return await this.#receive(request, socket, count, isAwaited);
     } finally {
       socket.destroy();
     }
   }
 
-  async #receive(request: FuzzRequest, socket: Socket): Promise<Outcome> {
+  /** Opens many connections that send the start of a request. A large request of a user who has logged in must not wait for them. */
+  async #sendSilently(request: FuzzRequest, bytes: Buffer, port: number): Promise<Outcome> {
+    this.close();
+    const sockets = await Promise.all(Array.from({ length: silentConnections }, () => open(request, port)));
+    for (const socket of sockets) socket.write(bytes.subarray(0, request.number % 2 === 0 ? 1_000 : -1));
+    await sleep(unreadMs);
+    const describeGroups = (count: number) => {
+      const body = { groups: [{ $: 'repeat', of: 'x'.repeat(200), count, isNumbered: false }], includeAuthorizedOperations: false };
+      return this.send({ ...request, user: 'nobody', delivery: 'whole', api: 'DescribeGroups', version: 5, body }, port);
+    };
+    let isWaiting = true;
+    const large = describeGroups(3_000).then(() => (isWaiting = false));
+    for (let left = starvedAfterResponses; left > 0 && isWaiting; left--) await describeGroups(1).then(() => sleep(starvedIntervalMs));
+    const failure = isWaiting && { failure: 'a request of 600 KB had to wait for connections that never logged in' };
+    for (const socket of sockets) socket.destroy();
+    await large;
+    return { name: 'silent', ...failure };
+  }
+
+  async #receive(request: FuzzRequest, socket: Socket, count: number, isAwaited: boolean): Promise<Outcome> {
     const isKafka = 'api' in request;
-    const isIntact = request.changes.length === 0 && (isKafka || request.headers.length === 0);
+    const isIntact = request.changes.length === 0 && (isKafka || framingHeaders.every((name) => !(name in request.headers)));
     // If the request has a wrong length, the broker may wait for more bytes. Half-close the connection to signal the end.
     if (!isIntact) socket.end();
-    const mayWait = isKafka && (waitingApis.has(request.api) || waitFields.test(JSON.stringify(request.body)));
-    const response = await readResponse(socket, isKafka, mayWait ? waitingRequestMs : responseTimeoutMs);
+    const waits = isAwaited ? false : mayWait(request);
+    const timeoutMs = waits ? waitingRequestMs : responseTimeoutMs;
+    const response = await (isKafka ? readFrames(socket, count, timeoutMs) : readHttpResponse(socket, timeoutMs));
     if (response === 'closed') return { name: 'closed' };
     if (response === 'timeout')
-      return mayWait ? { name: 'waits' } : { name: 'timeout', failure: `no response within ${responseTimeoutMs / 1000} s` };
-    if (!isKafka) return httpOutcome(response);
+      return waits
+        ? { name: 'waits' }
+        : { name: 'timeout', failure: `${nameOf(request)} got no response within ${responseTimeoutMs / 1000} s` };
+    if (!isKafka) return this.#httpOutcome(request, response.toString());
     return isIntact ? this.#kafkaOutcome(request, response) : { name: 'response' };
+  }
+
+  #httpOutcome(request: HttpRequest, response: string): Outcome {
+    const status = /^HTTP\/1\.1 (\d+)/.exec(response)?.[1];
+    if (status === undefined) return { name: 'malformed response', failure: `malformed HTTP response: ${response.slice(0, 100)}` };
+    if (status === '500') return { name: status, failure: `${nameOf(request)} returned status 500: ${response.split('\r\n\r\n')[1]}` };
+    const claim = /"claim":"([^"]+)"/.exec(response)?.[1];
+    const cursor = /"next":"[^"]*from=([^"&]+)/.exec(response)?.[1];
+    this.#known.learn({ ...(claim && { claim }), ...(cursor && { cursor }) }, new Set());
+    return { name: status };
   }
 
   #kafkaOutcome(request: KafkaRequest, frame: Buffer): Outcome {
@@ -101,11 +155,20 @@ export class RequestSender {
   }
 }
 
-function httpOutcome(response: Buffer): Outcome {
-  const status = /^HTTP\/1\.1 (\d+)/.exec(response.toString('latin1', 0, 20))?.[1];
-  if (status === undefined)
-    return { name: 'malformed response', failure: `malformed HTTP response: ${response.toString('latin1', 0, 100)}` };
-  return { name: status, ...(status === '500' ? { failure: `HTTP status 500: ${response.toString('utf8').split('\r\n\r\n')[1]}` } : {}) };
+function mayWait(request: FuzzRequest): boolean {
+  if ('api' in request) return waitingApis.has(request.api) || waitFields.test(JSON.stringify(request.body));
+  return waitParameters.some((name) => request.query?.[name] !== undefined);
+}
+
+/** Opens a connection. For Kafka, also sends the first request and logs in. */
+async function open(request: FuzzRequest, port: number): Promise<Socket> {
+  const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true });
+  socket.on('error', () => {}); // A reset connection counts as closed.
+  if (!('api' in request)) return socket;
+  const requests = [firstRequest, ...loginRequestsOf(request.user)];
+  socket.write(Buffer.concat(requests));
+  if (typeof (await readFrames(socket, requests.length, responseTimeoutMs)) === 'string') socket.destroy();
+  return socket;
 }
 
 async function writeInPieces(socket: Socket, bytes: Buffer): Promise<void> {
@@ -117,41 +180,58 @@ async function writeInPieces(socket: Socket, bytes: Buffer): Promise<void> {
   }
 }
 
-/**
- * Reads a response. For Kafka, returns the second frame without its length prefix, because the first frame is the ApiVersions response. For
- * HTTP, returns the first bytes.
- */
-function readResponse(socket: Socket, isKafka: boolean, timeoutMs: number): Promise<Buffer | 'closed' | 'timeout'> {
+type Response = Buffer | 'closed' | 'timeout';
+
+/** Reads `count` Kafka responses. @returns the last one, without its length prefix */
+function readFrames(socket: Socket, count: number, timeoutMs: number): Promise<Response> {
+  let chunks: Buffer[] = [];
+  let received = 0;
+  /** Bytes to receive before the next step: 4 for the length prefix, then the whole frame. */
+  let needed = 4;
+  return readUntil(socket, timeoutMs, (chunk) => {
+    chunks.push(chunk);
+    received += chunk.length;
+    while (received >= needed) {
+      const bytes = Buffer.concat(chunks);
+      needed = 4 + bytes.readInt32BE(0);
+      if (received < needed) break;
+      if (--count === 0) return bytes.subarray(4, needed);
+      chunks = [bytes.subarray(needed)];
+      received -= needed;
+      needed = 4;
+    }
+    return undefined;
+  });
+}
+
+/** Reads an HTTP response. After its first bytes, reads on only for a while, because a stream has no end. @returns its start */
+async function readHttpResponse(socket: Socket, timeoutMs: number): Promise<Response> {
+  const first = await readUntil(socket, timeoutMs, (chunk) => chunk);
+  if (typeof first === 'string') return first;
+  let start = first;
+  await readUntil(socket, waitingRequestMs, (chunk) => {
+    if (start.length < maxKeptBytes) start = Buffer.concat([start, chunk]);
+    return undefined;
+  });
+  return start;
+}
+
+/** Passes the received bytes to a function until it returns a result. Then stops reading. */
+function readUntil(socket: Socket, timeoutMs: number, receive: (chunk: Buffer) => Buffer | undefined): Promise<Response> {
   // The broker may have reset the connection while the request was being sent. Then there are no more events.
-  if (socket.closed) return Promise.resolve('closed');
+  if (socket.destroyed || socket.readableEnded) return Promise.resolve('closed');
   return new Promise((resolve) => {
-    const chunks: Buffer[] = [];
-    let received = 0;
-    /** Bytes to receive before the next step: 4 for the length prefix, then the whole frame. */
-    let needed = 4;
-    let isFirst = true;
-    const timer = setTimeout(() => resolve('timeout'), timeoutMs);
-    const end = (result: Buffer | 'closed') => {
+    const end = (result: Response) => {
       clearTimeout(timer);
+      socket.pause().off('data', onData).off('end', onClose).off('close', onClose);
       resolve(result);
     };
-    socket.on('data', (chunk) => {
-      if (!isKafka) return end(chunk);
-      chunks.push(chunk);
-      received += chunk.length;
-      while (received >= needed) {
-        const bytes = Buffer.concat(chunks);
-        const size = 4 + bytes.readInt32BE(0);
-        needed = size;
-        if (received < size) break;
-        if (!isFirst) return end(bytes.subarray(4, size));
-        isFirst = false;
-        chunks.splice(0, chunks.length, bytes.subarray(size));
-        received -= size;
-        needed = 4;
-      }
-    });
-    socket.on('end', () => end('closed'));
-    socket.on('close', () => end('closed'));
+    const onClose = () => end('closed');
+    const onData = (chunk: Buffer) => {
+      const result = receive(chunk);
+      if (result !== undefined) end(result);
+    };
+    const timer = setTimeout(() => end('timeout'), timeoutMs);
+    socket.on('data', onData).on('end', onClose).on('close', onClose).resume();
   });
 }

@@ -4,7 +4,7 @@ import type { FuzzRequest, Value } from './request.ts';
 export type Reproduce = (requests: readonly FuzzRequest[]) => Promise<boolean>;
 
 /** Keys of a request that are needed to send it. */
-const requiredKeys = new Set(['number', 'broker', 'api', 'version', 'method', 'path', 'delivery', '$']);
+const requiredKeys = new Set(['number', 'broker', 'user', 'api', 'version', 'method', 'path', 'delivery', '$']);
 /** Keys whose value must stay an array or an object. */
 const containers = new Set(['changes', 'headers', 'body']);
 
