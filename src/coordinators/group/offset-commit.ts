@@ -27,8 +27,6 @@ export interface CommittedTopic {
 }
 
 const maxTimestamp = 2n ** 63n - 1n;
-/** Number of partitions that are processed without a pause. */
-const partitionsPerStep = 100;
 
 /**
  * Creates the records that commit offsets.
@@ -45,7 +43,6 @@ export function* createCommitRecords(
   const { maxMetadataBytes } = builder.services.config;
   const expireTimestamp = retentionMs === -1n ? -1n : minBigint(now + retentionMs, maxTimestamp);
   const committed: CommittedTopic[] = [];
-  let count = 0;
   for (const { name, topicId, partitions } of topics) {
     const results: CommittedPartition[] = [];
     for (const { partitionIndex, committedOffset, committedLeaderEpoch, committedMetadata } of partitions) {
@@ -63,7 +60,7 @@ export function* createCommitRecords(
         builder.records.push({ kind: 'offset', key: { group, topic: name, partition: partitionIndex }, value });
         results.push({ partitionIndex, errorCode: 'NONE' });
       }
-      if (++count % partitionsPerStep === 0) yield;
+      yield;
     }
     committed.push({ name, topicId, partitions: results });
   }

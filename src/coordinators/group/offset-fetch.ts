@@ -23,8 +23,6 @@ export interface FetchedTopic {
   readonly partitions: readonly FetchedOffset[];
 }
 
-/** Number of partitions that are processed without a pause. */
-const partitionsPerStep = 100;
 
 /**
  * Returns the committed offsets of a group for the requested partitions.
@@ -37,7 +35,6 @@ export function* fetchOffsets(
   requireStable: boolean,
 ): Steps<FetchedTopic[]> {
   const fetched: FetchedTopic[] = [];
-  let count = 0;
   for (const { name, topicId, partitionIndexes } of topics) {
     const partitions: FetchedOffset[] = [];
     for (const index of partitionIndexes) {
@@ -45,7 +42,7 @@ export function* fetchOffsets(
       if (requireStable && offsets.isUnstable(group, name, index)) partitions.push(missingOffset(index, 'UNSTABLE_OFFSET_COMMIT'));
       else if (found === undefined || !belongsToTopic(found, topicId)) partitions.push(missingOffset(index));
       else partitions.push(toFetchedOffset(index, found));
-      if (++count % partitionsPerStep === 0) yield;
+      yield;
     }
     fetched.push({ name, topicId, partitions });
   }
@@ -64,9 +61,8 @@ export function* fetchAllOffsets(
   requireStable: boolean,
 ): Steps<FetchedTopic[]> {
   const byTopic = new Map<string, { name: string; topicId: string; partitions: FetchedOffset[] }>();
-  let count = 0;
   for (const key of offsets.keys(group)) {
-    if (++count % partitionsPerStep === 0) yield;
+    yield;
     const { topic: name, partition } = key;
     let topic = byTopic.get(name);
     if (topic === undefined) byTopic.set(name, (topic = { name, topicId: idOf(name), partitions: [] }));

@@ -10,8 +10,6 @@ import type { StateSize } from './state-size.ts';
 import { TaskQueue } from './task-queue.ts';
 
 const reloadBackoffMs = 1000;
-/** Number of records that are appended or replayed without a pause. */
-const recordsPerStep = 100;
 
 export interface ShardOptions<Core, CoordinatorRecord, Effect> {
   /** Name of the partition, such as `__consumer_offsets-7`. */
@@ -311,12 +309,12 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
       const first = next;
       const producer = transaction === undefined ? {} : { ...transaction, isTransactional: true };
       const batch = new RecordBatchBuilder({ timestamp: clock.now(), ...producer });
-      while (next < records.length && batch.add(codec.encode(records[next]!), maxBytes)) if (++next % recordsPerStep === 0) yield;
+      for (; next < records.length && batch.add(codec.encode(records[next]!), maxBytes); next++) yield;
       const firstOffset = log.append(batch.finish()) - BigInt(batch.recordCount - 1);
       const { producerId, producerEpoch } = transaction ?? { producerId: -1n, producerEpoch: -1 };
       for (let index = first; index < next; index++) {
         this.#core!.replay(records[index]!, { offset: firstOffset + BigInt(index - first), producerId, producerEpoch });
-        if ((index + 1) % recordsPerStep === 0) yield;
+        yield;
       }
     }
   }

@@ -17,8 +17,6 @@ import { findDuplicate } from './find-duplicate.ts';
 import { checkConfigLength, ineffectiveConfigWarnings, topicConfigWarnings } from './new-topic.ts';
 import type { ControllerState, Decision, Warning } from './state.ts';
 
-/** Number of resources that are processed without a pause. */
-const resourcesPerStep = 10;
 /** Limits the unknown configs of a broker, whose names clients choose. Apache Kafka has fewer than 400 broker configs. */
 const maxConfigsPerResource = 1000;
 
@@ -77,7 +75,7 @@ function* alterResources<R extends RequestedResource>(
   const responses: AlterConfigsResponseInput['responses'][number][] = [];
   for (const resource of request.resources) {
     const { resourceType, resourceName } = resource;
-    if (responses.length % resourcesPerStep === resourcesPerStep - 1) yield;
+    yield;
     try {
       if (counts.get(key(resource))! > 1)
         throw new KafkaError('INVALID_REQUEST', 'the request contains this config resource more than once');

@@ -6,8 +6,6 @@ import { isReassigning } from './alter-partition-reassignments.ts';
 import { applyToView } from './fencing.ts';
 import { changePartition, type MetadataView, partitionChange } from './partition-change.ts';
 
-/** Number of partitions that are checked without a pause. */
-const partitionsPerStep = 100;
 
 /**
  * Creates the partition changes that result from config changes. These changes must be in the same batch as the config records.
@@ -23,10 +21,9 @@ export function* partitionChangesOfConfigs(view: MetadataView, records: readonly
   const needed = ({ configs, image }: MetadataView, { name }: TopicImage, partition: PartitionImage) =>
     configs.minInsyncReplicasWith(image, name, replicationFactorOf(partition));
   const changes: MetadataRecord[] = [];
-  let checked = 0;
   for (const topic of after.image.topics.all()) {
     for (const partition of topic.partitions) {
-      if (++checked % partitionsPerStep === 0) yield;
+      yield;
       const concerned = partition.elr.length > 0 || partition.leader === -1 || isReassigning(partition);
       const change = concerned ? changePartition(after, topic, partition) : undefined;
       if (change !== undefined) changes.push(change);

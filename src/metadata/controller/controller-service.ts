@@ -7,7 +7,7 @@ import type { BrokerImage } from '../image/image.ts';
 import type { ImageBuilder } from '../image/image-builder.ts';
 import { encodeRecord, metadataVersionOf } from '../image/records.ts';
 import type { CommittedBatch, MetadataLoader } from '../loader.ts';
-import { Controller, recordsPerStep } from './controller.ts';
+import { Controller } from './controller.ts';
 import type { ControllerApi, PartitionQuota } from './controller-api.ts';
 import { PeriodicTasks, type PeriodicTasksOptions } from './periodic-tasks.ts';
 import type { ControllerSettings, Decision } from './state.ts';
@@ -477,7 +477,8 @@ function* prepareChange<R>(controller: Controller, act: (controller: Controller)
   for (const record of records) {
     const value = encodeRecord(record, level);
     bytes += value.length;
-    if (encoded.push(value) % recordsPerStep === 0) yield;
+    encoded.push(value);
+    yield;
   }
   if (bytes > maxBatchBytes)
     throw new KafkaError(

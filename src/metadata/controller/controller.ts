@@ -13,8 +13,6 @@ import { PreferredLeaders } from './preferred-leaders.ts';
 import { BrokerSessions } from './sessions.ts';
 import { type ControllerSettings, type ControllerState, defaultControllerSettings } from './state.ts';
 
-/** Number of records that are applied or encoded before the event loop may process other events. */
-export const recordsPerStep = 256;
 
 export interface ControllerOptions {
   readonly clusterId: string;
@@ -138,9 +136,9 @@ export class Controller implements ControllerState {
    */
   *prepareInSteps(records: readonly MetadataRecord[]): Steps<ImageBuilder> {
     const builder = new ImageBuilder(this.#image);
-    for (const [index, record] of records.entries()) {
-      if (index % recordsPerStep === recordsPerStep - 1) yield;
+    for (const record of records) {
       builder.apply(record);
+      yield;
     }
     yield* builder.calculateDelta();
     return builder;

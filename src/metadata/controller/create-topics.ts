@@ -16,8 +16,6 @@ import type { ControllerState, Decision, Warning } from './state.ts';
 type RequestedTopic = CreateTopicsRequest['topics'][number];
 type Row = CreateTopicsResponseInput['topics'][number];
 
-/** Number of topics that are processed without a pause. */
-const topicsPerStep = 10;
 
 const collisionWarning = "created two topics whose names differ only in '.' and '_'; monitoring tools may confuse their metrics";
 
@@ -58,7 +56,7 @@ export function* createTopics(
   const rows: (Row | NewTopic)[] = [];
   const warnings: Warning[] = [];
   for (const topic of requested) {
-    if (rows.length % topicsPerStep === topicsPerStep - 1) yield;
+    yield;
     try {
       if (counts.get(topic.name)! > 1)
         throw new KafkaError('INVALID_REQUEST', `the request contains topic ${escapeUserInput(topic.name)} more than once`);
@@ -79,7 +77,8 @@ export function* createTopics(
   const describe = version >= 5 ? yield* describeNewConfigs(state, topics) : () => null;
   const results: Row[] = [];
   for (const row of rows) {
-    if (results.push('requested' in row ? createResult(row, describe) : row) % topicsPerStep === 0) yield;
+    results.push('requested' in row ? createResult(row, describe) : row);
+    yield;
   }
   const response = { throttleTimeMs: 0, topics: results };
   return request.validateOnly ? { records: [], response } : { records, response, warnings };
@@ -177,9 +176,9 @@ function validateAssignments(state: ControllerState, requested: RequestedTopic):
 function* describeNewConfigs(state: ControllerState, topics: readonly NewTopic[]): Steps<(topic: NewTopic) => Row['configs']> {
   const keyOf = ({ replicationFactor, configs }: NewTopic) => JSON.stringify([replicationFactor, ...configs]);
   const examples = new Map<string, NewTopic>();
-  for (const [index, topic] of topics.entries()) {
+  for (const topic of topics) {
     examples.set(keyOf(topic), topic);
-    if ((index + 1) % topicsPerStep === 0) yield;
+    yield;
   }
   // Apply only the first partition of each topic: configs can depend on its replication factor, but not on the number of partitions.
   const records = [...examples.values()]

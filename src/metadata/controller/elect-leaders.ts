@@ -17,8 +17,6 @@ const [preferred, unclean] = [0, 1] as const;
  * once.
  */
 const maxRebalancedPartitions = 1000;
-/** Number of partitions that the leader balancer checks before the event loop may process other events. */
-const partitionsPerStep = 64;
 
 /**
  * ElectLeaders: runs a preferred or an unclean leader election. If a partition has no leader, an unclean election elects any live replica,
@@ -64,12 +62,11 @@ export function electLeaders(state: ControllerState, request: ElectLeadersReques
 /** Makes preferred replicas the leaders again if they are in sync, for up to {@link maxRebalancedPartitions} partitions. */
 export function* balanceLeaders(state: ControllerState): Steps<MetadataRecord[]> {
   const records: MetadataRecord[] = [];
-  let count = 0;
   for (const topic of state.image.topics.all()) {
     for (const partition of topic.partitions) {
       if (records.length >= maxRebalancedPartitions) return records;
       if (partition.leader === -1 || partition.leader === partition.replicas[0]) continue;
-      if (++count % partitionsPerStep === 0) yield;
+      yield;
       const record = electPreferredLeader(state, topic, partition);
       if (record !== undefined) records.push(record);
     }

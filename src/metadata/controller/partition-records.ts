@@ -12,8 +12,6 @@ import {
 } from './partition-change.ts';
 import { canWriteTo, isActive } from './state.ts';
 
-/** Number of partitions that are changed before the event loop may process other events. */
-const partitionsPerStep = 256;
 
 /**
  * Creates the initial state of a new partition. The first in-sync replica becomes the leader.
@@ -99,11 +97,10 @@ type FindTarget = (partition: PartitionImage, topic: TopicImage) => PartitionTar
  */
 function* changePartitionsInSteps(view: MetadataView, targetOf: FindTarget): Steps<MetadataRecord[]> {
   const records: MetadataRecord[] = [];
-  let count = 0;
   for (const topic of view.image.topics.all()) {
     const changes = new Map<string, MetadataRecord | undefined>();
     for (const partition of topic.partitions) {
-      if (++count % partitionsPerStep === 0) yield;
+      yield;
       const target = targetOf(partition, topic);
       if (target === undefined) continue;
       const state = describeState(partition);

@@ -65,8 +65,6 @@ export function idsInEitherImage(a: ComparedParts, b: ComparedParts): ChangedIds
   };
 }
 
-/** Number of partitions or topics that are compared before the event loop may process other events. */
-const comparedPerStep = 256;
 
 /** The parts of an image that are compared. The image also has other parts, whose changes no listener needs. */
 type ComparedParts = Pick<MetadataImage, 'topics' | 'brokers' | 'configs' | 'features'>;
@@ -76,16 +74,15 @@ export function* compareImages(before: ComparedParts, after: ComparedParts, touc
   const created: TopicImage[] = [];
   const deleted: TopicImage[] = [];
   const changedPartitions: PartitionChange[] = [];
-  let count = 0;
   for (const { old, topic } of findTopicVersions(before, after, touched.topicIds)) {
-    if (++count % comparedPerStep === 0) yield;
+    yield;
     if (topic === undefined) {
       if (old !== undefined) deleted.push(old);
       continue;
     }
     if (old === undefined) created.push(topic);
     for (const partition of topic.partitions) {
-      if (++count % comparedPerStep === 0) yield;
+      yield;
       const previous = old?.partitions[partition.partition];
       if (previous === undefined || !isSamePartition(previous, partition)) changedPartitions.push({ topic, partition, before: previous });
     }
