@@ -20,6 +20,7 @@ export { freeMemory } from './free-memory.ts';
 export { IdMap, IdSet, idKey } from './id-map.ts';
 export { type IpNetwork, isIpAddress, parseIpNetwork } from './ip-address.ts';
 export { type Logger, silentLogger } from './log.ts';
+export { LogLimiter } from './log-limiter.ts';
 export { createLeveledLogger, type LogLevel, LogLevels, levelsOf, logLevels } from './log-levels.ts';
 export {
   type Address,

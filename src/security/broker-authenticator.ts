@@ -1,6 +1,6 @@
-import type { Address, PeerCertificate } from '#platform';
+import { type Address, type PeerCertificate, LogLimiter } from '#platform';
 import { brokerMechanism, KafkaError } from '#protocol';
-import { brokerPrincipal, type ClientConnection, type Principal, RepeatLimiter, usesSasl, usesTls } from '#transport';
+import { brokerPrincipal, type ClientConnection, type Principal, usesSasl, usesTls } from '#transport';
 import {
   type BrokerClaim,
   type BrokerName,
@@ -16,7 +16,6 @@ import { ClaimQuestions, type ClaimQuestionsOptions } from './claim-questions.ts
 /** Maximum number of claimed addresses to which this broker connects at the same time. Clients can claim any address. */
 const maxPendingAddresses = 64;
 const maxConfirmedClaims = 1_000;
-const refusalLogIntervalMs = 10_000;
 /** A warning is logged only if a broker is unreachable for this time. A broker that starts on a busy machine may not respond at first. */
 const unreachableWarningDelayMs = 10_000;
 const maxUnreachableBrokers = 1_000;
@@ -91,10 +90,11 @@ export class BrokerAuthenticator {
   readonly #pending = new Map<string, Promise<void>>();
   /** Monotonic time of the first failed attempt to reach a broker that has claimed an id, by broker id. */
   readonly #unreachableSince = new Map<number, number>();
-  readonly #refusals = new RepeatLimiter({ intervalMs: refusalLogIntervalMs, maxKeys: 100 });
+  readonly #refusals: LogLimiter;
 
   constructor(options: BrokerAuthenticatorOptions) {
     this.#options = options;
+    this.#refusals = new LogLimiter(options.clock);
     this.#questions = new ClaimQuestions(options);
     this.#idQuestions = new ClaimQuestions(options);
   }
@@ -269,9 +269,9 @@ export class BrokerAuthenticator {
   }
 
   #logRefusal({ brokerId, address }: BrokerClaim, { remote }: ClientConnection, error: Error): void {
-    const { clock, log } = this.#options;
+    const { log } = this.#options;
     if (error instanceof UnreachableError && !this.#isUnreachableForLong(brokerId)) return;
-    if (this.#refusals.admit(remote.host, clock.monotonic()) === undefined) return;
+    if (!this.#refusals.admit(remote.host)) return;
     log.warn({ brokerId, remote }, `cannot authenticate broker ${brokerId} at ${address.host}:${address.port}: ${error.message}`);
   }
 

@@ -19,6 +19,5 @@ export type { ListenerTls } from './listener-tls.ts';
 export { certificateLogin, checkLogin, expiringLogin, type LiveLogin, permanentLogin } from './live-login.ts';
 export { type MemoryAccount, MemoryBudget } from './memory-budget.ts';
 export { anonymous, brokerIdOf, brokerPrincipal, isAnonymous, type Principal } from './principal.ts';
-export { RepeatLimiter } from './repeat-limiter.ts';
 export { RequestCounts } from './request-counts.ts';
 export type { SaslClient, SaslExchange } from './sasl-login.ts';

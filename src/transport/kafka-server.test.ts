@@ -47,9 +47,10 @@ test('the same error of a client is logged at most once in 10 s', async () => {
   await clock.advance(10_000);
   network.accept().receive(Buffer.from([0x16]));
 
-  expect(lines).toHaveLength(3);
+  expect(lines).toHaveLength(4);
   expect(lines[1]).toContain('10.0.0.8:1');
   expect(lines[2]).toContain('49 similar messages suppressed');
+  expect(lines[3]).toBe(lines[0]);
 });
 
 test('an HTTP connection is passed to the HTTP server with all received bytes, and counts as open until it closes', async () => {

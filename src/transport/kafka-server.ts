@@ -1,19 +1,16 @@
-import type { Address, Clock, Connection, Listener, Logger, Network, Timer } from '#platform';
+import { type Address, type Clock, type Connection, type Listener, type Logger, type Network, type Timer, LogLimiter } from '#platform';
 import type { ClientConnection, HttpSocket, ResponseOrPromise } from './client-connection.ts';
 import { rememberConnection } from './http-connections.ts';
 import { type ConnectionLimits, defaultLimits, type ServerLimits } from './limits.ts';
 import { type ListenerSecurity, plaintextListener } from './listener-security.ts';
 import type { ListenerTls } from './listener-tls.ts';
 import { MemoryBudget } from './memory-budget.ts';
-import { RepeatLimiter } from './repeat-limiter.ts';
 import { ServerConnection, type ServerConnectionOwner } from './server-connection.ts';
 import { SurplusConnections } from './surplus-connections.ts';
 
 const defaultMemoryBytes = 256 * 1024 * 1024;
 
 const timeoutCheckIntervalMs = 1_000;
-const errorLogIntervalMs = 10_000;
-const maxRateLimitedHosts = 1_000;
 
 /** A new connection above a rate limit. It is accepted after the delay. If there is a `refusal`, it is closed instead. */
 export interface ConnectionDelay {
@@ -68,7 +65,7 @@ export class KafkaServer {
   readonly #connections = new Set<ServerConnection>();
   readonly #surplus = new SurplusConnections();
   readonly #perIp = new Map<string, number>();
-  readonly #errorLogLimiter = new RepeatLimiter({ intervalMs: errorLogIntervalMs, maxKeys: maxRateLimitedHosts });
+  readonly #errorLogLimiter: LogLimiter;
   readonly #owner: ServerConnectionOwner;
   #listener!: Listener;
   #timeoutTimer: Timer;
@@ -95,6 +92,7 @@ export class KafkaServer {
 
   private constructor(options: KafkaServerOptions) {
     this.#options = options;
+    this.#errorLogLimiter = new LogLimiter(options.clock);
     this.#limits = { ...defaultLimits, ...options.limits };
     this.#owner = {
       listener: options.listener ?? plaintextListener,
@@ -284,10 +282,8 @@ export class KafkaServer {
 
   #logClientError(kind: string, remote: Address, message: string): void {
     this.#options.onClientError?.(remote, message.replace(/[;,] closing the connection$/, ''));
-    const suppressed = this.#errorLogLimiter.admit(`${kind} ${remote.host}`, this.#options.clock.monotonic());
-    if (suppressed === undefined) return;
-    const repeats = suppressed === 0 ? '' : ` (${suppressed} similar messages suppressed)`;
-    this.#options.log.warn({ remote }, `${remote.host}:${remote.port} ${message}${repeats}`);
+    const warn = (suffix = '') => this.#options.log.warn({ remote }, `${remote.host}:${remote.port} ${message}${suffix}`);
+    if (this.#errorLogLimiter.admit(`${kind} ${remote.host}`, (notice) => warn(` (${notice})`))) warn();
   }
 
   #checkTimeouts(): void {

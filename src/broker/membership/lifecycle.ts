@@ -1,4 +1,4 @@
-import { type Clock, type Logger, NetworkError, type Timer } from '#platform';
+import { type Clock, type Logger, NetworkError, type Timer, LogLimiter } from '#platform';
 import { type ErrorName, KafkaError } from '#protocol';
 import { brokerHeartbeat } from '#protocol/apis/broker-heartbeat.ts';
 import { brokerRegistration } from '#protocol/apis/broker-registration.ts';
@@ -13,8 +13,6 @@ import type { DiskReport } from './disk-report.ts';
 const minBackoffMs = 50;
 /** Fraction of the session timeout after which this broker assumes that its session has expired. Less than 1, to allow for clock drift. */
 const safeSessionFraction = 0.9;
-/** Minimum interval between log lines for the same rejected registration. */
-const rejectionLogIntervalMs = 60_000;
 
 export interface LifecycleOptions {
   readonly nodeId: number;
@@ -69,13 +67,15 @@ export class BrokerLifecycle {
   #inFlight = false;
   #reportAgain = false;
   #failures = 0;
-  /** The last registration error from the controller, and the time when it was logged. */
-  #rejection: { error: ErrorName; loggedAt: number } | undefined;
+  /** The last registration error from the controller. */
+  #rejection: ErrorName | undefined;
+  readonly #rejectionLog: LogLimiter;
   #onRunning: (() => void)[] = [];
   #onMayStop: (() => void) | undefined;
 
   constructor(options: LifecycleOptions) {
     this.#options = options;
+    this.#rejectionLog = new LogLimiter(options.clock, { intervalMs: 60_000 });
   }
 
   /** Broker epoch of this incarnation; -1 before its registration. */
@@ -101,7 +101,7 @@ export class BrokerLifecycle {
   get notRunningReason(): string {
     return this.#rejection === undefined
       ? 'this broker has not caught up with the cluster yet'
-      : this.#rejectionReason(this.#rejection.error);
+      : this.#rejectionReason(this.#rejection);
   }
 
   start(): void {
@@ -228,10 +228,8 @@ export class BrokerLifecycle {
   }
 
   #logRejection(error: ErrorName): void {
-    const now = this.#options.clock.monotonic();
-    if (this.#rejection?.error === error && now - this.#rejection.loggedAt < rejectionLogIntervalMs) return;
-    this.#rejection = { error, loggedAt: now };
-    this.#options.log.warn({ error }, `${this.#rejectionReason(error)}; will retry`);
+    this.#rejection = error;
+    if (this.#rejectionLog.admit(error)) this.#options.log.warn({ error }, `${this.#rejectionReason(error)}; will retry`);
   }
 
   #rejectionReason(error: ErrorName): string {

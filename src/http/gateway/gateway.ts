@@ -1,20 +1,10 @@
 import type { RequestRouter } from '#broker';
 import { RemoteCluster } from '#client';
-import { type Address, type ClientTls, type Platform, programVersion } from '#platform';
+import { type Address, type ClientTls, type Platform, programVersion, LogLimiter } from '#platform';
 import { KafkaError } from '#protocol';
 import { metadata } from '#protocol/apis/metadata.ts';
 import { AuditLog, auditOutputOf } from '#security';
-import {
-  BrokerClient,
-  connectionOf,
-  type HttpSocket,
-  KafkaServer,
-  type ListenerSecurity,
-  type ListenerTls,
-  RepeatLimiter,
-  type SaslClient,
-  usesSasl,
-} from '#transport';
+import { BrokerClient, connectionOf, type HttpSocket, KafkaServer, type ListenerSecurity, type ListenerTls, type SaslClient, usesSasl } from '#transport';
 import type { HttpAccess } from '../access.ts';
 import { createHttpListener, type HttpListener } from '../listener.ts';
 import { defaultRetryTimeouts } from '../retry-timeouts.ts';
@@ -22,7 +12,6 @@ import { ClusterProbe } from './cluster-probe.ts';
 import { RemoteRouter } from './remote-router.ts';
 import { isUnsupportedMechanism, type PasswordMechanism, passwordMechanisms, UserLogins } from './user-logins.ts';
 
-const warningIntervalMs = 10_000;
 
 /** How a gateway connects to its cluster. */
 export interface GatewayCluster {
@@ -59,7 +48,6 @@ export class Gateway {
   readonly #logins: UserLogins | undefined;
   readonly #audit: AuditLog;
   readonly #http: HttpListener;
-  readonly #warnings = new RepeatLimiter({ intervalMs: warningIntervalMs, maxKeys: 1_000 });
   #server!: KafkaServer;
 
   /** Opens the port. Does not wait for the cluster. @throws NetworkError EADDRINUSE, EACCES, EADDRNOTAVAIL */
@@ -134,6 +122,7 @@ export class Gateway {
 
   async #listen(): Promise<void> {
     const { platform, cluster, hosts, port, tls } = this.#options;
+    const warnings = new LogLimiter(platform.clock);
     const protocol = tls === undefined ? 'PLAINTEXT' : 'SSL';
     const listener: ListenerSecurity = { name: 'HTTP', protocol: cluster.usesSasl ? `SASL_${protocol}` : protocol };
     this.#server = await KafkaServer.listen({
@@ -143,7 +132,7 @@ export class Gateway {
       listener,
       tls,
       onRequest: (_frame, { remote }) => {
-        if (this.#warnings.admit(remote.host, platform.clock.monotonic()) !== undefined)
+        if (warnings.admit(remote.host))
           platform.log.warn({ remote }, `${remote.host} sent a Kafka request, but a gateway only serves HTTP; closing the connection`);
         return 'close';
       },

@@ -4,7 +4,7 @@ import type { Clock } from '../clock.ts';
 import type { Logger } from '../log.ts';
 import { NodeClock } from './clock.ts';
 import { formatLogLine } from './format-log-line.ts';
-import { LogLineLimiter } from './log-line-limiter.ts';
+import { LogLimiter } from '../log-limiter.ts';
 import { shortenFields, shortenText } from './shorten-fields.ts';
 
 /** Destination of complete log lines. */
@@ -14,8 +14,8 @@ export interface LineDestination {
 
 /**
  * Creates a logger that writes to stderr, because stdout is for program output. Log lines are written synchronously, so that a crash loses
- * none. Write errors, for example because the disk is full, are ignored. Repeated lines are suppressed, except at level debug: see
- * {@link LogLineLimiter}.
+ * none. Write errors, for example because the disk is full, are ignored. Above level debug, only 5 similar lines per second are
+ * logged. Lines are similar if their level and message are equal, apart from numbers. Their other fields can differ.
  * @param options.format 'human': one readable line per event; 'json': one object per line. Default: human on a terminal, otherwise JSON
  */
 export function pinoLogger(
@@ -29,7 +29,9 @@ export function pinoLogger(
   const pino = loadPino();
   const format = options.format ?? (process.stderr.isTTY ? 'human' : 'json');
   const destination = options.destination ?? openStderr(pino);
-  const limiter = new LogLineLimiter(options.clock ?? new NodeClock());
+  const clock = options.clock ?? new NodeClock();
+  const limitedLevels = Object.values(pino.levels.values).filter((level) => level > pino.levels.values['debug']!);
+  const limiters = new Map(limitedLevels.map((level) => [level, new LogLimiter(clock, { intervalMs: 1_000, linesPerKey: 5 })]));
   // Many log lines contain the text of an error instead of the error.
   const serializeError = (error: unknown) => (error instanceof Error ? shortenFields({ ...pino.stdSerializers.err(error) }) : error);
   return pino(
@@ -44,9 +46,8 @@ export function pinoLogger(
       hooks: {
         logMethod([fields, text], log, level) {
           const message = shortenText(String(text));
-          const reportSuppressed = (count: number) =>
-            log.call(this, {}, `${count} similar message${count === 1 ? '' : 's'} suppressed: ${message}`);
-          if (level <= pino.levels.values['debug']! || limiter.admit(level, message, reportSuppressed)) log.call(this, fields, message);
+          const reportSuppressed = (notice: string) => log.call(this, {}, `${notice}: ${message}`);
+          if (limiters.get(level)?.admit(message.replace(/\d+/g, '0'), reportSuppressed) !== false) log.call(this, fields, message);
         },
       },
     },

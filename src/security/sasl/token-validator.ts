@@ -1,11 +1,9 @@
 import type { JWTPayload, JWTVerifyOptions } from 'jose';
-import type { Clock, Disk, Logger } from '#platform';
+import { type Clock, type Disk, type Logger, LogLimiter } from '#platform';
 import { KafkaError } from '#protocol';
-import { RepeatLimiter } from '#transport';
 import type { TokenSettings } from './sasl-settings.ts';
 import { SigningKeys } from './signing-keys.ts';
 
-const rejectionLogIntervalMs = 10_000;
 
 export interface ValidToken {
   readonly subject: string;
@@ -18,7 +16,7 @@ export class TokenValidator {
   readonly #settings: TokenSettings;
   readonly #clock: Clock;
   readonly #log: Logger;
-  readonly #rejections = new RepeatLimiter({ intervalMs: rejectionLogIntervalMs, maxKeys: 100 });
+  readonly #rejections: LogLimiter;
   /** Undefined if tokens need no signature. */
   readonly #keys: SigningKeys | undefined;
 
@@ -26,6 +24,7 @@ export class TokenValidator {
     this.#settings = options.settings;
     this.#clock = options.clock;
     this.#log = options.log;
+    this.#rejections = new LogLimiter(options.clock);
     const { keysUrl: url, keysRefreshMs: refreshMs, jaasOptions } = options.settings;
     this.#keys = url === undefined ? undefined : new SigningKeys({ ...options, url, refreshMs, jaasOptions });
   }
@@ -40,7 +39,7 @@ export class TokenValidator {
     } catch (error) {
       if (error instanceof KafkaError) throw error;
       const { message } = error as Error;
-      if (this.#rejections.admit(message, this.#clock.monotonic()) !== undefined)
+      if (this.#rejections.admit(message))
         this.#log.warn({}, `rejected an access token: ${message}`);
       return undefined;
     }

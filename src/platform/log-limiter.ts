@@ -1,0 +1,60 @@
+import type { Clock, Timer } from './clock.ts';
+
+/** Maximum number of different keys per interval. All further lines count as similar. */
+const maxKeys = 1_000;
+
+interface SimilarLines {
+  count: number;
+  /** Set by the last suppressed line. */
+  report: ((notice: string) => void) | undefined;
+}
+
+/** Suppresses repeated log lines, so that no client and no failing disk can flood the log or keep the broker busy with writing it. */
+export class LogLimiter {
+  readonly #clock: Clock;
+  readonly #intervalMs: number;
+  readonly #linesPerKey: number;
+  readonly #lines = new Map<string, SimilarLines>();
+  #intervalEnd = Number.NEGATIVE_INFINITY;
+  /** Reports the suppressed lines of this interval, even if no other line follows. */
+  #timer: Timer | undefined;
+
+  /** @param options by default, one line per key in 10 s */
+  constructor(clock: Clock, { intervalMs = 10_000, linesPerKey = 1 }: { intervalMs?: number; linesPerKey?: number } = {}) {
+    this.#clock = clock;
+    this.#intervalMs = intervalMs;
+    this.#linesPerKey = linesPerKey;
+  }
+
+  /**
+   * Returns true if a line may be logged.
+   * @param key equal for similar lines
+   * @param report called at the end of the interval if this was the last suppressed line, with a text like "9 similar messages suppressed"
+   */
+  admit(key = '', report?: (notice: string) => void): boolean {
+    const now = this.#clock.monotonic();
+    if (now >= this.#intervalEnd) {
+      this.#endInterval();
+      this.#intervalEnd = now + this.#intervalMs;
+    }
+    const usedKey = this.#lines.size < maxKeys ? key : '';
+    const similar = this.#lines.get(usedKey) ?? { count: 0, report: undefined };
+    if (similar.count === 0) this.#lines.set(usedKey, similar);
+    similar.count++;
+    if (similar.count <= this.#linesPerKey) return true;
+    similar.report = report;
+    if (report !== undefined) this.#timer ??= this.#clock.after(this.#intervalEnd - now, () => this.#endInterval());
+    return false;
+  }
+
+  #endInterval(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    const ended = [...this.#lines.values()];
+    this.#lines.clear();
+    for (const { count, report } of ended) {
+      const suppressed = count - this.#linesPerKey;
+      report?.(`${suppressed} similar message${suppressed === 1 ? '' : 's'} suppressed`);
+    }
+  }
+}
