@@ -1,5 +1,5 @@
 import { checkBrokerProperties, EffectiveConfigs, emptyImage, isInternalTopic } from '#metadata';
-import type { Logger, Platform } from '#platform';
+import { ignoreError, type Logger, type Platform } from '#platform';
 import { produce } from '#protocol/apis/produce.ts';
 import { metadataLogConfig, metadataTopicName, Raft } from '#raft';
 import type { AuditLog, BrokerCredentials } from '#security';
@@ -87,7 +87,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
     const problems = new ClientProblems(clock);
     const listeners = listenersOf(config).map(({ name }) => listenerSecurityOf(name, config.properties));
     const audit = createAuditLog(platform, { nodeId: config.nodeId, configs, listeners });
-    const memory = new MemoryBudget(settings.memory.requestBytes, () => clock.nextTurn());
+    const memory = new MemoryBudget(settings.memory.requestBytes, clock.scheduler);
     const servers = await openListeners(config, {
       network,
       disk: platform.settingsDisk ?? platform.disk,
@@ -160,7 +160,7 @@ export async function closeBrokerParts({
 }: Pick<BrokerParts, 'logDirectory'> & Partial<BrokerParts>): Promise<void> {
   client?.close();
   for (const server of servers) await server.close({ graceMs: 0 });
-  await logDirectory.close().catch(() => {});
+  await logDirectory.close().catch(ignoreError);
 }
 
 /** Opens the data directory of a broker. @throws if another process uses the directory */

@@ -1,5 +1,5 @@
 import type { BrokerFaults, ClusterControls } from '#http/cluster-controls.ts';
-import type { Logger } from '#platform';
+import { background, type Logger, Semaphore } from '#platform';
 import type { EmbeddedBroker } from './embedded-broker.ts';
 
 const stoppedStates: ReadonlySet<string> = new Set(['stopped', 'stopping', 'killed', 'failed']);
@@ -9,7 +9,7 @@ export class BrokerControls implements ClusterControls {
   readonly #brokers: () => readonly EmbeddedBroker[];
   readonly #log: Logger;
   /** The last start or stop of each broker. A broker can start only after it has stopped. */
-  readonly #changes = new Map<number, Promise<void>>();
+  readonly #changes = new Map<number, Semaphore>();
 
   constructor(brokers: () => readonly EmbeddedBroker[], log: Logger) {
     this.#brokers = brokers;
@@ -31,12 +31,10 @@ export class BrokerControls implements ClusterControls {
     if (state === 'paused') broker.pause();
     else if (state === 'running') broker.resume();
     if (state === undefined) return;
-    const previous = this.#changes.get(id) ?? Promise.resolve();
-    const next = previous.then(() => (state === 'stopped' ? broker.stop() : broker.start()));
-    this.#changes.set(
-      id,
-      next.catch((error: unknown) => this.#log.error({ err: error, broker: id }, `could not change the state of the broker to ${state}`)),
-    );
+    const changes = this.#changes.get(id) ?? new Semaphore(1);
+    this.#changes.set(id, changes);
+    const change = changes.run(() => (state === 'stopped' ? broker.stop() : broker.start()));
+    background(change, this.#log, `change the state of broker ${id} to ${state}`);
   }
 }
 

@@ -35,20 +35,6 @@ export async function waitUntil<T>(
     const result = await check();
     if (typeof result !== 'string') return result.found;
     if (clock.monotonic() >= deadline) throw new TimeoutError(`${what}: timed out after ${timeout} ms. Last state: ${result}.`);
-    await sleepOrAbort(clock, pollIntervalMs, signal);
+    await sleep(clock, pollIntervalMs, signal);
   }
-}
-
-/** Sleeps, but returns early if the signal is aborted. The caller checks the signal. */
-async function sleepOrAbort(clock: Clock, delayMs: number, signal: AbortSignal | undefined): Promise<void> {
-  if (signal === undefined) return sleep(clock, delayMs);
-  await new Promise<void>((resolve) => {
-    const timer = clock.after(delayMs, done);
-    function done(): void {
-      timer.cancel();
-      signal!.removeEventListener('abort', done);
-      resolve();
-    }
-    signal.addEventListener('abort', done);
-  });
 }

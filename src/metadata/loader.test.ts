@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { SimulatedWorld, silentLogger, simulatedPlatform } from '#platform';
+import { finishSteps, SimulatedWorld, silentLogger, simulatedPlatform } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { decodeRecord, encodeRecord } from './image/records.ts';
 import { type CommittedBatch, MetadataLoader, snapshotRecords } from './loader.ts';
@@ -70,12 +70,12 @@ test('loading a metadata snapshot replaces the whole metadata image, and listene
   expect(calls).toEqual(['+c -a']);
 });
 
-test('a large batch that was prepared in time slices creates the same metadata image', async () => {
-  const { loader: prepared, world } = createLoader();
+test('a large batch that was prepared in steps creates the same metadata image', () => {
+  const { loader: prepared } = createLoader();
   const { loader: unprepared } = createLoader();
   const records = Array.from({ length: 500 }, (_, index) => topicRecord(`topic-${index}`, index));
   for (const batch of [createBatch(0, records), createBatch(500, [topicRecord('last', 500)])]) {
-    await world.finish(prepared.prepareCommit(batch));
+    finishSteps(prepared.prepareCommit(batch));
     expect(prepared.image.topics.all()).toHaveLength(batch.baseOffset === 0n ? 0 : 500);
     prepared.handleCommit(batch);
     unprepared.handleCommit(batch);
@@ -95,7 +95,7 @@ test('a large snapshot is loaded in many turns of the event loop, and nobody see
   const deltas: number[][] = [];
   metadata.onImage((_, { topics }) => deltas.push([topics.created.length, topics.deleted.length]));
 
-  await world.finish(metadata.prepareSnapshot(snapshot));
+  await world.finish(Promise.resolve(clock.scheduler.run(metadata.prepareSnapshot(snapshot))));
   timer.cancel();
   metadata.handleSnapshot(snapshot);
 
@@ -105,10 +105,10 @@ test('a large snapshot is loaded in many turns of the event loop, and nobody see
   expect(deltas).toEqual([[5_000, 1]]);
 });
 
-test('a prepared batch is applied to the current metadata image, even if a snapshot was loaded in the meantime', async () => {
-  const { loader: metadata, world } = createLoader();
+test('a prepared batch is applied to the current metadata image, even if a snapshot was loaded in the meantime', () => {
+  const { loader: metadata } = createLoader();
   const batch = createBatch(10, [topicRecord('a', 1)]);
-  await world.finish(metadata.prepareCommit(batch));
+  finishSteps(metadata.prepareCommit(batch));
   const records = [encodeRecord(topicRecord('b', 2), 30)];
   metadata.handleSnapshot({ endOffset: 5n, leaderEpoch: 1, lastContainedLogTimestamp: 9, records });
   metadata.handleCommit(batch);

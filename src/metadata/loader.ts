@@ -51,14 +51,6 @@ interface LoadedRecord {
   readonly record: MetadataRecord;
 }
 
-/** The next large batch, with its decoded records. */
-interface PreparedBatch {
-  readonly batch: CommittedBatch;
-  readonly records: readonly (LoadedRecord | undefined)[];
-  /** Contains the changes of the batch; undefined if the batch belongs to a metadata transaction. */
-  readonly builder: ImageBuilder | undefined;
-}
-
 /** A metadata image, and its difference from the previous image. */
 interface NewImage {
   readonly image: MetadataImage;
@@ -80,7 +72,7 @@ export class MetadataLoader {
   #image: MetadataImage = emptyImage;
   /** Records of the open metadata transaction; undefined if none is open. */
   #transaction: MetadataRecord[] | undefined;
-  #prepared: PreparedBatch | undefined;
+  #prepared: { readonly batch: CommittedBatch; readonly builder: ImageBuilder } | undefined;
   #preparedSnapshot: { readonly snapshot: LoadedSnapshot; readonly loaded: NewImage } | undefined;
   #snapshots: SnapshotWriter | undefined;
   #snapshotRunning = false;
@@ -115,31 +107,26 @@ export class MetadataLoader {
     this.#snapshots = writer;
   }
 
-  /**
-   * Applies the records of a large batch in time slices, without publishing the new image. Called before {@link handleCommit} gets the same
-   * batch.
-   */
-  async prepareCommit(batch: CommittedBatch): Promise<void> {
-    const records = await this.#clock.scheduler.map(batch.records, (record) => this.#decode(record));
-    let builder: ImageBuilder | undefined;
-    // The state of a metadata transaction must not change before the commit.
-    if (this.#transaction === undefined && !records.some((loaded) => loaded !== undefined && isTransactionRecord(loaded.record))) {
-      const next = new ImageBuilder(this.#image);
-      await this.#clock.scheduler.map(records, (loaded) => loaded !== undefined && this.#apply(loaded, next));
-      await this.#clock.scheduler.run(next.calculateDelta());
-      builder = next;
-    }
-    this.#prepared = { batch, records, builder };
-  }
-
-  handleCommit(batch: CommittedBatch): void {
+  /** Applies the records of a batch, without publishing the new image. {@link handleCommit} or {@link handleSnapshot} must be called next. */
+  *prepareCommit(batch: CommittedBatch): Steps<void> {
     assert(
       batch.baseOffset > this.#image.offset,
       `the metadata batch at offset ${batch.baseOffset} was already applied, up to offset ${this.#image.offset}`,
     );
-    const prepared = this.#prepared?.batch === batch ? this.#prepared : undefined;
+    const builder = new ImageBuilder(this.#image);
+    for (const record of batch.records) {
+      const loaded = this.#decode(record);
+      if (loaded !== undefined) this.#apply(loaded, builder);
+      yield;
+    }
+    yield* builder.calculateDelta();
+    this.#prepared = { batch, builder };
+  }
+
+  handleCommit(batch: CommittedBatch): void {
+    if (this.#prepared?.batch !== batch) finishSteps(this.prepareCommit(batch));
+    const { builder } = this.#prepared!;
     this.#prepared = undefined;
-    const builder = prepared?.builder ?? this.#applyAll(prepared?.records ?? this.#decodeAll(batch));
     for (const { value } of batch.records) this.#bytesSinceSnapshot += value.length;
     const { image, delta } = builder.finish({ offset: batch.lastOffset, leaderEpoch: batch.leaderEpoch, timestamp: batch.appendTimestamp });
     checkVersion(image);
@@ -147,17 +134,21 @@ export class MetadataLoader {
     this.#maybeSnapshot();
   }
 
-  /**
-   * Creates the metadata image of a large snapshot in time slices, without publishing the image. Called before {@link handleSnapshot} gets the
-   * same snapshot.
-   */
-  async prepareSnapshot(snapshot: LoadedSnapshot): Promise<void> {
-    this.#preparedSnapshot = { snapshot, loaded: await this.#clock.scheduler.run(this.#loadSnapshot(snapshot)) };
+  /** Creates the metadata image of a snapshot, without publishing the image. Called before {@link handleSnapshot} gets the same snapshot. */
+  *prepareSnapshot(snapshot: LoadedSnapshot): Steps<void> {
+    const { endOffset, leaderEpoch, lastContainedLogTimestamp: timestamp, records } = snapshot;
+    const position: LogPosition = { offset: endOffset - 1n, leaderEpoch, timestamp };
+    assert(
+      position.offset >= this.#image.offset,
+      `the snapshot ends at offset ${position.offset}, but offset ${this.#image.offset} is already applied`,
+    );
+    const loaded = yield* loadSnapshotImage(this.#image, this.#decodeSnapshot(position.offset, records), position);
+    this.#preparedSnapshot = { snapshot, loaded };
   }
 
   handleSnapshot(snapshot: LoadedSnapshot): void {
-    const prepared = this.#preparedSnapshot?.snapshot === snapshot ? this.#preparedSnapshot.loaded : undefined;
-    const { image, delta } = prepared ?? finishSteps(this.#loadSnapshot(snapshot));
+    if (this.#preparedSnapshot?.snapshot !== snapshot) finishSteps(this.prepareSnapshot(snapshot));
+    const { image, delta } = this.#preparedSnapshot!.loaded;
     checkVersion(image);
     this.#transaction = undefined;
     this.#prepared = undefined;
@@ -165,15 +156,6 @@ export class MetadataLoader {
     this.#bytesSinceSnapshot = 0;
     this.#lastSnapshotAt = this.#clock.monotonic();
     this.#publish(image, delta);
-  }
-
-  #loadSnapshot({ endOffset, leaderEpoch, lastContainedLogTimestamp: timestamp, records }: LoadedSnapshot): Steps<NewImage> {
-    const position: LogPosition = { offset: endOffset - 1n, leaderEpoch, timestamp };
-    assert(
-      position.offset >= this.#image.offset,
-      `the snapshot ends at offset ${position.offset}, but offset ${this.#image.offset} is already applied`,
-    );
-    return loadSnapshotImage(this.#image, this.#decodeSnapshot(position.offset, records), position);
   }
 
   *#decodeSnapshot(offset: bigint, records: readonly Buffer[]): Generator<MetadataRecord> {
@@ -199,16 +181,6 @@ export class MetadataLoader {
       this.#log.error({ offset: String(offset), error: error.message }, 'skipping a malformed record of the metadata log');
       return undefined;
     }
-  }
-
-  #decodeAll({ records }: CommittedBatch): (LoadedRecord | undefined)[] {
-    return records.map((record) => this.#decode(record));
-  }
-
-  #applyAll(records: readonly (LoadedRecord | undefined)[]): ImageBuilder {
-    const builder = new ImageBuilder(this.#image);
-    for (const loaded of records) if (loaded !== undefined) this.#apply(loaded, builder);
-    return builder;
   }
 
   /** Applies a record, or adds it to the open metadata transaction. @throws AssertionError that names the record and its offset */
@@ -272,10 +244,6 @@ export class MetadataLoader {
       },
     );
   }
-}
-
-function isTransactionRecord({ name }: MetadataRecord): boolean {
-  return name === 'BeginTransactionRecord' || name === 'EndTransactionRecord' || name === 'AbortTransactionRecord';
 }
 
 /** Encodes an image as the records of a snapshot. */

@@ -1,5 +1,5 @@
 import type { RequestRouter, Telemetry } from '#broker';
-import { type Clock, type Logger, sleep } from '#platform';
+import type { Clock, Logger } from '#platform';
 import type { HttpLatencySource } from './collectors/http.ts';
 import { createCollectors } from './collectors/index.ts';
 import { readProcessMetrics } from './collectors/process.ts';
@@ -21,8 +21,6 @@ export interface MetricsOptions {
 
 /** Maximum number of series per metric. Clusters with more partitions report series per topic, unless the request has detail=partition. */
 const maxSeriesPerMetric = 1000;
-/** Maximum time that a scrape blocks the event loop before it pauses. */
-const maxBlockingMs = 5;
 
 const scrapeSuccess = defineGauge(
   'kafkalite_scrape_success',
@@ -59,7 +57,7 @@ export class Metrics {
     format: MetricsFormat;
   }): Promise<{ contentType: string; text: string }> {
     const { telemetry, clock } = this.#options;
-    const yieldToEventLoop = createYield(clock);
+    const yieldToEventLoop = async () => clock.scheduler.pause();
     const samples = new MetricSamples();
     this.#process = await readProcessMetrics();
     const scrape = {
@@ -105,14 +103,4 @@ export class Metrics {
 
 function countPartitions({ services: { image } }: Telemetry): number {
   return image.topics.all().reduce((sum, { partitions }) => sum + partitions.length, 0);
-}
-
-/** Creates a function that yields to the event loop if at least `maxBlockingMs` have passed since the last yield. */
-function createYield(clock: Clock): () => Promise<void> {
-  let startedAt = clock.monotonic();
-  return async () => {
-    if (clock.monotonic() - startedAt < maxBlockingMs) return;
-    await sleep(clock, 0);
-    startedAt = clock.monotonic();
-  };
 }

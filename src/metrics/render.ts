@@ -9,7 +9,7 @@ export const contentTypes: Readonly<Record<MetricsFormat, string>> = {
   openmetrics: Registry.OPENMETRICS_CONTENT_TYPE,
 };
 
-/** Number of series to format before yielding to the event loop. */
+/** Number of series per call of prom-client, which cannot pause. A call per series would format the HELP line each time. */
 const seriesPerChunk = 500;
 
 /**

@@ -12,3 +12,8 @@ export function background(work: unknown, log: Logger, what: string, level: 'deb
     if ((error as Error | undefined)?.name !== 'AbortError') log[level]({ error: String(error) }, `could not ${what}`);
   });
 }
+
+/** For `.catch(ignoreError)`, where an error is expected, or reported elsewhere. A failed assertion is never ignored. */
+export function ignoreError(error: unknown): undefined {
+  if (error instanceof AssertionError) throw error;
+}

@@ -7,6 +7,26 @@ export interface BackoffPolicy {
   readonly maxMs: number;
 }
 
+/** The backoff policies, by what has failed. Use another timing only if a Kafka config or a measured failover time requires it. */
+export const backoffs = {
+  /** A client's request waits for something that takes milliseconds, such as an election. The next attempt costs almost nothing. */
+  failover: { initialMs: 10, maxMs: 20 },
+  /** A request to another broker. Clients may wait for its effect. */
+  request: { initialMs: 50, maxMs: 200 },
+  /** A connection to a broker, which may be down for long. These are Kafka's defaults of `reconnect.backoff.ms` and its maximum. */
+  connection: { initialMs: 50, maxMs: 1_000 },
+  /** A write or read of a log, usually on a full disk. */
+  storage: { initialMs: 500, maxMs: 500 },
+  /** Something that takes seconds to change, such as an identity provider or the voters of the quorum. */
+  external: { initialMs: 1_000, maxMs: 5_000 },
+} as const satisfies Record<string, BackoffPolicy>;
+
+/** The delay before the next attempt. @param earlierFailures failures in a row before this one. Omit it to retry at a fixed interval */
+export function backoffMs({ initialMs, maxMs }: BackoffPolicy, earlierFailures = 0): number {
+  // The power must stay finite, because 0 times infinity is NaN.
+  return Math.min(maxMs, initialMs * 2 ** Math.min(earlierFailures, 64));
+}
+
 /** Exponential backoff for one thing that can fail, such as a connection. */
 export class Backoff {
   readonly #policy: BackoffPolicy;
@@ -26,7 +46,7 @@ export class Backoff {
 
   /** Counts a failure, and returns the delay until the next attempt. */
   nextDelayMs(): number {
-    const delayMs = Math.min(this.#policy.maxMs, this.#policy.initialMs * 2 ** this.#failures++);
+    const delayMs = backoffMs(this.#policy, this.#failures++);
     return this.#random === undefined ? delayMs : delayMs * (0.8 + 0.4 * this.#random.fraction());
   }
 

@@ -5,8 +5,8 @@
 
 export { type AuditLine, type AuditOutput, formatAuditLine } from './audit-output.ts';
 export { awaitLater } from './await-later.ts';
-export { background } from './background.ts';
-export { Backoff, type BackoffPolicy, retry } from './backoff.ts';
+export { background, ignoreError } from './background.ts';
+export { Backoff, type BackoffPolicy, backoffMs, backoffs, retry } from './backoff.ts';
 export { BoundedMap } from './bounded-map.ts';
 export { type Clock, sleep, type Timer, waitUpTo } from './clock.ts';
 export { escapeControlCharacters, escapeTerminalSequences } from './control-characters.ts';
@@ -18,10 +18,11 @@ export { EmbeddedProcess, type EmbeddedProcessOptions } from './embedded/process
 export { ProcessNetwork, ReservedPort } from './embedded/process-network.ts';
 export { freeMemory } from './free-memory.ts';
 export { IdMap, IdSet, idKey } from './id-map.ts';
+export { InFlight } from './in-flight.ts';
 export { type IpNetwork, isIpAddress, parseIpNetwork } from './ip-address.ts';
 export { type Logger, silentLogger } from './log.ts';
-export { LogLimiter } from './log-limiter.ts';
 export { createLeveledLogger, type LogLevel, LogLevels, levelsOf, logLevels } from './log-levels.ts';
+export { LogLimiter } from './log-limiter.ts';
 export {
   type Address,
   type Connection,

@@ -22,6 +22,11 @@ export class Semaphore {
     }
   }
 
+  /** For a lock: resolves when all earlier work has ended. */
+  idle(): Promise<void> {
+    return this.run(() => {});
+  }
+
   /** Takes a permit, which the caller must {@link release}. Returns a promise only if it must wait. @throws the reason of `signal` */
   acquire(signal?: AbortSignal): Promise<void> | undefined {
     signal?.throwIfAborted();

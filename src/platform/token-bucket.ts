@@ -9,18 +9,20 @@ export class TokenBucket {
     this.#burstSeconds = burstSeconds;
   }
 
-  /** Takes tokens, even if there are too few. A negative number returns tokens. @param limit tokens per second */
+  /** Takes tokens, even if there are too few. A negative number returns tokens. @param limit tokens per second; may be infinite */
   take(count: number, limit: number, now: number): void {
     this.#tokens = Math.min(this.#burstSeconds * limit, this.available(limit, now) - count);
   }
 
   /** How long until the bucket is no longer overdrawn; 0 if it is not. */
   throttleMs(limit: number, now: number): number {
-    return Math.max(0, Math.round((-this.available(limit, now) * 1000) / limit));
+    const tokens = this.available(limit, now);
+    return tokens >= 0 ? 0 : Math.round((-tokens * 1000) / limit);
   }
 
   /** Number of tokens in the bucket; negative if it is overdrawn. */
   available(limit: number, now: number): number {
+    if (limit === Number.POSITIVE_INFINITY) return limit;
     const burst = this.#burstSeconds * limit;
     this.#tokens = Math.min(burst, (this.#tokens ?? burst) + (limit * (now - this.#refilledAt)) / 1000);
     this.#refilledAt = now;

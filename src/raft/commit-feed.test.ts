@@ -32,10 +32,13 @@ beforeEach(() => {
     failed: (error) => events.push(String(error)),
   });
   feed.add({
-    prepareCommit: async ({ baseOffset }) => void events.push(`prepare ${baseOffset}`),
+    *prepareCommit({ baseOffset }) {
+      yield;
+      events.push(`prepare ${baseOffset}`);
+    },
     handleCommit: ({ baseOffset, records }) => events.push(`commit ${baseOffset} with ${records.length} records`),
-    prepareSnapshot: async ({ endOffset }) => {
-      await clock.nextTurn();
+    *prepareSnapshot({ endOffset, records }) {
+      for (const _ of records) yield;
       events.push(`prepare snapshot up to ${endOffset}`);
     },
     handleSnapshot: ({ endOffset }) => events.push(`snapshot up to ${endOffset}`),
@@ -46,11 +49,11 @@ beforeEach(() => {
 test('a large batch is delivered after the listener has prepared it, and all batches are delivered in log order', async () => {
   feed.push({ type: 'commit', upTo: 2002n });
   feed.run();
-  expect(events).toEqual(['commit 0 with 1 records']);
+  expect(events).toEqual(['prepare 0', 'commit 0 with 1 records']);
 
   await world.run({ forMs: 100 });
 
-  expect(events.slice(1)).toEqual(['prepare 1', 'commit 1 with 2000 records', 'commit 2001 with 1 records']);
+  expect(events.slice(2)).toEqual(['prepare 1', 'commit 1 with 2000 records', 'prepare 2001', 'commit 2001 with 1 records']);
 });
 
 test('many small batches are delivered in several turns of the event loop, unless a snapshot replaces them', async () => {
@@ -66,8 +69,8 @@ test('many small batches are delivered in several turns of the event loop, unles
   feed.push({ type: 'commit', upTo: 500n });
   await world.run({ forMs: 100 });
 
-  expect(events.length).toBeLessThan(500);
-  expect(events.slice(-2)).toEqual(['snapshot up to 499', 'commit 499 with 1 records']);
+  expect(events).not.toContain('commit 498 with 1 records');
+  expect(events.slice(-3)).toEqual(['snapshot up to 499', 'prepare 499', 'commit 499 with 1 records']);
 });
 
 test('a large batch is not delivered if a snapshot replaces the log while the listener prepares the batch', async () => {
@@ -90,7 +93,7 @@ test('a large snapshot is delivered after the listener has prepared it, and befo
 
   await world.run({ forMs: 100 });
 
-  expect(events).toEqual(['prepare snapshot up to 2001', 'snapshot up to 2001', 'commit 2001 with 1 records']);
+  expect(events).toEqual(['prepare snapshot up to 2001', 'snapshot up to 2001', 'prepare 2001', 'commit 2001 with 1 records']);
 });
 
 test('a closed feed does not deliver a snapshot that the listener was preparing', async () => {

@@ -1,5 +1,5 @@
-import type { Clock, Logger, Scheduler } from '#platform';
-import { batchesIn, type LogRecord, type RecordBatch } from '#protocol';
+import { type Clock, type Logger, type Steps, type Task, wait } from '#platform';
+import { batchesIn, type RecordBatch } from '#protocol';
 import type { Log } from '#storage';
 import type { SnapshotContent } from './snapshot-store.ts';
 
@@ -25,14 +25,14 @@ export interface DeliveredSnapshot {
 /** Receives the committed records of the metadata log. Methods are called in log order, one at a time. */
 export interface RaftListener {
   /**
-   * Called before {@link handleCommit} for batches with many records. The listener can prepare such a batch in time slices, so that it does
-   * not block the event loop. If a snapshot replaces the log before the promise resolves, {@link handleCommit} is not called for the batch.
+   * Called before {@link handleCommit} with the same object, for the work that can take long. If a snapshot replaces the log before the last
+   * step, {@link handleCommit} is not called for the batch.
    */
-  prepareCommit?(batch: CommittedRecords): Promise<void>;
+  prepareCommit?(batch: CommittedRecords): Steps<void>;
   /** Called for each committed batch of metadata records. Control batches are skipped, so the offsets have gaps. */
   handleCommit(batch: CommittedRecords): void;
-  /** Like {@link prepareCommit}, for snapshots with many records. {@link handleSnapshot} then gets the same object. */
-  prepareSnapshot?(snapshot: DeliveredSnapshot): Promise<void>;
+  /** Like {@link prepareCommit}, before {@link handleSnapshot}. */
+  prepareSnapshot?(snapshot: DeliveredSnapshot): Steps<void>;
   /** Called with a snapshot. The listener must replace all state that it has built from earlier records with the snapshot. */
   handleSnapshot(snapshot: DeliveredSnapshot): void;
   /**
@@ -48,8 +48,6 @@ type FeedItem =
   | { readonly type: 'leader'; readonly leaderId: number; readonly leaderEpoch: number };
 
 const maxReadBytes = 1024 * 1024;
-/** Maximum number of records that are decoded without a pause for the event loop. Larger batches and snapshots are decoded in time slices. */
-const maxRecordsAtOnce = 500;
 
 /** Delivers committed batches, snapshots and leader changes to the listeners, in order. */
 export class CommitFeed {
@@ -95,121 +93,78 @@ export class CommitFeed {
     this.#closed = true;
   }
 
-  /**
-   * Delivers the queued commits, snapshots and leader changes. Small snapshots, and small batches that are in memory, are delivered
-   * synchronously.
-   */
+  /** Delivers the queued commits, snapshots and leader changes. Does so synchronously, unless it must read a file or pause. */
   run(): void {
-    if (this.#running) return;
+    if (!this.#running) void this.#deliverQueued();
+  }
+
+  async #deliverQueued(): Promise<void> {
     this.#running = true;
-    this.#processQueue().catch((error: unknown) => {
+    try {
+      await this.#clock.scheduler.run(this.#processQueue());
+    } catch (error) {
       this.#closed = true;
       this.#logger.error({ error }, 'could not apply committed metadata records, leaving the metadata quorum');
       this.#failed(error);
-    });
+    }
   }
 
-  async #processQueue(): Promise<void> {
+  *#processQueue(): Task<void> {
     for (let item = this.#queue[0]; item !== undefined && !this.#closed; item = this.#queue[0]) {
       if (item.type === 'commit') {
         if (this.#position >= item.upTo) this.#queue.shift();
-        else {
-          const reading = this.#readNext(item.upTo);
-          if (reading !== undefined) await reading;
-        }
+        else yield* this.#deliverNextBatches(item.upTo);
         continue;
       }
       this.#queue.shift();
-      if (item.type === 'snapshot') {
-        const preparing = this.#deliverSnapshot(item.snapshot);
-        if (preparing !== undefined) await preparing;
-      } else
-        for (const listener of this.#listeners) listener.handleLeaderChange({ leaderId: item.leaderId, leaderEpoch: item.leaderEpoch });
+      if (item.type === 'snapshot') yield* this.#deliverSnapshot(item.snapshot);
+      else for (const listener of this.#listeners) listener.handleLeaderChange({ leaderId: item.leaderId, leaderEpoch: item.leaderEpoch });
     }
-    // The queue is still empty, because nothing was awaited since the loop checked the queue.
+    // The queue is still empty, because there was no pause since the loop checked the queue.
     this.#running = false;
   }
 
-  /** Reads the next committed batches and delivers them. Returns undefined if they were delivered synchronously. */
-  #readNext(upTo: bigint): Promise<void> | undefined {
-    const resets = this.#snapshotCount;
-    const read = this.#log.read({ fetchOffset: this.#position, maxBytes: maxReadBytes, upTo });
-    if (!(read instanceof Promise)) return this.#deliverBatches(read.records);
-    return read.then(
-      ({ records }) => (resets === this.#snapshotCount ? this.#deliverBatches(records) : undefined),
-      (error: unknown) => {
-        if (resets === this.#snapshotCount) throw error;
-      },
-    );
-  }
-
-  /**
-   * Delivers the batches up to and including the first large batch. The remaining batches are read from the log again later. Pauses between
-   * the batches while the time slice is used up.
-   */
-  #deliverBatches(bytes: Buffer): Promise<void> | undefined {
-    return this.#deliverNext(batchesIn(bytes), this.#clock.scheduler);
-  }
-
-  #deliverNext(batches: Iterator<RecordBatch>, scheduler: Scheduler): Promise<void> | undefined {
-    for (let next = batches.next(); !next.done; next = batches.next()) {
-      const batch = next.value;
-      if (this.#closed) return undefined;
-      if (batch.baseOffset < this.#position) continue;
-      if (batch.isControl) this.#position = batch.lastOffset + 1n;
-      else if (batch.recordCount > maxRecordsAtOnce) return this.#deliverLargeBatch(batch);
-      else this.#deliver(committedRecords(batch, [...batch.records()]));
-      const pause = this.#position < this.#queuedEnd ? scheduler.pause() : undefined;
-      if (pause === undefined) continue;
-      const resets = this.#snapshotCount;
-      return pause.then(() => (resets === this.#snapshotCount ? this.#deliverNext(batches, scheduler) : undefined));
+  /** Reads the next committed batches and delivers them. Stops if a snapshot replaces the log during a pause. */
+  *#deliverNextBatches(upTo: bigint): Task<void> {
+    const snapshotCount = this.#snapshotCount;
+    const isWanted = () => !this.#closed && snapshotCount === this.#snapshotCount;
+    let bytes: Buffer;
+    try {
+      bytes = (yield* wait(this.#log.read({ fetchOffset: this.#position, maxBytes: maxReadBytes, upTo }))).records;
+    } catch (error) {
+      if (isWanted()) throw error;
+      return;
     }
-    return undefined;
+    for (const batch of batchesIn(bytes)) {
+      if (!isWanted()) return;
+      if (batch.baseOffset < this.#position) continue;
+      if (batch.isControl) {
+        this.#position = batch.lastOffset + 1n;
+        continue;
+      }
+      const committed = yield* decodeBatch(batch);
+      for (const listener of this.#listeners) yield* listener.prepareCommit?.(committed) ?? [];
+      if (!isWanted()) return;
+      this.#position = batch.lastOffset + 1n;
+      for (const listener of this.#listeners) listener.handleCommit(committed);
+    }
   }
 
-  async #deliverLargeBatch(batch: RecordBatch): Promise<void> {
-    const resets = this.#snapshotCount;
-    const records = await this.#clock.scheduler.map(batch.records(), (record) => record);
-    const committed = committedRecords(batch, records);
-    for (const listener of this.#listeners) await listener.prepareCommit?.(committed);
-    if (!this.#closed && resets === this.#snapshotCount) this.#deliver(committed);
-  }
-
-  /** End of the committed records that are known at the moment. */
-  get #queuedEnd(): bigint {
-    const next = this.#queue[0];
-    return next?.type === 'commit' ? next.upTo : this.#position;
-  }
-
-  #deliver(committed: CommittedRecords): void {
-    this.#position = committed.lastOffset + 1n;
-    for (const listener of this.#listeners) listener.handleCommit(committed);
-  }
-
-  /** Returns undefined if the snapshot was delivered synchronously. */
-  #deliverSnapshot({ id, lastContainedLogTimestamp, records }: SnapshotContent): Promise<void> | undefined {
+  *#deliverSnapshot({ id, lastContainedLogTimestamp, records }: SnapshotContent): Steps<void> {
     const snapshot = { endOffset: id.endOffset, leaderEpoch: id.epoch, lastContainedLogTimestamp, records };
-    const deliver = () => {
-      this.#position = id.endOffset;
-      for (const listener of this.#listeners) listener.handleSnapshot(snapshot);
-    };
-    if (records.length > maxRecordsAtOnce) return this.#prepareSnapshot(snapshot, deliver);
-    deliver();
-    return undefined;
-  }
-
-  async #prepareSnapshot(snapshot: DeliveredSnapshot, deliver: () => void): Promise<void> {
-    for (const listener of this.#listeners) await listener.prepareSnapshot?.(snapshot);
-    if (!this.#closed) deliver();
+    for (const listener of this.#listeners) yield* listener.prepareSnapshot?.(snapshot) ?? [];
+    if (this.#closed) return;
+    this.#position = id.endOffset;
+    for (const listener of this.#listeners) listener.handleSnapshot(snapshot);
   }
 }
 
-function committedRecords(batch: RecordBatch, records: readonly LogRecord[]): CommittedRecords {
-  return {
-    baseOffset: batch.baseOffset,
-    lastOffset: batch.lastOffset,
-    leaderEpoch: batch.partitionLeaderEpoch,
-    appendTimestamp: Number(batch.maxTimestamp),
-    records: records.map(({ offset, value }) => ({ offset, value: value ?? Buffer.alloc(0) })),
-  };
+function* decodeBatch(batch: RecordBatch): Steps<CommittedRecords> {
+  const records: CommittedRecords['records'][number][] = [];
+  for (const { offset, value } of batch.records()) {
+    records.push({ offset, value: value ?? Buffer.alloc(0) });
+    yield;
+  }
+  const { baseOffset, lastOffset, partitionLeaderEpoch: leaderEpoch } = batch;
+  return { baseOffset, lastOffset, leaderEpoch, appendTimestamp: Number(batch.maxTimestamp), records };
 }

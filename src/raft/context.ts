@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Address, Random } from '#platform';
+import { type Address, backoffMs, type Random } from '#platform';
 import type { ErrorName } from '#protocol';
 import { EpochTrust } from './epoch-trust.ts';
 import type { ClusterFormation } from './formation.ts';
@@ -260,13 +260,13 @@ export class RaftContext {
    * @param position place among the successors; the first one, with the position 0, does not wait
    */
   successorBackoffMs(position: number): number {
-    return position <= 0 ? 0 : Math.min(this.config.electionBackoffMaxMs, 50 * 2 ** position) + this.random.below(50);
+    return position <= 0 ? 0 : backoffMs({ initialMs: 50, maxMs: this.config.electionBackoffMaxMs }, position) + this.random.below(50);
   }
 
   /** Random backoff after a lost election, so that a split vote does not repeat. The maximum doubles with each lost election in a row. */
   lostElectionBackoffMs(): number {
     this.#lostElections++;
-    const maxMs = Math.min(this.config.electionBackoffMaxMs, 100 * 2 ** Math.min(this.#lostElections, 10));
+    const maxMs = backoffMs({ initialMs: 100, maxMs: this.config.electionBackoffMaxMs }, this.#lostElections);
     return 1 + this.random.below(Math.max(1, maxMs));
   }
 

@@ -1,4 +1,4 @@
-import type { Address } from '#platform';
+import { type Address, backoffMs } from '#platform';
 import { clusterIdOf } from './cluster-id.ts';
 import type { RaftContext, RequestSender } from './context.ts';
 import type { DiscoveryResponse, FormationState, RaftRequest, RaftResponse, ReplicaKey, Voter } from './types.ts';
@@ -136,7 +136,7 @@ export class ClusterFormation implements RequestSender {
 
   /** Election timeout while a cluster is being formed. Starts short and doubles with each failed election. */
   electionTimeoutMs(): number {
-    return Math.min(this.#context.config.electionTimeoutMs, formationElectionTimeoutMs * 2 ** Math.min(this.#elections++, 10));
+    return backoffMs({ initialMs: formationElectionTimeoutMs, maxMs: this.#context.config.electionTimeoutMs }, this.#elections++);
   }
 
   /**

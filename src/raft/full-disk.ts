@@ -1,8 +1,5 @@
-import { type Clock, DiskError, type Logger, sleep } from '#platform';
+import { backoffMs, backoffs, type Clock, DiskError, type Logger, sleep } from '#platform';
 import { NoSpaceError } from '#storage';
-
-/** Retry interval after a write failed because the disk was full. */
-export const fullDiskRetryMs = 500;
 
 export function isFullDisk(error: unknown): boolean {
   return error instanceof NoSpaceError || (error instanceof DiskError && error.isDiskFull);
@@ -27,7 +24,7 @@ export async function retryWhileDiskFull(
           { error: (error as Error).message },
           'cannot write the state of the metadata quorum because the disk is full; will retry',
         );
-      await sleep(options.clock, fullDiskRetryMs);
+      await sleep(options.clock, backoffMs(backoffs.storage));
     }
   }
 }

@@ -1,8 +1,8 @@
-import { type Clock, type Logger, sleep } from '#platform';
+import { backoffMs, backoffs, type Clock, type Logger, sleep } from '#platform';
 import { buildRecordBatch } from '#protocol';
 import { type Log, NoSpaceError } from '#storage';
 import { buildRaftBatch, encodeControlRecord } from './control-records.ts';
-import { fullDiskRetryMs, isFullDisk, retryWhileDiskFull } from './full-disk.ts';
+import { isFullDisk, retryWhileDiskFull } from './full-disk.ts';
 import type { ControlRecord, RaftEffect } from './types.ts';
 
 export interface MetadataLogWriterOptions {
@@ -64,7 +64,7 @@ export class MetadataLogWriter {
     } catch (error) {
       if (!(error instanceof NoSpaceError) || batches.some(({ voters }) => voters !== undefined)) throw error;
       this.#options.logger.warn({ error: error.message }, 'cannot append to the metadata log because the disk is full; will retry');
-      return sleep(this.#options.clock, fullDiskRetryMs);
+      return sleep(this.#options.clock, backoffMs(backoffs.storage));
     }
   }
 
@@ -89,7 +89,7 @@ export class MetadataLogWriter {
       },
       (error: unknown) => {
         if (!isFullDisk(error)) return this.#options.onFlushFailed(error);
-        this.#options.clock.after(fullDiskRetryMs, () => {
+        this.#options.clock.after(backoffMs(backoffs.storage), () => {
           this.#isFlushing = false;
           if (!this.#options.isClosed()) this.flush();
         });

@@ -6,6 +6,7 @@ import {
   type Logger,
   NetworkError,
   type Platform,
+  Semaphore,
   sleep,
   type Timer,
 } from '#platform';
@@ -105,7 +106,7 @@ export class Raft {
   #closed = false;
   #timer: Timer | undefined;
   #timerAt = Number.POSITIVE_INFINITY;
-  #snapshotting: Promise<void> = Promise.resolve();
+  readonly #snapshotWrites = new Semaphore(1);
   /** The batch whose commit latency is being measured. Only one batch is measured at a time. */
   #commitSample: { readonly offset: bigint; readonly appendedAt: number } | undefined;
   /** Commit latency of the batches that this broker has appended as the leader. */
@@ -285,7 +286,7 @@ export class Raft {
     const deadline = this.#clock.monotonic() + resignTimeoutMs;
     while (!this.#closed && this.#node.isResigning && this.#clock.monotonic() < deadline) await sleep(this.#clock, 5);
     this.#close();
-    await this.#snapshotting;
+    await this.#snapshotWrites.idle();
   }
 
   /**
@@ -333,11 +334,9 @@ export class Raft {
       );
     }
     const voters = this.#node.votersAsOf(endOffset);
-    const written = this.#snapshotting.then(() =>
+    return this.#snapshotWrites.run(() =>
       this.#writeSnapshot({ endOffset, epoch: lastContainedEpoch }, lastContainedTimestamp, voters, records),
     );
-    this.#snapshotting = written.catch(() => {});
-    return written;
   }
 
   async vote(request: VoteRequest): Promise<VoteResponseInput> {

@@ -1,4 +1,4 @@
-import { type Clock, type Disk, type DiskFile, finishSteps, type Logger, type Steps } from '#platform';
+import { type Clock, type Disk, type DiskFile, finishSteps, InFlight, type Logger, type Steps } from '#platform';
 import { batchesIn, buildRecordBatch, KafkaError, type RecordBatch } from '#protocol';
 import { buildRaftBatch, encodeControlRecord, readControlBatch, snapshotFooter, snapshotHeader } from './control-records.ts';
 import type { SnapshotId, Voter } from './types.ts';
@@ -38,10 +38,10 @@ export class SnapshotStore {
   readonly #directory: string;
   readonly #log: Logger;
   /** Downloaded snapshots that are being verified, by final file name. */
-  readonly #finishing = new Map<string, Promise<SnapshotContent | undefined>>();
+  readonly #finishing = new InFlight<SnapshotContent | undefined>();
   #ids: SnapshotId[];
 
-  /** @param clock if set, large snapshots are read in time slices, so that they do not block the event loop of a running broker */
+  /** @param clock if set, its scheduler decodes snapshots, so that they do not block the event loop of a running broker */
   constructor(disk: Disk, directory: string, log: Logger, clock?: Clock) {
     this.#disk = disk;
     this.#clock = clock;
@@ -120,11 +120,9 @@ export class SnapshotStore {
     const path = `${this.#path(id)}.new.part`;
     const file = this.#disk.open(path, 'create');
     try {
-      const { scheduler } = clock;
       for (const bytes of encodeSnapshot(id, lastContainedLogTimestamp, voters, records)) {
         if (bytes !== undefined) file.write([bytes], file.size);
-        const pause = scheduler.pause();
-        if (pause !== undefined) await pause;
+        await clock.scheduler.pause();
       }
       await file.sync();
     } finally {
@@ -149,13 +147,7 @@ export class SnapshotStore {
    * loses its leader and finds it again may call this method twice for the same snapshot. Both calls then return the same result.
    */
   completeDownload(id: SnapshotId): Promise<SnapshotContent | undefined> {
-    const name = snapshotFileName(id);
-    let finishing = this.#finishing.get(name);
-    if (finishing === undefined) {
-      finishing = this.#verifyDownload(id).finally(() => this.#finishing.delete(name));
-      this.#finishing.set(name, finishing);
-    }
-    return finishing;
+    return this.#finishing.join(() => this.#verifyDownload(id), snapshotFileName(id));
   }
 
   async #verifyDownload(id: SnapshotId): Promise<SnapshotContent | undefined> {

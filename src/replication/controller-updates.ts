@@ -1,11 +1,9 @@
-import { type Clock, type Logger, NetworkError, type Timer } from '#platform';
+import { Backoff, backoffs, type Clock, type Logger, NetworkError, type Timer } from '#platform';
 import { KafkaError } from '#protocol';
 
 export interface ControllerUpdatesOptions<Key, Update> {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Retry interval after a failed or incomplete request. */
-  readonly retryMs: number;
   /** Name of the updates in log messages, such as "ISR changes". */
   readonly subject: string;
   /** Whether an update must still be sent. Checked before each request. */
@@ -13,7 +11,7 @@ export interface ControllerUpdatesOptions<Key, Update> {
   /**
    * Sends all pending updates in one request. Must call {@link ControllerUpdates.removeUpdate} for each update that the controller has
    * accepted or rejected.
-   * @returns true if some updates must be retried after `retryMs`
+   * @returns true if some updates must be retried after a backoff
    * @throws NetworkError, KafkaError if the whole request must be retried
    */
   readonly send: (updates: ReadonlyMap<Key, Update>) => Promise<boolean>;
@@ -26,6 +24,7 @@ export interface ControllerUpdatesOptions<Key, Update> {
 export class ControllerUpdates<Key, Update> {
   readonly #options: ControllerUpdatesOptions<Key, Update>;
   readonly #pending = new Map<Key, Update>();
+  readonly #backoff = new Backoff(backoffs.request);
   #timer: Timer | undefined;
   #inFlight = false;
   #closed = false;
@@ -63,7 +62,7 @@ export class ControllerUpdates<Key, Update> {
   }
 
   async #send(): Promise<void> {
-    const { send, isNeeded, retryMs, logger, subject } = this.#options;
+    const { send, isNeeded, logger, subject } = this.#options;
     for (const [key, update] of this.#pending) if (isNeeded?.(key, update) === false) this.#pending.delete(key);
     if (this.#pending.size === 0 || this.#closed) return;
     this.#inFlight = true;
@@ -76,6 +75,7 @@ export class ControllerUpdates<Key, Update> {
     } finally {
       this.#inFlight = false;
     }
-    if (this.#pending.size > 0) this.#scheduleSend(mustRetry ? retryMs : 0);
+    if (!mustRetry) this.#backoff.reset();
+    if (this.#pending.size > 0) this.#scheduleSend(mustRetry ? this.#backoff.nextDelayMs() : 0);
   }
 }

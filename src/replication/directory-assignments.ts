@@ -5,9 +5,6 @@ import type { AssignReplicasToDirsRequestInput, AssignReplicasToDirsResponse } f
 import { ControllerUpdates } from './controller-updates.ts';
 import { replicaKey } from './local-partitions.ts';
 
-/** Retry interval after a failed AssignReplicasToDirs request. */
-const retryMs = 200;
-
 interface DirectoryAssignment {
   readonly topicId: string;
   readonly partition: number;
@@ -38,7 +35,6 @@ export class DirectoryAssignments {
     this.#options = options;
     this.#updates = new ControllerUpdates({
       ...options,
-      retryMs,
       subject: 'directory assignments',
       send: (assignments) => this.#send([...assignments.values()]),
     });

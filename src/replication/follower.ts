@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Logger } from '#platform';
+import { ignoreError, type Logger } from '#platform';
 import { buildEmptyBatch, KafkaError, minOffset, RecordBatch, recordBatchHeaderSize } from '#protocol';
 import { NoSpaceError, type ReplicaLog } from '#storage';
 import { type EpochEnd, truncationOffset } from './truncation.ts';
@@ -105,7 +105,7 @@ export class Follower {
     }
     const start = minOffset(logStartOffset, log.highWatermark);
     // Ignore errors: the next fetch response causes another attempt to raise the log start offset.
-    if (start > log.logStartOffset) void log.incrementLogStartOffset(start).catch(() => {});
+    if (start > log.logStartOffset) void log.incrementLogStartOffset(start).catch(ignoreError);
   }
 
   /**

@@ -5,9 +5,6 @@ import { ControllerUpdates } from './controller-updates.ts';
 import type { IsrProposal } from './isr-state.ts';
 import type { Partition } from './partition.ts';
 
-/** Retry interval after a failed AlterPartition request. */
-const retryMs = 50;
-
 /**
  * Error codes that prove that the controller has rejected the ISR change, including all earlier attempts to send it. The old ISR is still
  * in effect.
@@ -49,7 +46,6 @@ export class IsrChanges {
     this.#options = options;
     this.#updates = new ControllerUpdates({
       ...options,
-      retryMs,
       subject: 'ISR changes',
       isNeeded: (partition, proposal) => partition.leader?.proposal === proposal,
       send: (proposals) => this.#send(proposals),

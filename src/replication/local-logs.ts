@@ -1,5 +1,5 @@
 import type { MetadataDelta, MetadataImage, PartitionImage, TopicImage } from '#metadata';
-import type { Clock, Logger } from '#platform';
+import { type Clock, InFlight, ignoreError, type Logger } from '#platform';
 import { KafkaError } from '#protocol';
 import {
   type AcceptedDamage,
@@ -35,8 +35,8 @@ export class LocalLogs {
   readonly #options: LocalLogsOptions;
   /** The replicas that any metadata image has assigned to this broker. Undefined when all logs of earlier runs are accounted for. */
   #assigned: Set<string> | undefined = new Set();
-  /** The running salvages by partition name. Their logs are incomplete, so every other use of such a log waits. They never reject. */
-  readonly #salvages = new Map<string, Promise<void>>();
+  /** The running salvages by partition name. Their logs are incomplete, so every other use of such a log waits. */
+  readonly #salvages = new InFlight<void>();
 
   constructor(options: LocalLogsOptions) {
     this.#options = options;
@@ -124,22 +124,15 @@ export class LocalLogs {
   ): Promise<void> {
     const { logDirectory, logConfigOf } = this.#options;
     const name = `${topic.name}-${partition}`;
-    if (this.#salvages.has(name)) throw new KafkaError('INVALID_REQUEST', 'the log is already being salvaged');
+    if (this.#salvages.get(name) !== undefined) throw new KafkaError('INVALID_REQUEST', 'the log is already being salvaged');
     if (!(this.findCorruption(topic, partition) instanceof CorruptLogError))
       throw new KafkaError('INVALID_REQUEST', 'the log is not corrupt');
     const replica = { topic: topic.name, topicId: topic.id, partition, leaderEpoch };
-    const salvage = logDirectory
-      .salvagePartition(replica, logConfigOf(topic.name, metadata), accepted)
-      .finally(() => this.#salvages.delete(name));
-    this.#salvages.set(
-      name,
-      salvage.catch(() => {}),
-    );
-    await salvage;
+    await this.#salvages.join(() => logDirectory.salvagePartition(replica, logConfigOf(topic.name, metadata), accepted), name);
   }
 
   #waitForSalvage(topic: string, index: number): Promise<void> | undefined {
-    return this.#salvages.get(`${topic}-${index}`);
+    return this.#salvages.get(`${topic}-${index}`)?.catch(ignoreError);
   }
 
   /** Deletes the log of an offline replica, for example a corrupt or a salvaged one. */

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Clock, Logger } from '#platform';
+import { type Clock, ignoreError, type Logger } from '#platform';
 import { KafkaError, RecordBatch } from '#protocol';
 import type { AppendInfo, AppendOptions, FlushListener, RecordsFor, ReplicaLog } from '#storage';
 import { Follower } from './follower.ts';
@@ -286,7 +286,7 @@ export class Partition {
    */
   async waitUntilAcknowledgedRecordsAreCommitted(timeoutMs: number): Promise<void> {
     const end = this.#leader?.acknowledgedOffset ?? 0n;
-    if (end > this.highWatermark) await this.#writes.producers.add(end - 1n, this.#now + timeoutMs).catch(() => {});
+    if (end > this.highWatermark) await this.#writes.producers.add(end - 1n, this.#now + timeoutMs).catch(ignoreError);
   }
 
   /**

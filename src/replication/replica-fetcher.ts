@@ -1,5 +1,5 @@
 import { AssertionError } from 'node:assert/strict';
-import { awaitLater, type Clock, type Logger, NetworkError, type Timer } from '#platform';
+import { awaitLater, backoffMs, backoffs, type Clock, type Logger, NetworkError, sleep, type Timer } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import type { FetchRequestInput, FetchResponse } from '#protocol/apis/fetch.ts';
 import { CorruptLogError, LogStartWithinBatchError, NoSpaceError, OffsetGapError } from '#storage';
@@ -53,13 +53,11 @@ type PartitionResponse = FetchResponse['responses'][number]['partitions'][number
 /** Delay before new partitions are fetched for the first time, so that one fetch request can add many new partitions. */
 const newPartitionsDelayMs = 2;
 const noRecords = Buffer.alloc(0);
-/** Wait time before a partition is fetched again after the disk was full. */
-const fullDiskRetryMs = 1000;
 /**
- * Maximum number of times that the backoff of a partition doubles. The longest backoff is therefore 8 times replica.fetch.backoff.ms.
- * Without the doubling, followers would request thousands of partitions ten times a second while the leader is still opening them.
+ * The longest backoff of a partition, as a multiple of replica.fetch.backoff.ms. With a constant backoff, followers would request thousands
+ * of partitions ten times a second while the leader is still opening them.
  */
-const maxBackoffDoublings = 3;
+const maxBackoffFactor = 8;
 /** A few errors in a row are normal after a leader election. This many take about 15 s with the default backoff. */
 const failuresBeforeWarning = 20;
 
@@ -139,14 +137,14 @@ export class ReplicaFetcher {
   }
 
   async #run(): Promise<void> {
-    const { backoffMs, maxWaitMs } = this.#options.settings;
+    const { settings } = this.#options;
     try {
       while (!this.#closed && this.#partitions.size > 0) {
         while (this.#changed.size > 0) await this.#updatePositions();
         if (this.#closed) return;
         this.#excludeThrottled();
-        if (this.#session.size === 0) await this.#pause(maxWaitMs);
-        else if (!(await this.#fetch()) && !this.#closed) await this.#pause(backoffMs);
+        if (this.#session.size === 0) await this.#pause(settings.maxWaitMs);
+        else if (!(await this.#fetch()) && !this.#closed) await this.#pause(settings.backoffMs);
       }
     } finally {
       this.#running = false;
@@ -268,8 +266,8 @@ export class ReplicaFetcher {
       if (failures === failuresBeforeWarning) logger.warn(fields, 'could not fetch a partition many times in a row, still retrying');
       else logger.debug(fields, 'could not fetch a partition, retrying');
       this.#failures.set(partition, failures + 1);
-      const backoffMs = settings.backoffMs * 2 ** Math.min(failures, maxBackoffDoublings);
-      this.#excludeFor(partition, thrown instanceof NoSpaceError ? fullDiskRetryMs : backoffMs);
+      const policy = { initialMs: settings.backoffMs, maxMs: maxBackoffFactor * settings.backoffMs };
+      this.#excludeFor(partition, backoffMs(thrown instanceof NoSpaceError ? backoffs.storage : policy, failures));
     }
   }
 
@@ -297,16 +295,11 @@ export class ReplicaFetcher {
     this.#session.delete({ topicId, partition: index });
   }
 
-  #pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const end = (): void => {
-        this.#interrupt = undefined;
-        timer.cancel();
-        resolve();
-      };
-      const timer = this.#options.clock.after(delayMs, end);
-      this.#interrupt = end;
-    });
+  async #pause(delayMs: number): Promise<void> {
+    const interruption = new AbortController();
+    this.#interrupt = () => interruption.abort();
+    await sleep(this.#options.clock, delayMs, interruption.signal);
+    this.#interrupt = undefined;
   }
 }
 

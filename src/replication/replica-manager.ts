@@ -1,6 +1,6 @@
 import { AssertionError } from 'node:assert/strict';
 import { areAllDirectoriesCordoned, type MetadataDelta, type MetadataImage, type PartitionImage, type TopicImage } from '#metadata';
-import type { Clock, Logger, Timer } from '#platform';
+import { backoffMs, backoffs, type Clock, type Logger, Semaphore, type Timer } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import type { AlterPartitionRequestInput, AlterPartitionResponse } from '#protocol/apis/alter-partition.ts';
 import type { AssignReplicasToDirsRequestInput, AssignReplicasToDirsResponse } from '#protocol/apis/assign-replicas-to-dirs.ts';
@@ -24,8 +24,6 @@ const checkIntervalMs = 250;
 const checksPerIdleCheck = 16;
 /** Number of partitions that are opened or deleted in parallel, so that they share fsyncs of the data directory. */
 const parallelPartitions = 64;
-/** Retry interval for partitions that could not be opened because the disk was full. */
-const reopenRetryMs = 1000;
 
 /**
  * Sends replication requests to other brokers and to the controller. If a request fails, the methods reject with NetworkError or
@@ -86,7 +84,7 @@ export class ReplicaManager {
   readonly #timers: Timer[];
   #image: MetadataImage | undefined;
   #appliedOffset = -1n;
-  #work: Promise<void> = Promise.resolve();
+  readonly #changes = new Semaphore(1);
   #onApplied: (offset: bigint) => void = () => {};
   readonly #leadershipListeners: LeadershipListener[] = [];
   #isChecking = false;
@@ -126,7 +124,7 @@ export class ReplicaManager {
     logDirectory.onOffline((error) => this.#goOffline(error));
     this.#timers = [
       clock.every(checkIntervalMs, () => void this.#checkPartitions()),
-      clock.every(reopenRetryMs, () => this.#reopenPartitions()),
+      clock.every(backoffMs(backoffs.storage), () => this.#reopenPartitions()),
     ];
   }
 
@@ -186,15 +184,14 @@ export class ReplicaManager {
     this.#fetchers.close();
     this.#isrChanges.close();
     this.#assignments.close();
-    await this.#work;
+    await this.#changes.idle();
     const shuttingDown = new KafkaError('NOT_LEADER_OR_FOLLOWER', 'this broker is shutting down');
     await this.#forEach(this.partitions.all(), (partition) => partition.close(shuttingDown));
   }
 
   /** Runs `work` after all earlier changes to the logs. */
   #enqueue(work: () => Promise<void>): Promise<void> {
-    this.#work = this.#work.then(work).catch((error: unknown) => this.#handleError(error));
-    return this.#work;
+    return this.#changes.run(work).catch((error: unknown) => this.#handleError(error));
   }
 
   /**

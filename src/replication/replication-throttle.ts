@@ -1,3 +1,4 @@
+import { TokenBucket } from '#platform';
 import type { Partition } from './partition.ts';
 
 /** The throttled replicas of this broker, and the maximum rate of their replication. */
@@ -19,9 +20,7 @@ const windowMs = 1000;
 export class ReplicationThrottle {
   settings = unthrottled;
   readonly #now: () => number;
-  /** Bytes that may be replicated now; negative after a response above the quota. */
-  #quota = 0;
-  #quotaAt = 0;
+  readonly #quota = new TokenBucket(windowMs / 1000);
 
   /** @param now monotonic milliseconds */
   constructor(now: () => number) {
@@ -31,9 +30,8 @@ export class ReplicationThrottle {
   /** How many milliseconds to delay throttled replicas; 0 while quota is left. */
   get delayMs(): number {
     const { bytesPerSecond } = this.settings;
-    if (bytesPerSecond === Number.POSITIVE_INFINITY) return 0;
-    this.#refill();
-    return this.#quota > 0 ? 0 : Math.min(windowMs, Math.ceil(1 + (-this.#quota * 1000) / Math.max(bytesPerSecond, 1)));
+    const bytes = this.#quota.available(bytesPerSecond, this.#now());
+    return bytes > 0 ? 0 : Math.min(windowMs, Math.ceil(1 + (-bytes * 1000) / Math.max(bytesPerSecond, 1)));
   }
 
   includes({ topic, index }: Pick<Partition, 'topic' | 'index'>): boolean {
@@ -42,15 +40,6 @@ export class ReplicationThrottle {
 
   /** Subtracts replicated bytes from the quota, if the partition is throttled. */
   count(partition: Pick<Partition, 'topic' | 'index'>, bytes: number): void {
-    if (bytes === 0 || this.settings.bytesPerSecond === Number.POSITIVE_INFINITY || !this.includes(partition)) return;
-    this.#refill();
-    this.#quota -= bytes;
-  }
-
-  #refill(): void {
-    const { bytesPerSecond } = this.settings;
-    const now = this.#now();
-    this.#quota = Math.min((bytesPerSecond * windowMs) / 1000, this.#quota + (bytesPerSecond * (now - this.#quotaAt)) / 1000);
-    this.#quotaAt = now;
+    if (bytes > 0 && this.includes(partition)) this.#quota.take(bytes, this.settings.bytesPerSecond, this.#now());
   }
 }

@@ -1,3 +1,4 @@
+import { awaitLater } from '#platform';
 import { KafkaError, type RecordBatch } from '#protocol';
 import type { ReplicaLog } from '#storage';
 
@@ -96,7 +97,7 @@ export class TransactionalAppends {
         throw error;
       },
     );
-    guard.first.catch(() => {});
+    awaitLater(guard.first);
     return appended;
   }
 

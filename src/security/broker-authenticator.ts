@@ -1,4 +1,4 @@
-import { type Address, type PeerCertificate, LogLimiter } from '#platform';
+import { type Address, BoundedMap, InFlight, ignoreError, LogLimiter, type PeerCertificate } from '#platform';
 import { brokerMechanism, KafkaError } from '#protocol';
 import { brokerPrincipal, type ClientConnection, type Principal, usesSasl, usesTls } from '#transport';
 import {
@@ -86,10 +86,10 @@ export class BrokerAuthenticator {
   /** Connections that have selected the SASL mechanism of brokers. */
   readonly #selected = new WeakSet<ClientConnection>();
   /** Confirmed claims, by broker id and hash of the secret. */
-  readonly #confirmed = new Map<string, BrokerClaim>();
-  readonly #pending = new Map<string, Promise<void>>();
+  readonly #confirmed = new BoundedMap<string, BrokerClaim>(maxConfirmedClaims);
+  readonly #pending = new InFlight<void>();
   /** Monotonic time of the first failed attempt to reach a broker that has claimed an id, by broker id. */
-  readonly #unreachableSince = new Map<number, number>();
+  readonly #unreachableSince = new BoundedMap<number, number>(maxUnreachableBrokers);
   readonly #refusals: LogLimiter;
 
   constructor(options: BrokerAuthenticatorOptions) {
@@ -119,7 +119,7 @@ export class BrokerAuthenticator {
     if ('secretHashes' in message) return { authBytes: await this.#answer(message) };
     if ('joinToken' in message) return { authBytes: await this.#admit(message, connection) };
     try {
-      if (this.#isOwnConnection(message) || this.#hasBrokerCertificate(message, connection)) this.#remember(message);
+      if (this.#isOwnConnection(message) || this.#hasBrokerCertificate(message, connection)) this.#confirmed.set(keyOf(message), message);
       else if (this.#hasNoLogins(connection)) await this.#verifyByCallBack(message);
       else return this.#requireLogin(message, connection);
     } catch (error) {
@@ -208,7 +208,7 @@ export class BrokerAuthenticator {
         this.#logRefusal(claim, connection, error);
         throw error;
       }
-      this.#remember(claim);
+      this.#confirmed.set(keyOf(claim), claim);
       return brokerPrincipal(claim.brokerId);
     };
     const login = { mechanism: claim.logins[listener.name]!, accept, findSender: () => this.#findSender(claim) };
@@ -222,7 +222,7 @@ export class BrokerAuthenticator {
       if (result === 'unreachable' || !result.confirmed.includes(secretHash)) throw refusal('this address has not sent the claim');
       return address;
     });
-    return Promise.any(answers).catch(() => undefined);
+    return Promise.any(answers).catch(ignoreError);
   }
 
   /** @throws KafkaError SASL_AUTHENTICATION_FAILED if the broker at the claimed address did not make the claim */
@@ -230,17 +230,7 @@ export class BrokerAuthenticator {
     const secretHash = hashSecret(claim.secret);
     const key = keyOf(claim);
     if (this.#confirmed.has(key)) return;
-    let pending = this.#pending.get(key);
-    if (pending === undefined) {
-      pending = this.#confirm(claim, secretHash).finally(() => this.#pending.delete(key));
-      this.#pending.set(key, pending);
-    }
-    await pending;
-    this.#remember(claim);
-  }
-
-  #remember(claim: BrokerClaim): void {
-    if (this.#confirmed.size >= maxConfirmedClaims) this.#confirmed.delete(this.#confirmed.keys().next().value!);
+    await this.#pending.join(() => this.#confirm(claim, secretHash), key);
     this.#confirmed.set(keyOf(claim), claim);
   }
 
@@ -279,7 +269,6 @@ export class BrokerAuthenticator {
     const now = this.#options.clock.monotonic();
     const since = this.#unreachableSince.get(brokerId);
     if (since !== undefined) return now - since >= unreachableWarningDelayMs;
-    if (this.#unreachableSince.size >= maxUnreachableBrokers) this.#unreachableSince.clear();
     this.#unreachableSince.set(brokerId, now);
     return false;
   }

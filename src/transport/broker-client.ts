@@ -1,10 +1,19 @@
-import { type Address, type ClientTls, type Clock, type Logger, type Network, NetworkError, type Random, type Timer } from '#platform';
+import {
+  type Address,
+  Backoff,
+  backoffs,
+  type ClientTls,
+  type Clock,
+  type Logger,
+  type Network,
+  NetworkError,
+  type Random,
+  type Timer,
+} from '#platform';
 import type { Api, RequestInput, ResponseOf } from '#protocol';
 import { BrokerConnection, type BrokerVersions } from './broker-connection.ts';
 import type { ClientSecurity } from './client-security.ts';
 
-const initialBackoffMs = 50;
-const maxBackoffMs = 1_000;
 /** Timeout for opening a connection: the TCP handshake, the ApiVersions request and the authentication together. */
 const connectionSetupTimeoutMs = 5_000;
 /**
@@ -41,8 +50,8 @@ export interface SendOptions {
   readonly maxVersion?: number;
 }
 
-interface Backoff {
-  failures: number;
+interface Outage {
+  readonly backoff: Backoff;
   /** Monotonic time of the next connection attempt. Until then, requests fail immediately. */
   until: number;
   /** Why the last connection attempt failed. */
@@ -67,7 +76,7 @@ export class BrokerClient {
   /** Connections that were opened with earlier certificates. */
   readonly #outdated = new WeakSet<BrokerConnection>();
   /** Reconnect backoffs by broker address. All connections to an address share one backoff. */
-  readonly #backoffs = new Map<string, Backoff>();
+  readonly #outages = new Map<string, Outage>();
   #timer: Timer | undefined;
   #timerAt = Number.POSITIVE_INFINITY;
   #isClosed = false;
@@ -113,7 +122,7 @@ export class BrokerClient {
 
   /** Ends the reconnect backoff of an address. Call this when the broker accepts connections again, for example after it has registered. */
   resetBackoff(address: Address): void {
-    this.#backoffs.delete(`${address.host}:${address.port}`);
+    this.#outages.delete(`${address.host}:${address.port}`);
   }
 
   /** Replaces each open connection before its next request, unless it has pending requests. Call this when the certificates have changed. */
@@ -136,13 +145,13 @@ export class BrokerClient {
     const existing = this.#connections.get(key);
     if (existing?.isIdle && this.#outdated.has(existing)) existing.close('ECONNABORTED', 'the certificates have changed');
     else if (existing !== undefined) return existing;
-    const backoff = this.#backoffs.get(address);
-    if (backoff !== undefined && now < backoff.until) {
-      const remainingMs = Math.ceil(backoff.until - now);
+    const outage = this.#outages.get(address);
+    if (outage !== undefined && now < outage.until) {
+      const remainingMs = Math.ceil(outage.until - now);
       return new NetworkError(
         'ECONNREFUSED',
-        `not sent: no connection attempts to ${address} for ${remainingMs} ms after a failure (${backoff.error.message})`,
-        { cause: backoff.error },
+        `not sent: no connection attempts to ${address} for ${remainingMs} ms after a failure (${outage.error.message})`,
+        { cause: outage.error },
       );
     }
     return this.#connect(to, address, key, now);
@@ -168,7 +177,7 @@ export class BrokerClient {
       // Only brokers log in before the versions are confirmed. Other clients may use a mechanism that an updated broker does not support.
       knownVersions: this.#options.sasl?.isInterBroker === true ? this.#versions.get(address) : undefined,
       onReady: (versions) => {
-        this.#backoffs.delete(address);
+        this.#outages.delete(address);
         this.#versions.set(address, versions);
       },
       onClosed: (wasReady, error) => {
@@ -185,14 +194,12 @@ export class BrokerClient {
 
   #startBackoff(address: string, error: NetworkError): void {
     const now = this.#options.clock.monotonic();
-    const previous = this.#backoffs.get(address);
+    const previous = this.#outages.get(address);
     // Several connections to this address may fail at the same time. Increase the backoff only once.
     if (previous !== undefined && now < previous.until) return;
-    const failures = (previous?.failures ?? 0) + 1;
-    const delayMs = Math.min(maxBackoffMs, initialBackoffMs * 2 ** Math.min(failures - 1, 10));
-    const jitter = 0.8 + 0.4 * (this.#options.random?.fraction() ?? 0.5);
-    this.#backoffs.set(address, { failures, until: now + delayMs * jitter, error });
-    this.#options.log.debug({ address, failures, reason: error.message }, `could not connect to broker ${address}`);
+    const backoff = previous?.backoff ?? new Backoff(backoffs.connection, this.#options.random);
+    this.#outages.set(address, { backoff, until: now + backoff.nextDelayMs(), error });
+    this.#options.log.debug({ address, failures: backoff.failures, reason: error.message }, `could not connect to broker ${address}`);
   }
 
   /** Makes the timer fire at `deadline` or earlier. All request timeouts share this timer. */

@@ -1,4 +1,4 @@
-import { type Address, type Clock, type Connection, type Listener, type Logger, type Network, type Timer, LogLimiter } from '#platform';
+import { type Address, type Clock, type Connection, type Listener, type Logger, LogLimiter, type Network, type Timer } from '#platform';
 import type { ClientConnection, HttpSocket, ResponseOrPromise } from './client-connection.ts';
 import { rememberConnection } from './http-connections.ts';
 import { type ConnectionLimits, defaultLimits, type ServerLimits } from './limits.ts';

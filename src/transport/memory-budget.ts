@@ -1,13 +1,11 @@
 import { LoginBudget } from './login-budget.ts';
+import { type Scheduler } from '#platform';
 
 /** Requests up to this size are read even if the memory budget is used up, so that small requests always get through. */
 export const smallRequestBytes = 64 * 1024;
 
 /** Reservations above this size are large: they must leave a quarter of the account free for smaller ones. */
 const largeReservationBytes = 1.5 * 1024 * 1024;
-
-/** Maximum number of waiting reservations that are granted in one turn of the event loop. Each of them resumes a request. */
-const maxGrantsPerTurn = 16;
 
 /**
  * Memory budget of a broker for requests and responses. Kafka requests, Kafka responses and HTTP bodies have separate accounts, so that
@@ -24,12 +22,12 @@ export class MemoryBudget {
   /** Kafka requests and responses of connections that have not logged in. They count towards no account. */
   readonly logins: LoginBudget;
 
-  /** @param nextTurn see {@link MemoryAccount} */
-  constructor(limitBytes: number, nextTurn?: () => Promise<void>) {
+  /** @param scheduler see {@link MemoryAccount} */
+  constructor(limitBytes: number, scheduler?: Scheduler) {
     this.limitBytes = limitBytes;
-    this.requests = new MemoryAccount(limitBytes / 2, nextTurn);
-    this.responses = new MemoryAccount(limitBytes / 4, nextTurn);
-    this.http = new MemoryAccount(limitBytes / 4, nextTurn);
+    this.requests = new MemoryAccount(limitBytes / 2, scheduler);
+    this.responses = new MemoryAccount(limitBytes / 4, scheduler);
+    this.http = new MemoryAccount(limitBytes / 4, scheduler);
     this.logins = new LoginBudget(limitBytes / 16);
   }
 }
@@ -45,16 +43,16 @@ interface WaitingReservation {
  */
 export class MemoryAccount {
   readonly limitBytes: number;
-  readonly #nextTurn: () => Promise<void>;
+  readonly #scheduler: Scheduler | undefined;
   #usedBytes = 0;
   readonly #waitingLarge = new Set<WaitingReservation>();
   readonly #waitingSmall = new Set<WaitingReservation>();
-  #isGrantScheduled = false;
+  #isGranting = false;
 
-  /** @param nextTurn resolves in the next turn of the event loop. Requests that wait for memory resume only then, a few at a time */
-  constructor(limitBytes: number, nextTurn: () => Promise<void> = () => Promise.resolve()) {
+  /** @param scheduler paces the requests that resume after a wait for memory. Without it, they all resume in one tick */
+  constructor(limitBytes: number, scheduler?: Scheduler) {
     this.limitBytes = limitBytes;
-    this.#nextTurn = nextTurn;
+    this.#scheduler = scheduler;
   }
 
   get usedBytes(): number {
@@ -82,7 +80,7 @@ export class MemoryAccount {
 
   release(bytes: number): void {
     this.#usedBytes -= bytes;
-    this.#scheduleGrants();
+    if (!this.#isGranting && this.waitingCount > 0) void this.#grantWaiting();
   }
 
   /** Reserves memory if there is enough. */
@@ -115,27 +113,21 @@ export class MemoryAccount {
     return this.#usedBytes + Math.min(bytes, this.limitBytes / 2) <= limit;
   }
 
-  #scheduleGrants(): void {
-    if (this.#isGrantScheduled || this.waitingCount === 0) return;
-    this.#isGrantScheduled = true;
-    void this.#nextTurn().then(() => {
-      this.#isGrantScheduled = false;
-      const granted = this.#grant(this.#waitingLarge, maxGrantsPerTurn);
-      if (this.#grant(this.#waitingSmall, maxGrantsPerTurn - granted) + granted === maxGrantsPerTurn) this.#scheduleGrants();
-    });
+  async #grantWaiting(): Promise<void> {
+    this.#isGranting = true;
+    do await this.#scheduler?.pause();
+    while (this.#grantFirst(this.#waitingLarge) || this.#grantFirst(this.#waitingSmall));
+    this.#isGranting = false;
   }
 
-  /** Grants the first reservations of a queue while there is room. Returns their number. */
-  #grant(queue: Set<WaitingReservation>, maxCount: number): number {
-    let granted = 0;
-    for (const waiting of queue) {
-      if (granted === maxCount || this.isFull || !this.#fits(waiting.bytes)) break;
-      queue.delete(waiting);
-      this.#usedBytes += waiting.bytes;
-      granted++;
-      queueMicrotask(waiting.onReserved);
-    }
-    return granted;
+  /** Grants the first reservation of a queue. Returns false if there is none, or no room for it. */
+  #grantFirst(queue: Set<WaitingReservation>): boolean {
+    const [waiting] = queue;
+    if (waiting === undefined || this.isFull || !this.#fits(waiting.bytes)) return false;
+    queue.delete(waiting);
+    this.#usedBytes += waiting.bytes;
+    queueMicrotask(waiting.onReserved);
+    return true;
   }
 }
 

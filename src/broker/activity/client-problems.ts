@@ -1,4 +1,4 @@
-import { type Address, type Clock, shortText } from '#platform';
+import { type Address, BoundedMap, type Clock, shortText } from '#platform';
 import type { ErrorName } from '#protocol';
 import { type ClientConnection, isAnonymous } from '#transport';
 import type { ResponseError } from './find-errors.ts';
@@ -62,8 +62,8 @@ export interface ClientWithErrors {
 export class ClientProblems {
   readonly #clock: Clock;
   /** By the request counts of the connection. The client with the newest error is the last one. */
-  readonly #clients = new Map<object, FailingClient>();
-  readonly #refusals = new Map<string, Refusal>();
+  readonly #clients = new BoundedMap<object, FailingClient>(maxClients);
+  readonly #refusals = new BoundedMap<string, Refusal>(maxRefusals);
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -74,13 +74,13 @@ export class ClientProblems {
     const key = connection.requests;
     if (key === undefined || errors.length === 0) return;
     const client = this.#clients.get(key) ?? this.#startClient(connection);
-    moveToEnd(this.#clients, key, client, maxClients);
+    this.#clients.set(key, client);
     for (const { error, ...details } of errors) {
       const topic = details.topic && shortText(details.topic);
       const texts = { topic, group: group && shortText(group), message: details.message && shortText(details.message) };
       const errorKey = `${api} ${error} ${topic}`;
       const count = (client.errors.get(errorKey)?.count ?? 0) + 1;
-      moveToEnd(client.errors, errorKey, { api, error, count, lastAt: this.#clock.now(), ...texts }, maxErrorsPerClient);
+      client.errors.set(errorKey, { api, error, count, lastAt: this.#clock.now(), ...texts });
     }
   }
 
@@ -89,7 +89,7 @@ export class ClientProblems {
     const reason = shortText(text);
     const key = `${host} ${reason}`;
     const count = (this.#refusals.get(key)?.count ?? 0) + 1;
-    moveToEnd(this.#refusals, key, { address: host, timestamp: this.#clock.now(), count, reason }, maxRefusals);
+    this.#refusals.set(key, { address: host, timestamp: this.#clock.now(), count, reason });
   }
 
   /** Clients with recent errors, newest errors first. */
@@ -107,7 +107,11 @@ export class ClientProblems {
   }
 
   #startClient(connection: ClientConnection): FailingClient {
-    const client: FailingClient = { describe: () => describeClient(connection, this.#clock), closedAt: null, errors: new Map() };
+    const client: FailingClient = {
+      describe: () => describeClient(connection, this.#clock),
+      closedAt: null,
+      errors: new BoundedMap(maxErrorsPerClient),
+    };
     connection.onClose(() => {
       // Keep only a description, because a connection can hold a lot of memory.
       const description = client.describe();
@@ -139,11 +143,4 @@ export function describeClient(connection: ClientConnection, clock: Clock): Clie
     lastRequestAt: toWallTime(requests.lastAt),
     requests: requests.all(),
   };
-}
-
-/** Puts an entry at the end of a map, and removes the first one if there are too many. */
-function moveToEnd<Key, Value>(map: Map<Key, Value>, key: Key, value: Value, maxSize: number): void {
-  map.delete(key);
-  map.set(key, value);
-  if (map.size > maxSize) map.delete(map.keys().next().value!);
 }

@@ -1,6 +1,6 @@
 import type { BrokerChange, MetadataDelta } from '#metadata';
 import { pluralize } from '#notation';
-import { type Clock, shortText } from '#platform';
+import { BoundedMap, type Clock, shortText } from '#platform';
 
 const maxEvents = 1_000;
 /** Time for which events are kept after they were last read. */
@@ -34,7 +34,7 @@ export class EventLog {
   #readAt = Number.NEGATIVE_INFINITY;
   #lastTimestamp = 0;
   /** Generation and number of members of each group at its last rebalance. */
-  readonly #groups = new Map<string, { readonly generation: number; readonly members: number }>();
+  readonly #groups = new BoundedMap<string, { readonly generation: number; readonly members: number }>(maxEvents);
 
   constructor(options: EventLogOptions) {
     this.#options = options;
@@ -75,7 +75,6 @@ export class EventLog {
     const previous = this.#groups.get(group);
     if (previous?.generation === generation) return;
     this.#groups.set(group, { generation, members });
-    if (this.#groups.size > maxEvents) this.#groups.delete(this.#groups.keys().next().value!);
     const count = pluralize(members, 'member');
     const change = previous === undefined || previous.members === members ? '' : `, previously ${previous.members}`;
     this.#add({

@@ -1,5 +1,5 @@
 import type { MetadataImage } from '#metadata';
-import type { Clock, Random, Steps } from '#platform';
+import { type Clock, type Random, Semaphore, type Steps } from '#platform';
 import { codecById, decompressInBackground, KafkaError, requireCodec, zeroUuid } from '#protocol';
 import type { PushTelemetryRequest } from '#protocol/apis/push-telemetry.ts';
 import type { ClientConnection } from '#transport';
@@ -50,7 +50,7 @@ export class ClientMetrics {
   /** Number of series that were ignored because of the limits. */
   ignoredSeries = 0;
   /** Payloads are decoded one after the other, so that they need little memory. */
-  #decoding: Promise<unknown> = Promise.resolve();
+  readonly #decoding = new Semaphore(1);
 
   constructor(options: { clock: Clock; random: Random; image: () => MetadataImage; maxBytes: number }) {
     this.#clock = options.clock;
@@ -91,9 +91,8 @@ export class ClientMetrics {
       client.isTerminating = request.terminating;
     }
     if (request.metrics.length === 0) return;
-    const decoded = this.#decoding.then(() => this.#decode(request));
-    this.#decoding = decoded.catch(() => {});
-    this.#store(client, await decoded, caller.connection!);
+    const decoded = await this.#decoding.run(() => this.#decode(request));
+    this.#store(client, decoded, caller.connection!);
   }
 
   /** Returns the latest metrics of a connected client; undefined if it has sent none. */

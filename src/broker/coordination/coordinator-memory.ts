@@ -1,7 +1,6 @@
 import { StateMemory } from '#coordinators';
 import { type Clock, type Logger, LogLimiter } from '#platform';
 
-
 /** Creates the memory limit for the groups and transactions of this broker. Logs a warning when requests are refused. */
 export function createCoordinatorMemory(limitBytes: number, clock: Clock, log: Logger): StateMemory {
   const warnings = new LogLimiter(clock, { intervalMs: 60_000 });

@@ -1,12 +1,12 @@
 import { compileNamePattern, type MetadataImage } from '#metadata';
-import type { Clock } from '#platform';
+import { BoundedMap, type Clock, type Steps } from '#platform';
 
 type TopicsImage = MetadataImage['topics'];
 
 interface Evaluation {
   /** The names of the matching topics; undefined until all topics were checked. */
   names: readonly string[] | undefined;
-  done: Promise<void> | undefined;
+  done: Promise<undefined> | undefined;
 }
 
 /** Maximum number of regular expressions whose matching topics are cached. */
@@ -40,32 +40,27 @@ export class TopicMatcher {
   #evaluate(regularExpression: string): Evaluation {
     const topics = this.#topics();
     let known = this.#evaluations.get(topics);
-    if (known === undefined) this.#evaluations.set(topics, (known = new Map()));
+    if (known === undefined) this.#evaluations.set(topics, (known = new BoundedMap(maxEvaluations)));
     const existing = known.get(regularExpression);
     if (existing !== undefined) return existing;
     const evaluation = this.#start(regularExpression, topics);
-    if (known.size === maxEvaluations) known.delete(known.keys().next().value!);
     known.set(regularExpression, evaluation);
     return evaluation;
   }
 
-  /** Starts a search. With few topics, the search finishes before this function returns. */
+  /** Starts a search. Unless the scheduler pauses it, the search finishes before this function returns. */
   #start(regularExpression: string, topics: TopicsImage): Evaluation {
     const matches = compileNamePattern(regularExpression);
-    const { scheduler } = this.#clock;
-    const rest = topics.all().values();
-    const names: string[] = [];
     const evaluation: Evaluation = { names: undefined, done: undefined };
-    const run = (): Promise<void> | undefined => {
-      for (const { name } of rest) {
+    function* search(): Steps<undefined> {
+      const names: string[] = [];
+      for (const { name } of topics.all()) {
         if (matches(name)) names.push(name);
-        const pause = scheduler.pause();
-        if (pause !== undefined) return pause.then(run);
+        yield;
       }
       evaluation.names = names;
-      return undefined;
-    };
-    evaluation.done = run();
+    }
+    evaluation.done = this.#clock.scheduler.run(search());
     return evaluation;
   }
 }

@@ -1,4 +1,4 @@
-import { type Clock, type Logger, sleep } from '#platform';
+import { backoffMs, backoffs, type Clock, type Logger, sleep } from '#platform';
 import { addRaftVoter } from '#protocol/apis/add-raft-voter.ts';
 import type { Raft } from '#raft';
 import type { RequestRouter } from '../requests/request-router.ts';
@@ -6,7 +6,6 @@ import type { RequestRouter } from '../requests/request-router.ts';
 /** Maximum number of voters. More voters would slow down metadata changes and improve availability only slightly. */
 const maxVoters = 5;
 const requestTimeoutMs = 25_000;
-const retryDelayMs = 1_000;
 /** The name of the controller listener in AddRaftVoter requests. */
 const controllerListenerName = 'CONTROLLER';
 
@@ -39,6 +38,6 @@ export async function joinQuorum({ raft, router }: JoiningBroker, { clock, log, 
       return;
     }
     log.debug({}, `cannot become a voter of the metadata quorum yet: ${error}`);
-    await sleep(clock, retryDelayMs);
+    await sleep(clock, backoffMs(backoffs.external));
   }
 }

@@ -1,13 +1,13 @@
 import type { MetadataImage } from '#metadata';
-import type { Address, Clock, Logger, Network } from '#platform';
+import { type Address, backoffMs, backoffs, type Clock, type Logger, type Network } from '#platform';
 
 /**
  * Timeout for the connection attempt that checks whether a broker is alive. If the broker process is dead, the connection is refused
  * immediately.
  */
 const probeTimeoutMs = 1000;
-/** Delays before further connection attempts. The port of a killed process may still accept connections for a moment. */
-const probeRetryDelaysMs = [50, 200, 800];
+/** Number of further connection attempts, over 1.5 s. The port of a killed process may still accept connections for a moment. */
+const maxRetries = 5;
 
 export interface DeadBrokerDetectorOptions {
   readonly nodeId: number;
@@ -76,10 +76,9 @@ export class DeadBrokerDetector {
         controller.fenceDeadBroker(brokerId, brokerEpoch);
         return;
       }
-      const delayMs = probeRetryDelaysMs[attempts];
       // A process that is being killed may accept the connection and reset it, so try again.
-      if (error?.code !== 'ETIMEDOUT' && delayMs !== undefined)
-        clock.after(delayMs, () => this.#probe(brokerId, brokerEpoch, attempts + 1));
+      if (error?.code !== 'ETIMEDOUT' && attempts < maxRetries)
+        clock.after(backoffMs(backoffs.connection, attempts), () => this.#probe(brokerId, brokerEpoch, attempts + 1));
     });
   }
 

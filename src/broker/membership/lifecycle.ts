@@ -1,4 +1,4 @@
-import { type Clock, type Logger, NetworkError, type Timer, LogLimiter } from '#platform';
+import { backoffMs, backoffs, type Clock, type Logger, LogLimiter, NetworkError, type Timer } from '#platform';
 import { type ErrorName, KafkaError } from '#protocol';
 import { brokerHeartbeat } from '#protocol/apis/broker-heartbeat.ts';
 import { brokerRegistration } from '#protocol/apis/broker-registration.ts';
@@ -6,11 +6,8 @@ import type { Endpoint } from '../config.ts';
 import type { ControllerChannel } from '../requests/controller-channel.ts';
 import type { DiskReport } from './disk-report.ts';
 
-/**
- * Backoff after the first failed request to the controller. The backoff doubles after each further failure. This value is also the
- * heartbeat interval during a controlled shutdown.
- */
-const minBackoffMs = 50;
+/** Heartbeat interval while this broker waits for the controller to let it start or stop. */
+const fastHeartbeatMs = 50;
 /** Fraction of the session timeout after which this broker assumes that its session has expired. Less than 1, to allow for clock drift. */
 const safeSessionFraction = 0.9;
 
@@ -99,9 +96,7 @@ export class BrokerLifecycle {
 
   /** The reason why the broker is not registered or still fenced. */
   get notRunningReason(): string {
-    return this.#rejection === undefined
-      ? 'this broker has not caught up with the cluster yet'
-      : this.#rejectionReason(this.#rejection);
+    return this.#rejection === undefined ? 'this broker has not caught up with the cluster yet' : this.#rejectionReason(this.#rejection);
   }
 
   start(): void {
@@ -188,10 +183,10 @@ export class BrokerLifecycle {
    */
   #nextDelayMs(before: LifecycleState): number {
     const { heartbeatIntervalMs } = this.#options;
-    if (this.#state === 'stopping') return before === 'stopping' ? minBackoffMs : 0;
-    if (this.#failures > 0) return Math.min(heartbeatIntervalMs, minBackoffMs * 2 ** (this.#failures - 1));
+    if (this.#state === 'stopping') return before === 'stopping' ? fastHeartbeatMs : 0;
+    if (this.#failures > 0) return backoffMs({ ...backoffs.connection, maxMs: heartbeatIntervalMs }, this.#failures - 1);
     if (before === 'starting') return 0;
-    return this.#state === 'starting' || this.#waitsForOthers ? minBackoffMs : heartbeatIntervalMs;
+    return this.#state === 'starting' || this.#waitsForOthers ? fastHeartbeatMs : heartbeatIntervalMs;
   }
 
   async #register(): Promise<void> {

@@ -7,6 +7,9 @@ interface Sample {
 /**
  * Rate over the last samples, as Kafka computes it for quotas. With the default configs, a rate is the mean over 11 samples of 1 s. A client
  * that was idle may therefore use the quota of up to 10 s at once.
+ *
+ * A `TokenBucket` would allow the same mean rate, but clients see the throttle times. They must equal Kafka's, and follow its configs
+ * `quota.window.num` and `quota.window.size.seconds`.
  */
 export class WindowedRate {
   readonly #sampleCount: number;

@@ -1,8 +1,6 @@
-import { type Address, type Clock, NetworkError, sleep } from '#platform';
+import { type Address, Backoff, backoffs, type Clock, NetworkError, sleep } from '#platform';
 import { type Api, type ErrorName, KafkaError, type RequestInput, type ResponseOf } from '#protocol';
 import type { BrokerClient } from '#transport';
-
-const retryBackoffMs = 20;
 
 /** Finds the address of the active controller. */
 export interface ControllerFinder {
@@ -46,6 +44,7 @@ export class ControllerChannel {
     const { timeoutMs = this.#client.requestTimeoutMs } = options;
     const deadline = start + timeoutMs;
     const findDeadline = Math.min(deadline, start + (options.findTimeoutMs ?? timeoutMs));
+    const backoff = new Backoff(backoffs.failover);
     for (;;) {
       const address = this.#finder.controllerAddress();
       const left = deadline - this.#clock.monotonic();
@@ -60,10 +59,11 @@ export class ControllerChannel {
           if (!(error instanceof NetworkError) || error.code !== 'ECONNREFUSED') throw error; // the request may have taken effect
         }
       }
-      if (this.#clock.monotonic() + retryBackoffMs >= findDeadline) {
+      const delayMs = backoff.nextDelayMs();
+      if (this.#clock.monotonic() + delayMs >= findDeadline) {
         throw new KafkaError('NOT_CONTROLLER', 'no active controller is reachable: a majority of the brokers must be up and connected');
       }
-      await sleep(this.#clock, retryBackoffMs);
+      await sleep(this.#clock, delayMs);
     }
   }
 }

@@ -1,5 +1,5 @@
 import type { MetadataDelta } from '#metadata';
-import { type Clock, sleep } from '#platform';
+import { type Clock, waitUpTo } from '#platform';
 
 /** Time after which a topic no longer counts as new. By then, every healthy broker has opened the partitions of the topic. */
 const newTopicTtlMs = 30_000;
@@ -63,11 +63,11 @@ export class NewTopics {
 
   #requestConfirmation(topics: readonly { name: string; topic: NewTopic }[]): void {
     if (topics.length === 0) return;
-    const settled = this.#confirm(
+    const confirmation = this.#confirm(
       topics.map(({ name }) => name),
       maxConfirmationWaitMs,
-    ).catch(() => {});
-    const confirmed = Promise.race([settled, sleep(this.#clock, maxConfirmationWaitMs)]).then(() => {
+    );
+    const confirmed = waitUpTo(this.#clock, maxConfirmationWaitMs, confirmation).then(() => {
       for (const { name, topic } of topics) if (this.#topics.get(name) === topic) this.#topics.delete(name);
     });
     for (const { topic } of topics) topic.confirmed = confirmed;

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { InFlight } from '#platform';
 import { KafkaError } from '#protocol';
 
 export interface ProducerIdBlock {
@@ -14,7 +15,7 @@ export class ProducerIdManager {
   readonly #allocate: () => Promise<ProducerIdBlock>;
   #next = 0n;
   #end = 0n;
-  #refill: Promise<void> | undefined;
+  readonly #refill = new InFlight<void>();
 
   constructor(allocate: () => Promise<ProducerIdBlock>) {
     this.#allocate = allocate;
@@ -22,12 +23,7 @@ export class ProducerIdManager {
 
   /** @throws KafkaError COORDINATOR_LOAD_IN_PROGRESS (retriable) if the controller allocates no block */
   async next(): Promise<bigint> {
-    while (this.#next >= this.#end) {
-      this.#refill ??= this.#allocateBlock().finally(() => {
-        this.#refill = undefined;
-      });
-      await this.#refill;
-    }
+    while (this.#next >= this.#end) await this.#refill.join(() => this.#allocateBlock());
     return this.#next++;
   }
 

@@ -1,6 +1,6 @@
 import { partitionForKey } from '#coordinators';
 import type { MetadataImage } from '#metadata';
-import { type Clock, type Logger, sleep } from '#platform';
+import { backoffs, type Clock, type Logger, retry } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import type { AddPartitionsToTxnRequestInput, AddPartitionsToTxnResponse } from '#protocol/apis/add-partitions-to-txn.ts';
 import { transactionsTopic } from '../coordination/internal-topics.ts';
@@ -18,7 +18,6 @@ export interface TransactionCheck {
 
 /** How long to retry CONCURRENT_TRANSACTIONS while the producer's previous transaction completes. */
 const concurrentTransactionsTimeoutMs = 1000;
-const retryIntervalMs = 10;
 
 interface PendingVerification {
   readonly check: TransactionCheck;
@@ -52,18 +51,10 @@ export class TransactionVerifier {
    * seconds.
    * @throws KafkaError the coordinator's error; COORDINATOR_NOT_AVAILABLE or NETWORK_EXCEPTION if the coordinator is unreachable
    */
-  async verify(check: TransactionCheck): Promise<void> {
-    const { clock } = this.#options;
-    const deadline = clock.monotonic() + concurrentTransactionsTimeoutMs;
-    for (;;) {
-      try {
-        return await this.#verifyOnce(check);
-      } catch (error) {
-        const isRetriable = check.adds && asKafkaError(error).errorName === 'CONCURRENT_TRANSACTIONS' && clock.monotonic() < deadline;
-        if (!isRetriable) throw error;
-        await sleep(clock, retryIntervalMs);
-      }
-    }
+  verify(check: TransactionCheck): Promise<void> {
+    const isRetriable = (error: unknown) => check.adds && asKafkaError(error).errorName === 'CONCURRENT_TRANSACTIONS';
+    const options = { backoff: backoffs.failover, timeoutMs: concurrentTransactionsTimeoutMs, isRetriable };
+    return retry(this.#options.clock, options, () => this.#verifyOnce(check));
   }
 
   #verifyOnce(check: TransactionCheck): Promise<void> {

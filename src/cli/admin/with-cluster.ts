@@ -1,5 +1,5 @@
 import { type Cluster, CopyRejected, listAllGroups, outcomeUnknownAdvice, RemoteCluster, readMetadata } from '#client';
-import { type Address, NetworkError, nodePlatform, securityErrorOf, silentLogger } from '#platform';
+import { type Address, ignoreError, NetworkError, nodePlatform, securityErrorOf, silentLogger } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ClientCredentials } from '#security';
 import { CliError } from '../cli-error.ts';
@@ -68,7 +68,7 @@ function isUnreachable(error: unknown): boolean {
 async function findNotReadyReason(brokers: readonly Address[], credentials: ClientCredentials): Promise<string | undefined> {
   const http = new BrokerHttp({ timeoutMs: readinessTimeoutMs, credentials });
   try {
-    const responses = await Promise.all(brokers.map((address) => http.get(address, '/readyz').catch(() => undefined)));
+    const responses = await Promise.all(brokers.map((address) => http.get(address, '/readyz').catch(ignoreError)));
     return responses
       .filter((response) => response?.status === 503)
       .map((response) => (response?.body as { error?: unknown } | undefined)?.error)

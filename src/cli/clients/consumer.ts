@@ -1,4 +1,4 @@
-import { type Clock, sleep } from '#platform';
+import { Backoff, type Clock, sleep } from '#platform';
 import { asSentence } from '#protocol';
 import { CliError } from '../cli-error.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
@@ -6,9 +6,8 @@ import { choosePartition } from './choose-partition.ts';
 import type { ClusterClient } from './cluster-client.ts';
 import type { InteractiveSession } from './interactive-session.ts';
 
-/** Delay between polls at the log end offset. The delay doubles after each poll without new messages, from the minimum to the maximum. */
-const minPollDelayMs = 25;
-const maxPollDelayMs = 500;
+/** Delay between polls at the log end offset. It grows with each poll without new messages. */
+const pollDelays = { initialMs: 25, maxMs: 500 };
 
 /**
  * The interactive consumer: prints the existing messages of a partition, then new messages as they arrive. Returns only if the input ends
@@ -19,7 +18,7 @@ export async function interactiveConsumer(session: InteractiveSession, client: C
   if (choice === undefined) return exitCodes.ok;
   session.close();
   const { topic, leader } = choice;
-  let pollDelayMs = minPollDelayMs;
+  const backoff = new Backoff(pollDelays);
   let isDown = false;
   for (let offset = 0; ; ) {
     const consumed = await client.consume(topic, leader, offset);
@@ -36,13 +35,12 @@ export async function interactiveConsumer(session: InteractiveSession, client: C
     if (consumed.outcome === 'message') {
       await session.printLine(`[Offset ${offset}] ${consumed.message ?? ''}`);
       offset++;
-      pollDelayMs = minPollDelayMs;
+      backoff.reset();
     } else if (consumed.outcome === 'skipped') {
       session.printNotice(consumed.reason);
       offset = consumed.nextOffset;
     } else {
-      await sleep(clock, pollDelayMs);
-      pollDelayMs = Math.min(maxPollDelayMs, pollDelayMs * 2);
+      await sleep(clock, backoff.nextDelayMs());
     }
   }
 }

@@ -1,4 +1,4 @@
-import { type Clock, sleep } from '#platform';
+import { backoffMs, backoffs, type Clock, sleep } from '#platform';
 import { asSentence } from '#protocol';
 import { CliError } from '../cli-error.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
@@ -8,8 +8,6 @@ import type { InteractiveSession } from './interactive-session.ts';
 
 /** How long to retry a message that was not written, for example because the partition has no leader. */
 const retryTimeoutMs = 30_000;
-const minBackoffMs = 100;
-const maxBackoffMs = 2_000;
 
 /**
  * The interactive producer: sends each line as a message and prints its offset, until "exit" or the end of the input. If it is unknown
@@ -49,6 +47,6 @@ async function produceWithRetries(
     const produced = await client.produce(topic, leader, message);
     if (produced.outcome !== 'retriable' || clock.monotonic() >= deadline) return produced;
     if (attempt === 0) session.printNotice(`${asSentence(produced.reason)} Retrying for up to ${retryTimeoutMs / 1000} s.`);
-    await sleep(clock, Math.min(maxBackoffMs, minBackoffMs * 2 ** attempt));
+    await sleep(clock, backoffMs(backoffs.connection, attempt));
   }
 }

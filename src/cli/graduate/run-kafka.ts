@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { type Clock, type Disk, DiskError, NetworkError, nodePlatform, securityErrorOf, sleep } from '#platform';
+import { type Clock, type Disk, DiskError, ignoreError, NetworkError, nodePlatform, securityErrorOf, sleep } from '#platform';
 import { metadata } from '#protocol/apis/metadata.ts';
 import type { ClientCredentials } from '#security';
 import type { BrokerClient } from '#transport';
@@ -97,7 +97,7 @@ function startBroker({ directory, java, heapOptions }: KafkaInstallation, broker
         if (!(error instanceof DiskError)) throw error;
       }
     });
-  return { broker, process: child, exited: once(child, 'close').catch(() => {}) };
+  return { broker, process: child, exited: once(child, 'close').catch(ignoreError) };
 }
 
 async function stopBrokers(running: readonly RunningBroker[], clock: Clock): Promise<void> {

@@ -9,7 +9,7 @@ import {
   TopicReader,
 } from '#client';
 import { pluralize } from '#notation';
-import { SingleFlight, sleep } from '#platform';
+import { InFlight, SingleFlight, sleep } from '#platform';
 import { type LogRecord, type RecordInput, zeroUuid } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import type { AdminFlags } from '../admin/admin-flags.ts';
@@ -153,20 +153,12 @@ async function copyRecords(
   const progress: Progress = await progressBar(`${from.name} -> ${to.name}`, total);
   let copiedOffsets = 0;
   /** The transaction commit in progress. No records are added until it has finished. */
-  let committing: Promise<void> | undefined;
-  const commit = (): Promise<void> => {
-    committing ??= copy
-      .commit()
-      .then(() => groups.rememberProgress(copy.positions))
-      .finally(() => {
-        committing = undefined;
-      });
-    return committing;
-  };
+  const committing = new InFlight<void>();
+  const commit = () => committing.join(() => copy.commit().then(() => groups.rememberProgress(copy.positions)));
   const groupCopies = new SingleFlight(() => groups.copy());
   const positions = new Map(ranges.map(({ partition, from: begin }) => [partition, begin]));
   const deliver = async (partition: number, { records, nextOffset }: ReadBatch): Promise<void> => {
-    while (committing !== undefined) await committing;
+    while (committing.get() !== undefined) await committing.get();
     if (nextOffset <= positions.get(partition)!)
       throw new CliError(
         `${from.name}-${partition} was truncated below offset ${positions.get(partition)}, which was already copied. The source has lost records.`,
@@ -191,7 +183,7 @@ async function copyRecords(
   try {
     await Promise.race([reader.run(), stopRequest.requested, failure]);
     reader.stop();
-    if (committing !== undefined) await committing;
+    if (committing.get() !== undefined) await committing.get();
     await commit();
     await groupCopies.run();
   } finally {

@@ -1,6 +1,6 @@
 import { type Cluster, ExactCopy, type KnownTopic, newIdentity, type ParsedRecord, Partitioner, Producer } from '#client';
 import { formatBytes, pluralize } from '#notation';
-import { describeStandardInput, nodePlatform, silentLogger, sleep } from '#platform';
+import { awaitLater, describeStandardInput, nodePlatform, silentLogger, sleep } from '#platform';
 import type { RecordInput } from '#protocol';
 import { requireTopic } from '../admin/require-topic.ts';
 import { withCluster } from '../admin/with-cluster.ts';
@@ -96,8 +96,7 @@ async function writeInput(
         if (chunk.done) return;
         bytes += chunk.value.length;
         progress.at(bytes);
-        next = chunks.next();
-        next.catch(() => {});
+        next = awaitLater(chunks.next());
       }
       await target.waitForSpace();
       await target.commitIfDue(cluster.clock.monotonic());

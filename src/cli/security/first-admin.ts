@@ -1,6 +1,6 @@
 import type { BrokerRouter } from '#broker';
 import { markAsSharedPassword } from '#metadata';
-import { type Clock, type Random, sleep } from '#platform';
+import { backoffMs, backoffs, type Clock, type Random, sleep } from '#platform';
 import { KafkaError } from '#protocol';
 import { alterUserScramCredentials } from '#protocol/apis/alter-user-scram-credentials.ts';
 import { type Credentials, createScramCredential, createScramUpsertion, type SecurityFiles } from '#security';
@@ -8,7 +8,6 @@ import type { NewAdmin } from './create-security-files.ts';
 
 const iterations = 4096;
 const saltBytes = 24;
-const retryDelayMs = 250;
 const mechanisms = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
 
 /**
@@ -24,7 +23,7 @@ export async function createFirstAdmin(
   const text = files.find('newAdmin');
   if (text === undefined) return undefined;
   const { onlyIfNoUsers, onlyOnFirstVoter, ...admin } = JSON.parse(text) as NewAdmin;
-  while (!(await router.whenReady(60_000))) await sleep(clock, retryDelayMs);
+  while (!(await router.whenReady(60_000))) await sleep(clock, backoffMs(backoffs.request));
   const { scramCredentials } = router.image;
   const wasRemoved = onlyIfNoUsers && scramCredentials.users().length > 0 && scramCredentials.of(admin.user) === undefined;
   if (wasRemoved || (onlyOnFirstVoter && !isFirstVoter()) || (await hasOtherPassword(admin, router))) {

@@ -1,13 +1,12 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { BrokerFaults, ClusterControls } from '#http/cluster-controls.ts';
-import type { Clock, Timer } from '#platform';
+import { Backoff, type Clock, type Timer } from '#platform';
 import { exitCodes } from '../exit-codes.ts';
 import { ownCommand } from '../own-command.ts';
 import type { MessageToBroker, MessageToSupervisor } from './messages.ts';
 import type { PlannedBroker } from './up-options.ts';
 
-const minRestartDelayMs = 500;
-const maxRestartDelayMs = 15_000;
+const restartDelays = { initialMs: 500, maxMs: 15_000 };
 /** A broker that crashes after running for at least 60 s is restarted with the minimum delay. */
 const stableAfterMs = 60_000;
 /** Maximum time for the clean shutdown of a broker. A broker that takes longer is killed. */
@@ -37,7 +36,7 @@ export class SupervisedBroker {
   #faults: BrokerFaults = { state: 'running', delayMs: 0, isIsolated: false };
   #restart: Timer | undefined;
   #startedAt = 0;
-  #crashes = 0;
+  readonly #backoff = new Backoff(restartDelays);
   #problem: string | undefined = stillStarting;
   #hasListened = false;
   #hasBeenReady = false;
@@ -188,8 +187,8 @@ export class SupervisedBroker {
       return;
     }
     this.#faults = { ...this.#faults, state: 'running' };
-    if (this.#clock.monotonic() - this.#startedAt > stableAfterMs) this.#crashes = 0;
-    const delayMs = Math.min(maxRestartDelayMs, minRestartDelayMs * 2 ** this.#crashes++);
+    if (this.#clock.monotonic() - this.#startedAt > stableAfterMs) this.#backoff.reset();
+    const delayMs = this.#backoff.nextDelayMs();
     const reason = signal === null ? `exit code ${code}` : signal;
     this.#events.note(`Broker ${this.plan.id} crashed (${reason}). Restarting it in ${delayMs / 1000} s.`);
     this.#restart = this.#clock.after(delayMs, () => this.start());

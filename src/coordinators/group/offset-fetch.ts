@@ -23,7 +23,6 @@ export interface FetchedTopic {
   readonly partitions: readonly FetchedOffset[];
 }
 
-
 /**
  * Returns the committed offsets of a group for the requested partitions.
  * @param requireStable whether to return UNSTABLE_OFFSET_COMMIT if an open transaction has a pending offset for the partition (KIP-447)

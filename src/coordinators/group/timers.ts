@@ -1,8 +1,6 @@
-import { IdMap } from '#platform';
+import { IdMap, backoffMs, backoffs } from '#platform';
 import { Deadlines } from '../runtime/index.ts';
 import type { DecisionBuilder } from './decision-builder.ts';
-
-const retryBackoffMs = 500;
 
 /** Timers of the group coordinator, such as session timeouts. Setting a timer replaces an earlier timer with the same name. */
 export class GroupTimers {
@@ -47,7 +45,7 @@ export class GroupTimers {
     const action = this.#actions.get(name)!;
     this.#actions.delete(name);
     builder.onAppendFailure((_error, later) => {
-      if (!this.has(name)) this.set(name, later.now.monotonic + retryBackoffMs, action);
+      if (!this.has(name)) this.set(name, later.now.monotonic + backoffMs(backoffs.storage), action);
     });
     action(builder);
   }

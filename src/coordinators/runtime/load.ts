@@ -8,7 +8,6 @@ type ReplayingCore<CoordinatorRecord> = Pick<CoordinatorCore<CoordinatorRecord>,
  * Restores a coordinator's state by replaying its partition from the log start offset to the current log end offset. Replays only committed
  * records, so a new leader may first have to wait for its high watermark to advance. The coordinator accepts no requests until all records
  * are replayed. Before that, its state may lack acknowledged changes (G8).
- * @param slice shared by all coordinators that are loading, so that together they do not block the event loop
  * @param isUnloaded returns true if this broker has lost the leadership; loading then stops
  * @param onMalformed called for each malformed record. The record is skipped, because otherwise no broker could load the log
  * @returns true if the whole log was replayed, false if loading has stopped early

@@ -1,4 +1,4 @@
-import type { Clock, Logger, Scheduler } from '#platform';
+import type { Clock, Logger } from '#platform';
 import { KafkaError } from '#protocol';
 import type { CoordinatorCore, CoordinatorLog, RecordCodec } from './core.ts';
 import type { Decide } from './decision.ts';
@@ -29,11 +29,9 @@ export interface CoordinatorRuntimeOptions<Core, CoordinatorRecord, Effect> {
 export class CoordinatorRuntime<Core extends CoordinatorCore<CoordinatorRecord, Effect>, CoordinatorRecord, Effect = never> {
   readonly #options: CoordinatorRuntimeOptions<Core, CoordinatorRecord, Effect>;
   readonly #shards = new Map<number, Shard<Core, CoordinatorRecord, Effect>>();
-  readonly #scheduler: Scheduler;
 
   constructor(options: CoordinatorRuntimeOptions<Core, CoordinatorRecord, Effect>) {
     this.#options = options;
-    this.#scheduler = options.clock.scheduler;
   }
 
   /** Starts the coordinator of a partition, or sets its new leader epoch if it is already running. */
@@ -53,7 +51,6 @@ export class CoordinatorRuntime<Core extends CoordinatorCore<CoordinatorRecord, 
           clock,
           logger,
           log,
-          scheduler: this.#scheduler,
           codec,
           commitTimeoutMs,
           totalSize: memory?.size,

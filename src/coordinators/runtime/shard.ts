@@ -1,5 +1,5 @@
 import assert, { AssertionError } from 'node:assert/strict';
-import type { Clock, Logger, Scheduler, Steps, Timer } from '#platform';
+import { backoffMs, backoffs, type Clock, type Logger, type Steps, type Timer } from '#platform';
 import { asKafkaError, buildEndTransactionMarker, KafkaError, RecordBatchBuilder } from '#protocol';
 import type { CoordinatorCore, CoordinatorLog, EndTransactionMarker, RecordCodec } from './core.ts';
 import type { Decide, Decision, DecisionContext, DeferredResponse, RequestId } from './decision.ts';
@@ -9,16 +9,12 @@ import { Outbox } from './outbox.ts';
 import type { StateSize } from './state-size.ts';
 import { TaskQueue } from './task-queue.ts';
 
-const reloadBackoffMs = 1000;
-
 export interface ShardOptions<Core, CoordinatorRecord, Effect> {
   /** Name of the partition, such as `__consumer_offsets-7`. */
   readonly name: string;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly log: CoordinatorLog;
-  /** Shared by all coordinators, so that together they do not block the event loop. */
-  readonly scheduler: Scheduler;
   readonly codec: RecordCodec<CoordinatorRecord>;
   /** How long a request waits until its records are committed, before it fails. */
   readonly commitTimeoutMs: number;
@@ -61,7 +57,7 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
     this.#options = options;
     this.#leaderEpoch = leaderEpoch;
     this.#outbox = new Outbox((effects) => options.runEffects(effects, this.#leaderEpoch));
-    this.#tasks = new TaskQueue(options.scheduler, () => this.#scheduleTimer());
+    this.#tasks = new TaskQueue(options.clock.scheduler, () => this.#scheduleTimer());
     void this.#load();
   }
 
@@ -182,7 +178,7 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
       'coordinator failed with an unexpected error, reloading its log',
     );
     this.#discardState(new KafkaError('NOT_COORDINATOR', `the coordinator for ${name} is reloading its log after an error`));
-    clock.after(reloadBackoffMs, () => {
+    clock.after(backoffMs(backoffs.storage), () => {
       if (!this.#isUnloaded) void this.#load();
     });
   }
@@ -200,13 +196,13 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
   }
 
   async #load(): Promise<void> {
-    const { clock, logger, log, scheduler, codec, name } = this.#options;
+    const { clock, logger, log, codec, name } = this.#options;
     const startedAt = clock.monotonic();
     try {
       const core = this.#options.createCore();
       const onMalformed = (offset: bigint, error: Error) =>
         logger.error({ partition: name, offset: String(offset), error: error.message }, 'skipping a malformed coordinator record');
-      if (!(await loadCoordinator(core, log, codec, scheduler, () => this.#isUnloaded, onMalformed))) return;
+      if (!(await loadCoordinator(core, log, codec, clock.scheduler, () => this.#isUnloaded, onMalformed))) return;
       this.#core = core;
       core.stateSize?.moveTo(this.#options.totalSize);
       this.#stopWatching = log.watchHighWatermark(() => this.#runAndReportErrors(() => this.#outbox.sendCommitted(log.highWatermark)));
@@ -216,7 +212,7 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
     } catch (error) {
       if (this.#isUnloaded) return;
       logger.error({ partition: name, error: String(error) }, 'coordinator could not load its log; will retry');
-      clock.after(reloadBackoffMs, () => {
+      clock.after(backoffMs(backoffs.storage), () => {
         if (!this.#isUnloaded) void this.#load();
       });
     }

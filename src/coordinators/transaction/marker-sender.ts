@@ -1,10 +1,7 @@
-import { type Clock, IdMap, type Logger, type Timer } from '#platform';
+import { type Clock, IdMap, type Logger, type Timer, backoffMs, backoffs } from '#platform';
 import type { ErrorName } from '#protocol';
 import type { WriteTxnMarkersRequestInput, WriteTxnMarkersResponse } from '#protocol/apis/write-txn-markers.ts';
 import type { MarkersToWrite } from './decision.ts';
-
-/** Delay before a transaction marker is sent again after an error. */
-const retryBackoffMs = 50;
 
 export interface MarkerSenderOptions {
   readonly clock: Clock;
@@ -53,7 +50,6 @@ export class MarkerSender {
   readonly #busy = new Set<number>();
   #retries: PendingMarker[] = [];
   #retryTimer: Timer | undefined;
-  #isClosed = false;
 
   constructor(options: MarkerSenderOptions) {
     this.#options = options;
@@ -93,7 +89,6 @@ export class MarkerSender {
   }
 
   close(): void {
-    this.#isClosed = true;
     this.#retryTimer?.cancel();
     for (const job of this.#jobs.values()) job.isCancelled = true;
     this.#jobs.clear();
@@ -120,11 +115,7 @@ export class MarkerSender {
   async #sendTo(brokerId: number): Promise<void> {
     if (this.#busy.has(brokerId)) return;
     this.#busy.add(brokerId);
-    for (
-      let pending = this.takeQueuedMarkers(brokerId);
-      pending.length > 0 && !this.#isClosed;
-      pending = this.takeQueuedMarkers(brokerId)
-    ) {
+    for (let pending = this.takeQueuedMarkers(brokerId); pending.length > 0; pending = this.takeQueuedMarkers(brokerId)) {
       const byJob = Map.groupBy(pending, ({ job }) => job);
       // The response identifies a marker only by its producer id. If a producer has several markers in the request, match them by their
       // position.
@@ -184,14 +175,14 @@ export class MarkerSender {
         { transactionalId: job.markers.transactionalId, error: String(error) },
         'could not write the completed transaction to __transaction_state; will retry',
       );
-      if (!job.isCancelled && !this.#isClosed) clock.after(retryBackoffMs, () => void this.#complete(job));
+      if (!job.isCancelled) clock.after(backoffMs(backoffs.request), () => void this.#complete(job));
     }
   }
 
   #retryLater(marker: PendingMarker): void {
-    if (this.#isClosed) return;
+    if (marker.job.isCancelled) return;
     this.#retries.push(marker);
-    this.#retryTimer ??= this.#options.clock.after(retryBackoffMs, () => {
+    this.#retryTimer ??= this.#options.clock.after(backoffMs(backoffs.request), () => {
       this.#retryTimer = undefined;
       const retries = this.#retries;
       this.#retries = [];

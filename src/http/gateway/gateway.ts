@@ -1,17 +1,25 @@
 import type { RequestRouter } from '#broker';
 import { RemoteCluster } from '#client';
-import { type Address, type ClientTls, type Platform, programVersion, LogLimiter } from '#platform';
+import { type Address, type ClientTls, LogLimiter, type Platform, programVersion } from '#platform';
 import { KafkaError } from '#protocol';
 import { metadata } from '#protocol/apis/metadata.ts';
 import { AuditLog, auditOutputOf } from '#security';
-import { BrokerClient, connectionOf, type HttpSocket, KafkaServer, type ListenerSecurity, type ListenerTls, type SaslClient, usesSasl } from '#transport';
+import {
+  BrokerClient,
+  connectionOf,
+  type HttpSocket,
+  KafkaServer,
+  type ListenerSecurity,
+  type ListenerTls,
+  type SaslClient,
+  usesSasl,
+} from '#transport';
 import type { HttpAccess } from '../access.ts';
 import { createHttpListener, type HttpListener } from '../listener.ts';
 import { defaultRetryTimeouts } from '../retry-timeouts.ts';
 import { ClusterProbe } from './cluster-probe.ts';
 import { RemoteRouter } from './remote-router.ts';
 import { isUnsupportedMechanism, type PasswordMechanism, passwordMechanisms, UserLogins } from './user-logins.ts';
-
 
 /** How a gateway connects to its cluster. */
 export interface GatewayCluster {

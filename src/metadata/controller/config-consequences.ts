@@ -6,7 +6,6 @@ import { isReassigning } from './alter-partition-reassignments.ts';
 import { applyToView } from './fencing.ts';
 import { changePartition, type MetadataView, partitionChange } from './partition-change.ts';
 
-
 /**
  * Creates the partition changes that result from config changes. These changes must be in the same batch as the config records.
  * - min.insync.replicas: updates the ELR, and completes reassignments that were waiting for a lower value. A higher value also increments

@@ -1,5 +1,5 @@
 import { AssertionError } from 'node:assert/strict';
-import { type Clock, finishSteps, type Logger, type MaybeSteps, type Random, type Steps, sleep } from '#platform';
+import { backoffMs, backoffs, type Clock, finishSteps, type Logger, type MaybeSteps, type Random, type Steps, sleep } from '#platform';
 import { type Api, KafkaError, type RequestOf, type ResponseInput } from '#protocol';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { EffectiveConfigs } from '../configs/effective-configs.ts';
@@ -46,15 +46,13 @@ const maxBatchBytes = 8 * 1024 * 1024;
 /** Number of times that other changes can interrupt a large change. Then they wait until the large change is appended. */
 const maxInterruptions = 3;
 /**
- * Number of attempts to prepare a large change in time slices. Other events than changes can also interrupt it, such as a broker that wants
+ * Number of attempts to prepare a change with pauses. Other events than changes can also interrupt it, such as a broker that wants
  * to stop. The next attempt runs without pauses, so that the change does not wait forever.
  */
-const maxSlicedAttempts = 10;
+const maxAttemptsWithPauses = 10;
 /** Timeout of requests that do not specify one. */
 const defaultTimeoutMs = 30_000;
 const maxTimeoutMs = 300_000;
-/** Retry interval if the metadata log rejects the first append of a new controller. */
-const appendRetryMs = 20;
 
 /** After a controller election, CreateTopics requests wait up to this long for brokers that are still starting. */
 const startupWaitMs = 3000;
@@ -222,7 +220,7 @@ export class ControllerService {
       this.#writeBootstrapRecords(active);
     } catch (error) {
       this.#options.log.debug({ error: String(error) }, 'could not append the first metadata records of the new controller; will retry');
-      this.#options.clock.after(appendRetryMs, () => this.#tryBootstrapRecords(active));
+      this.#options.clock.after(backoffMs(backoffs.failover), () => this.#tryBootstrapRecords(active));
     }
   }
 
@@ -268,8 +266,8 @@ export class ControllerService {
   }
 
   /**
-   * Lets the controller decide, and appends the resulting metadata records. Small changes are made immediately. Large ones are prepared in
-   * time slices, so that they do not block the event loop, and are still appended as one batch. If anything changes in the meantime on which
+   * Lets the controller decide, and appends the resulting metadata records. The scheduler can pause the preparation, but the
+   * records are appended as one batch. If anything changes in the meantime on which
    * decisions depend, the controller decides again. After {@link maxInterruptions}, other changes wait for this one.
    * @param options.names what the decision changes; see {@link ActiveController.lastChanges}
    * @param options.dependsOn returns what only this decision depends on
@@ -301,7 +299,6 @@ export class ControllerService {
         }
         active.controller.nextOffset = metadataLog.logEndOffset;
         const steps = prepareChange(active.controller, act);
-        const { scheduler } = clock;
         for (let isCurrent = true; isCurrent; ) {
           const { done, value } = rejectContradictions(() => steps.next());
           if (done) {
@@ -313,7 +310,7 @@ export class ControllerService {
             if (offset !== undefined) for (const name of names) active.lastChanges.set(name, offset);
             return { ...value, offset };
           }
-          const pause = attempt > maxSlicedAttempts ? undefined : scheduler.pause();
+          const pause = attempt > maxAttemptsWithPauses ? undefined : clock.scheduler.pause();
           if (pause === undefined) continue;
           const before = readInputs(active.controller);
           await pause;

@@ -13,7 +13,6 @@ import { PreferredLeaders } from './preferred-leaders.ts';
 import { BrokerSessions } from './sessions.ts';
 import { type ControllerSettings, type ControllerState, defaultControllerSettings } from './state.ts';
 
-
 export interface ControllerOptions {
   readonly clusterId: string;
   /** Committed metadata at the time when this node became the controller. */

@@ -16,7 +16,6 @@ import type { ControllerState, Decision, Warning } from './state.ts';
 type RequestedTopic = CreateTopicsRequest['topics'][number];
 type Row = CreateTopicsResponseInput['topics'][number];
 
-
 const collisionWarning = "created two topics whose names differ only in '.' and '_'; monitoring tools may confuse their metrics";
 
 interface NewTopic {

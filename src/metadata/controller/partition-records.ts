@@ -12,7 +12,6 @@ import {
 } from './partition-change.ts';
 import { canWriteTo, isActive } from './state.ts';
 
-
 /**
  * Creates the initial state of a new partition. The first in-sync replica becomes the leader.
  * @param isr broker ids of the in-sync replicas, at least one

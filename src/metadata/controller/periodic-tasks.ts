@@ -1,4 +1,4 @@
-import type { Clock, Logger, MaybeSteps, Steps, Timer } from '#platform';
+import { backoffMs, backoffs, type Clock, type Logger, type MaybeSteps, type Steps, type Timer } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { Controller } from './controller.ts';
 
@@ -7,10 +7,6 @@ import type { Controller } from './controller.ts';
  * heartbeats.
  */
 const stallThresholdMs = 250;
-/** Retry interval if the metadata records that fence brokers could not be appended. */
-const appendRetryMs = 20;
-/** Longest delay that a timer supports: 24 days. */
-const maxTimerMs = 2 ** 31 - 1;
 
 export interface PeriodicTasksOptions {
   /** Id of the broker in this process. */
@@ -81,14 +77,14 @@ export class PeriodicTasks {
       () => controller.expiredBrokerIds(now).join(),
     );
     const latest = now + controller.settings.sessionTimeoutMs;
-    const next = done ? Math.min(controller.nextSessionExpiry() ?? latest, latest) : now + appendRetryMs;
+    const next = done ? Math.min(controller.nextSessionExpiry() ?? latest, latest) : now + backoffMs(backoffs.failover);
     this.scheduleFencing(Math.max(next, now + 1));
   }
 
   scheduleBalancing(): void {
     const { clock, controller } = this.#options;
     const seconds = controller.configs.brokerNumber(controller.image, 'leader.imbalance.check.interval.seconds');
-    this.#balancing = clock.after(Math.min(seconds * 1000, maxTimerMs), () => {
+    this.#balancing = clock.after(seconds * 1000, () => {
       void this.electPreferredLeaders();
       this.scheduleBalancing();
     });

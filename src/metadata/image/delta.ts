@@ -65,7 +65,6 @@ export function idsInEitherImage(a: ComparedParts, b: ComparedParts): ChangedIds
   };
 }
 
-
 /** The parts of an image that are compared. The image also has other parts, whose changes no listener needs. */
 type ComparedParts = Pick<MetadataImage, 'topics' | 'brokers' | 'configs' | 'features'>;
 

@@ -1,7 +1,7 @@
 import type { Telemetry } from '#broker';
 import { type Cluster, type Lag, lagOf, UnreadRecordCache } from '#client';
 import type { GroupSnapshot } from '#coordinators';
-import { IdMap, idKey, sleep } from '#platform';
+import { IdMap, idKey, sleep, ignoreError } from '#platform';
 import { zeroUuid } from '#protocol';
 import { type Collector, defineGauge, type ScrapeContext } from '../definition.ts';
 
@@ -67,7 +67,7 @@ export function groupCollector(cluster: Cluster): Collector {
       if (committed.length === 0) return;
       // After the timeout, the lag request continues in the background, but this scrape reports no lag.
       const lags = await Promise.race([
-        lagOf(cluster, committed, { cache: unreadRecords, timeLimitMs: recordAgeTimeoutMs }).catch(() => undefined),
+        lagOf(cluster, committed, { cache: unreadRecords, timeLimitMs: recordAgeTimeoutMs }).catch(ignoreError),
         sleep(cluster.clock, lagTimeoutMs).then(() => undefined),
       ]);
       await reportOffsetsAndLags(scrape, committed, lags);

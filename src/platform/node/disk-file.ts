@@ -241,7 +241,7 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
   async #withDescriptor<T>(work: (descriptor: number) => Promise<T>): Promise<T> {
     this.#assertOpen();
     this.#pendingOperations++;
-    const turn = this.#openFiles.start();
+    const turn = this.#openFiles.operations.acquire();
     if (turn) await turn;
     this.#runningOperations++;
     try {
@@ -249,7 +249,7 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
       this.isRecentlyUsed = true;
       return await work(this.#descriptor);
     } finally {
-      this.#openFiles.finish();
+      this.#openFiles.operations.release();
       this.#runningOperations--;
       this.#pendingOperations--;
       if (this.#closed && this.#pendingOperations === 0) this.#closeFile();

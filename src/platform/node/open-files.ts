@@ -1,3 +1,4 @@
+import { Semaphore } from '../semaphore.ts';
 import { descriptorLimits } from './descriptor-limits.ts';
 import { errorCode } from './disk-error.ts';
 import { PathTree } from './path-tree.ts';
@@ -35,17 +36,17 @@ const maxSkippedFiles = 64;
  * file reports the error, even with another descriptor.
  */
 export class OpenFiles {
+  /** Each read or sync takes a permit, because it needs a descriptor until it ends. */
+  readonly operations: Semaphore;
   readonly #limit: number;
   readonly #tree = new PathTree<ReopenableFile>();
   /** Files with a descriptor, for the clock algorithm: a descriptor is closed if it was not used since the hand last passed the file. */
   readonly #clock: ReopenableFile[] = [];
   #hand = 0;
-  /** Number of reads and syncs that are running. */
-  #running = 0;
-  #waiting: (() => void)[] = [];
 
   constructor(limit: number) {
     this.#limit = limit;
+    this.operations = new Semaphore(limit);
   }
 
   /** Number of file descriptors in use. */
@@ -100,21 +101,6 @@ export class OpenFiles {
         if (!this.#closeIdle()) await new Promise((resolve) => setTimeout(resolve, retryDelayMs));
       }
     }
-  }
-
-  /** Starts a read or sync, which needs a descriptor until {@link finish}. Returns a promise if all descriptors are in use. */
-  start(): Promise<void> | undefined {
-    if (this.#running < this.#limit) {
-      this.#running++;
-      return undefined;
-    }
-    return new Promise((resolve) => this.#waiting.push(resolve));
-  }
-
-  finish(): void {
-    const next = this.#waiting.shift();
-    if (next) next();
-    else this.#running--;
   }
 
   /** Renames a path with `rename`. Open files can still be used afterwards. */

@@ -2,9 +2,9 @@ import { createRequire } from 'node:module';
 import { type AuditOutput, formatAuditLine } from '../audit-output.ts';
 import type { Clock } from '../clock.ts';
 import type { Logger } from '../log.ts';
+import { LogLimiter } from '../log-limiter.ts';
 import { NodeClock } from './clock.ts';
 import { formatLogLine } from './format-log-line.ts';
-import { LogLimiter } from '../log-limiter.ts';
 import { shortenFields, shortenText } from './shorten-fields.ts';
 
 /** Destination of complete log lines. */

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import type { Clock } from '#platform';
+import { type Clock, Semaphore } from '#platform';
 import { KafkaError, type RequestOf, type ResponseInput } from '#protocol';
 import type { alterCertificates, describeCertificates } from '#protocol/extensions/certificates.ts';
 import { anonymous, type ClientConnection } from '#transport';
@@ -34,7 +34,7 @@ export class ClusterCertificates {
   #authorities: readonly Authority[];
   /** The key for the next certificate. It exists only in memory until then. */
   #nextKey: NewKey | undefined;
-  #lastChange: Promise<unknown> = Promise.resolve();
+  readonly #changes = new Semaphore(1);
 
   constructor(options: ClusterCertificatesOptions) {
     this.files = options.files;
@@ -121,9 +121,7 @@ export class ClusterCertificates {
 
   /** Runs `work` after all earlier changes of the files, and before later ones. */
   inOrder<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#lastChange.then(work);
-    this.#lastChange = result.catch(() => {});
-    return result;
+    return this.#changes.run(work);
   }
 
   #change<T>(work: () => Promise<T>): Promise<T> {

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import type { Clock, Timer } from '#platform';
+import { BoundedMap, type Clock, type Timer } from '#platform';
 import { KafkaError } from '#protocol';
 
 /** Number of wrong passwords that cause no delay. */
@@ -107,7 +107,7 @@ class LoginQueue {
   readonly #onIdle: () => void;
   readonly #waiting: Waiter[] = [];
   /** Hashes of the latest wrong passwords. A client that repeats an old password guesses nothing, so it takes only one token. */
-  readonly #wrong = new Set<string>();
+  readonly #wrong = new BoundedMap<string, true>(burst);
   #running = 0;
   /** Monotonic time at which the bucket has regained the tokens of all failures. */
   #fullAt = Number.NEGATIVE_INFINITY;
@@ -143,8 +143,7 @@ class LoginQueue {
   #countFailure(guess: string | undefined): void {
     if (guess !== undefined) {
       if (this.#wrong.has(guess)) return;
-      if (this.#wrong.size >= burst) this.#wrong.delete(this.#wrong.values().next().value!);
-      this.#wrong.add(guess);
+      this.#wrong.set(guess, true);
     }
     this.#fullAt = Math.max(this.#fullAt, this.#clock.monotonic()) + intervalMs;
   }

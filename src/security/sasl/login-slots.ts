@@ -19,7 +19,8 @@ interface Waiter {
 
 /**
  * Limits how many logins do expensive work at the same time. Free slots go round-robin to the sources, and within a source to its users. A
- * flood of invented user names therefore gets only the share of one source.
+ * flood of invented user names therefore gets only the share of one source. A `Semaphore` cannot do this, because it serves in the order of
+ * arrival.
  */
 export class LoginSlots {
   readonly #options: LoginSlotsOptions;

@@ -1,6 +1,6 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { ScramCredential, ScramCredentialsImage } from '#metadata';
-import type { Random } from '#platform';
+import { BoundedMap, InFlight, type Random } from '#platform';
 import { type ScheduleDerivation, userPrincipal, type VerifiedUser } from './sasl-server.ts';
 import { isScramPassword } from './scram-proof.ts';
 
@@ -25,8 +25,8 @@ export class PasswordVerifier {
   readonly #options: PasswordVerifierOptions;
   readonly #hashKey: Buffer;
   /** The stored key to which a password belongs, by the hash of user and password. */
-  readonly #remembered = new Map<string, Buffer>();
-  readonly #pending = new Map<string, Promise<Buffer | undefined>>();
+  readonly #remembered = new BoundedMap<string, Buffer>(maxRememberedPasswords);
+  readonly #pending = new InFlight<Buffer | undefined>();
 
   constructor(options: PasswordVerifierOptions) {
     this.#options = options;
@@ -39,12 +39,7 @@ export class PasswordVerifier {
     const staticPassword = this.#options.staticUsers.get(user);
     if (staticPassword !== undefined && timingSafeEqual(hash, this.#hash(user, staticPassword))) return { principal: userPrincipal(user) };
     const key = hash.toString('base64');
-    let pending = this.#pending.get(key);
-    if (pending === undefined) {
-      pending = this.#findStoredKey(user, password, key, schedule).finally(() => this.#pending.delete(key));
-      this.#pending.set(key, pending);
-    }
-    const storedKey = await pending;
+    const storedKey = await this.#pending.join(() => this.#findStoredKey(user, password, key, schedule), key);
     return storedKey && { principal: userPrincipal(user), storedKey };
   }
 
@@ -57,16 +52,11 @@ export class PasswordVerifier {
       // For an unknown user, take as long as for a known one.
       for (const [mechanism, credential] of credentials ?? [['SCRAM-SHA-512', unknownUser] as const]) {
         if (!(await isScramPassword(password, mechanism, credential))) continue;
-        this.#remember(key, credential.storedKey);
+        this.#remembered.set(key, credential.storedKey);
         return credential.storedKey;
       }
       return undefined;
     });
-  }
-
-  #remember(key: string, storedKey: Buffer): void {
-    if (this.#remembered.size >= maxRememberedPasswords) this.#remembered.delete(this.#remembered.keys().next().value!);
-    this.#remembered.set(key, storedKey);
   }
 
   #hash(user: string, password: string): Buffer {

@@ -1,14 +1,15 @@
 import { createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
-import { type Clock, type Disk, fetchText, type Logger, sleep } from '#platform';
+import { backoffs, type Clock, type Disk, fetchText, InFlight, type Logger, waitUpTo } from '#platform';
 import { KafkaError } from '#protocol';
 import { readProviderTls } from '../tls/key-stores.ts';
 
 const fetchTimeoutMs = 5_000;
-/** Time between two requests that unknown keys or failures cause. Every stranger can send a token with an unknown key. */
-const retryDelayMs = 5_000;
-/** Time between two requests while the broker has no keys, and all logins fail. */
-const minRetryDelayMs = 1_000;
+/**
+ * Time between two requests. It is short only while the broker has no keys, and all logins fail. Every stranger can cause a request, with a
+ * token that has an unknown key.
+ */
+const retryDelays = backoffs.external;
 /** How long logins wait for a scheduled refresh before they use the keys that the broker has. */
 const refreshWaitMs = 500;
 
@@ -16,12 +17,6 @@ const refreshWaitMs = 500;
 interface SigningKey {
   readonly id: unknown;
   readonly key: KeyObject;
-}
-
-/** A request for the keys. Its promises never reject. */
-interface Refresh {
-  readonly done: Promise<void>;
-  readonly doneOrSlow: Promise<void>;
 }
 
 export interface SigningKeysOptions {
@@ -46,7 +41,9 @@ export class SigningKeys {
   /** Monotonic times of the next scheduled refresh, and of the earliest request for an unknown key. */
   #refreshAt = Number.NEGATIVE_INFINITY;
   #retryAt = Number.NEGATIVE_INFINITY;
-  #refresh: Refresh | undefined;
+  readonly #refresh = new InFlight<void>();
+  /** Monotonic time until which logins wait for the running refresh. */
+  #waitUntil = 0;
   #isFailing = false;
   #fileVersion: string | undefined;
 
@@ -65,29 +62,34 @@ export class SigningKeys {
     if (isFile) this.#readChangedFile();
     // Only logins start a refresh, so an idle broker can have keys that the provider withdrew long ago.
     const isOverdue = clock.monotonic() >= this.#refreshAt + refreshMs;
-    if (isDue) await (isOverdue ? this.#startRefresh().done : this.#startRefresh().doneOrSlow);
+    if (isDue) await (isOverdue ? this.#startRefresh() : this.#startRefreshAndWaitBriefly());
     const known = this.#keys;
     yield* keysWithId(known ?? [], id);
     // None of the known keys has signed the token. The provider may have a new one.
-    if (this.#refresh !== undefined) await this.#refresh.done;
+    if (this.#refresh.get() !== undefined) await this.#refresh.get();
     else if (!isFile && !isDue && clock.monotonic() >= this.#retryAt) {
-      this.#retryAt = clock.monotonic() + retryDelayMs;
-      await this.#startRefresh().done;
+      this.#retryAt = clock.monotonic() + retryDelays.maxMs;
+      await this.#startRefresh();
     }
     if (this.#keys === undefined)
       throw new KafkaError('BROKER_NOT_AVAILABLE', 'cannot read the keys of the identity provider. Retry later');
     if (this.#keys !== known) yield* keysWithId(this.#keys, id);
   }
 
-  #startRefresh(): Refresh {
-    if (this.#refresh !== undefined) return this.#refresh;
-    const done = this.#fetchKeys().finally(() => (this.#refresh = undefined));
-    this.#refresh = { done, doneOrSlow: Promise.race([done, sleep(this.#options.clock, refreshWaitMs)]) };
-    return this.#refresh;
+  /** Never rejects. */
+  #startRefresh(): Promise<void> {
+    return this.#refresh.join(() => this.#fetchKeys());
+  }
+
+  async #startRefreshAndWaitBriefly(): Promise<void> {
+    const { clock } = this.#options;
+    const refresh = this.#startRefresh();
+    if (clock.monotonic() < this.#waitUntil) await waitUpTo(clock, this.#waitUntil - clock.monotonic(), refresh);
   }
 
   async #fetchKeys(): Promise<void> {
     const { url, jaasOptions, refreshMs, clock, disk } = this.#options;
+    this.#waitUntil = clock.monotonic() + refreshWaitMs;
     try {
       const headers = { accept: 'application/json, application/jwk-set+json' };
       const { status, text } = await fetchText(url, { headers, timeoutMs: fetchTimeoutMs, tls: await readProviderTls(jaasOptions, disk) });
@@ -96,7 +98,7 @@ export class SigningKeys {
       this.#refreshAt = clock.monotonic() + refreshMs;
     } catch (error) {
       this.#reportFailure(error as Error);
-      const delayMs = this.#keys === undefined ? minRetryDelayMs : Math.max(minRetryDelayMs, Math.min(refreshMs, retryDelayMs));
+      const delayMs = Math.max(retryDelays.initialMs, this.#keys === undefined ? 0 : Math.min(refreshMs, retryDelays.maxMs));
       this.#refreshAt = clock.monotonic() + delayMs;
       this.#retryAt = this.#refreshAt;
     }

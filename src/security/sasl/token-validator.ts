@@ -4,7 +4,6 @@ import { KafkaError } from '#protocol';
 import type { TokenSettings } from './sasl-settings.ts';
 import { SigningKeys } from './signing-keys.ts';
 
-
 export interface ValidToken {
   readonly subject: string;
   /** Wall-clock time in milliseconds. */
@@ -39,8 +38,7 @@ export class TokenValidator {
     } catch (error) {
       if (error instanceof KafkaError) throw error;
       const { message } = error as Error;
-      if (this.#rejections.admit(message))
-        this.#log.warn({}, `rejected an access token: ${message}`);
+      if (this.#rejections.admit(message)) this.#log.warn({}, `rejected an access token: ${message}`);
       return undefined;
     }
   }

@@ -2,13 +2,12 @@ import type { RecordBatch } from '#protocol';
 import type { LogHost } from '../log/log-host.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import type { Segment } from '../segment/segment.ts';
-import { type SegmentView, StaleViewError } from '../segment/segment-view.ts';
+import type { SegmentView } from '../segment/segment-view.ts';
 import { type CleaningRules, cleanBatch, removeAllRecords } from './clean-batch.ts';
 import { canMergeInto, type DirtySection } from './dirty-section.ts';
 import { bytesPerKey, OffsetMap } from './offset-map.ts';
 import { SegmentCopy } from './segment-copy.ts';
-import { type WalkOptions, walkSegment } from './segment-walk.ts';
-import { Throttler } from './throttler.ts';
+import { assertWanted, createIoQuota, type WalkOptions, walkSegment } from './segment-walk.ts';
 import { TransactionTracker } from './transaction-tracker.ts';
 
 export interface CleanerSettings {
@@ -48,17 +47,14 @@ export class Cleaning {
   /** The segments that this compaction must still rewrite, and all later ones. */
   #view: SegmentView<Segment>;
 
-  constructor(host: LogHost, log: PartitionLog, section: DirtySection, settings: CleanerSettings, mayContinue: () => boolean) {
+  constructor(host: LogHost, log: PartitionLog, section: DirtySection, settings: CleanerSettings, signal: AbortSignal) {
     this.#host = host;
     this.#log = log;
     this.#section = section;
     this.#settings = settings;
     this.#view = log.segments.view(0n);
-    const assertWanted = () => {
-      if (!mayContinue() || log.failure !== undefined) throw new StaleViewError('the log has failed, or the cleaner is stopping');
-    };
-    const throttler = new Throttler(host.clock, settings.maxBytesPerSecond);
-    this.#walk = { reader: log.reader, throttler, ioBufferBytes: settings.ioBufferBytes, assertWanted };
+    const { ioBufferBytes, maxBytesPerSecond } = settings;
+    this.#walk = { log, clock: host.clock, ioBufferBytes, ioQuota: createIoQuota(), maxBytesPerSecond, signal };
   }
 
   /**
@@ -154,7 +150,7 @@ export class Cleaning {
           if (aborted) copy.segment.abortedTransactions.push(aborted);
           isChanged ||= bytes !== batch.buffer;
           if (bytes) this.#runDiskOperation(() => copy.add(bytes));
-          this.#walk.throttler.addBytes(bytes?.length ?? 0);
+          this.#walk.ioQuota.take(bytes?.length ?? 0, this.#settings.maxBytesPerSecond, this.#host.clock.monotonic());
           return true;
         });
       }
@@ -186,7 +182,7 @@ export class Cleaning {
 
   async #wait<Result>(operation: () => Promise<Result>): Promise<Result> {
     const result = await this.#view.wait(operation);
-    this.#walk.assertWanted();
+    assertWanted(this.#walk);
     return result;
   }
 

@@ -1,4 +1,4 @@
-import type { Timer } from '#platform';
+import { Semaphore, sleep } from '#platform';
 import { KafkaError } from '#protocol';
 import { CorruptLogError, NoSpaceError } from '../format/errors.ts';
 import { isCompacted } from '../format/log-config.ts';
@@ -28,9 +28,8 @@ export class LogCleaner {
   readonly #logs: () => readonly PartitionLog[];
   /** Logs whose compaction has failed. The cleaner skips them until the broker restarts. */
   readonly #uncleanable = new WeakSet<PartitionLog>();
-  #work: Promise<unknown> = Promise.resolve();
-  #timer: Timer | undefined;
-  #stopped = false;
+  readonly #cleanings = new Semaphore(1);
+  readonly #stop = new AbortController();
 
   constructor(host: LogHost, logs: () => readonly PartitionLog[]) {
     this.#host = host;
@@ -38,41 +37,36 @@ export class LogCleaner {
   }
 
   /**
-   * Starts compacting logs in the background.
+   * Compacts logs until {@link stop}.
    * @param settings called before each compaction, because the broker's configuration may change
    */
-  start(settings: () => CleanerSettings): void {
-    const cleanAll = async () => {
-      let wasCleaned = false;
-      do wasCleaned = settings().isEnabled && (await this.cleanDirtiestLog(settings()));
-      while (wasCleaned && !this.#stopped);
-      if (!this.#stopped) this.#timer = this.#host.clock.after(Math.max(settings().backoffMs, 1), () => void cleanAll());
-    };
-    this.#timer = this.#host.clock.after(Math.max(settings().backoffMs, 1), () => void cleanAll());
+  async run(settings: () => CleanerSettings): Promise<void> {
+    const { signal } = this.#stop;
+    while (!signal.aborted) {
+      await sleep(this.#host.clock, Math.max(settings().backoffMs, 1), signal);
+      while (settings().isEnabled && (await this.cleanDirtiestLog(settings())));
+    }
   }
 
   /** Aborts the current compaction. Resolves when the compaction has stopped. */
   async stop(): Promise<void> {
-    this.#stopped = true;
-    this.#timer?.cancel();
-    await this.#work;
+    this.#stop.abort();
+    await this.#cleanings.idle();
   }
 
   /** Compacts the log with the highest dirty ratio, if any log needs compaction. @returns whether a log was compacted */
   cleanDirtiestLog(settings: Partial<CleanerSettings> = {}): Promise<boolean> {
-    const cleaning = this.#work.then(() => this.#cleanLog({ ...defaultCleanerSettings, ...settings }));
-    this.#work = cleaning.catch(() => {});
-    return cleaning;
+    return this.#cleanings.run(() => this.#cleanLog({ ...defaultCleanerSettings, ...settings }));
   }
 
   async #cleanLog(settings: CleanerSettings): Promise<boolean> {
-    const next = this.#findDirtiestLog();
-    if (next === undefined || this.#stopped) return false;
+    const next = this.#stop.signal.aborted ? undefined : this.#findDirtiestLog();
+    if (next === undefined) return false;
     const { log, section } = next;
     const { clock } = this.#host;
     const started = clock.monotonic();
     try {
-      const result = await new Cleaning(this.#host, log, section, settings, () => !this.#stopped).run();
+      const result = await new Cleaning(this.#host, log, section, settings, this.#stop.signal).run();
       const ms = Math.round(clock.monotonic() - started);
       const { cleanedTo, bytesBefore, bytesAfter } = result;
       this.#host.logger.info(
@@ -111,7 +105,7 @@ export class LogCleaner {
   #reportFailure(log: PartitionLog, error: unknown): void {
     const partition = log.name;
     // Do not report an aborted compaction. A failure of the log or the data directory was already logged.
-    if (error instanceof StaleViewError || log.failure || this.#host.health.failure || this.#stopped) return;
+    if (error instanceof StaleViewError || log.failure || this.#host.health.failure || this.#stop.signal.aborted) return;
     if (error instanceof CorruptLogError) {
       log.markCorrupt(error);
     } else if (error instanceof NoSpaceError) {

@@ -1,10 +1,8 @@
-import type { Clock, Logger, Timer } from '#platform';
+import { type Clock, type Logger, sleep } from '#platform';
 import { CorruptLogError } from '../format/errors.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import type { Segment } from '../segment/segment.ts';
-import { StaleViewError } from '../segment/segment-view.ts';
-import { walkSegment } from './segment-walk.ts';
-import { Throttler } from './throttler.ts';
+import { createIoQuota, walkSegment } from './segment-walk.ts';
 
 const ioBufferBytes = 256 * 1024;
 /** Maximum read rate of the check. Checking one terabyte at this rate takes three days. */
@@ -38,8 +36,8 @@ export class SegmentCheck {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #logs: () => readonly PartitionLog[];
-  #timer: Timer | undefined;
-  #stopped = false;
+  readonly #ioQuota = createIoQuota();
+  readonly #stop = new AbortController();
 
   constructor(options: { clock: Clock; logger: Logger; logs: () => readonly PartitionLog[] }) {
     this.#clock = options.clock;
@@ -47,39 +45,37 @@ export class SegmentCheck {
     this.#logs = options.logs;
   }
 
-  start(options: SegmentCheckOptions): void {
+  /** Checks segments until {@link stop}. */
+  async run(options: SegmentCheckOptions): Promise<void> {
     if (options.intervalMs === 0) return;
-    const plan = (delayMs: number) => {
-      this.#timer = this.#clock.after(delayMs, async () => {
-        await this.#checkAllSegments(options);
-        if (!this.#stopped) plan(options.intervalMs);
-      });
-    };
-    plan(Math.min(options.intervalMs, maxFirstDelayMs));
+    const { signal } = this.#stop;
+    await sleep(this.#clock, Math.min(options.intervalMs, maxFirstDelayMs), signal);
+    while (!signal.aborted) {
+      await this.#checkAllSegments(options);
+      await sleep(this.#clock, options.intervalMs, signal);
+    }
   }
 
   stop(): void {
-    this.#stopped = true;
-    this.#timer?.cancel();
+    this.#stop.abort();
   }
 
   async #checkAllSegments(options: SegmentCheckOptions): Promise<void> {
-    const throttler = new Throttler(this.#clock, maxBytesPerSecond);
     for (const log of this.#logs()) {
       // Skip the active segment, because it still changes.
       for (const segment of log.segments.list.slice(0, -1)) {
-        if (this.#stopped || log.failure !== undefined) break;
-        await this.#checkSegment(log, segment, throttler, options);
+        if (this.#stop.signal.aborted || log.failure !== undefined) break;
+        await this.#checkSegment(log, segment, options);
       }
     }
   }
 
-  async #checkSegment(log: PartitionLog, segment: Segment, throttler: Throttler, { isReplaceable }: SegmentCheckOptions): Promise<void> {
+  async #checkSegment(log: PartitionLog, segment: Segment, { isReplaceable }: SegmentCheckOptions): Promise<void> {
     try {
-      await this.#read(log, segment, throttler);
+      await this.#read(log, segment);
     } catch (error) {
       // Ignore other errors, such as too many open files, because they are temporary. The next check reads the segment again.
-      if (!(error instanceof CorruptLogError) || this.#stopped) return;
+      if (!(error instanceof CorruptLogError) || this.#stop.signal.aborted) return;
       this.corruptSegments++;
       if (isReplaceable(log)) log.markCorrupt(error);
       else
@@ -90,14 +86,12 @@ export class SegmentCheck {
     }
   }
 
-  async #read(log: PartitionLog, segment: Segment, throttler: Throttler): Promise<void> {
-    const { segments, reader, logStartOffset } = log;
+  async #read(log: PartitionLog, segment: Segment): Promise<void> {
+    const { segments, logStartOffset } = log;
     if (!segments.contains(segment, 0) || !segments.isSynced(segment)) return;
-    const assertWanted = () => {
-      if (this.#stopped) throw new StaleViewError('the check is stopping');
-    };
     const start = { view: segments.view(segment.baseOffset), segment, offset: logStartOffset };
-    await walkSegment(start, { reader, throttler, ioBufferBytes, assertWanted }, ({ sizeInBytes }) => {
+    const walk = { log, clock: this.#clock, ioBufferBytes, ioQuota: this.#ioQuota, maxBytesPerSecond, signal: this.#stop.signal };
+    await walkSegment(start, walk, ({ sizeInBytes }) => {
       this.checkedBytes += sizeInBytes;
       return true;
     });

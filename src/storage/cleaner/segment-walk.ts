@@ -1,16 +1,28 @@
+import { type Clock, sleep, TokenBucket } from '#platform';
 import { RecordBatch } from '#protocol';
 import { batchSizeAt } from '../format/batch-scan.ts';
-import type { LogReader } from '../read/log-reader.ts';
-import type { ReadableSegment, SegmentView } from '../segment/segment-view.ts';
-import type { Throttler } from './throttler.ts';
+import type { PartitionLog } from '../log/partition-log.ts';
+import { type ReadableSegment, type SegmentView, StaleViewError } from '../segment/segment-view.ts';
 
 export interface WalkOptions {
-  readonly reader: LogReader;
-  readonly throttler: Throttler;
+  readonly log: Pick<PartitionLog, 'reader' | 'failure'>;
+  readonly clock: Clock;
   /** Number of bytes per read from the log file. */
   readonly ioBufferBytes: number;
-  /** Called after each wait. Throws an error to stop reading, for example if the broker is stopping. */
-  assertWanted(): void;
+  /** The walk takes a token for each byte that it reads, and waits while the bucket is overdrawn. */
+  readonly ioQuota: TokenBucket;
+  readonly maxBytesPerSecond: number;
+  readonly signal: AbortSignal;
+}
+
+/** Creates a {@link WalkOptions.ioQuota}. Its burst is short, and only makes up for timers that fire late. */
+export function createIoQuota(): TokenBucket {
+  return new TokenBucket(0.05);
+}
+
+/** @throws StaleViewError if background work on a log must stop */
+export function assertWanted({ log, signal }: WalkOptions): void {
+  if (signal.aborted || log.failure !== undefined) throw new StaleViewError('the log has failed, or the broker is stopping');
 }
 
 /**
@@ -21,21 +33,24 @@ export interface WalkOptions {
  */
 export async function walkSegment(
   { view, segment, offset }: { view: SegmentView; segment: ReadableSegment; offset: bigint },
-  { reader, throttler, ioBufferBytes, assertWanted }: WalkOptions,
+  options: WalkOptions,
   visit: (batch: RecordBatch, isLast: boolean) => boolean,
 ): Promise<void> {
-  for await (const { bytes, position } of reader.walk(view, segment, offset, ioBufferBytes)) {
+  const { log, clock, ioBufferBytes, ioQuota, maxBytesPerSecond, signal } = options;
+  const waitFor = async (pause: Promise<void> | undefined) => {
+    await pause;
     view.assertCurrent();
-    assertWanted();
-    throttler.startSlice();
+    assertWanted(options);
+  };
+  for await (const { bytes, position } of log.reader.walk(view, segment, offset, ioBufferBytes)) {
+    ioQuota.take(bytes.length, maxBytesPerSecond, clock.monotonic());
+    const throttleMs = ioQuota.throttleMs(maxBytesPerSecond, clock.monotonic());
+    await waitFor(throttleMs > 0 ? sleep(clock, throttleMs, signal) : undefined);
     for (let at = 0; at < bytes.length; ) {
       const batch = new RecordBatch(bytes.subarray(at, (at += batchSizeAt(bytes, at))));
       if (!visit(batch, position + at === segment.size)) return;
-      throttler.addBytes(batch.sizeInBytes);
-      while (throttler.mustPause) {
-        await view.wait(() => throttler.pause());
-        assertWanted();
-      }
+      const pause = clock.scheduler.pause();
+      if (pause !== undefined) await waitFor(pause);
     }
   }
 }

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import {
   awaitLater,
+  background,
   type Disk,
   DiskError,
   type DiskLock,
   DurationHistogram,
   type Logger,
-  type Scheduler,
   SingleFlight,
   sleep,
   type Timer,
@@ -123,7 +123,6 @@ export class LogDirectory {
   readonly #cleaner: LogCleaner;
   readonly #journal: Journal | undefined;
   readonly #writes: BackgroundWrites;
-  readonly #creations: Scheduler;
   #timers: Timer[] = [];
   #isClosing = false;
   #closed = false;
@@ -166,7 +165,6 @@ export class LogDirectory {
       maxBytes: options.setAsideBytes ?? defaultSetAsideBytes,
       remove: (path) => this.#removeDirectoryLater(path.slice(this.path.length + 1), 0),
     });
-    this.#creations = clock.scheduler;
     this.#checkpoints = new DirectoryCheckpoints({
       disk,
       clock,
@@ -283,9 +281,8 @@ export class LogDirectory {
   saveBrokerEpoch(brokerEpoch: bigint): void {
     if (this.#isClosing) return;
     // An error takes the data directory offline.
-    void this.#health
-      .runDiskOperation(() => writeRunMarker(this.#host.disk, this.path, { brokerEpoch, laterIncarnationIds: [] }))
-      .catch(() => {});
+    const save = () => writeRunMarker(this.#host.disk, this.path, { brokerEpoch, laterIncarnationIds: [] });
+    background(this.#health.runDiskOperation(save), this.#logger, 'save the broker epoch', 'debug');
   }
 
   /** Registers a callback for when the data directory goes offline. It is called at most once. */
@@ -345,7 +342,7 @@ export class LogDirectory {
     let log: PartitionLog | undefined;
     try {
       await this.#checkpoints.removePartition(topic, partition);
-      await this.#creations.pause();
+      await this.#host.clock.scheduler.pause();
       const logConfig = config ?? this.#configOf(topic);
       log = this.#createLog({ topic, partition, topicId, config: logConfig });
       // The metadata log must be durable before the broker takes part in Raft.
@@ -456,16 +453,19 @@ export class LogDirectory {
 
   /** Starts the periodic tasks: retention, rolling old segments, checkpoints, compaction, and monitoring the disk. */
   startHousekeeping({ retentionCheckMs = 300_000, checkpointMs = 1000, cleaner, segmentCheck }: HousekeepingOptions = {}): void {
-    if (cleaner) this.#cleaner.start(cleaner);
-    if (segmentCheck) this.segmentCheck.start(segmentCheck);
+    if (cleaner) void this.#cleaner.run(cleaner);
+    if (segmentCheck) void this.segmentCheck.run(segmentCheck);
+    const { clock } = this.#host;
+    // DirectoryHealth reports disk errors, so they are logged here only at level debug.
+    const inBackground = (work: Promise<void>, what: string) => background(work, this.#logger, what, 'debug');
     this.#timers.push(
-      this.#host.clock.every(retentionCheckMs, () => void this.applyRetention()),
-      this.#host.clock.every(checkpointMs, () => void this.checkpoint().catch(() => {})),
-      this.#host.clock.every(diskCheckMs, () => this.monitor.check()),
-      this.#host.clock.every(diskCheckMs, () => this.#host.readAhead.expire()),
-      this.#host.clock.every(retentionCheckWhileFullMs, () => void (this.monitor.isFull && this.applyRetention())),
-      this.#host.clock.every(idleCheckMs, () => void this.#idleSaving.run().catch(() => {})),
-      this.#host.clock.every(evictionCheckMs, () => void this.#evictionCheck.run().catch(() => {})),
+      clock.every(retentionCheckMs, () => void this.applyRetention()),
+      clock.every(checkpointMs, () => inBackground(this.checkpoint(), 'save the checkpoints')),
+      clock.every(diskCheckMs, () => this.monitor.check()),
+      clock.every(diskCheckMs, () => this.#host.readAhead.expire()),
+      clock.every(retentionCheckWhileFullMs, () => void (this.monitor.isFull && this.applyRetention())),
+      clock.every(idleCheckMs, () => inBackground(this.#idleSaving.run(), 'save idle logs')),
+      clock.every(evictionCheckMs, () => inBackground(this.#evictionCheck.run(), 'check the page cache')),
     );
     this.monitor.check();
   }

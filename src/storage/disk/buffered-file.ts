@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { DiskFile, PlatformFile } from '#platform';
+import { type DiskFile, ignoreError, type PlatformFile } from '#platform';
 import { fsync, NoSpaceError } from '../format/errors.ts';
 import type { BackgroundWrites } from './background-writes.ts';
 import type { BlockMemory } from './block-memory.ts';
@@ -104,7 +104,7 @@ export class BufferedFile implements DiskFile {
     for (;;) {
       const running = this.#running;
       // If the running write fails, the next one repeats it.
-      if (running && running.from < end) await running.done.catch(() => {});
+      if (running && running.from < end) await running.done.catch(ignoreError);
       else if (!running && this.#unwritten.length > 0 && this.#writtenTo < end) await this.#writeInBackground();
       else return;
     }

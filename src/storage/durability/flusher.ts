@@ -1,12 +1,10 @@
-import { awaitLater, type Clock, type DurationHistogram } from '#platform';
+import { awaitLater, backoffMs, backoffs, type Clock, type DurationHistogram, Semaphore } from '#platform';
 import { KafkaError } from '#protocol';
 import { NoSpaceError } from '../format/errors.ts';
 import type { Journal, JournaledLog } from '../journal/journal.ts';
 import { closedLogError, type Segments } from '../segment/segments.ts';
 import { Durability } from './durability.ts';
 
-/** Retry interval of a background flush on a full disk. */
-const fullDiskRetryMs = 500;
 /** A log counts as busy if it has got one of about this many last large appends. */
 const busyWindowAppends = 256;
 
@@ -16,7 +14,7 @@ export interface FlusherOptions {
   readonly journal: Journal | undefined;
   /** `log.journal.max.append.bytes`. */
   readonly maxJournalAppendBytes: number;
-  /** Maximum number of logs whose files are fsynced at the same time. */
+  /** Maximum number of logs whose files are fsynced at the same time, besides the metadata log. */
   readonly parallelSyncs: number;
   /** Receives the duration of each sync. */
   readonly syncTimes: DurationHistogram;
@@ -44,9 +42,7 @@ export class Flusher {
   readonly options: FlusherOptions;
   /** The logs for which a caller or a listener waits. */
   readonly waitingLogs = new Set<LogFlusher>();
-  readonly #queue: LogFlusher[] = [];
-  #running = 0;
-  #isStarting = false;
+  readonly #syncs: Semaphore;
   #failure: KafkaError | undefined;
   readonly #busyLogs = new Set<LogFlusher>();
   #previousBusyLogs = 0;
@@ -54,6 +50,7 @@ export class Flusher {
 
   constructor(options: FlusherOptions) {
     this.options = options;
+    this.#syncs = new Semaphore(options.parallelSyncs);
   }
 
   get failure(): KafkaError | undefined {
@@ -63,7 +60,6 @@ export class Flusher {
   /** Rejects all pending and future flushes, because the data directory is offline or closed. Running fsyncs may hang, so nothing waits. */
   fail(error: KafkaError): void {
     this.#failure ??= error;
-    this.#queue.length = 0;
     this.options.journal?.fail(error);
     for (const log of this.waitingLogs) log.fail(this.#failure);
   }
@@ -80,21 +76,9 @@ export class Flusher {
 
   /** @param isUrgent true for the metadata log. Leader elections must not wait for the syncs of thousands of logs */
   enqueue(log: LogFlusher, isUrgent: boolean): void {
-    if (isUrgent) this.#queue.unshift(log);
-    else this.#queue.push(log);
-    if (this.#isStarting || this.#running >= this.options.parallelSyncs) return;
-    this.#isStarting = true;
+    const sync = () => (this.#failure ? undefined : log.runSync());
     // Start in a microtask, so that the other appends of the same request join this sync.
-    void Promise.resolve().then(() => {
-      this.#isStarting = false;
-      while (this.#running < this.options.parallelSyncs && this.#queue.length > 0) void this.#syncQueuedLogs();
-    });
-  }
-
-  async #syncQueuedLogs(): Promise<void> {
-    this.#running++;
-    for (let log = this.#queue.shift(); log !== undefined; log = this.#queue.shift()) await log.runSync();
-    this.#running--;
+    void Promise.resolve().then(() => (isUrgent ? sync() : this.#syncs.run(sync)));
   }
 }
 
@@ -322,7 +306,7 @@ export class LogFlusher implements JournaledLog {
   #retryLater(): void {
     if (this.#waitsForSpace || this.#listener === undefined) return;
     this.#waitsForSpace = true;
-    this.#flusher.options.clock.after(fullDiskRetryMs, () => {
+    this.#flusher.options.clock.after(backoffMs(backoffs.storage), () => {
       this.#waitsForSpace = false;
       this.#report();
     });

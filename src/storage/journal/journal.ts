@@ -1,4 +1,4 @@
-import type { Clock, Disk, DurationHistogram } from '#platform';
+import { awaitLater, backoffMs, backoffs, type Clock, type Disk, type DurationHistogram, ignoreError } from '#platform';
 import type { KafkaError } from '#protocol';
 import type { NoSpaceError } from '../format/errors.ts';
 import { entriesOf, FrameBuilder } from './frame.ts';
@@ -7,8 +7,6 @@ import { journalFileNames, removeJournal } from './read-journal.ts';
 
 /** Number of logs that are fsynced at the same time before a journal file is overwritten. More would delay the fsyncs of the journal. */
 const parallelSyncs = 2;
-/** How often to retry fsyncing the logs of a full journal file. */
-const retryMs = 500;
 /**
  * Maximum size of an append that goes into the journal. Larger ones are fsynced in the log file, because writing them twice would block the
  * event loop for too long.
@@ -166,7 +164,7 @@ export class Journal {
     if (!this.#waiting) {
       this.#waiting = Promise.withResolvers<void>();
       // Callers get the error from this promise. If there are no callers, the error must not become an unhandled rejection.
-      this.#waiting.promise.catch(() => {});
+      awaitLater(this.#waiting.promise);
       void this.#startCommits();
     }
     return this.#waiting.promise;
@@ -248,7 +246,7 @@ export class Journal {
     try {
       await synced;
       // Recovery ignores this frame if a previous one is missing.
-      await previous?.waiting.promise.catch(() => {});
+      await previous?.waiting.promise.catch(ignoreError);
       if (this.#failure) throw this.#failure;
     } catch (error) {
       this.#endCommit(commit, error as KafkaError);
@@ -279,7 +277,7 @@ export class Journal {
     // The next frame must never be on disk without the previous ones. Copy it, because its buffer is reused during the fsync.
     const frame = Buffer.from(this.#frame.finish(this.#sequence));
     this.#isChangingFile = true;
-    await previous?.waiting.promise.catch(() => {});
+    await previous?.waiting.promise.catch(ignoreError);
     await this.#sync(this.#active);
     // Another broker may have opened the data directory in the meantime.
     if (this.#failure) throw this.#failure;
@@ -342,7 +340,7 @@ export class Journal {
     } catch {
       // The disk is full, or the data directory is offline.
     }
-    if (!this.#failure) clock.after(retryMs, () => void this.#syncLogsOf(file));
+    if (!this.#failure) clock.after(backoffMs(backoffs.storage), () => void this.#syncLogsOf(file));
   }
 
   #eraseHeader(file: JournalFile): void {

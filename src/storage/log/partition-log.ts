@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { background } from '#platform';
 import { buildEmptyBatch, KafkaError, type RecordBatch } from '#protocol';
 import { type FlushListener, LogFlusher } from '../durability/flusher.ts';
 import { epochCheckpointFile } from '../format/checkpoint-files.ts';
@@ -301,7 +302,8 @@ export class PartitionLog implements ReplicaLog {
     segments.config = config;
     flusher.durability.mode = config.flush;
     // If the write fails, the next append or compaction retries it.
-    if (isCompacted(config) && !compaction.hasGaps) compaction.allowOffsetGaps().catch(() => {});
+    if (isCompacted(config) && !compaction.hasGaps)
+      background(compaction.allowOffsetGaps(), this.#host.logger, 'allow offset gaps', 'debug');
     if (hasStoppedFlushing) this.#syncInBackground();
   }
 
@@ -504,7 +506,7 @@ export class PartitionLog implements ReplicaLog {
     }
     flusher.appended(staged);
     // With flush.mode=os, no flush makes the topic id durable.
-    if (!hasFiles && this.#config.flush === 'os') void segments.syncPartition().catch(() => {});
+    if (!hasFiles && this.#config.flush === 'os') background(segments.syncPartition(), this.#host.logger, 'fsync a new partition', 'debug');
   }
 
   #appendInfo(firstOffset: bigint, logAppendTimeMs: number): AppendInfo {
@@ -523,9 +525,8 @@ export class PartitionLog implements ReplicaLog {
 
   /** Syncs the log's own files and advances the recovery point. After an error, the directory is offline, or a later sync does the work. */
   #syncInBackground(): void {
-    this.syncFiles()
-      .then(() => this.#host.checkpoints.recoveryPoints.save())
-      .catch(() => {});
+    const saved = this.syncFiles().then(() => this.#host.checkpoints.recoveryPoints.save());
+    background(saved, this.#host.logger, 'advance the recovery point', 'debug');
   }
 
   /** Fsyncs the log with its indexes and a producer snapshot. @returns false if everything was on disk already */

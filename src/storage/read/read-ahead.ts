@@ -1,4 +1,4 @@
-import type { Clock } from '#platform';
+import { type Clock, ignoreError } from '#platform';
 import { endOffsetOf } from '../format/batch-scan.ts';
 import type { SegmentView } from '../segment/segment-view.ts';
 
@@ -56,7 +56,7 @@ export class ReadAhead {
     let bytes = this.#entries.reduce((sum, { maxBytes }) => sum + maxBytes, next.maxBytes);
     while (bytes > this.#maxBytes) bytes -= this.#entries.shift()!.maxBytes;
     let result: Promise<Buffer | undefined> | undefined;
-    const entry = { ...next, log, view, startedAt: this.#clock.monotonic(), read: () => (result ??= read().catch(() => undefined)) };
+    const entry = { ...next, log, view, startedAt: this.#clock.monotonic(), read: () => (result ??= read().catch(ignoreError)) };
     this.#entries.push(entry);
     void this.#readLater(entry);
   }

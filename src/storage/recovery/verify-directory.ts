@@ -92,7 +92,7 @@ export async function verifyDirectory({ disk: realDisk, clock, path, isCopy = fa
       if (!(error instanceof DiskError)) throw error;
       findings.push(unreadableLog(error));
     }
-    await clock.nextTurn();
+    await clock.scheduler.pause();
   }
   return { partitions: names.length, bytes, findings, setAside: listSetAside(disk, path) };
 }

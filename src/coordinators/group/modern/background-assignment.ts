@@ -1,11 +1,10 @@
-import type { Steps } from '#platform';
+import { backoffMs, backoffs, type Steps } from '#platform';
 import type { DecisionBuilder } from '../decision-builder.ts';
 import type { Assignment } from './assignment.ts';
 
 /** One step handles about one partition or member. The first steps take about 10 µs each, before the code is optimized. */
 const stepsPerTurn = 250;
 const recordsPerTurn = 25;
-const retryBackoffMs = 500;
 
 /** The operations of a group draft that write a target assignment. */
 export interface AssignableDraft {
@@ -48,7 +47,7 @@ export function assignInBackground(
       if (!done) timers.set(name, builder.now.monotonic, run(steps, draft));
       else if (value === 'outdated') timers.set(name, builder.now.monotonic, start);
       // The records of this turn are lost, so start again.
-      builder.onAppendFailure((_error, later) => timers.set(name, later.now.monotonic + retryBackoffMs, start));
+      builder.onAppendFailure((_error, later) => timers.set(name, later.now.monotonic + backoffMs(backoffs.storage), start));
     };
   if (!timers.has(name)) timers.set(name, first.now.monotonic, start);
 }

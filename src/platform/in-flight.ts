@@ -1,0 +1,27 @@
+/**
+ * Lets concurrent callers share one call, such as a request for the same key. Unlike with `SingleFlight`, a caller gets the result of a call
+ * that has started before it asked.
+ */
+export class InFlight<Result> {
+  readonly #calls = new Map<string, Promise<Result>>();
+
+  /** Number of running calls. */
+  get size(): number {
+    return this.#calls.size;
+  }
+
+  /** Returns the running call with this key, or else starts one. */
+  join(start: () => Promise<Result>, key = ''): Promise<Result> {
+    let call = this.#calls.get(key);
+    if (call === undefined) {
+      call = start().finally(() => this.#calls.delete(key));
+      this.#calls.set(key, call);
+    }
+    return call;
+  }
+
+  /** The running call with this key; undefined if there is none. */
+  get(key = ''): Promise<Result> | undefined {
+    return this.#calls.get(key);
+  }
+}
