@@ -1,6 +1,19 @@
 import { AssertionError } from 'node:assert/strict';
 import { expect, test, vi } from 'vitest';
-import { Backoff, BoundedMap, background, retry, Semaphore, SimulatedWorld, silentLogger, sleep } from './index.ts';
+import {
+  Backoff,
+  BoundedMap,
+  background,
+  backoffMs,
+  InFlight,
+  ignoreError,
+  retry,
+  Semaphore,
+  SimulatedWorld,
+  silentLogger,
+  sleep,
+  TokenBucket,
+} from './index.ts';
 
 const world = new SimulatedWorld({ seed: 'toolkit' });
 const { clock } = world.node('host').platform;
@@ -75,4 +88,33 @@ test('background logs an error, ignores an abort, and rethrows a failed assertio
 
   await expect(fail(new AssertionError({ message: 'corrupt' }))).rejects.toThrow('corrupt');
   expect(log.warn.mock.calls).toEqual([[{ error: 'Error: no disk' }, 'could not sync']]);
+});
+
+test('ignoreError ignores every error but a failed assertion', () => {
+  expect(ignoreError(new Error('the disk is full'))).toBeUndefined();
+  expect(() => ignoreError(new AssertionError({ message: 'broken' }))).toThrow('broken');
+});
+
+test('a backoff of 0 ms stays 0 after thousands of failures', () => {
+  expect(backoffMs({ initialMs: 0, maxMs: 0 }, 5_000)).toBe(0);
+});
+
+test('callers with the same key share a call until it ends, even if it fails', async () => {
+  const calls = new InFlight<string>();
+
+  const first = calls.join(() => Promise.reject(new Error('first')), 'a');
+  const joined = calls.join(async () => 'joined', 'a');
+  const other = calls.join(async () => 'other', 'b');
+
+  expect(joined).toBe(first);
+  await expect(first).rejects.toThrow('first');
+  expect([await other, await calls.join(async () => 'later', 'a'), calls.size]).toEqual(['other', 'later', 0]);
+});
+
+test('a token bucket without a limit never throttles, and is full when it gets a limit', () => {
+  const bucket = new TokenBucket(1);
+
+  bucket.take(1e9, Number.POSITIVE_INFINITY, 0);
+
+  expect([bucket.throttleMs(Number.POSITIVE_INFINITY, 0), bucket.available(100, 0)]).toEqual([0, 100]);
 });

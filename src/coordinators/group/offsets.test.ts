@@ -403,7 +403,7 @@ test('thousands of offsets are committed and fetched in steps, so that they do n
     ),
   ];
 
-  expect(counts).toEqual([20, 20, 20]);
+  expect(counts).toEqual([2_000, 2_000, 2_000]);
 });
 
 test.each([1, 2, 3, 9, -1])('OffsetDelete knows the topics of a member that labels a version 0 subscription as version %i', (label) => {

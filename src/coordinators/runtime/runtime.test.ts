@@ -328,14 +328,14 @@ describe('a request with thousands of records', () => {
     const next = trackOutcome(runtime.request(0, countValues));
     const other = await world.finish(runtime.request(1, countValues));
     expect([other, long, next, log.logEndOffset]).toEqual([0, {}, {}, 0n]);
-    await pass();
+    await pass(1_000);
 
     expect([long.value, next.value, log.batches.length]).toEqual(['done', 20_000, 1]);
   });
 
   test.each([
     { turns: 2, appended: 0n, when: 'before' },
-    { turns: 5, appended: 20_000n, when: 'after' },
+    { turns: 400, appended: 20_000n, when: 'after' },
   ])('fails if the broker loses leadership $when the records were appended', async ({ turns, appended }) => {
     const { runtime, log, lead, pass, world, broken } = startRuntime();
     lead();
@@ -428,7 +428,7 @@ test('a coordinator loads its log again after an invariant violation, and the br
   expect(broken).toEqual([]);
 });
 
-test('if a committed record cannot be read from the log, the coordinator loads the log again after 1 s (KAFKA-9065, coordinator-load-endless)', async () => {
+test('if a committed record cannot be read from the log, the coordinator loads the log again after a backoff (KAFKA-9065, coordinator-load-endless)', async () => {
   const log = new MemoryLog();
   const { runtime, lead, pass, world } = startRuntime(log);
   log.append((await createBatch())!);
@@ -437,7 +437,7 @@ test('if a committed record cannot be read from the log, the coordinator loads t
   log.read = async (offset) => (++reads === 1 ? Buffer.alloc(0) : read(offset));
 
   lead();
-  await pass(500);
+  await pass(400);
   expect(reads).toBe(1);
   await pass(1000);
 

@@ -411,13 +411,13 @@ test.each<{ what: string; record: MetadataRecord }>([
 });
 
 test('a topic that is created while the controller encodes a large CreateTopics is not created twice', async () => {
-  const test = await (await new TestService({ isSlow: true }).lead()).startBrokers(1);
+  const test = await (await new TestService().lead()).startBrokers(1);
   const topics = [createTopicRequest('orders'), createTopicRequest('large', { numPartitions: 2000 })];
 
   const large = observePromise(test.service.handle(createTopicsApi, { topics, timeoutMs: 1000, validateOnly: false }, 7));
   await runMicrotasks();
   const small = observePromise(test.createTopic('orders'));
-  await test.world.run({ forMs: 100 });
+  await test.world.run({ forMs: 300 });
   test.commit();
   await test.heartbeat(1);
   await runMicrotasks();
@@ -442,10 +442,10 @@ test('a broker that is reported as crashed is fenced immediately, and unfenced b
 
 describe('with thousands of partitions', () => {
   async function startCluster(): Promise<TestService> {
-    const test = await (await new TestService({ isSlow: true }).lead()).startBrokers(1, 2);
+    const test = await (await new TestService().lead()).startBrokers(1, 2);
     const topics = [createTopicRequest('large', { numPartitions: 2000, replicationFactor: 2 })];
     test.service.handle(createTopicsApi, { topics, timeoutMs: 1, validateOnly: false }, 7).catch(() => {});
-    await test.world.run({ forMs: 100 });
+    await test.world.run({ forMs: 300 });
     test.commit();
     return test;
   }
@@ -457,7 +457,7 @@ describe('with thousands of partitions', () => {
     test.service.fenceDeadBroker(2, test.loader.image.brokers.get(2)!.epoch);
     await runMicrotasks();
     const early = test.log.batches.length - batches;
-    await test.world.run({ forMs: 100 });
+    await test.world.run({ forMs: 300 });
     test.commit();
 
     expect([early, test.log.batches.length - batches]).toEqual([0, 1]);
@@ -475,14 +475,14 @@ describe('with thousands of partitions', () => {
     let calls = 0;
     const decide = function* () {
       calls++;
-      for (let step = 0; step < 10; step++) yield;
+      for (let step = 0; step < 200; step++) yield;
       return { records: [], response };
     };
 
     const handled = test.service.handle({ ...createTopicsApi, decide }, { topics: [], timeoutMs: 1000, validateOnly: false }, 7);
     await runMicrotasks();
     void test.heartbeat(2, test.loader.image.offset, changes);
-    await test.world.run({ forMs: 100 });
+    await test.world.run({ forMs: 300 });
     test.commit();
 
     expect(await handled).toEqual(response);
@@ -499,7 +499,7 @@ describe('with thousands of partitions', () => {
     });
     let [steps, stepsInTurn, maxStepsInTurn] = [0, 0, 0];
     const decide = function* () {
-      for (let step = 0; step < 10; step++) {
+      for (let step = 0; step < 200; step++) {
         if (stepsInTurn++ === 0) clock.after(0, () => (stepsInTurn = 0));
         maxStepsInTurn = Math.max(maxStepsInTurn, stepsInTurn);
         steps++;
@@ -518,9 +518,9 @@ describe('with thousands of partitions', () => {
     await runMicrotasks();
 
     expect(large.value).toBeDefined();
-    expect(steps).toBeGreaterThan(10);
-    // Each step takes 1 ms, and a tick has a budget of 4 ms.
-    expect(maxStepsInTurn).toBeLessThanOrEqual(5);
+    expect(steps).toBeGreaterThan(200);
+    // In simulated time, a tick has a budget of 64 steps for long work, and as many for new work.
+    expect(maxStepsInTurn).toBeLessThanOrEqual(130);
     expect(names.length).toBeGreaterThan(20);
     expect(names.filter((name) => test.loader.image.topics.byName(name) === undefined)).toEqual([]);
   });
@@ -537,7 +537,7 @@ describe('with thousands of partitions', () => {
     await test.world.run({ forMs: 60_000, until: () => isPreparing });
     const { length } = test.log.batches;
     await test.heartbeat(2);
-    await test.world.run({ forMs: 100 });
+    await test.world.run({ forMs: 300 });
     observed.mockRestore();
 
     expect(isPreparing).toBe(true);

@@ -1,4 +1,4 @@
-import { type Clock, type Logger, Scheduler, SeededRandom, SimulatedWorld, silentLogger, simulatedPlatform } from '#platform';
+import { type Clock, type Logger, SeededRandom, SimulatedWorld, silentLogger, simulatedPlatform } from '#platform';
 import { KafkaError } from '#protocol';
 import { EffectiveConfigs } from '../configs/effective-configs.ts';
 import { type CommittedBatch, MetadataLoader } from '../loader.ts';
@@ -44,10 +44,9 @@ export class TestService {
   readonly loader: MetadataLoader;
   readonly service: ControllerService;
 
-  /** @param options.isSlow whether time passes while code runs, so that large changes are prepared in several time slices */
-  constructor({ isSlow = false, ...options }: { expectedBrokers?: number; isSlow?: boolean; log?: Logger } = {}) {
+  constructor(options: { expectedBrokers?: number; log?: Logger } = {}) {
     const { clock } = simulatedPlatform(this.world, 'one');
-    this.clock = isSlow ? createSlowClock(clock) : clock;
+    this.clock = clock;
     this.loader = new MetadataLoader({ clock: this.clock, log: silentLogger });
     this.service = new ControllerService({
       nodeId: 1,
@@ -108,16 +107,6 @@ export class TestService {
   createTopic(name: string, timeoutMs = 5000) {
     return this.service.handle(createTopicsApi, { topics: [createTopicRequest(name)], timeoutMs, validateOnly: false }, 7);
   }
-}
-
-/** Creates a clock that advances by 1 ms each time it is read. */
-function createSlowClock(clock: Clock): Clock {
-  let passedMs = 0;
-  const monotonic = () => clock.monotonic() + passedMs++;
-  const scheduler = new Scheduler({ monotonic, nextTurn: () => clock.nextTurn() });
-  return new Proxy(clock, {
-    get: (target, name: keyof Clock) => (name === 'monotonic' ? monotonic : name === 'scheduler' ? scheduler : target[name].bind(target)),
-  });
 }
 
 /** Waits for the response to a broker. Converts a thrown KafkaError to a response with its error code, as the request dispatcher does. */
