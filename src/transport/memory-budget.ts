@@ -1,5 +1,5 @@
+import type { Scheduler } from '#platform';
 import { LoginBudget } from './login-budget.ts';
-import { type Scheduler } from '#platform';
 
 /** Requests up to this size are read even if the memory budget is used up, so that small requests always get through. */
 export const smallRequestBytes = 64 * 1024;

@@ -1,4 +1,4 @@
-import { IdMap, backoffMs, backoffs } from '#platform';
+import { backoffMs, backoffs, IdMap } from '#platform';
 import { Deadlines } from '../runtime/index.ts';
 import type { DecisionBuilder } from './decision-builder.ts';
 

@@ -1,4 +1,4 @@
-import { type Clock, IdMap, type Logger, type Timer, backoffMs, backoffs } from '#platform';
+import { backoffMs, backoffs, type Clock, IdMap, type Logger, type Timer } from '#platform';
 import type { ErrorName } from '#protocol';
 import type { WriteTxnMarkersRequestInput, WriteTxnMarkersResponse } from '#protocol/apis/write-txn-markers.ts';
 import type { MarkersToWrite } from './decision.ts';

@@ -1,7 +1,7 @@
 import type { Telemetry } from '#broker';
 import { type Cluster, type Lag, lagOf, UnreadRecordCache } from '#client';
 import type { GroupSnapshot } from '#coordinators';
-import { IdMap, idKey, sleep, ignoreError } from '#platform';
+import { IdMap, idKey, ignoreError, sleep } from '#platform';
 import { zeroUuid } from '#protocol';
 import { type Collector, defineGauge, type ScrapeContext } from '../definition.ts';
 
