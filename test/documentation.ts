@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createHandlers } from '#broker/handlers.ts';
 import type { Handler } from '#broker/requests/handler.ts';
+import { listHandlers } from '#broker/testing.ts';
 import { brokerConfigs, type ConfigDefinition, ignoredConfigs, topicConfigs } from '#metadata';
 import { createCollectors, type MetricDefinition, type MetricSource, scrapeMetrics } from '#metrics';
 import { privateApis } from '#protocol';
@@ -11,6 +11,8 @@ import { pictures } from '../packaging/pictures.ts';
 import { clientsPage } from './compatibility/clients/versions/table.ts';
 import { acceptedDifferences } from './compatibility/differential/accepted.ts';
 import { accessByApi, accessByRoute, type Grant, type RequiredAccess } from './end-to-end/security/access-table.ts';
+
+const handlers = await listHandlers();
 
 const root = join(import.meta.dirname, '..');
 
@@ -90,9 +92,7 @@ function renderDifferences(): string {
 }
 
 function renderApis(): string {
-  const served = createHandlers(() => {
-    throw new Error('a request handler was called, but this script only lists the handlers');
-  }).filter(({ api }) => !privateApis.has(api.key));
+  const served = handlers.filter(({ api }) => !privateApis.has(api.key));
   const isForClients = ({ api }: Handler) => api.listeners.includes('broker');
   return page(
     '# Kafka APIs',

@@ -1,7 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Address, Platform } from '#platform';
 import type { ClusterCertificates } from '#security';
-import type { Broker } from './broker.ts';
 import type { BrokerConfig } from './config.ts';
 import type { Interceptor } from './requests/interceptor.ts';
 import type { ServerRouter } from './requests/request-router.ts';
@@ -19,8 +18,6 @@ export interface BrokerOptions {
   readonly certificates?: ClusterCertificates | undefined;
   /** Creates the HTTP listener. If undefined, the broker closes HTTP connections. */
   readonly http?: (router: ServerRouter) => HttpListener;
-  /** Called after the broker has opened its data directory, before it contacts other brokers. */
-  readonly onOpened?: (broker: Broker) => void;
   /** Intercepts each client request before its handler runs, and decides how to respond. Used to inject faults in tests. */
   readonly intercept?: Interceptor;
   /**

@@ -1,11 +1,37 @@
-import type { KafkaServer } from '#transport';
+import type { ControllerService, EffectiveConfigs, MetadataImage } from '#metadata';
+import type { Clock } from '#platform';
+import type { Raft } from '#raft';
+import type { LocalPartitions } from '#replication';
+import type { AuditLog, ClientLogins } from '#security';
+import type { LogDirectory } from '#storage';
+import type { KafkaServer, MemoryBudget } from '#transport';
+import type { ClientMetrics } from './client-metrics/client-metrics.ts';
+import type { GroupService } from './groups/group-service.ts';
+import type { ClientQuotas } from './quotas/client-quotas.ts';
 import type { MetadataChangeCounter } from './replicas/metadata-change-counter.ts';
-import type { Services } from './requests/context.ts';
 import type { RequestLatencies } from './requests/request-latencies.ts';
+
+/** The parts of a broker that have metrics. */
+interface MeasuredServices {
+  readonly nodeId: number;
+  readonly clock: Clock;
+  readonly image: MetadataImage;
+  readonly configs: EffectiveConfigs;
+  readonly logDirectory: LogDirectory;
+  readonly raft: Raft;
+  readonly controller: ControllerService;
+  readonly partitions: LocalPartitions;
+  readonly groups: GroupService;
+  readonly memory: MemoryBudget;
+  readonly quotas: ClientQuotas;
+  readonly audit: AuditLog;
+  readonly clientLogins: ClientLogins;
+  readonly clientMetrics: ClientMetrics;
+}
 
 /** Read-only state of a running broker, for metrics. */
 export interface Telemetry {
-  readonly services: Services;
+  readonly services: MeasuredServices;
   readonly requestTimes: RequestLatencies;
   readonly changes: MetadataChangeCounter;
   readonly connections: {
@@ -22,21 +48,31 @@ export interface Telemetry {
 
 /** Creates the telemetry of a broker. Its values are computed when metrics are collected. */
 export function createTelemetry({
+  services,
+  image,
   servers,
   state,
   ...parts
-}: Pick<Telemetry, 'services' | 'requestTimes' | 'changes'> & {
-  readonly servers: readonly { readonly name: string; readonly server: KafkaServer }[];
+}: Pick<Telemetry, 'requestTimes' | 'changes'> & {
+  readonly services: Omit<MeasuredServices, 'image'>;
+  readonly servers: readonly KafkaServer[];
+  image(): MetadataImage;
   state(): Telemetry['state'];
 }): Telemetry {
   return {
     ...parts,
+    services: {
+      ...services,
+      get image() {
+        return image();
+      },
+    },
     get connections() {
       return {
-        kafka: servers.map(({ name, server }) => [name, server.kafkaConnectionCount] as const),
-        http: servers.reduce((sum, { server }) => sum + server.connectionCount - server.kafkaConnectionCount, 0),
-        refused: servers.reduce((sum, { server }) => sum + server.refusedConnections, 0),
-        certificateExpiry: servers.flatMap(({ name, server: { certificateExpiresAt } }) =>
+        kafka: servers.map((server) => [server.listener.name, server.kafkaConnectionCount] as const),
+        http: servers.reduce((sum, server) => sum + server.connectionCount - server.kafkaConnectionCount, 0),
+        refused: servers.reduce((sum, server) => sum + server.refusedConnections, 0),
+        certificateExpiry: servers.flatMap(({ listener: { name }, certificateExpiresAt }) =>
           certificateExpiresAt === undefined ? [] : [[name, certificateExpiresAt] as const],
         ),
       };

@@ -12,6 +12,7 @@ import {
   MetadataLoader,
 } from '#metadata';
 import { topicRecords } from '#metadata/testing.ts';
+import type { Clock } from '#platform';
 import { type Address, type Logger, type PeerCertificate, type Platform, SimulatedWorld, silentLogger } from '#platform';
 import {
   type Api,
@@ -28,8 +29,9 @@ import {
 import { type WriteTxnMarkersRequestInput, type WriteTxnMarkersResponse, writeTxnMarkers } from '#protocol/apis/write-txn-markers.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { Raft } from '#raft';
-import { type LocalPartitions, type Partition, ReplicaManager, type ReplicationPeers, type ValidatedBatch } from '#replication';
+import type { LocalPartitions, Partition, ReplicaManager, ReplicationPeers, ValidatedBatch } from '#replication';
 import { assumeValid } from '#replication/testing.ts';
+import type { Authorizer } from '#security';
 import { LogDirectory } from '#storage';
 import {
   anonymous,
@@ -42,26 +44,21 @@ import {
   type RequestCounts,
   type ResponseOrPromise,
 } from '#transport';
-import type { BrokerActivity } from './activity/activity.ts';
 import { ClientProblems } from './activity/client-problems.ts';
-import { ClientMetrics } from './client-metrics/client-metrics.ts';
+import type { ReportSource } from './activity/handlers.ts';
 import { CoordinatorPartition } from './coordination/coordinator-partition.ts';
-import { CoordinatorServices } from './coordination/coordinator-services.ts';
 import { offsetsTopic } from './coordination/internal-topics.ts';
-import { FetchSessions } from './fetch/fetch-sessions.ts';
+import { Features } from './features.ts';
 import type { GroupService } from './groups/group-service.ts';
-import { createHandlers } from './handlers.ts';
 import { createAuditLog, createAuthorizer } from './logins/create-authorizer.ts';
 import { createClientLogins } from './logins/create-client-logins.ts';
-import { DeadBrokerDetector } from './membership/dead-broker-detector.ts';
-import { BatchValidator } from './produce/batch-validator.ts';
 import { ClientQuotas } from './quotas/client-quotas.ts';
-import { ThrottledReplicas } from './replicas/throttled-replicas.ts';
+import { createReplicaManager } from './replicas/create-replica-manager.ts';
 import { Caller } from './requests/caller.ts';
 import { CatchUpGate } from './requests/catch-up-gate.ts';
-import { createContextFactory, type Services } from './requests/context.ts';
 import { Dispatcher, type DispatcherOptions } from './requests/dispatcher.ts';
 import type { Handler } from './requests/handler.ts';
+import { readStartupSettings } from './settings.ts';
 import { NewTopics } from './topics/new-topics.ts';
 import type { TransactionCheck } from './transactions/transaction-verifier.ts';
 
@@ -167,7 +164,7 @@ export class TestBroker {
       await this.dispatcher.dispatchLocal(
         writeTxnMarkers,
         withDefaults(writeTxnMarkers.request, request) as never,
-        new Caller({ clientId: null, principal: brokerPrincipal(nodeId) }, this.services.authorizer),
+        new Caller({ clientId: null, principal: brokerPrincipal(nodeId) }, this.authorizer),
       ),
     ) as never;
   isFormed = true;
@@ -183,9 +180,17 @@ export class TestBroker {
   readonly replicaManager: ReplicaManager;
   readonly partitions: LocalPartitions;
   readonly groups: GroupService;
-  readonly services: Services;
+  readonly clock: Clock;
+  readonly configs: EffectiveConfigs;
+  readonly quotas: ClientQuotas;
+  readonly authorizer: Authorizer;
+  readonly memory = new MemoryBudget(256 * 1024 * 1024);
+  /** Tests can replace the fake with a real controller. */
+  controller: Pick<ControllerService, 'isActive' | 'handle'>;
+  readonly activity = {} as ReportSource;
+  readonly features: Features;
   readonly dispatcher: Dispatcher;
-  readonly #log: Logger;
+  readonly #dispatcherOptions: Omit<DispatcherOptions, 'handlers'>;
   #offset = -1n;
   #correlationId = 0;
 
@@ -193,40 +198,34 @@ export class TestBroker {
     this.world = world;
     this.logDirectory = logDirectory;
     const { log, lines } = createRecordingLogger();
-    this.#log = log;
     this.lines = lines;
     this.platform = { ...world.node('broker').platform, log };
     const { clock, random } = this.platform;
+    this.clock = clock;
     const configs = new EffectiveConfigs({ nodeId, properties: new Map(Object.entries(options.properties ?? {})) });
+    this.configs = configs;
+    const fetcher = { maxWaitMs: 500, maxBytes: 1 << 20, maxResponseBytes: 10 << 20, backoffMs: 100 };
+    const settings = { ...readStartupSettings(configs, undefined), fetcher, replicaLagTimeMaxMs: 10_000 };
     this.loader = new MetadataLoader({ clock, log });
+    const image = () => this.image;
     const noResponse = () => new Promise<never>(() => {});
-    const throttled = { leader: new ThrottledReplicas(configs, 'leader'), follower: new ThrottledReplicas(configs, 'follower') };
-    this.replicaManager = new ReplicaManager({
+    this.replicaManager = createReplicaManager(configs, settings, {
       nodeId,
       directoryId: ordersId,
       peers: { fetch: noResponse, alterPartition: noResponse, assignReplicasToDirs: noResponse, ...options.peers },
-      fetcherSettings: { maxWaitMs: 500, maxBytes: 1 << 20, maxResponseBytes: 10 << 20, backoffMs: 100 },
-      replicaLagTimeMaxMs: 10_000,
       brokerEpoch: () => 1n,
-      throttleOf: (role, image) => throttled[role].settings(image),
-      minInsyncReplicasOf: (topic, partition, image) => configs.minInsyncReplicas(image, topic, partition),
-      allowsUncleanLeaders: () => false,
       logDirectory,
       clock,
       logger: log,
-      logConfigOf: (topic, image) => configs.logConfig(image, topic),
     });
     this.partitions = this.replicaManager.partitions;
-    this.loader.onImage((image, delta) => this.replicaManager.apply(image, delta));
-    const broker = this;
-    const quotas = new ClientQuotas({ clock, configs, network: {}, log: silentLogger });
-    this.loader.onImage((image) => quotas.apply(image));
-    const { coordinators, groups, share, producerIds, transactions } = this.#createCoordinators(options, configs);
-    this.groups = groups;
+    this.controller = { isActive: true, ...options.controller } as unknown as ControllerService;
+    this.quotas = new ClientQuotas({ clock, configs, network: {}, log: silentLogger });
     this.catchUpGate = new CatchUpGate(clock);
     this.catchUpGate.open();
     this.newTopics = new NewTopics({ clock, confirm: (names) => this.onConfirm(names) });
     const audit = createAuditLog(this.platform, { nodeId, configs, listeners: [loginListener] });
+    this.authorizer = createAuthorizer(configs, audit, image);
     const problems = new ClientProblems(clock);
     const brokers = {
       selectMechanism: () => false,
@@ -234,102 +233,73 @@ export class TestBroker {
       authenticate: async () => ({ authBytes: Buffer.alloc(0) }),
       isAddressOf: () => true,
     };
-    const servers = [{ listener: plaintextListener }, { listener: loginListener }];
-    this.services = {
-      nodeId,
-      clusterId: 'clusterId' in options ? options.clusterId : clusterId,
-      get image() {
-        return broker.image;
-      },
-      configs,
-      partitions: this.partitions,
-      localLogs: this.replicaManager.logs,
-      replicationThrottle: this.replicaManager.throttles.leader,
-      logDirectory,
-      controller: { isActive: true, ...options.controller } as unknown as ControllerService,
-      raft: { ...options.raft } as unknown as Raft,
-      coordinators,
-      groups: this.groups,
-      share,
-      producerIds,
-      fetchSessions: new FetchSessions({ random, now: () => clock.monotonic() }),
-      memory: new MemoryBudget(256 * 1024 * 1024),
-      quotas,
-      deadBrokerDetector: new DeadBrokerDetector({
-        nodeId,
-        network: this.platform.network,
-        clock,
-        log,
-        image: () => this.image,
-        addressOf: (id) => this.image.brokers.get(id)?.endpoints[0],
-        controller: { isActive: false, fenceDeadBroker() {} },
-      }),
-      audit,
-      activity: {} as BrokerActivity,
-      clientProblems: problems,
-      clientMetrics: new ClientMetrics({ clock, random, image: () => this.image, maxBytes: 1 << 20 }),
-      authorizer: createAuthorizer(configs, audit, () => this.image),
-      brokerAuthenticator: brokers,
-      clientLogins: createClientLogins(
-        this.platform,
-        { log: silentLogger, configs, servers },
-        { audit, problems, brokers, brokerLogins: new Map(), catchUpGate: this.catchUpGate, loader: this.loader },
-      ),
-      batchValidator: new BatchValidator(clock),
-      transactionVerifier: { verify: (check) => this.onTransaction(check) },
-      transactions,
-      pendingTopicCreations: new Map(),
-      newTopics: this.newTopics,
-      get hasBrokerSession() {
-        return broker.hasBrokerSession;
-      },
-      clock,
-      random,
-      log,
-      addressOf: (id) => this.image.brokers.get(id)?.endpoints[0],
-      get controllerId() {
-        return broker.controllerId;
-      },
-      freeBytes: () => 123_456,
-      totalBytes: () => 654_321,
-      sendToController: async <A extends Api>(api: A, request: RequestInput<A>) => {
-        this.sent.push({ api: api.name, request });
-        return (await this.onSend(api, request)) as ResponseOf<A>;
-      },
-    };
-    this.dispatcher = this.createDispatcher(createHandlers(() => this.dispatcher));
-  }
-
-  #createCoordinators(options: TestBrokerOptions, configs: EffectiveConfigs): CoordinatorServices {
-    const { clock, random, log } = this.platform;
+    const clientLogins = createClientLogins(
+      this.platform,
+      { log: silentLogger, configs, servers: [{ listener: plaintextListener }, { listener: loginListener }] },
+      { audit, problems, brokers, brokerLogins: new Map(), catchUpGate: this.catchUpGate, loader: this.loader },
+    );
+    const shared = { clock, log, audit, clientLogins, authorizer: this.authorizer, quotas: this.quotas };
     let nextBlock = 0n;
-    const allocateBlock = async () => {
-      nextBlock += 1000n;
-      return { first: nextBlock, length: 1000 };
-    };
-    const coordination = new CoordinatorServices({
-      clock,
-      logger: log,
+    this.features = new Features({
+      ...shared,
       random,
       configs,
-      replicaManager: this.replicaManager,
-      memory: options.memory ?? new StateMemory(),
-      image: () => this.image,
-      authorizer: () => this.services.authorizer,
-      allocateProducerIds: options.allocate ?? allocateBlock,
-      // This broker coordinates all groups and transactions, and leads all partitions.
-      send: async (api, request, to) => {
-        if (api.key === writeTxnMarkers.key) return (await this.onMarkers(to as number, request as WriteTxnMarkersRequestInput)) as never;
-        const caller = new Caller({ clientId: `broker-${nodeId}`, principal: brokerPrincipal(nodeId) }, this.services.authorizer);
-        const response = await this.dispatcher.dispatchLocal(api, withDefaults(api.request, request) as never, caller);
-        return withDefaults(api.response, response) as never;
+      settings,
+      cluster: {
+        nodeId,
+        image,
+        clusterId: () => ('clusterId' in options ? options.clusterId : clusterId),
+        controllerId: () => this.controllerId,
+        addressOf: (id) => this.addressOf(id),
       },
+      logDirectory,
+      raft: { ...options.raft } as unknown as Raft,
+      controller: { handle: (...request) => this.controller.handle(...request) },
+      replicaManager: this.replicaManager,
+      deadBrokerDetector: { heartbeatReceived() {} },
+      newTopics: this.newTopics,
+      memory: this.memory,
+      stateMemory: options.memory ?? new StateMemory(),
+      brokerAuthenticator: brokers,
+      activity: this.activity,
+      hasBrokerSession: () => this.hasBrokerSession,
+      allocateProducerIds: options.allocate ?? (async () => ({ first: (nextBlock += 1000n), length: 1000 })),
+      dispatcher: () => this.dispatcher,
+      send: (api, request, to) => this.#sendAsBroker(api, request, to),
       onFatalError: (error) => {
         throw error;
       },
     });
-    this.loader.onImage((image, delta) => coordination.apply(image, delta));
-    return coordination;
+    this.features.transactionVerifier.verify = (check) => this.onTransaction(check);
+    this.groups = this.features.groups;
+    this.#dispatcherOptions = {
+      ...shared,
+      clientProblems: problems,
+      image,
+      isController: () => this.controller.isActive,
+      isFormed: () => this.isFormed,
+      catchUpGate: this.catchUpGate,
+      forward: (frame) => {
+        this.forwarded.push(Buffer.from(frame));
+        return this.onForward(frame);
+      },
+    };
+    this.dispatcher = this.createDispatcher(this.features.handlers);
+    this.loader.onImage((applied, delta) => this.replicaManager.apply(applied, delta));
+    this.loader.onImage((applied) => this.quotas.apply(applied));
+    this.loader.onImage((applied, delta) => this.features.apply(applied, delta));
+  }
+
+  /** This broker coordinates all groups and transactions, and leads all partitions. So it handles all requests except the controller's. */
+  async #sendAsBroker<A extends Api>(api: A, request: RequestInput<A>, to: number | 'controller'): Promise<ResponseOf<A>> {
+    if (to === 'controller') {
+      this.sent.push({ api: api.name, request });
+      return (await this.onSend(api, request)) as ResponseOf<A>;
+    }
+    if (api.key === writeTxnMarkers.key) return (await this.onMarkers(to, request as WriteTxnMarkersRequestInput)) as never;
+    const caller = new Caller({ clientId: `broker-${nodeId}`, principal: brokerPrincipal(nodeId) }, this.authorizer);
+    const response = await this.dispatcher.dispatchLocal(api, withDefaults(api.request, request) as never, caller);
+    return withDefaults(api.response, response) as never;
   }
 
   /** Starts broker 1 of a cluster with brokers 1, 2 and 3. Broker 3 is fenced. */
@@ -364,18 +334,11 @@ export class TestBroker {
 
   /** Creates a dispatcher with other handlers and the services of this broker. */
   createDispatcher(handlers: readonly Handler[], more: Partial<Pick<DispatcherOptions, 'onFatalError' | 'catchUpGate'>> = {}): Dispatcher {
-    return new Dispatcher({
-      handlers,
-      services: this.services,
-      log: this.#log,
-      isFormed: () => this.isFormed,
-      catchUpGate: this.catchUpGate,
-      forward: (frame) => {
-        this.forwarded.push(Buffer.from(frame));
-        return this.onForward(frame);
-      },
-      ...more,
-    });
+    return new Dispatcher({ ...this.#dispatcherOptions, handlers, ...more });
+  }
+
+  addressOf(brokerId: number): Address | undefined {
+    return this.image.brokers.get(brokerId)?.endpoints[0];
   }
 
   /** Offset of the last committed metadata record. */
@@ -441,9 +404,9 @@ export class TestBroker {
 
   /** Broker 2 sends the requests of brokers that have no field for the sender. */
   #connectionOfSender<A extends Api>(api: A, apiVersion: number, request: RequestInput<A>): ClientConnection {
-    const caller = new Caller({ clientId: null, principal: brokerPrincipal(2) }, this.services.authorizer);
+    const caller = new Caller({ clientId: null, principal: brokerPrincipal(2) }, this.authorizer);
     const handler = this.dispatcher.handlers.find((other) => other.api.key === api.key);
-    const sender = handler?.sender?.(withDefaults(api.request, request) as never, createContextFactory(this.services)(apiVersion, caller));
+    const sender = handler?.sender?.(withDefaults(api.request, request) as never, { apiVersion, caller });
     return sender === undefined ? this.client : Object.assign(new FakeClient(), { principal: brokerPrincipal(sender) });
   }
 
@@ -469,7 +432,12 @@ export function decodeFrame<A extends Api>(api: A, version: number, result: Awai
   return decodeResponse(api, version, bytes.subarray(4)).response;
 }
 
-export function supportedVersionsOf(handler: Handler): number[] {
+/** The handlers of all supported APIs, for tests that need their versions and options. */
+export async function listHandlers(): Promise<readonly Handler[]> {
+  return (await TestBroker.start()).features.handlers;
+}
+
+export function supportedVersionsOf(handler: Pick<Handler, 'versions'>): number[] {
   const { min, max } = handler.versions;
   return Array.from({ length: max - min + 1 }, (_, i) => min + i);
 }

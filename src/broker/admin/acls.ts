@@ -10,15 +10,16 @@ import {
 } from '#protocol';
 import { describeAcls } from '#protocol/apis/describe-acls.ts';
 import { handler } from '../requests/handler.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 /** DescribeAcls: returns SECURITY_DISABLED if no authorizer is configured. MirrorMaker 2 expects this error. */
 export const handleDescribeAcls = handler(
   describeAcls,
   { versions: '1-3', access: 'describe cluster', afterCatchUp: true },
-  (filter, { configs, image }): ResponseInput<typeof describeAcls> => {
+  (filter, _context, { configs, image }: AdminDependencies): ResponseInput<typeof describeAcls> => {
     if (!configs.hasAuthorizer) throw new KafkaError('SECURITY_DISABLED');
     const byPattern = Map.groupBy(
-      findAcls(image.acls, filter),
+      findAcls(image().acls, filter),
       (acl) => `${acl.resourceType} ${acl.patternType} ${idKey(acl.resourceName)}`,
     );
     return { throttleTimeMs: 0, errorCode: 'NONE', errorMessage: '', resources: Array.from(byPattern.values(), toResource) };

@@ -1,7 +1,7 @@
 import type { ErrorName, ResponseInput } from '#protocol';
 import { alterReplicaLogDirs } from '#protocol/apis/alter-replica-log-dirs.ts';
-import type { Context } from '../requests/context.ts';
 import { handler } from '../requests/handler.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 type PartitionResponse = ResponseInput<typeof alterReplicaLogDirs>['results'][number]['partitions'][number];
 
@@ -24,22 +24,22 @@ export const handleAlterReplicaLogDirs = handler(
       ),
     }),
   },
-  (request, context): ResponseInput<typeof alterReplicaLogDirs> => {
+  (request, _context, dependencies: AdminDependencies): ResponseInput<typeof alterReplicaLogDirs> => {
     const results = new Map<string, PartitionResponse[]>();
     for (const { path, topics } of request.dirs) {
       for (const { name, partitions } of topics) {
         let responses = results.get(name);
         if (responses === undefined) results.set(name, (responses = []));
         for (const partitionIndex of partitions)
-          responses.push({ partitionIndex, errorCode: validateMove(path, name, partitionIndex, context) });
+          responses.push({ partitionIndex, errorCode: validateMove(path, name, partitionIndex, dependencies) });
       }
     }
     return { throttleTimeMs: 0, results: [...results].map(([topicName, partitions]) => ({ topicName, partitions })) };
   },
 );
 
-function validateMove(path: string, topic: string, partition: number, { image, logDirectory, partitions }: Context): ErrorName {
+function validateMove(path: string, topic: string, partition: number, { image, logDirectory, partitions }: AdminDependencies): ErrorName {
   if (path !== logDirectory.path) return 'LOG_DIR_NOT_FOUND';
   if (partitions.replica(topic, partition) !== undefined) return 'NONE';
-  return image.topics.byName(topic)?.partitions[partition] === undefined ? 'UNKNOWN_TOPIC_OR_PARTITION' : 'REPLICA_NOT_AVAILABLE';
+  return image().topics.byName(topic)?.partitions[partition] === undefined ? 'UNKNOWN_TOPIC_OR_PARTITION' : 'REPLICA_NOT_AVAILABLE';
 }

@@ -1,4 +1,4 @@
-import { toConfigResource } from '#metadata';
+import { type MetadataImage, toConfigResource } from '#metadata';
 import { type Api, KafkaError, type RequestOf, type ResponseInput, zeroUuid } from '#protocol';
 import { alterConfigs } from '#protocol/apis/alter-configs.ts';
 import { createPartitions } from '#protocol/apis/create-partitions.ts';
@@ -6,9 +6,10 @@ import { createTopics } from '#protocol/apis/create-topics.ts';
 import { deleteTopics } from '#protocol/apis/delete-topics.ts';
 import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
 import type { Caller } from '../requests/caller.ts';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { authorizeDeadLetterTopic } from '../share/dead-letter-access.ts';
 import { configAccessResource } from './config-access.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 /** A request for the controller after authorization. */
 interface AuthorizedRequest<A extends Api> {
@@ -18,7 +19,7 @@ interface AuthorizedRequest<A extends Api> {
   readonly complete: (response: ResponseInput<A>) => ResponseInput<A>;
 }
 
-type Authorize<A extends Api> = (request: RequestOf<A>, context: Context) => AuthorizedRequest<A>;
+type Authorize<A extends Api> = (request: RequestOf<A>, context: Context, dependencies: AdminDependencies) => AuthorizedRequest<A>;
 
 /**
  * Authorization of the controller APIs whose access is `per resource`. An item that the caller may not change gets an authorization error,
@@ -46,11 +47,12 @@ const authorizeByApi = new Map<number, Authorize<Api>>([
       complete: (response) => ({ ...response, results: [...response.results, ...denied.map(({ name }) => ({ name, ...topicDenied }))] }),
     };
   }),
-  rule(deleteTopics, ({ topicNames, topics, ...request }, context) => {
+  rule(deleteTopics, ({ topicNames, topics, ...request }, context, dependencies) => {
+    const image = dependencies.image();
     const byName = split(topicNames, (name) => mayDelete(name, context));
     const byId = split(topics, ({ name, topicId }) => {
       if (name !== null && topicId !== zeroUuid) return true; // The controller rejects a topic with both without looking it up.
-      const known = name ?? context.image.topics.byId(topicId)?.name;
+      const known = name ?? image.topics.byId(topicId)?.name;
       // This broker may not know a new topic yet. Without its name, only the access to the cluster can be checked.
       return known === undefined ? context.caller.mayAsFilter('delete', 'cluster') : mayDelete(known, context);
     });
@@ -64,7 +66,7 @@ const authorizeByApi = new Map<number, Authorize<Api>>([
         responses: [
           ...response.responses,
           ...byName.denied.map((name) => ({ name, topicId: zeroUuid, ...topicDenied })),
-          ...byId.denied.map((topic) => deniedDeletion(topic, context)),
+          ...byId.denied.map((topic) => deniedDeletion(topic, context.caller, image)),
         ],
       }),
     };
@@ -83,11 +85,12 @@ export async function withAuthorizedItems<A extends Api>(
   api: A,
   request: RequestOf<A>,
   context: Context,
+  dependencies: AdminDependencies,
   handle: (request: RequestOf<A>) => Promise<ResponseInput<A> | 'close'>,
 ): Promise<ResponseInput<A> | 'close'> {
   const authorize = authorizeByApi.get(api.key) as Authorize<A> | undefined;
   if (authorize === undefined) return handle(request);
-  const authorized = authorize(request, context);
+  const authorized = authorize(request, context, dependencies);
   const response = authorized.request === undefined ? emptyResponse(api) : await handle(authorized.request);
   return response === 'close' ? response : authorized.complete(response);
 }
@@ -118,7 +121,11 @@ function mayDelete(topic: string, { caller }: Context): boolean {
 }
 
 /** Error for a topic that the caller may not delete. Contains the name only if the caller has sent it, or may describe the topic. */
-function deniedDeletion({ name, topicId }: { readonly name: string | null; readonly topicId: string }, { image, caller }: Context) {
+function deniedDeletion(
+  { name, topicId }: { readonly name: string | null; readonly topicId: string },
+  caller: Caller,
+  image: MetadataImage,
+) {
   if (name !== null) return { name, topicId, ...topicDenied };
   const topic = image.topics.byId(topicId);
   if (topic !== undefined && caller.mayAsFilter('describe', { topic: topic.name })) return { name: topic.name, topicId, ...topicDenied };
@@ -129,12 +136,14 @@ function deniedDeletion({ name, topicId }: { readonly name: string | null; reado
 function authorizeConfigs<A extends typeof alterConfigs | typeof incrementalAlterConfigs>(
   { resources, ...request }: RequestOf<A>,
   context: Context,
+  dependencies: AdminDependencies,
 ): AuthorizedRequest<A> {
   const errors = new Map<object, KafkaError>();
   for (const resource of resources) {
     try {
       context.caller.authorize('alter-configs', configAccessResource(resource));
-      if (toConfigResource(resource.resourceType) === 'group') authorizeDeadLetterTopic(resource.resourceName, resource.configs, context);
+      if (toConfigResource(resource.resourceType) === 'group')
+        authorizeDeadLetterTopic(resource.resourceName, resource.configs, context, dependencies);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       errors.set(resource, error);

@@ -24,7 +24,8 @@ import { clusterId, nodeId, ordersId, TestBroker } from '../testing.ts';
  */
 async function startController(): Promise<TestBroker> {
   const broker = await TestBroker.start();
-  const { clock, configs, log, random } = broker.services;
+  const { clock, log, random } = broker.platform;
+  const { configs } = broker;
   const service: ControllerService = new ControllerService({
     nodeId,
     clock,
@@ -45,7 +46,7 @@ async function startController(): Promise<TestBroker> {
       },
     },
   });
-  Object.assign(broker.services, { controller: service });
+  broker.controller = service;
   service.handleLeaderChange({ leaderId: nodeId, leaderEpoch: 1 });
   for (const brokerId of [1, 2]) {
     const beat = { brokerId, brokerEpoch: BigInt(brokerId), currentMetadataOffset: 1_000_000n, wantFence: false, wantShutDown: false };

@@ -7,6 +7,7 @@ import { deleteTopics } from '#protocol/apis/delete-topics.ts';
 import { type IncrementalAlterConfigsRequest, incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
 import { handler } from '../requests/handler.ts';
 import { withAuthorizedItems } from './controller-access.ts';
+import type { AdminDependencies } from './dependencies.ts';
 import { checkItemCount } from './item-limit.ts';
 import { alterLogLevels, isForLoggers } from './log-levels.ts';
 
@@ -33,18 +34,19 @@ export const controllerHandlers = controllerApis.map((definition) => {
     ...(api.key === incrementalAlterConfigs.key && { isLocal: isForLoggers as (request: unknown) => boolean }),
     ...(failed && { failed }),
   };
-  return handler(api, options, (request, context) => {
-    if (api.key === brokerHeartbeat.key)
-      context.deadBrokerDetector.heartbeatReceived(request as BrokerHeartbeatRequest, context.caller.connection);
+  return handler(api, options, (request, context, dependencies: AdminDependencies) => {
+    const { apiVersion, caller } = context;
+    const { controller, deadBrokerDetector, quotas } = dependencies;
+    if (api.key === brokerHeartbeat.key) deadBrokerDetector.heartbeatReceived(request as BrokerHeartbeatRequest, caller.connection);
     if (sender === 'client') checkItemCount(api, request as object);
-    return withAuthorizedItems(api, request, context, (allowed) => {
+    return withAuthorizedItems(api, request, context, dependencies, (allowed) => {
       if (api.key === incrementalAlterConfigs.key && isForLoggers(allowed as IncrementalAlterConfigsRequest))
-        return Promise.resolve(alterLogLevels(allowed as IncrementalAlterConfigsRequest, context));
+        return Promise.resolve(alterLogLevels(allowed as IncrementalAlterConfigsRequest, dependencies));
       const strictSince = strictQuotaVersions.get(api.key);
-      const quota = strictSince === undefined ? undefined : context.quotas.mutations(context.apiVersion >= strictSince, context.caller);
-      if (quota === undefined) return context.controller.handle(definition, allowed, context.apiVersion);
-      return context.controller
-        .handle(definition, allowed, context.apiVersion, quota)
+      const quota = strictSince === undefined ? undefined : quotas.mutations(apiVersion >= strictSince, caller);
+      if (quota === undefined) return controller.handle(definition, allowed, apiVersion);
+      return controller
+        .handle(definition, allowed, apiVersion, quota)
         .then((response) => ({ ...(response as object), throttleTimeMs: quota.finish() }));
     });
   });

@@ -1,8 +1,9 @@
 import { isInternalTopic } from '#metadata';
 import { asKafkaError, KafkaError, type ResponseInput } from '#protocol';
 import { deleteRecords } from '#protocol/apis/delete-records.ts';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 type PartitionResponse = ResponseInput<typeof deleteRecords>['topics'][number]['partitions'][number];
 
@@ -20,12 +21,12 @@ export const handleDeleteRecords = handler(
       })),
     }),
   },
-  async (request, context) => {
-    const { scheduler } = context.clock;
+  async (request, context, dependencies: AdminDependencies) => {
+    const { scheduler } = dependencies.clock;
     const topics = await scheduler.map(request.topics, async ({ name, partitions }) => ({
       name,
       partitions: await scheduler.map(partitions, ({ partitionIndex, offset }) =>
-        deletePartitionRecords(name, partitionIndex, offset, request.timeoutMs, context),
+        deletePartitionRecords(name, partitionIndex, offset, request.timeoutMs, context, dependencies),
       ),
     }));
     return { throttleTimeMs: 0, topics };
@@ -37,13 +38,14 @@ async function deletePartitionRecords(
   index: number,
   offset: bigint,
   timeoutMs: number,
-  context: Context,
+  { caller }: Context,
+  { partitions }: AdminDependencies,
 ): Promise<PartitionResponse> {
   try {
-    context.caller.authorize('delete', { topic });
+    caller.authorize('delete', { topic });
     if (isInternalTopic(topic))
       throw new KafkaError('INVALID_TOPIC_EXCEPTION', `clients cannot delete records of the internal topic ${topic}`);
-    const lowWatermark = await context.partitions.leader(topic, index).deleteRecordsBefore(offset, timeoutMs);
+    const lowWatermark = await partitions.leader(topic, index).deleteRecordsBefore(offset, timeoutMs);
     return { partitionIndex: index, lowWatermark, errorCode: 'NONE' };
   } catch (error) {
     return partitionErrorResponse(index, error);

@@ -2,6 +2,7 @@ import { javaHashOfQuotaEntity, normalizeQuotaEntity, type QuotaEntity, quotaEnt
 import { inJavaMapOrder, javaHashCode, KafkaError, type ResponseInput } from '#protocol';
 import { type DescribeClientQuotasRequest, describeClientQuotas } from '#protocol/apis/describe-client-quotas.ts';
 import { handler } from '../requests/handler.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 type FilterComponent = DescribeClientQuotasRequest['components'][number];
 
@@ -16,9 +17,11 @@ export const handleDescribeClientQuotas = handler(
     afterCatchUp: true,
     failed: (_, error) => ({ throttleTimeMs: 0, errorCode: error.errorName, errorMessage: error.message, entries: null }),
   },
-  ({ components, strict }, { image }): ResponseInput<typeof describeClientQuotas> => {
+  ({ components, strict }, _context, { image }: AdminDependencies): ResponseInput<typeof describeClientQuotas> => {
     validateFilter(components);
-    const found = image.clientQuotas.all().filter(({ entity }) => matches(entity, components, strict));
+    const found = image()
+      .clientQuotas.all()
+      .filter(({ entity }) => matches(entity, components, strict));
     const entries = found.map(({ entity, values }) => ({
       entity: normalizeQuotaEntity(quotaEntityParts(entity)),
       values: inJavaMapOrder([...values], ([key]) => javaHashCode(key)).map(([key, value]) => ({ key, value })),

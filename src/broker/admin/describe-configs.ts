@@ -2,9 +2,10 @@ import { brokerLoggerCode, configSourceCodes, configTypeCodes, type DescribedCon
 import { levelsOf } from '#platform';
 import { asKafkaError, KafkaError, type ResponseInput } from '#protocol';
 import { type DescribeConfigsRequest, describeConfigs } from '#protocol/apis/describe-configs.ts';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
 import { configAccessResource } from './config-access.ts';
+import type { AdminDependencies } from './dependencies.ts';
 import { listLoggers } from './log-levels.ts';
 
 type RequestedResource = DescribeConfigsRequest['resources'][number];
@@ -28,7 +29,7 @@ export const handleDescribeConfigs = handler(
       results: request.resources.map((resource) => resourceErrorResponse(resource, error)),
     }),
   },
-  async (request, context): Promise<ConfigsResponse> => {
+  async (request, context, dependencies: AdminDependencies): Promise<ConfigsResponse> => {
     const groups = request.resources.filter(({ resourceType }) =>
       ['group', 'client-metrics'].includes(toConfigResource(resourceType) ?? ''),
     );
@@ -39,20 +40,27 @@ export const handleDescribeConfigs = handler(
       );
     return {
       throttleTimeMs: 0,
-      results: await context.clock.scheduler.map(request.resources, (resource) => describeResource(resource, request, context)),
+      results: await dependencies.clock.scheduler.map(request.resources, (resource) =>
+        describeResource(resource, request, context, dependencies),
+      ),
     };
   },
 );
 
-function describeResource(requested: RequestedResource, request: DescribeConfigsRequest, context: Context): ResourceResponse {
+function describeResource(
+  requested: RequestedResource,
+  request: DescribeConfigsRequest,
+  { caller }: Context,
+  dependencies: AdminDependencies,
+): ResourceResponse {
   try {
-    context.caller.authorize('describe-configs', configAccessResource(requested));
+    caller.authorize('describe-configs', configAccessResource(requested));
     const wanted =
       requested.configurationKeys === null || requested.configurationKeys.length === 0 ? undefined : new Set(requested.configurationKeys);
     const rows =
       requested.resourceType === brokerLoggerCode
-        ? describeLoggers(requested, context)
-        : describeConfigsOf(requested, context).map((config) => configResponse(config, request));
+        ? describeLoggers(requested, dependencies)
+        : describeConfigsOf(requested, dependencies).map((config) => configResponse(config, request));
     return {
       errorCode: 'NONE',
       errorMessage: '',
@@ -84,12 +92,12 @@ function configResponse(config: DescribedConfig, request: DescribeConfigsRequest
 const dynamicBrokerLoggerSource = 6;
 
 /** Returns the log levels of this broker. */
-function describeLoggers({ resourceName }: RequestedResource, context: Context): ConfigRow[] {
-  requireThisBroker(resourceName, context);
-  return listLoggers(context).map(([name, value]) => ({
+function describeLoggers({ resourceName }: RequestedResource, { log, nodeId }: AdminDependencies): ConfigRow[] {
+  requireThisBroker(resourceName, nodeId);
+  return listLoggers(log).map(([name, value]) => ({
     name,
     value,
-    readOnly: levelsOf(context.log) === undefined,
+    readOnly: levelsOf(log) === undefined,
     configSource: dynamicBrokerLoggerSource,
     isSensitive: false,
     synonyms: [],
@@ -99,7 +107,7 @@ function describeLoggers({ resourceName }: RequestedResource, context: Context):
 }
 
 /** @throws KafkaError INVALID_REQUEST for the id of another broker, because only that broker knows its static configs */
-function requireThisBroker(name: string, { nodeId }: Context): void {
+function requireThisBroker(name: string, nodeId: number): void {
   if (name !== String(nodeId))
     throw new KafkaError(
       'INVALID_REQUEST',
@@ -107,22 +115,24 @@ function requireThisBroker(name: string, { nodeId }: Context): void {
     );
 }
 
-function describeConfigsOf({ resourceType, resourceName }: RequestedResource, context: Context): DescribedConfig[] {
-  const { image, configs } = context;
+function describeConfigsOf(
+  { resourceType, resourceName }: RequestedResource,
+  { configs, image, nodeId }: AdminDependencies,
+): DescribedConfig[] {
   const resource = toConfigResource(resourceType);
   switch (resource) {
     case 'topic':
       if (!isValidTopicName(resourceName)) throw new KafkaError('INVALID_TOPIC_EXCEPTION', `"${resourceName}" is not a valid topic name`);
-      if (image.topics.byName(resourceName) === undefined)
+      if (image().topics.byName(resourceName) === undefined)
         throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${resourceName} does not exist`);
-      return configs.describeTopic(image, resourceName);
+      return configs.describeTopic(image(), resourceName);
     case 'broker':
-      if (resourceName !== '') requireThisBroker(resourceName, context);
-      return configs.describeBroker(image, resourceName);
+      if (resourceName !== '') requireThisBroker(resourceName, nodeId);
+      return configs.describeBroker(image(), resourceName);
     case 'group':
     case 'client-metrics':
       if (resourceName === '') throw new KafkaError('INVALID_REQUEST', `the resource name is missing for resource type ${resource}`);
-      return configs.describeResource(image, resource, resourceName);
+      return configs.describeResource(image(), resource, resourceName);
     default:
       throw new KafkaError('INVALID_REQUEST', `config resource type ${resourceType} is unknown`);
   }

@@ -1,8 +1,8 @@
 import type { ResponseInput } from '#protocol';
 import { type DescribeLogDirsRequest, describeLogDirs } from '#protocol/apis/describe-log-dirs.ts';
-import type { Partition } from '#replication';
-import type { Context } from '../requests/context.ts';
+import type { LocalPartitions, Partition } from '#replication';
 import { handler } from '../requests/handler.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 type TopicResponse = ResponseInput<typeof describeLogDirs>['results'][number]['topics'][number];
 
@@ -20,11 +20,12 @@ export const handleDescribeLogDirs = handler(
       results: apiVersion >= 3 || errorCode === 'CLUSTER_AUTHORIZATION_FAILED' ? [] : [{ errorCode, logDir: '', topics: [] }],
     }),
   },
-  (request, context): ResponseInput<typeof describeLogDirs> => {
-    const { logDirectory } = context;
+  (request, _context, { logDirectory, partitions }: AdminDependencies): ResponseInput<typeof describeLogDirs> => {
+    // Return the result of the last disk check. A new check would block the event loop if the disk hangs.
+    const { totalBytes, freeBytes } = logDirectory.monitor.status;
     const isOffline = logDirectory.state === 'offline';
     const topics = new Map<string, TopicResponse & { partitions: TopicResponse['partitions'][number][] }>();
-    for (const { log, topic, index } of request.topics === null ? context.partitions.all() : findReplicas(request.topics, context)) {
+    for (const { log, topic, index } of request.topics === null ? partitions.all() : findReplicas(request.topics, partitions)) {
       let found = topics.get(topic);
       if (found === undefined) topics.set(topic, (found = { name: topic, partitions: [] }));
       found.partitions.push({ partitionIndex: index, partitionSize: BigInt(log.segments.size), offsetLag: 0n, isFutureKey: false });
@@ -37,8 +38,8 @@ export const handleDescribeLogDirs = handler(
           errorCode: isOffline ? 'KAFKA_STORAGE_ERROR' : 'NONE',
           logDir: logDirectory.path,
           topics: [...topics.values()],
-          totalBytes: BigInt(isOffline ? -1 : (context.totalBytes() ?? -1)),
-          usableBytes: BigInt(isOffline ? -1 : (context.freeBytes() ?? -1)),
+          totalBytes: BigInt(isOffline ? -1 : (totalBytes ?? -1)),
+          usableBytes: BigInt(isOffline ? -1 : (freeBytes ?? -1)),
           isCordoned: logDirectory.monitor.rejectsRecords,
           setAside: logDirectory.setAside.items.map((item) => ({ ...item, bytes: BigInt(item.bytes), timeMs: BigInt(item.timeMs) })),
         },
@@ -48,7 +49,7 @@ export const handleDescribeLogDirs = handler(
 );
 
 /** Finds the requested replicas on this broker, each once. */
-function findReplicas(topics: NonNullable<DescribeLogDirsRequest['topics']>, { partitions: replicas }: Context): ReadonlySet<Partition> {
+function findReplicas(topics: NonNullable<DescribeLogDirsRequest['topics']>, replicas: LocalPartitions): ReadonlySet<Partition> {
   const found = topics.flatMap(({ topic, partitions }) => partitions.map((index) => replicas.replica(topic, index)));
   return new Set(found.filter((replica) => replica !== undefined));
 }

@@ -1,8 +1,9 @@
 import { asKafkaError, type ResponseInput } from '#protocol';
 import { describeProducers } from '#protocol/apis/describe-producers.ts';
 import type { Partition } from '#replication';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 type PartitionResponse = ResponseInput<typeof describeProducers>['topics'][number]['partitions'][number];
 
@@ -21,20 +22,20 @@ export const handleDescribeProducers = handler(
       })),
     }),
   },
-  async (request, context) => {
-    const { scheduler } = context.clock;
+  async (request, context, dependencies: AdminDependencies) => {
+    const { scheduler } = dependencies.clock;
     const topics = await scheduler.map(request.topics, async ({ name, partitionIndexes }) => ({
       name,
-      partitions: await scheduler.map(partitionIndexes, async (index) => describeProducersOf(name, index, context)),
+      partitions: await scheduler.map(partitionIndexes, async (index) => describeProducersOf(name, index, context, dependencies)),
     }));
     return { throttleTimeMs: 0, topics };
   },
 );
 
-function describeProducersOf(topic: string, index: number, context: Context): PartitionResponse {
+function describeProducersOf(topic: string, index: number, { caller }: Context, dependencies: AdminDependencies): PartitionResponse {
   try {
-    context.caller.authorize('read', { topic });
-    const producers = findReplica(topic, index, context).log.producers.all;
+    caller.authorize('read', { topic });
+    const producers = findReplica(topic, index, dependencies).log.producers.all;
     return {
       partitionIndex: index,
       errorCode: 'NONE',
@@ -57,7 +58,7 @@ function describeProducersOf(topic: string, index: number, context: Context): Pa
  * Finds this broker's replica of a partition, even if the partition has no leader.
  * @throws KafkaError
  */
-function findReplica(topic: string, index: number, { partitions }: Context): Partition {
+function findReplica(topic: string, index: number, { partitions }: AdminDependencies): Partition {
   const replica = partitions.replica(topic, index);
   return replica === undefined || replica.isClosed ? partitions.readable(topic, index) : replica;
 }

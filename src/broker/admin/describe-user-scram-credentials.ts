@@ -2,6 +2,7 @@ import { type ScramCredentialsImage, scramMechanismCodes } from '#metadata';
 import type { ResponseInput } from '#protocol';
 import { describeUserScramCredentials } from '#protocol/apis/describe-user-scram-credentials.ts';
 import { handler } from '../requests/handler.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 type UserResult = ResponseInput<typeof describeUserScramCredentials>['results'][number];
 
@@ -14,14 +15,14 @@ export const handleDescribeUserScramCredentials = handler(
     afterCatchUp: true,
     failed: (_, error) => ({ throttleTimeMs: 0, errorCode: error.errorName, errorMessage: error.message, results: [] }),
   },
-  ({ users }, { image }): ResponseInput<typeof describeUserScramCredentials> => {
-    const names = users === null || users.length === 0 ? image.scramCredentials.users() : users.map(({ name }) => name);
+  ({ users }, _context, { image }: AdminDependencies): ResponseInput<typeof describeUserScramCredentials> => {
+    const names = users === null || users.length === 0 ? image().scramCredentials.users() : users.map(({ name }) => name);
     const byName = Map.groupBy(names, (name) => name);
     return {
       throttleTimeMs: 0,
       errorCode: 'NONE',
       errorMessage: '',
-      results: Array.from(byName, ([user, { length }]) => describeUser(image.scramCredentials, user, length)),
+      results: Array.from(byName, ([user, { length }]) => describeUser(image().scramCredentials, user, length)),
     };
   },
 );

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { configRecord, partitionChangeRecord, replicatedTopicRecords, topicRecords } from '#metadata/testing.ts';
 import { deleteRecords } from '#protocol/apis/delete-records.ts';
 import { describeCluster } from '#protocol/apis/describe-cluster.ts';
@@ -6,7 +6,7 @@ import { describeConfigs } from '#protocol/apis/describe-configs.ts';
 import { describeLogDirs } from '#protocol/apis/describe-log-dirs.ts';
 import { describeProducers } from '#protocol/apis/describe-producers.ts';
 import { type DescribeTopicPartitionsResponse, describeTopicPartitions } from '#protocol/apis/describe-topic-partitions.ts';
-import { billsId, buildBatch, ordersId, TestBroker } from '../testing.ts';
+import { billsId, buildBatch, clusterId, ordersId, TestBroker } from '../testing.ts';
 
 async function startWithOrdersTopic(leaders: readonly number[] = [1]): Promise<TestBroker> {
   const broker = await TestBroker.start();
@@ -20,7 +20,7 @@ describe('DescribeCluster', () => {
 
     const response = await broker.send(describeCluster, version, { includeClusterAuthorizedOperations: false });
 
-    expect(response).toMatchObject({ errorCode: 'NONE', clusterId: broker.services.clusterId, controllerId: 2, endpointType: 1 });
+    expect(response).toMatchObject({ errorCode: 'NONE', clusterId, controllerId: 2, endpointType: 1 });
     expect(response.brokers.map(({ brokerId, port, rack, isFenced }) => [brokerId, port, rack, isFenced])).toEqual([
       [1, 8080, null, false],
       [2, 8081, 'b', false],
@@ -222,6 +222,8 @@ describe('DescribeLogDirs', () => {
     const broker = await startWithOrdersTopic([1, 2, 1]);
     const batch = buildBatch(['some text']);
     await broker.appendCommitted(batch);
+    const { monitor } = broker.logDirectory;
+    vi.spyOn(monitor, 'status', 'get').mockReturnValue({ ...monitor.status, freeBytes: 123_456, totalBytes: 654_321 });
 
     const { results } = await broker.send(describeLogDirs, version, { topics: null });
 

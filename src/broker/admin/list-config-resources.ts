@@ -1,8 +1,8 @@
 import { brokerLoggerCode, configResourceCodes } from '#metadata';
 import { KafkaError, type ResponseInput } from '#protocol';
 import { listConfigResources } from '#protocol/apis/list-config-resources.ts';
-import type { Context } from '../requests/context.ts';
 import { handler } from '../requests/handler.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 const { topic, broker, 'client-metrics': clientMetrics, group } = configResourceCodes;
 
@@ -15,32 +15,35 @@ export const handleListConfigResources = handler(
     afterCatchUp: true,
     failed: (_, error) => ({ throttleTimeMs: 0, errorCode: error.errorName, configResources: [] }),
   },
-  (request, context): ResponseInput<typeof listConfigResources> => {
+  (request, { apiVersion }, dependencies: AdminDependencies): ResponseInput<typeof listConfigResources> => {
     const all = [topic, broker, brokerLoggerCode, clientMetrics, group];
-    const requested =
-      context.apiVersion === 0 ? [clientMetrics] : request.resourceTypes.length === 0 ? all : [...new Set(request.resourceTypes)];
+    const requested = apiVersion === 0 ? [clientMetrics] : request.resourceTypes.length === 0 ? all : [...new Set(request.resourceTypes)];
     return {
       throttleTimeMs: 0,
       errorCode: 'NONE',
       configResources: requested.flatMap((resourceType) =>
-        resourceNamesOf(resourceType, context).map((resourceName) => ({ resourceName, resourceType })),
+        resourceNamesOf(resourceType, dependencies).map((resourceName) => ({ resourceName, resourceType })),
       ),
     };
   },
 );
 
 /** @throws KafkaError UNSUPPORTED_VERSION for an unknown type */
-function resourceNamesOf(resourceType: number, { image }: Context): readonly string[] {
+function resourceNamesOf(resourceType: number, { image }: AdminDependencies): readonly string[] {
   switch (resourceType) {
     case topic:
-      return image.topics.all().map(({ name }) => name);
+      return image()
+        .topics.all()
+        .map(({ name }) => name);
     case broker:
     case brokerLoggerCode:
-      return image.brokers.all().flatMap(({ id, fenced }) => (fenced ? [] : [String(id)]));
+      return image()
+        .brokers.all()
+        .flatMap(({ id, fenced }) => (fenced ? [] : [String(id)]));
     case clientMetrics:
-      return image.configs.names('client-metrics');
+      return image().configs.names('client-metrics');
     case group:
-      return image.configs.names('group');
+      return image().configs.names('group');
     default:
       throw new KafkaError('UNSUPPORTED_VERSION', `config resource type ${resourceType} is unknown`);
   }

@@ -1,34 +1,39 @@
 import { expect, test } from 'vitest';
 import { createLeveledLogger, silentLogger } from '#platform';
-import type { Context } from '../requests/context.ts';
+import type { AdminDependencies } from './dependencies.ts';
 import { alterLogLevels, isForLoggers, listLoggers } from './log-levels.ts';
 
 const [set, remove, append] = [0, 1, 2];
 
-function createContext() {
+function createDependencies() {
   const log = createLeveledLogger(silentLogger, 'info');
   log.child({ part: 'raft' });
-  return { nodeId: 1, log } as unknown as Context;
+  return { nodeId: 1, log } as unknown as AdminDependencies;
 }
 
-function alter(context: Context, name: string, value: string | null, { operation = set!, broker = '1', validateOnly = false } = {}) {
+function alter(
+  dependencies: AdminDependencies,
+  name: string,
+  value: string | null,
+  { operation = set!, broker = '1', validateOnly = false } = {},
+) {
   const configs = [{ name, value, configOperation: operation }];
-  const { responses } = alterLogLevels({ resources: [{ resourceType: 8, resourceName: broker, configs }], validateOnly }, context);
+  const { responses } = alterLogLevels({ resources: [{ resourceType: 8, resourceName: broker, configs }], validateOnly }, dependencies);
   return responses[0]!.errorCode;
 }
 
 test('a log level changes immediately, and can be removed', () => {
-  const context = createContext();
+  const dependencies = createDependencies();
 
-  expect(alter(context, 'raft', 'TRACE')).toBe('NONE');
-  expect(alter(context, 'root', 'OFF')).toBe('NONE');
-  expect(alter(context, 'root', 'WARN', { validateOnly: true })).toBe('NONE');
-  expect(listLoggers(context)).toEqual([
+  expect(alter(dependencies, 'raft', 'TRACE')).toBe('NONE');
+  expect(alter(dependencies, 'root', 'OFF')).toBe('NONE');
+  expect(alter(dependencies, 'root', 'WARN', { validateOnly: true })).toBe('NONE');
+  expect(listLoggers(dependencies.log)).toEqual([
     ['root', 'OFF'],
     ['raft', 'DEBUG'],
   ]);
-  expect(alter(context, 'raft', null, { operation: remove! })).toBe('NONE');
-  expect(listLoggers(context)[1]).toEqual(['raft', 'OFF']);
+  expect(alter(dependencies, 'raft', null, { operation: remove! })).toBe('NONE');
+  expect(listLoggers(dependencies.log)[1]).toEqual(['raft', 'OFF']);
 });
 
 test.each([
@@ -39,10 +44,10 @@ test.each([
   { change: ['raft', 'INFO'], options: { operation: append! }, error: 'INVALID_REQUEST' },
   { change: ['root', null], options: { operation: remove! }, error: 'INVALID_REQUEST' },
 ] as const)('the change $change with $options is rejected', ({ change: [name, value], error, ...rest }) => {
-  const context = createContext();
+  const dependencies = createDependencies();
 
-  expect(alter(context, name, value, 'options' in rest ? rest.options : {})).toBe(error);
-  expect(listLoggers(context)).toEqual([
+  expect(alter(dependencies, name, value, 'options' in rest ? rest.options : {})).toBe(error);
+  expect(listLoggers(dependencies.log)).toEqual([
     ['root', 'INFO'],
     ['raft', 'INFO'],
   ]);

@@ -1,9 +1,9 @@
 import { brokerLoggerCode } from '#metadata';
-import { type LogLevel, LogLevels, levelsOf, logLevels } from '#platform';
+import { type Logger, type LogLevel, LogLevels, levelsOf, logLevels } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import type { AlterConfigsResponseInput } from '#protocol/apis/alter-configs.ts';
 import type { IncrementalAlterConfigsRequest } from '#protocol/apis/incremental-alter-configs.ts';
-import type { Context } from '../requests/context.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 type RequestedResource = IncrementalAlterConfigsRequest['resources'][number];
 
@@ -26,7 +26,7 @@ const setOperation = 0;
 const deleteOperation = 1;
 
 /** The level of each logger of this broker, by its name. */
-export function listLoggers({ log }: Context): [name: string, level: string][] {
+export function listLoggers(log: Logger): [name: string, level: string][] {
   const levels = levelsOf(log) ?? new LogLevels(logLevels.find((level) => level === log.level) ?? 'info');
   const all: [string, LogLevel][] = [[rootLogger, levels.root], ...levels.parts.map((part): [string, LogLevel] => [part, levels.of(part)])];
   return all.map(([name, level]) => [name, level === 'silent' ? 'OFF' : level.toUpperCase()]);
@@ -40,11 +40,14 @@ export function isForLoggers({ resources }: IncrementalAlterConfigsRequest): boo
 }
 
 /** Changes log levels of this broker until it restarts. If one change is invalid, no level changes. */
-export function alterLogLevels({ resources, validateOnly }: IncrementalAlterConfigsRequest, context: Context): AlterConfigsResponseInput {
+export function alterLogLevels(
+  { resources, validateOnly }: IncrementalAlterConfigsRequest,
+  dependencies: AdminDependencies,
+): AlterConfigsResponseInput {
   const responses = resources.map((resource) => {
     const { resourceType, resourceName } = resource;
     try {
-      const changes = resource.configs.map((config) => readChange(config, resource, context));
+      const changes = resource.configs.map((config) => readChange(config, resource, dependencies));
       if (!validateOnly) for (const change of changes) change();
       return { errorCode: 'NONE' as const, errorMessage: null, resourceType, resourceName };
     } catch (error) {
@@ -59,7 +62,7 @@ export function alterLogLevels({ resources, validateOnly }: IncrementalAlterConf
 function readChange(
   { name, value, configOperation }: RequestedResource['configs'][number],
   { resourceName }: RequestedResource,
-  { log, nodeId }: Context,
+  { log, nodeId }: AdminDependencies,
 ): () => void {
   const levels = levelsOf(log);
   if (resourceName !== String(nodeId))

@@ -1,8 +1,8 @@
 import { findOfflinePartition, isDiskReplaced } from '#metadata';
 import { KafkaError, type RequestOf, type ResponseInput } from '#protocol';
 import { describeReplicas, salvageReplica } from '#protocol/extensions/offline-partitions.ts';
-import type { Context } from '../requests/context.ts';
 import { handler } from '../requests/handler.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 type RequestedPartition = RequestOf<typeof describeReplicas>['partitions'][number];
 type DescribedReplica = ResponseInput<typeof describeReplicas>['replicas'][number];
@@ -11,15 +11,16 @@ type DescribedReplica = ResponseInput<typeof describeReplicas>['replicas'][numbe
 export const handleDescribeReplicas = handler(
   describeReplicas,
   { versions: '0', access: 'describe cluster', afterCatchUp: true, hasLongResponse: true },
-  async ({ partitions }, context) => {
+  async ({ partitions }, _context, dependencies: AdminDependencies) => {
+    const { clock, image, nodeId } = dependencies;
     if (new Set(partitions.map(({ topicId, partition }) => `${topicId}/${partition}`)).size < partitions.length)
       throw new KafkaError('INVALID_REQUEST', 'the request names a partition twice');
-    const brokerEpoch = context.image.brokers.get(context.nodeId)?.epoch ?? -1n;
+    const brokerEpoch = image().brokers.get(nodeId)?.epoch ?? -1n;
     const replicas: DescribedReplica[] = [];
-    const { scheduler } = context.clock;
+    const { scheduler } = clock;
     for (const requested of partitions) {
       try {
-        replicas.push(await describeReplica(requested, context));
+        replicas.push(await describeReplica(requested, dependencies));
       } catch (error) {
         if (!(error instanceof KafkaError)) throw error;
         replicas.push({ errorCode: error.errorName, errorMessage: error.message, epochs: [], damagedRanges: [] });
@@ -30,9 +31,10 @@ export const handleDescribeReplicas = handler(
   },
 );
 
-async function describeReplica(requested: RequestedPartition, context: Context): Promise<DescribedReplica> {
-  const { image, nodeId, localLogs } = context;
-  const { topic, partition } = findIdleReplica(requested, context);
+async function describeReplica(requested: RequestedPartition, dependencies: AdminDependencies): Promise<DescribedReplica> {
+  const { nodeId, localLogs } = dependencies;
+  const { topic, partition } = findIdleReplica(requested, dependencies);
+  const image = dependencies.image();
   const summary = await localLogs.summarize(topic, partition);
   return { errorCode: 'NONE', isDiskReplaced: isDiskReplaced(image, partition, nodeId), ...summary };
 }
@@ -41,11 +43,12 @@ async function describeReplica(requested: RequestedPartition, context: Context):
 export const handleSalvageReplica = handler(
   salvageReplica,
   { versions: '0', access: 'alter cluster', afterCatchUp: true },
-  async (request, context) => {
-    const { topic, partition } = findIdleReplica(request, context);
-    if (context.partitions.replica(topic.name, partition.partition) !== undefined)
+  async (request, _context, dependencies: AdminDependencies) => {
+    const { image, localLogs, partitions } = dependencies;
+    const { topic, partition } = findIdleReplica(request, dependencies);
+    if (partitions.replica(topic.name, partition.partition) !== undefined)
       throw new KafkaError('INVALID_REQUEST', 'the replica is not offline');
-    await context.localLogs.salvage(topic, partition, context.image, request);
+    await localLogs.salvage(topic, partition, image(), request);
     return { errorCode: 'NONE' as const };
   },
 );
@@ -54,8 +57,8 @@ export const handleSalvageReplica = handler(
  * Finds a partition without a leader whose replica on this broker no longer changes.
  * @throws KafkaError as {@link findOfflinePartition}; NOT_LEADER_OR_FOLLOWER if this broker has no replica
  */
-function findIdleReplica(requested: RequestedPartition, { image, nodeId, partitions }: Context) {
-  const found = findOfflinePartition(image, requested);
+function findIdleReplica(requested: RequestedPartition, { image, nodeId, partitions }: AdminDependencies) {
+  const found = findOfflinePartition(image(), requested);
   if (!found.partition.replicas.includes(nodeId)) throw new KafkaError('NOT_LEADER_OR_FOLLOWER');
   const replica = partitions.replica(found.topic.name, requested.partition);
   if (replica?.leader !== undefined || replica?.following !== undefined) throw new KafkaError('UNKNOWN_LEADER_EPOCH');

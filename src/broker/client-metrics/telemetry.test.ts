@@ -29,7 +29,7 @@ async function push(broker: TestBroker, request: Partial<PushTelemetryRequestInp
   return (await broker.send(pushTelemetry, 0, { ...whole, ...request }, client)).errorCode;
 }
 
-const metricsOf = (broker: TestBroker, client: FakeClient = broker.client) => broker.services.clientMetrics.of(client)?.metrics;
+const metricsOf = (broker: TestBroker, client: FakeClient = broker.client) => broker.features.clientMetrics.of(client)?.metrics;
 
 test('ApiVersions lists the telemetry APIs only while there is a subscription', async () => {
   const broker = await TestBroker.start();

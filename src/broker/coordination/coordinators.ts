@@ -1,8 +1,7 @@
 import { type CoordinatorLog, partitionForKey } from '#coordinators';
-import type { BrokerImage } from '#metadata';
+import type { BrokerImage, MetadataImage } from '#metadata';
 import { KafkaError } from '#protocol';
 import type { Partition, ReplicaManager } from '#replication';
-import type { Context } from '../requests/context.ts';
 import { CoordinatorPartition } from './coordinator-partition.ts';
 import type { InternalTopic } from './internal-topics.ts';
 
@@ -19,6 +18,9 @@ const coordinatorKinds = {
   share: { keyType: 2, keys: 'share groups' },
 } as const;
 
+/** Key type of FindCoordinator for partitions of share groups. */
+export const shareKeyType = coordinatorKinds.share.keyType;
+
 export type CoordinatorKind = keyof typeof coordinatorKinds;
 
 interface RegisteredCoordinator {
@@ -31,10 +33,12 @@ interface RegisteredCoordinator {
  * or __transaction_state this broker leads.
  */
 export class Coordinators {
+  readonly #image: () => MetadataImage;
   readonly #registered = new Map<CoordinatorKind, RegisteredCoordinator>();
   readonly #logs = new WeakMap<Partition, CoordinatorPartition>();
 
-  constructor(replicaManager: ReplicaManager) {
+  constructor(replicaManager: ReplicaManager, image: () => MetadataImage) {
+    this.#image = image;
     replicaManager.onLeadershipChange((partition, leaderEpoch) => this.#handleLeadershipChange(partition, leaderEpoch));
   }
 
@@ -47,9 +51,9 @@ export class Coordinators {
    * Partition of the internal topic that stores this group or transactional id.
    * @throws KafkaError COORDINATOR_NOT_AVAILABLE
    */
-  partitionOf(kind: CoordinatorKind, key: string, context: Pick<Context, 'image'>): number {
+  partitionOf(kind: CoordinatorKind, key: string): number {
     const served = this.#registered.get(kind);
-    const found = served === undefined ? undefined : context.image.topics.byName(served.topic.name);
+    const found = served === undefined ? undefined : this.#image().topics.byName(served.topic.name);
     if (found === undefined)
       throw new KafkaError('COORDINATOR_NOT_AVAILABLE', `the internal topic for ${coordinatorKinds[kind].keys} does not exist yet; retry`);
     return partitionForKey(key, found.partitions.length);
@@ -59,7 +63,7 @@ export class Coordinators {
    * Finds the broker that coordinates a group or transactional id.
    * @throws KafkaError COORDINATOR_NOT_AVAILABLE if its partition has no leader; INVALID_REQUEST for an unsupported key type
    */
-  find(keyType: number, key: string, context: Pick<Context, 'image'>): BrokerImage {
+  find(keyType: number, key: string): BrokerImage {
     const kind = coordinatorKindOf(keyType);
     if (kind === undefined)
       throw new KafkaError(
@@ -72,12 +76,12 @@ export class Coordinators {
         'COORDINATOR_NOT_AVAILABLE',
         `the coordinator for ${coordinatorKinds[kind].keys} has not started on this broker; retry`,
       );
-    const topic = context.image.topics.byName(served.topic.name);
+    const topic = this.#image().topics.byName(served.topic.name);
     if (topic === undefined)
       throw new KafkaError('COORDINATOR_NOT_AVAILABLE', `the internal topic ${served.topic.name} does not exist yet; retry`);
     const index = partitionForKey(key, topic.partitions.length);
     const { leader = -1 } = topic.partitions[index] ?? {};
-    const broker = context.image.brokers.get(leader);
+    const broker = this.#image().brokers.get(leader);
     if (broker === undefined || broker.fenced)
       throw new KafkaError('COORDINATOR_NOT_AVAILABLE', `no coordinator for ${key}: ${topic.name}-${index} has no leader; retry`);
     return broker;

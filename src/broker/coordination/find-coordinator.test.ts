@@ -10,7 +10,7 @@ const offsetsTopicId = 'b2Zmc2V0cy1vZmZzZXRzLQ';
 
 function coordinatorPartitions(broker: TestBroker): string[] {
   const events: string[] = [];
-  broker.services.coordinators.add('group', offsetsTopic, {
+  broker.features.coordinators.add('group', offsetsTopic, {
     becomeLeader: (partition, leaderEpoch) => events.push(`leads ${partition} in ${leaderEpoch}`),
     resign: (partition) => events.push(`resigns ${partition}`),
   });
@@ -72,7 +72,7 @@ test('the first FindCoordinator request creates __consumer_offsets with the conf
 
 test('__transaction_state is created with unclean leader election disabled, even if the cluster default enables it', async () => {
   const broker = await TestBroker.start({ properties: { 'unclean.leader.election.enable': 'true' } });
-  broker.services.coordinators.add('transaction', transactionsTopic, { becomeLeader: () => {}, resign: () => {} });
+  broker.features.coordinators.add('transaction', transactionsTopic, { becomeLeader: () => {}, resign: () => {} });
   broker.onSend = () => new Promise(() => {});
 
   await broker.send(findCoordinator, 4, { keyType: 1, coordinatorKeys: ['payments'] });

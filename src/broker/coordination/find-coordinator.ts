@@ -1,14 +1,22 @@
+import type { Clock } from '#platform';
 import { asKafkaError, type Resource, type ResponseInput } from '#protocol';
 import { findCoordinator } from '#protocol/apis/find-coordinator.ts';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
-import { waitForCoordinatorTopic } from '../topics/usable-topics.ts';
+import type { AdvertisedBrokers } from '../requests/leader-hints.ts';
+import type { TopicCreator } from '../topics/topic-creator.ts';
+import { type Coordinators, shareKeyType } from './coordinators.ts';
+
+export interface CoordinationDependencies extends Pick<AdvertisedBrokers, 'addressOf'> {
+  readonly clock: Clock;
+  readonly coordinators: Coordinators;
+  readonly topicCreator: TopicCreator;
+}
 
 type CoordinatorsResponse = ResponseInput<typeof findCoordinator>;
 type KeyResponse = NonNullable<CoordinatorsResponse['coordinators']>[number];
 
 const transactionKeyType = 1;
-const shareKeyType = 2;
 const missingCoordinator = { nodeId: -1, host: '', port: -1 };
 
 /** FindCoordinator: returns the coordinators of groups or transactional ids. */
@@ -29,18 +37,21 @@ export const handleFindCoordinator = handler(
             })),
           },
   },
-  async (request, context): Promise<CoordinatorsResponse> => {
+  async (request, context, dependencies: CoordinationDependencies): Promise<CoordinatorsResponse> => {
+    const { apiVersion, caller } = context;
     const { keyType } = request;
-    const keys = context.apiVersion >= 4 ? request.coordinatorKeys : [request.key];
-    if (keys.some((key) => context.caller.mayAsFilter('describe', resourceOf(keyType, key))))
-      await waitForCoordinatorTopic(keyType, context);
-    if (context.apiVersion >= 4)
+    const keys = apiVersion >= 4 ? request.coordinatorKeys : [request.key];
+    if (keys.some((key) => caller.mayAsFilter('describe', resourceOf(keyType, key))))
+      await dependencies.topicCreator.waitForCoordinatorTopic(keyType, caller);
+    if (apiVersion >= 4)
       return {
         throttleTimeMs: 0,
-        coordinators: await context.clock.scheduler.map(request.coordinatorKeys, (key) => findCoordinatorOf(keyType, key, context)),
+        coordinators: await dependencies.clock.scheduler.map(request.coordinatorKeys, (key) =>
+          findCoordinatorOf(keyType, key, context, dependencies),
+        ),
       };
-    const { key: _key, ...found } = findCoordinatorOf(keyType, request.key, context);
-    return { throttleTimeMs: 0, ...found, errorMessage: context.apiVersion > 0 ? found.errorMessage : null };
+    const { key: _key, ...found } = findCoordinatorOf(keyType, request.key, context, dependencies);
+    return { throttleTimeMs: 0, ...found, errorMessage: apiVersion > 0 ? found.errorMessage : null };
   },
 );
 
@@ -51,11 +62,16 @@ function resourceOf(keyType: number, key: string): Resource {
   return { group: keyType === shareKeyType ? key.replace(/:[^:]*:[^:]*$/, '') : key };
 }
 
-function findCoordinatorOf(keyType: number, key: string, context: Context): KeyResponse {
+function findCoordinatorOf(
+  keyType: number,
+  key: string,
+  { caller }: Context,
+  { addressOf, coordinators }: CoordinationDependencies,
+): KeyResponse {
   try {
-    context.caller.authorize('describe', resourceOf(keyType, key));
-    const { id } = context.coordinators.find(keyType, key, context);
-    const { host, port } = context.addressOf(id, context.caller.local)!;
+    caller.authorize('describe', resourceOf(keyType, key));
+    const { id } = coordinators.find(keyType, key);
+    const { host, port } = addressOf(id, caller.local)!;
     return { key, nodeId: id, host, port, errorCode: 'NONE', errorMessage: null };
   } catch (thrown) {
     const error = asKafkaError(thrown);

@@ -1,7 +1,3 @@
-import { createTopics } from '#protocol/apis/create-topics.ts';
-import type { Context } from '../requests/context.ts';
-import { createTopicsOnce } from '../topics/pending-topic-creations.ts';
-
 /**
  * An internal topic that stores the state of a coordinator. `partitions`, `replicationFactor` and `segmentBytes` are names of broker
  * configs, such as `offsets.topic.num.partitions`.
@@ -40,41 +36,3 @@ export const shareStateTopic: InternalTopic = {
   // The share coordinator deletes old records itself.
   configs: { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'compression.type': 'uncompressed' },
 };
-
-/**
- * Creates an internal topic, unless its creation is already pending. Logs a failure instead of throwing, because the next request for the
- * topic retries the creation.
- */
-export function createInternalTopic(topic: InternalTopic, context: Context): Promise<void> {
-  const { pendingTopicCreations, log } = context;
-  return createTopicsOnce([topic.name], pendingTopicCreations, () =>
-    sendCreateTopics(topic, context).catch((error: unknown) =>
-      log.warn(
-        { topic: topic.name, error: String(error) },
-        `could not create internal topic ${topic.name}; will retry on the next request`,
-      ),
-    ),
-  );
-}
-
-async function sendCreateTopics(topic: InternalTopic, context: Context): Promise<void> {
-  const { configs, image, log } = context;
-  const number = (name: string) => configs.brokerNumber(image, name);
-  const configured = { ...topic.configs, 'segment.bytes': String(number(topic.segmentBytes)) };
-  const { topics } = await context.sendToController(createTopics, {
-    topics: [
-      {
-        name: topic.name,
-        numPartitions: number(topic.partitions),
-        replicationFactor: number(topic.replicationFactor),
-        assignments: [],
-        configs: Object.entries(configured).map(([name, value]) => ({ name, value })),
-      },
-    ],
-    timeoutMs: 5000,
-  });
-  for (const { errorCode: error, errorMessage: why } of topics) {
-    if (error !== 'NONE' && error !== 'TOPIC_ALREADY_EXISTS')
-      log.warn({ topic: topic.name, error, why }, `could not create internal topic ${topic.name}; will retry on the next request`);
-  }
-}

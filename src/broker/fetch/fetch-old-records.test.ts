@@ -89,7 +89,7 @@ test.each([
 
 test('a fetch holds no records of later partitions while it waits for memory, so fetches cannot wait for each other', async () => {
   const { broker, fetchAll } = await startWithColdPartitions([100_000, 1000, 1000, 1000]);
-  const { responses } = broker.services.memory;
+  const { responses } = broker.memory;
   // The first batch needs room for max.message.bytes. The reads of the other partitions fit.
   const othersBytes = responses.limitBytes - megabyte;
   responses.add(othersBytes);

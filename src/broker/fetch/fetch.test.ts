@@ -70,7 +70,7 @@ describe('Fetch', () => {
 
   test('while the memory for responses is used up, small batches are returned, and a large batch waits for memory', async () => {
     const broker = await startWithOrdersTopic();
-    const { responses } = broker.services.memory;
+    const { responses } = broker.memory;
     await broker.appendCommitted(buildBatch(['small']), buildBatch(['x'.repeat(100_000)]));
     responses.add(responses.limitBytes);
 

@@ -1,3 +1,4 @@
+import type { MetadataImage } from '#metadata';
 import { awaitLater, sleep } from '#platform';
 import { asKafkaError, type ErrorName, type KafkaError, type ResponseInput } from '#protocol';
 import { type FetchRequest, fetch } from '#protocol/apis/fetch.ts';
@@ -5,13 +6,14 @@ import { metadataTopicId, metadataTopicName } from '#raft';
 import { findDivergingEpoch, type IsolationLevel, type Partition } from '#replication';
 import type { ClientQuotas } from '../quotas/client-quotas.ts';
 import { onDisconnect } from '../requests/client-waits.ts';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
 import { currentLeaderOf, nodeEndpointsOf } from '../requests/leader-hints.ts';
 import { followerIdOf } from '../requests/sender.ts';
 import { resolveTopic } from '../topics/topics.ts';
 import { type CachedPartition, type FetchedPartition, needsClientAction, type RequestedPartition } from './cached-partitions.ts';
 import { findCompactionGapEnd } from './compaction-gap.ts';
+import type { FetchDependencies } from './dependencies.ts';
 import type { FetchContext, PartitionResult } from './fetch-sessions.ts';
 import { selectPreferredReadReplica } from './preferred-read-replica.ts';
 import { ResponseMemory } from './response-memory.ts';
@@ -60,7 +62,8 @@ export const handleFetch = handler(
             })),
     }),
   },
-  (request, context) => (isMetadataLogFetch(request) ? fetchMetadataLog(request, context) : fetchRecords(request, context)),
+  (request, context, dependencies: FetchDependencies) =>
+    isMetadataLogFetch(request) ? fetchMetadataLog(request, context, dependencies) : fetchRecords(request, context, dependencies),
 );
 
 function isMetadataLogFetch(request: FetchRequest): boolean {
@@ -69,20 +72,20 @@ function isMetadataLogFetch(request: FetchRequest): boolean {
   return topicId === metadataTopicId || topic === metadataTopicName;
 }
 
-async function fetchMetadataLog(request: FetchRequest, { raft, apiVersion }: Context): Promise<FetchResponseInput> {
+async function fetchMetadataLog(request: FetchRequest, { apiVersion }: Context, { raft }: FetchDependencies): Promise<FetchResponseInput> {
   const response = await raft.fetch(request);
   return apiVersion >= 16 ? response : { ...response, nodeEndpoints: [] };
 }
 
-async function fetchRecords(request: FetchRequest, context: Context): Promise<FetchResponseInput> {
-  const plan = context.fetchSessions.plan(request, context.apiVersion);
+async function fetchRecords(request: FetchRequest, context: Context, dependencies: FetchDependencies): Promise<FetchResponseInput> {
+  const plan = dependencies.fetchSessions.plan(request, context.apiVersion);
   if (typeof plan === 'string') return { throttleTimeMs: 0, errorCode: plan, sessionId: 0, responses: [] };
   const reader = fetchSenderOf(request);
-  const allowedBytes = quotasFor(reader, context)?.maxFetchBytes(context.caller) ?? Number.POSITIVE_INFINITY;
-  const maxBytes = Math.min(request.maxBytes, context.configs.staticBrokerNumber('fetch.max.bytes'), allowedBytes);
-  const reading = new PendingFetch(reader, { maxBytes, minBytes: Math.min(request.minBytes, maxBytes) }, context);
+  const allowedBytes = quotasFor(reader, context, dependencies)?.maxFetchBytes(context.caller) ?? Number.POSITIVE_INFINITY;
+  const maxBytes = Math.min(request.maxBytes, dependencies.configs.staticBrokerNumber('fetch.max.bytes'), allowedBytes);
+  const reading = new PendingFetch(reader, { maxBytes, minBytes: Math.min(request.minBytes, maxBytes) }, context, dependencies);
   try {
-    return await readUntilDue(request, plan, reader, reading, context);
+    return await readUntilDue(request, plan, reader, reading, context, dependencies);
   } finally {
     // Release the reservation: once the response is queued, the connection accounts for its memory.
     reading.memory.release();
@@ -95,37 +98,39 @@ async function readUntilDue(
   reader: FetchSender,
   reading: PendingFetch,
   context: Context,
+  dependencies: FetchDependencies,
 ): Promise<FetchResponseInput> {
-  const { clock } = context;
+  const { caller } = context;
+  const { clock, image } = dependencies;
   let deadline = clock.monotonic() + request.maxWaitMs;
-  const { acls } = context.image;
-  const rejected = reader.type === 'follower' ? await updateFollowerProgress(reader, plan, context) : [];
+  const { acls } = image();
+  const rejected = reader.type === 'follower' ? await updateFollowerProgress(reader, plan, context, dependencies) : [];
   for (;;) {
     // First process the produce requests that have arrived meanwhile, so that the follower gets their records with the same response.
     if (reader.type === 'follower') await clock.nextTurn();
     const urgency = await reading.read(plan.isSuperseded ? [] : plan.targets.takeChangedPartitions());
     const now = clock.monotonic();
     if (urgency === 'soon') deadline = Math.min(deadline, now + maxHighWatermarkDelayMs);
-    const isOver = deadline <= now || plan.isSuperseded || plan.targets.size === 0 || context.caller.connection?.closed;
-    if (urgency === 'now' || reading.hasEnough || isOver || reading.memory.isContended || !context.caller.hasValidLogin) {
-      if (context.image.acls !== acls) await reading.removeForbidden();
+    const isOver = deadline <= now || plan.isSuperseded || plan.targets.size === 0 || caller.connection?.closed;
+    if (urgency === 'now' || reading.hasEnough || isOver || reading.memory.isContended || !caller.hasValidLogin) {
+      if (image().acls !== acls) await reading.removeForbidden();
       // Keep the connection open, because the client may be about to renew its session (KIP-368).
-      if (!context.caller.hasValidLogin) reading.removeRecords();
+      if (!caller.hasValidLogin) reading.removeRecords();
       for (const target of rejected) if (plan.targets.has(target)) plan.targets.markChanged(target);
-      const throttleTimeMs = quotasFor(reader, context)?.countFetched(reading.bytes, context.caller) ?? 0;
+      const throttleTimeMs = quotasFor(reader, context, dependencies)?.countFetched(reading.bytes, caller) ?? 0;
       if (throttleTimeMs > 0) return { throttleTimeMs, errorCode: 'NONE', sessionId: plan.throttled(reading.reads), responses: [] };
-      countTraffic(reading.reads, reader, context);
-      return buildResponse(plan, reading.reads, context);
+      countTraffic(reading.reads, reader, dependencies);
+      return buildResponse(plan, reading.reads, context, dependencies);
     }
     const holdsRecords = reading.bytes > 0;
-    await waitForChange(plan, holdsRecords ? Math.min(deadline - now, maxHoldMs) : deadline - now, context);
+    await waitForChange(plan, holdsRecords ? Math.min(deadline - now, maxHoldMs) : deadline - now, context, dependencies);
     // Pause before the next read. Otherwise, a fetch that waits for fetch.min.bytes would read all its records again after each append.
     if (holdsRecords) await sleep(clock, Math.min(minRereadIntervalMs, Math.max(0, deadline - clock.monotonic())));
   }
 }
 
 /** The client quotas, if they apply to this fetch. They never apply to followers. The HTTP server counts the responses of its clients. */
-function quotasFor({ type }: FetchSender, { caller, quotas }: Context): ClientQuotas | undefined {
+function quotasFor({ type }: FetchSender, { caller }: Context, { quotas }: FetchDependencies): ClientQuotas | undefined {
   return type === 'consumer' && caller.connection !== undefined ? quotas : undefined;
 }
 
@@ -148,15 +153,16 @@ async function updateFollowerProgress(
   { replicaId, brokerEpoch }: FetchSender & { type: 'follower' },
   { session, targets }: FetchContext,
   context: Context,
+  dependencies: FetchDependencies,
 ): Promise<CachedPartition[]> {
-  const { scheduler } = context.clock;
+  const { scheduler } = dependencies.clock;
   const rejected: CachedPartition[] = [];
   for (const target of targets.changedPartitions) {
     // While this loop was paused, the follower's next fetch may have removed the partition from the fetch session.
     if (!targets.has(target)) continue;
     const { requested } = target;
     try {
-      findPartition(requested, context, 'leader').handleFollowerFetch({ replicaId, brokerEpoch, session, ...requested });
+      findPartition(requested, context, dependencies, 'leader').handleFollowerFetch({ replicaId, brokerEpoch, session, ...requested });
     } catch (error) {
       asKafkaError(error);
       rejected.push(target);
@@ -167,10 +173,15 @@ async function updateFollowerProgress(
   return rejected;
 }
 
-function findPartition(target: RequestedPartition, context: Context, which: 'leader' | 'readable'): Partition {
+function findPartition(
+  target: RequestedPartition,
+  { apiVersion, caller }: Context,
+  { image, partitions }: FetchDependencies,
+  which: 'leader' | 'readable',
+): Partition {
   const { topic, topicId } = target;
-  const { name, id } = resolveTopic('read', { name: topic, topicId, byId: context.apiVersion >= 13 }, context);
-  return context.partitions[which](name, target.partition, target.currentLeaderEpoch, id);
+  const { name, id } = resolveTopic('read', { name: topic, topicId, byId: apiVersion >= 13 }, caller, image());
+  return partitions[which](name, target.partition, target.currentLeaderEpoch, id);
 }
 
 /**
@@ -192,16 +203,18 @@ class PendingFetch {
   readonly #reader: FetchSender;
   readonly #limits: ByteLimits;
   readonly #context: Context;
+  readonly #dependencies: FetchDependencies;
   /** The reads of the partitions after the one for which {@link read} waits. */
   readonly #earlyReads: Promise<ReadResult>[] = [];
   #bytes = 0;
 
-  constructor(reader: FetchSender, limits: ByteLimits, context: Context) {
+  constructor(reader: FetchSender, limits: ByteLimits, context: Context, dependencies: FetchDependencies) {
     this.#reader = reader;
     this.#limits = limits;
     this.#context = context;
-    const client = { clock: context.clock, connection: context.caller.connection };
-    this.memory = new ResponseMemory(context.memory.responses, client, () => this.#discardEarlyReads());
+    this.#dependencies = dependencies;
+    const client = { clock: dependencies.clock, connection: context.caller.connection };
+    this.memory = new ResponseMemory(dependencies.responses, client, () => this.#discardEarlyReads());
   }
 
   get bytes(): number {
@@ -214,7 +227,8 @@ class PendingFetch {
 
   /** Returns an error instead of the records for topics that the caller may no longer read. ACLs can change while a fetch is pending. */
   async removeForbidden(): Promise<void> {
-    const { caller, image } = this.#context;
+    const { caller } = this.#context;
+    const image = this.#dependencies.image();
     const mayRead = ({ requested: { topic, topicId } }: CachedPartition) =>
       caller.mayAsFilter('read', { topic: topic || (image.topics.byId(topicId)?.name ?? '') });
     await this.read([...this.reads.keys()].filter((target) => !mayRead(target)));
@@ -232,7 +246,7 @@ class PendingFetch {
    * response has room for the maximum size of all of them.
    */
   async read(targets: readonly CachedPartition[]): Promise<ResponseUrgency> {
-    const { scheduler } = this.#context.clock;
+    const { scheduler } = this.#dependencies.clock;
     let urgency: ResponseUrgency = 'none';
     for (const target of targets) this.#bytes -= this.#release(this.reads.get(target));
     for (const [index, target] of targets.entries()) {
@@ -262,7 +276,7 @@ class PendingFetch {
   #readPartition(target: CachedPartition, isNext: boolean): Promise<ReadResult> {
     const { minBytes, maxBytes } = this.#limits;
     const room = { minBytes: minBytes - this.#bytes, maxBytes: maxBytes - this.#bytes };
-    return readPartition(target, this.#reader, room, isNext && this.#bytes === 0, this.memory, this.#context);
+    return readPartition(target, this.#reader, room, isNext && this.#bytes === 0, this.memory, this.#context, this.#dependencies);
   }
 
   /** @param window the partition that is being read, and those after it */
@@ -303,12 +317,12 @@ const errorsNotCountedAsFailed: ReadonlySet<ErrorName | undefined> = new Set<Err
 function countTraffic(
   reads: ReadonlyMap<CachedPartition, PartitionResult>,
   reader: FetchSender,
-  { partitions, replicationThrottle, image }: Context,
+  { image, partitions, replicationThrottle }: FetchDependencies,
 ): void {
   for (const [target, { found }] of reads) {
     const { topic, topicId } = target.requested;
     const { errorCode, records } = found;
-    const name = topic || (image.topics.byId(topicId)?.name ?? '');
+    const name = topic || (image().topics.byId(topicId)?.name ?? '');
     const traffic = partitions.traffic.get(name);
     if (traffic === undefined) continue;
     if (reader.type === 'follower') {
@@ -357,6 +371,7 @@ async function readPartition(
   isFirst: boolean,
   memory: ResponseMemory,
   context: Context,
+  dependencies: FetchDependencies,
 ): Promise<ReadResult> {
   const { requested } = target;
   let partition: Partition | undefined;
@@ -370,7 +385,7 @@ async function readPartition(
   try {
     // Consumers that set client.rack may also read from followers. All other consumers must read from the leader.
     const which = reader.type === 'consumer' && reader.rack !== '' ? 'readable' : 'leader';
-    const found = (partition = findPartition(requested, context, which));
+    const found = (partition = findPartition(requested, context, dependencies, which));
     if (reader.type === 'follower') partition.checkFollower(reader.replicaId);
     // Register the callback before reading, so that no append is missed.
     target.watch((changed) => (reader.type === 'follower' ? found.changes.watchAppends(changed) : found.changes.watch(changed)));
@@ -385,9 +400,9 @@ async function readPartition(
         return result({ ...responseWithoutRecords(requested, partition), divergingEpoch });
     }
     const preferredReadReplica =
-      reader.type === 'consumer' ? selectPreferredReadReplica(partition, requested.fetchOffset, reader.rack, context) : undefined;
+      reader.type === 'consumer' ? selectPreferredReadReplica(partition, requested.fetchOffset, reader.rack, dependencies) : undefined;
     if (preferredReadReplica !== undefined) return result({ ...responseWithoutRecords(requested, partition), preferredReadReplica });
-    if (reader.type === 'follower' && isThrottled(partition, reader.replicaId, context))
+    if (reader.type === 'follower' && isThrottled(partition, reader.replicaId, dependencies))
       return { ...result(responseWithoutRecords(requested, partition)), isThrottled: true };
     const options = {
       fetchOffset: requested.fetchOffset,
@@ -407,12 +422,12 @@ async function readPartition(
     const forgotten = reader.type === 'follower' ? purgedTombstonesField(requested.fetchOffset, partition) : {};
     return result({ partitionIndex: requested.partition, errorCode: 'NONE', ...read, ...forgotten }, isLimited);
   } catch (error) {
-    return result(partitionErrorResponse(requested, asKafkaError(error), partition, context));
+    return result(partitionErrorResponse(requested, asKafkaError(error), partition, context, dependencies));
   }
 }
 
 /** Whether the replication quota (KIP-73) is exhausted for this follower. In-sync followers are never throttled. */
-function isThrottled(partition: Partition, replicaId: number, { replicationThrottle }: Context): boolean {
+function isThrottled(partition: Partition, replicaId: number, { replicationThrottle }: FetchDependencies): boolean {
   return replicationThrottle.delayMs > 0 && replicationThrottle.includes(partition) && !partition.leader?.isr.includes(replicaId);
 }
 
@@ -426,10 +441,11 @@ function partitionErrorResponse(
   target: RequestedPartition,
   error: KafkaError,
   partition: Partition | undefined,
-  context: Context,
+  { apiVersion }: Context,
+  { log, image }: FetchDependencies,
 ): FetchedPartition {
   if (error.errorName === 'UNKNOWN_SERVER_ERROR')
-    context.log.error({ error: String(error.cause ?? error) }, 'could not read a partition for a fetch');
+    log.error({ error: String(error.cause ?? error) }, 'could not read a partition for a fetch');
   const known = error.errorName === 'OFFSET_OUT_OF_RANGE' ? partition : undefined;
   return {
     partitionIndex: target.partition,
@@ -439,19 +455,29 @@ function partitionErrorResponse(
     logStartOffset: known?.log.logStartOffset ?? -1n,
     abortedTransactions: null,
     records: noRecords,
-    ...currentLeaderField(target, error, context),
+    ...currentLeaderField(target, error, apiVersion, image()),
   };
 }
 
 /** Current leader of the partition, for a client that sent its fetch to the wrong broker. */
-function currentLeaderField(target: RequestedPartition, error: KafkaError, context: Context): Pick<FetchedPartition, 'currentLeader'> {
-  if (context.apiVersion < 12 || (error.errorName !== 'NOT_LEADER_OR_FOLLOWER' && error.errorName !== 'FENCED_LEADER_EPOCH')) return {};
+function currentLeaderField(
+  target: RequestedPartition,
+  error: KafkaError,
+  apiVersion: number,
+  image: MetadataImage,
+): Pick<FetchedPartition, 'currentLeader'> {
+  if (apiVersion < 12 || (error.errorName !== 'NOT_LEADER_OR_FOLLOWER' && error.errorName !== 'FENCED_LEADER_EPOCH')) return {};
   const { topic: name, topicId, partition } = target;
-  const currentLeader = currentLeaderOf({ name, topicId }, partition, context.apiVersion >= 13, context);
+  const currentLeader = currentLeaderOf({ name, topicId }, partition, apiVersion >= 13, image);
   return currentLeader === undefined ? {} : { currentLeader };
 }
 
-function buildResponse(plan: FetchContext, reads: ReadonlyMap<CachedPartition, PartitionResult>, context: Context): FetchResponseInput {
+function buildResponse(
+  plan: FetchContext,
+  reads: ReadonlyMap<CachedPartition, PartitionResult>,
+  { apiVersion }: Context,
+  dependencies: FetchDependencies,
+): FetchResponseInput {
   const byTopic = new Map<string, FetchResponseInput['responses'][number] & { partitions: FetchedPartition[] }>();
   const leaders = new Set<number>();
   for (const [target, { found }] of reads) {
@@ -469,12 +495,13 @@ function buildResponse(plan: FetchContext, reads: ReadonlyMap<CachedPartition, P
     errorCode: 'NONE',
     sessionId: plan.sessionId,
     responses: [...byTopic.values()],
-    ...(context.apiVersion >= 16 && leaders.size > 0 ? { nodeEndpoints: nodeEndpointsOf(leaders, context) } : {}),
+    ...(apiVersion >= 16 && leaders.size > 0 ? { nodeEndpoints: nodeEndpointsOf(leaders, dependencies) } : {}),
   };
 }
 
 /** Resolves when a partition of the fetch has changed, after `timeoutMs`, or when the client disconnects. */
-function waitForChange({ targets }: FetchContext, timeoutMs: number, { clock, caller: { connection } }: Context): Promise<void> {
+function waitForChange({ targets }: FetchContext, timeoutMs: number, { caller }: Context, { clock }: FetchDependencies): Promise<void> {
+  const { connection } = caller;
   if (targets.hasChangedPartitions) return Promise.resolve();
   return new Promise((resolve) => {
     const wake = () => {

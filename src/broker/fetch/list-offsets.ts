@@ -2,8 +2,9 @@ import type { Scheduler } from '#platform';
 import { asKafkaError, KafkaError, type ResponseInput } from '#protocol';
 import { type ListOffsetsRequest, listOffsets } from '#protocol/apis/list-offsets.ts';
 import type { Partition } from '#replication';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
+import type { FetchDependencies } from './dependencies.ts';
 
 type RequestedPartition = ListOffsetsRequest['topics'][number]['partitions'][number];
 type PartitionResponse = ResponseInput<typeof listOffsets>['topics'][number]['partitions'][number];
@@ -34,11 +35,11 @@ export const handleListOffsets = handler(
       })),
     }),
   },
-  async (request, context) => {
-    const { scheduler } = context.clock;
+  async (request, context, dependencies: FetchDependencies) => {
+    const { scheduler } = dependencies.clock;
     const topics = await scheduler.map(request.topics, async ({ name, partitions }) => ({
       name,
-      partitions: await findOffsets(name, partitions, { committedOnly: request.isolationLevel === 1, scheduler }, context),
+      partitions: await findOffsets(name, partitions, { committedOnly: request.isolationLevel === 1, scheduler }, context, dependencies),
     }));
     return { throttleTimeMs: 0, topics };
   },
@@ -50,6 +51,7 @@ function findOffsets(
   requested: readonly RequestedPartition[],
   { committedOnly, scheduler }: { committedOnly: boolean; scheduler: Scheduler },
   context: Context,
+  dependencies: FetchDependencies,
 ): Promise<PartitionResponse[]> {
   const byPartition = Map.groupBy(requested, ({ partitionIndex }) => partitionIndex);
   return scheduler.map(byPartition.values(), async ([first, second]) => {
@@ -58,20 +60,25 @@ function findOffsets(
         first!,
         new KafkaError('INVALID_REQUEST', `the ListOffsets request contains ${topic}-${first!.partitionIndex} twice`),
       );
-    return find(topic, first!, committedOnly, context).catch((error: unknown) => partitionErrorResponse(first!, error));
+    return find(topic, first!, committedOnly, context, dependencies).catch((error: unknown) => partitionErrorResponse(first!, error));
   });
 }
 
-async function find(topic: string, requested: RequestedPartition, committedOnly: boolean, context: Context): Promise<PartitionResponse> {
-  context.caller.authorize('describe', { topic });
-  const { apiVersion } = context;
+async function find(
+  topic: string,
+  requested: RequestedPartition,
+  committedOnly: boolean,
+  { apiVersion, caller }: Context,
+  { partitions }: FetchDependencies,
+): Promise<PartitionResponse> {
+  caller.authorize('describe', { topic });
   if (requested.timestamp < 0n && apiVersion < (firstSupportedVersions.get(requested.timestamp) ?? Number.POSITIVE_INFINITY)) {
     throw new KafkaError(
       'UNSUPPORTED_VERSION',
       `ListOffsets version ${apiVersion} does not support the special timestamp ${requested.timestamp}`,
     );
   }
-  const partition = context.partitions.leader(topic, requested.partitionIndex, requested.currentLeaderEpoch);
+  const partition = partitions.leader(topic, requested.partitionIndex, requested.currentLeaderEpoch);
   if (requested.timestamp !== earliestTimestamp && requested.timestamp !== earliestLocalTimestamp) {
     // Until a new leader knows the high watermark, it could return lower offsets than the previous leader (KIP-207).
     if (partition.mayHaveOldHighWatermark) {

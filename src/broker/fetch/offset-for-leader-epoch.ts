@@ -1,9 +1,10 @@
 import { asKafkaError, type ResponseInput } from '#protocol';
 import { type OffsetForLeaderEpochRequest, offsetForLeaderEpoch } from '#protocol/apis/offset-for-leader-epoch.ts';
 import { endOffsetForEpoch } from '#replication';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
 import { findCompactionGapEnd } from './compaction-gap.ts';
+import type { FetchDependencies } from './dependencies.ts';
 
 type RequestedPartition = OffsetForLeaderEpochRequest['topics'][number]['partitions'][number];
 type PartitionResponse = ResponseInput<typeof offsetForLeaderEpoch>['topics'][number]['partitions'][number];
@@ -25,21 +26,26 @@ export const handleOffsetForLeaderEpoch = handler(
       })),
     }),
   },
-  async (request, context) => {
-    const { scheduler } = context.clock;
+  async (request, context, dependencies: FetchDependencies) => {
+    const { scheduler } = dependencies.clock;
     const topics = await scheduler.map(request.topics, async ({ topic, partitions }) => ({
       topic,
-      partitions: await scheduler.map(partitions, (requested) => findEpochEnd(topic, requested, context)),
+      partitions: await scheduler.map(partitions, (requested) => findEpochEnd(topic, requested, context, dependencies)),
     }));
     return { throttleTimeMs: 0, topics };
   },
 );
 
-async function findEpochEnd(topic: string, requested: RequestedPartition, context: Context): Promise<PartitionResponse> {
+async function findEpochEnd(
+  topic: string,
+  requested: RequestedPartition,
+  { caller }: Context,
+  { partitions }: FetchDependencies,
+): Promise<PartitionResponse> {
   const { partition, currentLeaderEpoch, leaderEpoch } = requested;
   try {
-    context.caller.authorize('describe', { topic });
-    const replica = context.partitions.leader(topic, partition, currentLeaderEpoch);
+    caller.authorize('describe', { topic });
+    const replica = partitions.leader(topic, partition, currentLeaderEpoch);
     const found = endOffsetForEpoch(replica, leaderEpoch);
     if (found === undefined) return { errorCode: 'NONE', partition, leaderEpoch: -1, endOffset: -1n };
     return { errorCode: 'NONE', partition, ...found, endOffset: (await findCompactionGapEnd(found.endOffset, replica)) ?? found.endOffset };

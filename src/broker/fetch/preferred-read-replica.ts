@@ -1,5 +1,5 @@
 import type { Partition } from '#replication';
-import type { Context } from '../requests/context.ts';
+import type { FetchDependencies } from './dependencies.ts';
 
 /** Value of replica.selector.class that lets consumers read from followers. With any other value, all consumers read from the leader. */
 const rackAwareSelector = 'org.apache.kafka.common.replica.RackAwareReplicaSelector';
@@ -8,14 +8,18 @@ const rackAwareSelector = 'org.apache.kafka.common.replica.RackAwareReplicaSelec
  * Selects an in-sync follower in the consumer's rack that has the record at the fetch offset (KIP-392). If there are several such
  * followers, selects the follower with the highest log end offset. Returns undefined if the consumer should read from this broker.
  */
-export function selectPreferredReadReplica(partition: Partition, fetchOffset: bigint, rack: string, context: Context): number | undefined {
+export function selectPreferredReadReplica(
+  partition: Partition,
+  fetchOffset: bigint,
+  rack: string,
+  { configs, image, nodeId }: FetchDependencies,
+): number | undefined {
   const { leader } = partition;
-  const { image, configs, nodeId } = context;
-  if (rack === '' || leader === undefined || configs.broker(image, 'replica.selector.class') !== rackAwareSelector) return undefined;
-  if (image.brokers.get(nodeId)?.rack === rack) return undefined;
+  if (rack === '' || leader === undefined || configs.broker(image(), 'replica.selector.class') !== rackAwareSelector) return undefined;
+  if (image().brokers.get(nodeId)?.rack === rack) return undefined;
   let nearest: { id: number; logEndOffset: bigint } | undefined;
   for (const id of leader.isr) {
-    const broker = image.brokers.get(id);
+    const broker = image().brokers.get(id);
     const progress = leader.progressOf(id);
     if (broker === undefined || broker.fenced || broker.rack !== rack || progress === undefined) continue;
     const { logEndOffset } = progress;

@@ -1,7 +1,6 @@
-import type { Clock } from '#platform';
 import type { ReadOptions, ReadResult } from '#replication';
-import type { ClientConnection, MemoryAccount } from '#transport';
-import { waitWithTimeout } from '../requests/client-waits.ts';
+import type { MemoryAccount } from '#transport';
+import { type WaitingClient, waitWithTimeout } from '../requests/client-waits.ts';
 
 /** Maximum bytes that a fetch reads from each partition while the memory for responses is used up. */
 const smallReadBytes = 64 * 1024;
@@ -16,16 +15,12 @@ type SizedResult = ReadResult<{ readonly length: number }>;
  */
 export class ResponseMemory {
   readonly #account: MemoryAccount;
-  readonly #client: { readonly clock: Clock; readonly connection: ClientConnection | undefined };
+  readonly #client: WaitingClient;
   readonly #beforeWait: (() => Promise<void>) | undefined;
   #heldBytes = 0;
 
   /** @param beforeWait called before a read waits for memory. It must release the memory of other reads */
-  constructor(
-    account: MemoryAccount,
-    client: { readonly clock: Clock; readonly connection: ClientConnection | undefined },
-    beforeWait?: () => Promise<void>,
-  ) {
+  constructor(account: MemoryAccount, client: WaitingClient, beforeWait?: () => Promise<void>) {
     this.#beforeWait = beforeWait;
     this.#account = account;
     this.#client = client;

@@ -1,5 +1,6 @@
 import { consumerGroupHeartbeat } from '#protocol/apis/consumer-group-heartbeat.ts';
 import { handler } from '../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 import { checkGroupFeature } from './group-features.ts';
 import { groupClientOf } from './join-group.ts';
 
@@ -20,14 +21,15 @@ export const handleConsumerGroupHeartbeat = handler(
       assignment: null,
     }),
   },
-  async (request, context) => {
-    checkGroupFeature('consumer', context);
+  async (request, context, dependencies: GroupDependencies) => {
+    const { image } = dependencies;
+    const { apiVersion } = context;
+    checkGroupFeature('consumer', image());
     context.caller.authorize('read', { group: request.groupId });
     for (const topic of request.subscribedTopicNames ?? []) context.caller.authorize('describe', { topic });
-    if (request.subscribedTopicRegex) await context.groups.topicMatcher.prepare(request.subscribedTopicRegex);
-    const { apiVersion } = context;
-    const caller = { ...groupClientOf(context), mayDescribe: (topic: string) => context.caller.mayAsFilter('describe', { topic }) };
-    return context.groups.run('read', request.groupId, context, (groups, scope) =>
+    if (request.subscribedTopicRegex) await dependencies.groups.topicMatcher.prepare(request.subscribedTopicRegex);
+    const caller = { ...groupClientOf(context.caller), mayDescribe: (topic: string) => context.caller.mayAsFilter('describe', { topic }) };
+    return dependencies.groups.run('read', request.groupId, context.caller, (groups, scope) =>
       groups.members.consumerGroupHeartbeat(request, caller, apiVersion, scope),
     );
   },

@@ -1,8 +1,8 @@
 import { asKafkaError } from '#protocol';
 import { deleteGroups } from '#protocol/apis/delete-groups.ts';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
-import { deleteShareStates } from '../share/delete-share-states.ts';
+import type { GroupDependencies } from './dependencies.ts';
 
 /** DeleteGroups: deletes groups and their committed offsets. A group that has members is not deleted. */
 export const handleDeleteGroups = handler(
@@ -15,17 +15,20 @@ export const handleDeleteGroups = handler(
       results: request.groupsNames.map((groupId) => ({ groupId, errorCode: error.errorName, errorMessage: error.message })),
     }),
   },
-  async (request, context) => {
-    const startedAt = context.clock.monotonic();
-    const { scheduler } = context.clock;
-    return { throttleTimeMs: 0, results: await scheduler.map(request.groupsNames, (groupId) => deleteGroup(groupId, startedAt, context)) };
+  async (request, context, dependencies: GroupDependencies) => {
+    const startedAt = dependencies.clock.monotonic();
+    const { scheduler } = dependencies.clock;
+    return {
+      throttleTimeMs: 0,
+      results: await scheduler.map(request.groupsNames, (groupId) => deleteGroup(groupId, startedAt, context, dependencies)),
+    };
   },
 );
 
-async function deleteGroup(groupId: string, startedAt: number, context: Context) {
+async function deleteGroup(groupId: string, startedAt: number, { caller }: Context, dependencies: GroupDependencies) {
   try {
-    while (!(await context.groups.run('delete', groupId, context, (groups, scope) => groups.deleteGroup(groupId, scope))))
-      await deleteShareStates(groupId, 'delete', startedAt, context);
+    while (!(await dependencies.groups.run('delete', groupId, caller, (groups, scope) => groups.deleteGroup(groupId, scope))))
+      await dependencies.share.deleteStates(groupId, 'delete', startedAt, caller);
     return { groupId, errorCode: 'NONE' as const, errorMessage: null };
   } catch (error) {
     const { errorName, message } = asKafkaError(error);

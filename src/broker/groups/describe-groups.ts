@@ -1,8 +1,9 @@
 import { asKafkaError, type KafkaError } from '#protocol';
 import { type DescribeGroupsResponseInput, describeGroups } from '#protocol/apis/describe-groups.ts';
 import { authorizedGroupOperations, operationsNotRequested } from '../requests/authorized-operations.ts';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 
 type DescribedGroup = DescribeGroupsResponseInput['groups'][number];
 
@@ -18,8 +19,8 @@ export const handleDescribeGroups = handler(
       groups: request.groups.map((groupId) => groupErrorResponse(groupId, error, apiVersion)),
     }),
   },
-  async (request, context) => {
-    const groups = await context.clock.scheduler.map(request.groups, (groupId) => describeGroup(groupId, context));
+  async (request, context, dependencies: GroupDependencies) => {
+    const groups = await dependencies.clock.scheduler.map(request.groups, (groupId) => describeGroup(groupId, context, dependencies));
     const operationsOf = ({ groupId, errorCode }: DescribedGroup) =>
       request.includeAuthorizedOperations && errorCode !== 'GROUP_AUTHORIZATION_FAILED'
         ? authorizedGroupOperations(groupId, context.caller)
@@ -28,16 +29,16 @@ export const handleDescribeGroups = handler(
   },
 );
 
-async function describeGroup(groupId: string, context: Context): Promise<DescribedGroup> {
+async function describeGroup(groupId: string, { apiVersion, caller }: Context, dependencies: GroupDependencies): Promise<DescribedGroup> {
   try {
-    const { members, ...found } = await context.groups.run('describe', groupId, context, (groups) => groups.describeGroup(groupId));
+    const { members, ...found } = await dependencies.groups.run('describe', groupId, caller, (groups) => groups.describeGroup(groupId));
     return { errorCode: 'NONE', errorMessage: null, groupId, ...found, members: [...members] };
   } catch (thrown) {
     const error = asKafkaError(thrown);
     // In versions below 6, a missing group has the state Dead instead of an error.
-    if (error.errorName === 'GROUP_ID_NOT_FOUND' && context.apiVersion < 6)
-      return { ...groupErrorResponse(groupId, error, context.apiVersion), errorCode: 'NONE', groupState: 'Dead' };
-    return groupErrorResponse(groupId, error, context.apiVersion);
+    if (error.errorName === 'GROUP_ID_NOT_FOUND' && apiVersion < 6)
+      return { ...groupErrorResponse(groupId, error, apiVersion), errorCode: 'NONE', groupState: 'Dead' };
+    return groupErrorResponse(groupId, error, apiVersion);
   }
 }
 

@@ -1,6 +1,5 @@
-import { groupVersionFeature, shareVersionFeature, streamsVersionFeature } from '#metadata';
+import { groupVersionFeature, type MetadataImage, shareVersionFeature, streamsVersionFeature } from '#metadata';
 import { KafkaError } from '#protocol';
-import type { Context } from '../requests/context.ts';
 
 const features = { consumer: groupVersionFeature, share: shareVersionFeature, streams: streamsVersionFeature } as const;
 
@@ -9,7 +8,7 @@ const features = { consumer: groupVersionFeature, share: shareVersionFeature, st
  * that call this function need `afterCatchUp`: the error is fatal for clients, and a restarted broker does not know the features yet.
  * @throws KafkaError UNSUPPORTED_VERSION
  */
-export function checkGroupFeature(type: keyof typeof features, { image }: Pick<Context, 'image'>): void {
+export function checkGroupFeature(type: keyof typeof features, image: MetadataImage): void {
   const feature = features[type];
   if ((image.features.get(feature) ?? 0) < 1)
     throw new KafkaError('UNSUPPORTED_VERSION', `${type} groups need ${feature} 1: run kafka-features upgrade --feature ${feature}=1`);

@@ -13,7 +13,7 @@ import type { EffectiveConfigs, MetadataDelta, MetadataImage } from '#metadata';
 import type { Clock, Logger, Random } from '#platform';
 import type { Coordinators } from '../coordination/coordinators.ts';
 import { offsetsTopic } from '../coordination/internal-topics.ts';
-import type { Context } from '../requests/context.ts';
+import type { Caller } from '../requests/caller.ts';
 import { TopicMatcher } from './topic-matcher.ts';
 
 export interface GroupServiceOptions {
@@ -26,7 +26,7 @@ export interface GroupServiceOptions {
   readonly memory?: StateMemory;
   image(): MetadataImage;
   /** Called when a group has a new generation. */
-  onRebalance?(groupId: string, generation: number, members: number): void;
+  readonly onRebalance?: ((groupId: string, generation: number, members: number) => void) | undefined;
   onFatalError?: ((error: unknown) => void) | undefined;
 }
 
@@ -75,11 +75,11 @@ export class GroupService {
   async run<Response>(
     access: 'read' | 'describe' | 'delete',
     groupId: string,
-    context: Pick<Context, 'image' | 'caller'>,
+    caller: Caller,
     decide: Decide<GroupCoordinator, Response, GroupRecord>,
   ): Promise<Response> {
-    context.caller.authorize(access, { group: groupId });
-    return this.runtime.request(this.#options.coordinators.partitionOf('group', groupId, context), decide);
+    caller.authorize(access, { group: groupId });
+    return this.runtime.request(this.#options.coordinators.partitionOf('group', groupId), decide);
   }
 
   /** Deletes the committed offsets of deleted topics. Called after each metadata change. */

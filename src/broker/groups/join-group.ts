@@ -1,7 +1,8 @@
-import type { Caller } from '#coordinators';
+import type { Caller as GroupClient } from '#coordinators';
 import { type JoinGroupResponseInput, joinGroup } from '#protocol/apis/join-group.ts';
-import type { Context } from '../requests/context.ts';
+import type { Caller } from '../requests/caller.ts';
 import { handler } from '../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 
 /** JoinGroup: adds a member to the next generation of a classic group. Responds when all members have joined. */
 export const handleJoinGroup = handler(
@@ -23,10 +24,10 @@ export const handleJoinGroup = handler(
         apiVersion,
       ),
   },
-  async (request, context) => {
+  async (request, context, dependencies: GroupDependencies) => {
     const { apiVersion } = context;
-    const caller = groupClientOf(context);
-    const response = await context.groups.run('read', request.groupId, context, (groups, scope) =>
+    const caller = groupClientOf(context.caller);
+    const response = await dependencies.groups.run('read', request.groupId, context.caller, (groups, scope) =>
       groups.members.join(request, caller, apiVersion, scope),
     );
     return convertProtocolName(response, apiVersion);
@@ -39,6 +40,6 @@ function convertProtocolName(response: JoinGroupResponseInput, apiVersion: numbe
 }
 
 /** Client id and address of a group member, as DescribeGroups returns them. */
-export function groupClientOf({ caller: { clientId, remote } }: Pick<Context, 'caller'>): Caller {
+export function groupClientOf({ clientId, remote }: Caller): GroupClient {
   return { clientId: clientId ?? '', clientHost: `/${remote?.host ?? ''}` };
 }

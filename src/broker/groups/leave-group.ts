@@ -1,6 +1,7 @@
 import type { ErrorName } from '#protocol';
 import { type LeaveGroupRequest, type LeaveGroupResponseInput, leaveGroup } from '#protocol/apis/leave-group.ts';
 import { handler } from '../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 
 /** LeaveGroup: removes members from a classic group. */
 export const handleLeaveGroup = handler(
@@ -13,10 +14,9 @@ export const handleLeaveGroup = handler(
         ? buildResponse(request, () => 'UNKNOWN_MEMBER_ID')
         : { throttleTimeMs: 0, errorCode: error.errorName, members: [] },
   },
-  async (request, context) => {
-    const { apiVersion } = context;
+  async (request, { apiVersion, caller }, dependencies: GroupDependencies) => {
     const leavers = apiVersion >= 3 ? request.members : [{ memberId: request.memberId, groupInstanceId: null }];
-    const errors = await context.groups.run('read', request.groupId, context, (groups, scope) =>
+    const errors = await dependencies.groups.run('read', request.groupId, caller, (groups, scope) =>
       groups.members.leave(request.groupId, leavers, scope),
     );
     return apiVersion >= 3 ? buildResponse(request, (index) => errors[index]!) : { throttleTimeMs: 0, errorCode: errors[0]!, members: [] };

@@ -1,5 +1,6 @@
 import { listGroups } from '#protocol/apis/list-groups.ts';
 import { handler } from '../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 
 /** ListGroups: lists the groups that this broker coordinates. Filters are case-insensitive, as in Kafka. */
 export const handleListGroups = handler(
@@ -11,11 +12,10 @@ export const handleListGroups = handler(
     afterCatchUp: true,
     failed: (_, error) => ({ throttleTimeMs: 0, errorCode: error.errorName, groups: [] }),
   },
-  async ({ statesFilter, typesFilter }, context) => {
-    const found = (await context.groups.runtime.requestAll((groups) => groups.listGroups())).flat();
+  async ({ statesFilter, typesFilter }, { caller }, dependencies: GroupDependencies) => {
+    const found = (await dependencies.groups.runtime.requestAll((groups) => groups.listGroups())).flat();
     const isWanted = (filter: readonly string[], name: string) =>
       filter.length === 0 || filter.some((wanted) => wanted.toLowerCase() === name.toLowerCase());
-    const { caller } = context;
     const maySeeAll = caller.mayAsFilter('describe', 'cluster');
     const groups = found
       .filter(({ groupId }) => maySeeAll || caller.mayAsFilter('describe', { group: groupId }))

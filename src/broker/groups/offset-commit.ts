@@ -1,12 +1,13 @@
 import type { CommittedTopic, TopicToCommit } from '#coordinators';
-import type { TopicImage } from '#metadata';
+import type { MetadataImage, TopicImage } from '#metadata';
 import { asKafkaError, type ErrorName } from '#protocol';
 import { type OffsetCommitRequest, type OffsetCommitResponseInput, offsetCommit } from '#protocol/apis/offset-commit.ts';
 import { auditChanges } from '../requests/audited-changes.ts';
+import type { Caller } from '../requests/caller.ts';
 import { offsetResets } from '../requests/change-descriptions.ts';
-import type { Context } from '../requests/context.ts';
 import { handler } from '../requests/handler.ts';
 import { resolveTopic } from '../topics/topics.ts';
+import type { GroupDependencies } from './dependencies.ts';
 
 type RequestedTopic = Pick<OffsetCommitRequest['topics'][number], 'name' | 'topicId' | 'partitions'>;
 type TopicResponse = OffsetCommitResponseInput['topics'][number];
@@ -23,17 +24,18 @@ export const handleOffsetCommit = handler(
       topics: request.topics.map((topic) => topicErrorResponse(topic, convertCommitError(error.errorName))),
     }),
   },
-  async (request, context) => {
+  async (request, context, dependencies: GroupDependencies) => {
+    const { apiVersion, caller } = context;
+    const { audit, image, log } = dependencies;
     const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch, retentionTimeMs: retentionMs } = request;
     const committer = { memberId, groupInstanceId, generationIdOrMemberEpoch };
-    context.caller.authorize('read', { group: groupId });
-    if (groupId === '')
-      context.log.warn({ remote: context.caller.remote }, 'a client commits offsets with an empty group id; set group.id');
+    caller.authorize('read', { group: groupId });
+    if (groupId === '') log.warn({ remote: caller.remote }, 'a client commits offsets with an empty group id; set group.id');
     let isReset = false;
     let topics: TopicResponse[] | undefined;
     try {
-      topics = await commitExistingPartitions(request.topics, context.apiVersion >= 10, context, (existing) =>
-        context.groups.run('read', groupId, context, (groups, scope) => {
+      topics = await commitExistingPartitions(request.topics, apiVersion >= 10, caller, image(), (existing) =>
+        dependencies.groups.run('read', groupId, caller, (groups, scope) => {
           isReset = groups.offsets.isReset(groupId, committer, existing);
           return groups.offsets.commit(groupId, committer, existing, { retentionMs }, scope);
         }),
@@ -43,7 +45,7 @@ export const handleOffsetCommit = handler(
       topics = request.topics.map((topic) => topicErrorResponse(topic, asKafkaError(error).errorName));
       throw error;
     } finally {
-      if (isReset) auditChanges(offsetCommit, offsetResets(request, topics!, context), context);
+      if (isReset) auditChanges(offsetCommit, offsetResets(request, topics!, image()), caller, audit);
     }
   },
 );
@@ -55,11 +57,12 @@ export const handleOffsetCommit = handler(
 export async function commitExistingPartitions(
   requested: readonly RequestedTopic[],
   byId: boolean,
-  context: Context,
+  caller: Caller,
+  image: MetadataImage,
   commit: (topics: TopicToCommit[]) => Promise<readonly CommittedTopic[]>,
 ): Promise<TopicResponse[]> {
   const topics = requested.map(({ name, topicId, partitions }) => {
-    const found = find({ name, topicId, partitions }, byId, context);
+    const found = find({ name, topicId, partitions }, byId, caller, image);
     return {
       name,
       topicId,
@@ -83,9 +86,9 @@ export async function commitExistingPartitions(
   });
 }
 
-function find(topic: RequestedTopic, byId: boolean, context: Context): TopicImage | ErrorName {
+function find(topic: RequestedTopic, byId: boolean, caller: Caller, image: MetadataImage): TopicImage | ErrorName {
   try {
-    return resolveTopic('read', { ...topic, byId }, context);
+    return resolveTopic('read', { ...topic, byId }, caller, image);
   } catch (error) {
     return asKafkaError(error).errorName;
   }

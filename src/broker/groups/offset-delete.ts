@@ -1,15 +1,16 @@
 import type { ErrorName } from '#protocol';
 import { offsetDelete } from '#protocol/apis/offset-delete.ts';
 import { handler } from '../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 
 /** OffsetDelete: deletes committed offsets of a consumer group. */
 export const handleOffsetDelete = handler(
   offsetDelete,
   { versions: '0', access: 'per resource', failed: (_, error) => ({ errorCode: error.errorName, throttleTimeMs: 0, topics: [] }) },
-  async ({ groupId, topics: requested }, context) => {
+  async ({ groupId, topics: requested }, { caller }, dependencies: GroupDependencies) => {
     const wanted = requested.map(({ name, partitions }) => {
-      const mayRead = context.caller.may('read', { topic: name });
-      const known = mayRead ? context.image.topics.byName(name)?.partitions : undefined;
+      const mayRead = caller.may('read', { topic: name });
+      const known = mayRead ? dependencies.image().topics.byName(name)?.partitions : undefined;
       const error: ErrorName = mayRead ? 'UNKNOWN_TOPIC_OR_PARTITION' : 'TOPIC_AUTHORIZATION_FAILED';
       const errorOf = (partition: number) => (known?.[partition] === undefined ? error : undefined);
       return { name, partitions: partitions.map(({ partitionIndex }) => partitionIndex), errorOf };
@@ -18,7 +19,7 @@ export const handleOffsetDelete = handler(
       name,
       partitions: partitions.filter((partition) => errorOf(partition) === undefined),
     }));
-    const deleted = await context.groups.run('delete', groupId, context, (groups, scope) =>
+    const deleted = await dependencies.groups.run('delete', groupId, caller, (groups, scope) =>
       groups.offsets.delete(groupId, existing, scope),
     );
     const errors = deleted.flat().values();

@@ -1,8 +1,9 @@
 import type { FetchedTopic, TopicToFetch } from '#coordinators';
 import { asKafkaError, type ErrorName, zeroUuid } from '#protocol';
 import { type OffsetFetchRequest, type OffsetFetchResponseInput, offsetFetch } from '#protocol/apis/offset-fetch.ts';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 
 type RequestedGroup = OffsetFetchRequest['groups'][number];
 type RequestedTopic = NonNullable<RequestedGroup['topics']>[number];
@@ -20,15 +21,20 @@ export const handleOffsetFetch = handler(
         ? { groups: request.groups.map(({ groupId }) => ({ groupId, topics: [], errorCode: error.errorName })) }
         : buildSingleGroupResponse({ groupId: '', topics: [], errorCode: error.errorName }, request.topics, apiVersion),
   },
-  async (request, context) => {
+  async (request, context, dependencies: GroupDependencies) => {
     const { requireStable } = request;
     if (context.apiVersion >= 8) {
-      const { scheduler } = context.clock;
-      const groups = await scheduler.map(request.groups, (group) => fetchGroupOffsets(group, requireStable, context));
+      const { scheduler } = dependencies.clock;
+      const groups = await scheduler.map(request.groups, (group) => fetchGroupOffsets(group, requireStable, context, dependencies));
       return { throttleTimeMs: 0, groups };
     }
     const topics = request.topics?.map((topic) => ({ ...topic, topicId: zeroUuid })) ?? null;
-    const only = await fetchGroupOffsets({ groupId: request.groupId, memberId: null, memberEpoch: -1, topics }, requireStable, context);
+    const only = await fetchGroupOffsets(
+      { groupId: request.groupId, memberId: null, memberEpoch: -1, topics },
+      requireStable,
+      context,
+      dependencies,
+    );
     return buildSingleGroupResponse(only, topics, context.apiVersion);
   },
 );
@@ -54,15 +60,21 @@ function buildSingleGroupResponse(
   };
 }
 
-async function fetchGroupOffsets(group: RequestedGroup, requireStable: boolean, context: Context): Promise<GroupResponse> {
+async function fetchGroupOffsets(
+  group: RequestedGroup,
+  requireStable: boolean,
+  context: Context,
+  dependencies: GroupDependencies,
+): Promise<GroupResponse> {
+  const { apiVersion, caller } = context;
   const { groupId, memberId, memberEpoch } = group;
-  const byId = context.apiVersion >= 10;
-  const { topics } = context.image;
+  const byId = apiVersion >= 10;
+  const { topics } = dependencies.image();
   const idOf = (name: string) => topics.byName(name)?.id ?? zeroUuid;
-  const requested = group.topics?.map((topic) => ({ topic, known: findRequestedTopic(topic, byId, context) })) ?? null;
+  const requested = group.topics?.map((topic) => ({ topic, known: findRequestedTopic(topic, byId, context, dependencies) })) ?? null;
   const wanted = requested?.flatMap(({ known: found }) => (typeof found === 'string' ? [] : [found])) ?? null;
   try {
-    const found = await context.groups.run('describe', groupId, context, (groups) =>
+    const found = await dependencies.groups.run('describe', groupId, caller, (groups) =>
       groups.offsets.fetch({ groupId, memberId, memberEpoch, topics: wanted, requireStable }, idOf),
     );
     let next = 0;
@@ -70,7 +82,7 @@ async function fetchGroupOffsets(group: RequestedGroup, requireStable: boolean, 
     const answered =
       requested === null
         ? found
-            .filter(({ name, topicId }) => (!byId || topicId !== zeroUuid) && context.caller.mayAsFilter('describe', { topic: name }))
+            .filter(({ name, topicId }) => (!byId || topicId !== zeroUuid) && caller.mayAsFilter('describe', { topic: name }))
             .map(topicResponse)
         : requested.map(({ topic, known: each }) =>
             typeof each === 'string' ? topicErrorResponse(topic, each) : topicResponse(found[next++]!),
@@ -88,12 +100,13 @@ async function fetchGroupOffsets(group: RequestedGroup, requireStable: boolean, 
 function findRequestedTopic(
   { name, topicId, partitionIndexes }: RequestedTopic,
   byId: boolean,
-  context: Context,
+  { caller }: Context,
+  { image }: GroupDependencies,
 ): TopicToFetch | ErrorName {
-  const { topics } = context.image;
+  const { topics } = image();
   const topic = byId ? topics.byId(topicId) : topics.byName(name);
   if (topic === undefined && byId) return 'UNKNOWN_TOPIC_ID';
-  if (!context.caller.may('describe', { topic: topic?.name ?? name })) return 'TOPIC_AUTHORIZATION_FAILED';
+  if (!caller.may('describe', { topic: topic?.name ?? name })) return 'TOPIC_AUTHORIZATION_FAILED';
   if (topic === undefined) return { name, topicId: zeroUuid, partitionIndexes };
   return { name: topic.name, topicId: topic.id, partitionIndexes };
 }

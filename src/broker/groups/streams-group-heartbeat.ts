@@ -2,9 +2,9 @@ import { type StreamsHeartbeatResult, streamsStatusCodes } from '#coordinators';
 import { isInternalTopic, isValidTopicName } from '#metadata';
 import { KafkaError } from '#protocol';
 import { type StreamsGroupHeartbeatRequest, streamsGroupHeartbeat } from '#protocol/apis/streams-group-heartbeat.ts';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
-import { createStreamsTopics } from '../topics/streams-topics.ts';
+import type { GroupDependencies } from './dependencies.ts';
 import { checkGroupFeature } from './group-features.ts';
 import { groupClientOf } from './join-group.ts';
 
@@ -27,16 +27,18 @@ export const handleStreamsGroupHeartbeat = handler(
       endpointInformationEpoch: 0,
     }),
   },
-  async (request, context) => {
-    checkGroupFeature('streams', context);
+  async (request, context, dependencies: GroupDependencies) => {
+    const { image, topicCreator } = dependencies;
+    checkGroupFeature('streams', image());
     const { groupId, memberEpoch } = request;
     context.caller.authorize('read', { group: groupId });
     if (request.topology !== null) checkTopics(request.topology, context);
-    const caller = groupClientOf(context);
-    const run = () => context.groups.run('read', groupId, context, (groups, scope) => groups.streams.heartbeat(request, caller, scope));
+    const caller = groupClientOf(context.caller);
+    const run = () =>
+      dependencies.groups.run('read', groupId, context.caller, (groups, scope) => groups.streams.heartbeat(request, caller, scope));
     const result = await run();
     if (result.topicsToCreate.length === 0) return result.response;
-    const problem = await createStreamsTopics(result.topicsToCreate, context);
+    const problem = await topicCreator.createStreamsTopics(result.topicsToCreate, context.caller);
     if (problem !== undefined) return withDetail(result, problem);
     // Join again with the new topics. Otherwise, the member would get its tasks only with its next heartbeat.
     return memberEpoch === 0 ? (await run()).response : result.response;

@@ -1,6 +1,7 @@
 import { KafkaError } from '#protocol';
 import { streamsGroupTopologyDescriptionUpdate } from '#protocol/apis/streams-group-topology-description-update.ts';
 import { handler } from '../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 import { checkGroupFeature } from './group-features.ts';
 
 /**
@@ -10,9 +11,9 @@ import { checkGroupFeature } from './group-features.ts';
 export const handleStreamsGroupTopologyDescriptionUpdate = handler(
   streamsGroupTopologyDescriptionUpdate,
   { versions: '0', access: 'per resource', afterCatchUp: true },
-  ({ groupId }, context) => {
-    checkGroupFeature('streams', context);
-    context.caller.authorize('read', { group: groupId });
+  ({ groupId }, { caller }, { image }: GroupDependencies) => {
+    checkGroupFeature('streams', image());
+    caller.authorize('read', { group: groupId });
     throw new KafkaError('UNSUPPORTED_VERSION', 'topology descriptions are not stored, because the broker has no plugin for them');
   },
 );

@@ -1,6 +1,7 @@
 import { KafkaError } from '#protocol';
 import { syncGroup } from '#protocol/apis/sync-group.ts';
 import { handler } from '../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 
 /** The first SyncGroup version in which members must send their protocol type and protocol name. */
 const firstVersionWithProtocol = 5;
@@ -13,9 +14,9 @@ export const handleSyncGroup = handler(
     access: 'per resource',
     failed: (_, error) => ({ throttleTimeMs: 0, errorCode: error.errorName, assignment: Buffer.alloc(0) }),
   },
-  (request, context) => {
-    if (context.apiVersion >= firstVersionWithProtocol && (request.protocolType === null || request.protocolName === null))
+  (request, { apiVersion, caller }, dependencies: GroupDependencies) => {
+    if (apiVersion >= firstVersionWithProtocol && (request.protocolType === null || request.protocolName === null))
       throw new KafkaError('INCONSISTENT_GROUP_PROTOCOL', 'the protocol type or the protocol name is missing in the SyncGroup request');
-    return context.groups.run('read', request.groupId, context, (groups, scope) => groups.members.sync(request, scope));
+    return dependencies.groups.run('read', request.groupId, caller, (groups, scope) => groups.members.sync(request, scope));
   },
 );

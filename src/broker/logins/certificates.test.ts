@@ -3,8 +3,8 @@ import { memoryDisk, NodeClock } from '#platform';
 import { ClusterCertificates, createKey, openAuthorizer, SecurityFiles } from '#security';
 import { brokerPrincipal, type ClientConnection, type Principal } from '#transport';
 import { Caller } from '../requests/caller.ts';
-import type { Context } from '../requests/context.ts';
 import { handleAlterCertificates, handleIssueCertificate } from './certificates.ts';
+import type { LoginDependencies } from './dependencies.ts';
 
 const admin: Principal = { type: 'User', name: 'admin' };
 const { publicKey } = createKey();
@@ -21,7 +21,11 @@ async function contextOf(principal: Principal, protocol: string | undefined) {
   certificates.acceptBroker(2, connection);
   const caller = new Caller({ principal, clientId: null, ...(protocol && { connection }) }, openAuthorizer);
   const [old, next] = files.authorities().map(({ id }) => id) as [string, string];
-  return { ids: { old, next }, context: { caller, certificates, audit: { change() {} } } as unknown as Context };
+  return {
+    ids: { old, next },
+    context: { caller, apiVersion: 0 },
+    dependencies: { certificates, audit: { change() {} } } as unknown as LoginDependencies,
+  };
 }
 
 test.each([
@@ -38,17 +42,19 @@ test.each([
   ca,
   isIssued,
 }) => {
-  const { ids, context } = await contextOf(principal, protocol);
+  const { ids, context, dependencies } = await contextOf(principal, protocol);
 
-  const response = Promise.resolve(handleIssueCertificate.handle({ authorityId: ids[ca], brokerId, hosts: [], publicKey }, context));
+  const response = Promise.resolve(
+    handleIssueCertificate.bind(dependencies).handle({ authorityId: ids[ca], brokerId, hosts: [], publicKey }, context),
+  );
 
   if (isIssued) expect(await response).toMatchObject({ chain: expect.stringContaining('BEGIN CERTIFICATE') });
   else await expect(response).rejects.toThrow('only a user who connects with TLS');
 });
 
 test('a broker cannot change the CAs of another broker', async () => {
-  const { ids, context } = await contextOf(brokerPrincipal(2), 'SASL_SSL');
+  const { ids, context, dependencies } = await contextOf(brokerPrincipal(2), 'SASL_SSL');
   const request = { step: 'retire', expectedAuthorityIds: [ids.old, ids.next], certificates: '', secret: '' };
 
-  await expect(handleAlterCertificates.handle(request, context)).rejects.toThrow('only a user who connects with TLS');
+  await expect(handleAlterCertificates.bind(dependencies).handle(request, context)).rejects.toThrow('only a user who connects with TLS');
 });

@@ -3,40 +3,52 @@ import { alterCertificates, describeCertificates, issueCertificate } from '#prot
 import type { ClusterCertificates } from '#security';
 import { usesTls } from '#transport';
 import { auditedClient } from '../requests/audited-changes.ts';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
+import type { LoginDependencies } from './dependencies.ts';
 
 /** DescribeCertificates: the state of this broker in a rotation of the CA. */
-export const handleDescribeCertificates = handler(describeCertificates, { versions: '0', access: 'alter cluster' }, (_request, context) =>
-  certificatesForAdmin(context).describe(),
+export const handleDescribeCertificates = handler(
+  describeCertificates,
+  { versions: '0', access: 'alter cluster' },
+  (_request, context, dependencies: LoginDependencies) => certificatesForAdmin(context, dependencies).describe(),
 );
 
 /**
  * IssueCertificate: an admin gets certificates of any CA for any broker. A broker gets only its own, and only from the CA of its current
  * certificate. So a removed broker cannot follow a rotation.
  */
-export const handleIssueCertificate = handler(issueCertificate, { versions: '0', access: 'alter cluster' }, async (request, context) => {
-  const { caller, certificates, audit } = context;
-  const { authorityId, brokerId } = request;
-  const isRenewal = caller.brokerId === brokerId && caller.connection && certificates?.authorityIdOf(caller.connection) === authorityId;
-  const issued = await (isRenewal ? certificates! : certificatesForAdmin(context)).files.issue(authorityId, request);
-  audit.change(auditedClient(caller), issueCertificate.name, [`certificate of CA ${authorityId} for broker ${brokerId}`]);
-  return { errorCode: 'NONE' as const, ...issued };
-});
+export const handleIssueCertificate = handler(
+  issueCertificate,
+  { versions: '0', access: 'alter cluster' },
+  async (request, context, dependencies: LoginDependencies) => {
+    const { certificates, audit } = dependencies;
+    const { caller } = context;
+    const { authorityId, brokerId } = request;
+    const isRenewal = caller.brokerId === brokerId && caller.connection && certificates?.authorityIdOf(caller.connection) === authorityId;
+    const issued = await (isRenewal ? certificates! : certificatesForAdmin(context, dependencies)).files.issue(authorityId, request);
+    audit.change(auditedClient(caller), issueCertificate.name, [`certificate of CA ${authorityId} for broker ${brokerId}`]);
+    return { errorCode: 'NONE' as const, ...issued };
+  },
+);
 
 /** AlterCertificates: one step of `cluster rotate-ca`. */
-export const handleAlterCertificates = handler(alterCertificates, { versions: '0', access: 'alter cluster' }, async (request, context) => {
-  const certificates = certificatesForAdmin(context);
-  await certificates.alter(request);
-  const trusted = certificates.files.authorities().map(({ id }) => id);
-  context.audit.change(auditedClient(context.caller), alterCertificates.name, [
-    `${request.step}; the trusted CAs are now ${trusted.join(', ')}`,
-  ]);
-  return { errorCode: 'NONE' as const };
-});
+export const handleAlterCertificates = handler(
+  alterCertificates,
+  { versions: '0', access: 'alter cluster' },
+  async (request, context, dependencies: LoginDependencies) => {
+    const certificates = certificatesForAdmin(context, dependencies);
+    await certificates.alter(request);
+    const trusted = certificates.files.authorities().map(({ id }) => id);
+    dependencies.audit.change(auditedClient(context.caller), alterCertificates.name, [
+      `${request.step}; the trusted CAs are now ${trusted.join(', ')}`,
+    ]);
+    return { errorCode: 'NONE' as const };
+  },
+);
 
 /** @throws KafkaError unless the cluster has its own CA, and a user has sent the request directly to this broker with TLS */
-function certificatesForAdmin({ caller, certificates }: Context): ClusterCertificates {
+function certificatesForAdmin({ caller }: Context, { certificates }: LoginDependencies): ClusterCertificates {
   if (certificates === undefined)
     throw new KafkaError('INVALID_REQUEST', 'this broker does not use the certificates that --secure creates');
   if (caller.brokerId !== undefined || caller.connection === undefined || !usesTls(caller.connection.listener))

@@ -3,15 +3,15 @@ import { describeDelegationToken } from '#protocol/apis/describe-delegation-toke
 import { expireDelegationToken } from '#protocol/apis/expire-delegation-token.ts';
 import { renewDelegationToken } from '#protocol/apis/renew-delegation-token.ts';
 import { isAnonymous, type Principal } from '#transport';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
 
 /**
  * Kafka rejects delegation token requests of clients without a login. For other clients, delegation tokens are disabled, as in Kafka without
  * `delegation.token.secret.key`.
  */
-function rejection({ caller: { principal } }: Context) {
-  const errorCode = isAnonymous(principal) ? 'DELEGATION_TOKEN_REQUEST_NOT_ALLOWED' : 'DELEGATION_TOKEN_AUTH_DISABLED';
+function rejection({ caller }: Context) {
+  const errorCode = isAnonymous(caller.principal) ? 'DELEGATION_TOKEN_REQUEST_NOT_ALLOWED' : 'DELEGATION_TOKEN_AUTH_DISABLED';
   return { throttleTimeMs: 0, errorCode } as const;
 }
 

@@ -1,6 +1,7 @@
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
 import { handler } from '../requests/handler.ts';
+import type { LoginDependencies } from './dependencies.ts';
 
 /**
  * SaslHandshake and SaslAuthenticate: authenticate clients on listeners with SASL, and other brokers on every listener. A client on another
@@ -11,7 +12,7 @@ export const saslHandlers = [
   handler(
     saslHandshake,
     { versions: '0-1', access: 'anyone', beforeFormed: true },
-    ({ mechanism }, { apiVersion, clientLogins, caller: { connection } }) =>
+    ({ mechanism }, { apiVersion, caller: { connection } }, { clientLogins }: LoginDependencies) =>
       connection === undefined
         ? { errorCode: 'ILLEGAL_SASL_STATE' as const, mechanisms: [] }
         : clientLogins.selectMechanism(mechanism, apiVersion, connection),
@@ -29,7 +30,7 @@ export const saslHandlers = [
           ? 'close'
           : { errorCode: errorName, errorMessage: message, authBytes: Buffer.alloc(0) },
     },
-    async ({ authBytes }, { clientLogins, caller: { connection } }) => {
+    async ({ authBytes }, { caller: { connection } }, { clientLogins }: LoginDependencies) => {
       const response = await clientLogins.authenticate(authBytes, connection!);
       return { errorCode: 'NONE' as const, errorMessage: null, ...response };
     },

@@ -3,6 +3,7 @@ import { describeCluster } from '#protocol/apis/describe-cluster.ts';
 import { authorizedClusterOperations, operationsNotRequested } from '../requests/authorized-operations.ts';
 import { handler } from '../requests/handler.ts';
 import { advertisedControllerId } from './advertised-controller.ts';
+import type { MembershipDependencies } from './dependencies.ts';
 
 const brokerEndpointType = 1;
 const controllerEndpointType = 2;
@@ -11,7 +12,7 @@ const controllerEndpointType = 2;
 export const handleDescribeCluster = handler(
   describeCluster,
   { versions: '0-2', access: 'anyone', beforeFormed: true },
-  (request, context): ResponseInput<typeof describeCluster> => {
+  (request, { caller }, dependencies: MembershipDependencies): ResponseInput<typeof describeCluster> => {
     if (request.endpointType !== brokerEndpointType && request.endpointType !== controllerEndpointType) {
       return {
         throttleTimeMs: 0,
@@ -26,17 +27,18 @@ export const handleDescribeCluster = handler(
       errorCode: 'NONE',
       errorMessage: null,
       endpointType: request.endpointType,
-      clusterId: context.clusterId ?? '',
-      controllerId: advertisedControllerId(context),
-      brokers: context.image.brokers
-        .all()
+      clusterId: dependencies.clusterId() ?? '',
+      controllerId: advertisedControllerId(dependencies),
+      brokers: dependencies
+        .image()
+        .brokers.all()
         .filter(({ fenced }) => !fenced || request.includeFencedBrokers)
         .flatMap(({ id, rack, fenced }) => {
-          const address = context.addressOf(id, context.caller.local);
+          const address = dependencies.addressOf(id, caller.local);
           return address === undefined ? [] : [{ brokerId: id, host: address.host, port: address.port, rack, isFenced: fenced }];
         }),
       clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
-        ? authorizedClusterOperations(context.caller)
+        ? authorizedClusterOperations(caller)
         : operationsNotRequested,
     };
   },

@@ -7,52 +7,59 @@ import { fetchSnapshot } from '#protocol/apis/fetch-snapshot.ts';
 import { removeRaftVoter } from '#protocol/apis/remove-raft-voter.ts';
 import { updateRaftVoter } from '#protocol/apis/update-raft-voter.ts';
 import { vote } from '#protocol/apis/vote.ts';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
+import type { MembershipDependencies } from './dependencies.ts';
 
 /** Handlers of the Raft APIs: elections and snapshots of the metadata log, and changes to its voters. */
 export const raftHandlers = [
   handler(
     vote,
     { versions: '0-2', access: 'broker', sender: ({ topics }) => onlyPartition(topics)?.replicaId ?? -1, beforeFormed: true },
-    async (request, context) => removeNodeEndpoints(await context.raft.vote(request), context),
+    async (request, context, { raft }: MembershipDependencies) => removeNodeEndpoints(await raft.vote(request), context),
   ),
   handler(
     beginQuorumEpoch,
     { versions: '0-1', access: 'broker', sender: ({ topics }) => onlyPartition(topics)?.leaderId ?? -1, beforeFormed: true },
-    async (request, context) => {
+    async (request, context, { brokerAuthenticator, raft }: MembershipDependencies) => {
       const leaderId = onlyPartition(request.topics)?.leaderId ?? -1;
-      if (!request.leaderEndpoints.every((endpoint) => context.brokerAuthenticator.isAddressOf(leaderId, endpoint)))
+      if (!request.leaderEndpoints.every((endpoint) => brokerAuthenticator.isAddressOf(leaderId, endpoint)))
         throw new KafkaError('INVALID_REQUEST', `the leader endpoints are not addresses of broker ${leaderId}`);
-      return removeNodeEndpoints(await context.raft.beginQuorumEpoch(request), context);
+      return removeNodeEndpoints(await raft.beginQuorumEpoch(request), context);
     },
   ),
   handler(
     endQuorumEpoch,
     { versions: '0-1', access: 'broker', sender: ({ topics }) => onlyPartition(topics)?.leaderId ?? -1, beforeFormed: true },
-    async (request, context) => removeNodeEndpoints(await context.raft.endQuorumEpoch(request), context),
+    async (request, context, { raft }: MembershipDependencies) => removeNodeEndpoints(await raft.endQuorumEpoch(request), context),
   ),
   handler(
     fetchSnapshot,
     { versions: '0-1', access: 'broker', sender: ({ replicaId }) => replicaId, beforeFormed: true },
-    async (request, context) => removeNodeEndpoints(await context.raft.fetchSnapshot(request), context),
+    async (request, context, { raft }: MembershipDependencies) => removeNodeEndpoints(await raft.fetchSnapshot(request), context),
   ),
-  handler(updateRaftVoter, { versions: '0', access: 'broker', sender: ({ voterId }) => voterId, beforeFormed: true }, (request, context) =>
-    context.raft.updateRaftVoter(request),
+  handler(
+    updateRaftVoter,
+    { versions: '0', access: 'broker', sender: ({ voterId }) => voterId, beforeFormed: true },
+    (request, _context, { raft }: MembershipDependencies) => raft.updateRaftVoter(request),
   ),
   handler(
     describeQuorum,
     { versions: '0-2', access: 'describe cluster', location: 'controller', beforeFormed: true },
-    async (request, context) => {
-      const response = await context.raft.describeQuorum(request);
-      return context.apiVersion < 2 ? removeDirectoryIds(response) : response;
+    async (request, { apiVersion }, { raft }: MembershipDependencies) => {
+      const response = await raft.describeQuorum(request);
+      return apiVersion < 2 ? removeDirectoryIds(response) : response;
     },
   ),
-  handler(addRaftVoter, { versions: '0-1', access: 'alter cluster', location: 'controller' }, (request, context) =>
-    context.raft.addRaftVoter(request),
+  handler(
+    addRaftVoter,
+    { versions: '0-1', access: 'alter cluster', location: 'controller' },
+    (request, _context, { raft }: MembershipDependencies) => raft.addRaftVoter(request),
   ),
-  handler(removeRaftVoter, { versions: '0', access: 'alter cluster', location: 'controller' }, (request, context) =>
-    context.raft.removeRaftVoter(request),
+  handler(
+    removeRaftVoter,
+    { versions: '0', access: 'alter cluster', location: 'controller' },
+    (request, _context, { raft }: MembershipDependencies) => raft.removeRaftVoter(request),
   ),
 ];
 

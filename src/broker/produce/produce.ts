@@ -1,16 +1,28 @@
 import { AssertionError } from 'node:assert/strict';
 import { isInternalTopic } from '#metadata';
+import type { Clock, Logger } from '#platform';
 import { awaitLater } from '#platform';
 import { asKafkaError, type ErrorName, expectedEndOffsetOf, KafkaError, RecordBatch, type ResponseInput } from '#protocol';
 import { type ProduceRequest, produce } from '#protocol/apis/produce.ts';
-import type { AppendResult, Partition, TopicTraffic, TransactionVerification } from '#replication';
+import type { AppendResult, LocalPartitions, Partition, TopicTraffic, TransactionVerification } from '#replication';
 import type { ClientConnection } from '#transport';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { type HandlerResult, handler } from '../requests/handler.ts';
+import type { AdvertisedBrokers } from '../requests/leader-hints.ts';
 import { currentLeaderOf, nodeEndpointsOf } from '../requests/leader-hints.ts';
 import { resolveTopic } from '../topics/topics.ts';
+import type { TransactionVerifier } from '../transactions/transaction-verifier.ts';
 import { runBeforeLaterAppends, validateAndAppend } from './append-order.ts';
+import type { BatchValidator } from './batch-validator.ts';
 import { listInvalidRecords } from './record-errors.ts';
+
+export interface ProduceDependencies extends AdvertisedBrokers {
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly partitions: LocalPartitions;
+  readonly batchValidator: BatchValidator;
+  readonly transactionVerifier: TransactionVerifier;
+}
 
 type RequestedTopic = ProduceRequest['topicData'][number];
 type RequestedPartition = RequestedTopic['partitionData'][number];
@@ -45,52 +57,59 @@ export const handleProduce = handler(
             })),
           },
   },
-  (request, context) => {
+  (request, context, dependencies: ProduceDependencies) => {
     if (request.acks < -1 || request.acks > 1) {
       throw new KafkaError('INVALID_REQUIRED_ACKS', `acks must be -1 (all), 0 or 1, not ${request.acks}`);
     }
     const { connection } = context.caller;
     const partitionCount = request.topicData.reduce((sum, { partitionData }) => sum + partitionData.length, 0);
-    if (partitionCount > maxPartitionsAtOnce) return runBeforeLaterAppends(connection, () => appendInTimeSlices(request, context));
+    if (partitionCount > maxPartitionsAtOnce)
+      return runBeforeLaterAppends(connection, () => appendInTimeSlices(request, context, dependencies));
     const started = request.topicData.map((topic) => ({
       topic,
-      partitions: topic.partitionData.map((requested) => appendToPartition(topic, requested, request, context, connection)),
+      partitions: topic.partitionData.map((requested) => appendToPartition(topic, requested, request, context, dependencies, connection)),
     }));
-    return respondWhenCommitted(started, request, context);
+    return respondWhenCommitted(started, request, context, dependencies);
   },
 );
 
 /** Maximum number of partitions in a request that is processed in a single turn of the event loop. */
 const maxPartitionsAtOnce = 500;
 
-async function appendInTimeSlices(request: ProduceRequest, context: Context): Promise<HandlerResult<typeof produce>> {
-  const { scheduler } = context.clock;
+async function appendInTimeSlices(
+  request: ProduceRequest,
+  context: Context,
+  dependencies: ProduceDependencies,
+): Promise<HandlerResult<typeof produce>> {
+  const { scheduler } = dependencies.clock;
   const started: TopicAppends[] = [];
   for (const topic of request.topicData) {
     const partitions: PartitionAppend[] = [];
     for (const requested of topic.partitionData) {
       // Pass no connection. Otherwise, the batches would wait for the end of their own request.
-      const partition = appendToPartition(topic, requested, request, context, undefined);
+      const partition = appendToPartition(topic, requested, request, context, dependencies, undefined);
       partitions.push(partition);
-      if (partition.committed !== undefined) awaitLater(watchCommit(partition, request, context));
+      if (partition.committed !== undefined) awaitLater(watchCommit(partition, request, dependencies));
       const pause = scheduler.pause();
       if (pause !== undefined) await pause;
     }
     started.push({ topic, partitions });
   }
-  return respondWhenCommitted(started, request, context);
+  return respondWhenCommitted(started, request, context, dependencies);
 }
 
 function respondWhenCommitted(
   started: readonly TopicAppends[],
   request: ProduceRequest,
   context: Context,
+  dependencies: ProduceDependencies,
 ): HandlerResult<typeof produce> | Promise<HandlerResult<typeof produce>> {
-  const respond = () => (request.acks === 0 ? respondWithoutAcks(started, context) : buildResponse(started, context));
+  const respond = () =>
+    request.acks === 0 ? respondWithoutAcks(started, context, dependencies) : buildResponse(started, context, dependencies);
   const waiting: PartitionAppend[] = [];
   for (const { partitions } of started) for (const partition of partitions) if (partition.committed !== undefined) waiting.push(partition);
   if (waiting.length === 0) return respond();
-  const commits = waiting.map((partition) => watchCommit(partition, request, context));
+  const commits = waiting.map((partition) => watchCommit(partition, request, dependencies));
   return (commits.length === 1 ? commits[0]! : Promise.all(commits)).then(respond);
 }
 
@@ -112,27 +131,38 @@ function appendToPartition(
   requested: RequestedPartition,
   request: ProduceRequest,
   context: Context,
+  dependencies: ProduceDependencies,
   connection: ClientConnection | undefined,
 ): PartitionAppend {
   const { index } = requested;
   let traffic: TopicTraffic | undefined;
   try {
-    const { name, id } = resolveTopic('write', { name: topic.name, topicId: topic.topicId, byId: context.apiVersion >= 13 }, context);
+    const { name, id } = resolveTopic(
+      'write',
+      { name: topic.name, topicId: topic.topicId, byId: context.apiVersion >= 13 },
+      context.caller,
+      dependencies.image(),
+    );
     // Only coordinators append to internal topics. Records of clients could corrupt the state of the coordinators.
     if (isInternalTopic(name)) throw new KafkaError('INVALID_TOPIC_EXCEPTION', `clients cannot write to the internal topic ${name}`);
-    const partition = context.partitions.leader(name, index, -1, id);
+    const partition = dependencies.partitions.leader(name, index, -1, id);
     traffic = partition.traffic;
     traffic.produceRequests++;
     const timeoutMs = Math.max(request.timeoutMs, 1);
-    const source = { apiVersion: context.apiVersion, onLogAppendTime: () => warnAboutTimestampType(context) };
+    const source = { apiVersion: context.apiVersion, onLogAppendTime: () => warnAboutTimestampType(context, dependencies) };
     const appended = validateAndAppend(
       connection,
-      () => context.batchValidator.validate(requested.records, partition.log.config, source),
+      () => dependencies.batchValidator.validate(requested.records, partition.log.config, source),
       (records) => {
         authorizeAgain(name, context);
         const batch = new RecordBatch(records);
         if (batch.isTransactional)
-          return partition.appendTransactional(records, request.acks, timeoutMs, buildVerification(name, index, batch, request, context));
+          return partition.appendTransactional(
+            records,
+            request.acks,
+            timeoutMs,
+            buildVerification(name, index, batch, request, context, dependencies),
+          );
         if (batch.baseOffset !== 0n) checkCondition(partition, batch);
         return partition.append(records, request.acks, timeoutMs);
       },
@@ -141,7 +171,7 @@ function appendToPartition(
     return { index, traffic, committed: appended.committed, response: successResponse(index, appended.info) };
   } catch (error) {
     if (traffic !== undefined) traffic.failedProduceRequests++;
-    return { index, traffic, committed: undefined, response: partitionErrorResponse(index, error, request, context) };
+    return { index, traffic, committed: undefined, response: partitionErrorResponse(index, error, request, dependencies) };
   }
 }
 
@@ -155,7 +185,7 @@ function authorizeAgain(topic: string, { caller }: Context): void {
   caller.authorize('write', { topic });
 }
 
-function warnAboutTimestampType({ caller, log }: Context): void {
+function warnAboutTimestampType({ caller }: Context, { log }: ProduceDependencies): void {
   log.warn({ remote: caller.remote }, 'a producer has set the timestamp type LogAppendTime; the type of the topic applies instead');
 }
 
@@ -182,20 +212,19 @@ function buildVerification(
   batch: RecordBatch,
   request: ProduceRequest,
   context: Context,
+  { transactionVerifier }: ProduceDependencies,
 ): TransactionVerification {
+  const { apiVersion } = context;
   const { transactionalId } = request;
   if (transactionalId === null || transactionalId === '')
     throw new KafkaError('TRANSACTIONAL_ID_AUTHORIZATION_FAILED', 'the request contains a transactional batch but no transactional id');
   context.caller.authorize('write', { transactionalId });
   const { producerId, producerEpoch } = batch;
-  const { apiVersion } = context;
   const adds = apiVersion >= 12;
   const verify = async () => {
-    await context.transactionVerifier
-      .verify({ transactionalId, producerId, producerEpoch, topic, partition, adds })
-      .catch((thrown: unknown) => {
-        throw convertVerificationError(asKafkaError(thrown), apiVersion);
-      });
+    await transactionVerifier.verify({ transactionalId, producerId, producerEpoch, topic, partition, adds }).catch((thrown: unknown) => {
+      throw convertVerificationError(asKafkaError(thrown), apiVersion);
+    });
     authorizeAgain(topic, context);
   };
   return { adds, verify };
@@ -249,11 +278,11 @@ function successResponse(index: number, info: AppendResult['info']): PartitionRe
   };
 }
 
-function partitionErrorResponse(index: number, error: unknown, request: ProduceRequest, context: Context): PartitionResponse {
+function partitionErrorResponse(index: number, error: unknown, request: ProduceRequest, { log }: ProduceDependencies): PartitionResponse {
   let errorName: ErrorName = 'UNKNOWN_SERVER_ERROR';
   if (error instanceof AssertionError) throw error;
   if (error instanceof KafkaError) errorName = error.errorName;
-  else context.log.error({ error: String(error), stack: (error as Error)?.stack }, 'could not append a record batch of a produce request');
+  else log.error({ error: String(error), stack: (error as Error)?.stack }, 'could not append a record batch of a produce request');
   return {
     index,
     errorCode: errorName,
@@ -269,13 +298,13 @@ function partitionErrorResponse(index: number, error: unknown, request: ProduceR
  * Returns no response, because the producer uses acks=0. If an append failed, closes the connection, as in Kafka, to tell the producer
  * about the error.
  */
-function respondWithoutAcks(started: readonly TopicAppends[], context: Context): null | 'close' {
+function respondWithoutAcks(started: readonly TopicAppends[], { caller }: Context, { log }: ProduceDependencies): null | 'close' {
   for (const { topic, partitions } of started) {
     for (const { response } of partitions) {
       if (response.errorCode === 'NONE') continue;
       const { errorCode: error, index: partition } = response;
-      context.log.debug(
-        { topic: topic.name, partition, error, remote: context.caller.remote },
+      log.debug(
+        { topic: topic.name, partition, error, remote: caller.remote },
         'a produce request with acks=0 failed, closing the connection',
       );
       return 'close';
@@ -288,8 +317,8 @@ function respondWithoutAcks(started: readonly TopicAppends[], context: Context):
  * Starts {@link waitUntilCommitted}, and forgets the original promise. If the append fails, that promise would keep the error with its list
  * of invalid records in memory until all batches of the request are complete.
  */
-function watchCommit(started: PartitionAppend, request: ProduceRequest, context: Context): Promise<void> {
-  started.committed = waitUntilCommitted(started, request, context);
+function watchCommit(started: PartitionAppend, request: ProduceRequest, dependencies: ProduceDependencies): Promise<void> {
+  started.committed = waitUntilCommitted(started, request, dependencies);
   return started.committed;
 }
 
@@ -297,21 +326,21 @@ function watchCommit(started: PartitionAppend, request: ProduceRequest, context:
  * Waits until the batch is committed. If this fails, the response contains the error and the base offset, as in Kafka, because the appended
  * batch may still be committed later.
  */
-async function waitUntilCommitted(started: PartitionAppend, request: ProduceRequest, context: Context): Promise<void> {
+async function waitUntilCommitted(started: PartitionAppend, request: ProduceRequest, dependencies: ProduceDependencies): Promise<void> {
   try {
     await started.committed;
   } catch (error) {
     if (started.traffic !== undefined) started.traffic.failedProduceRequests++;
-    started.response = { ...partitionErrorResponse(started.index, error, request, context), baseOffset: started.response.baseOffset };
+    started.response = { ...partitionErrorResponse(started.index, error, request, dependencies), baseOffset: started.response.baseOffset };
   }
 }
 
 /** Builds the response. For partitions that this broker does not lead, it contains the current leader. */
-function buildResponse(started: readonly TopicAppends[], context: Context): ProduceResponseInput {
+function buildResponse(started: readonly TopicAppends[], { apiVersion }: Context, dependencies: ProduceDependencies): ProduceResponseInput {
   const leaders = new Set<number>();
   const hinted = (topic: RequestedTopic, response: PartitionResponse): PartitionResponse => {
-    if (response.errorCode !== 'NOT_LEADER_OR_FOLLOWER' || context.apiVersion < 10) return response;
-    const currentLeader = currentLeaderOf(topic, response.index, context.apiVersion >= 13, context);
+    if (response.errorCode !== 'NOT_LEADER_OR_FOLLOWER' || apiVersion < 10) return response;
+    const currentLeader = currentLeaderOf(topic, response.index, apiVersion >= 13, dependencies.image());
     if (currentLeader === undefined) return response;
     leaders.add(currentLeader.leaderId);
     return { ...response, currentLeader };
@@ -321,5 +350,5 @@ function buildResponse(started: readonly TopicAppends[], context: Context): Prod
     topicId: topic.topicId,
     partitionResponses: partitions.map(({ response }) => hinted(topic, response)),
   }));
-  return { responses, throttleTimeMs: 0, ...(leaders.size === 0 ? {} : { nodeEndpoints: nodeEndpointsOf(leaders, context) }) };
+  return { responses, throttleTimeMs: 0, ...(leaders.size === 0 ? {} : { nodeEndpoints: nodeEndpointsOf(leaders, dependencies) }) };
 }

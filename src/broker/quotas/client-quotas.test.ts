@@ -115,7 +115,7 @@ test('a throttled full fetch creates no fetch session', async () => {
   const throttled = await broker.send(fetch, 12, fetchRequest({ sessionEpoch: 0 }));
 
   expect(throttled).toMatchObject({ sessionId: 0, errorCode: 'NONE', responses: [] });
-  expect(broker.services.fetchSessions.size).toBe(0);
+  expect(broker.features.fetchSessions.size).toBe(0);
 });
 
 test('a batch that exceeds the quota of the whole window reaches the consumer, and the next fetch is throttled', async () => {
@@ -131,7 +131,7 @@ test('a batch that exceeds the quota of the whole window reaches the consumer, a
 
 test('a client whose requests occupy the event loop for too long is throttled for at most 1 s', async () => {
   const broker = await startWithQuota('request_percentage', 5);
-  const { clock } = broker.services;
+  const { clock } = broker;
   const { monotonic } = clock;
   // Each look at the clock takes 300 ms, so that the handler and the encoding of the response take 300 ms each.
   let extra = 0;
@@ -203,17 +203,17 @@ test('topics that a Metadata request creates count towards controller_mutation_r
 });
 
 test('the records of an HTTP client do not count again on the partition leader', async () => {
-  const { services } = await startWithQuota('producer_byte_rate', 1000);
+  const { quotas } = await startWithQuota('producer_byte_rate', 1000);
   const client = { principal: anonymous, clientId: 'http', brokerId: undefined };
 
-  services.quotas.meter(produce, 20_000, client as Caller);
+  quotas.meter(produce, 20_000, client as Caller);
 
-  expect(services.quotas.throttleMs('produced', client)).toBe(0);
+  expect(quotas.throttleMs('produced', client)).toBe(0);
 });
 
 test('a broker that has not authenticated yet is not throttled', async () => {
   const broker = await startWithQuota('request_percentage', 0.001);
-  const { clock } = broker.services;
+  const { clock } = broker;
   const { monotonic } = clock;
   let extra = 0;
   clock.monotonic = () => monotonic.call(clock) + (extra += 300);
@@ -241,7 +241,7 @@ test('long client ids do not fill the memory of the quotas', async () => {
   const broker = await TestBroker.start();
   const value = { entity: [{ entityType: 'client-id', entityName: null }], key: 'producer_byte_rate', value: 1000, remove: false };
   broker.commitMetadata({ name: 'ClientQuotaRecord', value });
-  const { quotas } = broker.services;
+  const { quotas } = broker;
 
   quotas.countBytes('produced', 1, { principal: anonymous, clientId: 'x'.repeat(32_000), brokerId: undefined });
 

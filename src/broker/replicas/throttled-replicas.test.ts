@@ -13,7 +13,7 @@ test.each([
   broker.commitMetadata(configRecord(2, 'orders', 'follower.replication.throttled.replicas', replicas));
   const throttled = new ThrottledReplicas(new EffectiveConfigs({ nodeId: 1 }), 'follower');
 
-  const { includes } = throttled.settings(broker.services.image);
+  const { includes } = throttled.settings(broker.image);
 
   expect([0, 1, 2].filter((partition) => includes('orders', partition))).toEqual(expected);
 });

@@ -1,48 +1,52 @@
-import { kraftVersionFeature, supportedFeatures } from '#metadata';
+import { kraftVersionFeature, type MetadataImage, supportedFeatures } from '#metadata';
 import { privateApis, type ResponseInput } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { type Handler, handler } from './handler.ts';
 
 const softwareNamePattern = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 
-/** ApiVersions: returns the APIs that have a handler, with the supported versions. */
-export function handleApiVersions(handlers: () => readonly Handler[]) {
-  return handler(
-    apiVersions,
-    { versions: '0-5', access: 'anyone', beforeFormed: true },
-    (request, context): ResponseInput<typeof apiVersions> => {
-      const { apiVersion } = context;
-      if (apiVersion >= 3) {
-        const { clientSoftwareName: name, clientSoftwareVersion: version } = request;
-        if (!softwareNamePattern.test(name) || !softwareNamePattern.test(version)) return { errorCode: 'INVALID_REQUEST', apiKeys: [] };
-        if (context.caller.connection !== undefined) context.caller.connection.clientSoftware = { name, version };
-      }
-      if (isOtherCluster(request.clusterId, context.clusterId) || (request.nodeId !== -1 && request.nodeId !== context.nodeId)) {
-        return { errorCode: 'REBOOTSTRAP_REQUIRED', apiKeys: [] };
-      }
-      const { image } = context;
-      return {
-        errorCode: 'NONE',
-        apiKeys: handlers()
-          .filter(({ api }) => request.includePrivateApis || !privateApis.has(api.key))
-          .filter(({ isAdvertised }) => isAdvertised?.(context) ?? true)
-          .map(advertisedVersions),
-        throttleTimeMs: 0,
-        // In versions below 4, a feature with minimum version 0 breaks older Java clients (KAFKA-17011).
-        supportedFeatures: supportedFeatures
-          .filter((feature) => apiVersion >= 4 || feature.minVersion > 0)
-          .map(({ name, minVersion, maxVersion }) => ({ name, minVersion, maxVersion })),
-        finalizedFeaturesEpoch: image.offset,
-        // The metadata log has no level of kraft.version, because it is a property of the quorum.
-        finalizedFeatures: [...image.features, [kraftVersionFeature, 1] as const].map(([name, level]) => ({
-          name,
-          maxVersionLevel: level,
-          minVersionLevel: level,
-        })),
-      };
-    },
-  );
+export interface ApiVersionsDependencies {
+  readonly nodeId: number;
+  readonly clusterId: () => string | undefined;
+  readonly image: () => MetadataImage;
+  /** The handlers of all features. */
+  readonly handlers: () => readonly Handler[];
 }
+
+/** ApiVersions: returns the APIs that have a handler, with the supported versions. */
+export const handleApiVersions = handler(
+  apiVersions,
+  { versions: '0-5', access: 'anyone', beforeFormed: true },
+  (request, { apiVersion, caller }, { clusterId, handlers, image, nodeId }: ApiVersionsDependencies): ResponseInput<typeof apiVersions> => {
+    if (apiVersion >= 3) {
+      const { clientSoftwareName: name, clientSoftwareVersion: version } = request;
+      if (!softwareNamePattern.test(name) || !softwareNamePattern.test(version)) return { errorCode: 'INVALID_REQUEST', apiKeys: [] };
+      if (caller.connection !== undefined) caller.connection.clientSoftware = { name, version };
+    }
+    if (isOtherCluster(request.clusterId, clusterId()) || (request.nodeId !== -1 && request.nodeId !== nodeId)) {
+      return { errorCode: 'REBOOTSTRAP_REQUIRED', apiKeys: [] };
+    }
+    return {
+      errorCode: 'NONE',
+      apiKeys: handlers()
+        .filter(({ api }) => request.includePrivateApis || !privateApis.has(api.key))
+        .filter(({ isAdvertised }) => isAdvertised?.() ?? true)
+        .map(advertisedVersions),
+      throttleTimeMs: 0,
+      // In versions below 4, a feature with minimum version 0 breaks older Java clients (KAFKA-17011).
+      supportedFeatures: supportedFeatures
+        .filter((feature) => apiVersion >= 4 || feature.minVersion > 0)
+        .map(({ name, minVersion, maxVersion }) => ({ name, minVersion, maxVersion })),
+      finalizedFeaturesEpoch: image().offset,
+      // The metadata log has no level of kraft.version, because it is a property of the quorum.
+      finalizedFeatures: [...image().features, [kraftVersionFeature, 1] as const].map(([name, level]) => ({
+        name,
+        maxVersionLevel: level,
+        minVersionLevel: level,
+      })),
+    };
+  },
+);
 
 /**
  * Response to an ApiVersions request with an unsupported version. The response is encoded in version 0, so that every client can read it

@@ -1,10 +1,13 @@
 import { expect, test } from 'vitest';
+import { emptyImage } from '#metadata';
 import { type Api, type RequestInput, withDefaults } from '#protocol';
 import { createAcls } from '#protocol/apis/create-acls.ts';
 import { deleteGroups } from '#protocol/apis/delete-groups.ts';
 import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
-import { createHandlers } from '../handlers.ts';
+import { listHandlers } from '../testing.ts';
 import { auditResponse, isAudited } from './audited-changes.ts';
+
+const handlers = await listHandlers();
 
 /** The APIs that are not in `changesByApi`, by the reason. Names that start with Describe or List only read. */
 const unaudited = {
@@ -18,8 +21,6 @@ const unaudited = {
 };
 
 test('each API that clients can send is audited, or is known to need no audit line', () => {
-  const handlers = createHandlers(() => undefined as never);
-
   const others = handlers.filter(({ api, access }) => access !== 'broker' && !isAudited(api) && !/^(Describe|List)/.test(api.name));
 
   expect(others.map(({ api }) => api.name).sort()).toEqual(Object.values(unaudited).join(' ').split(/\s+/).sort());
@@ -31,7 +32,13 @@ function linesOf<A extends Api>(api: A, request: RequestInput<A>, response: obje
     change: (_client: unknown, _api: string, changes: string[]) => lines.push(`${changes}`),
     rejectedChange: (_client: unknown, _api: string, changes: string[], reason: string) => lines.push(`rejected ${changes}: ${reason}`),
   };
-  auditResponse(api, withDefaults(api.request, request) as never, response as never, { audit, caller: {} } as never);
+  auditResponse(
+    api,
+    withDefaults(api.request, request) as never,
+    response as never,
+    {} as never,
+    { audit, image: () => emptyImage } as never,
+  );
   return lines;
 }
 

@@ -1,8 +1,9 @@
+import type { MetadataImage } from '#metadata';
+import type { Logger } from '#platform';
 import type { Api, ErrorName, RequestOf, ResponseInput } from '#protocol';
-import type { AuditedClient } from '#security';
+import type { AuditedClient, AuditLog } from '#security';
 import type { Caller } from './caller.ts';
 import { type Change, changesByApi } from './change-descriptions.ts';
-import type { Context } from './context.ts';
 
 /** Maximum number of rejected changes of a request that its line names. Further ones are counted. */
 const maxRejectedChanges = 10;
@@ -32,20 +33,21 @@ export function auditResponse<A extends Api>(
   api: A,
   request: RequestOf<A>,
   response: ResponseInput<A> | 'close' | null,
-  context: Context,
+  caller: Caller,
+  { audit, log, image }: { readonly audit: AuditLog; readonly log: Logger; readonly image: () => MetadataImage },
 ): void {
   if (response === null || response === 'close' || (request as { validateOnly?: boolean }).validateOnly) return;
   try {
-    auditChanges(api, changesByApi.get(api.key)!(request, response, context), context);
+    auditChanges(api, changesByApi.get(api.key)!(request, response, image(), caller), caller, audit);
   } catch (error) {
     // The changes may have taken effect, so a bug must hide them neither from the client nor from the audit log.
-    context.log.warn({ api: api.name, error: String(error) }, 'could not describe a change for the audit log');
-    context.audit.change(auditedClient(context.caller), api.name, ['unknown changes']);
+    log.warn({ api: api.name, error: String(error) }, 'could not describe a change for the audit log');
+    audit.change(auditedClient(caller), api.name, ['unknown changes']);
   }
 }
 
 /** Logs which changes took effect, which may have, and which were rejected. Omits denied changes, because the authorizer logs those. */
-export function auditChanges(api: Api, changes: Iterable<Change>, { audit, caller }: Pick<Context, 'audit' | 'caller'>): void {
+export function auditChanges(api: Api, changes: Iterable<Change>, caller: Caller, audit: AuditLog): void {
   const accepted: string[] = [];
   const rejected: string[] = [];
   let rejectedCount = 0;

@@ -49,7 +49,7 @@ function clientOf(name: string): FakeClient {
 
 test('a client that depends on ACLs waits until the broker has caught up with the metadata log, and a super user does not', async () => {
   const broker = await TestBroker.start({ properties });
-  const gate = new CatchUpGate(broker.services.clock);
+  const gate = new CatchUpGate(broker.clock);
   const dispatcher = broker.createDispatcher(broker.dispatcher.handlers, { catchUpGate: gate });
   const frame = Buffer.concat(encodeRequest(describeGroups, 4, { correlationId: 1, clientId: 'test' }, { groups: ['readers'] })).subarray(
     4,
@@ -176,7 +176,7 @@ describe.each([
     change(broker, alice);
     verification.resolve();
     const [partition] = decodeFrame(produce, 11, await broker.done(Promise.resolve(response))).responses[0]!.partitionResponses;
-    return [partition!.errorCode, broker.services.partitions.leader('orders', 0, -1).log.logEndOffset > 0n];
+    return [partition!.errorCode, broker.partitions.leader('orders', 0, -1).log.logEndOffset > 0n];
   }
 
   test('is appended if the user still has access', async () => {

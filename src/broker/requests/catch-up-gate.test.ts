@@ -20,7 +20,7 @@ import { CatchUpGate } from './catch-up-gate.ts';
 /** Starts a broker that has not caught up with the metadata log yet. */
 async function restartBroker() {
   const broker = await TestBroker.start();
-  const gate = new CatchUpGate(broker.services.clock);
+  const gate = new CatchUpGate(broker.clock);
   const dispatcher = broker.createDispatcher(broker.dispatcher.handlers, { catchUpGate: gate });
   const client = new FakeClient();
   const send = <A extends Api>(api: A, version: number, request: RequestInput<A>) => {
@@ -106,10 +106,10 @@ test.each([
 
 test('a broker closes the connection of a Metadata request after 3 s if it has not caught up with the metadata log', async () => {
   const { broker, send } = await restartBroker();
-  const before = broker.services.clock.monotonic();
+  const before = broker.clock.monotonic();
 
   expect(await broker.done(send(metadata, 9, { topics: null }))).toBe('close');
-  expect(broker.services.clock.monotonic() - before).toBe(3_000);
+  expect(broker.clock.monotonic() - before).toBe(3_000);
 });
 
 test('a broker responds to ApiVersions before it has caught up with the metadata log', async () => {

@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import type { MetadataImage } from '#metadata';
 import { brokerLoggerCode, toConfigResource } from '#metadata';
 import {
   type Api,
@@ -36,7 +37,7 @@ import { unregisterController } from '#protocol/apis/unregister-controller.ts';
 import { updateFeatures } from '#protocol/apis/update-features.ts';
 import { writeTxnMarkers } from '#protocol/apis/write-txn-markers.ts';
 import { electDesignatedLeaders, salvageReplica } from '#protocol/extensions/offline-partitions.ts';
-import type { Context } from './context.ts';
+import type { Caller } from './caller.ts';
 
 /** Maximum length of a name. A longer name is cut, and followed by its hash. */
 const maxNameLength = 1_000;
@@ -57,7 +58,12 @@ export interface Change {
   readonly describe: () => string;
 }
 
-type Describe<A extends Api> = (request: RequestOf<A>, response: ResponseInput<A>, context: Context) => Iterable<Change>;
+type Describe<A extends Api> = (
+  request: RequestOf<A>,
+  response: ResponseInput<A>,
+  image: MetadataImage,
+  caller: Caller,
+) => Iterable<Change>;
 
 const operationOf = namesOfCodes(aclOperationCodes);
 const permissionOf = namesOfCodes(aclPermissionCodes);
@@ -83,10 +89,10 @@ export const changesByApi: ReadonlyMap<number, Describe<Api>> = new Map([
       return [{ outcome, describe }];
     }),
   ),
-  entry(alterUserScramCredentials, ({ deletions, upsertions }, response, context) => {
+  entry(alterUserScramCredentials, ({ deletions, upsertions }, response, image) => {
     const outcomeOf = outcomes(response, response.results, ({ user }) => user);
     // Changing one mechanism of a shared password removes the other one.
-    const remaining = (name: string) => [...(context.image.scramCredentials.of(name)?.keys() ?? [])].join(' and ') || 'none';
+    const remaining = (name: string) => [...(image.scramCredentials.of(name)?.keys() ?? [])].join(' and ') || 'none';
     const changes = (verb: string, users: readonly { name: string; mechanism: number }[]) =>
       users.map(({ name, mechanism }) => ({
         outcome: outcomeOf(name),
@@ -148,14 +154,14 @@ export const changesByApi: ReadonlyMap<number, Describe<Api>> = new Map([
         .map((row) => ({ outcome: row, describe: () => `${elect} of ${cutShort(topic)}-${row.partitionId}` })),
     );
   }),
-  entry(electDesignatedLeaders, ({ partitions }, response, context) =>
+  entry(electDesignatedLeaders, ({ partitions }, response, image) =>
     partitions.map((designation, index) => ({
       outcome: response.partitions?.[index] ?? response,
-      describe: () => `elect broker ${designation.leaderId} as the unclean leader of ${partitionName(designation, context)}`,
+      describe: () => `elect broker ${designation.leaderId} as the unclean leader of ${partitionName(designation, image)}`,
     })),
   ),
-  entry(salvageReplica, (request, response, context) => [
-    { outcome: response, describe: () => `salvage the corrupt log of ${partitionName(request, context)}` },
+  entry(salvageReplica, (request, response, image) => [
+    { outcome: response, describe: () => `salvage the corrupt log of ${partitionName(request, image)}` },
   ]),
   entry(deleteGroups, ({ groupsNames }, response) => {
     const outcomeOf = outcomes(response, response.results, ({ groupId }) => groupId);
@@ -184,7 +190,7 @@ export const changesByApi: ReadonlyMap<number, Describe<Api>> = new Map([
     }));
   }),
   // Brokers end every transaction with this request. Admins use it to abort a hanging one.
-  entry(writeTxnMarkers, ({ markers }, response, { caller }) =>
+  entry(writeTxnMarkers, ({ markers }, response, _image, caller) =>
     (caller.brokerId === undefined ? markers : []).flatMap(({ producerId, transactionResult, topics }, index) =>
       partitionChanges(
         topics.map(({ name, partitionIndexes }) => ({ name, partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex })) })),
@@ -216,7 +222,7 @@ export const changesByApi: ReadonlyMap<number, Describe<Api>> = new Map([
 export function offsetResets(
   { groupId, topics }: OffsetCommitRequest,
   results: OffsetCommitResponseInput['topics'],
-  { image }: Context,
+  image: MetadataImage,
 ): Change[] {
   const group = cutShort(groupId);
   const named = <T extends { readonly name?: string; readonly topicId?: string }>(topic: T) => ({
@@ -235,7 +241,7 @@ function entry<A extends Api>(api: A, describe: Describe<A>): [number, Describe<
   return [api.key, describe as unknown as Describe<Api>];
 }
 
-function partitionName({ topicId, partition }: { readonly topicId: string; readonly partition: number }, { image }: Context): string {
+function partitionName({ topicId, partition }: { readonly topicId: string; readonly partition: number }, image: MetadataImage): string {
   return `${image.topics.byId(topicId)?.name ?? topicId}-${partition}`;
 }
 

@@ -20,12 +20,14 @@ export function onDisconnect(connection: ClientConnection, callback: () => void)
   return () => callbacks.delete(callback);
 }
 
+/** A client whose request waits. It has no connection if the request was forwarded, or came over HTTP. */
+export interface WaitingClient {
+  readonly clock: Clock;
+  readonly connection: ClientConnection | undefined;
+}
+
 /** Waits until `work` resolves or rejects, until `timeoutMs` has passed, or until the client disconnects. */
-export function waitWithTimeout(
-  timeoutMs: number,
-  work: Promise<unknown>,
-  { clock, connection }: { clock: Clock; connection: ClientConnection | undefined },
-) {
+export function waitWithTimeout(timeoutMs: number, work: Promise<unknown>, { clock, connection }: WaitingClient) {
   return new Promise<void>((resolve) => {
     const timer = clock.after(timeoutMs, () => done());
     const stopWatching = connection === undefined ? undefined : onDisconnect(connection, () => done());

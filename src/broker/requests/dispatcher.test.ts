@@ -31,9 +31,9 @@ import { brokerPrincipal } from '#transport';
 import { buildBatch, decodeFrame, ordersId, TestBroker } from '../testing.ts';
 import { Caller } from './caller.ts';
 import { CatchUpGate } from './catch-up-gate.ts';
-import type { Context } from './context.ts';
 import type { ControllerChannel } from './controller-channel.ts';
 import { forwardToController, readClientFromEnvelope } from './controller-requests.ts';
+import type { Context } from './handler.ts';
 import { type Handler, handler } from './handler.ts';
 
 const createOrdersRequest = {
@@ -132,7 +132,7 @@ describe('List of handlers', () => {
     const broker = await TestBroker.start();
     const failing = (handle: Handler['handle']) =>
       broker.createDispatcher([
-        { ...handler(vote, { versions: '0-2', access: 'broker', sender: () => 2 }, () => ({}) as never), handle } as unknown as Handler,
+        { ...handler(vote, { versions: '0-2', access: 'broker', sender: () => 2 }, () => ({}) as never).bind(undefined), handle },
       ]);
     const frame = encodeRequestFrame(vote, 0, { clusterId: null, topics: [] });
     broker.client.principal = brokerPrincipal(2);
@@ -167,7 +167,7 @@ describe('List of handlers', () => {
     );
 
     const result = broker
-      .createDispatcher([wrong as unknown as Handler])
+      .createDispatcher([wrong.bind(undefined)])
       .dispatch(encodeRequestFrame(createTopics, 2, createOrdersRequest), broker.client);
 
     expect(decodeFrame(createTopics, 2, await result).topics[0]).toMatchObject({ name: 'orders', errorCode: 'UNKNOWN_SERVER_ERROR' });
@@ -316,7 +316,7 @@ describe('Envelope', () => {
       callers.push(caller);
       return { throttleTimeMs: 0, responses: [] };
     });
-    const dispatcher = broker.createDispatcher([deleteHandler as unknown as Handler]);
+    const dispatcher = broker.createDispatcher([deleteHandler.bind(undefined)]);
     const channel = {
       send: async (_: unknown, request: EnvelopeRequest) => ({
         errorCode: 'NONE',
@@ -454,9 +454,7 @@ describe('Requests of the HTTP API', () => {
       return { brokers: [], topics: [] };
     });
 
-    await broker
-      .createDispatcher([spy as unknown as Handler])
-      .dispatchLocal(metadata, withDefaults(metadata.request, { topics: [] }), caller);
+    await broker.createDispatcher([spy.bind(undefined)]).dispatchLocal(metadata, withDefaults(metadata.request, { topics: [] }), caller);
 
     expect([seen!.apiVersion, seen!.caller]).toEqual([13, caller]);
   });
@@ -491,7 +489,7 @@ test('a failed assertion in a request handler closes the connection and stops th
     ...broker.dispatcher.handlers.find(({ api }) => api.name === 'Metadata')!,
     handle: () => assert(false, 'offsets go back'),
   };
-  const dispatcher = broker.createDispatcher([failing as unknown as Handler], { onFatalError: (error) => broken.push(error.message) });
+  const dispatcher = broker.createDispatcher([failing], { onFatalError: (error) => broken.push(error.message) });
 
   const result = await dispatcher.dispatch(encodeRequestFrame(metadata, 12, { topics: null }), broker.client);
 
@@ -518,7 +516,7 @@ test.each([
     brokers: [],
     topics,
   }));
-  const dispatcher = broker.createDispatcher([list as unknown as Handler]);
+  const dispatcher = broker.createDispatcher([list.bind(undefined)]);
 
   const result = dispatcher.dispatch(encodeRequestFrame(metadata, 8, { topics: null }, given.clientId), broker.client);
   for (let turn = 0; turn < 20; turn++) await Promise.resolve();

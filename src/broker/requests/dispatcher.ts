@@ -1,4 +1,5 @@
 import { AssertionError } from 'node:assert/strict';
+import type { MetadataImage } from '#metadata';
 import { type Clock, type Logger, NetworkError } from '#platform';
 import {
   type Api,
@@ -18,15 +19,16 @@ import {
 } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { type FetchRequest, fetch } from '#protocol/apis/fetch.ts';
-import type { Authorizer } from '#security';
+import type { AuditLog, Authorizer, ClientLogins } from '#security';
 import { type ClientConnection, type Principal, RequestCounts, type ResponseOrPromise } from '#transport';
+import type { ClientProblems } from '../activity/client-problems.ts';
 import { findErrors } from '../activity/find-errors.ts';
+import type { ClientQuotas } from '../quotas/client-quotas.ts';
 import { unsupportedApiVersions } from './api-versions.ts';
 import { auditResponse, isAudited } from './audited-changes.ts';
 import { Caller, hasValidLogin } from './caller.ts';
 import type { CatchUpGate } from './catch-up-gate.ts';
-import { type Context, createContextFactory, type Services } from './context.ts';
-import type { Handler, HandlerResult } from './handler.ts';
+import type { Context, Handler, HandlerResult } from './handler.ts';
 import type { Interceptor } from './interceptor.ts';
 import { RequestLatencies, type RequestSource } from './request-latencies.ts';
 
@@ -37,7 +39,14 @@ const maxShortRequestBytes = 10_000;
 
 export interface DispatcherOptions {
   readonly handlers: readonly Handler[];
-  readonly services: Services;
+  readonly clock: Clock;
+  readonly audit: AuditLog;
+  readonly authorizer: Authorizer;
+  readonly clientLogins: ClientLogins;
+  readonly clientProblems: ClientProblems;
+  readonly quotas: ClientQuotas;
+  readonly image: () => MetadataImage;
+  isController(): boolean;
   readonly log: Logger;
   /** Whether the cluster is formed. Until then, only handlers with `beforeFormed` respond. */
   isFormed(): boolean;
@@ -57,13 +66,11 @@ export interface DispatcherOptions {
 export class Dispatcher {
   readonly #options: DispatcherOptions;
   readonly #byKey = new Map<number, Handler>();
-  readonly #context: (apiVersion: number, caller: Caller) => Context;
   /** Latency of requests on Kafka connections. */
   readonly times = new RequestLatencies();
 
   constructor(options: DispatcherOptions) {
     this.#options = options;
-    this.#context = createContextFactory(options.services);
     for (const handler of options.handlers) this.#byKey.set(handler.api.key, handler);
   }
 
@@ -76,7 +83,7 @@ export class Dispatcher {
    * in which they arrived.
    */
   dispatch(frame: Buffer, connection: ClientConnection): ResponseOrPromise {
-    const intercepted = connection.restricted ? this.#options.services.clientLogins.intercept(frame, connection) : undefined;
+    const intercepted = connection.restricted ? this.#options.clientLogins.intercept(frame, connection) : undefined;
     if (intercepted !== undefined) return intercepted;
     // The client of a restricted connection may renew its session. Other logins, such as certificates, cannot be renewed.
     if (!connection.restricted && !hasValidLogin(connection)) return 'close';
@@ -88,7 +95,7 @@ export class Dispatcher {
         { remote: connection.remote, error: error.message },
         'client sent a malformed request, closing the connection',
       );
-      this.#options.services.clientProblems.addRefusal(connection.remote, `sent a malformed request: ${error.message}`);
+      this.#options.clientProblems.addRefusal(connection.remote, `sent a malformed request: ${error.message}`);
       return 'close';
     }
   }
@@ -105,7 +112,7 @@ export class Dispatcher {
     if (handler === undefined || !isForwarded(handler) || !supportsVersion(handler, header.apiVersion)) {
       throw new ProtocolError(`API ${header.apiKey} version ${header.apiVersion} cannot be forwarded`);
     }
-    if (handler.location === 'controller' && !this.#options.services.controller.isActive) throw new KafkaError('NOT_CONTROLLER');
+    if (handler.location === 'controller' && !this.#options.isController()) throw new KafkaError('NOT_CONTROLLER');
     if (!this.#options.catchUpGate.isOpen) await this.#catchUpFor(handler, client.principal);
     const request = decodeRequest(handler.api, header.apiVersion, frame, header.bodyOffset);
     const context = this.#context(header.apiVersion, new Caller({ ...client, clientId: header.clientId }, this.authorizer));
@@ -115,11 +122,11 @@ export class Dispatcher {
   }
 
   get clock(): Clock {
-    return this.#options.services.clock;
+    return this.#options.clock;
   }
 
   get authorizer(): Authorizer {
-    return this.#options.services.authorizer;
+    return this.#options.authorizer;
   }
 
   /** Highest supported version of an API. @throws KafkaError UNSUPPORTED_VERSION */
@@ -149,7 +156,7 @@ export class Dispatcher {
     const result = this.#callHandler(handler, request, context);
     if (!isAudited(handler.api)) return result;
     const audit = (response: HandlerResult<A>) => {
-      auditResponse(handler.api, request, response, context);
+      auditResponse(handler.api, request, response, context.caller, this.#options);
       return response;
     };
     return result instanceof Promise ? result.then(audit) : audit(result);
@@ -183,12 +190,16 @@ export class Dispatcher {
       throw new KafkaError('BROKER_NOT_AVAILABLE', 'this broker has not caught up with the metadata log yet');
   }
 
+  #context(apiVersion: number, caller: Caller): Context {
+    return { apiVersion, caller };
+  }
+
   #callerOf(connection: ClientConnection, { clientId }: RequestHeader): Caller {
     return Caller.of(connection, clientId, this.authorizer);
   }
 
   #dispatch(frame: Buffer, connection: ClientConnection): ResponseOrPromise {
-    const { clock } = this.#options.services;
+    const { clock } = this.#options;
     const startedAt = clock.monotonic();
     const header = decodeRequestHeader(frame);
     const { apiVersion } = header;
@@ -275,7 +286,7 @@ export class Dispatcher {
   #serve(handler: Handler, request: RequestOf<Api>, frame: Buffer, header: RequestHeader, context: Context): ResponseOrPromise {
     const isLong = frame.length > maxShortRequestBytes;
     const encode = (response: HandlerResult<Api>) => this.#encode(handler, header, request, response, context.caller, isLong);
-    const metered = this.#options.services.quotas.meter(handler.api, frame.length - header.bodyOffset, context.caller);
+    const metered = this.#options.quotas.meter(handler.api, frame.length - header.bodyOffset, context.caller);
     if (metered !== undefined) return metered.serve(() => this.run(handler, request, context), encode);
     const response = this.run(handler, request, context);
     if (!(response instanceof Promise)) return encode(response);
@@ -284,7 +295,7 @@ export class Dispatcher {
 
   /** Whether a request must be handled by the active controller, which is another broker. */
   #isForController({ location, isLocal }: Handler, request: RequestOf<Api>): boolean {
-    return location === 'controller' && !this.#options.services.controller.isActive && isLocal?.(request) !== true;
+    return location === 'controller' && !this.#options.isController() && isLocal?.(request) !== true;
   }
 
   async #runOrSendToController(handler: Handler, request: RequestOf<Api>, context: Context): Promise<HandlerResult<Api>> {
@@ -336,12 +347,12 @@ export class Dispatcher {
   #rememberErrors(api: Api, request: RequestOf<Api>, response: object, caller: Caller): void {
     const { connection } = caller;
     if (connection === undefined || caller.brokerId !== undefined) return;
-    const { clientProblems, image } = this.#options.services;
+    const { clientProblems, image } = this.#options;
     const { groupId } = request as { readonly groupId?: string };
     clientProblems.addErrors(
       connection,
       api.name,
-      findErrors(response, (id) => image.topics.byId(id)?.name),
+      findErrors(response, (id) => image().topics.byId(id)?.name),
       groupId,
     );
   }
@@ -356,7 +367,7 @@ export class Dispatcher {
     try {
       const caller = this.#callerOf(connection, header);
       const result = await this.#options.forward(frame, handler.api.name, caller);
-      this.#options.services.quotas.muteIfThrottled(handler.api, header.apiVersion, result, connection);
+      this.#options.quotas.muteIfThrottled(handler.api, header.apiVersion, result, connection);
       if (result.length <= maxSearchedBytes)
         this.#rememberErrors(handler.api, request, decodeResponse(handler.api, header.apiVersion, result).response as object, caller);
       const length = Buffer.alloc(4);
@@ -378,7 +389,7 @@ export class Dispatcher {
       { remote: connection.remote, apiKey: header.apiKey, apiVersion: header.apiVersion },
       'client requested an unsupported API or version, closing the connection',
     );
-    this.#options.services.clientProblems.addRefusal(connection.remote, describeUnsupported(header, this.#byKey.get(header.apiKey)));
+    this.#options.clientProblems.addRefusal(connection.remote, describeUnsupported(header, this.#byKey.get(header.apiKey)));
     return 'close';
   }
 

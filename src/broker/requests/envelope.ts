@@ -7,23 +7,21 @@ import { handler } from './handler.ts';
 import { anyBroker } from './sender.ts';
 
 /** Envelope: handles a client request that another broker forwarded, with the access of the client (KIP-590). */
-export function handleEnvelope(dispatcher: () => Dispatcher) {
-  return handler(
-    envelope,
-    { versions: '0', access: 'broker', sender: anyBroker },
-    async (request, { caller }): Promise<ResponseInput<typeof envelope>> => {
-      try {
-        const client = readClientFromEnvelope(request);
-        // All brokers have the same access, but each may use only its own id, for example in the Fetch request of a follower.
-        const principal = brokerIdOf(client.principal) === undefined ? client.principal : caller.principal;
-        return {
-          responseData: await dispatcher().dispatchForwarded(request.requestData, { ...client, principal }),
-          errorCode: 'NONE',
-        };
-      } catch (error) {
-        if (error instanceof ProtocolError) throw new KafkaError('INVALID_REQUEST', error.message, { cause: error });
-        throw error;
-      }
-    },
-  );
-}
+export const handleEnvelope = handler(
+  envelope,
+  { versions: '0', access: 'broker', sender: anyBroker },
+  async (request, { caller }, dispatcher: () => Dispatcher): Promise<ResponseInput<typeof envelope>> => {
+    try {
+      const client = readClientFromEnvelope(request);
+      // All brokers have the same access, but each may use only its own id, for example in the Fetch request of a follower.
+      const principal = brokerIdOf(client.principal) === undefined ? client.principal : caller.principal;
+      return {
+        responseData: await dispatcher().dispatchForwarded(request.requestData, { ...client, principal }),
+        errorCode: 'NONE',
+      };
+    } catch (error) {
+      if (error instanceof ProtocolError) throw new KafkaError('INVALID_REQUEST', error.message, { cause: error });
+      throw error;
+    }
+  },
+);

@@ -1,10 +1,16 @@
 import type { Access, Api, KafkaError, RequestOf, ResponseInput } from '#protocol';
-import type { Context, Services } from './context.ts';
+import type { Caller } from './caller.ts';
+
+/** Context of a request. Everything else that a handler uses is in the dependencies of its feature. */
+export interface Context {
+  readonly caller: Caller;
+  readonly apiVersion: number;
+}
 
 /** Where a request is handled: on the broker that received it, or on the active controller. */
 export type HandlerLocation = 'here' | 'controller';
 
-export interface HandlerOptions<A extends Api> {
+export interface HandlerOptions<A extends Api, Dependencies = void> {
   /** Supported API versions in Kafka's notation: '3-13', or '0' for one version. */
   readonly versions: string;
   /**
@@ -38,7 +44,7 @@ export interface HandlerOptions<A extends Api> {
    */
   readonly advertisedMin?: number;
   /** Whether ApiVersions responses contain the API at the moment. By default, they always do. */
-  readonly isAdvertised?: (services: Services) => boolean;
+  readonly isAdvertised?: (dependencies: Dependencies) => boolean;
   /** Creates the error response for a failed request. Needed only for APIs without a top-level error code. */
   readonly failed?: (request: RequestOf<A>, error: KafkaError, apiVersion: number) => ResponseInput<A> | 'close';
 }
@@ -54,19 +60,40 @@ type SenderRule<A extends Api> =
  */
 export type HandlerResult<A extends Api> = ResponseInput<A> | null | 'close';
 
-/** Handler of one API. */
+/** Handler of one API, bound to its dependencies. */
 export interface Handler<A extends Api = Api> extends Omit<HandlerOptions<A>, 'versions'> {
   readonly api: A;
   readonly versions: { readonly min: number; readonly max: number };
   handle(request: RequestOf<A>, context: Context): HandlerResult<A> | Promise<HandlerResult<A>>;
 }
 
+/** A handler before the broker has bound it to its dependencies. */
+export interface UnboundHandler<Dependencies> extends Pick<Handler, 'api' | 'versions'> {
+  readonly bind: (dependencies: Dependencies) => Handler;
+}
+
 /** Declares the request handler of an API. */
-export function handler<A extends Api>(
+export function handler<A extends Api, Dependencies>(
   api: A,
-  { versions, ...options }: HandlerOptions<A> & SenderRule<A>,
-  handle: Handler<A>['handle'],
-): Handler<A> {
-  const [min, max] = versions.split('-').map(Number);
-  return { api, versions: { min: min!, max: max ?? min! }, handle, ...options };
+  { versions: range, isAdvertised, ...options }: HandlerOptions<A, Dependencies> & SenderRule<A>,
+  handle: (request: RequestOf<A>, context: Context, dependencies: Dependencies) => ReturnType<Handler<A>['handle']>,
+): UnboundHandler<Dependencies> {
+  const [min, max] = range.split('-').map(Number);
+  const versions = { min: min!, max: max ?? min! };
+  const bind = (dependencies: Dependencies): Handler<A> => ({
+    api,
+    versions,
+    ...options,
+    ...(isAdvertised && { isAdvertised: () => isAdvertised(dependencies) }),
+    handle: (request, context) => handle(request, context, dependencies),
+  });
+  return { api, versions, bind: bind as unknown as UnboundHandler<Dependencies>['bind'] };
+}
+
+/** Binds the handlers of a feature to its dependencies. */
+export function bindHandlers<Dependencies>(
+  dependencies: Dependencies,
+  handlers: readonly UnboundHandler<NoInfer<Dependencies>>[],
+): Handler[] {
+  return handlers.map(({ bind }) => bind(dependencies));
 }

@@ -38,7 +38,7 @@ test('a super user cannot send the private APIs', async () => {
 
 test('BrokerReport returns the requested report to another broker as JSON', async () => {
   const broker = await TestBroker.start();
-  Object.assign(broker.services.activity, { report: async (name: string, parameters: object) => [name, parameters] });
+  Object.assign(broker.activity, { report: async (name: string, parameters: object) => [name, parameters] });
 
   const { report } = await broker.send(brokerReport, 0, { name: 'events', query });
 

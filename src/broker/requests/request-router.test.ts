@@ -41,7 +41,7 @@ async function startRouter(options: { isController?: boolean; failure?: NetworkE
     client: client as unknown as BrokerClient,
     channel: channel as unknown as ControllerChannel,
     isController: () => options.isController ?? false,
-    addressOf: broker.services.addressOf,
+    addressOf: (id) => broker.addressOf(id),
     readiness: () => ({ ready: true, why: 'ready' }),
     whenReady: async () => true,
     hasBrokerSession: () => true,

@@ -1,4 +1,4 @@
-import type { Context } from './context.ts';
+import type { Context } from './handler.ts';
 
 /** Broker id of a follower, from the replica id of its request. Undefined for consumers, which send a negative replica id. */
 export function followerIdOf(replicaId: number): number | undefined {
@@ -6,6 +6,6 @@ export function followerIdOf(replicaId: number): number | undefined {
 }
 
 /** Sender of a request that has no field for the broker id: the id of the authenticated broker, or -1, which no caller has. */
-export function anyBroker(_request: unknown, { caller }: Pick<Context, 'caller'>): number {
+export function anyBroker(_request: unknown, { caller }: Context): number {
   return caller.brokerId ?? -1;
 }

@@ -1,8 +1,8 @@
-import type { AclImage } from '#metadata';
+import type { AclImage, EffectiveConfigs, MetadataImage } from '#metadata';
 import { type AclOperation, KafkaError, type Resource } from '#protocol';
 import type { Authorizer } from '#security';
-import type { Context } from '../requests/context.ts';
-import { mayCreateTopic } from '../topics/auto-create-topics.ts';
+import type { Context } from '../requests/handler.ts';
+import { mayCreateTopic } from '../topics/topic-creator.ts';
 
 const topicConfig = 'errors.deadletterqueue.topic.name';
 const deleteOperation = 1;
@@ -16,15 +16,15 @@ const asFilter = { isFilter: true } as const;
 export function authorizeDeadLetterTopic(
   groupId: string,
   changes: readonly { readonly name: string; readonly value: string | null; readonly configOperation?: number }[],
-  context: Context,
+  { caller }: Context,
+  { configs, image }: { readonly configs: EffectiveConfigs; readonly image: () => MetadataImage },
 ): void {
-  const { caller, configs, image } = context;
   for (const { name, value, configOperation } of changes) {
     const topic = value?.trim();
-    if (name !== topicConfig || configOperation === deleteOperation || !topic || topic === configs.group(image, groupId, name)) continue;
+    if (name !== topicConfig || configOperation === deleteOperation || !topic || topic === configs.group(image(), groupId, name)) continue;
     const isCreated =
-      image.topics.byName(topic) === undefined && configs.broker(image, 'errors.deadletterqueue.auto.create.topics.enable') === 'true';
-    const missing = caller.may('write', { topic }) ? isCreated && !mayCreateTopic(topic, context) && 'CREATE' : 'WRITE';
+      image().topics.byName(topic) === undefined && configs.broker(image(), 'errors.deadletterqueue.auto.create.topics.enable') === 'true';
+    const missing = caller.may('write', { topic }) ? isCreated && !mayCreateTopic(topic, caller) && 'CREATE' : 'WRITE';
     if (missing) throw new KafkaError('TOPIC_AUTHORIZATION_FAILED', `to set ${topicConfig}, the client needs ${missing} on that topic`);
   }
 }

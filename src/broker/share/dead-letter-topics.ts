@@ -27,7 +27,7 @@ export interface DeadLetterTopicsOptions {
   readonly logger: Logger;
   readonly configs: EffectiveConfigs;
   readonly image: () => MetadataImage;
-  readonly authorizer: () => Authorizer;
+  readonly authorizer: Authorizer;
   readonly send: ShareStateClientOptions['send'];
 }
 
@@ -119,7 +119,7 @@ export class DeadLetterTopics {
   #mayCopy(groupId: string, source: string, target: string): boolean {
     const { configs, image, authorizer, logger } = this.#options;
     if (configs.group(image(), groupId, 'errors.deadletterqueue.copy.record.enable') !== 'true') return false;
-    const principal = findIndirectReader(authorizer(), image().acls, { groupId, source, target });
+    const principal = findIndirectReader(authorizer, image().acls, { groupId, source, target });
     if (principal === undefined) return true;
     logger.warn(
       { group: groupId, topic: source, deadLetterTopic: target, principal },

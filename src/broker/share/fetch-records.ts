@@ -4,7 +4,8 @@ import type { ShareFetchRequest } from '#protocol/apis/share-fetch.ts';
 import type { Partition, ReadResult } from '#replication';
 import { ResponseMemory } from '../fetch/response-memory.ts';
 import type { Caller } from '../requests/caller.ts';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
+import type { ShareDependencies } from './dependencies.ts';
 import type { OpenSharePartition } from './open-share-partition.ts';
 import { SharePartitionChanges } from './share-partition-changes.ts';
 import type { SessionPartition } from './share-sessions.ts';
@@ -45,8 +46,12 @@ export interface FetchedPartition {
 }
 
 /** @throws KafkaError UNKNOWN_TOPIC_ID, TOPIC_AUTHORIZATION_FAILED, NOT_LEADER_OR_FOLLOWER */
-export function findSharePartition({ topicId, partition }: SessionPartition, { image, caller, partitions }: Context): Partition {
-  const topic = image.topics.byId(topicId);
+export function findSharePartition(
+  { topicId, partition }: SessionPartition,
+  { caller }: Context,
+  { image, partitions }: ShareDependencies,
+): Partition {
+  const topic = image().topics.byId(topicId);
   if (topic === undefined) throw new KafkaError('UNKNOWN_TOPIC_ID');
   caller.authorize('read', { topic: topic.name });
   return partitions.leader(topic.name, partition, -1, topicId);
@@ -62,34 +67,36 @@ export async function fetchUntilDue(
   member: ShareGroupMember,
   resultOf: (target: SessionPartition) => FetchedPartition,
   context: Context,
+  dependencies: ShareDependencies,
 ): Promise<void> {
-  const { clock, caller, memory } = context;
+  const { clock, hasBrokerSession, responses, share } = dependencies;
+  const { caller } = context;
   const startedAt = clock.monotonic();
   const deadline = startedAt + request.maxWaitMs;
-  const responseMemory = new ResponseMemory(memory.responses, { clock, connection: caller.connection });
+  const responseMemory = new ResponseMemory(responses, { clock, connection: caller.connection });
   // Start with a different partition each time, so that a busy one cannot starve the others.
   const first = targets.length === 0 ? 0 : request.shareSessionEpoch % targets.length;
   const order = [...targets.slice(first), ...targets.slice(0, first)];
   try {
     for (let isDue = false; ; ) {
       const limits = { maxRecords: request.maxRecords, maxBytes: request.maxBytes };
-      const changes = new SharePartitionChanges(context);
+      const changes = new SharePartitionChanges({ clock, connection: caller.connection });
       // Without a session with the controller, another broker may have taken over the partitions, and deliver the same records.
-      if (!context.hasBrokerSession) changes.retrySoon();
-      for (const [index, target] of (context.hasBrokerSession ? order : []).entries()) {
+      if (!hasBrokerSession()) changes.retrySoon();
+      for (const [index, target] of (hasBrokerSession() ? order : []).entries()) {
         if (limits.maxRecords <= 0 || limits.maxBytes <= 0) break;
         if (index % partitionsPerTurn === partitionsPerTurn - 1) await clock.nextTurn();
         try {
-          const partition = findSharePartition(target, context);
+          const partition = findSharePartition(target, context, dependencies);
           // If the session has ended, skip the partition, because nothing would close it.
-          if (!context.share.sessions.isUsed({ groupId: member.groupId, ...target })) continue;
-          const opening = context.share.partitions.open(member.groupId, partition);
+          if (!share.sessions.isUsed({ groupId: member.groupId, ...target })) continue;
+          const opening = share.partitions.open(member.groupId, partition);
           const opened = opening instanceof Promise ? await changes.openWithin(opening, startedAt + maxOpeningMs) : opening;
           if (opened === undefined) continue;
           changes.watch(partition, opened);
           if (request.shareSessionEpoch === 0) void opened.checkForReset();
           const fetched = await opened.fetchInOrder(() =>
-            fetchPartition(partition, opened, member, request, limits, responseMemory, context),
+            fetchPartition(partition, opened, member, request, limits, responseMemory, context, dependencies),
           );
           if (fetched.acquired.length === 0) continue;
           Object.assign(resultOf(target), fetched);
@@ -129,10 +136,11 @@ async function fetchPartition(
   request: ShareFetchRequest,
   { maxRecords, maxBytes }: { readonly maxRecords: number; readonly maxBytes: number },
   memory: ResponseMemory,
-  { configs, image, caller, memory: { responses } }: Context,
+  { caller }: Context,
+  { configs, image, responses }: ShareDependencies,
 ): Promise<{ records: Buffer; acquired: readonly AcquiredRecords[] }> {
   const isolationLevel =
-    configs.group(image, groupId, 'share.isolation.level') === 'read_committed' ? 'read_committed' : 'read_uncommitted';
+    configs.group(image(), groupId, 'share.isolation.level') === 'read_committed' ? 'read_committed' : 'read_uncommitted';
   // If the member has already locked records of other partitions, do not wait for memory, because the locks could expire.
   const mayWait = maxBytes === request.maxBytes || !responses.isScarce;
   let previousOffset: bigint | undefined;

@@ -2,6 +2,7 @@ import { KafkaError } from '#protocol';
 import { type ShareAcknowledgeResponseInput, shareAcknowledge } from '#protocol/apis/share-acknowledge.ts';
 import { handler } from '../requests/handler.ts';
 import { currentLeaderOf, nodeEndpointsOf } from '../requests/leader-hints.ts';
+import type { ShareDependencies } from './dependencies.ts';
 import { acknowledgeAll, checkShareMember, lockDurationOf, noLeader, shareErrorResponse } from './share-fetch.ts';
 
 /** ShareAcknowledge: accepts, releases, rejects or renews records that a member of a share group has locked (KIP-932). */
@@ -13,13 +14,13 @@ export const handleShareAcknowledge = handler(
     afterCatchUp: true,
     failed: shareErrorResponse,
   },
-  async (request, context): Promise<ShareAcknowledgeResponseInput> => {
-    const { groupId, memberId } = checkShareMember(request, context);
+  async (request, context, dependencies: ShareDependencies): Promise<ShareAcknowledgeResponseInput> => {
+    const { groupId, memberId } = checkShareMember(request, context, dependencies);
     if (request.shareSessionEpoch === 0) throw new KafkaError('INVALID_SHARE_SESSION_EPOCH', 'only ShareFetch can open a share session');
-    const { sessions } = context.share;
+    const { sessions } = dependencies.share;
     const isOpen = sessions.update({ groupId, memberId, epoch: request.shareSessionEpoch, added: [], forgotten: [] }) !== undefined;
     const errors = new Map<string, KafkaError>();
-    await acknowledgeAll(request.topics, { groupId, memberId }, context, ({ topicId, partition }, error) => {
+    await acknowledgeAll(request.topics, { groupId, memberId }, context, dependencies, ({ topicId, partition }, error) => {
       if (error !== undefined) errors.set(`${topicId}:${partition}`, error);
     });
     if (!isOpen) sessions.end(groupId, memberId);
@@ -33,7 +34,7 @@ export const handleShareAcknowledge = handler(
       partitions: partitions.map(({ partitionIndex }) => {
         const error = errors.get(`${topicId}:${partitionIndex}`);
         const isMoved = error?.errorName === 'NOT_LEADER_OR_FOLLOWER';
-        const currentLeader = isMoved ? currentLeaderOf({ name: '', topicId }, partitionIndex, true, context) : undefined;
+        const currentLeader = isMoved ? currentLeaderOf({ name: '', topicId }, partitionIndex, true, dependencies.image()) : undefined;
         if (currentLeader !== undefined) leaders.add(currentLeader.leaderId);
         return {
           partitionIndex,
@@ -47,9 +48,9 @@ export const handleShareAcknowledge = handler(
       throttleTimeMs: 0,
       errorCode: 'NONE',
       errorMessage: null,
-      acquisitionLockTimeoutMs: lockDurationOf(groupId, context),
+      acquisitionLockTimeoutMs: lockDurationOf(groupId, dependencies),
       responses,
-      nodeEndpoints: nodeEndpointsOf(leaders, context),
+      nodeEndpoints: nodeEndpointsOf(leaders, dependencies),
     };
   },
 );

@@ -1,5 +1,6 @@
 import {
   CoordinatorRuntime,
+  type Decide,
   type PruneEffect,
   ShareCoordinator,
   type SharePartitionKey,
@@ -30,6 +31,7 @@ export interface ShareCoordinatorOptions {
 /** Share coordinator of this broker. Stores the state of share groups whose partition of `__share_group_state` this broker leads. */
 export class ShareCoordinatorService {
   readonly runtime: CoordinatorRuntime<ShareCoordinator, ShareRecord, PruneEffect>;
+  readonly #coordinators: Coordinators;
 
   constructor({ clock, logger, configs, coordinators, partitions, memory, image, onFatalError }: ShareCoordinatorOptions) {
     const number = (name: string) => configs.brokerNumber(image(), name);
@@ -38,6 +40,7 @@ export class ShareCoordinatorService {
       pruneIntervalMs: number('share.coordinator.state.topic.prune.interval.ms'),
       coldSnapshotIntervalMs: number('share.coordinator.cold.partition.snapshot.interval.ms'),
     });
+    this.#coordinators = coordinators;
     this.runtime = new CoordinatorRuntime({
       topic: shareStateTopic.name,
       clock,
@@ -57,6 +60,14 @@ export class ShareCoordinatorService {
       onFatalError: (error) => onFatalError?.(error),
     });
     coordinators.add('share', shareStateTopic, this.runtime);
+  }
+
+  /**
+   * Runs an operation on the state of a share partition.
+   * @throws KafkaError NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, and errors of the operation
+   */
+  run<Response>(key: SharePartitionKey, decide: Decide<ShareCoordinator, Response, ShareRecord, PruneEffect>): Promise<Response> {
+    return this.runtime.request(this.#coordinators.partitionOf('share', coordinatorKeyOf(key)), decide);
   }
 
   /** Deletes the states of deleted topics. Called after each metadata change. */

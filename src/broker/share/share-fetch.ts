@@ -1,11 +1,14 @@
 import type { AcknowledgementBatch } from '#coordinators';
+import type { MetadataImage } from '#metadata';
 import { asKafkaError, KafkaError } from '#protocol';
 import { type ShareFetchRequest, type ShareFetchResponseInput, shareFetch } from '#protocol/apis/share-fetch.ts';
 import { checkGroupFeature } from '../groups/group-features.ts';
+import type { Caller } from '../requests/caller.ts';
 import { onDisconnect } from '../requests/client-waits.ts';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
 import { currentLeaderOf, nodeEndpointsOf } from '../requests/leader-hints.ts';
+import type { ShareDependencies } from './dependencies.ts';
 import { type FetchedPartition, fetchUntilDue, findSharePartition, type ShareGroupMember } from './fetch-records.ts';
 import type { SessionPartition } from './share-sessions.ts';
 
@@ -39,9 +42,11 @@ export const handleShareFetch = handler(
     afterCatchUp: true,
     failed: shareErrorResponse,
   },
-  async (request, context): Promise<ShareFetchResponseInput> => {
-    const { groupId, memberId } = checkShareMember(request, context);
-    const partitions = context.share.sessions.update({
+  async (request, context, dependencies: ShareDependencies): Promise<ShareFetchResponseInput> => {
+    const { caller } = context;
+    const { image, share } = dependencies;
+    const { groupId, memberId } = checkShareMember(request, context, dependencies);
+    const partitions = share.sessions.update({
       groupId,
       memberId,
       epoch: request.shareSessionEpoch,
@@ -50,33 +55,33 @@ export const handleShareFetch = handler(
       ),
       forgotten: request.forgottenTopicsData.flatMap(({ topicId, partitions }) => partitions.map((partition) => ({ topicId, partition }))),
     });
-    const { connection, brokerId } = context.caller;
+    const { connection, brokerId } = caller;
     // End the session when the client disconnects. Not for requests of brokers, whose connections carry the requests of many HTTP clients.
     if (request.shareSessionEpoch === 0 && connection !== undefined && brokerId === undefined)
-      context.share.sessions.endOnDisconnect(groupId, memberId, (callback) => onDisconnect(connection, callback));
+      share.sessions.endOnDisconnect(groupId, memberId, (callback) => onDisconnect(connection, callback));
     const results = new FetchedPartitions();
     // Clients report a failed acknowledgement for each acknowledged partition that the response omits.
-    await acknowledgeAll(request.topics, { groupId, memberId }, context, (target, error) => {
+    await acknowledgeAll(request.topics, { groupId, memberId }, context, dependencies, (target, error) => {
       results.of(target).acknowledgeError ??= error;
     });
-    if (partitions === undefined) context.share.sessions.end(groupId, memberId);
+    if (partitions === undefined) share.sessions.end(groupId, memberId);
     // A request that renews locks gets no records, because the member is still busy (KIP-1222).
     else if (!request.isRenewAck && request.maxRecords > 0) {
-      await fetchUntilDue([...partitions], request, { groupId, memberId }, (target) => results.of(target), context);
-      context.caller.authorize('read', { group: groupId });
-      results.removeForbidden(context);
+      await fetchUntilDue([...partitions], request, { groupId, memberId }, (target) => results.of(target), context, dependencies);
+      caller.authorize('read', { group: groupId });
+      results.removeForbidden(caller, image());
     }
-    return results.toResponse(groupId, context);
+    return results.toResponse(groupId, dependencies);
   },
 );
 
 /** @throws KafkaError INVALID_REQUEST, GROUP_AUTHORIZATION_FAILED, UNSUPPORTED_VERSION */
 export function checkShareMember(
   { groupId, memberId }: { readonly groupId: string | null; readonly memberId: string | null },
-  context: Context,
+  { caller }: Context,
+  { image }: ShareDependencies,
 ): ShareGroupMember {
-  const { caller } = context;
-  checkGroupFeature('share', context);
+  checkGroupFeature('share', image());
   caller.authorize('read', { group: groupId ?? '' });
   if (!groupId || !memberId) throw new KafkaError('INVALID_REQUEST', 'the request has no group id or no member id');
   return { groupId, memberId };
@@ -90,6 +95,7 @@ export async function acknowledgeAll(
   topics: ShareFetchRequest['topics'],
   member: ShareGroupMember,
   context: Context,
+  dependencies: ShareDependencies,
   report: (target: SessionPartition, error?: KafkaError) => void,
 ): Promise<void> {
   await Promise.all(
@@ -97,7 +103,7 @@ export async function acknowledgeAll(
       partitions.map(async ({ partitionIndex: partition, acknowledgementBatches }) => {
         if (acknowledgementBatches.length === 0) return;
         try {
-          await acknowledge({ topicId, partition }, acknowledgementBatches, member, context);
+          await acknowledge({ topicId, partition }, acknowledgementBatches, member, context, dependencies);
           report({ topicId, partition });
         } catch (thrown) {
           report({ topicId, partition }, asKafkaError(thrown));
@@ -112,9 +118,10 @@ async function acknowledge(
   batches: readonly AcknowledgementBatch[],
   { groupId, memberId }: ShareGroupMember,
   context: Context,
+  dependencies: ShareDependencies,
 ): Promise<void> {
-  const partition = findSharePartition(target, context);
-  const opened = await context.share.partitions.findCurrent(groupId, partition);
+  const partition = findSharePartition(target, context, dependencies);
+  const opened = await dependencies.share.partitions.findCurrent(groupId, partition);
   if (opened === undefined) throw new KafkaError('INVALID_RECORD_STATE', `member ${memberId} has lost its locks`);
   await opened.acknowledge(memberId, batches);
 }
@@ -130,7 +137,7 @@ class FetchedPartitions {
   }
 
   /** Removes the records that the caller may no longer read. They return to the queue when their locks expire. */
-  removeForbidden({ caller, image }: Context): void {
+  removeForbidden(caller: Caller, image: MetadataImage): void {
     for (const { target, found } of this.#results.values()) {
       if (found.acquired.length === 0) continue;
       if (caller.hasValidLogin && caller.may('read', { topic: image.topics.byId(target.topicId)?.name ?? '' })) continue;
@@ -139,14 +146,14 @@ class FetchedPartitions {
     }
   }
 
-  toResponse(groupId: string, context: Context): ShareFetchResponseInput {
+  toResponse(groupId: string, dependencies: ShareDependencies): ShareFetchResponseInput {
     const byTopic = new Map<string, PartitionResponse[]>();
     const leaders = new Set<number>();
     for (const { target, found } of this.#results.values()) {
       const { topicId, partition } = target;
       const { error, acknowledgeError, records, acquired } = found;
       const isMoved = [error, acknowledgeError].some((each) => each?.errorName === 'NOT_LEADER_OR_FOLLOWER');
-      const currentLeader = (isMoved && currentLeaderOf({ name: '', topicId }, partition, true, context)) || noLeader;
+      const currentLeader = (isMoved && currentLeaderOf({ name: '', topicId }, partition, true, dependencies.image())) || noLeader;
       if (currentLeader !== noLeader) leaders.add(currentLeader.leaderId);
       const responses = byTopic.get(topicId) ?? [];
       byTopic.set(topicId, responses);
@@ -165,13 +172,13 @@ class FetchedPartitions {
       throttleTimeMs: 0,
       errorCode: 'NONE',
       errorMessage: null,
-      acquisitionLockTimeoutMs: lockDurationOf(groupId, context),
+      acquisitionLockTimeoutMs: lockDurationOf(groupId, dependencies),
       responses: [...byTopic].map(([topicId, partitions]) => ({ topicId, partitions })),
-      nodeEndpoints: nodeEndpointsOf(leaders, context),
+      nodeEndpoints: nodeEndpointsOf(leaders, dependencies),
     };
   }
 }
 
-export function lockDurationOf(groupId: string, { configs, image }: Context): number {
-  return configs.groupNumber(image, groupId, 'share.record.lock.duration.ms');
+export function lockDurationOf(groupId: string, { configs, image }: ShareDependencies): number {
+  return configs.groupNumber(image(), groupId, 'share.record.lock.duration.ms');
 }

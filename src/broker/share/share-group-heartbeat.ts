@@ -1,13 +1,13 @@
 import type { InitializedTopic, UninitializedTopic } from '#coordinators';
 import { asKafkaError } from '#protocol';
 import { shareGroupHeartbeat } from '#protocol/apis/share-group-heartbeat.ts';
+import { shareKeyType } from '../coordination/coordinators.ts';
 import { checkGroupFeature } from '../groups/group-features.ts';
 import { groupClientOf } from '../groups/join-group.ts';
 import { waitWithTimeout } from '../requests/client-waits.ts';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
-import { shareKeyType, waitForCoordinatorTopic } from '../topics/usable-topics.ts';
-import { deleteShareStates } from './delete-share-states.ts';
+import type { ShareDependencies } from './dependencies.ts';
 
 /** Maximum time that a heartbeat waits for share coordinators. Without a limit, the session of the member could time out. */
 const maxInitializationMs = 3_000;
@@ -29,14 +29,17 @@ export const handleShareGroupHeartbeat = handler(
       assignment: null,
     }),
   },
-  async (request, context) => {
-    checkGroupFeature('share', context);
+  async (request, context, dependencies: ShareDependencies) => {
+    const { image } = dependencies;
+    checkGroupFeature('share', image());
     const { groupId } = request;
     context.caller.authorize('read', { group: groupId });
     for (const topic of request.subscribedTopicNames ?? []) context.caller.authorize('describe', { topic });
-    const caller = groupClientOf(context);
+    const caller = groupClientOf(context.caller);
     const run = (memberEpoch: number) =>
-      context.groups.run('read', groupId, context, (groups, scope) => groups.share.heartbeat({ ...request, memberEpoch }, caller, scope));
+      dependencies.groups.run('read', groupId, context.caller, (groups, scope) =>
+        groups.share.heartbeat({ ...request, memberEpoch }, caller, scope),
+      );
     let result = await run(request.memberEpoch);
     const runAgain = async (): Promise<void> => {
       const { assignment, memberEpoch = 0 } = result.response;
@@ -45,15 +48,15 @@ export const handleShareGroupHeartbeat = handler(
       result = { ...result, response: { ...result.response, assignment: result.response.assignment ?? assignment ?? null } };
     };
     if (result.isDeletingStates) {
-      await finishDeletion(groupId, context);
+      await finishDeletion(groupId, context, dependencies);
       await runAgain();
     }
     if (result.uninitialized.length === 0) return result.response;
     // Initialize the partitions now. Otherwise, the member would get them only with its next heartbeat.
     const attempted = result.uninitialized;
-    const initialized = await initializePartitions(groupId, attempted, context);
+    const initialized = await initializePartitions(groupId, attempted, context, dependencies);
     if (initialized.length === 0) return result.response;
-    await context.groups.run('read', groupId, context, (groups, scope) =>
+    await dependencies.groups.run('read', groupId, context.caller, (groups, scope) =>
       groups.share.addInitialized(groupId, initialized, scope, { attempted }),
     );
     await runAgain();
@@ -62,9 +65,8 @@ export const handleShareGroupHeartbeat = handler(
 );
 
 /** Completes the deletion of the group's earlier states, at most for {@link maxInitializationMs}. Later heartbeats try it again. */
-async function finishDeletion(groupId: string, context: Context): Promise<void> {
-  const { clock, caller } = context;
-  const work = deleteShareStates(groupId, 'read', clock.monotonic(), context);
+async function finishDeletion(groupId: string, { caller }: Context, { clock, share }: ShareDependencies): Promise<void> {
+  const work = share.deleteStates(groupId, 'read', clock.monotonic(), caller);
   await waitWithTimeout(maxInitializationMs, work, { clock, connection: caller.connection });
 }
 
@@ -72,9 +74,13 @@ async function finishDeletion(groupId: string, context: Context): Promise<void> 
  * Creates the state of partitions in the share coordinator. Returns those for which this succeeded within {@link maxInitializationMs}; later
  * heartbeats try the others again.
  */
-async function initializePartitions(groupId: string, topics: readonly UninitializedTopic[], context: Context): Promise<InitializedTopic[]> {
-  const { clock, random, caller, log, share } = context;
-  await waitForCoordinatorTopic(shareKeyType, context);
+async function initializePartitions(
+  groupId: string,
+  topics: readonly UninitializedTopic[],
+  { caller }: Context,
+  { clock, log, random, share, topicCreator }: ShareDependencies,
+): Promise<InitializedTopic[]> {
+  await topicCreator.waitForCoordinatorTopic(shareKeyType, caller);
   const created = new Map(topics.map((topic): [InitializedTopic, number[]] => [topic, []]));
   let isDue = false;
   const initialize = async ([topic, partition]: readonly [UninitializedTopic, number]): Promise<void> => {

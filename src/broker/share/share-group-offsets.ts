@@ -1,12 +1,14 @@
+import type { MetadataImage } from '#metadata';
 import { asKafkaError, KafkaError, zeroUuid } from '#protocol';
 import { alterShareGroupOffsets } from '#protocol/apis/alter-share-group-offsets.ts';
 import { deleteShareGroupOffsets } from '#protocol/apis/delete-share-group-offsets.ts';
 import { type DescribeShareGroupOffsetsResponseInput, describeShareGroupOffsets } from '#protocol/apis/describe-share-group-offsets.ts';
+import { shareKeyType } from '../coordination/coordinators.ts';
 import { checkGroupFeature } from '../groups/group-features.ts';
-import type { Context } from '../requests/context.ts';
+import type { Caller } from '../requests/caller.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
-import { shareKeyType, waitForCoordinatorTopic } from '../topics/usable-topics.ts';
-import { deleteShareStates } from './delete-share-states.ts';
+import type { ShareDependencies } from './dependencies.ts';
 
 type DescribedGroup = DescribeShareGroupOffsetsResponseInput['groups'][number];
 
@@ -23,12 +25,15 @@ export const shareGroupOffsetHandlers = [
         groups: groups.map(({ groupId }) => ({ groupId, topics: [], errorCode: errorName, errorMessage: message })),
       }),
     },
-    async ({ groups }, context) => {
-      checkGroupFeature('share', context);
-      const startedAt = context.clock.monotonic();
+    async ({ groups }, context, dependencies: ShareDependencies) => {
+      const { clock, image } = dependencies;
+      checkGroupFeature('share', image());
+      const startedAt = clock.monotonic();
       return {
         throttleTimeMs: 0,
-        groups: await context.clock.scheduler.map(groups, (group) => describeOffsets(group, startedAt, context), { parallel: 8 }),
+        groups: await clock.scheduler.map(groups, (group) => describeOffsets(group, startedAt, context, dependencies), {
+          parallel: 8,
+        }),
       };
     },
   ),
@@ -40,30 +45,34 @@ export const shareGroupOffsetHandlers = [
       afterCatchUp: true,
       failed: (_, { errorName, message }) => ({ throttleTimeMs: 0, errorCode: errorName, errorMessage: message, responses: [] }),
     },
-    async ({ groupId, topics }, context) => {
-      checkGroupFeature('share', context);
+    async ({ groupId, topics }, context, { clock, groups, image, share, topicCreator }: ShareDependencies) => {
+      checkGroupFeature('share', image());
       context.caller.authorize('read', { group: groupId });
-      const found = topics.map(({ topicName, partitions }) => ({ ...findTopic(topicName, context), topicName, partitions }));
+      const found = topics.map(({ topicName, partitions }) => ({
+        ...findTopic('read', topicName, context.caller, image()),
+        topicName,
+        partitions,
+      }));
       if (found.some(isReadable)) {
-        await context.groups.run('read', groupId, context, (coordinator) => coordinator.share.checkOffsetsCanChange(groupId));
-        await waitForCoordinatorTopic(shareKeyType, context);
+        await groups.run('read', groupId, context.caller, (coordinator) => coordinator.share.checkOffsetsCanChange(groupId));
+        await topicCreator.waitForCoordinatorTopic(shareKeyType, context.caller);
       }
-      const startedAt = context.clock.monotonic();
+      const startedAt = clock.monotonic();
       // A deletion that did not finish would later delete the new offsets.
-      if (found.some(isReadable)) await deleteShareStates(groupId, 'read', startedAt, context);
-      const responses = await context.clock.scheduler.map(
+      if (found.some(isReadable)) await share.deleteStates(groupId, 'read', startedAt, context.caller);
+      const responses = await clock.scheduler.map(
         found,
         async ({ topicName, partitions, ...topic }) => ({
           topicName,
           topicId: topic.topicId,
-          partitions: await context.clock.scheduler.map(
+          partitions: await clock.scheduler.map(
             partitions,
             async ({ partitionIndex, startOffset }) => ({
               partitionIndex,
               ...(await errorOf(async () => {
                 const key = { groupId, topicId: topic.topicId, partition: findPartition(topic, partitionIndex) };
-                const { stateEpoch } = await context.share.states.summarize(key, startedAt);
-                await context.share.states.initialize(key, { stateEpoch: stateEpoch + 1, startOffset }, startedAt);
+                const { stateEpoch } = await share.states.summarize(key, startedAt);
+                await share.states.initialize(key, { stateEpoch: stateEpoch + 1, startOffset }, startedAt);
               })),
             }),
             { parallel: 8 },
@@ -76,7 +85,7 @@ export const shareGroupOffsetHandlers = [
         return indexes.length === 0 ? [] : [{ topicId, topicName, partitions: indexes }];
       });
       if (changed.length > 0)
-        await context.groups.run('read', groupId, context, (coordinator, scope) =>
+        await groups.run('read', groupId, context.caller, (coordinator, scope) =>
           coordinator.share.addInitialized(groupId, changed, scope, { mayCreate: true }),
         );
       return { throttleTimeMs: 0, errorCode: 'NONE' as const, errorMessage: null, responses };
@@ -90,24 +99,25 @@ export const shareGroupOffsetHandlers = [
       afterCatchUp: true,
       failed: (_, { errorName, message }) => ({ throttleTimeMs: 0, errorCode: errorName, errorMessage: message, responses: [] }),
     },
-    async ({ groupId, topics }, context) => {
-      checkGroupFeature('share', context);
-      context.caller.authorize('delete', { group: groupId });
-      const found = topics.map(({ topicName }) => ({ ...findTopic(topicName, context), topicName }));
-      if (found.some(isReadable))
-        await context.groups.run('delete', groupId, context, (coordinator) => coordinator.share.checkIsEmpty(groupId));
-      const startedAt = context.clock.monotonic();
+    async ({ groupId, topics }, context, dependencies: ShareDependencies) => {
+      const { caller } = context;
+      const { clock, groups, image, share } = dependencies;
+      checkGroupFeature('share', image());
+      caller.authorize('delete', { group: groupId });
+      const found = topics.map(({ topicName }) => ({ ...findTopic('read', topicName, caller, image()), topicName }));
+      if (found.some(isReadable)) await groups.run('delete', groupId, caller, (coordinator) => coordinator.share.checkIsEmpty(groupId));
+      const startedAt = clock.monotonic();
       const names = new Set(found.flatMap(({ topicName, error }) => (error === undefined ? [topicName] : [])));
       const deleted =
         names.size === 0
           ? names
-          : await context.groups.run('delete', groupId, context, (coordinator, scope) =>
+          : await groups.run('delete', groupId, caller, (coordinator, scope) =>
               coordinator.share.startDeletingStates(groupId, names, scope),
             );
       const result = await errorOf(async () => {
-        if (deleted.size > 0) await deleteShareStates(groupId, 'delete', startedAt, context);
+        if (deleted.size > 0) await share.deleteStates(groupId, 'delete', startedAt, caller);
       });
-      const responses = await context.clock.scheduler.map(found, ({ topicName, topicId, error }) => {
+      const responses = await clock.scheduler.map(found, ({ topicName, topicId, error }) => {
         const missing = new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `share group ${groupId} has no offsets for topic ${topicName}`);
         return { topicName, topicId, ...(deleted.has(topicName) ? result : errorResult(error ?? missing)) };
       });
@@ -126,23 +136,26 @@ async function describeOffsets(
   },
   startedAt: number,
   context: Context,
+  dependencies: ShareDependencies,
 ): Promise<DescribedGroup> {
+  const { caller } = context;
+  const { clock, groups, image } = dependencies;
   try {
-    const known = await context.groups.run('describe', groupId, context, (coordinator) => coordinator.share.listInitialized(groupId));
+    const known = await groups.run('describe', groupId, caller, (coordinator) => coordinator.share.listInitialized(groupId));
     const initialized = new Map(known.map(({ topicId, partitions }) => [topicId, new Set(partitions)]));
     const wanted = requested ?? known.map(({ topicName, partitions }) => ({ topicName, partitions }));
-    const visible = wanted.filter(({ topicName }) => requested !== null || context.caller.mayAsFilter('describe', { topic: topicName }));
-    const topics = await context.clock.scheduler.map(
+    const visible = wanted.filter(({ topicName }) => requested !== null || caller.mayAsFilter('describe', { topic: topicName }));
+    const topics = await clock.scheduler.map(
       visible,
       async ({ topicName, partitions }) => {
-        const topic = findTopic(topicName, context, 'describe');
+        const topic = findTopic('describe', topicName, caller, image());
         return {
           topicName,
           topicId: topic.topicId,
-          partitions: await context.clock.scheduler.map(
+          partitions: await clock.scheduler.map(
             partitions,
             (partition) =>
-              describePartition(groupId, { ...topic, initialized: initialized.get(topic.topicId) }, partition, startedAt, context),
+              describePartition(groupId, { ...topic, initialized: initialized.get(topic.topicId) }, partition, startedAt, dependencies),
             { parallel: 8 },
           ),
         };
@@ -161,7 +174,7 @@ async function describePartition(
   topic: FoundTopic & { readonly initialized: ReadonlySet<number> | undefined },
   partition: number,
   startedAt: number,
-  context: Context,
+  { share }: ShareDependencies,
 ) {
   const unknown = { partitionIndex: partition, startOffset: -1n, leaderEpoch: 0, lag: -1n };
   try {
@@ -169,8 +182,8 @@ async function describePartition(
     if (topic.error !== undefined && !isReadable(topic)) throw topic.error;
     if (!topic.initialized?.has(partition)) return { ...unknown, errorCode: 'NONE' as const, errorMessage: null };
     const key = { groupId, topicId: topic.topicId, partition };
-    const { startOffset, leaderEpoch, deliveryCompleteCount } = await context.share.states.summarize(key, startedAt);
-    const end = startOffset < 0n ? undefined : await context.share.endOffsetOf(topic.topicId, partition, startedAt);
+    const { startOffset, leaderEpoch, deliveryCompleteCount } = await share.states.summarize(key, startedAt);
+    const end = startOffset < 0n ? undefined : await share.endOffsetOf(topic.topicId, partition, startedAt);
     const lag = end === undefined ? -1n : end - startOffset - BigInt(Math.max(0, deliveryCompleteCount));
     return { partitionIndex: partition, startOffset, leaderEpoch, lag, errorCode: 'NONE' as const, errorMessage: null };
   } catch (thrown) {
@@ -186,7 +199,7 @@ interface FoundTopic {
   readonly error?: KafkaError;
 }
 
-function findTopic(topic: string, { image, caller }: Context, operation: 'read' | 'describe' = 'read'): FoundTopic {
+function findTopic(operation: 'read' | 'describe', topic: string, caller: Caller, image: MetadataImage): FoundTopic {
   const unknown = { topicId: zeroUuid, partitionCount: 0 };
   // Do not reveal whether the topic exists.
   if (!caller.may(operation, { topic })) return { ...unknown, error: new KafkaError('TOPIC_AUTHORIZATION_FAILED') };

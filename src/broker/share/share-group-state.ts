@@ -5,10 +5,9 @@ import { initializeShareGroupState } from '#protocol/apis/initialize-share-group
 import { readShareGroupState } from '#protocol/apis/read-share-group-state.ts';
 import { readShareGroupStateSummary } from '#protocol/apis/read-share-group-state-summary.ts';
 import { writeShareGroupState } from '#protocol/apis/write-share-group-state.ts';
-import type { Context } from '../requests/context.ts';
 import { handler } from '../requests/handler.ts';
 import { anyBroker } from '../requests/sender.ts';
-import { coordinatorKeyOf } from './share-coordinator-service.ts';
+import type { ShareDependencies } from './dependencies.ts';
 
 const access = { access: 'broker', sender: anyBroker } as const;
 const noState = { stateEpoch: 0, leaderEpoch: 0, startOffset: -1n, deliveryCompleteCount: -1, stateBatches: [] };
@@ -28,63 +27,51 @@ interface StateRequest<Partition extends { readonly partition: number } = { read
  * Handlers of the share coordinator (KIP-932): the leaders of partitions read and write the state of share groups. Only brokers may use them.
  */
 export const shareGroupStateHandlers = [
-  handler(initializeShareGroupState, { versions: '0', ...access, failed }, (request, context) =>
-    forEachPartition(request, context, async (key, { stateEpoch, startOffset }) => {
-      await runOnCoordinator(key, context, (coordinator, scope) => coordinator.initialize(key, { stateEpoch, startOffset }, scope));
+  handler(initializeShareGroupState, { versions: '0', ...access, failed }, (request, _context, dependencies: ShareDependencies) =>
+    forEachPartition(request, dependencies, async (key, { stateEpoch, startOffset }) => {
+      await dependencies.share.coordinator.run(key, (coordinator, scope) =>
+        coordinator.initialize(key, { stateEpoch, startOffset }, scope),
+      );
       return {};
     }),
   ),
-  handler(readShareGroupState, { versions: '0', ...access, failed }, (request, context) =>
-    forEachPartition(request, context, async (key, { leaderEpoch }) => {
-      const { batches, stateEpoch, startOffset } = await runOnCoordinator(key, context, (coordinator) =>
+  handler(readShareGroupState, { versions: '0', ...access, failed }, (request, _context, dependencies: ShareDependencies) =>
+    forEachPartition(request, dependencies, async (key, { leaderEpoch }) => {
+      const { batches, stateEpoch, startOffset } = await dependencies.share.coordinator.run(key, (coordinator) =>
         coordinator.read(key, leaderEpoch),
       );
       return { stateEpoch, startOffset, stateBatches: batches.map(toStored) };
     }),
   ),
-  handler(writeShareGroupState, { versions: '0-1', ...access, failed }, (request, context) =>
-    forEachPartition(request, context, async (key, { stateBatches, partition: _, ...state }) => {
+  handler(writeShareGroupState, { versions: '0-1', ...access, failed }, (request, _context, dependencies: ShareDependencies) =>
+    forEachPartition(request, dependencies, async (key, { stateBatches, partition: _, ...state }) => {
       const batches = stateBatches.map(fromStored);
-      await runOnCoordinator(key, context, (coordinator, scope) => coordinator.write(key, { ...state, batches }, scope));
+      await dependencies.share.coordinator.run(key, (coordinator, scope) => coordinator.write(key, { ...state, batches }, scope));
       return {};
     }),
   ),
-  handler(deleteShareGroupState, { versions: '0', ...access, failed }, (request, context) =>
-    forEachPartition(request, context, async (key) => {
-      await runOnCoordinator(key, context, (coordinator) => coordinator.delete(key));
+  handler(deleteShareGroupState, { versions: '0', ...access, failed }, (request, _context, dependencies: ShareDependencies) =>
+    forEachPartition(request, dependencies, async (key) => {
+      await dependencies.share.coordinator.run(key, (coordinator) => coordinator.delete(key));
       return {};
     }),
   ),
-  handler(readShareGroupStateSummary, { versions: '0-1', ...access, failed }, (request, context) =>
-    forEachPartition(request, context, async (key) => {
-      const { state = noState } = await runOnCoordinator(key, context, (coordinator) => coordinator.summarize(key));
+  handler(readShareGroupStateSummary, { versions: '0-1', ...access, failed }, (request, _context, dependencies: ShareDependencies) =>
+    forEachPartition(request, dependencies, async (key) => {
+      const { state = noState } = await dependencies.share.coordinator.run(key, (coordinator) => coordinator.summarize(key));
       const { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } = state;
       return { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount };
     }),
   ),
 ];
 
-type RunOnCoordinator = Context['share']['coordinator']['runtime']['request'];
-
-/** @throws KafkaError NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, and errors of the operation */
-function runOnCoordinator<Response>(
-  key: SharePartitionKey,
-  context: Context,
-  decide: Parameters<RunOnCoordinator>[1] extends (...input: infer Input) => unknown
-    ? (...input: Input) => ReturnType<Parameters<typeof context.share.coordinator.runtime.request<Response>>[1]>
-    : never,
-): Promise<Response> {
-  const index = context.coordinators.partitionOf('share', coordinatorKeyOf(key), context);
-  return context.share.coordinator.runtime.request<Response>(index, decide);
-}
-
 /** Runs an operation for each partition of a request. An error affects only its partition. */
 async function forEachPartition<Partition extends { readonly partition: number }, Result extends object>(
   { groupId, topics }: StateRequest<Partition>,
-  context: Context,
+  { clock }: ShareDependencies,
   run: (key: SharePartitionKey, partition: Partition) => Promise<Result>,
 ) {
-  const { scheduler } = context.clock;
+  const { scheduler } = clock;
   const results = await scheduler.map(topics, async ({ topicId, partitions }) => ({
     topicId,
     partitions: await scheduler.map(partitions, async (requested) => {

@@ -1,6 +1,8 @@
 import type { MetadataDelta, MetadataImage } from '#metadata';
 import { IdMap } from '#platform';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
+import type { GroupService } from '../groups/group-service.ts';
+import type { Caller } from '../requests/caller.ts';
 import { DeadLetterTopics, type DeadLetterTopicsOptions } from './dead-letter-topics.ts';
 import { type ShareCoordinatorOptions, ShareCoordinatorService } from './share-coordinator-service.ts';
 import { SharePartitions } from './share-partitions.ts';
@@ -9,7 +11,7 @@ import { nextTimeoutMs, ShareStateClient, type ShareStateClientOptions } from '.
 
 export type ShareGroupsOptions = ShareCoordinatorOptions &
   Pick<ShareStateClientOptions, 'send'> &
-  Pick<DeadLetterTopicsOptions, 'authorizer'>;
+  Pick<DeadLetterTopicsOptions, 'authorizer'> & { readonly groups: GroupService };
 
 /** Serves the partitions and the stored state of share groups on this broker. The group coordinator manages their members. */
 export class ShareGroups {
@@ -75,6 +77,34 @@ export class ShareGroups {
     const response = await send(listOffsets, { replicaId: -1, topics }, leader, { timeoutMs: nextTimeoutMs(clock, startedAt) });
     const found = response.topics[0]?.partitions[0];
     return found?.errorCode === 'NONE' ? found.offset : undefined;
+  }
+
+  /**
+   * Deletes the states of the topics that a share group no longer reads, in the share coordinators. If this fails, the group coordinator
+   * still knows these topics. The next deletion, or the next member that joins, continues here.
+   *
+   * Deletions for the same group run one after another. A late request of one deletion could otherwise delete the state of a new member.
+   * @param access an operation for which the caller is authorized on the group
+   * @param startedAt monotonic time at which the client's request arrived
+   * @throws KafkaError for example COORDINATOR_NOT_AVAILABLE
+   */
+  async deleteStates(groupId: string, access: 'read' | 'delete', startedAt: number, caller: Caller): Promise<void> {
+    const { clock, groups } = this.#options;
+    const earlier = this.deletions.get(groupId);
+    const deletion = (async () => {
+      await Promise.allSettled([earlier]);
+      const topics = await groups.run(access, groupId, caller, (coordinator) => coordinator.share.listDeleting(groupId));
+      if (topics.length === 0) return;
+      const keys = topics.flatMap(({ topicId, partitions }) => partitions.map((partition) => ({ groupId, topicId, partition })));
+      await clock.scheduler.forEach(keys, (key) => this.states.delete(key, startedAt));
+      await groups.run(access, groupId, caller, (coordinator, scope) => coordinator.share.finishDeletingStates(groupId, topics, scope));
+    })();
+    this.deletions.set(groupId, deletion);
+    try {
+      await deletion;
+    } finally {
+      if (this.deletions.get(groupId) === deletion) this.deletions.delete(groupId);
+    }
   }
 
   apply(image: MetadataImage, delta: MetadataDelta): void {

@@ -1,20 +1,19 @@
 import type { Partition } from '#replication';
-import { onDisconnect } from '../requests/client-waits.ts';
-import type { Context } from '../requests/context.ts';
+import { onDisconnect, type WaitingClient } from '../requests/client-waits.ts';
 import type { OpenSharePartition } from './open-share-partition.ts';
 
 const retryMs = 200;
 
 /** Waits until one of several partitions may have records for a share group. */
 export class SharePartitionChanges {
-  readonly #context: Pick<Context, 'clock' | 'caller'>;
+  readonly #client: WaitingClient;
   readonly #stops: (() => void)[] = [];
   #hasChanged = false;
   #mustRetry = false;
   #wake = () => {};
 
-  constructor(context: Pick<Context, 'clock' | 'caller'>) {
-    this.#context = context;
+  constructor(client: WaitingClient) {
+    this.#client = client;
   }
 
   watch(partition: Partition, opened: OpenSharePartition): void {
@@ -27,7 +26,7 @@ export class SharePartitionChanges {
    * @throws KafkaError if the partition cannot be opened
    */
   async openWithin(opening: Promise<OpenSharePartition>, until: number): Promise<OpenSharePartition | undefined> {
-    const { clock } = this.#context;
+    const { clock } = this.#client;
     let stop = () => {};
     const timeout = new Promise<undefined>((resolve) => {
       const timer = clock.after(Math.max(0, until - clock.monotonic()), () => resolve(undefined));
@@ -45,11 +44,11 @@ export class SharePartitionChanges {
 
   /** Resolves after a change, after the timeout, or when the client disconnects. */
   async wait(timeoutMs: number): Promise<void> {
-    const { clock, caller } = this.#context;
+    const { clock, connection } = this.#client;
     if (!this.#hasChanged)
       await new Promise<void>((resolve) => {
         const timer = clock.after(this.#mustRetry ? Math.min(timeoutMs, retryMs) : timeoutMs, resolve);
-        const forget = caller.connection === undefined ? undefined : onDisconnect(caller.connection, resolve);
+        const forget = connection === undefined ? undefined : onDisconnect(connection, resolve);
         this.#stops.push(
           () => timer.cancel(),
           () => forget?.(),

@@ -31,7 +31,7 @@ export interface ShareStateClientOptions {
     api: A,
     request: RequestInput<A>,
     to: number | 'controller',
-    options: { timeoutMs: number },
+    options: { timeoutMs?: number },
   ) => Promise<ResponseOf<A>>;
 }
 

@@ -93,11 +93,11 @@ describe('share groups', () => {
 
   test('a member of a group with many partitions joins within seconds, even if some have no share coordinator', async () => {
     await broker.createTopic('bills', recreatedOrdersId, Array(100).fill(1));
-    const { states } = broker.services.share;
+    const { states } = broker.features.share;
     const initialize = states.initialize.bind(states);
     vi.spyOn(states, 'initialize').mockImplementation(async (key, state) => {
       if (key.partition % 2 === 0) return initialize(key, state);
-      await sleep(broker.services.clock, 5_000);
+      await sleep(broker.clock, 5_000);
       throw new KafkaError('COORDINATOR_NOT_AVAILABLE');
     });
     const request = { groupId: 'workers', memberId: 'a', memberEpoch: 0, subscribedTopicNames: ['bills'] };
@@ -281,7 +281,7 @@ describe('share groups', () => {
     await fetch('a', 0);
     await broker.appendCommitted(buildBatch(['one']));
     await fetch('a', 1);
-    const { states } = broker.services.share;
+    const { states } = broker.features.share;
     const write = states.write.bind(states);
     const delay = Promise.withResolvers<void>();
     vi.spyOn(states, 'write').mockImplementationOnce(async (...change) => {
@@ -408,8 +408,8 @@ describe('share groups', () => {
     await broker.createTopic('bills', recreatedOrdersId, Array(100).fill(1));
     const partitions = Array.from({ length: 100 }, (_, partitionIndex) => ({ partitionIndex, startOffset: 0n }));
     await broker.send(alterShareGroupOffsets, 0, { groupId: 'workers', topics: [{ topicName: 'bills', partitions }] });
-    vi.spyOn(broker.services.share.coordinator.runtime, 'request').mockImplementation(async () => {
-      await sleep(broker.services.clock, 4_000);
+    vi.spyOn(broker.features.share.coordinator.runtime, 'request').mockImplementation(async () => {
+      await sleep(broker.clock, 4_000);
       throw new KafkaError('REQUEST_TIMED_OUT');
     });
     const startedAt = broker.world.nowMs;
@@ -426,7 +426,7 @@ describe('share groups', () => {
     await broker.appendCommitted(buildBatch(['one', 'two']));
     expect(await remove()).toMatchObject({ errorCode: 'GROUP_ID_NOT_FOUND', responses: [] });
     await broker.send(alterShareGroupOffsets, 0, { groupId: 'workers', topics });
-    const { states } = broker.services.share;
+    const { states } = broker.features.share;
     vi.spyOn(states, 'delete').mockRejectedValueOnce(new KafkaError('COORDINATOR_NOT_AVAILABLE'));
 
     const results = [await remove(), await remove(), await remove()];
@@ -443,7 +443,7 @@ describe('share groups', () => {
     await broker.createTopic('bills', recreatedOrdersId, [1, 1]);
     const topics = [{ topicName: 'bills', partitions: [0, 1].map((partitionIndex) => ({ partitionIndex, startOffset: 0n })) }];
     await broker.send(alterShareGroupOffsets, 0, { groupId: 'workers', topics });
-    const { states } = broker.services.share;
+    const { states } = broker.features.share;
     const remove = states.delete.bind(states);
     const failing = vi.spyOn(states, 'delete').mockImplementation(async (key) => {
       if (key.partition === 1) throw new KafkaError('COORDINATOR_NOT_AVAILABLE');
@@ -472,7 +472,7 @@ describe('share groups', () => {
     await broker.appendCommitted(buildBatch(['old']));
     await acknowledge('a', -1, 0n, 0n, release);
     await broker.send(shareGroupHeartbeat, 1, { groupId: 'workers', memberId: 'a', memberEpoch: -1 });
-    const { states, deletions } = broker.services.share;
+    const { states, deletions } = broker.features.share;
     const crashed = vi.spyOn(states, 'delete').mockReturnValue(new Promise(() => {}));
 
     void remove();
@@ -492,7 +492,7 @@ describe('share groups', () => {
   test('start offsets that were set before a crash of the coordinator apply to the group that is created later', async () => {
     await broker.appendCommitted(buildBatch(['one', 'two']));
     const key = { groupId: 'workers', topicId: ordersId, partition: 0 };
-    await broker.done(broker.services.share.states.initialize(key, { stateEpoch: 1, startOffset: 1n }));
+    await broker.done(broker.features.share.states.initialize(key, { stateEpoch: 1, startOffset: 1n }));
 
     const { assignment } = await join('a');
 
@@ -563,7 +563,7 @@ describe('share groups', () => {
     await fetch('a', 0, { topics });
     for (const topic of subscribedTopicNames)
       await broker.done(broker.leader(topic).append(buildBatch(['x'.repeat(100_000)]), -1, 60_000).committed!);
-    const { responses } = broker.services.memory;
+    const { responses } = broker.memory;
     const { maxMessageBytes } = broker.leader().log.config;
     responses.add(responses.limitBytes - maxMessageBytes);
     const startedAt = broker.world.nowMs;
@@ -579,7 +579,7 @@ describe('share groups', () => {
     broker = await startBroker({ memory });
     await join('a');
     const bytes = memory.size.bytes;
-    const write = vi.spyOn(broker.services.share.states, 'write').mockRejectedValue(new KafkaError('COORDINATOR_NOT_AVAILABLE'));
+    const write = vi.spyOn(broker.features.share.states, 'write').mockRejectedValue(new KafkaError('COORDINATOR_NOT_AVAILABLE'));
 
     await fetch('a', 0, { maxWaitMs: 5_000 });
     const attempts = write.mock.calls.length;
@@ -600,7 +600,7 @@ describe('share groups', () => {
       subscribedTopicNames: ['orders', 'bills'],
     });
     const bytes = memory.size.bytes;
-    const { states } = broker.services.share;
+    const { states } = broker.features.share;
     const read = states.read.bind(states);
     const delay = Promise.withResolvers<void>();
     vi.spyOn(states, 'read').mockImplementationOnce(async (...request) => {

@@ -2,8 +2,9 @@ import { findOfflineReplicas, isInternalTopic, isValidTopicName, type TopicImage
 import { KafkaError, type ResponseInput, zeroUuid } from '#protocol';
 import { type DescribeTopicPartitionsRequest, describeTopicPartitions } from '#protocol/apis/describe-topic-partitions.ts';
 import { authorizedTopicOperations, operationsNotRequested } from '../requests/authorized-operations.ts';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
+import type { TopicDependencies } from './dependencies.ts';
 
 type TopicPartitionsResponse = ResponseInput<typeof describeTopicPartitions>;
 type TopicResponse = TopicPartitionsResponse['topics'][number];
@@ -28,18 +29,16 @@ export const handleDescribeTopicPartitions = handler(
       nextCursor: null,
     }),
   },
-  async (request, context) => {
+  async (request, context, dependencies: TopicDependencies) => {
+    const { clock, configs, image } = dependencies;
     if ((request.cursor?.partitionIndex ?? 0) < 0) {
       throw new KafkaError('INVALID_REQUEST', `the partition index of the cursor is negative: ${request.cursor?.partitionIndex}`);
     }
-    const limit = Math.min(
-      Math.max(request.responsePartitionLimit, 1),
-      context.configs.staticBrokerNumber('max.request.partition.size.limit'),
-    );
+    const limit = Math.min(Math.max(request.responsePartitionLimit, 1), configs.staticBrokerNumber('max.request.partition.size.limit'));
     const topics: TopicResponse[] = [];
     let left = limit;
-    const { scheduler } = context.clock;
-    const { names, denied } = await requestedTopicNames(request, context);
+    const { scheduler } = clock;
+    const { names, denied } = await requestedTopicNames(request, context, dependencies);
     const respond = (nextCursor: TopicPartitionsResponse['nextCursor']) => ({
       throttleTimeMs: 0,
       topics: [...topics, ...denied.map(deniedTopicResponse)],
@@ -48,7 +47,7 @@ export const handleDescribeTopicPartitions = handler(
     for (const name of names) {
       const pause = scheduler.pause();
       if (pause !== undefined) await pause;
-      const topic = context.image.topics.byName(name);
+      const topic = image().topics.byName(name);
       if (topic === undefined) {
         topics.push(unknownTopicResponse(name, context));
         continue;
@@ -56,7 +55,7 @@ export const handleDescribeTopicPartitions = handler(
       const first = name === request.cursor?.topicName ? request.cursor.partitionIndex : 0;
       if (left === 0) return respond({ topicName: name, partitionIndex: first });
       const page = topic.partitions.slice(first, first + left);
-      topics.push(describeTopic(topic, page, context));
+      topics.push(describeTopic(topic, page, context, dependencies));
       left -= page.length;
       const next = first + page.length;
       if (next < topic.partitions.length) return respond({ topicName: name, partitionIndex: next });
@@ -68,10 +67,15 @@ export const handleDescribeTopicPartitions = handler(
 /** Returns the names from the cursor on, and the requested names that the caller may not describe. */
 async function requestedTopicNames(
   request: DescribeTopicPartitionsRequest,
-  { clock, image, caller }: Context,
+  { caller }: Context,
+  { clock, image }: TopicDependencies,
 ): Promise<{ readonly names: readonly string[]; readonly denied: readonly string[] }> {
   const all = request.topics.length === 0;
-  const names = all ? image.topics.all().map(({ name }) => name) : request.topics.map(({ name }) => name);
+  const names = all
+    ? image()
+        .topics.all()
+        .map(({ name }) => name)
+    : request.topics.map(({ name }) => name);
   const from = request.cursor?.topicName ?? '';
   const mayDescribe = (topic: string) => (all ? caller.mayAsFilter('describe', { topic }) : caller.may('describe', { topic }));
   const isAllowed = await clock.scheduler.map(names, mayDescribe);
@@ -106,7 +110,12 @@ function unknownTopicResponse(name: string, { caller }: Context): TopicResponse 
   };
 }
 
-function describeTopic(topic: TopicImage, partitions: TopicImage['partitions'], context: Context): TopicResponse {
+function describeTopic(
+  topic: TopicImage,
+  partitions: TopicImage['partitions'],
+  { caller }: Context,
+  { image }: TopicDependencies,
+): TopicResponse {
   return {
     errorCode: 'NONE',
     name: topic.name,
@@ -121,8 +130,8 @@ function describeTopic(topic: TopicImage, partitions: TopicImage['partitions'], 
       isrNodes: [...partition.isr],
       eligibleLeaderReplicas: [...partition.elr],
       lastKnownElr: [...partition.lastKnownElr],
-      offlineReplicas: findOfflineReplicas(context.image, partition),
+      offlineReplicas: findOfflineReplicas(image(), partition),
     })),
-    topicAuthorizedOperations: authorizedTopicOperations(topic.name, context.caller),
+    topicAuthorizedOperations: authorizedTopicOperations(topic.name, caller),
   };
 }

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { topicRecords } from '#metadata/testing.ts';
 import { type RequestInput, zeroUuid } from '#protocol';
 import { metadata } from '#protocol/apis/metadata.ts';
-import { billsId, decodeFrame, fenceBrokerRecord, ordersId, TestBroker } from '../testing.ts';
+import { billsId, clusterId, decodeFrame, fenceBrokerRecord, ordersId, TestBroker } from '../testing.ts';
 
 const metadataVersions = Array.from({ length: 14 }, (_, version) => version);
 const operationsNotRequested = -2147483648;
@@ -25,7 +25,7 @@ describe('Metadata for all topics', () => {
       { nodeId: 1, host: 'localhost', port: 8080, rack: null },
       { nodeId: 2, host: 'localhost', port: 8081, rack: version >= 1 ? 'b' : null },
     ]);
-    expect([response.clusterId, response.controllerId]).toEqual([version >= 2 ? broker.services.clusterId : null, version >= 1 ? 2 : -1]);
+    expect([response.clusterId, response.controllerId]).toEqual([version >= 2 ? clusterId : null, version >= 1 ? 2 : -1]);
     expect(response.topics.map(({ name, topicId, errorCode }) => [name, topicId, errorCode])).toEqual([
       ['bills', version >= 10 ? billsId : zeroUuid, 'NONE'],
       ['orders', version >= 10 ? ordersId : zeroUuid, 'NONE'],
@@ -171,7 +171,7 @@ describe('Metadata for a missing topic', () => {
     await broker.send(metadata, 9, { topics: [{ name: 'fresh' }] });
     await broker.pass(1);
 
-    expect(broker.lines).toEqual(['could not auto-create a topic']);
+    expect(broker.lines).toEqual(['could not auto-create topics']);
   });
 });
 
@@ -210,22 +210,22 @@ describe('Metadata during a topic creation', () => {
     { topics: null },
   ])('a Metadata request for $topics does not wait for a pending topic creation', async (request) => {
     const { broker } = await startTopicCreation();
-    const before = broker.services.clock.monotonic();
+    const before = broker.clock.monotonic();
 
     const { topics } = await broker.send(metadata, 9, request);
 
     expect(topics).toContainEqual(expect.objectContaining({ name: 'orders', errorCode: 'NONE' }));
-    expect(broker.services.clock.monotonic()).toBe(before);
+    expect(broker.clock.monotonic()).toBe(before);
   });
 
   test('a Metadata request waits at most 3 s for the creation of a topic, and then returns LEADER_NOT_AVAILABLE', async () => {
     const { broker, first } = await startTopicCreation();
-    const before = broker.services.clock.monotonic();
+    const before = broker.clock.monotonic();
 
     const { topics } = decodeFrame(metadata, 9, await broker.done(first));
 
     expect(topics).toMatchObject([{ name: 'fresh', errorCode: 'LEADER_NOT_AVAILABLE' }]);
-    expect(broker.services.clock.monotonic() - before).toBe(3_000);
+    expect(broker.clock.monotonic() - before).toBe(3_000);
   });
 });
 

@@ -3,10 +3,10 @@ import { KafkaError, type ResponseInput, zeroUuid } from '#protocol';
 import { type MetadataRequest, metadata } from '#protocol/apis/metadata.ts';
 import { advertisedControllerId } from '../membership/advertised-controller.ts';
 import { authorizedClusterOperations, authorizedTopicOperations, operationsNotRequested } from '../requests/authorized-operations.ts';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
-import { isAutoCreationEnabled, mayCreateTopic } from './auto-create-topics.ts';
-import { missingTopicError, waitForUsableTopics } from './usable-topics.ts';
+import type { TopicDependencies } from './dependencies.ts';
+import { mayCreateTopic } from './topic-creator.ts';
 
 type MetadataResponseInput = ResponseInput<typeof metadata>;
 type TopicResponse = MetadataResponseInput['topics'][number];
@@ -31,31 +31,34 @@ export const handleMetadata = handler(
       errorCode: error.errorName,
     }),
   },
-  async (request, context): Promise<MetadataResponseInput> => {
+  async (request, context, dependencies: TopicDependencies): Promise<MetadataResponseInput> => {
+    const { caller } = context;
+    const { addressOf, clusterId, topicCreator } = dependencies;
     // Only a request for specific topics waits for pending topic creations.
     if (!requestsAllTopics(request, context))
-      await waitForUsableTopics(await requestedTopicNames(request, context), request.allowAutoTopicCreation, context);
-    const topics = await findTopics(request, context);
+      await topicCreator.waitUntilUsable(await requestedTopicNames(request, context, dependencies), request.allowAutoTopicCreation, caller);
+    const topics = await findTopics(request, context, dependencies);
     return {
       throttleTimeMs: 0,
-      brokers: context.image.brokers
-        .all()
+      brokers: dependencies
+        .image()
+        .brokers.all()
         .filter(({ fenced }) => !fenced)
         .flatMap(({ id, rack }) => {
-          const address = context.addressOf(id, context.caller.local);
+          const address = addressOf(id, caller.local);
           return address === undefined ? [] : [{ nodeId: id, host: address.host, port: address.port, rack }];
         }),
-      clusterId: context.clusterId ?? null,
-      controllerId: advertisedControllerId(context),
+      clusterId: clusterId() ?? null,
+      controllerId: advertisedControllerId(dependencies),
       topics: topics.map((topic) => ({
         ...topic,
         topicAuthorizedOperations:
           request.includeTopicAuthorizedOperations && typeof topic.name === 'string' && topic.errorCode !== 'TOPIC_AUTHORIZATION_FAILED'
-            ? authorizedTopicOperations(topic.name, context.caller)
+            ? authorizedTopicOperations(topic.name, caller)
             : operationsNotRequested,
       })),
       clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
-        ? authorizedClusterOperations(context.caller)
+        ? authorizedClusterOperations(caller)
         : operationsNotRequested,
       errorCode: 'NONE',
     };
@@ -67,34 +70,36 @@ function requestsAllTopics({ topics }: MetadataRequest, { apiVersion }: Context)
 }
 
 /** Returns the valid names of the requested topics that the caller may describe, including names of topics that do not exist. */
-async function requestedTopicNames(request: MetadataRequest, context: Context): Promise<string[]> {
-  const names = await context.clock.scheduler.map(request.topics!, ({ name: requested, topicId }) => {
-    const name = topicId === zeroUuid ? requested : context.image.topics.byId(topicId)?.name;
-    return typeof name === 'string' && isValidTopicName(name) && context.caller.mayAsFilter('describe', { topic: name }) ? name : undefined;
+async function requestedTopicNames(request: MetadataRequest, { caller }: Context, { clock, image }: TopicDependencies): Promise<string[]> {
+  const names = await clock.scheduler.map(request.topics!, ({ name: requested, topicId }) => {
+    const name = topicId === zeroUuid ? requested : image().topics.byId(topicId)?.name;
+    return typeof name === 'string' && isValidTopicName(name) && caller.mayAsFilter('describe', { topic: name }) ? name : undefined;
   });
   return names.filter((name) => name !== undefined);
 }
 
-async function findTopics(request: MetadataRequest, context: Context): Promise<TopicResponse[]> {
-  const { topics } = context.image;
+async function findTopics(request: MetadataRequest, context: Context, dependencies: TopicDependencies): Promise<TopicResponse[]> {
+  const { apiVersion, caller } = context;
+  const { clock, image, topicCreator } = dependencies;
+  const { topics } = image();
   if (requestsAllTopics(request, context)) {
-    const visible = topics.all().filter(({ name }) => context.caller.mayAsFilter('describe', { topic: name }));
-    return context.clock.scheduler.map(visible, (topic) => describeTopic(topic, context));
+    const visible = topics.all().filter(({ name }) => caller.mayAsFilter('describe', { topic: name }));
+    return clock.scheduler.map(visible, (topic) => describeTopic(topic, dependencies));
   }
-  return context.clock.scheduler.map(request.topics!, (requested) => {
+  return clock.scheduler.map(request.topics!, (requested) => {
     const byId = requested.topicId !== zeroUuid;
-    if (context.apiVersion < 12 && (byId || requested.name === null))
-      throw new KafkaError('INVALID_REQUEST', `Metadata version ${context.apiVersion} does not support topic ids, request topics by name`);
+    if (apiVersion < 12 && (byId || requested.name === null))
+      throw new KafkaError('INVALID_REQUEST', `Metadata version ${apiVersion} does not support topic ids, request topics by name`);
     if (!byId && (requested.name === null || !isValidTopicName(requested.name)))
       return topicErrorResponse(requested, 'INVALID_TOPIC_EXCEPTION');
     const topic = byId ? topics.byId(requested.topicId) : topics.byName(requested.name!);
     if (topic === undefined && byId) return topicErrorResponse(requested, 'UNKNOWN_TOPIC_ID');
     // Check the name before the topic, so that a caller without access cannot find out whether the topic exists.
     const name = topic?.name ?? requested.name!;
-    if (!context.caller.may('describe', { topic: name })) return topicErrorResponse(requested, 'TOPIC_AUTHORIZATION_FAILED');
-    if (topic !== undefined) return describeTopic(topic, context);
-    const isCreationDenied = request.allowAutoTopicCreation && isAutoCreationEnabled(context) && !mayCreateTopic(name, context);
-    return topicErrorResponse(requested, isCreationDenied ? 'TOPIC_AUTHORIZATION_FAILED' : missingTopicError(name, context));
+    if (!caller.may('describe', { topic: name })) return topicErrorResponse(requested, 'TOPIC_AUTHORIZATION_FAILED');
+    if (topic !== undefined) return describeTopic(topic, dependencies);
+    const isCreationDenied = request.allowAutoTopicCreation && topicCreator.isAutoCreationEnabled && !mayCreateTopic(name, caller);
+    return topicErrorResponse(requested, isCreationDenied ? 'TOPIC_AUTHORIZATION_FAILED' : topicCreator.missingTopicError(name));
   });
 }
 
@@ -103,18 +108,18 @@ function topicErrorResponse(requested: { name: string | null; topicId: string },
   return { errorCode, name: topicId === zeroUuid ? requested.name : null, topicId, isInternal: false, partitions: [] };
 }
 
-function describeTopic(topic: TopicImage, context: Context): TopicResponse {
+function describeTopic(topic: TopicImage, dependencies: TopicDependencies): TopicResponse {
   return {
     errorCode: 'NONE',
     name: topic.name,
     topicId: topic.id,
     isInternal: isInternalTopic(topic.name),
-    partitions: topic.partitions.map((partition) => describePartition(partition, context)),
+    partitions: topic.partitions.map((partition) => describePartition(partition, dependencies)),
   };
 }
 
-function describePartition(partition: PartitionImage, context: Context): TopicResponse['partitions'][number] {
-  const hasLeader = context.image.brokers.get(partition.leader) !== undefined;
+function describePartition(partition: PartitionImage, { image }: TopicDependencies): TopicResponse['partitions'][number] {
+  const hasLeader = image().brokers.get(partition.leader) !== undefined;
   return {
     errorCode: hasLeader ? 'NONE' : 'LEADER_NOT_AVAILABLE',
     partitionIndex: partition.partition,
@@ -122,6 +127,6 @@ function describePartition(partition: PartitionImage, context: Context): TopicRe
     leaderEpoch: partition.leaderEpoch,
     replicaNodes: [...partition.replicas],
     isrNodes: [...partition.isr],
-    offlineReplicas: findOfflineReplicas(context.image, partition),
+    offlineReplicas: findOfflineReplicas(image(), partition),
   };
 }

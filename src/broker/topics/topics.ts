@@ -1,6 +1,6 @@
-import type { TopicImage } from '#metadata';
+import type { MetadataImage, TopicImage } from '#metadata';
 import { type AclOperation, KafkaError, zeroUuid } from '#protocol';
-import type { Context } from '../requests/context.ts';
+import type { Caller } from '../requests/caller.ts';
 
 /**
  * Finds a topic by name or id, for a caller that is authorized for an operation on it. A caller without access gets the same error for a
@@ -11,16 +11,16 @@ import type { Context } from '../requests/context.ts';
 export function resolveTopic(
   operation: AclOperation,
   { name, topicId, byId }: { readonly name: string; readonly topicId: string; readonly byId: boolean },
-  context: Pick<Context, 'image' | 'caller'>,
+  caller: Caller,
+  { topics }: MetadataImage,
 ): TopicImage {
-  const { topics } = context.image;
   if (byId) {
     const topic = topicId === zeroUuid ? undefined : topics.byId(topicId);
     if (topic === undefined) throw new KafkaError('UNKNOWN_TOPIC_ID', `topic id ${topicId} does not exist`);
-    context.caller.authorize(operation, { topic: topic.name });
+    caller.authorize(operation, { topic: topic.name });
     return topic;
   }
-  context.caller.authorize(operation, { topic: name });
+  caller.authorize(operation, { topic: name });
   const topic = topics.byName(name);
   if (topic === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`);
   return topic;

@@ -1,8 +1,9 @@
 import { asKafkaError, type ErrorName, type ResponseInput } from '#protocol';
 import { type AddPartitionsToTxnRequest, addPartitionsToTxn } from '#protocol/apis/add-partitions-to-txn.ts';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
 import { anyBroker } from '../requests/sender.ts';
+import type { TransactionDependencies } from './dependencies.ts';
 
 type RequestedTopics = AddPartitionsToTxnRequest['v3AndBelowTopics'];
 type Transaction = AddPartitionsToTxnRequest['transactions'][number];
@@ -27,13 +28,13 @@ export const handleAddPartitionsToTxn = handler(
         ? { throttleTimeMs: 0, errorCode: errorName, resultsByTransaction: [] }
         : { throttleTimeMs: 0, resultsByTopicV3AndBelow: buildTopicResults(v3AndBelowTopics, () => errorName) },
   },
-  async (request, context): Promise<ResponseInput<typeof addPartitionsToTxn>> => {
+  async (request, context, dependencies: TransactionDependencies): Promise<ResponseInput<typeof addPartitionsToTxn>> => {
     if (context.apiVersion >= 4)
       return {
         throttleTimeMs: 0,
         errorCode: 'NONE',
-        resultsByTransaction: await context.clock.scheduler.map(request.transactions, (transaction) =>
-          addOrVerifyPartitions(transaction, context),
+        resultsByTransaction: await dependencies.clock.scheduler.map(request.transactions, (transaction) =>
+          addOrVerifyPartitions(transaction, context, dependencies),
         ),
       };
     const { v3AndBelowTransactionalId, v3AndBelowProducerId, v3AndBelowProducerEpoch, v3AndBelowTopics } = request;
@@ -42,17 +43,17 @@ export const handleAddPartitionsToTxn = handler(
       producerId: v3AndBelowProducerId,
       producerEpoch: v3AndBelowProducerEpoch,
     };
-    const response = await addPartitions({ ...producer, topics: v3AndBelowTopics }, 0, context);
+    const response = await addPartitions({ ...producer, topics: v3AndBelowTopics }, 0, context, dependencies);
     const lookup: PartitionErrorLookup = (topic, partition) => convertFencedError(context.apiVersion, response(topic, partition));
     return { throttleTimeMs: 0, resultsByTopicV3AndBelow: buildTopicResults(v3AndBelowTopics, lookup) };
   },
 );
 
-async function addOrVerifyPartitions(transaction: Transaction, context: Context) {
+async function addOrVerifyPartitions(transaction: Transaction, context: Context, dependencies: TransactionDependencies) {
   const { transactionalId, topics, verifyOnly } = transaction;
   const response = verifyOnly
-    ? await verifyPartitions(transaction, context)
-    : await addPartitions(transaction, transactionVersion2, context);
+    ? await verifyPartitions(transaction, dependencies)
+    : await addPartitions(transaction, transactionVersion2, context, dependencies);
   return { transactionalId, topicResults: buildTopicResults(topics, response) };
 }
 
@@ -61,27 +62,31 @@ async function addPartitions(
   transaction: Omit<Transaction, 'verifyOnly'>,
   clientVersion: number,
   context: Context,
+  dependencies: TransactionDependencies,
 ): Promise<PartitionErrorLookup> {
   const { topics, ...producer } = transaction;
   const { transactionalId } = transaction;
   if (!context.caller.may('write', { transactionalId })) return () => 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED';
   const rejected: PartitionErrors = new Map();
   for (const { name, partitions } of topics) {
-    const errors = findPartitionErrors(name, partitions, context);
+    const errors = findPartitionErrors(name, partitions, context, dependencies);
     if (errors.size > 0) rejected.set(name, errors);
   }
   if (rejected.size > 0) return (topic, partition) => rejected.get(topic)?.get(partition) ?? 'OPERATION_NOT_ATTEMPTED';
   const error = await errorNameOf(() =>
-    context.transactions.addPartitions({ ...producer, partitions: partitionsByTopic(topics), clientVersion }),
+    dependencies.transactions.addPartitions({ ...producer, partitions: partitionsByTopic(topics), clientVersion }),
   );
   return () => error;
 }
 
-async function verifyPartitions({ topics, ...producer }: Transaction, context: Context): Promise<PartitionErrorLookup> {
+async function verifyPartitions(
+  { topics, ...producer }: Transaction,
+  { transactions }: TransactionDependencies,
+): Promise<PartitionErrorLookup> {
   const responses: PartitionErrors = new Map(topics.map(({ name }) => [name, new Map()]));
   const ask = async (topic: string, partition: number) => {
     const partitions = new Map([[topic, new Set([partition])]]);
-    const error = await errorNameOf(() => context.transactions.verifyPartition({ ...producer, partitions }));
+    const error = await errorNameOf(() => transactions.verifyPartition({ ...producer, partitions }));
     responses.get(topic)!.set(partition, error);
   };
   await Promise.all(topics.flatMap(({ name, partitions }) => partitions.map((partition) => ask(name, partition))));
@@ -89,9 +94,14 @@ async function verifyPartitions({ topics, ...producer }: Transaction, context: C
 }
 
 /** Returns the errors of the partitions that the caller may not write, or that do not exist. */
-function findPartitionErrors(topic: string, partitions: readonly number[], context: Context): Map<number, ErrorName> {
-  const mayWrite = context.caller.may('write', { topic });
-  const existing = mayWrite ? context.image.topics.byName(topic)?.partitions : undefined;
+function findPartitionErrors(
+  topic: string,
+  partitions: readonly number[],
+  { caller }: Context,
+  { image }: TransactionDependencies,
+): Map<number, ErrorName> {
+  const mayWrite = caller.may('write', { topic });
+  const existing = mayWrite ? image().topics.byName(topic)?.partitions : undefined;
   const error = mayWrite ? 'UNKNOWN_TOPIC_OR_PARTITION' : 'TOPIC_AUTHORIZATION_FAILED';
   return new Map(partitions.filter((partition) => existing?.[partition] === undefined).map((partition) => [partition, error]));
 }

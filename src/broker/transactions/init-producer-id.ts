@@ -1,7 +1,8 @@
 import { KafkaError, type ResponseInput } from '#protocol';
 import { type InitProducerIdRequest, initProducerId } from '#protocol/apis/init-producer-id.ts';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
+import type { TransactionDependencies } from './dependencies.ts';
 import { convertFencedError } from './transactions.ts';
 
 type ProducerIdResponse = ResponseInput<typeof initProducerId>;
@@ -12,9 +13,9 @@ const noProducerId = { producerId: -1n, producerEpoch: -1 };
 export const handleInitProducerId = handler(
   initProducerId,
   { versions: '0-5', access: 'per resource', failed: (_, error) => ({ throttleTimeMs: 0, errorCode: error.errorName, ...noProducerId }) },
-  async (request, context): Promise<ProducerIdResponse> => {
-    const { transactionalId, producerId, producerEpoch } = request;
+  async (request, context, dependencies: TransactionDependencies): Promise<ProducerIdResponse> => {
     const { caller } = context;
+    const { transactionalId, producerId, producerEpoch } = request;
     if (transactionalId !== null) caller.authorize('write', { transactionalId });
     // Every client that may write to a topic may do so idempotently (KIP-679).
     else if (!caller.mayOnAny('write', 'topic')) caller.authorize('idempotent-write', 'cluster');
@@ -24,9 +25,9 @@ export const handleInitProducerId = handler(
         `producer id ${producerId} and producer epoch ${producerEpoch} must both be set or both be -1`,
       );
     }
-    if (transactionalId !== null) return initTransactionalProducer(transactionalId, request, context);
+    if (transactionalId !== null) return initTransactionalProducer(transactionalId, request, context, dependencies);
     // Ignore the producer id in the request (KIP-360), because it may belong to another producer. Kafka also assigns a new id (I5).
-    return { throttleTimeMs: 0, errorCode: 'NONE', producerId: await context.producerIds.next(), producerEpoch: 0 };
+    return { throttleTimeMs: 0, errorCode: 'NONE', producerId: await dependencies.producerIds.next(), producerEpoch: 0 };
   },
 );
 
@@ -34,6 +35,7 @@ async function initTransactionalProducer(
   transactionalId: string,
   request: InitProducerIdRequest,
   context: Context,
+  { transactions }: TransactionDependencies,
 ): Promise<ProducerIdResponse> {
   if (transactionalId === '') throw new KafkaError('INVALID_REQUEST', 'the transactional id of InitProducerId is empty');
   const { producerId, producerEpoch, transactionTimeoutMs: timeoutMs } = request;
@@ -41,7 +43,7 @@ async function initTransactionalProducer(
   const { errorCode, producer = noProducerId } = await convertFencedError(
     4,
     context,
-    context.transactions.initProducerId({ transactionalId, timeoutMs, currentProducer: known }),
+    transactions.initProducerId({ transactionalId, timeoutMs, currentProducer: known }),
   );
   return { throttleTimeMs: 0, errorCode, ...producer };
 }

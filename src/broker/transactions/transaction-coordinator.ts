@@ -8,7 +8,7 @@ import type { ProducerIdManager } from './producer-id-manager.ts';
 
 export interface TransactionCoordinatorOptions {
   readonly clock: Clock;
-  readonly log: Logger;
+  readonly logger: Logger;
   readonly image: () => MetadataImage;
   readonly configs: EffectiveConfigs;
   readonly coordinators: Coordinators;
@@ -16,16 +16,16 @@ export interface TransactionCoordinatorOptions {
   readonly producerIds: ProducerIdManager;
   /** Sends transaction markers to a broker, which may be this broker. */
   readonly sendMarkers: (brokerId: number, request: WriteTxnMarkersRequestInput) => Promise<WriteTxnMarkersResponse>;
-  readonly onFatalError: (error: unknown) => void;
+  readonly onFatalError: ((error: unknown) => void) | undefined;
 }
 
 /** Creates this broker's transaction coordinator and connects it to the partitions of __transaction_state. */
 export function startTransactionCoordinator(options: TransactionCoordinatorOptions): TransactionService {
-  const { clock, log, image, configs, coordinators, memory, producerIds, sendMarkers, onFatalError } = options;
+  const { clock, logger, image, configs, coordinators, memory, producerIds, sendMarkers, onFatalError } = options;
   const number = (name: string) => configs.brokerNumber(image(), name);
   const service = new TransactionService({
     clock,
-    logger: log,
+    logger,
     memory,
     settings: {
       timeoutCheckMs: number('transaction.abort.timed.out.transaction.cleanup.interval.ms'),
@@ -37,7 +37,7 @@ export function startTransactionCoordinator(options: TransactionCoordinatorOptio
     nextProducerId: () => producerIds.next(),
     leaderOf: (topic, partition) => image().topics.byName(topic)?.partitions[partition]?.leader,
     send: sendMarkers,
-    onFatalError,
+    onFatalError: (error) => onFatalError?.(error),
   });
   coordinators.add('transaction', transactionsTopic, service);
   return service;

@@ -210,7 +210,7 @@ test('AddOffsetsToTxn creates __consumer_offsets if it is missing', async () => 
   expect(await addOffsets()).toBe('COORDINATOR_NOT_AVAILABLE');
   expect(created).toEqual([offsetsTopic.name]);
 
-  broker.services.coordinators.add('group', offsetsTopic, { becomeLeader() {}, resign() {} });
+  broker.features.coordinators.add('group', offsetsTopic, { becomeLeader() {}, resign() {} });
   await broker.createTopic(offsetsTopic.name, offsetsTopicId, [2, 1]);
 
   expect(await addOffsets()).toBe('NONE');

@@ -6,9 +6,9 @@ import { describeTransactions } from '#protocol/apis/describe-transactions.ts';
 import { endTxn } from '#protocol/apis/end-txn.ts';
 import { type ListTransactionsRequest, listTransactions } from '#protocol/apis/list-transactions.ts';
 import { offsetsTopic } from '../coordination/internal-topics.ts';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
-import { waitForCoordinatorTopic } from '../topics/usable-topics.ts';
+import type { TransactionDependencies } from './dependencies.ts';
 
 type DescribedTransaction = ResponseInput<typeof describeTransactions>['transactionStates'][number];
 
@@ -20,17 +20,21 @@ const noProducerId = { producerId: -1n, producerEpoch: -1 };
 export const handleAddOffsetsToTxn = handler(
   addOffsetsToTxn,
   { versions: '0-4', access: 'per resource' },
-  async (request, context): Promise<ResponseInput<typeof addOffsetsToTxn>> => {
+  async (
+    request,
+    context,
+    { coordinators, topicCreator, transactions }: TransactionDependencies,
+  ): Promise<ResponseInput<typeof addOffsetsToTxn>> => {
     const { transactionalId, groupId, producerId, producerEpoch } = request;
     authorizeWrite(transactionalId, context);
     context.caller.authorize('read', { group: groupId });
     // Older producers send AddOffsetsToTxn before FindCoordinator for the group, so __consumer_offsets may not exist yet.
-    await waitForCoordinatorTopic(0, context);
-    const partitions = new Map([[offsetsTopic.name, new Set([context.coordinators.partitionOf('group', groupId, context)])]]);
+    await topicCreator.waitForCoordinatorTopic(0, context.caller);
+    const partitions = new Map([[offsetsTopic.name, new Set([coordinators.partitionOf('group', groupId)])]]);
     await convertFencedError(
       2,
       context,
-      context.transactions.addPartitions({ transactionalId, producerId, producerEpoch, partitions, clientVersion: 0 }),
+      transactions.addPartitions({ transactionalId, producerId, producerEpoch, partitions, clientVersion: 0 }),
     );
     return { throttleTimeMs: 0, errorCode: 'NONE' };
   },
@@ -43,10 +47,14 @@ export const handleAddOffsetsToTxn = handler(
 export const handleEndTxn = handler(
   endTxn,
   { versions: '0-5', access: 'per resource', failed: (_, { errorName }) => ({ throttleTimeMs: 0, errorCode: errorName, ...noProducerId }) },
-  async ({ transactionalId, producerId, producerEpoch, committed }, context): Promise<ResponseInput<typeof endTxn>> => {
+  async (
+    { transactionalId, producerId, producerEpoch, committed },
+    context,
+    { transactions }: TransactionDependencies,
+  ): Promise<ResponseInput<typeof endTxn>> => {
     authorizeWrite(transactionalId, context);
     const clientVersion = context.apiVersion >= firstVersionWithEpochBump ? 2 : 0;
-    const ended = context.transactions.endTxn({ transactionalId, producerId, producerEpoch, committed, clientVersion });
+    const ended = transactions.endTxn({ transactionalId, producerId, producerEpoch, committed, clientVersion });
     const { errorCode, producer = noProducerId } = await convertFencedError(2, context, ended);
     return { throttleTimeMs: 0, errorCode, ...producer };
   },
@@ -63,9 +71,9 @@ export const handleDescribeTransactions = handler(
       transactionStates: transactionalIds.map((id) => transactionErrorResponse(id, error)),
     }),
   },
-  async ({ transactionalIds }, context) => ({
+  async ({ transactionalIds }, context, dependencies: TransactionDependencies) => ({
     throttleTimeMs: 0,
-    transactionStates: await context.clock.scheduler.map(transactionalIds, (id) => describeTransaction(id, context)),
+    transactionStates: await dependencies.clock.scheduler.map(transactionalIds, (id) => describeTransaction(id, context, dependencies)),
   }),
 );
 
@@ -78,13 +86,13 @@ export const handleListTransactions = handler(
     afterCatchUp: true,
     failed: (_, { errorName }) => ({ throttleTimeMs: 0, errorCode: errorName, unknownStateFilters: [], transactionStates: [] }),
   },
-  async (request, context): Promise<ResponseInput<typeof listTransactions>> => {
+  async (request, { caller }, { clock, transactions }: TransactionDependencies): Promise<ResponseInput<typeof listTransactions>> => {
     const unknownStateFilters = request.stateFilters.filter((state) => !transactionStatuses.some((known) => known === state));
     const matchesName = request.transactionalIdPattern ? compileNamePattern(request.transactionalIdPattern) : () => true;
-    const found = await context.transactions.list(buildTransactionFilter(request));
-    const isWanted = await context.clock.scheduler.map(
+    const found = await transactions.list(buildTransactionFilter(request));
+    const isWanted = await clock.scheduler.map(
       found,
-      ({ transactionalId }) => context.caller.mayAsFilter('describe', { transactionalId }) && matchesName(transactionalId),
+      ({ transactionalId }) => caller.mayAsFilter('describe', { transactionalId }) && matchesName(transactionalId),
     );
     const transactionStates = found
       .filter((_, index) => isWanted[index])
@@ -93,10 +101,14 @@ export const handleListTransactions = handler(
   },
 );
 
-async function describeTransaction(transactionalId: string, context: Context): Promise<DescribedTransaction> {
+async function describeTransaction(
+  transactionalId: string,
+  { caller }: Context,
+  { transactions }: TransactionDependencies,
+): Promise<DescribedTransaction> {
   try {
-    context.caller.authorize('describe', { transactionalId });
-    const { status, timeoutMs, startMs, producerId, producerEpoch, partitions } = await context.transactions.describe(transactionalId);
+    caller.authorize('describe', { transactionalId });
+    const { status, timeoutMs, startMs, producerId, producerEpoch, partitions } = await transactions.describe(transactionalId);
     const topics = Array.from(partitions, ([topic, indexes]) => ({ topic, partitions: [...indexes] }));
     return {
       errorCode: 'NONE',
@@ -106,7 +118,7 @@ async function describeTransaction(transactionalId: string, context: Context): P
       transactionStartTimeMs: BigInt(startMs),
       producerId,
       producerEpoch,
-      topics: topics.filter(({ topic }) => context.caller.mayAsFilter('describe', { topic })),
+      topics: topics.filter(({ topic }) => caller.mayAsFilter('describe', { topic })),
     };
   } catch (error) {
     return transactionErrorResponse(transactionalId, error);
@@ -140,8 +152,8 @@ function buildTransactionFilter({ stateFilters, producerIdFilters, durationFilte
   };
 }
 
-function authorizeWrite(transactionalId: string, context: Context): void {
-  context.caller.authorize('write', { transactionalId });
+function authorizeWrite(transactionalId: string, { caller }: Context): void {
+  caller.authorize('write', { transactionalId });
 }
 
 /**

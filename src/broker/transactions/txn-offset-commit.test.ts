@@ -29,8 +29,8 @@ beforeEach(async () => {
 
 async function send({ topic, partition, adds, ...check }: TransactionCheck): Promise<void> {
   const partitions = new Map([[topic, new Set([partition])]]);
-  if (adds) await broker.services.transactions.addPartitions({ ...check, partitions, clientVersion: 2 });
-  else await broker.services.transactions.verifyPartition({ ...check, partitions });
+  if (adds) await broker.features.transactions.addPartitions({ ...check, partitions, clientVersion: 2 });
+  else await broker.features.transactions.verifyPartition({ ...check, partitions });
 }
 
 function dispatchOffsetCommit(

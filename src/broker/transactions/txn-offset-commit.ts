@@ -4,8 +4,9 @@ import { type TxnOffsetCommitRequest, txnOffsetCommit } from '#protocol/apis/txn
 import type { TransactionVerification } from '#replication';
 import { offsetsTopic } from '../coordination/internal-topics.ts';
 import { commitExistingPartitions, topicErrorResponse } from '../groups/offset-commit.ts';
-import type { Context } from '../requests/context.ts';
+import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
+import type { TransactionDependencies } from './dependencies.ts';
 
 /**
  * The first TxnOffsetCommit version in which the broker, not the producer, adds the partition of __consumer_offsets to the transaction
@@ -25,34 +26,43 @@ export const handleTxnOffsetCommit = handler(
       topics: request.topics.map((topic) => topicErrorResponse(topic, errorName)),
     }),
   },
-  async (request, context) => {
+  async (request, context, dependencies: TransactionDependencies) => {
+    const { apiVersion, caller } = context;
     const { transactionalId, groupId } = request;
-    context.caller.authorize('write', { transactionalId });
-    context.caller.authorize('read', { group: groupId });
-    const topics = await commitExistingPartitions(request.topics, context.apiVersion >= 6, context, (existing) =>
-      commitInTransaction(request, existing, context),
+    caller.authorize('write', { transactionalId });
+    caller.authorize('read', { group: groupId });
+    const topics = await commitExistingPartitions(request.topics, apiVersion >= 6, caller, dependencies.image(), (existing) =>
+      commitInTransaction(request, existing, context, dependencies),
     );
     return { throttleTimeMs: 0, topics };
   },
 );
 
 /** Verifies that the group's partition of __consumer_offsets was added to the transaction, then appends the offsets. */
-async function commitInTransaction(request: TxnOffsetCommitRequest, topics: readonly TopicToCommit[], context: Context) {
+async function commitInTransaction(
+  request: TxnOffsetCommitRequest,
+  topics: readonly TopicToCommit[],
+  context: Context,
+  dependencies: TransactionDependencies,
+) {
   const { groupId, producerId, producerEpoch, memberId, groupInstanceId, generationIdOrMemberEpoch } = request;
-  const index = context.coordinators.partitionOf('group', groupId, context);
+  const index = dependencies.coordinators.partitionOf('group', groupId);
   const transaction = { producerId, producerEpoch };
   const committer = { memberId, groupInstanceId, generationIdOrMemberEpoch };
-  return findOffsetsPartition(index, context).appendWhenVerified(transaction, buildVerification(request, index, context), (checkAgain) =>
-    context.groups.run('read', groupId, context, (groups, scope) => {
-      checkAgain();
-      return groups.offsets.commit(groupId, committer, topics, { transaction }, scope);
-    }),
+  return findOffsetsPartition(index, dependencies).appendWhenVerified(
+    transaction,
+    buildVerification(request, index, context, dependencies),
+    (checkAgain) =>
+      dependencies.groups.run('read', groupId, context.caller, (groups, scope) => {
+        checkAgain();
+        return groups.offsets.commit(groupId, committer, topics, { transaction }, scope);
+      }),
   );
 }
 
-function findOffsetsPartition(index: number, context: Context) {
+function findOffsetsPartition(index: number, { partitions }: TransactionDependencies) {
   try {
-    return context.partitions.leader(offsetsTopic.name, index);
+    return partitions.leader(offsetsTopic.name, index);
   } catch (error) {
     throw new KafkaError('NOT_COORDINATOR', `this broker does not coordinate the group: it does not lead ${offsetsTopic.name}-${index}`, {
       cause: error,
@@ -60,15 +70,19 @@ function findOffsetsPartition(index: number, context: Context) {
   }
 }
 
-function buildVerification(request: TxnOffsetCommitRequest, partition: number, context: Context): TransactionVerification {
+function buildVerification(
+  request: TxnOffsetCommitRequest,
+  partition: number,
+  { apiVersion }: Context,
+  { transactionVerifier }: TransactionDependencies,
+): TransactionVerification {
   const { transactionalId, producerId, producerEpoch } = request;
-  const { apiVersion } = context;
   const adds = apiVersion >= firstVersionAddingPartition;
   const check = { transactionalId, producerId, producerEpoch, topic: offsetsTopic.name, partition, adds };
   return {
     adds,
     verify: () =>
-      context.transactionVerifier.verify(check).catch((thrown: unknown) => {
+      transactionVerifier.verify(check).catch((thrown: unknown) => {
         const { errorName, message } = asKafkaError(thrown);
         throw new KafkaError(convertVerificationError(errorName, apiVersion), message);
       }),

@@ -2,8 +2,8 @@ import type { Scheduler } from '#platform';
 import { asKafkaError, buildEndTransactionMarker, type ErrorName } from '#protocol';
 import { type WriteTxnMarkersRequest, writeTxnMarkers } from '#protocol/apis/write-txn-markers.ts';
 import { offsetsTopic } from '../coordination/internal-topics.ts';
-import type { Context } from '../requests/context.ts';
 import { handler } from '../requests/handler.ts';
+import type { TransactionDependencies } from './dependencies.ts';
 
 type TransactionMarker = WriteTxnMarkersRequest['markers'][number];
 
@@ -29,32 +29,37 @@ export const handleWriteTxnMarkers = handler(
       })),
     }),
   },
-  async (request, context) => {
-    if (!context.caller.mayAsFilter('alter', 'cluster')) context.caller.authorize('cluster-action', 'cluster');
-    const { scheduler } = context.clock;
-    return { markers: await scheduler.map(request.markers, (marker) => writeToAllPartitions(marker, scheduler, context)) };
+  async (request, { caller }, dependencies: TransactionDependencies) => {
+    if (!caller.mayAsFilter('alter', 'cluster')) caller.authorize('cluster-action', 'cluster');
+    const { scheduler } = dependencies.clock;
+    return { markers: await scheduler.map(request.markers, (marker) => writeToAllPartitions(marker, scheduler, dependencies)) };
   },
 );
 
-async function writeToAllPartitions(marker: TransactionMarker, scheduler: Scheduler, context: Context) {
+async function writeToAllPartitions(marker: TransactionMarker, scheduler: Scheduler, dependencies: TransactionDependencies) {
   return {
     producerId: marker.producerId,
     topics: await scheduler.map(marker.topics, async ({ name, partitionIndexes }) => ({
       name,
       partitions: await scheduler.map(partitionIndexes, async (partitionIndex) => ({
         partitionIndex,
-        errorCode: await writeToPartition(marker, name, partitionIndex, context),
+        errorCode: await writeToPartition(marker, name, partitionIndex, dependencies),
       })),
     })),
   };
 }
 
-async function writeToPartition(marker: TransactionMarker, topic: string, index: number, context: Context): Promise<ErrorName> {
+async function writeToPartition(
+  marker: TransactionMarker,
+  topic: string,
+  index: number,
+  { clock, groups, partitions }: TransactionDependencies,
+): Promise<ErrorName> {
   try {
     const { producerId, producerEpoch, coordinatorEpoch, transactionResult, transactionVersion } = marker;
     if (topic === offsetsTopic.name) {
       const end = { producerId, producerEpoch, committed: transactionResult, coordinatorEpoch, transactionVersion };
-      await context.groups.runtime.endTransaction(index, end);
+      await groups.runtime.endTransaction(index, end);
       return 'NONE';
     }
     const batch = buildEndTransactionMarker({
@@ -62,9 +67,9 @@ async function writeToPartition(marker: TransactionMarker, topic: string, index:
       coordinatorEpoch,
       producerId,
       producerEpoch,
-      timestamp: context.clock.now(),
+      timestamp: clock.now(),
     });
-    await context.partitions.leader(topic, index).appendAsCoordinator(batch, { timeoutMs: markerTimeoutMs, transactionVersion }).committed;
+    await partitions.leader(topic, index).appendAsCoordinator(batch, { timeoutMs: markerTimeoutMs, transactionVersion }).committed;
     return 'NONE';
   } catch (error) {
     return asKafkaError(error).errorName;

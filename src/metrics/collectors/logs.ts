@@ -73,7 +73,7 @@ export function logCollector(): Collector {
 
 async function collectLogMetrics(scrape: ScrapeContext): Promise<void> {
   const { samples, includesPartitions } = scrape;
-  const { partitions, logDirectory, freeBytes: free } = scrape.telemetry.services;
+  const { partitions, logDirectory } = scrape.telemetry.services;
   const isOffline = logDirectory.state === 'offline';
   samples.set(offlineDirectoryCount, isOffline ? 1 : 0);
   samples.addHistogram(fsyncDuration, logDirectory.syncTimes);
@@ -85,8 +85,8 @@ async function collectLogMetrics(scrape: ScrapeContext): Promise<void> {
     setAsideSize,
     logDirectory.setAside.items.reduce((sum, { bytes }) => sum + bytes, 0),
   );
-  const freeSpace = isOffline ? undefined : free();
-  if (freeSpace !== undefined) samples.set(freeDiskBytes, freeSpace);
+  const freeSpace = isOffline ? null : logDirectory.monitor.status.freeBytes;
+  if (freeSpace !== null) samples.set(freeDiskBytes, freeSpace);
   if (!isOffline) samples.set(directoryState, 1, logDirectory.monitor.state);
   const sizes = new Map<string, number>();
   for (const { topic, index, log } of partitions.all()) {

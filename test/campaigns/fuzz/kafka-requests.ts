@@ -1,4 +1,4 @@
-import { createHandlers } from '#broker/handlers.ts';
+import { listHandlers } from '#broker/testing.ts';
 import type { SeededRandom } from '#platform';
 import { type Api, allApis, includesVersion, type Message, zeroUuid } from '#protocol';
 import { fetch } from '#protocol/apis/fetch.ts';
@@ -14,9 +14,7 @@ type Field = Message['fields'][string];
 type KafkaContent = Pick<KafkaRequest, 'api' | 'version' | 'body'>;
 
 /** The request handlers of a broker. They list the supported APIs and versions. */
-export const handlers = createHandlers(() => {
-  throw new Error('a request handler was called, but the fuzzer only lists the handlers');
-});
+export const handlers = await listHandlers();
 export const codecs = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 /** Valid values for fields that are null in typical requests. Group members send these fields when they join. */
 const optionalValues: Readonly<Record<string, Value>> = {

@@ -1,15 +1,12 @@
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
-import { createHandlers } from '#broker/handlers.ts';
-import { supportedVersionsOf } from '#broker/testing.ts';
+import { listHandlers, supportedVersionsOf } from '#broker/testing.ts';
 import { decodeResponse, encodeRequest, encodeResponse, errorNames, KafkaError, withDefaults } from '#protocol';
 import { BrokersInProcess } from '../../support/brokers-in-process.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { RawConnection } from '../../support/raw-connection.ts';
 import { type RequestIds, typicalRequest } from '../../support/typical-requests.ts';
 
-const handlers = createHandlers(() => {
-  throw new Error('a request handler was called, but this test only lists the handlers');
-});
+const handlers = await listHandlers();
 const cases = handlers.map((handler) => ({ name: handler.api.name, handler }));
 
 const nonexistentIds: RequestIds = {

@@ -1,7 +1,6 @@
 /** The access in access-table.ts is enough to use each API and HTTP route, and nothing in the table is superfluous. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { createHandlers } from '#broker/handlers.ts';
-import { supportedVersionsOf } from '#broker/testing.ts';
+import { listHandlers, supportedVersionsOf } from '#broker/testing.ts';
 import { routes } from '#http/v1/routes.ts';
 import {
   type AclOperation,
@@ -26,9 +25,7 @@ import { type RequestIds, typicalRequest } from '../../support/typical-requests.
 import { until } from '../../support/until.ts';
 import { accessByApi, accessByRoute, type Grant } from './access-table.ts';
 
-const handlers = createHandlers(() => {
-  throw new Error('a request handler was called, but this test only lists the handlers');
-});
+const handlers = await listHandlers();
 
 let cluster: BrokersInProcess;
 let ids: RequestIds;

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import kafkajs from 'kafkajs';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { createHandlers } from '#broker/handlers.ts';
 import { isAudited } from '#broker/requests/audited-changes.ts';
+import { listHandlers } from '#broker/testing.ts';
 import { Gateway } from '#http/gateway/index.ts';
 import { type AuditLine, nodePlatform, silentLogger } from '#platform';
 import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
@@ -15,6 +15,8 @@ import { type KafkaCluster, startCluster } from '../../../src/index.ts';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { BrokersInProcess } from '../../support/brokers-in-process.ts';
 import { typicalRequest } from '../../support/typical-requests.ts';
+
+const handlers = await listHandlers();
 
 const directory = mkdtempSync(join(tmpdir(), 'audit-'));
 const file = join(directory, 'audit.log');
@@ -184,9 +186,9 @@ test('each audited API writes a line for a typical request', async () => {
   await using open = await BrokersInProcess.start(1, { 'audit.log.file': '/audit.log' });
   const router = open.brokers[0]!.router.as({ clientId: 'test', principal: { type: 'User', name: 'dave' } });
   const ids = { topic: 'orders', topicId: 'b3JkZXJzLW9yZGVycy1vcg', group: 'orders', transactionalId: 'orders', brokerId: 77 };
-  const handlers = createHandlers(() => undefined as never).filter(({ api, access }) => isAudited(api) && access !== 'broker');
+  const audited = handlers.filter(({ api, access }) => isAudited(api) && access !== 'broker');
 
-  for (const { api, versions } of handlers) {
+  for (const { api, versions } of audited) {
     // Without partitions, ElectLeaders finds nothing to change.
     const elected = api.name === 'ElectLeaders' && { topicPartitions: [{ topic: 'orders', partitions: [9] }] };
     await router.send(api, { ...(typicalRequest(api, versions.max, ids) as object), ...elected } as never);

@@ -1,16 +1,13 @@
 /** A client without any permission: every API and every HTTP route refuses it, reveals no names and changes nothing. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { createHandlers } from '#broker/handlers.ts';
-import { supportedVersionsOf } from '#broker/testing.ts';
+import { listHandlers, supportedVersionsOf } from '#broker/testing.ts';
 import { decodeResponse, encodeRequest } from '#protocol';
 import type { BrokersInProcess } from '../../support/brokers-in-process.ts';
 import { RawConnection } from '../../support/raw-connection.ts';
 import { type RequestIds, typicalRequest } from '../../support/typical-requests.ts';
 import { DenyAllCluster, jsonValue } from './deny-all-cluster.ts';
 
-const handlers = createHandlers(() => {
-  throw new Error('a request handler was called, but this test only lists the handlers');
-});
+const handlers = await listHandlers();
 
 const missingIds: RequestIds = {
   topic: 'missing',

@@ -1,8 +1,10 @@
-import { createHandlers } from '#broker/handlers.ts';
+import { listHandlers } from '#broker/testing.ts';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
 import { typicalRequest } from '../../../support/typical-requests.ts';
 import { type ComparisonCase, send } from '../case.ts';
+
+const handlers = await listHandlers();
 
 export interface VersionRange {
   readonly apiKey: number;
@@ -25,9 +27,6 @@ const excluded: ReadonlySet<string> = new Set(['ApiVersions']);
 
 /** Returns a typical request in every version that both brokers support, for an existing topic and group and for missing ones. */
 export function everyVersion(kafka: readonly VersionRange[]): readonly ComparisonCase[] {
-  const handlers = createHandlers(() => {
-    throw new Error('this test only encodes requests, so the handler must not be called');
-  });
   const requests = handlers.flatMap(({ api, versions }) => {
     const range = kafka.find(({ apiKey }) => apiKey === api.key);
     if (range === undefined || excluded.has(api.name) || !api.listeners.includes('broker')) return [];

@@ -1,0 +1,196 @@
+import type { StateMemory, TransactionService } from '#coordinators';
+import type { ControllerService, EffectiveConfigs, MetadataDelta, MetadataImage } from '#metadata';
+import type { Clock, Logger, Random } from '#platform';
+import { addPartitionsToTxn } from '#protocol/apis/add-partitions-to-txn.ts';
+import { createTopics } from '#protocol/apis/create-topics.ts';
+import { writeTxnMarkers } from '#protocol/apis/write-txn-markers.ts';
+import type { Raft } from '#raft';
+import type { ReplicaManager } from '#replication';
+import type { AuditLog, Authorizer, BrokerAuthenticator, ClientLogins, ClusterCertificates } from '#security';
+import type { LogDirectory } from '#storage';
+import type { MemoryBudget } from '#transport';
+import { createActivityHandlers, type ReportSource } from './activity/handlers.ts';
+import { createAdminHandlers } from './admin/handlers.ts';
+import { ClientMetrics } from './client-metrics/client-metrics.ts';
+import { createClientMetricsHandlers } from './client-metrics/handlers.ts';
+import { Coordinators } from './coordination/coordinators.ts';
+import { createCoordinationHandlers } from './coordination/handlers.ts';
+import { FetchSessions } from './fetch/fetch-sessions.ts';
+import { createFetchHandlers } from './fetch/handlers.ts';
+import { GroupService, type GroupServiceOptions } from './groups/group-service.ts';
+import { createGroupHandlers } from './groups/handlers.ts';
+import { createLoginHandlers } from './logins/handlers.ts';
+import type { AdvertisedCluster } from './membership/advertised-controller.ts';
+import type { DeadBrokerDetector } from './membership/dead-broker-detector.ts';
+import { createMembershipHandlers } from './membership/handlers.ts';
+import { BatchValidator } from './produce/batch-validator.ts';
+import { createProduceHandlers } from './produce/handlers.ts';
+import type { ClientQuotas } from './quotas/client-quotas.ts';
+import { handleApiVersions } from './requests/api-versions.ts';
+import type { Dispatcher } from './requests/dispatcher.ts';
+import { handleEnvelope } from './requests/envelope.ts';
+import type { Handler } from './requests/handler.ts';
+import type { StartupSettings } from './settings.ts';
+import { createShareHandlers } from './share/handlers.ts';
+import { ShareGroups } from './share/share-groups.ts';
+import type { ShareStateClientOptions } from './share/share-state-client.ts';
+import { createTopicHandlers } from './topics/handlers.ts';
+import type { NewTopics } from './topics/new-topics.ts';
+import { TopicCreator } from './topics/topic-creator.ts';
+import { createTransactionHandlers } from './transactions/handlers.ts';
+import { type ProducerIdBlock, ProducerIdManager } from './transactions/producer-id-manager.ts';
+import { startTransactionCoordinator } from './transactions/transaction-coordinator.ts';
+import { TransactionVerifier } from './transactions/transaction-verifier.ts';
+
+/** Timeout for the requests between transaction coordinators and partition leaders. */
+const transactionRequestTimeoutMs = 10_000;
+
+/** The parts of a broker on which its features are built. */
+export interface FeatureOptions extends Pick<GroupServiceOptions, 'onRebalance' | 'onFatalError'>, Pick<ShareStateClientOptions, 'send'> {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+  readonly configs: EffectiveConfigs;
+  readonly settings: StartupSettings;
+  readonly cluster: AdvertisedCluster;
+  readonly logDirectory: LogDirectory;
+  readonly raft: Raft;
+  readonly controller: Pick<ControllerService, 'handle'>;
+  readonly replicaManager: ReplicaManager;
+  readonly deadBrokerDetector: Pick<DeadBrokerDetector, 'heartbeatReceived'>;
+  readonly newTopics: NewTopics;
+  /** Memory for requests and responses. */
+  readonly memory: MemoryBudget;
+  /** Limits the state of all groups and transactions together. */
+  readonly stateMemory: StateMemory;
+  readonly quotas: ClientQuotas;
+  readonly audit: AuditLog;
+  readonly authorizer: Authorizer;
+  readonly clientLogins: ClientLogins;
+  readonly brokerAuthenticator: Pick<BrokerAuthenticator, 'isAddressOf'>;
+  readonly certificates?: ClusterCertificates | undefined;
+  readonly activity: ReportSource;
+  readonly hasBrokerSession: () => boolean;
+  /** Requests a block of producer ids from the controller. */
+  readonly allocateProducerIds: () => Promise<ProducerIdBlock>;
+  readonly dispatcher: () => Dispatcher;
+}
+
+/**
+ * The features of a broker: creates their services, and binds their handlers. Create them before the broker applies metadata, because the
+ * coordinators must learn which partitions of their internal topics this broker leads.
+ */
+export class Features {
+  readonly coordinators: Coordinators;
+  readonly groups: GroupService;
+  readonly share: ShareGroups;
+  readonly transactions: TransactionService;
+  readonly transactionVerifier: TransactionVerifier;
+  readonly fetchSessions: FetchSessions;
+  readonly clientMetrics: ClientMetrics;
+  /** Handlers of all supported APIs, sorted by API key. */
+  readonly handlers: readonly Handler[];
+
+  constructor(options: FeatureOptions) {
+    const { clock, random, log, configs, settings, cluster, replicaManager, quotas, audit, raft, hasBrokerSession, send } = options;
+    const { nodeId, image, addressOf } = cluster;
+    const { partitions } = replicaManager;
+    const { responses } = options.memory;
+    const common = { nodeId, clock, log, configs, image };
+
+    const coordinators = new Coordinators(replicaManager, image);
+    const logger = log.child({ part: 'coordinators' });
+    const coordinator = { ...common, logger, coordinators, memory: options.stateMemory, onFatalError: options.onFatalError };
+    const groups = new GroupService({ ...coordinator, random: random.fork('groups'), onRebalance: options.onRebalance });
+    const share = new ShareGroups({ ...coordinator, groups, partitions, send, authorizer: options.authorizer });
+    const producerIds = new ProducerIdManager(options.allocateProducerIds);
+    const transactions = startTransactionCoordinator({
+      ...coordinator,
+      producerIds,
+      sendMarkers: (brokerId, request) => send(writeTxnMarkers, request, brokerId, { timeoutMs: transactionRequestTimeoutMs }),
+    });
+    const transactionVerifier = new TransactionVerifier({
+      ...common,
+      send: (brokerId, request) => send(addPartitionsToTxn, request, brokerId, { timeoutMs: transactionRequestTimeoutMs }),
+    });
+    const topicCreator = new TopicCreator({
+      ...common,
+      audit,
+      quotas,
+      coordinators,
+      hasBrokerSession,
+      newTopics: options.newTopics,
+      sendToController: (request) => send(createTopics, request, 'controller', {}),
+    });
+    const batchValidator = new BatchValidator(clock, settings.memory.parallelValidations);
+    const fetchSessions = new FetchSessions({
+      random: random.fork('fetch-sessions'),
+      now: () => clock.monotonic(),
+      slots: settings.fetchSessionSlots,
+      maxPartitions: settings.memory.sessionPartitions,
+    });
+    const clientMetrics = new ClientMetrics({ clock, random: random.fork('client-metrics'), image, maxBytes: settings.telemetryMaxBytes });
+
+    const { controller, deadBrokerDetector, logDirectory, brokerAuthenticator, clientLogins, certificates } = options;
+    const { logs: localLogs, throttles } = replicaManager;
+    this.handlers = [
+      handleApiVersions.bind({ ...cluster, handlers: () => this.handlers }),
+      handleEnvelope.bind(options.dispatcher),
+      ...createProduceHandlers({ ...common, addressOf, partitions, batchValidator, transactionVerifier }),
+      ...createFetchHandlers({
+        ...common,
+        addressOf,
+        raft,
+        partitions,
+        fetchSessions,
+        replicationThrottle: throttles.leader,
+        quotas,
+        responses,
+      }),
+      ...createTopicHandlers({ ...common, ...cluster, topicCreator }),
+      ...createCoordinationHandlers({ ...common, addressOf, coordinators, topicCreator }),
+      ...createGroupHandlers({ ...common, audit, groups, share, topicCreator }),
+      ...createShareHandlers({ ...common, addressOf, random, partitions, groups, share, topicCreator, responses, hasBrokerSession }),
+      ...createTransactionHandlers({
+        ...common,
+        partitions,
+        coordinators,
+        groups,
+        transactions,
+        transactionVerifier,
+        producerIds,
+        topicCreator,
+      }),
+      ...createAdminHandlers({ ...common, controller, partitions, localLogs, logDirectory, quotas, deadBrokerDetector }),
+      ...createMembershipHandlers({ ...cluster, raft, brokerAuthenticator }),
+      ...createLoginHandlers({ audit, clientLogins, certificates }),
+      ...createClientMetricsHandlers(clientMetrics),
+      ...createActivityHandlers(options.activity),
+    ].sort((a, b) => a.api.key - b.api.key);
+
+    this.coordinators = coordinators;
+    this.groups = groups;
+    this.share = share;
+    this.transactions = transactions;
+    this.transactionVerifier = transactionVerifier;
+    this.fetchSessions = fetchSessions;
+    this.clientMetrics = clientMetrics;
+  }
+
+  apply(image: MetadataImage, delta: MetadataDelta): void {
+    this.groups.apply(image, delta);
+    this.share.apply(image, delta);
+  }
+
+  /** Expires committed offsets and transactions now, instead of at their next scheduled time. */
+  expireNow(): void {
+    this.groups.runtime.notifyAll((coordinator, scope) => coordinator.offsets.expireNow(scope));
+    this.transactions.runTimeoutChecks();
+  }
+
+  close(): void {
+    this.groups.close();
+    this.share.close();
+    this.transactions.close();
+  }
+}

@@ -1,0 +1,168 @@
+import { type ControllerService, type MetadataImage, supportedFeatures } from '#metadata';
+import type { ReplicaManager } from '#replication';
+import type { BrokerOptions } from '../broker-options.ts';
+import type { BrokerParts } from '../broker-parts.ts';
+import { securityProtocolCode } from '../listeners/listener-protocol.ts';
+import { interBrokerAddress } from '../replicas/replication-peers.ts';
+import type { ControllerChannel } from '../requests/controller-channel.ts';
+import { BrokerStatus } from './broker-status.ts';
+import { DeadBrokerDetector } from './dead-broker-detector.ts';
+import { DiskReport } from './disk-report.ts';
+import { BrokerLifecycle } from './lifecycle.ts';
+import { ReadinessLogger } from './readiness-logger.ts';
+import { StallDetector } from './stall-detector.ts';
+
+const shutdownTimeoutMs = 3000;
+
+export interface MembershipOptions extends Pick<BrokerOptions, 'platform' | 'config'> {
+  readonly parts: BrokerParts;
+  readonly channel: ControllerChannel;
+  readonly controller: ControllerService;
+  readonly replicaManager: ReplicaManager;
+  readonly image: () => MetadataImage;
+}
+
+/** The membership of this broker in its cluster: registration, heartbeats, fencing and readiness. */
+export class Membership {
+  readonly lifecycle: BrokerLifecycle;
+  readonly deadBrokerDetector: DeadBrokerDetector;
+  readonly status: BrokerStatus;
+  readonly #options: MembershipOptions;
+  readonly #disk: DiskReport;
+  readonly #stallDetector: StallDetector;
+  #readinessLogger: ReadinessLogger | undefined;
+  #isStopping = false;
+
+  constructor(options: MembershipOptions) {
+    this.#options = options;
+    const { platform, config, parts, channel, controller, replicaManager, image } = options;
+    const { log, configs, settings, logDirectory, raft } = parts;
+    const { clock } = platform;
+    const { nodeId } = config;
+    this.#disk = new DiskReport({
+      nodeId,
+      directoryId: parts.identity.directoryId,
+      monitor: logDirectory.monitor,
+      image,
+    });
+    logDirectory.monitor.onChange(() => {
+      // If the controller's disk is full, it cannot append the metadata records that elect partition leaders, so it resigns.
+      // If the controller's disk hangs, it does not need to resign, because the other voters can still commit these records.
+      if (logDirectory.monitor.state === 'full') this.#resignController();
+      this.lifecycle.sendHeartbeatNow();
+    });
+    this.lifecycle = new BrokerLifecycle({
+      nodeId,
+      incarnationId: parts.incarnationId,
+      directoryId: parts.identity.directoryId,
+      clusterId: () => raft.clusterId,
+      endpoints: parts.endpoints.map((endpoint) => ({
+        ...endpoint,
+        securityProtocol: securityProtocolCode(endpoint.name, config.properties),
+      })),
+      rack: config.properties?.get('broker.rack') ?? null,
+      features: supportedFeatures.map(({ name, minVersion, maxVersion }) => ({
+        name,
+        minSupportedVersion: minVersion,
+        maxSupportedVersion: maxVersion,
+      })),
+      previousBrokerEpoch: logDirectory.lastCleanShutdown?.brokerEpoch ?? -1n,
+      storedBrokerEpoch: logDirectory.lastBrokerEpoch,
+      laterIncarnationIds: logDirectory.laterIncarnationIds,
+      heartbeatIntervalMs: settings.heartbeatIntervalMs,
+      sessionTimeoutMs: settings.sessionTimeoutMs,
+      channel,
+      clock,
+      log,
+      appliedOffset: () => replicaManager.appliedOffset,
+      disk: this.#disk,
+      onFenced: () => {
+        replicaManager.resign();
+        this.#resignController();
+      },
+      onRegistered: (brokerEpoch) => logDirectory.saveBrokerEpoch(brokerEpoch),
+      onRegister: () => this.#stallDetector.forgetStall(),
+    });
+    this.#stallDetector = new StallDetector({
+      clock,
+      minStallMs: settings.sessionTimeoutMs / 2,
+      recoveryMs: Math.max(settings.sessionTimeoutMs, 2 * settings.raft.fetchTimeoutMs!),
+    });
+    this.deadBrokerDetector = new DeadBrokerDetector({
+      nodeId,
+      network: platform.network,
+      clock,
+      log,
+      image,
+      addressOf: (brokerId) => interBrokerAddress(brokerId, image()),
+      controller,
+    });
+    this.status = new BrokerStatus({
+      nodeId,
+      brokerCount: config.peers.length + 1,
+      raft,
+      configs,
+      logDirectory,
+      disk: this.#disk,
+      lifecycle: this.lifecycle,
+      stallDetector: this.#stallDetector,
+      image,
+      isStopping: () => this.#isStopping,
+    });
+    replicaManager.onApplied(() => this.lifecycle.sendHeartbeatNow());
+  }
+
+  /** Whether an image contains the registration of this run of the broker. */
+  isRegisteredIn(image: MetadataImage): boolean {
+    const { config, parts } = this.#options;
+    return image.brokers.get(config.nodeId)?.incarnationId === parts.incarnationId;
+  }
+
+  /**
+   * Broker epoch of this incarnation; -1 before this broker has registered. Taken from the metadata log if the registration response was
+   * lost.
+   */
+  get brokerEpoch(): bigint {
+    const { brokerEpoch } = this.lifecycle;
+    const image = this.#options.image();
+    const logged = this.isRegisteredIn(image) ? image.brokers.get(this.#options.config.nodeId)!.epoch : -1n;
+    return logged > brokerEpoch ? logged : brokerEpoch;
+  }
+
+  /** Registers this broker with the controller. */
+  start(): void {
+    const { log, raft, logDirectory } = this.#options.parts;
+    const { monitor } = logDirectory;
+    this.lifecycle.start();
+    this.#readinessLogger = new ReadinessLogger({
+      clock: this.#options.platform.clock,
+      log,
+      readiness: () => this.status.readiness(),
+      unreachablePeers: () => raft.unreachablePeers,
+      // DiskMonitor already logs disk problems. Repeat them here only while the disk rejects new records.
+      trouble: () => this.status.clusterHealth(monitor.rejectsRecords ? monitor.problem : undefined).trouble,
+    });
+  }
+
+  /** Called when the metadata quorum has another leader, or none. */
+  handleControllerChange(controllerId: number): void {
+    this.lifecycle.retryNow();
+    if (controllerId === this.#options.config.nodeId) this.deadBrokerDetector.probeAllBrokers();
+  }
+
+  /** Asks the controller to move partition leadership to other brokers, and ends the heartbeats. */
+  async leave(): Promise<void> {
+    this.#isStopping = true;
+    this.#readinessLogger?.stop();
+    this.#stallDetector.stop();
+    if (this.#options.parts.raft.leader.leaderId !== -1) await this.lifecycle.requestControlledShutdown(shutdownTimeoutMs);
+    this.lifecycle.stop();
+  }
+
+  /** Resigns as the active controller if this broker's disk accepts no writes and another broker can take over. */
+  #resignController(): void {
+    const { config, parts } = this.#options;
+    const { leaderId, leaderEpoch } = parts.raft.leader;
+    if (this.#disk.wantsFence && leaderId === config.nodeId) parts.raft.resign(leaderEpoch);
+  }
+}

@@ -1,0 +1,20 @@
+import { bindHandlers, type Handler } from '../requests/handler.ts';
+import type { ShareDependencies } from './dependencies.ts';
+import { handleShareAcknowledge } from './share-acknowledge.ts';
+import { handleShareFetch } from './share-fetch.ts';
+import { handleShareGroupDescribe } from './share-group-describe.ts';
+import { handleShareGroupHeartbeat } from './share-group-heartbeat.ts';
+import { shareGroupOffsetHandlers } from './share-group-offsets.ts';
+import { shareGroupStateHandlers } from './share-group-state.ts';
+
+/** Handlers of share groups (KIP-932). */
+export function createShareHandlers(dependencies: ShareDependencies): Handler[] {
+  return bindHandlers(dependencies, [
+    handleShareAcknowledge,
+    handleShareFetch,
+    handleShareGroupDescribe,
+    handleShareGroupHeartbeat,
+    ...shareGroupOffsetHandlers,
+    ...shareGroupStateHandlers,
+  ]);
+}

@@ -1,0 +1,10 @@
+import type { EffectiveConfigs } from '#metadata';
+import type { Clock } from '#platform';
+import type { AdvertisedCluster } from '../membership/advertised-controller.ts';
+import type { TopicCreator } from './topic-creator.ts';
+
+export interface TopicDependencies extends AdvertisedCluster {
+  readonly clock: Clock;
+  readonly configs: EffectiveConfigs;
+  readonly topicCreator: TopicCreator;
+}
