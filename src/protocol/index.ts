@@ -76,7 +76,6 @@ export {
   type RequestOf,
   type ResponseInput,
   type ResponseOf,
-  type StringKind,
   type VersionRange,
   withDefaults,
   zeroUuid,

@@ -43,7 +43,7 @@ export {
 } from './message.ts';
 export { ProtocolError } from './protocol-error.ts';
 export { Reader } from './reader.ts';
-export { maxBytesOfKind, type StringKind } from './string-kinds.ts';
+export { maxBytesOfKind } from './string-kinds.ts';
 export { zeroUuid } from './uuid.ts';
 export { formatVersions, includesVersion, parseVersions, type VersionRange } from './versions.ts';
 export { withDefaults } from './with-defaults.ts';
