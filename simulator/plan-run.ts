@@ -202,7 +202,7 @@ export class PlanRun {
   /** Waits until all brokers have equal metadata and all replicas have converged, and then checks the results of all clients. */
   async #verifyResults(): Promise<void> {
     this.#timeline.note('verifying');
-    const images = () => this.#cluster.running.map(({ name, broker }) => ({ name, image: broker.router.image }));
+    const images = () => this.#cluster.running.map(({ name, broker }) => ({ name, image: broker.cluster.metadata }));
     await this.#waitForCondition(
       'M5',
       'the brokers have different metadata',

@@ -120,7 +120,7 @@ export class SimulatedCluster {
 
   /** The newest metadata image on any broker. */
   get latestImage(): MetadataImage | undefined {
-    const images = this.running.map(({ broker }) => broker.router.image);
+    const images = this.running.map(({ broker }) => broker.cluster.metadata);
     return images.reduce<MetadataImage | undefined>(
       (best, image) => (best === undefined || image.offset > best.offset ? image : best),
       undefined,
@@ -161,7 +161,7 @@ export class SimulatedCluster {
   #keepsElectableReplicas(name: string): boolean {
     const nodeId = this.nodeIdOf(name);
     return this.running.every(({ broker }) =>
-      broker.router.image.topics
+      broker.cluster.metadata.topics
         .all()
         .every(({ partitions }) => partitions.every(({ isr, elr }) => [...isr, ...elr].some((id) => id !== nodeId))),
     );
@@ -208,8 +208,8 @@ export class SimulatedCluster {
         directory: dataDirectory,
         properties,
       },
-      http: (router) => {
-        const listener = createHttpListener({ router, clock: platform.clock, log: platform.log });
+      http: (backend) => {
+        const listener = createHttpListener({ backend, clock: platform.clock, log: platform.log });
         if (member.incarnation === incarnation) member.listener = listener;
         return listener;
       },

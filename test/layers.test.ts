@@ -11,7 +11,8 @@ const mayImport = layers([
   ['raft'],
   ['metadata'],
   ['replication', 'coordinators', 'security'],
-  ['broker', 'client'],
+  ['client'],
+  ['broker'],
   ['metrics'],
   ['http'],
   ['cli', 'embed'],
@@ -23,12 +24,12 @@ const rootFiles = new Map([
 ]);
 /**
  * Files that other folders may import directly. All other imports from another folder must use its `index.ts`. The package's types use
- * cluster-controls.ts, and must not need the types of Fastify. Brokers must start fast, so they do not load the gateway. The same applies to
+ * cluster-controls.ts, and must not need the types of Fastify. Brokers must start fast, so they do not load the gateway, and load only parts of the client. The same applies to
  * the thread that searches records: it loads only parts of the protocol and the client. main.ts opens the directory for compiled code before
  * it loads anything else.
  */
 const importedByFile =
-  /^#(protocol\/(apis|extensions|stored)\/[a-z0-9-]+|protocol\/records\/index|client\/exact-json|platform\/(steps|control-characters|node\/code-directory)|http\/cluster-controls|http\/gateway\/index)\.ts$/;
+  /^#(protocol\/(apis|extensions|stored)\/[a-z0-9-]+|protocol\/records\/index|client\/(exact-json|metadata)|platform\/(steps|control-characters|node\/code-directory)|http\/cluster-controls|http\/gateway\/index)\.ts$/;
 
 /** Test helpers that tests of other folders may import. */
 const testHelperPattern = /\/testing\.ts$/;
@@ -87,6 +88,13 @@ describe('import rules between the folders of src/', () => {
     expect(paths.length).toBeGreaterThan(100);
     expect(paths.flatMap((path) => violationsIn(path, readFileSync(join(root, path), 'utf8')))).toEqual([]);
   });
+});
+
+test('http/ does not import the broker, so that its routes also work in the gateway', () => {
+  const root = join(import.meta.dirname, '..', 'src', 'http');
+  const names = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
+
+  expect(names.filter((name) => readFileSync(join(root, name), 'utf8').includes(`'#broker`))).toEqual([]);
 });
 
 test('each folder of storage/ imports only from the folders before it', () => {

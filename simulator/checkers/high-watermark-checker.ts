@@ -96,7 +96,7 @@ export class HighWatermarkChecker implements ClusterObserver {
   }
 
   #refreshPartitions(broker: Broker): WatchedBroker {
-    const { image } = broker.router;
+    const image = broker.cluster.metadata;
     let watched = this.#watched.get(broker);
     if (watched === undefined) {
       watched = { image, previousImage: image, partitions: [], events: 0, lastStates: new Map() };

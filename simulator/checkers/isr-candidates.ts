@@ -19,7 +19,7 @@ export function checkIsrCandidate(
     const broker = name === undefined ? undefined : cluster.broker(name);
     const copy = broker?.partitions.replica(topic, index);
     if (copy?.topicId !== topicId || copy.following?.leaderEpoch !== epoch) continue;
-    const registered = broker!.router.image.brokers.get(brokerId)?.epoch;
+    const registered = broker!.cluster.metadata.brokers.get(brokerId)?.epoch;
     if (brokerEpoch !== -1n && brokerEpoch !== registered) continue;
     const end = copy.log.flushedOffset;
     if (end < startOffset)

@@ -41,7 +41,7 @@ export class MetadataImageWatcher implements ClusterObserver {
   afterEvent(_cluster: SimulatedCluster, member: SimulatedHost | undefined): void {
     const broker = member?.broker;
     if (broker === undefined) return;
-    const { image } = broker.router;
+    const image = broker.cluster.metadata;
     const before = this.#seen.get(broker);
     if (before === image) return;
     this.#seen.set(broker, image);

@@ -9,7 +9,7 @@ import { Violation } from '../violation.ts';
  * same log end offset and the same high watermark. Returns undefined if all partitions have converged.
  */
 export function findUnconvergedPartition(cluster: SimulatedCluster): string | undefined {
-  const image = cluster.running[0]?.broker.router.image;
+  const image = cluster.running[0]?.broker.cluster.metadata;
   if (image === undefined) return 'no broker is running';
   for (const { name: topic, partitions } of image.topics.all()) {
     for (const { partition, replicas, isr, leader } of partitions) {
@@ -34,7 +34,7 @@ export function findUnconvergedPartition(cluster: SimulatedCluster): string | un
  * the broker has detected the corruption.
  */
 export function compareReplicas(cluster: SimulatedCluster, wasCompacted: (topicId: string) => boolean = () => false): void {
-  const image = cluster.running[0]!.broker.router.image;
+  const image = cluster.running[0]!.broker.cluster.metadata;
   for (const { name: topic, id: topicId, partitions } of image.topics.all()) {
     const isCompacted = wasCompacted(topicId) || (image.configs.of('topic', topic).get('cleanup.policy')?.includes('compact') ?? false);
     for (const { partition, replicas } of partitions) {

@@ -10,7 +10,7 @@ export function checkTopicIsServed(cluster: SimulatedCluster, topic: string): vo
   for (const { name, broker } of cluster.running) {
     const nodeId = cluster.nodeIdOf(name);
     if (!broker.status.readiness().ready || (latest?.brokers.get(nodeId)?.fenced ?? true)) continue;
-    const known = broker.router.image.topics.byName(topic);
+    const known = broker.cluster.metadata.topics.byName(topic);
     if (known === undefined) throw new Violation('M1', `${topic} was created, but live broker ${name} does not know it`);
     for (const { partition, replicas } of known.partitions) {
       if (replicas.includes(nodeId) && broker.partitions.replica(topic, partition) === undefined)

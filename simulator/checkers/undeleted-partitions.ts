@@ -9,7 +9,7 @@ const partitionDirectoryPattern = /^(.+)-(\d+)$/;
  */
 export function findUndeletedPartitions(cluster: SimulatedCluster): string[] {
   return cluster.running.flatMap(({ name, broker }) => {
-    const { image } = broker.router;
+    const image = broker.cluster.metadata;
     return cluster.world
       .node(name)
       .disk.list(dataDirectory)

@@ -1,7 +1,7 @@
 import { NetworkError } from '#platform';
 import { ReplicaManager } from '#replication';
 import { LogDirectory, type PartitionLog } from '#storage';
-import { LocalRouter } from '../../src/broker/requests/request-router.ts';
+import { LocalCluster } from '../../src/broker/requests/local-cluster.ts';
 import { EffectiveConfigs } from '../../src/metadata/configs/effective-configs.ts';
 import { LocalLogs } from '../../src/replication/local-logs.ts';
 import { type Mutant, replaceGetter, replaceMethod } from './mutant.ts';
@@ -60,14 +60,14 @@ export const httpMutants: Readonly<Record<string, Mutant>> = {
     breaks: 'the HTTP API sends a message to the leader again although the first attempt may have been appended',
     plant() {
       replaceMethod(
-        LocalRouter.prototype,
+        LocalCluster.prototype,
         'send',
         (send) =>
-          function (this: LocalRouter, api: { name: string }, ...rest: unknown[]) {
-            const sent = send.call(this, api, ...rest) as Promise<unknown>;
+          function (this: LocalCluster, to: unknown, api: { name: string }, ...rest: unknown[]) {
+            const sent = send.call(this, to, api, ...rest) as Promise<unknown>;
             if (api.name !== 'Produce') return sent;
             return sent.catch((error: unknown) => {
-              if (error instanceof NetworkError) return send.call(this, api, ...rest);
+              if (error instanceof NetworkError) return send.call(this, to, api, ...rest);
               throw error;
             });
           },
@@ -79,11 +79,11 @@ export const httpMutants: Readonly<Record<string, Mutant>> = {
       'the HTTP API reports that a message was not appended although the leader appended it before it lost its leadership (KAFKA-13574)',
     plant() {
       replaceMethod(
-        LocalRouter.prototype,
+        LocalCluster.prototype,
         'send',
         (send) =>
-          async function (this: LocalRouter, api: { name: string }, ...rest: unknown[]) {
-            const response = await send.call(this, api, ...rest);
+          async function (this: LocalCluster, to: unknown, api: { name: string }, ...rest: unknown[]) {
+            const response = await send.call(this, to, api, ...rest);
             return api.name === 'Produce' ? removeBaseOffset(response) : response;
           },
       );
@@ -93,11 +93,11 @@ export const httpMutants: Readonly<Record<string, Mutant>> = {
     breaks: 'the HTTP API reports that a message was rejected although it may have been appended',
     plant() {
       replaceMethod(
-        LocalRouter.prototype,
+        LocalCluster.prototype,
         'send',
         (send) =>
-          function (this: LocalRouter, api: { name: string }, ...rest: unknown[]) {
-            return (send.call(this, api, ...rest) as Promise<unknown>).catch((error: unknown) => {
+          function (this: LocalCluster, to: unknown, api: { name: string }, ...rest: unknown[]) {
+            return (send.call(this, to, api, ...rest) as Promise<unknown>).catch((error: unknown) => {
               throw api.name === 'Produce' && error instanceof NetworkError ? new NetworkError('ECONNREFUSED', error.message) : error;
             });
           },

@@ -115,7 +115,7 @@ export class QueuesWorkload implements RunningWorkload {
     // Wait until all brokers have the setting. Without it, a group starts at the end of the topic.
     const isKnown = () =>
       this.#context.cluster.running.every(({ broker }) =>
-        this.#groups.every((group) => broker.router.image.configs.of('group', group).has('share.auto.offset.reset')),
+        this.#groups.every((group) => broker.cluster.metadata.configs.of('group', group).has('share.auto.offset.reset')),
       );
     while (!isKnown()) await this.#verifier.pauseRandomly();
   }

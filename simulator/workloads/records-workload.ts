@@ -94,8 +94,8 @@ export class RecordsWorkload implements RunningWorkload {
 
   async verifyResults(): Promise<void> {
     const { cluster } = this.#context;
-    for (const { name, broker } of cluster.running) this.#admin.checkFinal(name, broker.router.image);
-    for (const { name, id, partitions } of cluster.running[0]!.broker.router.image.topics.all()) {
+    for (const { name, broker } of cluster.running) this.#admin.checkFinal(name, broker.cluster.metadata);
+    for (const { name, id, partitions } of cluster.running[0]!.broker.cluster.metadata.topics.all()) {
       for (const { partition, replicas } of partitions) {
         // Each replica deletes and compacts its own records, so a comparison of their files would not notice a loss.
         if (this.#context.plan.workload.kind !== 'storage') await this.#verifyPartition(name, id, partition);

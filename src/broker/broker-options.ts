@@ -2,8 +2,8 @@ import type { Socket } from 'node:net';
 import type { Address, Platform } from '#platform';
 import type { ClusterCertificates } from '#security';
 import type { BrokerConfig } from './config.ts';
+import type { BrokerBackend } from './http-backend.ts';
 import type { Interceptor } from './requests/interceptor.ts';
-import type { ServerRouter } from './requests/request-router.ts';
 
 /** Serves the HTTP connections that arrive on the Kafka port. */
 export interface HttpListener {
@@ -17,7 +17,7 @@ export interface BrokerOptions {
   /** The certificates of a cluster that has its own CA (`--secure`). */
   readonly certificates?: ClusterCertificates | undefined;
   /** Creates the HTTP listener. If undefined, the broker closes HTTP connections. */
-  readonly http?: (router: ServerRouter) => HttpListener;
+  readonly http?: (backend: BrokerBackend) => HttpListener;
   /** Intercepts each client request before its handler runs, and decides how to respond. Used to inject faults in tests. */
   readonly intercept?: Interceptor;
   /**

@@ -10,6 +10,7 @@ import type { BrokerOptions, HttpListener } from './broker-options.ts';
 import { type BrokerParts, closeBrokerParts, openBrokerParts } from './broker-parts.ts';
 import { createCoordinatorMemory } from './coordination/coordinator-memory.ts';
 import { Features } from './features.ts';
+import { createHttpBackend } from './http-backend.ts';
 import { ClientAddresses } from './listeners/client-addresses.ts';
 import { createAuthorizer } from './logins/create-authorizer.ts';
 import { createClientLogins } from './logins/create-client-logins.ts';
@@ -26,9 +27,9 @@ import { CatchUpGate } from './requests/catch-up-gate.ts';
 import { ControllerChannel } from './requests/controller-channel.ts';
 import { allocateProducerIdBlock, forwardToController } from './requests/controller-requests.ts';
 import { Dispatcher } from './requests/dispatcher.ts';
-import { type BrokerRouter, LocalRouter } from './requests/request-router.ts';
+import { LocalCluster } from './requests/local-cluster.ts';
 import { readCleanerSettings, readConnectionLimits } from './settings.ts';
-import { createTelemetry } from './telemetry.ts';
+import { createTelemetry, type Telemetry } from './telemetry.ts';
 import { NewTopics } from './topics/new-topics.ts';
 
 /**
@@ -49,7 +50,9 @@ export interface StartOptions extends BrokerOptions {
  * the quorum, it can become the active controller.
  */
 export class Broker {
-  readonly router: BrokerRouter;
+  /** Sends requests with the rights of this broker. */
+  readonly cluster: LocalCluster;
+  readonly telemetry: Telemetry;
   /** Readiness and health of this broker and its cluster, with the reasons for problems. */
   readonly status: BrokerStatus;
   /** Public for tests. */
@@ -188,7 +191,7 @@ export class Broker {
       clock,
       confirm: (topicNames, timeoutMs) => {
         const request = { brokerId: nodeId, topicNames, timeoutMs };
-        if (controller.isActive) return this.router.send(awaitTopics, request);
+        if (controller.isActive) return this.cluster.send('anyone', awaitTopics, request);
         return channel.send(awaitTopics, request, { channel: awaitTopics.name, refusal: ({ errorCode }) => errorCode });
       },
     });
@@ -208,7 +211,7 @@ export class Broker {
       hasBrokerSession: () => status.hasBrokerSession,
       allocateProducerIds: () => allocateProducerIdBlock(channel, { brokerId: nodeId, brokerEpoch: membership.brokerEpoch }),
       dispatcher: () => this.#dispatcher,
-      send: (api, request, to, sendOptions) => this.router.send(api, request, to, sendOptions),
+      send: (api, request, to, sendOptions) => this.cluster.send(to, api, request, sendOptions),
       onRebalance: (groupId, generation, members) => events.addRebalance(groupId, generation, members),
       onFatalError,
     });
@@ -238,22 +241,11 @@ export class Broker {
     });
     const memoryLimitBytes = configs.brokerNumber(emptyImage, 'memory.max.bytes') || platform.memoryBytes;
     const activity: BrokerActivity = new BrokerActivity({ clock, telemetry, servers, memoryLimitBytes, problems, events });
-    this.router = new LocalRouter({
-      ...cluster,
-      dispatcher: this.#dispatcher,
-      client,
-      channel,
-      isController,
-      readiness: () => status.readiness(),
-      whenReady: (timeoutMs) => this.whenReady(timeoutMs),
-      hasBrokerSession: () => status.hasBrokerSession,
-      hasController: () => status.hasController,
-      health: () => status.health(),
-      minInsyncReplicas: (topic, partition) => configs.minInsyncReplicas(image(), topic, partition),
-      telemetry,
-      activity,
-    });
-    this.#http = options.http?.(this.router);
+    this.telemetry = telemetry;
+    this.cluster = new LocalCluster({ ...cluster, dispatcher: this.#dispatcher, client, channel, isController });
+    this.#http = options.http?.(
+      createHttpBackend({ cluster: this.cluster, advertised: cluster, authorizer, status, telemetry, activity, client }),
+    );
 
     // Each part follows the metadata log.
     loader.onImage((applied) => quotas.apply(applied));

@@ -121,7 +121,7 @@ test('a broker serves requests and restarts even if the metadata log contains ex
           config: { ...config, properties: new Map() },
           onFatal: (error) => failures.push(error),
         });
-        await broker.router.whenReady(10_000);
+        await broker.whenReady(10_000);
         return broker;
       };
 
@@ -136,7 +136,7 @@ test('a broker serves requests and restarts even if the metadata log contains ex
       const second = await world.finish(start());
 
       expect(failures).toEqual([]);
-      expect(second.router.readiness().ready).toBe(true);
+      expect(second.status.readiness().ready).toBe(true);
       await world.finish(useBroker(second));
       await world.run({ forMs: 15_000 });
       expect(failures).toEqual([]);
@@ -146,20 +146,23 @@ test('a broker serves requests and restarts even if the metadata log contains ex
   );
 });
 
-async function useBroker({ router }: Broker): Promise<void> {
-  const all = await router.send(metadata, { topics: null, allowAutoTopicCreation: false });
+async function useBroker({ cluster }: Broker): Promise<void> {
+  const all = await cluster.send('anyone', metadata, { topics: null, allowAutoTopicCreation: false });
   expect(all.topics).toHaveLength(2);
-  const cluster = await router.send(describeCluster, { includeClusterAuthorizedOperations: false, includeFencedBrokers: true });
-  expect(cluster.brokers.map(({ brokerId }) => brokerId)).toContain(1);
-  await router.send(listPartitionReassignments, { timeoutMs: 1000, topics: null });
+  const described = await cluster.send('anyone', describeCluster, {
+    includeClusterAuthorizedOperations: false,
+    includeFencedBrokers: true,
+  });
+  expect(described.brokers.map(({ brokerId }) => brokerId)).toContain(1);
+  await cluster.send('anyone', listPartitionReassignments, { timeoutMs: 1000, topics: null });
   const resources = [
     { resourceType: 2, resourceName: 'orders', configurationKeys: null },
     { resourceType: 4, resourceName: '1', configurationKeys: null },
   ];
-  const { results } = await router.send(describeConfigs, { resources });
+  const { results } = await cluster.send('anyone', describeConfigs, { resources });
   expect(results.map(({ errorCode }) => errorCode)).toEqual(['NONE', 'NONE']);
   const topics = [{ name: 'new', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }];
-  await router.send(createTopics, { topics, timeoutMs: 5000, validateOnly: false });
-  const brokerEpoch = router.image.brokers.get(1)!.epoch;
-  await router.send(allocateProducerIds, { brokerId: 1, brokerEpoch }).catch(() => {});
+  await cluster.send('anyone', createTopics, { topics, timeoutMs: 5000, validateOnly: false });
+  const brokerEpoch = cluster.metadata.brokers.get(1)!.epoch;
+  await cluster.send('anyone', allocateProducerIds, { brokerId: 1, brokerEpoch }).catch(() => {});
 }

@@ -144,9 +144,9 @@ function startBroker(
       properties,
       directory: settings.directory ?? memoryDirectory,
     },
-    http: (router) =>
+    http: (backend) =>
       createHttpListener({
-        router,
+        backend,
         clock: platform.clock,
         log: platform.log.child({ part: 'http' }),
         access: { ...httpAccessOf(settings, hostname()), defaultTicketSecret: () => certificates?.ticketSecret },

@@ -1,8 +1,12 @@
 import type { Clock } from '#platform';
 import type { Api, RequestInput, ResponseOf } from '#protocol';
+import type { ClusterMetadata } from './metadata.ts';
 
 export interface SendOptions {
+  /** Default: {@link Cluster.retryTimeoutMs}. */
   readonly timeoutMs?: number;
+  /** How long a broker waits for a controller if there is none. Default: `timeoutMs`. */
+  readonly findTimeoutMs?: number;
   /**
    * Name of the connection to use. A Fetch that waits for records needs a separate connection, so that it does not delay other requests.
    */
@@ -12,16 +16,27 @@ export interface SendOptions {
 }
 
 /**
- * The broker that gets a request: a broker id; `anyone` for read-only requests that any broker can serve; or `controller` for cluster
+ * The broker that gets a request: a broker id; `anyone` for read-only requests that any broker can serve (in a broker: this one); or `controller` for cluster
  * changes such as CreateTopics, which any broker forwards to the controller.
  */
 export type Recipient = number | 'anyone' | 'controller';
 
-/** Sends requests to a Kafka cluster: to a certain broker, to any broker, or to the controller. */
+/** A Kafka cluster as one client sees it: its metadata, and a way to send requests to its brokers. */
 export interface Cluster {
   readonly clock: Clock;
   /** How long requests are retried after temporary errors, for example during a leader election. */
   readonly retryTimeoutMs: number;
+  /** The known topics and brokers. In a broker, it also contains topics that the client may not describe. */
+  readonly metadata: ClusterMetadata;
+  /** True in a broker, which gets all changes of {@link metadata} without a {@link refresh}. */
+  readonly hasLiveMetadata: boolean;
+  /**
+   * Updates the brokers and these topics in {@link metadata}. Concurrent calls for the same topics share a request. A broker sends no
+   * request for topics that it knows.
+   * @param names null for all topics
+   * @throws KafkaError TOPIC_AUTHORIZATION_FAILED; NetworkError if no broker responds
+   */
+  refresh(names: readonly string[] | null): Promise<void>;
   /**
    * Sends a request and returns the response. If a broker may have received the request, it is not sent again. Requests to `anyone` are the
    * exception, because they are read-only.
@@ -29,4 +44,34 @@ export interface Cluster {
    * have had an effect
    */
   send<A extends Api>(to: Recipient, api: A, request: RequestInput<A>, options?: SendOptions): Promise<ResponseOf<A>>;
+}
+
+/** The same cluster with other timeouts. */
+export class ClusterWithTimeouts implements Cluster {
+  readonly clock: Clock;
+  readonly retryTimeoutMs: number;
+  readonly hasLiveMetadata: boolean;
+  readonly #cluster: Cluster;
+  readonly #timeoutMs: number;
+
+  /** @param timeoutMs timeout of requests that do not set one */
+  constructor(cluster: Cluster, retryTimeoutMs: number, timeoutMs = retryTimeoutMs) {
+    this.clock = cluster.clock;
+    this.retryTimeoutMs = retryTimeoutMs;
+    this.hasLiveMetadata = cluster.hasLiveMetadata;
+    this.#cluster = cluster;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  get metadata(): ClusterMetadata {
+    return this.#cluster.metadata;
+  }
+
+  refresh(names: readonly string[] | null): Promise<void> {
+    return this.#cluster.refresh(names);
+  }
+
+  send<A extends Api>(to: Recipient, api: A, request: RequestInput<A>, options?: SendOptions): Promise<ResponseOf<A>> {
+    return this.#cluster.send(to, api, request, { timeoutMs: this.#timeoutMs, ...options });
+  }
 }

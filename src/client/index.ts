@@ -22,7 +22,8 @@ export { describeLogDirectories, type LogDirectory, type PartitionSizes, readPar
 export { metadataTopic, type Quorum, readQuorum } from './admin/quorum.ts';
 export { alterSettings, describeSettings, type Setting, type SettingsOwner, settingsOwnerCodes } from './admin/settings.ts';
 export { ByteParts } from './byte-parts.ts';
-export type { Cluster, Recipient, SendOptions } from './cluster.ts';
+export { CachingCluster } from './caching-cluster.ts';
+export { type Cluster, ClusterWithTimeouts, type Recipient, type SendOptions } from './cluster.ts';
 export { positionAfter, type ReadBatch } from './committed-records.ts';
 export { GroupConsumer } from './consumer/group-consumer.ts';
 export { exactJson } from './exact-json.ts';
@@ -54,16 +55,20 @@ export {
 export { findTopicGroups } from './groups/topic-groups.ts';
 export {
   createPartitionError,
+  findLeader,
   type PartitionRequest,
   type PartitionResult,
+  refreshLeaders,
   sendToLeaders,
 } from './leaders.ts';
 export { iterateLines, LineSplitter } from './line-splitter.ts';
 export { earliestTimestamp, findOffsets, type Isolation, latestTimestamp } from './list-offsets.ts';
 export {
   type ClusterMetadata,
+  type KnownBroker,
   type KnownPartition,
   type KnownTopic,
+  type MetadataSnapshot,
   nameOf,
   partitionOf,
   readMetadata,
@@ -74,6 +79,7 @@ export { partitionForRecordKey } from './partitioner.ts';
 export { CopyRejected, ExactCopy } from './producer/exact-copy.ts';
 export {
   awaitLeaderResponse,
+  createLeaderLink,
   isLeaderKnown,
   isRetriableWrite,
   type LeaderLink,
@@ -86,11 +92,10 @@ export { Partitioner } from './producer/partitioner.ts';
 export { newIdentity, Producer } from './producer/producer.ts';
 export { estimateRecordSize } from './producer/record-size.ts';
 export { maxBatchBytes, maxBatchRecords, SharedWriter, type WriteSeries } from './producer/shared-writer.ts';
-export { TopicLeaders } from './producer/topic-leaders.ts';
 export { findLastRecords } from './reader/last-records.ts';
 export { type ReadRange, TopicReader } from './reader/topic-reader.ts';
 export { type ParsedRecord, recordJson } from './record-json.ts';
-export { RemoteCluster } from './remote-cluster.ts';
+export { RemoteCluster, type RemoteClusterOptions } from './remote-cluster.ts';
 export { isRetriableFailure, withRetry } from './retry.ts';
 export {
   type AcknowledgeType,

@@ -1,7 +1,7 @@
 import { NetworkError, sleep } from '#platform';
 import { asKafkaError, type ErrorName, KafkaError } from '#protocol';
 import type { Cluster } from './cluster.ts';
-import { type KnownPartition, type KnownTopic, partitionOf, readMetadata, type TopicPartition } from './metadata.ts';
+import { type KnownPartition, type KnownTopic, nameOf, type TopicPartition } from './metadata.ts';
 import { isRetriable, mapConcurrently } from './retry.ts';
 
 const retryBackoffMs = 50;
@@ -19,6 +19,37 @@ export interface PartitionRequest<T extends TopicPartition> {
 export type PartitionResult<R> = { readonly value: R } | { readonly error: KafkaError };
 
 /**
+ * Finds the leader of a partition in the known metadata.
+ * @returns the partition, or a retriable error if it has no leader at the moment
+ * @throws KafkaError UNKNOWN_TOPIC_ID if the topic was deleted, even if a new topic has its name
+ */
+export function findLeader(
+  cluster: Cluster,
+  { name, id }: Pick<KnownTopic, 'name' | 'id'>,
+  partition: number,
+): KnownPartition | KafkaError {
+  const { topics } = cluster.metadata;
+  const topic = topics.byId(id);
+  if (topic === undefined && topics.byName(name) !== undefined)
+    throw new KafkaError('UNKNOWN_TOPIC_ID', `topic ${name} was deleted and recreated while it was in use`);
+  // A Metadata response without the topic proves nothing, because some brokers learn of new topics late.
+  if (topic === undefined && cluster.hasLiveMetadata)
+    throw new KafkaError('UNKNOWN_TOPIC_ID', `topic ${name} was deleted while it was in use`);
+  return leaderIn(topic, { topic: name, partition });
+}
+
+function leaderIn(topic: KnownTopic | undefined, place: TopicPartition): KnownPartition | KafkaError {
+  const found = topic?.partitions[place.partition];
+  if (found === undefined) return new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `partition ${nameOf(place)} does not exist`);
+  return found.leader < 0 ? new KafkaError('LEADER_NOT_AVAILABLE', `partition ${nameOf(place)} has no leader`) : found;
+}
+
+/** Refreshes the leaders of topics. After a failure, the known leaders stay. If they are outdated, the next request to them fails. */
+export async function refreshLeaders(cluster: Cluster, topics: readonly string[]): Promise<void> {
+  if (!cluster.hasLiveMetadata) await cluster.refresh(topics).catch(() => {});
+}
+
+/**
  * Sends requests for partitions to their leaders. After a retriable error, looks up the leader again and retries until
  * `cluster.retryTimeoutMs` has passed.
  * @param send sends one request for partitions with the same leader, and returns their results in the same order
@@ -33,21 +64,18 @@ export async function sendToLeaders<T extends TopicPartition, R>(
   const results = new Map<T, PartitionResult<R>>();
   for (let pending: readonly T[] = items; pending.length > 0; ) {
     const byLeader = new Map<number, PartitionRequest<T>[]>();
-    const { topics } = await readMetadata(cluster, new Set(pending.map(({ topic }) => topic)));
+    const names = [...new Set(pending.map(({ topic }) => topic))];
+    await cluster.refresh(names);
+    const topics = new Map(names.map((name) => [name, cluster.metadata.topics.byName(name)]));
     const { scheduler } = cluster.clock;
     for (const item of pending) {
       const topic = topics.get(item.topic);
-      const current = partitionOf(topic, item.partition);
-      if (topic === undefined || current === undefined)
-        results.set(item, {
-          error: new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `partition ${item.topic}-${item.partition} does not exist`),
-        });
-      else if (current.leader < 0)
-        results.set(item, { error: new KafkaError('LEADER_NOT_AVAILABLE', `partition ${item.topic}-${item.partition} has no leader`) });
+      const current = leaderIn(topic, item);
+      if (current instanceof KafkaError) results.set(item, { error: current });
       else {
         let requested = byLeader.get(current.leader);
         if (requested === undefined) byLeader.set(current.leader, (requested = []));
-        requested.push({ item, topic, current });
+        requested.push({ item, topic: topic!, current });
       }
       const pause = scheduler.pause();
       if (pause !== undefined) await pause;
@@ -61,7 +89,7 @@ export async function sendToLeaders<T extends TopicPartition, R>(
       });
     });
     const failed = await cluster.clock.scheduler.map(pending, (item) =>
-      shouldRetry(results.get(item)!, () => partitionOf(topics.get(item.topic), item.partition)),
+      shouldRetry(results.get(item)!, () => topics.get(item.topic)?.partitions[item.partition]),
     );
     pending = pending.filter((_, index) => failed[index]);
     if (pending.length === 0 || cluster.clock.monotonic() + retryBackoffMs > deadline) break;

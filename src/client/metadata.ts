@@ -1,6 +1,7 @@
+import { hash } from 'node:crypto';
 import type { Address } from '#platform';
-import { type ErrorName, errorSentence, KafkaError } from '#protocol';
-import { metadata } from '#protocol/apis/metadata.ts';
+import { type ErrorName, errorSentence, KafkaError, zeroUuid } from '#protocol';
+import { type MetadataResponse, metadata } from '#protocol/apis/metadata.ts';
 import type { Cluster } from './cluster.ts';
 
 export interface TopicPartition {
@@ -14,21 +15,46 @@ export interface KnownPartition {
   readonly leader: number;
   readonly leaderEpoch: number;
   readonly replicas: readonly number[];
+  readonly isr: readonly number[];
 }
 
 export interface KnownTopic {
   readonly name: string;
   readonly id: string;
-  readonly isInternal: boolean;
-  /** Partitions of the topic, sorted by number. */
+  /** The index is the number of the partition. */
   readonly partitions: readonly KnownPartition[];
 }
 
-/** Brokers and topics from one Metadata response. */
-export interface ClusterMetadata {
-  readonly brokers: ReadonlyMap<number, Address>;
-  readonly topics: ReadonlyMap<string, KnownTopic>;
+export interface KnownBroker {
+  readonly id: number;
+  /** Metadata responses omit fenced brokers, so only brokers know them. */
+  readonly fenced: boolean;
+  readonly endpoints: readonly Address[];
 }
+
+/** The topics and brokers that a client knows. The metadata image of a broker has this shape. */
+export interface ClusterMetadata {
+  readonly topics: {
+    /** Outside a broker, finds only topics that were refreshed in the last 5 s. So long operations use {@link byId}. */
+    byName(name: string): KnownTopic | undefined;
+    byId(id: string): KnownTopic | undefined;
+    /** Sorted by name. */
+    all(): readonly KnownTopic[];
+  };
+  readonly brokers: {
+    get(id: number): KnownBroker | undefined;
+    /** Sorted by id. */
+    all(): readonly KnownBroker[];
+  };
+}
+
+/** Brokers and topics from one Metadata response. */
+export interface MetadataSnapshot {
+  readonly brokers: ReadonlyMap<number, Address>;
+  readonly topics: ReadonlyMap<string, KnownTopic & { readonly isInternal: boolean }>;
+}
+
+type TopicRow = MetadataResponse['topics'][number];
 
 /** Errors for a topic that the broker does not know. The topic may still exist if it was created recently. */
 const unknownTopicErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
@@ -38,33 +64,51 @@ const unknownTopicErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
 ]);
 
 /**
- * Requests the brokers and topics of the cluster from any broker. Topics that the broker does not know are omitted.
+ * Requests the brokers and topics of the cluster from any broker, with the rights of the client. Topics that the broker does not know are
+ * omitted. A topic has no partitions if the broker does not know yet whether it exists.
  * @param names topics to request; null for all topics
  * @throws KafkaError if a topic has another error; NetworkError if no broker responds
  */
-export async function readMetadata(cluster: Cluster, names: Iterable<string> | null): Promise<ClusterMetadata> {
-  const topics = names === null ? null : [...new Set(names)].map((name) => ({ name }));
-  const response = await cluster.send('anyone', metadata, { topics, allowAutoTopicCreation: false });
-  const known = new Map<string, KnownTopic>();
-  for (const { name, topicId, isInternal, errorCode, partitions } of response.topics) {
-    if (name === null || unknownTopicErrors.has(errorCode)) continue;
-    if (errorCode !== 'NONE' && errorCode !== 'LEADER_NOT_AVAILABLE')
-      throw new KafkaError(errorCode, `no metadata for topic ${name}: ${errorSentence(errorCode)}`);
-    const sorted = await cluster.clock.scheduler.map(partitions, ({ partitionIndex, leaderId, leaderEpoch, replicaNodes }) => ({
-      partition: partitionIndex,
-      leader: leaderId,
-      leaderEpoch,
-      replicas: replicaNodes,
-    }));
-    known.set(name, { name, id: topicId, isInternal, partitions: sorted.sort((a, b) => a.partition - b.partition) });
-  }
-  return { brokers: new Map(response.brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }])), topics: known };
+export async function readMetadata(cluster: Cluster, names: Iterable<string> | null): Promise<MetadataSnapshot> {
+  const { brokers, topics } = await requestMetadata(cluster, names);
+  const known = await cluster.clock.scheduler.map(topics, (row) => ({ ...toKnownTopic(row), isInternal: row.isInternal }));
+  return {
+    brokers: new Map(brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }])),
+    topics: new Map(known.map((topic) => [topic.name, topic])),
+  };
 }
 
-/** Finds a partition by its number. The partition number is usually also the array index, but a broker may omit some partitions. */
+/** Like {@link readMetadata}, but returns the response. */
+export async function requestMetadata(cluster: Cluster, names: Iterable<string> | null): Promise<MetadataResponse> {
+  const requested = names === null ? null : [...new Set(names)].map((name) => ({ name }));
+  const response = await cluster.send('anyone', metadata, { topics: requested, allowAutoTopicCreation: false });
+  const topics = response.topics.filter(({ name, errorCode }) => name !== null && !unknownTopicErrors.has(errorCode));
+  for (const { name, errorCode } of topics)
+    if (errorCode !== 'NONE' && errorCode !== 'LEADER_NOT_AVAILABLE')
+      throw new KafkaError(errorCode, `no metadata for topic ${name}: ${errorSentence(errorCode)}`);
+  return { ...response, topics };
+}
+
+/** Converts a topic of a Metadata response. Brokers may omit partitions that they do not know yet; these get no leader. */
+export function toKnownTopic(row: TopicRow): KnownTopic {
+  const listed: KnownPartition[] = [];
+  for (const { partitionIndex: partition, leaderId: leader, leaderEpoch, replicaNodes: replicas, isrNodes: isr } of row.partitions)
+    listed[partition] = { partition, leader, leaderEpoch, replicas, isr };
+  const partitions = Array.from(listed, (known, partition) => known ?? { partition, leader: -1, leaderEpoch: -1, replicas: [], isr: [] });
+  return { name: row.name!, id: topicIdOf(row), partitions };
+}
+
+/**
+ * Returns the id of a topic. Derives it from the name if the cluster has no topic ids, such as Apache Kafka before version 2.8. The client
+ * identifies topics by id, so it would confuse topics with the same id.
+ */
+export function topicIdOf({ name, topicId, partitions }: TopicRow): string {
+  if (topicId !== zeroUuid || name === null || partitions.length === 0) return topicId;
+  return hash('sha256', name, 'buffer').toString('base64url', 0, 16);
+}
+
 export function partitionOf(topic: KnownTopic | undefined, index: number): KnownPartition | undefined {
-  const expected = topic?.partitions[index];
-  return expected?.partition === index ? expected : topic?.partitions.find(({ partition }) => partition === index);
+  return topic?.partitions[index];
 }
 
 /** Formats a topic-partition as in "orders-0". */

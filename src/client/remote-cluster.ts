@@ -1,8 +1,8 @@
 import { type Address, type Clock, NetworkError, type SecurityError, securityErrorOf } from '#platform';
 import { type Api, KafkaError, type RequestInput, type ResponseOf } from '#protocol';
-import { type MetadataResponse, metadata } from '#protocol/apis/metadata.ts';
 import type { BrokerClient } from '#transport';
-import type { Cluster, Recipient, SendOptions } from './cluster.ts';
+import { CachingCluster } from './caching-cluster.ts';
+import type { Recipient, SendOptions } from './cluster.ts';
 
 export interface RemoteClusterOptions {
   readonly client: BrokerClient;
@@ -16,33 +16,29 @@ export interface RemoteClusterOptions {
 const anyBrokerTimeoutMs = 3_000;
 
 /** Client that connects to a cluster over the network. Works with Apache Kafka, too. */
-export class RemoteCluster implements Cluster {
-  readonly clock: Clock;
-  readonly retryTimeoutMs: number;
+export class RemoteCluster extends CachingCluster {
   readonly #client: BrokerClient;
   readonly #bootstrap: readonly Address[];
-  #brokers: ReadonlyMap<number, Address> = new Map();
   /** The broker that responded most recently. The next request is sent to it first. */
   #lastResponsive: Address | undefined;
   /** Brokers that did not respond to their last request. The client tries all other brokers first. */
   readonly #unresponsive = new Set<string>();
 
   constructor({ client, clock, bootstrap, retryTimeoutMs }: RemoteClusterOptions) {
-    this.clock = clock;
-    this.retryTimeoutMs = retryTimeoutMs;
+    super(clock, retryTimeoutMs);
     this.#client = client;
     this.#bootstrap = bootstrap;
   }
 
   /** Returns the address of a broker, as in the latest metadata. */
   addressOf(broker: number): Address | undefined {
-    return this.#brokers.get(broker);
+    return this.metadata.brokers.get(broker)?.endpoints[0];
   }
 
-  async send<A extends Api>(to: Recipient, api: A, request: RequestInput<A>, options: SendOptions = {}): Promise<ResponseOf<A>> {
+  protected async transmit<A extends Api>(to: Recipient, api: A, request: RequestInput<A>, options: SendOptions): Promise<ResponseOf<A>> {
     if (to === 'anyone' || to === 'controller') return this.#sendToAny(to, api, request, options);
-    if (!this.#brokers.has(to)) await this.#sendToAny('anyone', metadata, { topics: [], allowAutoTopicCreation: false }, {});
-    const address = this.#brokers.get(to);
+    if (this.addressOf(to) === undefined) await this.refresh([]);
+    const address = this.addressOf(to);
     if (address === undefined) throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${to} does not exist`);
     return this.#client.send(address, api, request, { timeoutMs: this.retryTimeoutMs, ...options });
   }
@@ -65,7 +61,6 @@ export class RemoteCluster implements Cluster {
         const response = await this.#client.send(address, api, request, { timeoutMs, ...options });
         this.#lastResponsive = address;
         this.#unresponsive.delete(formatAddress(address));
-        if (api.key === metadata.key) this.rememberBrokers(response as MetadataResponse);
         return response;
       } catch (error) {
         if (!(error instanceof NetworkError) || (to === 'controller' && error.code !== 'ECONNREFUSED')) throw error;
@@ -80,18 +75,11 @@ export class RemoteCluster implements Cluster {
   }
 
   #candidates(): Address[] {
-    const all = [...(this.#lastResponsive === undefined ? [] : [this.#lastResponsive]), ...this.#bootstrap, ...this.#brokers.values()];
+    const known = this.metadata.brokers.all().flatMap(({ endpoints }) => endpoints);
+    const all = [...(this.#lastResponsive === undefined ? [] : [this.#lastResponsive]), ...this.#bootstrap, ...known];
     const distinct = [...new Map(all.map((address) => [formatAddress(address), address])).values()];
     const isUnresponsive = (address: Address) => this.#unresponsive.has(formatAddress(address));
     return [...distinct.filter((address) => !isUnresponsive(address)), ...distinct.filter(isUnresponsive)];
-  }
-
-  /**
-   * Remembers the broker addresses in a Metadata response. A broker that has not caught up with the metadata log returns an empty list,
-   * which is ignored.
-   */
-  rememberBrokers({ brokers }: MetadataResponse): void {
-    if (brokers.length > 0) this.#brokers = new Map(brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }]));
   }
 }
 

@@ -21,7 +21,8 @@ import { offsetCommit } from '#protocol/apis/offset-commit.ts';
 import { offsetFetch } from '#protocol/apis/offset-fetch.ts';
 import { shareGroupDescribe } from '#protocol/apis/share-group-describe.ts';
 import { streamsGroupDescribe } from '#protocol/apis/streams-group-describe.ts';
-import type { Cluster, Recipient } from './cluster.ts';
+import { CachingCluster } from './caching-cluster.ts';
+import type { Recipient } from './cluster.ts';
 
 export interface FakePartition {
   leader: number;
@@ -40,9 +41,7 @@ export interface Sent {
 }
 
 /** A fake cluster with brokers 1 to 3. Broker 1 coordinates all groups, which are classic groups. */
-export class FakeCluster implements Cluster {
-  readonly clock = new NodeClock();
-  readonly retryTimeoutMs = 400;
+export class FakeCluster extends CachingCluster {
   readonly sent: Sent[] = [];
   readonly topics = new Map<string, FakePartition[]>();
   /** Committed offsets, by group id and topic-partition. */
@@ -51,6 +50,10 @@ export class FakeCluster implements Cluster {
   readonly members = new Map<string, string[]>();
   /** Called with each request. Can replace the normal response by returning another response or throwing an error. */
   intercept: ((sent: Sent) => unknown) | undefined;
+
+  constructor() {
+    super(new NodeClock(), 400);
+  }
 
   addTopic(name: string, partitions: number): FakePartition[] {
     const partitionLogs = Array.from({ length: partitions }, (_, index) => ({
@@ -77,7 +80,7 @@ export class FakeCluster implements Cluster {
   }
 
   /** Saves the request in {@link sent} and returns the response of the fake broker. */
-  async send<A extends Api>(to: Recipient, api: A, request: RequestInput<A>): Promise<ResponseOf<A>> {
+  protected async transmit<A extends Api>(to: Recipient, api: A, request: RequestInput<A>): Promise<ResponseOf<A>> {
     const sent = { to, api: api.name, request: withDefaults(api.request, request) };
     this.sent.push(sent);
     const response = this.intercept?.(sent) ?? this.#respond(to, api, sent.request as never);

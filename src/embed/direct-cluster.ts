@@ -1,4 +1,4 @@
-import type { Cluster, Recipient } from '#client';
+import { CachingCluster, type Recipient } from '#client';
 import { type Clock, NetworkError } from '#platform';
 import { type Api, KafkaError, type RequestInput, type ResponseOf } from '#protocol';
 import type { EmbeddedBroker } from './embedded-broker.ts';
@@ -7,32 +7,29 @@ import type { EmbeddedBroker } from './embedded-broker.ts';
  * Sends the requests of this library directly to the brokers in this process, without the network. Injected faults do not affect these
  * requests, and {@link KafkaCluster.requests} does not return them. Stopped and isolated brokers are treated as unreachable.
  */
-export class DirectCluster implements Cluster {
-  readonly clock: Clock;
-  readonly retryTimeoutMs: number;
+export class DirectCluster extends CachingCluster {
   readonly #brokers: readonly EmbeddedBroker[];
 
   constructor(brokers: readonly EmbeddedBroker[], clock: Clock, retryTimeoutMs: number) {
+    super(clock, retryTimeoutMs);
     this.#brokers = brokers;
-    this.clock = clock;
-    this.retryTimeoutMs = retryTimeoutMs;
   }
 
-  async send<A extends Api>(to: Recipient, api: A, request: RequestInput<A>): Promise<ResponseOf<A>> {
+  protected async transmit<A extends Api>(to: Recipient, api: A, request: RequestInput<A>): Promise<ResponseOf<A>> {
     if (to === 'anyone' || to === 'controller') {
       const broker = this.anyReachableBroker();
       const options = { timeoutMs: this.retryTimeoutMs };
-      return broker.untilResponse(broker.router!.send(api, request, to === 'controller' ? 'controller' : 'local', options));
+      return broker.untilResponse(broker.cluster!.send(to, api, request, options));
     }
     const broker = this.#brokers.find(({ id }) => id === to);
     if (broker === undefined) throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${to} does not exist`);
-    if (broker.router === undefined || !broker.isReachable) throw new NetworkError('ECONNREFUSED', `broker ${to} is ${broker.state}`);
-    return broker.untilResponse(broker.router.send(api, request, 'local'));
+    if (broker.cluster === undefined || !broker.isReachable) throw new NetworkError('ECONNREFUSED', `broker ${to} is ${broker.state}`);
+    return broker.untilResponse(broker.cluster.send('anyone', api, request));
   }
 
   /** All running brokers that are reachable. */
   get reachableBrokers(): EmbeddedBroker[] {
-    return this.#brokers.filter((broker) => broker.router !== undefined && broker.isReachable);
+    return this.#brokers.filter((broker) => broker.cluster !== undefined && broker.isReachable);
   }
 
   isReachable(id: number): boolean {
@@ -42,7 +39,7 @@ export class DirectCluster implements Cluster {
   /** A reachable broker, preferably one that is ready. @throws NetworkError ECONNREFUSED */
   anyReachableBroker(): EmbeddedBroker {
     const reachable = this.reachableBrokers;
-    const broker = reachable.find((broker) => broker.router!.readiness().ready) ?? reachable[0];
+    const broker = reachable.find((broker) => broker.broker!.status.readiness().ready) ?? reachable[0];
     if (broker !== undefined) return broker;
     throw new NetworkError('ECONNREFUSED', this.#brokers.map(({ id, state }) => `broker ${id} is ${state}`).join(', '));
   }

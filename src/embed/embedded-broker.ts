@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { Broker, type BrokerRouter, type Interceptor } from '#broker';
+import { Broker, type Interceptor, type LocalCluster } from '#broker';
 import { createHttpListener, readHttpAccess } from '#http';
 import type { ClusterControls } from '#http/cluster-controls.ts';
 import {
@@ -109,8 +109,8 @@ export class EmbeddedBroker {
     return this.#state === 'running' ? this.#broker : undefined;
   }
 
-  get router(): BrokerRouter | undefined {
-    return this.broker?.router;
+  get cluster(): LocalCluster | undefined {
+    return this.broker?.cluster;
   }
 
   /** Starts the broker. Resolves when it accepts connections. @throws the error that prevented the start */
@@ -139,9 +139,9 @@ export class EmbeddedBroker {
           properties,
           directory,
         },
-        http: (router) =>
+        http: (backend) =>
           createHttpListener({
-            router,
+            backend,
             clock: process.platform.clock,
             log,
             controls: this.#options.controls,

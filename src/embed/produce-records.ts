@@ -1,12 +1,12 @@
 import {
   type Cluster,
+  createLeaderLink,
   type KnownTopic,
   newIdentity,
   PartitionWriter,
   partitionForRecordKey,
   readMetadata,
   SharedWriter,
-  TopicLeaders,
 } from '#client';
 import { sleep } from '#platform';
 import { KafkaError } from '#protocol';
@@ -33,7 +33,7 @@ export class RecordProducer {
       leaderMs: retryTimeoutMs,
       newWriter: (topic, partition) =>
         new PartitionWriter({
-          link: new TopicLeaders(cluster, topic).createLeaderLink(partition, { acks: -1 }),
+          link: createLeaderLink(cluster, topic, partition),
           retryTimeouts: { leaderMs: retryTimeoutMs, outcomeMs: retryTimeoutMs },
           newIdentity: () => newIdentity(cluster),
         }),

@@ -32,13 +32,13 @@ export async function untilUnfenced(
 }
 
 function notReadyReason(brokers: readonly EmbeddedBroker[]): string | undefined {
-  for (const { id, router, state, failure } of brokers) {
-    if (router === undefined) return `broker ${id} is ${state}${failure === undefined ? '' : `: ${failure}`}`;
-    const { ready, why: reason } = router.readiness();
+  for (const { id, broker, state, failure } of brokers) {
+    if (broker === undefined) return `broker ${id} is ${state}${failure === undefined ? '' : `: ${failure}`}`;
+    const { ready, why: reason } = broker.status.readiness();
     if (!ready) return `broker ${id}: ${reason}`;
   }
-  for (const { id, router } of brokers) {
-    const fencedBroker = brokers.find((other) => router!.image.brokers.get(other.id)?.fenced !== false);
+  for (const { id, cluster } of brokers) {
+    const fencedBroker = brokers.find((other) => cluster!.metadata.brokers.get(other.id)?.fenced !== false);
     if (fencedBroker !== undefined) return `broker ${id} still sees broker ${fencedBroker.id} as fenced`;
   }
   return undefined;
@@ -59,7 +59,7 @@ export async function resetState(
   await restoreAccess(cluster, security);
   await Promise.all(brokers.map(({ broker }) => broker?.abortOpenTransactions()));
   await untilAllMarkersWritten(cluster);
-  const existing = cluster.anyReachableBroker().router!.image.topics.all();
+  const existing = cluster.anyReachableBroker().cluster!.metadata.topics.all();
   // Also delete configured topics that do not exist yet, because a client may auto-create them before the DeleteTopics request arrives.
   const names = new Set([...existing.map(({ name }) => name), ...readTopics(topics).keys()]);
   names.delete(transactionStateTopic);
@@ -76,7 +76,7 @@ export async function untilCoordinatorsLoaded(cluster: DirectCluster, timeout: n
 
 /** Removes dynamic broker configs, per broker and cluster-wide. */
 async function removeDynamicConfigs(cluster: DirectCluster, brokers: readonly EmbeddedBroker[]): Promise<void> {
-  const { configs } = cluster.anyReachableBroker().router!.image;
+  const { configs } = cluster.anyReachableBroker().cluster!.metadata;
   const resources = ['', ...brokers.map(({ id }) => String(id))].flatMap((resourceName) => {
     const names = [...configs.of('broker', resourceName).keys()];
     if (names.length === 0) return [];

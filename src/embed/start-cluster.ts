@@ -84,7 +84,7 @@ async function startBrokers(
   const remainingMs = () => Math.max(1, startedAt + timeout - direct.clock.monotonic());
   await Promise.all(brokers.map((broker) => broker.start()));
   await untilUnfenced(direct, brokers, remainingMs(), signal);
-  const image = direct.anyReachableBroker().router!.image;
+  const image = direct.anyReachableBroker().cluster!.metadata;
   // Topics from an earlier run or a snapshot already exist.
   const missing = Object.fromEntries([...readTopics(topics)].filter(([name]) => image.topics.byName(name) === undefined));
   await Promise.all([
@@ -169,7 +169,7 @@ function createBrokers(
   const faults = new FaultInjector({
     clock,
     isBroker: (clientId) => ids.some((id) => clientId === `broker-${id}`),
-    nameOf: (topicId) => brokers.find(({ router }) => router !== undefined)?.router?.image.topics.byId(topicId)?.name,
+    nameOf: (topicId) => brokers.find(({ cluster }) => cluster !== undefined)?.cluster?.metadata.topics.byId(topicId)?.name,
   });
   const controls = new BrokerControls(() => brokers, logger as Logger);
   const brokers: EmbeddedBroker[] = ids.map(

@@ -83,9 +83,9 @@ export class WaitFor {
     const { partition = 0, broker, not } = options;
     const condition = broker !== undefined ? `broker ${broker}` : not !== undefined ? `a broker other than ${not}` : 'a leader';
     return this.#until(`${condition} as leader of ${topic}-${partition}`, options, async () => {
-      const views = this.#cluster.reachableBrokers.map(({ id, router }) => ({
+      const views = this.#cluster.reachableBrokers.map(({ id, cluster }) => ({
         id,
-        leader: router?.image.topics.byName(topic)?.partitions[partition]?.leader,
+        leader: cluster?.metadata.topics.byName(topic)?.partitions[partition]?.leader,
       }));
       const [first] = views;
       if (first === undefined) return 'no broker is running';

@@ -2,18 +2,18 @@ import { once } from 'node:events';
 import { get as httpGet, type IncomingMessage } from 'node:http';
 import tls from 'node:tls';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { CallerIdentity } from '#broker';
 import { NodeClock, NodeNetwork, silentLogger, TlsServer } from '#platform';
 import { TestAuthority } from '#platform/testing.ts';
 import { KafkaError } from '#protocol';
+import type { CallerIdentity } from '#transport';
 import { KafkaServer, MemoryBudget, permanentLogin, type SecurityProtocol } from '#transport';
 import { createHttpListener, type HttpListener } from './listener.ts';
-import { FakeRouter } from './testing.ts';
+import { FakeBackend } from './testing.ts';
 
-let router: FakeRouter;
+let backend: FakeBackend;
 let http: HttpListener;
 const servers: KafkaServer[] = [];
-/** The users whose requests reached the router. */
+/** The users whose requests reached the backend. */
 let users: (string | undefined)[];
 let hosts: (string | undefined)[];
 /** Called while a password is verified. */
@@ -23,11 +23,11 @@ beforeEach(() => {
   users = [];
   hosts = [];
   whileVerifying = async () => {};
-  router = new FakeRouter();
-  const as = ({ principal, remote }: CallerIdentity) => {
+  backend = new FakeBackend();
+  const accessOf = ({ principal, remote }: CallerIdentity) => {
     hosts.push(remote?.host);
     users.push(principal?.name);
-    return router;
+    return { cluster: backend, sharedCluster: backend, hasSession: () => true };
   };
   const verify = async (name: string, secret: string) => {
     await whileVerifying();
@@ -35,8 +35,9 @@ beforeEach(() => {
     return permanentLogin({ type: 'User', name });
   };
   const clientLogins = { verifyPassword: verify, verifyToken: (token: string) => verify('token', token) };
-  Object.assign(router, { as, telemetry: { services: { clientLogins } } });
-  http = createHttpListener({ router, clock: new NodeClock(), log: silentLogger, memory: new MemoryBudget(1024 * 1024) });
+  Object.assign(backend, { accessOf });
+  Object.assign(backend.broker!, { logins: clientLogins });
+  http = createHttpListener({ backend, clock: new NodeClock(), log: silentLogger, memory: new MemoryBudget(1024 * 1024) });
 });
 
 afterEach(async () => {

@@ -1,6 +1,7 @@
-import type { RequestRouter } from '#broker';
 import type { Address } from '#platform';
+import type { HttpBackend } from './backend.ts';
 import { hostNameOf } from './host-names.ts';
+import type { ClusterView } from './partitions.ts';
 
 /** Maximum number of broker addresses in a response header. The web console needs only a few, and the size of headers is limited. */
 const maxBrokers = 50;
@@ -17,14 +18,14 @@ export interface BrokerAddress {
  * @param host the Host header of the client. Brokers with the same host as this one get its name, because it works for the client
  * @param local the address of this broker that the client connected to
  */
-export function brokerAddresses(router: RequestRouter, host: string, local: Address | undefined): BrokerAddress[] {
-  const own = router.addressOf(router.nodeId, local);
+export function brokerAddresses({ cluster, broker }: ClusterView, host: string, local: Address | undefined): BrokerAddress[] {
+  const own = broker?.addressOf(broker.id, local);
   if (own === undefined) return [];
-  return router.image.brokers
+  return cluster.metadata.brokers
     .all()
     .slice(0, maxBrokers)
     .flatMap(({ id }) => {
-      const address = router.addressOf(id, local);
+      const address = broker!.addressOf(id, local);
       if (address === undefined) return [];
       const name = address.host === own.host && host !== '' ? hostNameOf(host) : inUrl(address.host);
       return [{ id, address: `${name}:${address.port}` }];
@@ -36,13 +37,13 @@ export function brokerAddresses(router: RequestRouter, host: string, local: Addr
  * stops.
  * @param host the Host header of the request
  */
-export function isBrokerOrigin({ nodeId, image }: RequestRouter, origin: string, host: string): boolean {
-  const own = image.brokers.get(nodeId)?.endpoints[0]?.host;
+export function isBrokerOrigin(backend: HttpBackend, origin: string, host: string): boolean {
+  const brokers = backend.brokers();
+  const own = brokers.find(({ id }) => id === backend.broker?.id)?.endpoints[0]?.host;
   if (own === undefined || !URL.canParse(origin)) return false;
   const { hostname, port, protocol } = new URL(origin);
   const originPort = Number(port || (protocol === 'https:' ? 443 : 80));
-  return image.brokers
-    .all()
+  return brokers
     .flatMap(({ endpoints }) => endpoints)
     .some((endpoint) => {
       if (endpoint.port !== originPort) return false;

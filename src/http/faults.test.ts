@@ -2,13 +2,13 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { NodeClock, silentLogger } from '#platform';
 import type { BrokerFaults, ClusterControls } from './cluster-controls.ts';
 import { createHttpListener, type HttpListener } from './listener.ts';
-import { FakeRouter } from './testing.ts';
+import { FakeBackend } from './testing.ts';
 import { featuresOf } from './v1/features.ts';
 
 const healthy: BrokerFaults = { state: 'running', delayMs: 0, isIsolated: false };
 
-function listen(controls?: ClusterControls, router = new FakeRouter()): HttpListener {
-  return createHttpListener({ router, clock: new NodeClock(), log: silentLogger, readyWaitMs: 10, controls });
+function listen(controls?: ClusterControls, backend = new FakeBackend()): HttpListener {
+  return createHttpListener({ backend, clock: new NodeClock(), log: silentLogger, readyWaitMs: 10, controls });
 }
 
 async function send(listener: HttpListener, method: 'GET' | 'PUT', url: string, payload?: object) {
@@ -21,7 +21,7 @@ test('a broker without a supervisor has no routes that could stop it', async () 
 
   expect(await send(listener, 'GET', '/v1/faults')).toMatchObject({ status: 404, body: { code: 'NOT_FOUND' } });
   expect(await send(listener, 'PUT', '/v1/faults/1', { state: 'stopped' })).toMatchObject({ status: 404, body: { code: 'NOT_FOUND' } });
-  expect(featuresOf({ router: new FakeRouter(), acceptsLogins: false, controls: undefined, schemas: undefined })).not.toContain('faults');
+  expect(featuresOf({ broker: undefined, acceptsLogins: false, controls: undefined, schemas: undefined })).not.toContain('faults');
 });
 
 describe('the brokers of `up` and startCluster()', () => {
@@ -43,7 +43,7 @@ describe('the brokers of `up` and startCluster()', () => {
 
     expect(response).toEqual({ status: 200, body: { broker: 2, state: 'running', delayMs: 200, isolated: true } });
     expect(brokers.get(2)).toEqual({ state: 'running', delayMs: 200, isIsolated: true });
-    expect(featuresOf({ router: new FakeRouter(), acceptsLogins: false, controls, schemas: undefined })).toContain('faults');
+    expect(featuresOf({ broker: undefined, acceptsLogins: false, controls, schemas: undefined })).toContain('faults');
   });
 
   test.each([
@@ -64,11 +64,11 @@ describe('the brokers of `up` and startCluster()', () => {
   });
 
   test('stopped brokers can be started while the cluster has no controller', async () => {
-    const router = new FakeRouter();
-    router.ready = false;
+    const backend = new FakeBackend();
+    backend.ready = false;
     brokers.set(1, { ...healthy, state: 'stopped' });
 
-    expect((await send(listen(controls, router), 'PUT', '/v1/faults/1', { state: 'running' })).status).toBe(200);
+    expect((await send(listen(controls, backend), 'PUT', '/v1/faults/1', { state: 'running' })).status).toBe(200);
     expect(brokers.get(1)).toEqual(healthy);
   });
 

@@ -3,34 +3,29 @@ import { FakeCluster } from '#client/testing.ts';
 import { NetworkError, NodeClock, silentLogger } from '#platform';
 import { allApis } from '#protocol';
 import { createHttpListener, type HttpListener } from './listener.ts';
-import { FakeRouter } from './testing.ts';
+import { FakeBackend } from './testing.ts';
 
 let cluster: FakeCluster;
-let router: FakeRouter;
+let backend: FakeBackend;
 let listener: HttpListener;
 
 beforeEach(() => {
   cluster = new FakeCluster();
   cluster.addTopic('orders', 2);
-  router = new FakeRouter();
-  router.intercept = ({ api, request, to }) => {
+  backend = new FakeBackend();
+  backend.remote = cluster;
+  backend.intercept = ({ api, request, to }) => {
     const known = [...allApis.values()].find(({ name }) => name === api)!;
-    return cluster.send(
-      to === 'local' ? (apisServedByAnyBroker.has(api) ? 'anyone' : router.nodeId) : (to as number),
-      known,
-      request as never,
-    );
+    return cluster.send(to, known, request as never);
   };
   listener = createHttpListener({
-    router,
+    backend,
     clock: new NodeClock(),
     log: silentLogger,
     readyWaitMs: 10,
     retryTimeouts: { leaderMs: 300, outcomeMs: 600 },
   });
 });
-
-const apisServedByAnyBroker = new Set(['Metadata', 'FindCoordinator']);
 
 function appendRecords(partition: number, ageMs: number, count = 1): void {
   const timestamp = BigInt(Date.now() - ageMs);
@@ -50,7 +45,7 @@ describe('HTTP routes for consumer groups', () => {
   test('the HTTP API lists, describes and deletes consumer groups', async () => {
     cluster.offsets.set('readers', new Map());
     cluster.members.set('writers', ['alice']);
-    router.intercept = respondToListGroups(['readers', 'writers']);
+    backend.intercept = respondToListGroups(['readers', 'writers']);
 
     expect(await send('GET', '/v1/groups')).toMatchObject({
       status: 200,
@@ -104,12 +99,12 @@ describe('HTTP routes for consumer groups', () => {
   });
 });
 
-/** Makes the fake router return these groups for ListGroups. Its responses to other requests do not change. */
-function respondToListGroups(names: readonly string[]): NonNullable<FakeRouter['intercept']> {
-  const plain = router.intercept!;
+/** Makes the fake backend return these groups for ListGroups. Its responses to other requests do not change. */
+function respondToListGroups(names: readonly string[]): NonNullable<FakeBackend['intercept']> {
+  const plain = backend.intercept!;
   return (sent) => {
     if (sent.api !== 'ListGroups') return plain(sent);
-    const isCoordinator = sent.to === 'local' || sent.to === 1;
+    const isCoordinator = sent.to === 1;
     const groups = names.map((groupId) => ({
       groupId,
       protocolType: 'consumer',
@@ -202,8 +197,8 @@ describe('PUT /v1/groups/{group}/offsets', () => {
   });
 
   test('PUT /v1/groups/{group}/offsets returns 504 if the connection to the coordinator breaks on each attempt', async () => {
-    const plain = router.intercept!;
-    router.intercept = (sent) => {
+    const plain = backend.intercept!;
+    backend.intercept = (sent) => {
       if (sent.api === 'OffsetCommit') throw new NetworkError('ECONNRESET', 'reset');
       return plain(sent);
     };
@@ -212,9 +207,9 @@ describe('PUT /v1/groups/{group}/offsets', () => {
   });
 
   test('PUT /v1/groups/{group}/offsets retries the commit with the new coordinator if the old coordinator crashes', async () => {
-    const plain = router.intercept!;
+    const plain = backend.intercept!;
     let failures = 2;
-    router.intercept = (sent) => {
+    backend.intercept = (sent) => {
       if (sent.api === 'OffsetCommit' && failures-- > 0) throw new NetworkError(failures === 1 ? 'ECONNRESET' : 'ECONNREFUSED', 'gone');
       return plain(sent);
     };
@@ -223,8 +218,8 @@ describe('PUT /v1/groups/{group}/offsets', () => {
   });
 
   test('PUT /v1/groups/{group}/offsets returns 503 with Retry-After if the group has no coordinator', async () => {
-    const plain = router.intercept!;
-    router.intercept = (sent) =>
+    const plain = backend.intercept!;
+    backend.intercept = (sent) =>
       sent.api === 'FindCoordinator'
         ? {
             coordinators: [
@@ -364,9 +359,9 @@ describe('DELETE /v1/groups/{group}/offsets', () => {
     status,
     code,
   }) => {
-    const plain = router.intercept!;
+    const plain = backend.intercept!;
     let deleteRequest: unknown;
-    router.intercept = (sent) => {
+    backend.intercept = (sent) => {
       if (sent.api !== 'OffsetDelete') return plain(sent);
       deleteRequest = sent.request;
       return { errorCode, topics: [{ name: 'orders', partitions: [{ partitionIndex: 1, errorCode: partitionError }] }] };
@@ -385,7 +380,7 @@ describe('DELETE /v1/groups/{group}/offsets', () => {
 });
 
 test('group routes return 503 until the cluster is ready', async () => {
-  router.ready = false;
+  backend.ready = false;
 
   expect(await send('GET', '/v1/groups')).toMatchObject({ status: 503, body: { code: 'NOT_READY' } });
 });

@@ -4,15 +4,15 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { NodeClock, silentLogger } from '#platform';
 import type { HttpAccess } from './access.ts';
 import { createHttpListener, type HttpListener } from './listener.ts';
-import { FakeRouter } from './testing.ts';
+import { FakeBackend } from './testing.ts';
 
-let router: FakeRouter;
+let backend: FakeBackend;
 let listener: HttpListener;
 
 function open(access?: HttpAccess): void {
-  router = new FakeRouter();
-  router.addTopic('test', 3);
-  listener = createHttpListener({ router, clock: new NodeClock(), log: silentLogger, readyWaitMs: 10, ...(access && { access }) });
+  backend = new FakeBackend();
+  backend.addTopic('test', 3);
+  listener = createHttpListener({ backend, clock: new NodeClock(), log: silentLogger, readyWaitMs: 10, ...(access && { access }) });
 }
 
 beforeEach(() => open());
@@ -68,7 +68,7 @@ describe('HTTP requests from cross-site web pages', () => {
     const response = await postProduce({ ...chrome, ...(headers as Record<string, string>) });
 
     expect([response.statusCode, response.json().code]).toEqual([403, 'ORIGIN_NOT_ALLOWED']);
-    expect(router.sent).toEqual([]);
+    expect(backend.sent).toEqual([]);
   });
 
   test('no route that changes something accepts a cross-site request, including those that browsers send without a CORS preflight', async () => {
@@ -90,7 +90,7 @@ describe('HTTP requests from cross-site web pages', () => {
 
     expect(routes.length).toBeGreaterThanOrEqual(6);
     expect(new Set(responses.map(({ statusCode }) => statusCode))).toEqual(new Set([403]));
-    expect(router.sent).toEqual([]);
+    expect(backend.sent).toEqual([]);
   });
 
   test('a web page with the origin null (a sandboxed frame or local file) cannot produce messages', async () => {
@@ -167,7 +167,7 @@ describe('protection against DNS rebinding', () => {
 
     expect([read, written].map(({ statusCode }) => statusCode)).toEqual([403, 403]);
     expect(read.json()).toMatchObject({ code: 'HOST_NOT_ALLOWED', error: expect.stringContaining('http.allowed.hosts=') });
-    expect(router.sent).toEqual([]);
+    expect(backend.sent).toEqual([]);
   });
 
   test.each([
@@ -188,7 +188,7 @@ describe('protection against DNS rebinding', () => {
   });
 
   test('host names that brokers of the cluster advertise are allowed in the Host header', async () => {
-    router.hosts[1] = 'Kafka-2.example.org';
+    backend.hosts[1] = 'Kafka-2.example.org';
 
     expect((await get('/list-topics', { host: 'kafka-2.example.org:8080' })).statusCode).toBe(200);
     expect((await get('/list-topics', { host: 'kafka-3.example.org:8080' })).statusCode).toBe(403);
@@ -204,7 +204,7 @@ describe('protection against DNS rebinding', () => {
   });
 
   test('the Host header may be the first label of an advertised host name, but not a longer prefix', async () => {
-    router.hosts[1] = 'kafka-0.kafka.dev.svc.cluster.local';
+    backend.hosts[1] = 'kafka-0.kafka.dev.svc.cluster.local';
     const statusOf = async (host: string) => (await get('/list-topics', { host })).statusCode;
 
     expect(await Promise.all(['kafka-0:8080', 'kafka-0.kafka.dev', 'kafka', 'kafka-'].map(statusOf))).toEqual([200, 403, 403, 403]);
@@ -260,7 +260,7 @@ describe('HTTP requests from same-origin web pages', () => {
     const response = await postProduce({ ...sameOrigin, ...(type !== undefined && { 'content-type': type }) });
 
     expect([response.statusCode, response.json().code]).toEqual([415, 'UNSUPPORTED_MEDIA_TYPE']);
-    expect(router.sent).toEqual([]);
+    expect(backend.sent).toEqual([]);
   });
 
   test('a user can open GET routes from the address bar of a browser', async () => {

@@ -1,15 +1,15 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { NodeClock, silentLogger } from '#platform';
 import { createHttpListener, type HttpListener } from './listener.ts';
-import { FakeRouter } from './testing.ts';
+import { FakeBackend } from './testing.ts';
 
-let router: FakeRouter;
+let backend: FakeBackend;
 let listener: HttpListener;
 
 beforeEach(() => {
-  router = new FakeRouter();
+  backend = new FakeBackend();
   listener = createHttpListener({
-    router,
+    backend,
     clock: new NodeClock(),
     log: silentLogger,
     readyWaitMs: 10,
@@ -24,7 +24,7 @@ async function post(url: string, payload: string | Buffer | object, headers: Rec
 
 describe('the HTTP API', () => {
   test('POST /produce and other routes return 503 with the reason if the cluster does not become ready in time', async () => {
-    router.ready = false;
+    backend.ready = false;
 
     const responses = await Promise.all([
       post('/create-topic', { topic: 'test', partitions: 1 }),
@@ -79,7 +79,7 @@ describe('the HTTP API', () => {
   });
 
   test('GET /healthz returns 200 before the cluster is ready', async () => {
-    router.ready = false;
+    backend.ready = false;
 
     expect((await listener.inject('/healthz')).statusCode).toBe(200);
   });
@@ -92,7 +92,7 @@ describe('the HTTP API', () => {
   });
 
   test('GET /readyz returns 200 even if other brokers have problems, and describes these problems', async () => {
-    router.missing = { ...router.missing, trouble: '1 partition has no leader (wide-0)', partitionsWithoutLeader: 1 };
+    backend.missing = { ...backend.missing, trouble: '1 partition has no leader (wide-0)', partitionsWithoutLeader: 1 };
 
     const response = await listener.inject('/readyz');
 

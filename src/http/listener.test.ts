@@ -6,7 +6,7 @@ import { NodeClock, silentLogger } from '#platform';
 import { MemoryBudget } from '#transport';
 import { routes } from './application.ts';
 import { createHttpListener, type HttpListener, type HttpListenerOptions } from './listener.ts';
-import { FakeRouter } from './testing.ts';
+import { FakeBackend } from './testing.ts';
 
 const startedServers: { server: Server; listener: HttpListener }[] = [];
 
@@ -19,14 +19,14 @@ afterEach(async () => {
 
 async function startHttpServer(
   options: Partial<HttpListenerOptions> = {},
-): Promise<{ port: number; listener: HttpListener; router: FakeRouter }> {
-  const router = new FakeRouter();
-  const listener = createHttpListener({ router, clock: new NodeClock(), log: silentLogger, ...options });
+): Promise<{ port: number; listener: HttpListener; backend: FakeBackend }> {
+  const backend = new FakeBackend();
+  const listener = createHttpListener({ backend, clock: new NodeClock(), log: silentLogger, ...options });
   const server = createServer((socket) => listener.handle(socket));
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   startedServers.push({ server, listener });
-  return { port: (server.address() as AddressInfo).port, listener, router };
+  return { port: (server.address() as AddressInfo).port, listener, backend };
 }
 
 /** Returns everything that a socket receives until it closes. */
@@ -68,10 +68,10 @@ test('the routes outside /v1 are registered in time slices', async () => {
 
 test('only five pipelined requests of a connection are handled at the same time', async () => {
   const memory = new MemoryBudget(1024 * 1024);
-  const { port, router } = await startHttpServer({ memory });
-  router.addTopic('test', 1);
+  const { port, backend } = await startHttpServer({ memory });
+  backend.addTopic('test', 1);
   const finish: (() => void)[] = [];
-  router.intercept = () => new Promise<void>((resolve) => finish.push(resolve));
+  backend.intercept = () => new Promise<void>((resolve) => finish.push(resolve));
   const socket = connect(port, '127.0.0.1');
   socket.write('GET /consume?topic=test&partition=0&offset=0 HTTP/1.1\r\nHost: localhost\r\n\r\n'.repeat(25));
 
@@ -87,8 +87,8 @@ test('only five pipelined requests of a connection are handled at the same time'
 test('while the memory for HTTP is used up, small requests are served and large ones get 503 with Retry-After', async () => {
   const memory = new MemoryBudget(1024 * 1024);
   memory.http.add(memory.http.limitBytes);
-  const { listener, router } = await startHttpServer({ memory, limits: { memoryTimeoutMs: 20 } });
-  router.addTopic('test', 1);
+  const { listener, backend } = await startHttpServer({ memory, limits: { memoryTimeoutMs: 20 } });
+  backend.addTopic('test', 1);
   const produce = (bytes: number) =>
     listener.inject({ method: 'POST', url: '/produce', payload: { topic: 'test', partition: 0, message: 'x'.repeat(bytes) } });
 
@@ -102,8 +102,8 @@ test('while the memory for HTTP is used up, small requests are served and large 
 });
 
 test('a client that does not read its response is disconnected', async () => {
-  const { port, router, listener } = await startHttpServer({ limits: { sendTimeoutMs: 100 } });
-  router.addTopic('test', 1);
+  const { port, backend, listener } = await startHttpServer({ limits: { sendTimeoutMs: 100 } });
+  backend.addTopic('test', 1);
   const payload = { topic: 'test', partition: 0, message: 'x'.repeat(3_000_000) };
   expect((await listener.inject({ method: 'POST', url: '/produce', payload })).statusCode).toBe(200);
   const socket = connect(port, '127.0.0.1');
@@ -225,11 +225,11 @@ test('a request whose headers exceed the size limit gets status 431', async () =
 });
 
 test('closing the HTTP server waits for running requests, closes idle connections immediately and rejects new connections', async () => {
-  const { port, listener, router } = await startHttpServer();
-  router.addTopic('test', 1);
+  const { port, listener, backend } = await startHttpServer();
+  backend.addTopic('test', 1);
   let finishRequest = () => {};
   const requestReceived = new Promise<void>((resolve) => {
-    router.intercept = () => {
+    backend.intercept = () => {
       resolve();
       return new Promise<void>((finish) => {
         finishRequest = finish;
@@ -273,10 +273,10 @@ test('closing the HTTP server stops the timer that checks its connections', asyn
 });
 
 test('closing the HTTP server does not wait longer than graceMs for a request that hangs', async () => {
-  const { port, listener, router } = await startHttpServer();
-  router.addTopic('test', 1);
+  const { port, listener, backend } = await startHttpServer();
+  backend.addTopic('test', 1);
   const requestReceived = new Promise<void>((resolve) => {
-    router.intercept = () => {
+    backend.intercept = () => {
       resolve();
       return new Promise(() => {});
     };

@@ -2,12 +2,12 @@ import { setMaxListeners } from 'node:events';
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { InjectOptions, LightMyRequestResponse } from 'fastify';
-import type { ServerRouter } from '#broker';
 import type { Clock, Logger } from '#platform';
 import type { MemoryBudget } from '#transport';
 import type { HttpAccess } from './access.ts';
 import type { HttpAudit } from './audit-logins.ts';
 import type { HttpLogins } from './authentication.ts';
+import type { HttpBackend } from './backend.ts';
 import type { ClusterControls } from './cluster-controls.ts';
 import type { HttpLimits } from './http-limits.ts';
 import { loadInTurns } from './load-in-turns.ts';
@@ -27,7 +27,7 @@ export interface HttpListener {
 }
 
 export interface HttpListenerOptions {
-  router: ServerRouter;
+  backend: HttpBackend;
   clock: Clock;
   log: Logger;
   limits?: Partial<HttpLimits>;

@@ -8,20 +8,20 @@ let server: RecordServer;
 beforeEach(async () => {
   server = await startRecordServer({ retryTimeouts: { leaderMs: 5_000, outcomeMs: 5_000 } });
   server.cluster.addTopic('orders', 1);
-  server.router.addTopic('orders', 1);
+  server.backend.addTopic('orders', 1);
 });
 afterEach(() => server.close());
 
 function revoke(): void {
-  server.router.caller.authorize = () => {
+  server.backend.caller.authorize = () => {
     throw new KafkaError('TOPIC_AUTHORIZATION_FAILED');
   };
 }
 
 /** Revokes the access of all clients when the leader gets a Fetch request. The leader still returns its records. */
 function revokeDuringFetch(): void {
-  const { intercept } = server.router;
-  server.router.intercept = (sent) => {
+  const { intercept } = server.backend;
+  server.backend.intercept = (sent) => {
     if (sent.api === 'Fetch') revoke();
     return intercept!(sent);
   };
@@ -39,8 +39,9 @@ test.each([
 });
 
 test('GET /consume returns status 403 if the access is revoked during its fetch', async () => {
-  server.router.append('id-of-orders', 0, buildRecordBatch({ records: [{ value: Buffer.from('secret') }], timestamp: 0 }));
-  server.router.intercept = revoke;
+  server.backend.append('id-of-orders', 0, buildRecordBatch({ records: [{ value: Buffer.from('secret') }], timestamp: 0 }));
+  server.backend.remote = undefined;
+  server.backend.intercept = revoke;
 
   expect((await fetch(`${server.url}/consume?topic=orders&partition=0&offset=0`)).status).toBe(403);
 });
@@ -56,9 +57,10 @@ test('a search ends with an error event if the access is revoked during its fetc
 });
 
 test.each([{}, { 'idempotency-key': 'first' }])('a write with the headers %j is not retried after its access is revoked', async (more) => {
-  server.router.intercept = ({ api }) => {
+  server.backend.remote = undefined;
+  server.backend.intercept = ({ api }) => {
     if (api !== 'Produce') return undefined;
-    server.router.intercept = undefined;
+    server.backend.intercept = undefined;
     revoke();
     throw new KafkaError('NOT_LEADER_OR_FOLLOWER');
   };
@@ -66,11 +68,12 @@ test.each([{}, { 'idempotency-key': 'first' }])('a write with the headers %j is 
   const headers = { 'content-type': 'text/plain', ...more };
   const response = await fetch(`${server.url}/v1/topics/orders/records`, { method: 'POST', headers, body: 'late' });
 
-  expect([response.status, server.router.log('id-of-orders', 0).end]).toEqual([403, 0n]);
+  expect([response.status, server.backend.log('id-of-orders', 0).end]).toEqual([403, 0n]);
 });
 
 test('an upload reports the records that were written before its access was revoked', async () => {
-  server.router.intercept = undefined;
+  server.backend.remote = undefined;
+  server.backend.intercept = undefined;
   const { readable: body, writable } = new TextEncoderStream();
   const lines = writable.getWriter();
   void lines.write('{"value":"before"}\n');

@@ -1,6 +1,6 @@
-import type { RequestRouter } from '#broker';
 import type { AclOperation, Resource } from '#protocol';
 import { checkLogin, type LiveLogin } from '#transport';
+import type { ClientRights } from './backend.ts';
 import { httpProblemOfException } from './problem.ts';
 
 /**
@@ -13,18 +13,21 @@ export interface LiveCaller {
    * @throws HttpProblem 401 or 403
    */
   authorize(operation: AclOperation, resource: Resource): void;
+  /** Whether a list may show a resource. Always true in a gateway, because the brokers filter their responses. */
+  mayAsFilter(operation: AclOperation, resource: Resource): boolean;
 }
 
-/** @param router the router that sends the requests of this client */
-export function createLiveCaller(router: Pick<RequestRouter, 'caller'>, login: LiveLogin | undefined): LiveCaller {
+/** @param rights undefined in a gateway */
+export function createLiveCaller(rights: ClientRights | undefined, login: LiveLogin | undefined): LiveCaller {
   return {
     authorize(operation, resource) {
       try {
         checkLogin(login);
-        router.caller.authorize(operation, resource);
+        rights?.authorize(operation, resource);
       } catch (error) {
         throw httpProblemOfException(error, 'read', 'this broker');
       }
     },
+    mayAsFilter: (operation, resource) => rights?.mayAsFilter(operation, resource) ?? true,
   };
 }

@@ -1,9 +1,11 @@
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
 import type { FastifyInstance } from 'fastify';
-import type { CallerIdentity, RequestRouter } from '#broker';
+import { type Cluster, ClusterWithTimeouts } from '#client';
 import type { Metrics } from '#metrics';
 import type { Clock, Logger } from '#platform';
+import type { CallerIdentity } from '#transport';
 import { type MemoryAccount, MemoryBudget } from '#transport';
+import type { BrokerInfo } from './backend.ts';
 import { isBrokerOrigin } from './broker-addresses.ts';
 import { CrossSiteGuard } from './guard.ts';
 import { HttpLatencies } from './http-latencies.ts';
@@ -15,7 +17,6 @@ import { MessageProducer } from './message-producer.ts';
 import { TopicTails } from './records/topic-tail.ts';
 import type { ApplicationOptions } from './request-hooks.ts';
 import { defaultRetryTimeouts } from './retry-timeouts.ts';
-import { RouterCluster } from './router-cluster.ts';
 import type { ContextFactory, RouteContext } from './routes/context.ts';
 import { SchemaRegistry } from './schemas/schema-registry.ts';
 import { createHttpServer } from './server.ts';
@@ -55,22 +56,23 @@ export interface LoadedServer {
 
 /** Creates the HTTP server of a listener. @param closing aborted when the listener closes */
 export async function loadServer(listenerOptions: HttpListenerOptions, closing: AbortSignal): Promise<LoadedServer> {
-  const { router, clock, log, access = { hosts: [], origins: [] }, gate } = listenerOptions;
+  const { backend, clock, log, access = { hosts: [], origins: [] }, gate } = listenerOptions;
+  const { broker } = backend;
   const { buildApplication } = await loadInTurns(clock, applicationParts, () => import('./application.ts'));
   const times = new HttpLatencies();
-  const audit = listenerOptions.audit ?? router.telemetry?.services.audit;
+  const audit = listenerOptions.audit ?? broker?.audit;
   const options: ApplicationOptions = {
     limits: { ...defaultHttpLimits, ...listenerOptions.limits },
     clock,
     log,
     times,
     guard: new CrossSiteGuard(access, {
-      brokerHosts: () => router.image.brokers.all().flatMap(({ endpoints }) => endpoints.map(({ host }) => host)),
-      isBrokerOrigin: (origin, host) => isBrokerOrigin(router, origin, host),
+      brokerHosts: () => backend.brokers().flatMap(({ endpoints }) => endpoints.map(({ host }) => host)),
+      isBrokerOrigin: (origin, host) => isBrokerOrigin(backend, origin, host),
     }),
-    memory: (listenerOptions.memory ?? router.telemetry?.services.memory ?? new MemoryBudget(defaultMemoryBytes)).http,
+    memory: (listenerOptions.memory ?? broker?.memory ?? new MemoryBudget(defaultMemoryBytes)).http,
     gate,
-    logins: listenerOptions.logins ?? router.telemetry?.services.clientLogins,
+    logins: listenerOptions.logins ?? broker?.logins,
     audit: audit && { log: audit, hasWrongLogins: listenerOptions.logins === undefined },
     tickets: new Tickets({ clock, secret: () => access.ticketSecret ?? access.defaultTicketSecret?.() }),
     isReadOnly: access.isReadOnly ?? false,
@@ -101,35 +103,38 @@ export async function loadServer(listenerOptions: HttpListenerOptions, closing: 
 }
 
 function createContextFactory(
-  { router, clock, log, readyWaitMs = 5_000, access, ...options }: HttpListenerOptions,
+  { backend, clock, log, readyWaitMs = 5_000, access, ...options }: HttpListenerOptions,
   { times, memory, closing }: { times: HttpLatencies; memory: MemoryAccount; closing: AbortSignal },
 ): ContextFactory {
   const retryTimeouts = { ...defaultRetryTimeouts, ...options.retryTimeouts };
   const isReadOnly = access?.isReadOnly ?? false;
-  const metrics = createLazyMetrics({ router, http: times, clock, log });
+  const { broker } = backend;
+  const metrics = createLazyMetrics(broker, { http: times, clock, log });
   /** Services that many clients use together. Each of them requires the `LiveCaller` of a client to write or deliver its records. */
-  const shared = new WeakMap<RequestRouter, Pick<RouteContext, 'producer' | 'tails' | 'streams'>>();
-  const sharedServicesOf = (sharedRouter: RequestRouter) => {
-    let services = shared.get(sharedRouter);
+  const shared = new WeakMap<Cluster, Pick<RouteContext, 'producer' | 'tails' | 'streams'>>();
+  const sharedServicesOf = (sharedCluster: Cluster) => {
+    let services = shared.get(sharedCluster);
     if (services === undefined) {
-      const clientOptions = { router: sharedRouter, clock, retryTimeouts };
-      const cluster = new RouterCluster({ ...clientOptions, retryTimeoutMs: retryTimeouts.leaderMs });
+      const cluster = new ClusterWithTimeouts(sharedCluster, retryTimeouts.leaderMs);
       const tails = new TopicTails({ cluster, memory, closing });
       services = {
-        producer: new MessageProducer(clientOptions),
+        producer: new MessageProducer({ cluster, broker, retryTimeouts }),
         tails,
         streams: new SharedStreams(),
       };
-      shared.set(sharedRouter, services);
+      shared.set(sharedCluster, services);
     }
     return services;
   };
   return (client: CallerIdentity) => {
-    const own = router.as(client);
-    const services = sharedServicesOf(router.sharedWithBrokerRights(client));
+    const { cluster, sharedCluster, hasSession } = backend.accessOf(client);
+    const services = sharedServicesOf(sharedCluster);
     return {
-      router: own,
-      caller: createLiveCaller(own, client.login),
+      cluster: new ClusterWithTimeouts(cluster, retryTimeouts.leaderMs),
+      hasSession,
+      server: backend,
+      broker,
+      caller: createLiveCaller(broker?.rightsOf(client), client.login),
       clock,
       ...services,
       retryTimeouts,
@@ -147,12 +152,11 @@ function serveWith(application: Promise<FastifyInstance>, request: IncomingMessa
 }
 
 /** Loads the metrics module on the first request for /metrics, so that the broker starts faster. */
-function createLazyMetrics({ router, ...rest }: { router: RequestRouter; http: HttpLatencies; clock: Clock; log: Logger }) {
-  const { telemetry } = router;
+function createLazyMetrics(broker: BrokerInfo | undefined, options: { http: HttpLatencies; clock: Clock; log: Logger }) {
   let metrics: Promise<Metrics> | undefined;
   return async (): Promise<Metrics | undefined> => {
-    if (telemetry === undefined) return undefined;
-    metrics ??= import('#metrics').then(({ Metrics }) => new Metrics({ telemetry, router, ...rest }));
+    if (broker === undefined) return undefined;
+    metrics ??= import('#metrics').then(({ Metrics }) => new Metrics({ ...broker.metricsSource, ...options }));
     return metrics;
   };
 }

@@ -1,14 +1,21 @@
-import type { RequestRouter } from '#broker';
-import { estimateRecordSize, PartitionWriter, type ProducerIdentity, SharedWriter, UnknownOutcomeError, type WriteSeries } from '#client';
-import type { TopicImage } from '#metadata';
+import type { KnownTopic } from '#client';
+import {
+  createLeaderLink,
+  estimateRecordSize,
+  PartitionWriter,
+  type ProducerIdentity,
+  SharedWriter,
+  UnknownOutcomeError,
+  type WriteSeries,
+} from '#client';
 import { type Clock, NetworkError, sleep } from '#platform';
 import { isRetriable, KafkaError, type RecordInput } from '#protocol';
 import { initProducerId } from '#protocol/apis/init-producer-id.ts';
 import type { LiveCaller } from './live-caller.ts';
+import type { ClusterView } from './partitions.ts';
 import { HttpProblem, httpProblemOfErrorCode } from './problem.ts';
 import { StickyPartitions } from './records/sticky-partitions.ts';
 import type { RetryTimeouts } from './retry-timeouts.ts';
-import { createLeaderLink } from './router-link.ts';
 import { httpProblemOfPartition } from './unavailable.ts';
 
 /** Maximum total size of messages that wait to be written. If it is exceeded, produce requests get status 503. */
@@ -20,7 +27,7 @@ const noProducerId: ProducerIdentity = { producerId: -1n, producerEpoch: -1 };
 export interface PartitionRecords {
   /** The client for which the records are written. */
   readonly caller: LiveCaller;
-  readonly topic: TopicImage;
+  readonly topic: KnownTopic;
   readonly partition: number;
   readonly records: readonly RecordInput[];
   /** Estimated size of the records. */
@@ -45,28 +52,28 @@ export interface RecordsIdentity {
 
 /** Idempotent producer for the records of HTTP clients. They share batches, so it authorizes each client right before it sends one. */
 export class MessageProducer {
-  readonly #router: RequestRouter;
+  readonly #view: ClusterView;
   readonly #clock: Clock;
   readonly #retryTimeouts: RetryTimeouts;
-  readonly #writer: SharedWriter<TopicImage>;
+  readonly #writer: SharedWriter<KnownTopic>;
   /** Partitions for records without a key. */
   readonly keylessPartitions: StickyPartitions;
   #waitingBytes = 0;
 
-  constructor(options: { router: RequestRouter; clock: Clock; retryTimeouts: RetryTimeouts }) {
-    const { router, clock, retryTimeouts } = options;
-    this.#router = router;
+  constructor({ cluster, broker, retryTimeouts }: ClusterView & { retryTimeouts: RetryTimeouts }) {
+    const { clock } = cluster;
+    this.#view = { cluster, broker };
     this.#clock = clock;
     this.#retryTimeouts = retryTimeouts;
-    this.keylessPartitions = new StickyPartitions(router.nodeId);
+    this.keylessPartitions = new StickyPartitions(broker?.id ?? -1);
     const newIdentity = (until: number) => this.allocateProducerId(until);
-    const newWriter = ({ id: topicId }: TopicImage, partition: number) =>
-      new PartitionWriter({ link: createLeaderLink(router, clock, { topicId, partition }), retryTimeouts, newIdentity });
+    const newWriter = (topic: KnownTopic, partition: number) =>
+      new PartitionWriter({ link: createLeaderLink(cluster, topic, partition), retryTimeouts, newIdentity });
     this.#writer = new SharedWriter({ clock, leaderMs: retryTimeouts.leaderMs, newWriter });
   }
 
   /** Writes one message; see {@link write}. */
-  produce(caller: LiveCaller, topic: TopicImage, partition: number, message: string): Promise<bigint> {
+  produce(caller: LiveCaller, topic: KnownTopic, partition: number, message: string): Promise<bigint> {
     const record = { value: Buffer.from(message, 'utf8'), timestamp: this.#clock.now() };
     return this.write({ caller, topic, partition, records: [record], bytes: estimateRecordSize(record) });
   }
@@ -91,7 +98,7 @@ export class MessageProducer {
       return await this.#writer.write(topic, partition, records, { bytes, series, expectedEndOffset, authorize });
     } catch (thrown) {
       if (thrown instanceof UnknownOutcomeError) throw new HttpProblem(504, 'OUTCOME_UNKNOWN', thrown.message);
-      throw thrown instanceof KafkaError ? httpProblemOfPartition(this.#router, { topicId: topic.id, partition }, thrown, 'write') : thrown;
+      throw thrown instanceof KafkaError ? httpProblemOfPartition(this.#view, { topicId: topic.id, partition }, thrown, 'write') : thrown;
     } finally {
       this.#waitingBytes -= bytes;
     }
@@ -106,7 +113,7 @@ export class MessageProducer {
     identity: RecordsIdentity,
     authorize: () => void,
   ): Promise<bigint> {
-    const link = createLeaderLink(this.#router, this.#clock, { topicId: topic.id, partition });
+    const link = createLeaderLink(this.#view.cluster, topic, partition);
     const writer = new PartitionWriter({ link, retryTimeouts: this.#retryTimeouts });
     const { producerId, baseSequence: sequence } = identity;
     const waitUntil = this.#clock.monotonic() + this.#retryTimeouts.leaderMs;
@@ -128,10 +135,12 @@ export class MessageProducer {
   async allocateProducerId(until: number): Promise<ProducerIdentity> {
     const request = { transactionalId: null, transactionTimeoutMs: 60_000 };
     for (;;) {
-      const { errorCode, producerId, producerEpoch } = await this.#router.send(initProducerId, request, 'local').catch((error: unknown) => {
-        if (error instanceof NetworkError) return { ...noProducerId, errorCode: 'NETWORK_EXCEPTION' as const };
-        throw error;
-      });
+      const { errorCode, producerId, producerEpoch } = await this.#view.cluster
+        .send('anyone', initProducerId, request)
+        .catch((error: unknown) => {
+          if (error instanceof NetworkError) return { ...noProducerId, errorCode: 'NETWORK_EXCEPTION' as const };
+          throw error;
+        });
       if (errorCode === 'NONE') return { producerId, producerEpoch };
       if (!isRetriable(errorCode)) throw httpProblemOfErrorCode(errorCode, 'read', null);
       if (this.#clock.monotonic() + producerIdRetryIntervalMs > until) throw noProducerIdError();

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { TopicImage } from '#metadata';
+import type { KnownTopic } from '#client';
 import { type Clock, NetworkError, SimulatedWorld } from '#platform';
 import { buildRecordBatch } from '#protocol';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
@@ -7,20 +7,28 @@ import type { ListOffsetsRequest } from '#protocol/apis/list-offsets.ts';
 import { MessageReader } from './message-reader.ts';
 import type { HttpProblem } from './problem.ts';
 import { defaultRetryTimeouts } from './retry-timeouts.ts';
-import { FakeRouter, type SentRequest } from './testing.ts';
+import { FakeBackend, type SentRequest } from './testing.ts';
 
 let world: SimulatedWorld;
 let clock: Clock;
-let router: FakeRouter;
+let backend: FakeBackend;
 let reader: MessageReader;
-let topic: TopicImage;
+let topic: KnownTopic;
 
 beforeEach(() => {
   world = new SimulatedWorld({ seed: 1 });
   clock = world.node('broker').platform.clock;
-  router = new FakeRouter();
-  topic = router.addTopic('test', 1, 3);
-  reader = new MessageReader({ router, caller: router.caller, clock, retryTimeouts: defaultRetryTimeouts });
+  backend = new FakeBackend();
+  topic = backend.addTopic('test', 1, 3);
+  backend.clock = clock;
+  reader = new MessageReader({
+    ...backend.accessOf(),
+    server: backend,
+    broker: backend.broker,
+    caller: backend.caller,
+    clock,
+    retryTimeouts: defaultRetryTimeouts,
+  });
 });
 
 /** Reads the message at an offset. Returns the message, 204 past the end of the log, or the status of the HTTP error. */
@@ -33,10 +41,10 @@ async function read(offset: bigint): Promise<string | null | number> {
 }
 
 function appendMessages(...texts: string[]): void {
-  router.append(topic.id, 0, buildRecordBatch({ records: texts.map((text) => ({ value: Buffer.from(text) })) }));
+  backend.append(topic.id, 0, buildRecordBatch({ records: texts.map((text) => ({ value: Buffer.from(text) })) }));
 }
 
-const apis = () => router.sent.map(({ api }) => api);
+const apis = () => backend.sent.map(({ api }) => api);
 const emptyFetchResponse = {
   responses: [{ partitions: [{ partitionIndex: 0, errorCode: 'NONE', records: Buffer.alloc(0), abortedTransactions: null }] }],
 };
@@ -45,7 +53,7 @@ const listOffsetsErrorResponse = (errorCode: string) => ({ topics: [{ partitions
 
 /** Simulates a new leader that learns the high watermark only at `atMs`. */
 function delayHighWatermarkUntil(atMs: number): void {
-  router.intercept = ({ api }) => {
+  backend.intercept = ({ api }) => {
     if (world.nowMs >= atMs) return undefined;
     return api === 'Fetch' ? emptyFetchResponse : listOffsetsErrorResponse('OFFSET_NOT_AVAILABLE');
   };
@@ -80,7 +88,7 @@ describe('a read past the end of the log', () => {
 
   test('a read fetches again if the high watermark advances between Fetch and ListOffsets (invariant H4)', async () => {
     appendMessages('acknowledged');
-    router.intercept = () => (router.sent.length === 1 ? emptyFetchResponse : undefined);
+    backend.intercept = () => (backend.sent.length === 1 ? emptyFetchResponse : undefined);
 
     expect(await read(0n)).toBe('acknowledged');
     expect(apis()).toEqual(['Fetch', 'ListOffsets', 'Fetch']);
@@ -105,7 +113,7 @@ describe('a read past the end of the log', () => {
 
 describe('a broker that has lost contact with the controller', () => {
   beforeEach(() => {
-    router.hasBrokerSession = false;
+    backend.hasBrokerSession = false;
   });
 
   test('a broker that has lost contact with the controller still returns messages that exist on the leader', async () => {
@@ -116,9 +124,9 @@ describe('a broker that has lost contact with the controller', () => {
 
   test('a broker that has lost contact with the controller does not return 204 for a read past the end of the log (invariant H4)', async () => {
     world.after(700, () => {
-      router.moveLeader('test', 0, 2);
+      backend.moveLeader('test', 0, 2);
       appendMessages('acknowledged by the next leader');
-      router.hasBrokerSession = true;
+      backend.hasBrokerSession = true;
     });
 
     expect(await read(0n)).toBe('acknowledged by the next leader');
@@ -138,11 +146,11 @@ describe('the leader epoch in read requests', () => {
       : (request as ListOffsetsRequest).topics[0]!.partitions[0]!.currentLeaderEpoch;
 
   test('a read request contains the latest leader epoch that the broker knows, so that former leaders reject the request (invariant H4)', async () => {
-    router.moveLeader('test', 0, 2);
+    backend.moveLeader('test', 0, 2);
 
     await read(0n);
 
-    expect(router.sent.map(epochOf)).toEqual([1, 1]);
+    expect(backend.sent.map(epochOf)).toEqual([1, 1]);
   });
 
   test.each([
@@ -151,14 +159,14 @@ describe('the leader epoch in read requests', () => {
     'NOT_LEADER_OR_FOLLOWER',
   ])('a read is retried with the next leader if the old leader returns %s', async (name) => {
     appendMessages('Hello');
-    router.intercept = ({ to }) => {
-      if (to !== 'local') return undefined;
-      if (router.sent.length === 3) router.moveLeader('test', 0, 2);
+    backend.intercept = ({ to }) => {
+      if (to !== 1) return undefined;
+      if (backend.sent.length === 3) backend.moveLeader('test', 0, 2);
       return fetchErrorResponse(name);
     };
 
     expect(await read(0n)).toBe('Hello');
-    expect(router.sent.map(({ to }) => to)).toEqual(['local', 'local', 'local', 2]);
+    expect(backend.sent.map(({ to }) => to)).toEqual([1, 1, 1, 2]);
   });
 });
 
@@ -169,9 +177,9 @@ describe('retries of a failed read request', () => {
     'ECONNREFUSED',
   ])('a read is retried with the new leader if the connection to the old leader fails with %s', async (code) => {
     appendMessages('Hello');
-    world.after(1_500, () => router.moveLeader('test', 0, 3));
-    router.intercept = ({ to }) => {
-      if (to === 'local') throw new NetworkError(code, code);
+    world.after(1_500, () => backend.moveLeader('test', 0, 3));
+    backend.intercept = ({ to }) => {
+      if (to === 1) throw new NetworkError(code, code);
     };
 
     expect(await read(0n)).toBe('Hello');
@@ -180,15 +188,15 @@ describe('retries of a failed read request', () => {
 
   test('a read is retried with the new leader if the old leader does not respond', async () => {
     appendMessages('Hello');
-    world.after(3_000, () => router.moveLeader('test', 0, 3));
-    router.intercept = ({ to }) => (to === 'local' ? new Promise(() => {}) : undefined);
+    world.after(3_000, () => backend.moveLeader('test', 0, 3));
+    backend.intercept = ({ to }) => (to === 1 ? new Promise(() => {}) : undefined);
 
     expect(await read(0n)).toBe('Hello');
     expect(world.nowMs).toBeLessThan(3_400);
   });
 
   test('a read returns 503 if the partition has no leader for 5 s', async () => {
-    router.moveLeader('test', 0, -1);
+    backend.moveLeader('test', 0, -1);
 
     expect(await read(0n)).toBe(503);
     expect(world.nowMs).toBeGreaterThan(4_800);

@@ -1,5 +1,4 @@
-import type { RequestDestination, RequestRouter } from '#broker';
-import type { TopicImage } from '#metadata';
+import type { KnownTopic } from '#client';
 import { type Clock, sleep } from '#platform';
 import { batchesIn, type ErrorName, type RecordBatch } from '#protocol';
 import { type FetchResponse, fetch } from '#protocol/apis/fetch.ts';
@@ -9,6 +8,9 @@ import type { LiveCaller } from './live-caller.ts';
 import { HttpProblem } from './problem.ts';
 import { maxDecompressedBytes } from './records/search-batches.ts';
 import type { RetryTimeouts } from './retry-timeouts.ts';
+import type { RouteContext } from './routes/context.ts';
+
+type ReaderContext = Pick<RouteContext, 'cluster' | 'broker' | 'server' | 'hasSession' | 'caller' | 'clock' | 'retryTimeouts'>;
 
 const readCommittedIsolation = 1;
 const earliestTimestamp = -2n;
@@ -23,13 +25,13 @@ export type ReadResult = { message: string | null } | 'past-the-end';
 
 /** Reads single committed messages for GET /consume, with the rights of one client. */
 export class MessageReader {
-  readonly #router: RequestRouter;
+  readonly #context: ReaderContext;
   readonly #caller: LiveCaller;
   readonly #clock: Clock;
   readonly #retryTimeouts: RetryTimeouts;
 
-  constructor(options: { router: RequestRouter; caller: LiveCaller; clock: Clock; retryTimeouts: RetryTimeouts }) {
-    this.#router = options.router;
+  constructor(options: ReaderContext) {
+    this.#context = options;
     this.#caller = options.caller;
     this.#clock = options.clock;
     this.#retryTimeouts = options.retryTimeouts;
@@ -40,7 +42,7 @@ export class MessageReader {
    * @throws HttpProblem 404 OFFSET_OUT_OF_RANGE with `nextOffset` if the message was deleted by retention, removed by compaction or
    * aborted, or if the offset holds a transaction marker; 503 if no leader knows the high watermark
    */
-  async read(topic: TopicImage, partition: number, offset: bigint): Promise<ReadResult> {
+  async read(topic: KnownTopic, partition: number, offset: bigint): Promise<ReadResult> {
     const deadline = this.#clock.monotonic() + this.#retryTimeouts.leaderMs;
     for (;;) {
       const fetched = await this.#fetch(topic, partition, offset, deadline);
@@ -56,10 +58,10 @@ export class MessageReader {
       // A new leader may not know the latest high watermark yet. ListOffsets then returns OFFSET_NOT_AVAILABLE (KIP-207), which is retried.
       const isPastTheEnd = offset >= (await this.#findOffset(latestTimestamp, topic, partition, deadline));
       // Without contact with the controller, this broker may have sent the request to a former leader, which lacks the latest records.
-      if (isPastTheEnd && this.#router.hasBrokerSession) return 'past-the-end';
+      if (isPastTheEnd && this.#context.hasSession()) return 'past-the-end';
       if (this.#clock.monotonic() >= deadline) throw isPastTheEnd ? lostControllerError() : readTimeoutError(offset);
-      if (!(await this.#router.whenReady(deadline - this.#clock.monotonic())))
-        throw new HttpProblem(503, 'NOT_READY', this.#router.readiness().why);
+      if (!(await this.#context.server.whenReady(deadline - this.#clock.monotonic())))
+        throw new HttpProblem(503, 'NOT_READY', this.#context.server.readiness().why);
       await sleep(this.#clock, retryIntervalMs);
     }
   }
@@ -68,7 +70,7 @@ export class MessageReader {
    * Fetches the batch that contains the offset. If no batch contains it, fetches the next batch. A limit of one byte fetches exactly one
    * batch, because Kafka always returns the first batch whole.
    */
-  #fetch(topic: TopicImage, partition: number, fetchOffset: bigint, deadline: number): Promise<FetchedPartition> {
+  #fetch(topic: KnownTopic, partition: number, fetchOffset: bigint, deadline: number): Promise<FetchedPartition> {
     return this.#readFromLeader(topic, partition, deadline, ['OFFSET_OUT_OF_RANGE'], async (to, leaderEpoch) => {
       const partitions = [{ partition, currentLeaderEpoch: leaderEpoch, fetchOffset, partitionMaxBytes: 1 }];
       const request = {
@@ -79,16 +81,16 @@ export class MessageReader {
         topics: [{ topic: topic.name, topicId: topic.id, partitions }],
         forgottenTopicsData: [],
       };
-      const response = await this.#router.send(fetch, request, to, { timeoutMs: readTimeoutMs });
+      const response = await this.#context.cluster.send(to, fetch, request, { timeoutMs: readTimeoutMs });
       return response.responses[0]?.partitions[0];
     });
   }
 
-  async #findOffset(timestamp: bigint, topic: TopicImage, partition: number, deadline: number): Promise<bigint> {
+  async #findOffset(timestamp: bigint, topic: KnownTopic, partition: number, deadline: number): Promise<bigint> {
     const { offset } = await this.#readFromLeader(topic, partition, deadline, [], async (to, leaderEpoch) => {
       const partitions = [{ partitionIndex: partition, currentLeaderEpoch: leaderEpoch, timestamp }];
       const request = { replicaId: -1, isolationLevel: readCommittedIsolation, topics: [{ name: topic.name, partitions }] };
-      const response = await this.#router.send(listOffsets, request, to, { timeoutMs: readTimeoutMs });
+      const response = await this.#context.cluster.send(to, listOffsets, request, { timeoutMs: readTimeoutMs });
       return response.topics[0]?.partitions[0];
     });
     return offset;
@@ -98,15 +100,13 @@ export class MessageReader {
    * Sends a read request with the latest leader epoch that this broker knows. A leader in a different epoch rejects the request (KIP-320).
    */
   #readFromLeader<T extends PartitionResponse>(
-    topic: TopicImage,
+    topic: KnownTopic,
     partition: number,
     deadline: number,
     expected: readonly ErrorName[],
-    send: (to: RequestDestination, leaderEpoch: number) => Promise<T | undefined>,
+    send: (to: number, leaderEpoch: number) => Promise<T | undefined>,
   ): Promise<T> {
-    const context = { router: this.#router, clock: this.#clock };
-    const key = { topicId: topic.id, partition };
-    return readFromLeader(context, key, deadline, (to, _topic, { leaderEpoch }) => send(to, leaderEpoch), expected);
+    return readFromLeader(this.#context, topic, partition, deadline, send, expected);
   }
 }
 

@@ -103,7 +103,7 @@ export function httpProblemOfErrorCode(name: ErrorName, effect: RequestEffect, m
   return new HttpProblem(httpStatusOfError[name] ?? (isRetriable(name) ? 503 : 500), name, text);
 }
 
-/** Converts an error of {@link RequestRouter.send} to an HTTP error. Returns unexpected errors unchanged. */
+/** Converts an error of {@link Cluster.send} to an HTTP error. Returns unexpected errors unchanged. */
 export function httpProblemOfException(thrown: unknown, effect: RequestEffect, target: string): unknown {
   if (thrown instanceof UnknownOutcomeError) return new HttpProblem(504, 'OUTCOME_UNKNOWN', thrown.message);
   if (thrown instanceof KafkaError) return httpProblemOfErrorCode(thrown.errorName, effect, thrown.message);

@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { NodeClock, silentLogger } from '#platform';
 import { createHttpListener, type HttpListener } from './listener.ts';
-import { FakeRouter } from './testing.ts';
+import { FakeBackend } from './testing.ts';
 
-const router = new FakeRouter();
+const backend = new FakeBackend();
 let listener: HttpListener;
 
 beforeAll(() => {
   const access = { hosts: [], origins: [], isReadOnly: true };
-  listener = createHttpListener({ router, clock: new NodeClock(), log: silentLogger, access });
+  listener = createHttpListener({ backend, clock: new NodeClock(), log: silentLogger, access });
 });
 
 afterAll(() => listener.close());
@@ -36,7 +36,7 @@ test.each([
   expect(status).toBe(403);
   expect(body.code).toBe('READ_ONLY');
   expect(body.detail ?? body.error).toBe(`This server is read-only, and does not allow ${method} ${url.split('?')[0]}.`);
-  expect(router.sent).toEqual([]);
+  expect(backend.sent).toEqual([]);
 });
 
 test('in read-only mode, reads, dry runs and tickets work', async () => {

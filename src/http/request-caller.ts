@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
-import type { CallerIdentity } from '#broker';
 import type { Address } from '#platform';
+import type { CallerIdentity } from '#transport';
 import { connectionOf, type LiveLogin } from '#transport';
 
 /** Identifies the HTTP client for authorization and quotas. Its client id is always "http". */

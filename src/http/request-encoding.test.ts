@@ -1,15 +1,15 @@
 import { beforeEach, expect, test } from 'vitest';
 import { NodeClock, silentLogger } from '#platform';
 import { createHttpListener, type HttpListener } from './listener.ts';
-import { FakeRouter } from './testing.ts';
+import { FakeBackend } from './testing.ts';
 
 let listener: HttpListener;
 const host = 'localhost:8080';
 
 beforeEach(() => {
-  const router = new FakeRouter();
-  router.addTopic('test', 3);
-  listener = createHttpListener({ router, clock: new NodeClock(), log: silentLogger, readyWaitMs: 10 });
+  const backend = new FakeBackend();
+  backend.addTopic('test', 3);
+  listener = createHttpListener({ backend, clock: new NodeClock(), log: silentLogger, readyWaitMs: 10 });
 });
 
 test.each([

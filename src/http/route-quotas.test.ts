@@ -11,7 +11,7 @@ function contextWithQuotas(throttleTimeMs: number, isActive = true) {
     countBytes: (direction: string, bytes: number) => counted.push([direction, bytes]),
     countBusyTime: () => 0,
   };
-  const context = { router: { telemetry: { services: { quotas } } }, clock: { monotonic: () => 0 } } as unknown as RouteContext;
+  const context = { broker: { quotas }, clock: { monotonic: () => 0 } } as unknown as RouteContext;
   return { context, counted };
 }
 

@@ -1,4 +1,4 @@
-import type { CallerIdentity } from '#broker';
+import type { CallerIdentity } from '#transport';
 import { anonymous } from '#transport';
 import { HttpProblem } from './problem.ts';
 import type { HttpResponse, RouteContext } from './routes/context.ts';
@@ -20,10 +20,10 @@ interface RouteRequest {
  */
 export async function serveWithinQuotas(
   { route, bodyBytes, client: { principal = anonymous, clientId } }: RouteRequest,
-  { router, clock }: RouteContext,
+  { broker, clock }: RouteContext,
   serve: () => Promise<HttpResponse>,
 ): Promise<HttpResponse> {
-  const quotas = router.telemetry?.services.quotas;
+  const quotas = broker?.quotas;
   if (!quotas?.isActive || exemptRoutes.has(route)) return serve();
   const client = { principal, clientId, brokerId: undefined };
   const direction = route === '/produce' ? 'produced' : route === '/consume' ? 'fetched' : undefined;

@@ -2,15 +2,15 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { NetworkError, NodeClock, silentLogger, sleep } from '#platform';
 import { buildRecordBatch, KafkaError } from '#protocol';
 import { createHttpListener, type HttpListener } from './listener.ts';
-import { FakeRouter } from './testing.ts';
+import { FakeBackend } from './testing.ts';
 
-let router: FakeRouter;
+let backend: FakeBackend;
 let listener: HttpListener;
 
 beforeEach(() => {
-  router = new FakeRouter();
+  backend = new FakeBackend();
   listener = createHttpListener({
-    router,
+    backend,
     clock: new NodeClock(),
     log: silentLogger,
     readyWaitMs: 10,
@@ -28,15 +28,15 @@ describe('HTTP requests for a topic that a Kafka client is creating', () => {
     { route: 'POST /produce', status: 200, send: () => post('/produce', { topic: 'new', partition: 0, message: 'x' }) },
     { route: 'GET /consume', status: 204, send: () => listener.inject('/consume?topic=new&partition=0&offset=0') },
   ])('$route waits until the topic exists, if a Kafka client is creating it', async ({ status, send }) => {
-    router.intercept = ({ api }) => {
-      if (api === 'Metadata') router.addTopic('new', 1);
+    backend.intercept = ({ api }) => {
+      if (api === 'Metadata') backend.addTopic('new', 1);
     };
 
     expect((await send()).statusCode).toBe(status);
   });
 
   test('POST /produce returns a retriable 503 if a Kafka client takes too long to create the topic', async () => {
-    router.intercept = () => ({ topics: [{ name: 'new', errorCode: 'LEADER_NOT_AVAILABLE', partitions: [] }] });
+    backend.intercept = () => ({ topics: [{ name: 'new', errorCode: 'LEADER_NOT_AVAILABLE', partitions: [] }] });
 
     const response = await post('/produce', { topic: 'new', partition: 0, message: 'x' });
 
@@ -49,22 +49,22 @@ describe('POST /create-topic', () => {
     const response = await post('/create-topic', { topic: 'test', partitions: 3 });
 
     expect([response.statusCode, response.body]).toEqual([200, '{"status":"created"}']);
-    expect(router.image.topics.byName('test')?.partitions).toHaveLength(3);
+    expect(backend.metadata.topics.byName('test')?.partitions).toHaveLength(3);
   });
 
   test('POST /create-topic sends CreateTopics to the controller with the default replication factor', async () => {
     await post('/create-topic', { topic: 'test', partitions: 3 });
 
-    expect(router.sent).toMatchObject([{ api: 'CreateTopics', to: 'controller', request: { topics: [{ replicationFactor: -1 }] } }]);
+    expect(backend.sent).toMatchObject([{ api: 'CreateTopics', to: 'controller', request: { topics: [{ replicationFactor: -1 }] } }]);
   });
 
   test('POST /create-topic returns 409 for an existing topic and does not change it', async () => {
-    router.addTopic('test', 3);
+    backend.addTopic('test', 3);
 
     const response = await post('/create-topic', { topic: 'test', partitions: 5 });
 
     expect(response.statusCode).toBe(409);
-    expect(router.image.topics.byName('test')?.partitions).toHaveLength(3);
+    expect(backend.metadata.topics.byName('test')?.partitions).toHaveLength(3);
   });
 
   test.each([
@@ -87,7 +87,7 @@ describe('POST /create-topic', () => {
 
   test('POST /create-topic finds the new controller and retries after NOT_CONTROLLER', async () => {
     let requests = 0;
-    router.intercept = () =>
+    backend.intercept = () =>
       requests++ === 0 ? { topics: [{ name: 'test', errorCode: 'NOT_CONTROLLER', errorMessage: null }] } : undefined;
 
     const response = await post('/create-topic', { topic: 'test', partitions: 1 });
@@ -96,20 +96,20 @@ describe('POST /create-topic', () => {
   });
 
   test('POST /create-topic retries with the new controller if the connection breaks', async () => {
-    router.intercept = () => {
-      router.intercept = undefined;
+    backend.intercept = () => {
+      backend.intercept = undefined;
       throw new NetworkError('ECONNRESET', 'reset');
     };
 
     expect((await post('/create-topic', { topic: 'test', partitions: 1 })).body).toBe('{"status":"created"}');
-    expect(router.sent).toHaveLength(2);
+    expect(backend.sent).toHaveLength(2);
   });
 
   test('POST /create-topic retries with the new controller if the old controller loses leadership during the request', async () => {
-    router.intercept = ({ api }) => {
+    backend.intercept = ({ api }) => {
       if (api !== 'CreateTopics') return undefined;
-      router.intercept = undefined;
-      router.addTopic('test', 2);
+      backend.intercept = undefined;
+      backend.addTopic('test', 2);
       return { topics: [{ name: 'test', errorCode: 'REQUEST_TIMED_OUT', errorMessage: 'the controller lost leadership' }] };
     };
 
@@ -118,29 +118,29 @@ describe('POST /create-topic', () => {
 
   test('POST /create-topic succeeds after a lost connection if all live brokers know the topic with the requested number of partitions', async () => {
     let staleResponses = 2;
-    router.down = [2];
-    router.intercept = ({ api, to }) => {
+    backend.down = [2];
+    backend.intercept = ({ api, to }) => {
       if (api === 'Metadata')
         return to === 3 && staleResponses-- > 0 ? { topics: [{ errorCode: 'UNKNOWN_TOPIC_OR_PARTITION', partitions: [] }] } : undefined;
-      if (router.image.topics.byName('test') !== undefined) return undefined;
-      router.addTopic('test', 4);
+      if (backend.metadata.topics.byName('test') !== undefined) return undefined;
+      backend.addTopic('test', 4);
       throw new NetworkError('ECONNRESET', 'reset');
     };
 
     expect((await post('/create-topic', { topic: 'test', partitions: 4 })).body).toBe('{"status":"created"}');
     expect(staleResponses).toBe(-1);
-    expect(router.sent.map(({ to }) => to)).not.toContain(2);
+    expect(backend.sent.map(({ to }) => to)).not.toContain(2);
   });
 
   test('POST /create-topic returns an error after a lost connection if the topic existed before or has another number of partitions', async () => {
-    router.intercept = () => {
-      router.intercept = undefined;
-      router.addTopic('test', 1);
+    backend.intercept = () => {
+      backend.intercept = undefined;
+      backend.addTopic('test', 1);
       throw new NetworkError('ECONNRESET', 'reset');
     };
     const differentCount = await post('/create-topic', { topic: 'test', partitions: 2 });
-    router.intercept = () => {
-      router.intercept = undefined;
+    backend.intercept = () => {
+      backend.intercept = undefined;
       throw new NetworkError('ECONNRESET', 'reset');
     };
     const existing = await post('/create-topic', { topic: 'test', partitions: 1 });
@@ -151,7 +151,7 @@ describe('POST /create-topic', () => {
   });
 
   test('POST /create-topic returns 504 if the connection to the controller breaks on each attempt', async () => {
-    router.intercept = () => {
+    backend.intercept = () => {
       throw new NetworkError('ECONNRESET', 'reset');
     };
 
@@ -176,13 +176,13 @@ describe('GET /list-topics and GET /metadata', () => {
   });
 
   test('GET /list-topics returns sorted names without internal topics', async () => {
-    for (const name of ['b', 'a', '__consumer_offsets', '10', '9']) router.addTopic(name, 1);
+    for (const name of ['b', 'a', '__consumer_offsets', '10', '9']) backend.addTopic(name, 1);
 
     expect((await listener.inject('/list-topics')).body).toBe('{"topics":["10","9","a","b"]}');
   });
 
   test('GET /metadata returns the leader of each partition as host:port', async () => {
-    router.addTopic('test', 3);
+    backend.addTopic('test', 3);
 
     expect((await listener.inject('/metadata')).body).toBe(
       '{"topic_partitions":{"test":[{"partition":0,"broker":"localhost:8080"},{"partition":1,"broker":"localhost:8081"},{"partition":2,"broker":"localhost:8082"}]}}',
@@ -190,8 +190,8 @@ describe('GET /list-topics and GET /metadata', () => {
   });
 
   test('GET /metadata returns the address of the first replica if a partition has no leader', async () => {
-    router.addTopic('test', 2);
-    router.moveLeader('test', 1, -1);
+    backend.addTopic('test', 2);
+    backend.moveLeader('test', 1, -1);
 
     expect((await listener.inject('/metadata')).json().topic_partitions.test[1]).toEqual({ partition: 1, broker: 'localhost:8081' });
   });
@@ -199,7 +199,7 @@ describe('GET /list-topics and GET /metadata', () => {
 
 describe('POST /produce', () => {
   beforeEach(() => {
-    router.addTopic('test', 3);
+    backend.addTopic('test', 3);
   });
 
   test('POST /produce returns the offset, which starts at 0 in each partition', async () => {
@@ -211,13 +211,13 @@ describe('POST /produce', () => {
   test('POST /produce sends a Produce request with acks=all to the leader', async () => {
     await post('/produce', { topic: 'test', partition: 2, message: 'Hello' });
 
-    expect(router.sent).toMatchObject([{ api: 'Produce', to: 3, request: { acks: -1, transactionalId: null } }]);
+    expect(backend.sent).toMatchObject([{ api: 'Produce', to: 3, request: { acks: -1, transactionalId: null } }]);
   });
 
   test('POST /produce writes to the local log if this broker leads the partition', async () => {
     await post('/produce', { topic: 'test', partition: 0, message: 'Hello' });
 
-    expect(router.sent[0]?.to).toBe('local');
+    expect(backend.sent[0]?.to).toBe(1);
   });
 
   test.each([
@@ -295,18 +295,18 @@ describe('POST /produce', () => {
   test('POST /produce batches messages that arrive during a write and keeps their order', async () => {
     const messages = Array.from({ length: 50 }, (_, i) => `message ${i}`);
     const clock = new NodeClock();
-    router.intercept = ({ api }) => (api === 'Produce' ? sleep(clock, 10) : undefined);
+    backend.intercept = ({ api }) => (api === 'Produce' ? sleep(clock, 10) : undefined);
 
     const responses = await Promise.all(messages.map((message) => post('/produce', { topic: 'test', partition: 0, message })));
 
     const stored = await Promise.all(messages.map((_, i) => listener.inject(`/consume?topic=test&partition=0&offset=${i}`)));
     expect(responses.map((response) => response.json().offset).toSorted((a, b) => a - b)).toEqual(messages.map((_, i) => i));
     expect(responses.map((response) => stored[response.json().offset]?.json().message)).toEqual(messages);
-    expect(router.sent.filter(({ api }) => api === 'Produce').length).toBeLessThan(messages.length / 2);
+    expect(backend.sent.filter(({ api }) => api === 'Produce').length).toBeLessThan(messages.length / 2);
   });
 
   test('POST /produce writes messages one by one if their batch is too large', async () => {
-    router.intercept = async ({ api, request }) => {
+    backend.intercept = async ({ api, request }) => {
       if (api !== 'Produce') return undefined;
       await Promise.resolve();
       const records = (request as { topicData: [{ partitionData: [{ records: Buffer }] }] }).topicData[0].partitionData[0].records;
@@ -324,7 +324,7 @@ describe('POST /produce', () => {
   });
 
   test('POST /produce returns 503 if the leader is down', async () => {
-    router.intercept = () => {
+    backend.intercept = () => {
       throw new NetworkError('ECONNREFUSED', 'refused');
     };
 
@@ -335,8 +335,8 @@ describe('POST /produce', () => {
   });
 
   test('POST /produce returns 503 if the partition has no leader', async () => {
-    router.moveLeader('test', 1, -1);
-    router.down = [2];
+    backend.moveLeader('test', 1, -1);
+    backend.down = [2];
 
     const response = await post('/produce', { topic: 'test', partition: 1, message: 'x' });
     expect([response.statusCode, response.json().error]).toEqual([
@@ -346,8 +346,8 @@ describe('POST /produce', () => {
   });
 
   test("POST /produce explains that the partition's only replica is missing after broker 2 restarted with a different data directory", async () => {
-    router.moveLeader('test', 1, -1);
-    router.brokersWithNewDirectory = [2];
+    backend.moveLeader('test', 1, -1);
+    backend.brokersWithNewDirectory = [2];
 
     const response = await post('/produce', { topic: 'test', partition: 1, message: 'x' });
     expect(response.statusCode).toBe(503);
@@ -357,11 +357,11 @@ describe('POST /produce', () => {
   });
 
   test('POST /produce lists the brokers that are down if the partition has too few in-sync replicas', async () => {
-    router.addTopic('wide', 1, 3);
-    router.minInsync = 2;
-    router.down = [2, 3];
-    router.moveLeader('wide', 0, 1, [1]);
-    router.intercept = () => ({
+    backend.addTopic('wide', 1, 3);
+    backend.minInsync = 2;
+    backend.down = [2, 3];
+    backend.moveLeader('wide', 0, 1, [1]);
+    backend.intercept = () => ({
       responses: [{ partitionResponses: [{ index: 0, errorCode: 'NOT_ENOUGH_REPLICAS', errorMessage: null }] }],
     });
 
@@ -379,9 +379,9 @@ describe('POST /produce', () => {
   });
 
   test('POST /produce explains that the leader is down and the cluster has no controller to elect a new leader', async () => {
-    router.addTopic('wide', 3, 3);
-    router.hasController = false;
-    router.intercept = () => {
+    backend.addTopic('wide', 3, 3);
+    backend.hasController = false;
+    backend.intercept = () => {
       throw new NetworkError('ECONNREFUSED', 'refused');
     };
 
@@ -398,7 +398,7 @@ describe('POST /produce', () => {
     'ETIMEDOUT',
     'EHOSTUNREACH',
   ])('POST /produce returns 504 if the connection fails with %s on each attempt', async (code) => {
-    router.intercept = () => {
+    backend.intercept = () => {
       throw new NetworkError(code, code);
     };
 
@@ -416,34 +416,34 @@ describe('POST /produce', () => {
     { name: 'TOPIC_AUTHORIZATION_FAILED', status: 403 },
     { name: 'UNKNOWN_SERVER_ERROR', status: 504 },
   ])('POST /produce returns $status if the partition leader returns $name', async ({ name, status }) => {
-    router.intercept = () => ({ responses: [{ partitionResponses: [{ index: 1, errorCode: name, errorMessage: null }] }] });
+    backend.intercept = () => ({ responses: [{ partitionResponses: [{ index: 1, errorCode: name, errorMessage: null }] }] });
 
     expect((await post('/produce', { topic: 'test', partition: 1, message: 'x' })).statusCode).toBe(status);
   });
 
   test('POST /produce retries with the new leader after NOT_LEADER_OR_FOLLOWER', async () => {
-    router.intercept = ({ to }) => {
+    backend.intercept = ({ to }) => {
       if (to !== 2) return undefined;
-      router.moveLeader('test', 1, 3);
+      backend.moveLeader('test', 1, 3);
       return { responses: [{ partitionResponses: [{ index: 1, errorCode: 'NOT_LEADER_OR_FOLLOWER', errorMessage: null }] }] };
     };
 
     const response = await post('/produce', { topic: 'test', partition: 1, message: 'x' });
 
-    expect([response.statusCode, ...router.sent.map(({ to }) => to)]).toEqual([200, 2, 3]);
+    expect([response.statusCode, ...backend.sent.map(({ to }) => to)]).toEqual([200, 2, 3]);
   });
 
   test('POST /produce returns 404 if the topic is deleted during the request', async () => {
-    router.intercept = () => {
-      router.removeTopic('test');
+    backend.intercept = () => {
+      backend.removeTopic('test');
       return { responses: [{ partitionResponses: [{ index: 1, errorCode: 'UNKNOWN_TOPIC_ID', errorMessage: null }] }] };
     };
 
     expect((await post('/produce', { topic: 'test', partition: 1, message: 'x' })).statusCode).toBe(404);
   });
 
-  test('POST /produce returns the HTTP status that corresponds to the KafkaError of the request router', async () => {
-    router.intercept = () => {
+  test('POST /produce returns the HTTP status that corresponds to the KafkaError of the cluster', async () => {
+    backend.intercept = () => {
       throw new KafkaError('THROTTLING_QUOTA_EXCEEDED', 'too fast');
     };
 
@@ -451,7 +451,7 @@ describe('POST /produce', () => {
   });
 
   test('POST /produce returns 500 for an unexpected error and hides the error message', async () => {
-    router.intercept = () => {
+    backend.intercept = () => {
       throw new TypeError('secret');
     };
 
@@ -464,7 +464,7 @@ describe('POST /produce', () => {
 
 describe('GET /consume', () => {
   beforeEach(() => {
-    router.addTopic('test', 3);
+    backend.addTopic('test', 3);
   });
 
   const consume = (query: string) => listener.inject(`/consume?${query}`);
@@ -476,7 +476,7 @@ describe('GET /consume', () => {
   });
 
   test('GET /consume returns a message from the middle of a batch', async () => {
-    router.append('id-of-test', 1, buildRecordBatch({ records: ['a', 'b', 'c'].map((text) => ({ value: Buffer.from(text) })) }));
+    backend.append('id-of-test', 1, buildRecordBatch({ records: ['a', 'b', 'c'].map((text) => ({ value: Buffer.from(text) })) }));
 
     expect((await consume('topic=test&partition=1&offset=1')).body).toBe('{"offset":1,"message":"b"}');
   });
@@ -484,7 +484,7 @@ describe('GET /consume', () => {
   test('GET /consume reads with isolation level read_committed', async () => {
     await consume('topic=test&partition=1&offset=0');
 
-    expect(router.sent).toMatchObject([
+    expect(backend.sent).toMatchObject([
       { api: 'Fetch', to: 2, request: { isolationLevel: 1 } },
       { api: 'ListOffsets', to: 2, request: { isolationLevel: 1 } },
     ]);
@@ -525,7 +525,7 @@ describe('GET /consume', () => {
   });
 
   test('GET /consume returns 404 with the next offset if retention deleted the message', async () => {
-    router.log('id-of-test', 0).start = 7n;
+    backend.log('id-of-test', 0).start = 7n;
 
     const response = await consume('topic=test&partition=0&offset=3');
 
@@ -533,7 +533,7 @@ describe('GET /consume', () => {
   });
 
   test('GET /consume returns 404 with the next offset if compaction removed the message', async () => {
-    router.append('id-of-test', 0, buildRecordBatch({ records: [{ value: Buffer.from('kept') }] }), 5n);
+    backend.append('id-of-test', 0, buildRecordBatch({ records: [{ value: Buffer.from('kept') }] }), 5n);
 
     const response = await consume('topic=test&partition=0&offset=3');
 
@@ -542,13 +542,13 @@ describe('GET /consume', () => {
 
   test('GET /consume returns 404 for messages of aborted transactions and for transaction markers', async () => {
     const transaction = { producerId: 9n, producerEpoch: 0, baseSequence: 0, isTransactional: true };
-    router.append('id-of-test', 0, buildRecordBatch({ ...transaction, records: [{ value: Buffer.from('never') }] }));
-    router.append(
+    backend.append('id-of-test', 0, buildRecordBatch({ ...transaction, records: [{ value: Buffer.from('never') }] }));
+    backend.append(
       'id-of-test',
       0,
       buildRecordBatch({ ...transaction, baseSequence: -1, isControl: true, records: [{ key: Buffer.alloc(4), value: Buffer.alloc(6) }] }),
     );
-    router.log('id-of-test', 0).abortedTransactions.push({ producerId: 9n, firstOffset: 0n });
+    backend.log('id-of-test', 0).abortedTransactions.push({ producerId: 9n, firstOffset: 0n });
 
     const responses = [await consume('topic=test&partition=0&offset=0'), await consume('topic=test&partition=0&offset=1')];
 
@@ -559,7 +559,7 @@ describe('GET /consume', () => {
   });
 
   test('GET /consume returns null for a tombstone and U+FFFD for invalid UTF-8', async () => {
-    router.append(
+    backend.append(
       'id-of-test',
       0,
       buildRecordBatch({ records: [{ key: Buffer.from('k'), value: null }, { value: Buffer.from([0x61, 0xff]) }] }),
@@ -570,7 +570,7 @@ describe('GET /consume', () => {
   });
 
   test('GET /consume returns 503 (not 504) if the connection to the leader breaks, because a read is safe to retry', async () => {
-    router.intercept = () => {
+    backend.intercept = () => {
       throw new NetworkError('ECONNRESET', 'reset');
     };
 

@@ -1,18 +1,19 @@
-/** Test support: a fake request router, so that tests of the HTTP API need no broker. Not part of the program. */
-import type { ClusterHealth, QuorumStatus, RequestDestination, RequestRouter, ServerRouter } from '#broker';
-import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '#metadata';
+/** Test support: a fake broker, so that tests of the HTTP API need no real one. Not part of the program. */
+import { type Cluster, type ClusterMetadata, type KnownPartition, type KnownTopic, type Recipient, readMetadata } from '#client';
+import { type Clock, NodeClock } from '#platform';
 import { type Api, batchesIn, type ErrorName, expectedEndOffsetOf, RecordBatch, type RequestInput, type ResponseOf } from '#protocol';
 import type { CreateTopicsRequest } from '#protocol/apis/create-topics.ts';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
 import type { ListOffsetsRequest } from '#protocol/apis/list-offsets.ts';
 import type { MetadataRequest } from '#protocol/apis/metadata.ts';
 import type { ProduceRequest } from '#protocol/apis/produce.ts';
+import type { BrokerInfo, ClusterAccess, HttpBackend } from './backend.ts';
 
-/** A Kafka request that an HTTP route sent to the fake router. */
+/** A Kafka request that an HTTP route sent to the fake backend. */
 export interface SentRequest {
   api: string;
   request: unknown;
-  to: RequestDestination;
+  to: Recipient;
 }
 
 interface FakeLog {
@@ -27,10 +28,11 @@ interface FakeLog {
 }
 
 /** An in-memory cluster of three brokers for tests of HTTP routes. Partition leaders are assigned round-robin. */
-export class FakeRouter implements ServerRouter {
-  readonly nodeId = 1;
-  readonly clusterId = 'fake-cluster';
-  readonly features = { conditionalAppend: true };
+export class FakeBackend implements HttpBackend, Cluster {
+  clock: Clock = new NodeClock();
+  readonly retryTimeoutMs = 400;
+  /** If set, the topics and brokers are those of this cluster. {@link intercept} must then pass the Metadata requests to it. */
+  remote: Cluster | undefined;
   readonly sent: SentRequest[] = [];
   /** Ports of brokers 1, 2 and 3. */
   ports = [8080, 8081, 8082];
@@ -47,8 +49,8 @@ export class FakeRouter implements ServerRouter {
   minInsync = 1;
   hasController = true;
   hasBrokerSession = true;
-  missing: ClusterHealth & QuorumStatus = {
-    trouble: undefined,
+  missing = {
+    trouble: undefined as string | undefined,
     brokersOutOfService: [],
     partitionsWithoutLeader: 0,
     partitionsBelowMinIsr: 0,
@@ -60,16 +62,24 @@ export class FakeRouter implements ServerRouter {
   producerIdError: ErrorName | undefined;
   /** Number of producer ids allocated so far. */
   allocatedProducerIds = 0;
-  readonly #topics = new Map<string, TopicImage>();
+  readonly #topics = new Map<string, KnownTopic>();
   readonly #logs = new Map<string, FakeLog>();
 
-  get image(): MetadataImage {
+  get hasLiveMetadata(): boolean {
+    return this.remote === undefined;
+  }
+
+  async refresh(names: readonly string[] | null): Promise<void> {
+    if (this.remote !== undefined) await readMetadata(this, names);
+  }
+
+  get metadata(): ClusterMetadata {
+    if (this.remote !== undefined) return this.remote.metadata;
     const topics = [...this.#topics.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
     const brokers = this.ports.map((port, index) => ({
       id: index + 1,
       fenced: this.down.includes(index + 1),
-      directories: [this.brokersWithNewDirectory.includes(index + 1) ? 'another' : `directory-of-${index + 1}`],
-      endpoints: [{ name: 'PLAINTEXT', host: this.hosts[index]!, port, securityProtocol: 0 }],
+      endpoints: [{ host: this.hosts[index]!, port }],
     }));
     return {
       topics: {
@@ -77,12 +87,16 @@ export class FakeRouter implements ServerRouter {
         byId: (id: string) => topics.find((topic) => topic.id === id),
         all: () => topics,
       },
-      brokers: { get: (id: number) => brokers.find((broker) => broker.id === id), all: () => brokers as unknown as BrokerImage[] },
-    } as unknown as MetadataImage;
+      brokers: { get: (id: number) => brokers.find((broker) => broker.id === id), all: () => brokers },
+    };
   }
 
-  addressOf(brokerId: number) {
-    return this.image.brokers.get(brokerId)?.endpoints[0];
+  clusterId(): string {
+    return 'fake-cluster';
+  }
+
+  brokers() {
+    return this.metadata.brokers.all();
   }
 
   readiness(): { ready: boolean; why: string } {
@@ -93,25 +107,23 @@ export class FakeRouter implements ServerRouter {
     return Promise.resolve(this.ready);
   }
 
-  minInsyncReplicas(): number {
-    return this.minInsync;
-  }
-
-  health(): ClusterHealth & QuorumStatus {
-    return this.missing;
-  }
-
   readonly caller = { authorize: () => {}, mayAsFilter: () => true };
 
-  as(): RequestRouter {
-    return this;
+  /** Tests add the services that they need, such as quotas. */
+  broker = {
+    id: 1,
+    rightsOf: () => this.caller,
+    addressOf: (id) => this.metadata.brokers.get(id)?.endpoints[0],
+    hasController: () => this.hasController,
+    health: () => this.missing,
+    replicaStatus: () => ({ minInsyncReplicas: this.minInsync, replaced: this.brokersWithNewDirectory, corrupt: [] }),
+  } satisfies Partial<BrokerInfo> as unknown as BrokerInfo | undefined;
+
+  accessOf(): ClusterAccess {
+    return { cluster: this, sharedCluster: this, hasSession: () => this.hasBrokerSession };
   }
 
-  sharedWithBrokerRights(): RequestRouter {
-    return this;
-  }
-
-  async send<A extends Api>(api: A, request: RequestInput<A>, to: RequestDestination = 'local'): Promise<ResponseOf<A>> {
+  async send<A extends Api>(to: Recipient, api: A, request: RequestInput<A>): Promise<ResponseOf<A>> {
     if (api.name === 'InitProducerId') return this.#initProducerId() as ResponseOf<A>;
     const sent = { api: api.name, request, to };
     this.sent.push(sent);
@@ -120,18 +132,17 @@ export class FakeRouter implements ServerRouter {
   }
 
   /** Creates a topic. All replicas are in sync, and the first replica of each partition is the leader. */
-  addTopic(name: string, partitions: number, replicationFactor = 1): TopicImage {
+  addTopic(name: string, partitions: number, replicationFactor = 1): KnownTopic {
     const images = Array.from({ length: partitions }, (_, partition) => {
       const leader = (partition % 3) + 1;
       const replicas = Array.from({ length: replicationFactor }, (_, i) => ((leader - 1 + i) % 3) + 1);
       return {
         partition,
         replicas,
-        directories: replicas.map((id) => `directory-of-${id}`),
         isr: replicas,
         leader,
         leaderEpoch: 0,
-      } as unknown as PartitionImage;
+      };
     });
     const topic = { name, id: `id-of-${name}`, partitions: images };
     this.#topics.set(name, topic);
@@ -191,7 +202,7 @@ export class FakeRouter implements ServerRouter {
     if (api === 'Produce') return this.#produce(request as ProduceRequest);
     if (api === 'Fetch') return this.#fetch(request as FetchRequest);
     if (api === 'ListOffsets') return this.#listOffsets(request as ListOffsetsRequest);
-    throw new Error(`FakeRouter does not support ${api}`);
+    throw new Error(`FakeBackend does not support ${api}`);
   }
 
   #metadata({ topics }: MetadataRequest): unknown {
@@ -273,6 +284,6 @@ export class FakeRouter implements ServerRouter {
   }
 }
 
-function toMetadataPartition({ partition, leader, leaderEpoch, replicas }: PartitionImage) {
+function toMetadataPartition({ partition, leader, leaderEpoch, replicas }: KnownPartition) {
   return { partitionIndex: partition, leaderId: leader, leaderEpoch, replicaNodes: replicas };
 }

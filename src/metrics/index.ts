@@ -6,4 +6,4 @@
 export type { HttpLatency, HttpLatencySource } from './collectors/http.ts';
 export { createCollectors } from './collectors/index.ts';
 export type { MetricDefinition, MetricSource } from './definition.ts';
-export { Metrics, scrapeMetrics } from './metrics.ts';
+export { Metrics, type MetricsSource, scrapeMetrics } from './metrics.ts';

@@ -1,4 +1,5 @@
-import type { RequestRouter, Telemetry } from '#broker';
+import type { Telemetry } from '#broker';
+import { type Cluster, ClusterWithTimeouts } from '#client';
 import type { Clock, Logger } from '#platform';
 import type { HttpLatencySource } from './collectors/http.ts';
 import { createCollectors } from './collectors/index.ts';
@@ -6,19 +7,25 @@ import { readProcessMetrics } from './collectors/process.ts';
 import { type Collector, defineGauge, type MetricDefinition } from './definition.ts';
 import { type MetricFamily, MetricSamples } from './metric-samples.ts';
 import { contentTypes, formatMetrics, type MetricsFormat } from './render.ts';
-import { ScrapeCluster } from './scrape-cluster.ts';
 
 /** 'partition' requests series for each partition, even if the cluster has more than `maxSeries` partitions. */
 export type MetricsDetail = 'partition';
 
-export interface MetricsOptions {
+/** The broker whose metrics are collected. */
+export interface MetricsSource {
   readonly telemetry: Telemetry;
-  readonly router: Pick<RequestRouter, 'send'>;
+  /** Sends requests with the rights of the broker. */
+  readonly cluster: Cluster;
+}
+
+export interface MetricsOptions extends MetricsSource {
   readonly http: HttpLatencySource;
   readonly clock: Clock;
   readonly log: Logger;
 }
 
+/** Timeout of requests to other brokers, which are not retried. It is short, because Prometheus cancels a scrape after 10 s by default. */
+const requestTimeoutMs = 1000;
 /** Maximum number of series per metric. Clusters with more partitions report series per topic, unless the request has detail=partition. */
 const maxSeriesPerMetric = 1000;
 
@@ -42,7 +49,7 @@ export class Metrics {
   constructor(options: MetricsOptions) {
     this.#options = options;
     this.#collectors = createCollectors({
-      cluster: new ScrapeCluster(options.router, options.clock),
+      cluster: new ClusterWithTimeouts(options.cluster, 0, requestTimeoutMs),
       http: options.http,
       process: () => this.#process,
     });

@@ -3,6 +3,7 @@
  * framing, request order, limits and timeouts.
  */
 export { BrokerClient, type TlsChoices } from './broker-client.ts';
+export type { CallerIdentity } from './caller-identity.ts';
 export type { ClientConnection, HttpSocket, ResponseOrPromise } from './client-connection.ts';
 export type { ClientSecurity } from './client-security.ts';
 export { connectionOf } from './http-connections.ts';

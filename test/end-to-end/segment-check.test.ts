@@ -12,7 +12,7 @@ test('a follower that finds a flipped bit in a rolled log segment copies the par
   };
   await post('/create-topic', { topic: 'orders', partitions: 1 });
   for (let i = 0; i < 3; i++) await post('/produce', { topic: 'orders', partition: 0, message: `${i}`.repeat(700_000) });
-  const { leader } = cluster.brokers[0]!.router.image.topics.byName('orders')!.partitions[0]!;
+  const { leader } = cluster.brokers[0]!.cluster.metadata.topics.byName('orders')!.partitions[0]!;
   const follower = leader % 3;
   const disk = cluster.disks[follower]!;
   const segment = '/memory/orders-0/00000000000000000000.log';
@@ -23,8 +23,10 @@ test('a follower that finds a flipped bit in a rolled log segment copies the par
   file.close();
 
   await expect
-    .poll(() => cluster.brokers[follower]!.router.telemetry!.services.logDirectory.segmentCheck.corruptSegments, { timeout: 20_000 })
+    .poll(() => cluster.brokers[follower]!.telemetry.services.logDirectory.segmentCheck.corruptSegments, { timeout: 20_000 })
     .toBe(1);
   await expect.poll(() => disk.stat(segment) && disk.readFile(segment).equals(original), { timeout: 20_000 }).toBe(true);
-  await expect.poll(() => cluster.brokers[0]!.router.image.topics.byName('orders')!.partitions[0]!.isr.length, { timeout: 20_000 }).toBe(3);
+  await expect
+    .poll(() => cluster.brokers[0]!.cluster.metadata.topics.byName('orders')!.partitions[0]!.isr.length, { timeout: 20_000 })
+    .toBe(3);
 });

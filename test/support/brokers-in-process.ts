@@ -36,7 +36,7 @@ export class BrokersInProcess {
         return Broker.start({
           platform,
           config: { nodeId: index + 1, port, peers, directory: '/memory', properties: new Map(Object.entries(properties)) },
-          http: (router) => createHttpListener({ router, clock: platform.clock, log: platform.log }),
+          http: (backend) => createHttpListener({ backend, clock: platform.clock, log: platform.log }),
         });
       }),
     );

@@ -1,26 +1,12 @@
 import type { Clock } from '#platform';
 import { KafkaError } from '#protocol';
+import type { ActivityReports, ClientQuery } from '#protocol/extensions/broker-report.ts';
 import type { KafkaServer } from '#transport';
 import type { Telemetry } from '../telemetry.ts';
-import { type BrokerMetrics, readBrokerMetrics } from './broker-metrics.ts';
-import { type ClientList, type ClientQuery, listClients } from './client-list.ts';
+import { readBrokerMetrics } from './broker-metrics.ts';
+import { listClients } from './client-list.ts';
 import type { ClientProblems } from './client-problems.ts';
-import type { ClusterEvent, EventLog } from './event-log.ts';
-
-/** The reports of a broker about itself and its clients, with their parameters and results. Other brokers request them as JSON. */
-export interface ActivityReports {
-  readonly metrics: { readonly query: object; readonly result: ActivityMetrics };
-  readonly clients: { readonly query: ClientQuery; readonly result: ClientList };
-  /** Events after a timestamp, oldest first. */
-  readonly events: { readonly query: { readonly after: number }; readonly result: readonly ClusterEvent[] };
-}
-
-export interface ActivityMetrics extends BrokerMetrics {
-  /** Start of the broker, in milliseconds since 1970. */
-  readonly startedAt: number;
-  /** Memory that the broker may use. Null if unknown. */
-  readonly memoryLimitBytes: number | null;
-}
+import type { EventLog } from './event-log.ts';
 
 export interface BrokerActivityOptions {
   readonly clock: Clock;

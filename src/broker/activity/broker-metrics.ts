@@ -1,30 +1,7 @@
 import { bucketBoundsMs } from '#platform';
+import type { ApiLatencies, BrokerMetrics } from '#protocol/extensions/broker-report.ts';
 import type { RequestSource } from '../requests/request-latencies.ts';
 import type { Telemetry } from '../telemetry.ts';
-
-/** Counters of a broker since its start, and its current memory and connections. */
-export interface BrokerMetrics {
-  /** Milliseconds since 1970. */
-  readonly timestamp: number;
-  readonly cpuSeconds: number;
-  readonly memory: { readonly residentBytes: number; readonly heapBytes: number };
-  readonly connections: { readonly kafka: number; readonly http: number };
-  readonly recordsIn: number;
-  readonly bytesIn: number;
-  /** Excludes replication traffic. */
-  readonly bytesOut: number;
-  /** Upper bounds of the latency buckets. The last bucket has none. */
-  readonly latencyBoundsMs: number[];
-  readonly requests: ApiLatencies[];
-}
-
-interface ApiLatencies {
-  readonly api: string;
-  readonly source: RequestSource;
-  readonly count: number;
-  /** Number of requests in each latency bucket. */
-  readonly latencies: number[];
-}
 
 export function readBrokerMetrics({ services, requestTimes, connections: { kafka, http } }: Telemetry): BrokerMetrics {
   const { user, system } = process.cpuUsage();

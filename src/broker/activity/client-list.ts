@@ -1,41 +1,12 @@
 import type { Clock } from '#platform';
 import { apiByKey } from '#protocol';
+import type { ClientList, ClientQuery, ListedClient } from '#protocol/extensions/broker-report.ts';
 import { brokerIdOf, type ClientConnection } from '#transport';
 import type { ClientMetrics } from '../client-metrics/client-metrics.ts';
-import type { ClientMetric } from '../client-metrics/decode-metrics.ts';
-import { type ClientDescription, type ClientError, type ClientProblems, describeClient, type Refusal } from './client-problems.ts';
-
-/** A client connection with its requests and recent errors. */
-export interface ListedClient extends Omit<ClientDescription, 'requests'> {
-  /** When the connection was closed, in milliseconds since 1970. Null if it is open. */
-  readonly closedAt: number | null;
-  /** Most frequent first. */
-  readonly requests: { readonly api: string; readonly version: number; readonly count: number }[];
-  /** Newest first. */
-  readonly errors: ClientError[];
-  /** Number of series that the client has sent on this connection. */
-  readonly metricCount: number;
-  /** Undefined if they were not requested, or if the list already has too many. */
-  readonly metrics?: Pick<ClientMetric, 'name' | 'attributes' | 'value'>[];
-}
+import { type ClientDescription, type ClientProblems, describeClient } from './client-problems.ts';
 
 /** Maximum number of series in a list of clients. */
 const maxListedMetrics = 5_000;
-
-export interface ClientList {
-  readonly clients: ListedClient[];
-  /** Number of open connections that match the search. */
-  readonly total: number;
-  readonly refused: Refusal[];
-}
-
-export interface ClientQuery {
-  /** Part of the client id, software, user or address. */
-  readonly search: string;
-  readonly limit: number;
-  /** Whether to list the metrics that clients have sent. */
-  readonly metrics?: boolean;
-}
 
 /**
  * Lists the client connections of this broker: those with recent errors first, then the newest ones. Includes closed connections with recent

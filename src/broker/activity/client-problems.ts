@@ -1,5 +1,5 @@
 import { type Address, BoundedMap, type Clock, shortText } from '#platform';
-import type { ErrorName } from '#protocol';
+import type { ClientError, ConnectedClient, Refusal } from '#protocol/extensions/broker-report.ts';
 import { type ClientConnection, isAnonymous } from '#transport';
 import type { ResponseError } from './find-errors.ts';
 
@@ -10,36 +10,8 @@ const maxRefusals = 200;
 const maxAgeMs = 15 * 60_000;
 
 /** A client connection, as `GET /v1/clients` shows it. All times are in milliseconds since 1970. */
-export interface ClientDescription {
-  readonly clientId: string | null;
-  readonly software: string | null;
-  readonly version: string | null;
-  /** Null for a connection without a login. */
-  readonly user: string | null;
-  readonly address: string;
-  readonly listener: string;
-  readonly connectedAt: number;
-  readonly lastRequestAt: number;
+export interface ClientDescription extends ConnectedClient {
   readonly requests: readonly { readonly apiKey: number; readonly version: number; readonly count: number }[];
-}
-
-/** An error that a client received in responses of one API. */
-export interface ClientError {
-  readonly api: string;
-  readonly error: ErrorName;
-  readonly count: number;
-  readonly lastAt: number;
-  readonly topic?: string | undefined;
-  readonly group?: string | undefined;
-  readonly message?: string | undefined;
-}
-
-/** Connections of the same host that were refused, or closed because of an error of the client, for the same reason. */
-export interface Refusal {
-  readonly address: string;
-  readonly timestamp: number;
-  readonly count: number;
-  readonly reason: string;
 }
 
 interface FailingClient {

@@ -1,22 +1,11 @@
 import type { BrokerChange, MetadataDelta } from '#metadata';
 import { pluralize } from '#notation';
 import { BoundedMap, type Clock, shortText } from '#platform';
+import type { ClusterEvent } from '#protocol/extensions/broker-report.ts';
 
 const maxEvents = 1_000;
 /** Time for which events are kept after they were last read. */
 const keptMs = 60_000;
-
-/** A change in the cluster, such as a new partition leader. */
-export interface ClusterEvent {
-  /** Milliseconds since 1970. Different for each event of a broker. */
-  readonly timestamp: number;
-  readonly type: 'leader' | 'controller' | 'broker' | 'rebalance';
-  /** The new leader or controller, the broker whose state has changed, or the coordinator of the group. Null if there is no leader. */
-  readonly broker: number | null;
-  readonly group?: string;
-  /** The event as a sentence. */
-  readonly text: string;
-}
 
 export interface EventLogOptions {
   readonly nodeId: number;

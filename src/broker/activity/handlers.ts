@@ -1,8 +1,8 @@
 import { KafkaError } from '#protocol';
-import { brokerReport } from '#protocol/extensions/broker-report.ts';
+import { type ActivityReports, brokerReport } from '#protocol/extensions/broker-report.ts';
 import { bindHandlers, type Handler, handler } from '../requests/handler.ts';
 import { anyBroker } from '../requests/sender.ts';
-import type { ActivityReports, BrokerActivity } from './activity.ts';
+import type { BrokerActivity } from './activity.ts';
 
 export type ReportSource = Pick<BrokerActivity, 'report'>;
 

@@ -1,8 +1,7 @@
 import type { Address } from '#platform';
 import { KafkaError } from '#protocol';
-import { brokerReport } from '#protocol/extensions/broker-report.ts';
+import { type ActivityReports, brokerReport } from '#protocol/extensions/broker-report.ts';
 import type { BrokerClient } from '#transport';
-import type { ActivityReports } from './activity.ts';
 
 /** Timeout of a report. It is short, so that a page about several brokers does not wait long for a broker that hangs. */
 const timeoutMs = 1_500;

@@ -1,7 +1,7 @@
 import { backoffMs, backoffs, type Clock, type Logger, sleep } from '#platform';
 import { addRaftVoter } from '#protocol/apis/add-raft-voter.ts';
 import type { Raft } from '#raft';
-import type { RequestRouter } from '../requests/request-router.ts';
+import type { LocalCluster } from '../requests/local-cluster.ts';
 
 /** Maximum number of voters. More voters would slow down metadata changes and improve availability only slightly. */
 const maxVoters = 5;
@@ -11,7 +11,7 @@ const controllerListenerName = 'CONTROLLER';
 
 interface JoiningBroker {
   readonly raft: Pick<Raft, 'voters' | 'directoryId'>;
-  readonly router: Pick<RequestRouter, 'nodeId' | 'addressOf' | 'send'>;
+  readonly cluster: Pick<LocalCluster, 'nodeId' | 'addressOf' | 'send'>;
 }
 
 export interface AutoJoinOptions {
@@ -24,12 +24,12 @@ export interface AutoJoinOptions {
  * Makes this broker a voter of the metadata quorum, with `controller.quorum.auto.join.enable` (KIP-1186). Call it when the broker is
  * registered. Retries until the broker is a voter or there are enough others.
  */
-export async function joinQuorum({ raft, router }: JoiningBroker, { clock, log, isStopping }: AutoJoinOptions): Promise<void> {
-  const { nodeId } = router;
+export async function joinQuorum({ raft, cluster }: JoiningBroker, { clock, log, isStopping }: AutoJoinOptions): Promise<void> {
+  const { nodeId } = cluster;
   while (!isStopping() && raft.voters.length < maxVoters && !raft.voters.some(({ id }) => id === nodeId)) {
-    const listeners = [{ name: controllerListenerName, ...router.addressOf(nodeId)! }];
+    const listeners = [{ name: controllerListenerName, ...cluster.addressOf(nodeId)! }];
     const request = { clusterId: null, timeoutMs: requestTimeoutMs, voterId: nodeId, voterDirectoryId: raft.directoryId, listeners };
-    const error = await router.send(addRaftVoter, request, 'controller', { timeoutMs: 2 * requestTimeoutMs }).then(
+    const error = await cluster.send('controller', addRaftVoter, request, { timeoutMs: 2 * requestTimeoutMs }).then(
       ({ errorCode, errorMessage }) => (errorCode === 'NONE' ? undefined : `${errorCode}: ${errorMessage}`),
       (failure: Error) => failure.message,
     );

@@ -79,10 +79,10 @@ test('a broker that was suspended while it started has a session with the contro
   const config = { nodeId: 1, port: 9092, hosts: ['host'], advertisedHost: 'host', peers: [], directory: '/data', properties: new Map() };
   const broker = await world.finish(Broker.start({ platform: { ...platform, clock }, config }));
 
-  const wasReady = broker.router.readiness().ready;
+  const wasReady = broker.status.readiness().ready;
   suspendedMs = 2_000;
-  await world.finish(broker.router.whenReady(10_000));
+  await world.finish(broker.whenReady(10_000));
 
-  expect([wasReady, broker.router.hasBrokerSession]).toEqual([false, true]);
+  expect([wasReady, broker.status.hasBrokerSession]).toEqual([false, true]);
   await world.finish(broker.stop());
 });

@@ -1,19 +1,7 @@
 import type { Address } from '#platform';
 import { type Access, type AclOperation, type AclResourceType, type ErrorName, KafkaError, type Resource } from '#protocol';
 import type { Authorizer } from '#security';
-import { anonymous, brokerIdOf, type ClientConnection, type LiveLogin, type Principal } from '#transport';
-
-/** The sender of a request, as the connection, an Envelope or the HTTP server identifies it. */
-export interface CallerIdentity {
-  /** Default: User:ANONYMOUS. */
-  readonly principal?: Principal;
-  /** The login of an HTTP client. A Kafka client has its login in its connection. */
-  readonly login?: LiveLogin | undefined;
-  readonly clientId: string | null;
-  readonly remote?: Address | undefined;
-  readonly local?: Address | undefined;
-  readonly connection?: ClientConnection;
-}
+import { anonymous, brokerIdOf, type CallerIdentity, type ClientConnection, type LiveLogin, type Principal } from '#transport';
 
 const asFilter = { isFilter: true } as const;
 

@@ -1,3 +1,4 @@
+import type { SendOptions } from '#client';
 import type { Address } from '#platform';
 import {
   type Api,
@@ -16,7 +17,6 @@ import { defaultPrincipalData } from '#protocol/stored/default-principal-data.ts
 import { anonymous, type BrokerClient } from '#transport';
 import type { Caller } from './caller.ts';
 import type { ControllerChannel } from './controller-channel.ts';
-import type { RouterSendOptions } from './request-router.ts';
 
 /** Timeout for allocating producer ids. It is short, so that a retry reaches the new controller if the old controller hangs. */
 const producerIdTimeoutMs = 1500;
@@ -57,7 +57,7 @@ export async function sendToControllerForCaller<A extends Api>(
   { api, version }: { readonly api: A; readonly version: number },
   request: RequestInput<A>,
   channel: ControllerChannel,
-  options: RouterSendOptions,
+  options: SendOptions,
 ): Promise<ResponseOf<A>> {
   const frame = encodeFrame(caller, api, version, request);
   const decode = (response: EnvelopeResponse) => decodeResponse(api, version, unwrapResponse(response)).response;
@@ -81,9 +81,9 @@ export async function sendToBrokerForCaller<A extends Api>(
   {
     client,
     address,
-    channel = api.name,
+    channel,
     timeoutMs,
-  }: { readonly client: BrokerClient; readonly address: Address } & Pick<RouterSendOptions, 'channel' | 'timeoutMs'>,
+  }: { readonly client: BrokerClient; readonly address: Address; readonly channel: string; readonly timeoutMs: number | undefined },
 ): Promise<ResponseOf<A>> {
   const response = await client.send(address, envelope, buildEnvelope(encodeFrame(caller, api, version, request), caller), {
     channel: `http-${channel}`,

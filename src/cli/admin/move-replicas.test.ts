@@ -3,7 +3,7 @@ import { planReassignments } from './move-replicas.ts';
 
 /** Creates the metadata of a cluster with one topic. @param replicas the replicas of each partition, the leader first */
 function metadataWith(brokers: readonly number[], replicas: readonly number[][], leader?: number) {
-  const partitions = replicas.map((ids, partition) => ({ partition, leader: leader ?? ids[0]!, leaderEpoch: 0, replicas: ids }));
+  const partitions = replicas.map((ids, partition) => ({ partition, leader: leader ?? ids[0]!, leaderEpoch: 0, isr: [], replicas: ids }));
   return {
     brokers: new Map(brokers.map((id) => [id, { host: 'localhost', port: 9092 + id }])),
     topics: new Map([['orders', { name: 'orders', id: 'id', isInternal: false, partitions }]]),

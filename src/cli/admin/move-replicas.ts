@@ -1,4 +1,4 @@
-import { type Cluster, type ClusterMetadata, type KnownPartition, nameOf, readMetadata, type TopicPartition } from '#client';
+import { type Cluster, type KnownPartition, type MetadataSnapshot, nameOf, readMetadata, type TopicPartition } from '#client';
 import { sleep } from '#platform';
 import { alterPartitionReassignments } from '#protocol/apis/alter-partition-reassignments.ts';
 import { CliError } from '../cli-error.ts';
@@ -12,7 +12,7 @@ export interface Reassignment extends TopicPartition {
 }
 
 /** Returns the partitions that have a replica on a broker. */
-export function partitionsOn(broker: number, { topics }: Pick<ClusterMetadata, 'topics'>): (TopicPartition & KnownPartition)[] {
+export function partitionsOn(broker: number, { topics }: Pick<MetadataSnapshot, 'topics'>): (TopicPartition & KnownPartition)[] {
   return [...topics.values()].flatMap(({ name, partitions }) =>
     partitions.filter(({ replicas }) => replicas.includes(broker)).map((partition) => ({ ...partition, topic: name })),
   );
@@ -43,7 +43,7 @@ export async function moveReplicas(cluster: Cluster, broker: number): Promise<vo
  * partition, its replication factor decreases by one.
  * @throws CliError if a partition has no leader, or if its last replica would be lost
  */
-export function planReassignments(broker: number, metadata: Pick<ClusterMetadata, 'brokers' | 'topics'>): Reassignment[] {
+export function planReassignments(broker: number, metadata: Pick<MetadataSnapshot, 'brokers' | 'topics'>): Reassignment[] {
   const partitions = partitionsOn(broker, metadata);
   const leaderless = partitions.find(({ leader }) => leader < 0);
   if (leaderless !== undefined)

@@ -2,13 +2,13 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { createHttpListener, type HttpListener } from '#http';
-import { FakeRouter } from '#http/testing.ts';
+import { FakeBackend } from '#http/testing.ts';
 import { NetworkError, NodeClock, silentLogger } from '#platform';
 import { buildRecordBatch } from '#protocol';
 import type { ProduceRequest } from '#protocol/apis/produce.ts';
 import { type Program, runMain, runMainInTerminal } from '../testing.ts';
 
-let router: FakeRouter;
+let backend: FakeBackend;
 let listener: HttpListener;
 let server: Server;
 let port: number;
@@ -16,9 +16,9 @@ const openSockets = new Set<Socket>();
 const startedPrograms: Program[] = [];
 
 beforeEach(async () => {
-  router = new FakeRouter();
+  backend = new FakeBackend();
   listener = createHttpListener({
-    router,
+    backend,
     clock: new NodeClock(),
     log: silentLogger,
     readyWaitMs: 10,
@@ -31,8 +31,8 @@ beforeEach(async () => {
   }).listen(0, 'localhost');
   await once(server, 'listening');
   port = (server.address() as AddressInfo).port;
-  router.ports = [port, port, port];
-  router.addTopic('test', 3);
+  backend.ports = [port, port, port];
+  backend.addTopic('test', 3);
 });
 
 afterEach(async () => {
@@ -51,7 +51,7 @@ function startClient(command: 'producer' | 'consumer', run: typeof runMain | typ
 }
 
 function appendMessages(...messages: (string | null)[]): void {
-  router.append(
+  backend.append(
     'id-of-test',
     1,
     buildRecordBatch({ records: messages.map((text) => ({ value: text === null ? null : Buffer.from(text) })) }),
@@ -151,7 +151,7 @@ describe('interactive producer', () => {
 
   test('the producer retries while a broker is down, and prints only one message about the retries', async () => {
     let isDown = true;
-    router.intercept = () => {
+    backend.intercept = () => {
       if (isDown) throw new NetworkError('ECONNREFUSED', 'refused');
     };
     const producer = startClient('producer');
@@ -165,7 +165,7 @@ describe('interactive producer', () => {
   });
 
   test('the producer does not retry a message that may have been written, and exits with code 1', async () => {
-    router.intercept = ({ api, request }) => {
+    backend.intercept = ({ api, request }) => {
       if (api === 'Produce' && recordsInRequest(request as ProduceRequest).includes('lost?')) throw new NetworkError('ECONNRESET', 'reset');
     };
     const producer = startClient('producer');
@@ -190,7 +190,7 @@ describe('interactive producer', () => {
   });
 
   test('the producer exits with code 4 and prints the reason if the cluster is not ready', async () => {
-    router.ready = false;
+    backend.ready = false;
     const producer = startClient('producer');
     producer.type('test\n');
 
@@ -230,7 +230,7 @@ describe('interactive consumer', () => {
 
   test('the consumer starts at the log start offset and prints a tombstone as an empty message', async () => {
     appendMessages('old', 'old', null, 'kept');
-    router.log('id-of-test', 1).start = 2n;
+    backend.log('id-of-test', 1).start = 2n;
     const consumer = startClient('consumer');
     consumer.type('test\n1\n');
 
@@ -241,13 +241,13 @@ describe('interactive consumer', () => {
 
   test('the consumer reports a broker outage, and resumes after the outage', async () => {
     appendMessages('Hello World');
-    router.intercept = () => {
+    backend.intercept = () => {
       throw new NetworkError('ECONNREFUSED', 'refused');
     };
     const consumer = startClient('consumer');
     consumer.type('test\n1\n');
     await consumer.untilError('Retrying until test-1 is readable');
-    router.intercept = undefined;
+    backend.intercept = undefined;
 
     await consumer.until('[Offset 0] Hello World');
     await consumer.untilError('Resumed reading test-1.');
@@ -268,7 +268,7 @@ describe('interactive consumer', () => {
     const consumer = startClient('consumer');
     consumer.type('test\n1\n');
     await consumer.until('Partition?> ');
-    router.removeTopic('test');
+    backend.removeTopic('test');
 
     expect(await consumer.ended).toBe(3);
     expect(consumer.errors).toContain('Topic "test" does not exist');
@@ -282,7 +282,7 @@ describe('interactive clients after the broker specified with --meta has crashed
     // Start a second broker of the same cluster, and make it the leader of partition 2 in the response to GET /metadata.
     other = createServer((socket) => listener.handle(socket)).listen(0, 'localhost');
     await once(other, 'listening');
-    router.ports = [port, port, (other.address() as AddressInfo).port];
+    backend.ports = [port, port, (other.address() as AddressInfo).port];
   });
   afterEach(() => {
     other.close();
@@ -306,7 +306,7 @@ describe('interactive clients after the broker specified with --meta has crashed
 
     expect(await producer.ended).toBe(0);
     expect(producer.output).toContain('offset: 1\n> offset: 2');
-    expect(producer.errors).toBe(`localhost:${port} does not respond (ECONNREFUSED). Using localhost:${router.ports[2]} instead.\n`);
+    expect(producer.errors).toBe(`localhost:${port} does not respond (ECONNREFUSED). Using localhost:${backend.ports[2]} instead.\n`);
   });
 
   test('the consumer reports that the broker specified with --meta is down, and uses another broker', async () => {
@@ -319,7 +319,7 @@ describe('interactive clients after the broker specified with --meta has crashed
 
     await consumer.until('[Offset 1] after\n');
     expect(consumer.errors).toMatch(
-      new RegExp(`^(lost the connection to )?localhost:${port} .* Using localhost:${router.ports[2]} instead\\.\\n`),
+      new RegExp(`^(lost the connection to )?localhost:${port} .* Using localhost:${backend.ports[2]} instead\\.\\n`),
     );
   });
 });

@@ -1,5 +1,5 @@
 import { type HttpAccess, readHttpAccess } from '#http';
-import { type GatewayCluster, passwordMechanisms } from '#http/gateway/index.ts';
+import { type GatewayConnection, passwordMechanisms } from '#http/gateway/index.ts';
 import { type Address, type Disk, isLoopback } from '#platform';
 import { formatAddress, loopbackHosts, parsePort } from '../addresses.ts';
 import { type AdminFlags, readBootstrapServers } from '../admin/admin-flags.ts';
@@ -20,7 +20,7 @@ export interface GatewayFlags extends AdminFlags {
 
 /** The settings of a gateway, from its flags, its client settings and its environment. */
 export interface GatewaySettings {
-  readonly cluster: GatewayCluster;
+  readonly cluster: GatewayConnection;
   readonly hosts: readonly string[];
   readonly port: number;
   readonly access: HttpAccess;
@@ -49,7 +49,7 @@ export function formatServers(bootstrap: readonly Address[]): string {
  * Reads how the gateway connects to the cluster. With `security.protocol=SASL_SSL` and no user, only the HTTP clients log in.
  * @throws CliError
  */
-async function readCluster(bootstrap: readonly Address[], { settings, source }: ClientSettings): Promise<GatewayCluster> {
+async function readCluster(bootstrap: readonly Address[], { settings, source }: ClientSettings): Promise<GatewayConnection> {
   const protocol = settings.get('security.protocol')?.trim().toUpperCase() ?? '';
   const usesSasl = protocol.startsWith('SASL_');
   const hasLogin = ['sasl.username', 'sasl.jaas.config', 'sasl.oauthbearer.token.endpoint.url'].some((name) => settings.has(name));
@@ -61,7 +61,7 @@ async function readCluster(bootstrap: readonly Address[], { settings, source }: 
 }
 
 /** Rejects an address that other machines can reach if clients need no login, unless --insecure is set. @throws UsageError */
-function requireLoginOrLoopback(hosts: readonly string[], { usesSasl, sasl }: GatewayCluster, { insecure = false }: GatewayFlags): void {
+function requireLoginOrLoopback(hosts: readonly string[], { usesSasl, sasl }: GatewayConnection, { insecure = false }: GatewayFlags): void {
   const open = hosts.find((host) => !isLoopback(host));
   if (open === undefined || insecure || (usesSasl && sasl === undefined)) return;
   throw new UsageError(

@@ -50,7 +50,7 @@ export class BrokerCertificateFiles {
     const address = { host: advertisedHost, port: advertisedPort ?? broker.port };
     await this.#files.write('address', formatAddress(address));
     const isFirstVoter = () => this.#settings.id === Math.min(...broker.raft.voters.map(({ id }) => id));
-    const admin = await createFirstAdmin(this.#files, broker.router, { ...platform, isFirstVoter });
+    const admin = await createFirstAdmin(this.#files, broker, { ...platform, isFirstVoter });
     if (admin === undefined) return;
     await this.#files.write('clientSettings', clientProperties([address], admin, this.#files.find('authority')!));
     // `up` waits until this file is gone.
@@ -100,10 +100,10 @@ export class BrokerCertificateFiles {
 }
 
 /** Asks one running broker after another for a certificate. Returns undefined if none has the key of the CA. */
-async function askBrokers({ router }: Broker, authorityId: string, request: CertificateRequest): Promise<IssuedCertificate | undefined> {
-  const { nodeId: brokerId } = router;
-  for (const { id } of router.image.brokers.all().filter(({ id, fenced }) => id !== brokerId && !fenced)) {
-    const response = await router.send(issueCertificate, { ...request, brokerId, authorityId }, id).catch((error: unknown) => {
+async function askBrokers({ cluster }: Broker, authorityId: string, request: CertificateRequest): Promise<IssuedCertificate | undefined> {
+  const { nodeId: brokerId } = cluster;
+  for (const { id } of cluster.metadata.brokers.all().filter(({ id, fenced }) => id !== brokerId && !fenced)) {
+    const response = await cluster.send(id, issueCertificate, { ...request, brokerId, authorityId }).catch((error: unknown) => {
       if (!(error instanceof NetworkError || error instanceof KafkaError)) throw error;
     });
     if (response?.errorCode === 'NONE') return response;

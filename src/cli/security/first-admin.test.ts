@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import type { BrokerRouter } from '#broker';
+import type { Broker } from '#broker';
 import { SimulatedWorld } from '#platform';
 import { SecurityFiles } from '#security';
 import { scramUsers } from '#security/sasl/testing.ts';
@@ -18,9 +18,9 @@ test.each<{ existing: Record<string, string>; rules?: Partial<NewAdmin>; created
   const files = new SecurityFiles({ ...platform, dataDirectory: '/data' });
   await world.finish(files.write('newAdmin', JSON.stringify({ user: 'admin', password: 'first', ...rules })));
   const send = vi.fn(async (..._request: unknown[]) => ({ results: [{ errorCode: 'NONE' }] }));
-  const router = { whenReady: async () => true, image: { scramCredentials: await scramUsers(existing) }, send };
+  const broker = { whenReady: async () => true, cluster: { metadata: { scramCredentials: await scramUsers(existing) }, send } };
 
-  const admin = await createFirstAdmin(files, router as unknown as BrokerRouter, { ...platform, isFirstVoter: () => false });
+  const admin = await createFirstAdmin(files, broker as unknown as Broker, { ...platform, isFirstVoter: () => false });
 
   expect(send.mock.calls).toHaveLength(created.length);
   expect(admin?.user).toBe(created.length === 0 ? undefined : 'admin');

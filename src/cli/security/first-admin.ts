@@ -1,4 +1,4 @@
-import type { BrokerRouter } from '#broker';
+import type { Broker } from '#broker';
 import { markAsSharedPassword } from '#metadata';
 import { backoffMs, backoffs, type Clock, type Random, sleep } from '#platform';
 import { KafkaError } from '#protocol';
@@ -17,24 +17,25 @@ const mechanisms = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
  */
 export async function createFirstAdmin(
   files: SecurityFiles,
-  router: BrokerRouter,
+  broker: Pick<Broker, 'cluster' | 'whenReady'>,
   { clock, random, isFirstVoter }: { readonly clock: Clock; readonly random: Random; isFirstVoter(): boolean },
 ): Promise<Credentials | undefined> {
   const text = files.find('newAdmin');
   if (text === undefined) return undefined;
   const { onlyIfNoUsers, onlyOnFirstVoter, ...admin } = JSON.parse(text) as NewAdmin;
-  while (!(await router.whenReady(60_000))) await sleep(clock, backoffMs(backoffs.request));
-  const { scramCredentials } = router.image;
+  const { cluster } = broker;
+  while (!(await broker.whenReady(60_000))) await sleep(clock, backoffMs(backoffs.request));
+  const { scramCredentials } = cluster.metadata;
   const wasRemoved = onlyIfNoUsers && scramCredentials.users().length > 0 && scramCredentials.of(admin.user) === undefined;
-  if (wasRemoved || (onlyOnFirstVoter && !isFirstVoter()) || (await hasOtherPassword(admin, router))) {
+  if (wasRemoved || (onlyOnFirstVoter && !isFirstVoter()) || (await hasOtherPassword(admin, cluster))) {
     files.remove('newAdmin');
     return undefined;
   }
   for (const mechanism of mechanisms) {
-    if (router.image.scramCredentials.get(admin.user, mechanism) !== undefined) continue;
+    if (cluster.metadata.scramCredentials.get(admin.user, mechanism) !== undefined) continue;
     const upsertion = await createScramUpsertion({ ...admin, mechanism, iterations, salt: markAsSharedPassword(random.bytes(saltBytes)) });
     // One request per mechanism, because a request may contain each user only once.
-    const { results } = await router.send(alterUserScramCredentials, { deletions: [], upsertions: [upsertion] }, 'controller');
+    const { results } = await cluster.send('controller', alterUserScramCredentials, { deletions: [], upsertions: [upsertion] });
     const [result] = results;
     if (result!.errorCode !== 'NONE')
       throw new KafkaError(result!.errorCode, `cannot create the user ${admin.user}: ${result!.errorMessage}`);
@@ -46,7 +47,7 @@ export async function createFirstAdmin(
  * True if the user has changed the first password. All brokers with the same CA know the first password. A new broker must not make it
  * valid again, not even for a mechanism that was removed.
  */
-async function hasOtherPassword({ user, password }: Credentials, { image }: BrokerRouter): Promise<boolean> {
+async function hasOtherPassword({ user, password }: Credentials, { metadata: image }: Broker['cluster']): Promise<boolean> {
   for (const [mechanism, { iterations, salt, storedKey }] of image.scramCredentials.of(user) ?? []) {
     const expected = await createScramCredential({ password, mechanism, iterations, salt });
     if (!expected.storedKey.equals(storedKey)) return true;

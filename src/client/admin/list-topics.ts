@@ -1,7 +1,8 @@
 import { KafkaError } from '#protocol';
 import { type MetadataResponse, metadata } from '#protocol/apis/metadata.ts';
-import type { Cluster } from '../cluster.ts';
+import { type Cluster, ClusterWithTimeouts } from '../cluster.ts';
 import { earliestTimestamp, findOffsets, latestTimestamp } from '../list-offsets.ts';
+import { topicIdOf } from '../metadata.ts';
 import { createRequestError } from './request-error.ts';
 
 /** A topic without the details of its partitions. */
@@ -44,7 +45,8 @@ export async function findTopic(cluster: Cluster, name: string): Promise<ListedT
   return toListedTopic(topics[0]!);
 }
 
-function toListedTopic({ name, topicId, isInternal, partitions }: MetadataResponse['topics'][number]): ListedTopic {
+function toListedTopic(row: MetadataResponse['topics'][number]): ListedTopic {
+  const { name, isInternal, partitions } = row;
   let replicationFactor = 0;
   let partitionsWithoutLeader = 0;
   let partitionsUnderReplicated = 0;
@@ -55,7 +57,7 @@ function toListedTopic({ name, topicId, isInternal, partitions }: MetadataRespon
   }
   return {
     name: name ?? '',
-    id: topicId,
+    id: topicIdOf(row),
     isInternal,
     partitions: partitions.length,
     replicationFactor,
@@ -75,7 +77,7 @@ export async function readOffsetBounds(
   cluster: Cluster,
   topics: readonly { readonly name: string; readonly partitions: number }[],
 ): Promise<Map<string, OffsetBounds[]>> {
-  const impatient: Cluster = { clock: cluster.clock, retryTimeoutMs: findLeadersMs, send: cluster.send.bind(cluster) };
+  const impatient = new ClusterWithTimeouts(cluster, findLeadersMs, cluster.retryTimeoutMs);
   const places = topics.flatMap(({ name, partitions }) =>
     Array.from({ length: partitions }, (_, partition) => ({ topic: name, partition })),
   );

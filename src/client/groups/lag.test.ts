@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { NodeClock } from '#platform';
 import { buildEndTransactionMarker, type RequestOf } from '#protocol';
 import type { fetch } from '#protocol/apis/fetch.ts';
+import { ClusterWithTimeouts } from '../cluster.ts';
 import { FakeCluster } from '../testing.ts';
 import { lagOf, UnreadRecordCache } from './lag.ts';
 
@@ -44,7 +45,7 @@ test('the lag of many partitions is computed in several turns of the event loop'
   const clock = Object.assign(new NodeClock(), { monotonic: () => 0, nextTurn });
   const places = Array.from({ length: 1_000 }, (_, partition) => at(0n, partition)[0]!);
 
-  const lags = await lagOf({ retryTimeoutMs: 1_000, send: cluster.send.bind(cluster), clock }, places);
+  const lags = await lagOf(Object.assign(new ClusterWithTimeouts(cluster, 1_000), { clock }), places);
 
   expect(lags.map(({ partition, lag }) => [partition, lag])).toEqual(places.map(({ partition }) => [partition, 0n]));
   expect(turns).toBeGreaterThan(100);

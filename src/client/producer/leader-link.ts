@@ -1,10 +1,17 @@
 import { type Clock, NetworkError, sleep } from '#platform';
 import { isRetriable, KafkaError } from '#protocol';
+import { produce } from '#protocol/apis/produce.ts';
+import type { Cluster } from '../cluster.ts';
+import { findLeader, refreshLeaders } from '../leaders.ts';
+import { type KnownTopic, nameOf } from '../metadata.ts';
 import type { ProducedPartition } from './write-outcome.ts';
 
 /** Backoff before a Produce request is retried. The retry starts earlier if a new leader is elected. */
 const retryBackoffMs = 50;
 const leaderPollMs = 20;
+/** Interval at which a pending request checks for a new leader. It is longer outside a broker, where each check is a Metadata request. */
+const liveLeaderCheckIntervalMs = 100;
+const remoteLeaderCheckIntervalMs = 1_000;
 /**
  * How long the client still waits for a response after the timeout in its request has passed. This gives the leader time to return its own
  * error, which is more precise than a client timeout.
@@ -43,6 +50,42 @@ export interface LeaderLink extends LeaderTracker {
    * @throws KafkaError, NetworkError as {@link Cluster.send}
    */
   produce(leader: number, batch: Buffer, timeoutMs: number): Promise<ProducedPartition | undefined>;
+}
+
+/** Producer settings that apply to each Produce request. */
+export interface ProduceSettings {
+  /** Default: -1, all in-sync replicas. */
+  readonly acks?: 1 | -1;
+  readonly transactionalId?: string | undefined;
+  /** Name of the connection. Default: one for all Produce requests to a broker. */
+  readonly channel?: string;
+}
+
+/** Creates the link to the leader of a partition. The link never writes to a new topic with the same name. */
+export function createLeaderLink(
+  cluster: Cluster,
+  { name, id }: Pick<KnownTopic, 'name' | 'id'>,
+  partition: number,
+  { acks = -1, transactionalId, channel = produce.name }: ProduceSettings = {},
+): LeaderLink {
+  return {
+    clock: cluster.clock,
+    name: `partition ${nameOf({ topic: name, partition })}`,
+    leaderCheckIntervalMs: cluster.hasLiveMetadata ? liveLeaderCheckIntervalMs : remoteLeaderCheckIntervalMs,
+    leader: () => findLeader(cluster, { name, id }, partition),
+    refresh: () => refreshLeaders(cluster, [name]),
+    async produce(leader, records, timeoutMs) {
+      const topicData = [{ name, topicId: id, partitionData: [{ index: partition, records }] }];
+      const request = { transactionalId: transactionalId ?? null, acks, timeoutMs, topicData };
+      const { responses } = await cluster.send(leader, produce, request, {
+        channel,
+        timeoutMs: timeoutMs + additionalResponseTimeoutMs,
+        // In a transaction, Produce version 12 requires transaction.version 2. So do not use a version above 11.
+        ...(transactionalId !== undefined && { maxVersion: 11 }),
+      });
+      return responses[0]?.partitionResponses[0];
+    },
+  };
 }
 
 /**

@@ -3,10 +3,10 @@ import { initProducerId } from '#protocol/apis/init-producer-id.ts';
 import type { Cluster } from '../cluster.ts';
 import type { KnownTopic } from '../metadata.ts';
 import { withRetry } from '../retry.ts';
+import { createLeaderLink } from './leader-link.ts';
 import { PartitionSender } from './partition-sender.ts';
 import { PartitionWriter, type ProducerIdentity } from './partition-writer.ts';
 import { estimateRecordSize } from './record-size.ts';
-import { TopicLeaders } from './topic-leaders.ts';
 
 /** Default batch size: half of the default max.message.bytes, because the estimated size of a batch can be too low. */
 const defaultBatchBytes = 512 * 1024;
@@ -42,12 +42,11 @@ export class Producer {
   constructor(options: ProducerOptions) {
     const { cluster, topic, acks = -1, compression = 'none', batchBytes = defaultBatchBytes, identity, transactionalId } = options;
     this.topic = topic;
-    const leaders = new TopicLeaders(cluster, topic);
     const retryTimeouts = { leaderMs: cluster.retryTimeoutMs, outcomeMs: cluster.retryTimeoutMs };
     const canReplaceProducerId = identity !== undefined && transactionalId === undefined;
     this.#senders = topic.partitions.map(({ partition }) => {
       const writer = new PartitionWriter({
-        link: leaders.createLeaderLink(partition, { acks, transactionalId }),
+        link: createLeaderLink(cluster, topic, partition, { acks, transactionalId, channel: `produce-${partition}` }),
         retryTimeouts,
         compression,
         isTransactional: transactionalId !== undefined,

@@ -98,12 +98,12 @@ async function removeClientQuotas(cluster: DirectCluster): Promise<void> {
 }
 
 function imageOf(cluster: DirectCluster): MetadataImage {
-  return cluster.anyReachableBroker().router!.image;
+  return cluster.anyReachableBroker().cluster!.metadata;
 }
 
 async function untilOnAllBrokers(cluster: DirectCluster, what: string, isApplied: (image: MetadataImage) => boolean): Promise<void> {
   await waitUntil(cluster.clock, `${what} on all brokers`, () => {
-    const late = cluster.reachableBrokers.find(({ router }) => !isApplied(router!.image));
+    const late = cluster.reachableBrokers.find(({ cluster }) => !isApplied(cluster!.metadata));
     return late === undefined ? { found: true } : `broker ${late.id} has not applied them`;
   });
 }

@@ -58,7 +58,7 @@ export function serveConsole(application: FastifyInstance, contextOf: ContextFac
     reply.header('content-type', file.type).header('cache-control', path.startsWith('assets/') ? immutable : 'no-cache');
     if (file.type.startsWith('text/html')) {
       const client = callerOf(request.socket, request.login);
-      const brokers = brokerAddresses(contextOf(client).router, request.headers.host ?? '', client.local);
+      const brokers = brokerAddresses(contextOf(client), request.headers.host ?? '', client.local);
       reply.headers({ 'content-security-policy': contentSecurityPolicy(brokers), 'referrer-policy': 'no-referrer' });
     }
     reply.header('vary', 'accept-encoding');

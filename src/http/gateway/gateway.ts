@@ -1,5 +1,4 @@
-import type { RequestRouter } from '#broker';
-import { RemoteCluster } from '#client';
+import { RemoteCluster, type RemoteClusterOptions } from '#client';
 import { type Address, type ClientTls, LogLimiter, type Platform, programVersion } from '#platform';
 import { KafkaError } from '#protocol';
 import { metadata } from '#protocol/apis/metadata.ts';
@@ -15,14 +14,15 @@ import {
   usesSasl,
 } from '#transport';
 import type { HttpAccess } from '../access.ts';
+import type { HttpBackend } from '../backend.ts';
 import { createHttpListener, type HttpListener } from '../listener.ts';
 import { defaultRetryTimeouts } from '../retry-timeouts.ts';
 import { ClusterProbe } from './cluster-probe.ts';
-import { RemoteRouter } from './remote-router.ts';
+import { GatewayCluster } from './gateway-cluster.ts';
 import { isUnsupportedMechanism, type PasswordMechanism, passwordMechanisms, UserLogins } from './user-logins.ts';
 
 /** How a gateway connects to its cluster. */
-export interface GatewayCluster {
+export interface GatewayConnection {
   readonly bootstrap: readonly Address[];
   readonly tls?: ClientTls | undefined;
   /** Whether clients of the cluster log in with SASL. */
@@ -35,7 +35,7 @@ export interface GatewayCluster {
 
 export interface GatewayOptions {
   readonly platform: Pick<Platform, 'clock' | 'random' | 'network' | 'log' | 'auditOutput'>;
-  readonly cluster: GatewayCluster;
+  readonly cluster: GatewayConnection;
   readonly hosts: readonly string[];
   /** Port to listen on. 0 selects a free port. */
   readonly port: number;
@@ -51,7 +51,8 @@ export interface GatewayOptions {
 export class Gateway {
   readonly #options: GatewayOptions;
   readonly #client: BrokerClient;
-  readonly #router: RemoteRouter;
+  /** Sends the requests of clients without a login. */
+  readonly #cluster: GatewayCluster;
   readonly #probe: ClusterProbe;
   readonly #logins: UserLogins | undefined;
   readonly #audit: AuditLog;
@@ -80,13 +81,10 @@ export class Gateway {
     this.#probe = new ClusterProbe({
       clock,
       log,
-      check: () => (requiresLogin ? this.#checkWithoutLogin() : this.#router.refresh([])),
+      check: () => (requiresLogin ? this.#checkWithoutLogin() : this.#cluster.refresh([])),
     });
-    const routerOf: RemoteRouter['as'] = (client) => this.#logins?.routerOf(client) ?? this.#router;
-    this.#router = new RemoteRouter({
-      cluster: this.#createCluster(this.#client),
-      probe: this.#probe,
-      routerOf,
+    this.#cluster = new GatewayCluster({
+      ...this.#connectionOf(this.#client),
       onRejectedLogin: (reason) =>
         new KafkaError('BROKER_NOT_AVAILABLE', `the cluster rejects the login of the gateway: ${reason.message}`, { cause: reason }),
     });
@@ -96,14 +94,12 @@ export class Gateway {
           random,
           bootstrap: cluster.bootstrap,
           retryTimeoutMs: defaultRetryTimeouts.leaderMs,
-          probe: this.#probe,
           mechanism: cluster.mechanism,
-          anonymous: (): RequestRouter => this.#router,
           createClient: (sasl) => this.#createClient(sasl),
         })
       : undefined;
     this.#audit = new AuditLog({ clock, output: auditOutputOf(platform) });
-    this.#http = createHttpListener({ router: this.#router, clock, log, access, audit: this.#audit, logins: this.#logins });
+    this.#http = createHttpListener({ backend: this.#createBackend(), clock, log, access, audit: this.#audit, logins: this.#logins });
   }
 
   get port(): number {
@@ -161,14 +157,23 @@ export class Gateway {
     return new BrokerClient({ ...platform, clientId: 'http', software, ...(cluster.tls && { tls: cluster.tls }), ...(sasl && { sasl }) });
   }
 
-  #createCluster(client: BrokerClient): RemoteCluster {
+  #connectionOf(client: BrokerClient): RemoteClusterOptions {
     const { platform, cluster } = this.#options;
-    return new RemoteCluster({
-      client,
-      clock: platform.clock,
-      bootstrap: cluster.bootstrap,
-      retryTimeoutMs: defaultRetryTimeouts.leaderMs,
-    });
+    return { client, clock: platform.clock, bootstrap: cluster.bootstrap, retryTimeoutMs: defaultRetryTimeouts.leaderMs };
+  }
+
+  #createBackend(): HttpBackend {
+    const { metadata } = this.#cluster;
+    return {
+      accessOf: (client) => {
+        const cluster = this.#logins?.clusterOf(client) ?? this.#cluster;
+        return { cluster, sharedCluster: cluster, hasSession: () => !cluster.isClosed };
+      },
+      clusterId: () => metadata.clusterId,
+      brokers: () => metadata.brokers.all(),
+      readiness: () => this.readiness(),
+      whenReady: (timeoutMs) => this.whenReady(timeoutMs),
+    };
   }
 
   /** Checks that a broker responds and supports the SASL mechanism, without sending a login. */
@@ -181,7 +186,7 @@ export class Gateway {
     };
     const client = this.#createClient({ mechanism: mechanism ?? passwordMechanisms[0], start: () => ({ next: stopBeforeLogin }) });
     try {
-      await this.#createCluster(client).send('anyone', metadata, { topics: [] });
+      await new RemoteCluster(this.#connectionOf(client)).send('anyone', metadata, { topics: [] });
     } catch (error) {
       if (!isSupported && !(mechanism === undefined && isUnsupportedMechanism(error))) throw error;
     } finally {

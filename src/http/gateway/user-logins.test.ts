@@ -26,9 +26,7 @@ beforeEach(() => {
     random: new SystemRandom(),
     bootstrap: [{ host: 'localhost', port: 9092 }],
     retryTimeoutMs: 100,
-    probe: undefined as never,
     mechanism: 'PLAIN',
-    anonymous: () => undefined as never,
     createClient() {
       const attempt = ++attempts;
       const send = async (_: unknown, api: Api) => {
@@ -55,15 +53,15 @@ test('thousands of wrong passwords do not disconnect a user', async () => {
 
 test('a login ends after 10 s if the user was removed, although the cluster keeps its connections open', async () => {
   const login = await logins.verifyPassword('alice', 'secret', connect());
-  const router = logins.routerOf({ principal: login.principal, clientId: 'http' });
+  const cluster = logins.clusterOf({ principal: login.principal, clientId: 'http' })!;
   isPasswordValid = (attempt) => attempt === 1;
   elapsedMs = 9_000;
-  await router.refresh!([]);
+  await cluster.refresh([]);
 
   elapsedMs = 10_000;
 
   await Promise.all([
-    expect(router.refresh!([])).rejects.toThrow('no longer accepts the login'),
+    expect(cluster.refresh([])).rejects.toThrow('no longer accepts the login'),
     expect(logins.verifyPassword('alice', 'secret', connect())).rejects.toThrow('no longer accepts the login'),
   ]);
   expect(login.whyInvalid()).toBeDefined();
@@ -73,11 +71,11 @@ test('a login ends after 10 s if the user was removed, although the cluster keep
 test('an access token is rejected as soon as it expires, although the cluster keeps its connections open', async () => {
   const token = `e30.${Buffer.from(JSON.stringify({ sub: 'alice', exp: Date.now() / 1000 + 5 })).toString('base64url')}.`;
   const login = await logins.verifyToken(token, connect());
-  const router = logins.routerOf({ principal: login.principal, clientId: 'http' });
+  const cluster = logins.clusterOf({ principal: login.principal, clientId: 'http' })!;
 
   elapsedMs = 5_000;
 
   expect(login.whyInvalid()).toBe('The access token has expired');
-  await expect(router.refresh!([])).rejects.toThrow('expired');
+  await expect(cluster.refresh([])).rejects.toThrow('expired');
   await expect(logins.verifyToken(token, connect())).rejects.toThrow('expired');
 });

@@ -1,13 +1,11 @@
 import { hash } from 'node:crypto';
-import type { CallerIdentity, RequestRouter } from '#broker';
 import { RemoteCluster } from '#client';
 import { type Address, type Clock, NetworkError, type Random, securityErrorOf, type Timer } from '#platform';
 import { KafkaError } from '#protocol';
-import { metadata } from '#protocol/apis/metadata.ts';
 import { type ClientLogins, LoginLimiter, LoginSlots, networkOf, oauthClient, plainClient, scramClient } from '#security';
+import type { CallerIdentity } from '#transport';
 import { type BrokerClient, type ClientConnection, isAnonymous, type LiveLogin, type Principal, type SaslClient } from '#transport';
-import type { ClusterProbe } from './cluster-probe.ts';
-import { findRejectedLogin, RemoteRouter } from './remote-router.ts';
+import { findRejectedLogin, GatewayCluster } from './gateway-cluster.ts';
 
 /** Maximum number of logins with open connections. Each login has its own connections to the brokers. */
 const maxLogins = 1_000;
@@ -36,11 +34,8 @@ export interface UserLoginsOptions {
   readonly random: Random;
   readonly bootstrap: readonly Address[];
   readonly retryTimeoutMs: number;
-  readonly probe: ClusterProbe;
   /** `sasl.mechanism`; undefined to use the first of {@link passwordMechanisms} that the cluster supports. */
   readonly mechanism: PasswordMechanism | undefined;
-  /** The router for clients without a login. */
-  readonly anonymous: () => RequestRouter;
   /** Creates a client with its own connections, which logs in with these credentials. */
   createClient(sasl: SaslClient): BrokerClient;
 }
@@ -49,8 +44,7 @@ export interface UserLoginsOptions {
 interface Session {
   readonly sasl: SaslClient;
   readonly client: BrokerClient;
-  readonly cluster: RemoteCluster;
-  readonly router: RemoteRouter;
+  readonly cluster: GatewayCluster;
   /** When the access token expires, in milliseconds since 1970. Infinite for a password. */
   readonly expiresAt: number;
   /** Monotonic time at which the latest verification has started. */
@@ -124,12 +118,12 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
     return this.#verifyInTurn(`Bearer ${token}`, client, () => this.#open(sasl, expiryOfToken(token)));
   }
 
-  /** Finds the router that sends requests with the login of a client. */
-  routerOf({ principal }: CallerIdentity): RequestRouter {
-    if (principal === undefined || isAnonymous(principal)) return this.#options.anonymous();
-    const router = this.#byPrincipal.get(principal)?.opened?.router;
-    if (router === undefined) throw new KafkaError('SASL_AUTHENTICATION_FAILED', 'the gateway has no session for this user');
-    return router;
+  /** Finds the cluster that sends requests with the login of a client. Undefined for a client without a login. */
+  clusterOf({ principal }: CallerIdentity): GatewayCluster | undefined {
+    if (principal === undefined || isAnonymous(principal)) return undefined;
+    const cluster = this.#byPrincipal.get(principal)?.opened?.cluster;
+    if (cluster === undefined) throw new KafkaError('SASL_AUTHENTICATION_FAILED', 'the gateway has no session for this user');
+    return cluster;
   }
 
   close(): void {
@@ -196,13 +190,11 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
 
   /** Logs in. @throws KafkaError, NetworkError */
   async #open(sasl: SaslClient, expiresAt = Number.POSITIVE_INFINITY): Promise<Session> {
-    const { clock, bootstrap, retryTimeoutMs, probe } = this.#options;
+    const { clock, bootstrap, retryTimeoutMs } = this.#options;
     const client = this.#options.createClient(sasl);
-    const cluster = new RemoteCluster({ client, clock, bootstrap, retryTimeoutMs });
-    const router: RemoteRouter = new RemoteRouter({
-      cluster,
-      probe,
-      routerOf: (caller) => this.routerOf(caller),
+    const connection = { client, clock, bootstrap, retryTimeoutMs };
+    const cluster = new GatewayCluster({
+      ...connection,
       confirmLogin: () => this.#confirm(session),
       onRejectedLogin: (reason) => {
         this.#reject(session);
@@ -213,14 +205,14 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
       sasl,
       client,
       cluster,
-      router,
       expiresAt,
       verifiedAt: clock.monotonic(),
       verification: undefined,
       isRejected: false,
     };
     try {
-      await cluster.send('anyone', metadata, { topics: [], allowAutoTopicCreation: false });
+      // The session has not started yet, so errors must not end it.
+      await new RemoteCluster(connection).refresh([]);
     } catch (error) {
       client.close();
       throw error;
@@ -242,7 +234,7 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
   #closeIdleLogins(): void {
     const now = this.#options.clock.monotonic();
     for (const [key, { lastUsed, opened, rejectedAt }] of this.#logins)
-      if (rejectedAt !== undefined || now - Math.max(lastUsed, opened?.router.lastUsed ?? 0) >= maxIdleMs) this.#close(key);
+      if (rejectedAt !== undefined || now - Math.max(lastUsed, opened?.cluster.lastUsed ?? 0) >= maxIdleMs) this.#close(key);
   }
 
   /**
@@ -264,8 +256,8 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
     const login = this.#logins.get(key)!;
     this.#logins.delete(key);
     login.session.then(
-      ({ client, router }) => {
-        router.hasBrokerSession = false;
+      ({ client, cluster }) => {
+        cluster.isClosed = true;
         client.close();
       },
       () => {},

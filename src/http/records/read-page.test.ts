@@ -4,21 +4,22 @@ import { NodeClock, silentLogger } from '#platform';
 import { allApis } from '#protocol';
 import { MemoryBudget } from '#transport';
 import { createHttpListener, type HttpListener } from '../listener.ts';
-import { FakeRouter } from '../testing.ts';
+import { FakeBackend } from '../testing.ts';
 
 let cluster: FakeCluster;
-let router: FakeRouter;
+let backend: FakeBackend;
 let listener: HttpListener;
 
 beforeEach(() => {
   cluster = new FakeCluster();
   cluster.addTopic('orders', 2);
-  router = new FakeRouter();
-  router.intercept = ({ api, request, to }) => {
+  backend = new FakeBackend();
+  backend.remote = cluster;
+  backend.intercept = ({ api, request, to }) => {
     const known = [...allApis.values()].find(({ name }) => name === api)!;
-    return cluster.send(to === 'local' ? 'anyone' : (to as number), known, request as never);
+    return cluster.send(to, known, request as never);
   };
-  listener = createHttpListener({ router, clock: new NodeClock(), log: silentLogger, retryTimeouts: { leaderMs: 300, outcomeMs: 600 } });
+  listener = createHttpListener({ backend, clock: new NodeClock(), log: silentLogger, retryTimeouts: { leaderMs: 300, outcomeMs: 600 } });
 });
 
 afterEach(() => listener.close({ graceMs: 0 }));
@@ -70,7 +71,7 @@ test.each(['', '&header=type:paid'])('a batch with many small records is decoded
 
 test('a page ends early when the memory for HTTP is used up', async () => {
   const memory = new MemoryBudget(4 * 1024 * 1024);
-  listener = createHttpListener({ router, memory, clock: new NodeClock(), log: silentLogger });
+  listener = createHttpListener({ backend, memory, clock: new NodeClock(), log: silentLogger });
   for (let index = 0; index < 200; index++) append(0, 'x'.repeat(10_000));
 
   const page = await get('/v1/topics/orders/records?limit=200&maxBytes=8000000');
@@ -242,8 +243,8 @@ describe('GET /v1/topics/{topic}/records', () => {
   test('a page reports records that were truncated after the client had read them', async () => {
     append(0, 'a', 'b', 'c');
     const { next } = await get('/v1/topics/orders/records?partition=0');
-    const sent = router.intercept!;
-    router.intercept = (request) => {
+    const sent = backend.intercept!;
+    backend.intercept = (request) => {
       if (request.api !== 'Fetch') return sent(request);
       const [{ topicId, partitions }] = (request.request as { topics: [{ topicId: string; partitions: { fetchOffset: bigint }[] }] })
         .topics;
@@ -285,9 +286,9 @@ describe('GET /v1/topics/{topic}/records', () => {
   test('a page contains all acknowledged records, even if a new leader does not know the high watermark yet', async () => {
     append(0, 'a');
     append(0, 'b');
-    const sent = router.intercept!;
+    const sent = backend.intercept!;
     let isKnown = false;
-    router.intercept = async (request) => {
+    backend.intercept = async (request) => {
       if (request.api === 'ListOffsets') isKnown = true;
       const response = (await sent(request)) as { responses: { partitions: { highWatermark: bigint; records: Buffer | null }[] }[] };
       if (request.api !== 'Fetch' || isKnown) return response;
@@ -304,9 +305,9 @@ describe('GET /v1/topics/{topic}/records', () => {
   });
 
   test('a request for records returns 503 if the broker does not know the topic yet', async () => {
-    const sent = router.intercept!;
+    const sent = backend.intercept!;
     const unknown = { name: 'orders', topicId: 'AAAAAAAAAAAAAAAAAAAAAA', errorCode: 'LEADER_NOT_AVAILABLE', partitions: [] };
-    router.intercept = (request) => (request.api === 'Metadata' ? { brokers: [], topics: [unknown] } : sent(request));
+    backend.intercept = (request) => (request.api === 'Metadata' ? { brokers: [], topics: [unknown] } : sent(request));
 
     expect((await get('/v1/topics/orders/records')).status).toBe(503);
   });
@@ -321,7 +322,7 @@ describe('GET /v1/topics/{topic}/records', () => {
         bytes += count;
       },
     };
-    Object.assign(router, { telemetry: { services: { quotas } } });
+    Object.assign(backend.broker!, { quotas });
 
     const pages = [await get('/v1/topics/orders/records'), await get('/v1/topics/orders/records')];
 
@@ -389,9 +390,9 @@ describe('GET /v1/topics/{topic}/partitions/{partition}/records/{offset}', () =>
 
   test('a new leader that does not know the high watermark yet does not hide an acknowledged record', async () => {
     append(0, 'a');
-    const sent = router.intercept!;
+    const sent = backend.intercept!;
     let isKnown = false;
-    router.intercept = async (request) => {
+    backend.intercept = async (request) => {
       if (request.api === 'ListOffsets') isKnown = true;
       const response = (await sent(request)) as { responses: { partitions: object[] }[] };
       if (request.api !== 'Fetch' || isKnown) return response;

@@ -37,7 +37,7 @@ export class ReadQuota {
   }
 
   get #quotas() {
-    const quotas = this.#context.router.telemetry?.services.quotas;
+    const quotas = this.#context.broker?.quotas;
     return quotas?.isActive ? quotas : undefined;
   }
 

@@ -13,7 +13,7 @@ type FetchRequest = RequestOf<typeof fetch>;
 
 let cluster: FakeCluster;
 let tails: TopicTails;
-const caller = { authorize: () => {} };
+const caller = { authorize: () => {}, mayAsFilter: () => true };
 let known: KnownTopic;
 const memory = new MemoryBudget(64 * 1024 * 1024).http;
 

@@ -94,7 +94,7 @@ describe('a stream of Server-Sent Events', () => {
   });
 
   test('an event stream makes an EventSource retry while the cluster is not ready', async () => {
-    server.router.ready = false;
+    server.backend.ready = false;
 
     const stream = await server.read(orders, events);
 
@@ -230,7 +230,7 @@ describe('an event stream that stays open', () => {
     const stream = await fast.read(orders, events);
     await expect.poll(() => stream.text).toContain('id');
 
-    fast.router.caller.authorize = () => {
+    fast.backend.caller.authorize = () => {
       throw new KafkaError('TOPIC_AUTHORIZATION_FAILED');
     };
 
@@ -241,7 +241,7 @@ describe('an event stream that stays open', () => {
     const stream = await fast.read(orders, events);
     await expect.poll(() => stream.text).toContain('id');
 
-    fast.router.hasBrokerSession = false;
+    fast.backend.hasBrokerSession = false;
 
     await expect.poll(() => stream.isClosed, { timeout: 5_000 }).toBe(true);
     expect(stream.text).toMatch(/retry: \d+\n\n$/);

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
+import type { KnownTopic } from '#client';
 import { iterateLines, LineSplitter, type ParsedRecord, recordJson, type WriteSeries } from '#client';
-import type { TopicImage } from '#metadata';
 import { RecordJsonError } from '#notation';
 import type { Timer } from '#platform';
 import { memoryUsedUpError } from '../body-memory.ts';
@@ -26,7 +26,7 @@ const discardMs = 5_000;
 const copiesOfRecord = 3;
 
 export interface RecordUploadOptions {
-  readonly topic: TopicImage;
+  readonly topic: KnownTopic;
   readonly context: V1Context;
   readonly quota: WriteQuota;
   readonly maxLineBytes: number;

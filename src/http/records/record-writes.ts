@@ -1,5 +1,5 @@
+import type { KnownTopic } from '#client';
 import { estimateRecordSize, maxBatchBytes, maxBatchRecords, type ParsedRecord, partitionForRecordKey, type WriteSeries } from '#client';
-import type { TopicImage } from '#metadata';
 import type { RecordInput } from '#protocol';
 import type { LiveCaller } from '../live-caller.ts';
 import type { MessageProducer, PartitionRecords, RecordsIdentity } from '../message-producer.ts';
@@ -12,7 +12,7 @@ const resultsPerStep = 1_000;
 
 export interface WriteOptions {
   readonly caller: LiveCaller;
-  readonly topic: TopicImage;
+  readonly topic: KnownTopic;
   readonly producer: MessageProducer;
   /** See {@link PartitionRecords}. */
   readonly expectedEndOffset?: bigint | undefined;
@@ -26,7 +26,7 @@ export interface WriteOptions {
 /** Consecutive records of a request for one partition. */
 class PartitionWrite implements PartitionRecords {
   readonly caller: LiveCaller;
-  readonly topic: TopicImage;
+  readonly topic: KnownTopic;
   readonly partition: number;
   readonly series: WriteSeries;
   readonly expectedEndOffset: bigint | undefined;

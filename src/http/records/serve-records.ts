@@ -191,9 +191,9 @@ async function assertOffsetExists({ name, known, partitions }: KnownPositions, c
  * records.
  * @throws HttpProblem 503
  */
-export async function assertEndIsCurrent({ router, clock }: V1Context, timeoutMs: number): Promise<void> {
+export async function assertEndIsCurrent({ hasSession, clock }: V1Context, timeoutMs: number): Promise<void> {
   const deadline = clock.monotonic() + timeoutMs;
-  while (!router.hasBrokerSession) {
+  while (!hasSession()) {
     if (clock.monotonic() >= deadline)
       throw new HttpProblem(
         503,
@@ -247,7 +247,7 @@ async function sendStream(
   request: FastifyRequest,
   reply: FastifyReply,
 ): Promise<void> {
-  const { clock, tails, router, log } = context;
+  const { clock, tails, hasSession, log } = context;
   const response = reply.raw;
   reply.hijack();
   response.setTimeout(streamTimeoutMs);
@@ -265,11 +265,10 @@ async function sendStream(
     return;
   }
   const output = new StreamOutput(response, context);
-  const knowsLatestRecords = () => router.hasBrokerSession;
   const countBytes = (bytes: number) => quota.countAndWait(bytes, output);
   try {
     const end = await new RecordStream(
-      { reader, format, output, clock, scheduler: tails.scheduler, countBytes, knowsLatestRecords },
+      { reader, format, output, clock, scheduler: tails.scheduler, countBytes, knowsLatestRecords: hasSession },
       streamRequest,
     ).run();
     const { waitMs, limit } = streamRequest;

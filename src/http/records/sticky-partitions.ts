@@ -1,4 +1,4 @@
-import type { TopicImage } from '#metadata';
+import type { KnownTopic } from '#client';
 
 /** Number of bytes after which records without a key go to the next partition. */
 const bytesPerPartition = 64 * 1024;
@@ -12,7 +12,7 @@ export class StickyPartitions {
   /**
    * The current partition of each topic. This map needs no limit: a changed topic has a new image, and the old entry is garbage-collected.
    */
-  readonly #current = new WeakMap<TopicImage, { partition: number; bytes: number }>();
+  readonly #current = new WeakMap<KnownTopic, { partition: number; bytes: number }>();
 
   /** @param nodeId differs between brokers, so that they start with different partitions */
   constructor(nodeId: number) {
@@ -20,12 +20,12 @@ export class StickyPartitions {
   }
 
   /** The partition for the next records without a key. */
-  choose(topic: TopicImage): number {
+  choose(topic: KnownTopic): number {
     return this.#stateOf(topic).partition;
   }
 
   /** Counts records that were written to the chosen partition. */
-  count(topic: TopicImage, bytes: number): void {
+  count(topic: KnownTopic, bytes: number): void {
     const state = this.#stateOf(topic);
     state.bytes += bytes;
     if (state.bytes < bytesPerPartition) return;
@@ -33,7 +33,7 @@ export class StickyPartitions {
     state.bytes = 0;
   }
 
-  #stateOf(topic: TopicImage): { partition: number; bytes: number } {
+  #stateOf(topic: KnownTopic): { partition: number; bytes: number } {
     let state = this.#current.get(topic);
     if (state === undefined) this.#current.set(topic, (state = { partition: nextPartition(topic, this.#first), bytes: 0 }));
     return state;
@@ -41,7 +41,7 @@ export class StickyPartitions {
 }
 
 /** Returns the first partition with a leader, starting at `from`. */
-function nextPartition({ partitions }: TopicImage, from: number): number {
+function nextPartition({ partitions }: KnownTopic, from: number): number {
   for (let index = from; index < from + partitions.length; index++) {
     const partition = index % partitions.length;
     if (partitions[partition]!.leader >= 0) return partition;

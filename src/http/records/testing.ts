@@ -6,19 +6,21 @@ import { FakeCluster } from '#client/testing.ts';
 import { NodeClock, silentLogger } from '#platform';
 import { allApis } from '#protocol';
 import { createHttpListener, type HttpListenerOptions } from '../listener.ts';
-import { FakeRouter } from '../testing.ts';
+import { FakeBackend } from '../testing.ts';
 
 /** Starts an HTTP server in front of an in-memory Kafka cluster. */
 export async function startRecordServer(options: Partial<HttpListenerOptions> = {}) {
   const cluster = new FakeCluster();
   let timestamp = 0n;
-  const router = new FakeRouter();
-  router.intercept = ({ api, request, to }) => {
+  const backend = new FakeBackend();
+  backend.remote = cluster;
+  if (options.clock !== undefined) backend.clock = options.clock;
+  backend.intercept = ({ api, request, to }) => {
     const known = [...allApis.values()].find(({ name }) => name === api)!;
-    return cluster.send(to === 'local' ? 'anyone' : (to as number), known, request as never);
+    return cluster.send(to, known, request as never);
   };
   const listener = createHttpListener({
-    router,
+    backend,
     clock: new NodeClock(),
     log: silentLogger,
     readyWaitMs: 10,
@@ -32,7 +34,7 @@ export async function startRecordServer(options: Partial<HttpListenerOptions> = 
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   return {
     cluster,
-    router,
+    backend,
     listener,
     url,
     /** Appends records with increasing timestamps. Readers return the partition with the oldest records first. */

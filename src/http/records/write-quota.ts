@@ -26,7 +26,7 @@ export class WriteQuota {
   }
 
   get #quotas() {
-    const quotas = this.#context.router.telemetry?.services.quotas;
+    const quotas = this.#context.broker?.quotas;
     return quotas?.isActive ? quotas : undefined;
   }
 

@@ -7,20 +7,20 @@ import { NodeClock, silentLogger } from '#platform';
 import { batchesIn, type ErrorName, type LogRecord } from '#protocol';
 import type { ProduceRequest } from '#protocol/apis/produce.ts';
 import { MemoryBudget } from '#transport';
-import { FakeRouter, type SentRequest } from '../testing.ts';
+import { FakeBackend, type SentRequest } from '../testing.ts';
 
-let router: FakeRouter;
+let backend: FakeBackend;
 let listener: HttpListener;
 let memory: MemoryBudget;
 let servers: Server[];
 
 beforeEach(() => {
-  router = new FakeRouter();
-  router.addTopic('orders', 1);
+  backend = new FakeBackend();
+  backend.addTopic('orders', 1);
   memory = new MemoryBudget(64 * 1024 * 1024);
   servers = [];
   listener = createHttpListener({
-    router,
+    backend,
     memory,
     clock: new NodeClock(),
     log: silentLogger,
@@ -44,13 +44,15 @@ async function post(payload: string | Buffer | object, options: { url?: string; 
 }
 
 function written(topic = 'orders', partition = 0): LogRecord[] {
-  return router.log(`id-of-${topic}`, partition).batches.flatMap((bytes) => [...batchesIn(bytes)].flatMap((batch) => [...batch.records()]));
+  return backend
+    .log(`id-of-${topic}`, partition)
+    .batches.flatMap((bytes) => [...batchesIn(bytes)].flatMap((batch) => [...batch.records()]));
 }
 const values = (topic?: string, partition?: number) => written(topic, partition).map(({ value }) => value?.toString() ?? null);
 
 /** Fails Produce requests with these errors, one after the other. */
 function failWith(...errors: (ErrorName | undefined)[]) {
-  router.intercept = ({ api, request }: SentRequest) => {
+  backend.intercept = ({ api, request }: SentRequest) => {
     const errorCode = api === 'Produce' ? errors.shift() : undefined;
     if (errorCode === undefined) return undefined;
     const [{ topicId, partitionData }] = (request as ProduceRequest).topicData as [ProduceRequest['topicData'][number]];
@@ -76,7 +78,7 @@ describe('POST /v1/topics/{topic}/records', () => {
   });
 
   test('a request with an array of records returns a result for each record, in order', async () => {
-    router.addTopic('many', 3);
+    backend.addTopic('many', 3);
     const records = Array.from({ length: 30 }, (_, index) => ({ key: `key ${index}`, value: `${index}` }));
 
     const { body } = await post(records, { url: '/v1/topics/many/records' });
@@ -98,7 +100,7 @@ describe('POST /v1/topics/{topic}/records', () => {
   });
 
   test('records without a key go to the same partition until it has received 64 KiB', async () => {
-    router.addTopic('many', 3);
+    backend.addTopic('many', 3);
     const partitions: number[] = [];
     for (let request = 0; request < 6; request++)
       partitions.push((await post({ value: 'x'.repeat(40_000) }, { url: '/v1/topics/many/records' })).body.partition);
@@ -173,7 +175,7 @@ describe('POST /v1/topics/{topic}/records', () => {
   });
 
   test('if some records of an array cannot be written, the error has one result per record', async () => {
-    router.addTopic('many', 2);
+    backend.addTopic('many', 2);
     const records = [0, 1, 0].map((partition) => ({ partition, value: 'x' }));
     failWith('INVALID_TIMESTAMP');
 
@@ -186,7 +188,7 @@ describe('POST /v1/topics/{topic}/records', () => {
 
   test('an invalid record does not affect other requests whose records share its batch', async () => {
     const first = post({ value: 'first' });
-    router.intercept = ({ api, request }) => {
+    backend.intercept = ({ api, request }) => {
       if (api !== 'Produce') return undefined;
       const { records } = (request as ProduceRequest).topicData[0]!.partitionData[0]!;
       if (!records!.includes('invalid')) return undefined;
@@ -221,7 +223,7 @@ describe('Idempotency-Key', () => {
 
     expect((await post({ value: 'a' }, { headers })).status).toBe(200);
 
-    const sent = router.sent.filter(({ api }) => api === 'Produce').map(({ request }) => (request as ProduceRequest).topicData[0]!);
+    const sent = backend.sent.filter(({ api }) => api === 'Produce').map(({ request }) => (request as ProduceRequest).topicData[0]!);
     const [first, second] = sent.map(({ partitionData }) => [...batchesIn(partitionData[0]!.records!)][0]!);
     expect(first!.producerId >= 2n ** 62n).toBe(true);
     expect([second!.producerId, second!.baseSequence]).toEqual([first!.producerId, first!.baseSequence]);
@@ -237,9 +239,9 @@ describe('Idempotency-Key', () => {
   });
 
   test('if the outcome of a write is unknown, the error says that the request can be repeated with the same Idempotency-Key', async () => {
-    router.intercept = ({ api, request, to }) => {
+    backend.intercept = ({ api, request, to }) => {
       if (api !== 'Produce') return undefined;
-      router.execute({ api, request, to });
+      backend.execute({ api, request, to });
       throw Object.assign(new Error(), { code: 'ECONNRESET' });
     };
     failWith(...Array<ErrorName>(100).fill('REQUEST_TIMED_OUT'));
@@ -267,7 +269,7 @@ describe('If-Match', () => {
     { header: '"0"', records: { value: 'a' }, message: 'need a key or a partition' },
     { header: '"0"', records: [0, 1].map((partition) => ({ partition, value: 'a' })), message: 'the same partition' },
   ])('If-Match: $header with the records $records returns 400', async ({ header, records, message }) => {
-    router.addTopic('many', 2);
+    backend.addTopic('many', 2);
 
     const { status, body } = await post(records, { url: '/v1/topics/many/records', headers: { 'if-match': header } });
 
@@ -275,7 +277,7 @@ describe('If-Match', () => {
   });
 
   test('a gateway returns 501, and does not blame the cluster', async () => {
-    Object.assign(router, { features: { ...router.features, conditionalAppend: false } });
+    backend.broker = undefined;
 
     const { status, body } = await post({ value: 'a' }, { headers: { 'if-match': '"0"' } });
 
@@ -362,7 +364,7 @@ describe('a stream of records', () => {
   });
 
   test('if only some of the first records have failed, each has its result', async () => {
-    router.addTopic('many', 2);
+    backend.addTopic('many', 2);
     const { request, ended, results } = await startStream('/v1/topics/many/records');
     failWith('INVALID_TIMESTAMP');
 
@@ -445,7 +447,7 @@ describe('a stream of records', () => {
     const blocked = new Promise<void>((resolve) => {
       release = resolve;
     });
-    router.intercept = ({ api }) => (api === 'Produce' ? blocked.then(() => undefined) : undefined);
+    backend.intercept = ({ api }) => (api === 'Produce' ? blocked.then(() => undefined) : undefined);
     const { request, ended, results } = await startStream();
     const line = `${JSON.stringify({ value: 'x'.repeat(1000) })}\n`;
     const count = 20_000;
@@ -475,7 +477,7 @@ describe('a stream of records', () => {
   test('the timeout for receiving a request does not apply to a stream of records', async () => {
     await listener.close();
     const limits = { requestTimeoutMs: 50, headersTimeoutMs: 50, checkIntervalMs: 10 };
-    listener = createHttpListener({ router, memory, clock: new NodeClock(), log: silentLogger, limits });
+    listener = createHttpListener({ backend, memory, clock: new NodeClock(), log: silentLogger, limits });
     // Load the application before the timeouts start.
     await listener.inject({ url: '/v1/nothing', headers: { host: 'localhost' } });
     const { request, ended, results } = await startStream();

@@ -1,6 +1,6 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
+import type { KnownTopic } from '#client';
 import { findOffsets, latestTimestamp, type ParsedRecord, recordJson } from '#client';
-import type { TopicImage } from '#metadata';
 import { isJsonArray, RecordJsonError } from '#notation';
 import type { Scheduler } from '#platform';
 import { anonymous } from '#transport';
@@ -52,7 +52,7 @@ export async function writeRecords(
 }
 
 interface WriteRequest {
-  readonly topic: TopicImage;
+  readonly topic: KnownTopic;
   readonly query: WriteQuery;
   readonly context: V1Context;
   readonly quota: WriteQuota;
@@ -191,7 +191,7 @@ function parseHeader(text: string): { key: string; value: string } {
 }
 
 /** Parses `If-Match: "7"`, the expected end offset. @throws HttpProblem 400; 501 if the cluster does not support it */
-function parseCondition(header: string | undefined, { router }: V1Context): bigint | undefined {
+function parseCondition(header: string | undefined, { broker }: V1Context): bigint | undefined {
   if (header === undefined) return undefined;
   const offset = /^"?([0-9]{1,18})"?$/.exec(header.trim())?.[1];
   if (offset === undefined)
@@ -200,7 +200,7 @@ function parseCondition(header: string | undefined, { router }: V1Context): bigi
       'INVALID_REQUEST',
       'If-Match must be the expected end offset of the partition, such as "7" with the quotes.',
     );
-  if (!router.features.conditionalAppend)
+  if (broker === undefined)
     throw new HttpProblem(501, 'UNSUPPORTED_VERSION', 'A gateway does not support If-Match. Nothing was written.', {
       details: { hint: 'Send the request directly to a broker of kafka-lite-cluster.' },
     });

@@ -1,9 +1,10 @@
-import type { CallerIdentity, RequestRouter } from '#broker';
-import type { TopicImage } from '#metadata';
+import type { Cluster, KnownTopic } from '#client';
 import type { Metrics } from '#metrics';
 import type { Clock } from '#platform';
 import type { AclOperation, Resource } from '#protocol';
 import { metadata } from '#protocol/apis/metadata.ts';
+import type { CallerIdentity } from '#transport';
+import type { BrokerInfo, ClusterAccess, HttpBackend } from '../backend.ts';
 import type { LiveCaller } from '../live-caller.ts';
 import type { MessageProducer } from '../message-producer.ts';
 import { findTopic } from '../partitions.ts';
@@ -14,8 +15,12 @@ import type { SharedStreams } from '../streams/shared-streams.ts';
 
 /** Services of the broker that HTTP route handlers use. */
 export interface RouteContext {
-  /** Sends requests for the client. */
-  readonly router: RequestRouter;
+  /** Sends Kafka requests for the client. The brokers authorize them. */
+  readonly cluster: Cluster;
+  readonly hasSession: ClusterAccess['hasSession'];
+  readonly server: Pick<HttpBackend, 'clusterId' | 'readiness' | 'whenReady'>;
+  /** Undefined in a gateway. */
+  readonly broker: BrokerInfo | undefined;
   readonly caller: LiveCaller;
   readonly clock: Clock;
   readonly producer: MessageProducer;
@@ -47,16 +52,15 @@ export interface HttpResponse {
 }
 
 /** Waits until the cluster is ready. @throws HttpProblem 503 with the reason after `readyWaitMs` */
-export async function waitUntilReady({ router, readyWaitMs }: RouteContext): Promise<void> {
-  if (router.readiness().ready || (await router.whenReady(readyWaitMs))) return;
-  throw notReadyError(router.readiness().why);
+export async function waitUntilReady({ server, readyWaitMs }: RouteContext): Promise<void> {
+  if (server.readiness().ready || (await server.whenReady(readyWaitMs))) return;
+  throw notReadyError(server.readiness().why);
 }
 
 /** Updates the list of topics, if this process is a gateway. @throws HttpProblem 503 */
-export async function refreshTopics({ router }: RouteContext): Promise<void> {
-  if (router.refresh === undefined) return;
+export async function refreshTopics({ cluster }: RouteContext): Promise<void> {
   try {
-    await router.refresh();
+    await cluster.refresh(null);
   } catch (error) {
     throw httpProblemOfException(error, 'read', 'the cluster');
   }
@@ -68,12 +72,14 @@ export async function refreshTopics({ router }: RouteContext): Promise<void> {
  * @throws HttpProblem 404 if the topic does not exist; 503 if this broker has lost contact with the controller, so that its metadata may
  * lack a new topic
  */
-export async function findExistingTopic(name: string, { router }: RouteContext, mayCreate = false): Promise<TopicImage> {
-  const known = router.image.topics.byName(name);
+export async function findExistingTopic(name: string, { cluster }: RouteContext, mayCreate = false): Promise<KnownTopic> {
+  const known = cluster.metadata.topics.byName(name);
   if (known !== undefined) return known;
-  const { topics } = await router.send(metadata, { topics: [{ name }], allowAutoTopicCreation: mayCreate }).catch((error: unknown) => {
-    throw httpProblemOfException(error, 'read', 'the cluster');
-  });
+  const { topics } = await cluster
+    .send('anyone', metadata, { topics: [{ name }], allowAutoTopicCreation: mayCreate })
+    .catch((error: unknown) => {
+      throw httpProblemOfException(error, 'read', 'the cluster');
+    });
   const errorCode = topics[0]?.errorCode;
   // In a gateway, the brokers check whether the client is authorized.
   if (errorCode === 'TOPIC_AUTHORIZATION_FAILED' || (mayCreate && errorCode === 'INVALID_TOPIC_EXCEPTION'))
@@ -84,7 +90,7 @@ export async function findExistingTopic(name: string, { router }: RouteContext, 
       'LEADER_NOT_AVAILABLE',
       'The topic is being created, or this broker has lost contact with the controller. Retry later.',
     );
-  return findTopic(router.image, name);
+  return findTopic(cluster.metadata, name);
 }
 
 /**

@@ -1,3 +1,4 @@
+import { refreshLeaders } from '#client';
 import { sleep } from '#platform';
 import { type CreateTopicsResponse, createTopics } from '#protocol/apis/create-topics.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
@@ -39,14 +40,14 @@ async function createTopicWithRetries(
   name: string,
   numPartitions: number,
 ): Promise<CreateTopicsResponse['topics'][number]> {
-  const { router, clock, retryTimeouts } = context;
+  const { cluster, clock, retryTimeouts } = context;
   const request = {
     topics: [{ name, numPartitions, replicationFactor: -1, assignments: [], configs: [] }],
     timeoutMs: createTimeoutMs,
     validateOnly: false,
   };
-  await router.refresh?.([name]).catch(() => {});
-  const existedBefore = router.image.topics.byName(name) !== undefined;
+  await refreshLeaders(cluster, [name]);
+  const existedBefore = cluster.metadata.topics.byName(name) !== undefined;
   let deadline = clock.monotonic() + retryTimeouts.leaderMs;
   let unknownOutcome: HttpProblem | undefined;
   for (;;) {
@@ -54,7 +55,7 @@ async function createTopicWithRetries(
     let lost: HttpProblem | undefined;
     try {
       const options = { timeoutMs: createTimeoutMs + 5_000, findTimeoutMs: Math.max(0, deadline - clock.monotonic()) };
-      const response = await router.send(createTopics, request, 'controller', options);
+      const response = await cluster.send('controller', createTopics, request, options);
       result = response.topics[0];
     } catch (thrown) {
       const problem = httpProblemOfException(thrown, 'write', 'the controller');
@@ -88,22 +89,22 @@ async function createTopicWithRetries(
  * Waits until all live brokers know the topic. Returns false after a timeout, or if the topic does not have the requested number of
  * partitions.
  */
-async function isKnownToAllBrokers({ router, clock, retryTimeouts }: RouteContext, name: string, numPartitions: number): Promise<boolean> {
+async function isKnownToAllBrokers({ cluster, clock, retryTimeouts }: RouteContext, name: string, numPartitions: number): Promise<boolean> {
   const request = { topics: [{ name }], allowAutoTopicCreation: false };
   const deadline = clock.monotonic() + retryTimeouts.outcomeMs;
   const isKnownTo = async (brokerId: number): Promise<boolean> => {
     for (;;) {
-      const broker = router.image.brokers.get(brokerId);
+      const broker = cluster.metadata.brokers.get(brokerId);
       if (broker === undefined || broker.fenced) return true;
       const left = deadline - clock.monotonic();
-      const response = await router.send(metadata, request, brokerId, { timeoutMs: Math.max(left, 1) }).catch(() => undefined);
+      const response = await cluster.send(brokerId, metadata, request, { timeoutMs: Math.max(left, 1) }).catch(() => undefined);
       const topic = response?.topics[0];
       if (topic?.errorCode === 'NONE') return topic.partitions.length === numPartitions;
       if (left <= retryIntervalMs) return false;
       await sleep(clock, retryIntervalMs);
     }
   };
-  const results = await Promise.all(router.image.brokers.all().map(({ id }) => isKnownTo(id)));
+  const results = await Promise.all(cluster.metadata.brokers.all().map(({ id }) => isKnownTo(id)));
   return results.every(Boolean);
 }
 

@@ -14,16 +14,16 @@ export async function healthRoute(): Promise<HttpResponse> {
  * GET /readyz: returns 200 if this broker has joined the cluster. The response lists problems of other brokers, which do not affect the
  * status.
  */
-export async function readinessRoute({ router }: RouteContext): Promise<HttpResponse> {
-  const { ready, why } = router.readiness();
+export async function readinessRoute({ server, broker, caller }: RouteContext): Promise<HttpResponse> {
+  const { ready, why } = server.readiness();
   if (!ready) throw notReadyError(why);
-  const { trouble, ...counts } = router.health();
+  const { trouble, ...counts } = broker?.health() ?? { trouble: undefined };
   // Everyone may use this route, but the description of a problem can contain topic names.
-  const shown = trouble === undefined || router.caller.mayAsFilter('describe', 'cluster') ? trouble : hiddenTrouble;
+  const shown = trouble === undefined || caller.mayAsFilter('describe', 'cluster') ? trouble : hiddenTrouble;
   const json = JSON.stringify({
     status: 'ready',
-    ...(router.nodeId >= 0 && { broker: router.nodeId }),
-    clusterId: router.clusterId ?? null,
+    ...(broker && { broker: broker.id }),
+    clusterId: server.clusterId() ?? null,
     trouble: shown ?? null,
     ...counts,
   });

@@ -5,6 +5,6 @@ import { type HttpResponse, type RouteContext, refreshTopics, waitUntilReady } f
 export async function listTopicsRoute(context: RouteContext): Promise<HttpResponse> {
   await waitUntilReady(context);
   await refreshTopics(context);
-  const topics = userTopics(context.router).map(({ name }) => name);
+  const topics = userTopics(context).map(({ name }) => name);
   return { status: 200, json: JSON.stringify({ topics }) };
 }

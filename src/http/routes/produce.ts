@@ -8,7 +8,7 @@ export async function produceRoute(bytes: Buffer, context: RouteContext): Promis
   const name = readString(body, 'topic');
   const partition = readInteger(body, 'partition');
   const message = readString(body, 'message');
-  if (!context.router.readiness().ready) await waitUntilReady(context);
+  if (!context.server.readiness().ready) await waitUntilReady(context);
   authorize(context, 'write', { topic: name });
   const topic = await findExistingTopic(name, context);
   findPartition(topic, partition);

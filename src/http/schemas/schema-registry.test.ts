@@ -2,7 +2,7 @@ import type { ServerResponse } from 'node:http';
 import { afterEach, expect, test } from 'vitest';
 import { NodeClock, silentLogger } from '#platform';
 import { createHttpListener } from '../listener.ts';
-import { FakeRouter } from '../testing.ts';
+import { FakeBackend } from '../testing.ts';
 import { FakeSchemaRegistry } from './testing.ts';
 
 interface SentResponse {
@@ -18,7 +18,7 @@ afterEach(() => registry?.[Symbol.asyncDispose]());
 async function serve(responses: FakeSchemaRegistry['responses'], settings: { userInfo?: string } = {}) {
   registry = await FakeSchemaRegistry.start(responses);
   const access = { hosts: [], origins: [], schemaRegistry: { url: registry.url, ...settings } };
-  const listener = createHttpListener({ router: new FakeRouter(), clock: new NodeClock(), log: silentLogger, access });
+  const listener = createHttpListener({ backend: new FakeBackend(), clock: new NodeClock(), log: silentLogger, access });
   return async (url: string) => {
     const response = await listener.inject({ url, headers: { host: 'localhost' } });
     return { status: response.statusCode, body: response.json() };
@@ -125,7 +125,7 @@ test('when many schemas are needed, only a few are requested at the same time', 
 });
 
 test('a server without a registry says so', async () => {
-  const listener = createHttpListener({ router: new FakeRouter(), clock: new NodeClock(), log: silentLogger });
+  const listener = createHttpListener({ backend: new FakeBackend(), clock: new NodeClock(), log: silentLogger });
 
   const response = await listener.inject({ url: '/v1/schemas/1', headers: { host: 'localhost' } });
 

@@ -31,11 +31,11 @@ test('a parameter of the routes for topics is an error, and other unknown parame
 test('a broker that has lost contact with the controller does not reject the latest offset', async () => {
   const [log] = server.cluster.topics.get('stream-chat')!;
   Object.assign(log!, { highWatermark: 1n, lastStableOffset: 1n });
-  server.router.hasBrokerSession = false;
+  server.backend.hasBrokerSession = false;
   const reading = readFrom(2);
   await expect.poll(() => server.cluster.sent.filter(({ api }) => api === 'Fetch').length, { timeout: 10_000 }).toBeGreaterThan(0);
   Object.assign(log!, { highWatermark: 2n, lastStableOffset: 2n });
-  server.router.hasBrokerSession = true;
+  server.backend.hasBrokerSession = true;
 
   expect((await reading).status).toBe(200);
 });

@@ -10,7 +10,6 @@ import { readBody } from '../records/read-body.ts';
 import { callerOf } from '../request-caller.ts';
 import { type ApplicationOptions, type ApplicationStyle, addRequestHooks } from '../request-hooks.ts';
 import { serveWithinQuotas } from '../route-quotas.ts';
-import { RouterCluster } from '../router-cluster.ts';
 import { type ContextFactory, waitUntilReady } from '../routes/context.ts';
 import { toHttpProblem } from '../thrown-problem.ts';
 import type { V1Context } from './context.ts';
@@ -54,7 +53,6 @@ export async function buildV1Application(contextOf: ContextFactory, options: App
   const createContext = (request: FastifyRequest): V1Context => {
     const client = callerOf(request.socket, request.login);
     const context = contextOf(client);
-    const { router, clock, retryTimeouts } = context;
     return {
       ...context,
       client,
@@ -64,7 +62,6 @@ export async function buildV1Application(contextOf: ContextFactory, options: App
       acceptsLogins: acceptsLogins(request),
       controls,
       schemas,
-      cluster: new RouterCluster({ router, clock, retryTimeoutMs: retryTimeouts.leaderMs }),
     };
   };
   // JSON and raw routes need different body parsers, which Fastify sets for a whole scope.

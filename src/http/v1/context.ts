@@ -1,7 +1,5 @@
-import type { CallerIdentity } from '#broker';
-import type { Cluster } from '#client';
 import type { Logger } from '#platform';
-import type { MemoryAccount } from '#transport';
+import type { CallerIdentity, MemoryAccount } from '#transport';
 import type { ClusterControls } from '../cluster-controls.ts';
 import type { RouteContext } from '../routes/context.ts';
 import type { SchemaRegistry } from '../schemas/schema-registry.ts';
@@ -9,8 +7,6 @@ import type { Tickets } from '../tickets/tickets.ts';
 
 /** Services for the routes of the HTTP API v1. The routes must also work in the gateway, in front of any Kafka cluster. */
 export interface V1Context extends RouteContext {
-  /** Sends Kafka requests for the client. The brokers authorize them. */
-  readonly cluster: Cluster;
   readonly client: CallerIdentity;
   readonly log: Logger;
   /** Memory budget for the bodies of requests and responses. */

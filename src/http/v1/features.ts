@@ -5,15 +5,15 @@ export const features = ['compareAndAppend', 'login', 'activity', 'faults', 'sch
 export type Feature = (typeof features)[number];
 
 export function featuresOf({
-  router,
+  broker,
   acceptsLogins,
   controls,
   schemas,
-}: Pick<V1Context, 'router' | 'acceptsLogins' | 'controls' | 'schemas'>): Feature[] {
+}: Pick<V1Context, 'broker' | 'acceptsLogins' | 'controls' | 'schemas'>): Feature[] {
   const available: Readonly<Record<Feature, boolean>> = {
-    compareAndAppend: router.features.conditionalAppend,
+    compareAndAppend: broker !== undefined,
     login: acceptsLogins,
-    activity: router.readReport !== undefined,
+    activity: broker !== undefined,
     faults: controls !== undefined,
     schemas: schemas !== undefined,
   };

@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createHttpListener, type HttpListener } from '#http';
 import { NodeClock, silentLogger } from '#platform';
-import { FakeRouter } from '../testing.ts';
+import { FakeBackend } from '../testing.ts';
 import { routes } from './routes.ts';
 
 describe('routes in /v1', () => {
-  const router = new FakeRouter();
+  const backend = new FakeBackend();
   let listener: HttpListener;
   beforeAll(() => {
-    listener = createHttpListener({ router, clock: new NodeClock(), log: silentLogger });
+    listener = createHttpListener({ backend, clock: new NodeClock(), log: silentLogger });
   });
   afterAll(() => listener.close());
 
@@ -70,7 +70,7 @@ describe('routes in /v1', () => {
 
   test('in tests, a response that does not match the schema of its route becomes an error', async () => {
     const broker = { brokerId: 1, host: 5 as unknown, port: 8080, rack: null, isFenced: false };
-    router.intercept = ({ api }) => (api === 'DescribeCluster' ? { errorCode: 'NONE', brokers: [broker], controllerId: 1 } : undefined);
+    backend.intercept = ({ api }) => (api === 'DescribeCluster' ? { errorCode: 'NONE', brokers: [broker], controllerId: 1 } : undefined);
 
     expect((await request('GET', '/v1/brokers')).status).toBe(500);
 

@@ -94,7 +94,7 @@ test.each([
 test('if partition leaders do not respond, a metrics scrape ends after 4 s and still reports committed offsets', async () => {
   const world = new SimulatedWorld({ seed: 1 });
   const { clock } = world.node('broker').platform;
-  const cluster: Cluster = { clock, retryTimeoutMs: 0, send: () => new Promise(() => {}) };
+  const cluster = { clock, retryTimeoutMs: 0, refresh: () => new Promise(() => {}) } as unknown as Cluster;
   const collector = groupCollector(cluster);
   const { scrape, seriesOf } = createScrape({ readers: [{ topic: 'orders', offset: 1n }] });
   const startedAt = clock.monotonic();

@@ -1,3 +1,4 @@
+import type { ErrorName } from '../errors.ts';
 import { bytes, defineApi, errorCode, string } from '../schema/index.ts';
 
 /** BrokerReport: returns the metrics, clients or events of a broker, for the web console. Only brokers may send it. */
@@ -20,3 +21,114 @@ export const brokerReport = defineApi({
     report: bytes(),
   },
 });
+
+/** The reports of a broker about itself and its clients, with their parameters and results. Other brokers request them as JSON. */
+export interface ActivityReports {
+  readonly metrics: { readonly query: object; readonly result: ActivityMetrics };
+  readonly clients: { readonly query: ClientQuery; readonly result: ClientList };
+  /** Events after a timestamp, oldest first. */
+  readonly events: { readonly query: { readonly after: number }; readonly result: readonly ClusterEvent[] };
+}
+
+export interface ActivityMetrics extends BrokerMetrics {
+  /** Start of the broker, in milliseconds since 1970. */
+  readonly startedAt: number;
+  /** Memory that the broker may use. Null if unknown. */
+  readonly memoryLimitBytes: number | null;
+}
+
+/** Counters of a broker since its start, and its current memory and connections. */
+export interface BrokerMetrics {
+  /** Milliseconds since 1970. */
+  readonly timestamp: number;
+  readonly cpuSeconds: number;
+  readonly memory: { readonly residentBytes: number; readonly heapBytes: number };
+  readonly connections: { readonly kafka: number; readonly http: number };
+  readonly recordsIn: number;
+  readonly bytesIn: number;
+  /** Excludes replication traffic. */
+  readonly bytesOut: number;
+  /** Upper bounds of the latency buckets. The last bucket has none. */
+  readonly latencyBoundsMs: number[];
+  readonly requests: ApiLatencies[];
+}
+
+export interface ApiLatencies {
+  readonly api: string;
+  readonly source: 'client' | 'follower';
+  readonly count: number;
+  /** Number of requests in each latency bucket. */
+  readonly latencies: number[];
+}
+
+export interface ClientList {
+  readonly clients: ListedClient[];
+  /** Number of open connections that match the search. */
+  readonly total: number;
+  readonly refused: Refusal[];
+}
+
+export interface ClientQuery {
+  /** Part of the client id, software, user or address. */
+  readonly search: string;
+  readonly limit: number;
+  /** Whether to list the metrics that clients have sent. */
+  readonly metrics?: boolean;
+}
+
+/** A client connection with its requests and recent errors. */
+export interface ListedClient extends ConnectedClient {
+  /** When the connection was closed, in milliseconds since 1970. Null if it is open. */
+  readonly closedAt: number | null;
+  /** Most frequent first. */
+  readonly requests: { readonly api: string; readonly version: number; readonly count: number }[];
+  /** Newest first. */
+  readonly errors: ClientError[];
+  /** Number of series that the client has sent on this connection. */
+  readonly metricCount: number;
+  /** Undefined if they were not requested, or if the list already has too many. */
+  readonly metrics?: { readonly name: string; readonly attributes: Record<string, string>; readonly value: number }[];
+}
+
+export interface ConnectedClient {
+  readonly clientId: string | null;
+  readonly software: string | null;
+  readonly version: string | null;
+  /** Null for a connection without a login. */
+  readonly user: string | null;
+  readonly address: string;
+  readonly listener: string;
+  readonly connectedAt: number;
+  readonly lastRequestAt: number;
+}
+
+/** An error that a client received in responses of one API. */
+export interface ClientError {
+  readonly api: string;
+  readonly error: ErrorName;
+  readonly count: number;
+  readonly lastAt: number;
+  readonly topic?: string | undefined;
+  readonly group?: string | undefined;
+  readonly message?: string | undefined;
+}
+
+/** Connections of the same host that were refused, or closed because of an error of the client, for the same reason. */
+export interface Refusal {
+  readonly address: string;
+  readonly timestamp: number;
+  readonly count: number;
+  readonly reason: string;
+}
+
+/** A change in the cluster, such as a new partition leader. */
+export interface ClusterEvent {
+  /** Milliseconds since 1970. Different for each event of a broker. */
+  readonly timestamp: number;
+  readonly type: 'leader' | 'controller' | 'broker' | 'rebalance';
+  /** The new leader or controller, the broker whose state has changed, or the coordinator of the group. Null if there is no leader. */
+  readonly broker: number | null;
+  readonly group?: string;
+  /** The event as a sentence. */
+  readonly text: string;
+}

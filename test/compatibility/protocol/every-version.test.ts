@@ -24,7 +24,7 @@ beforeAll(async () => {
   cluster = await BrokersInProcess.start(1);
   using client = new KafkaClient(cluster.bootstrap);
   expect(await client.createTopic('orders', 1)).toBe('NONE');
-  const topicId = cluster.brokers[0]!.router.image.topics.byName('orders')!.id;
+  const topicId = cluster.brokers[0]!.cluster.metadata.topics.byName('orders')!.id;
   existingIds = { topic: 'orders', topicId, group: 'readers', transactionalId: 'writer', brokerId: 1 };
 });
 afterAll(async () => {

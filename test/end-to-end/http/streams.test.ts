@@ -134,13 +134,13 @@ describe('expiry and forged state', () => {
 
   /** Appends a state as a Kafka client with only WRITE could. */
   async function forge(stream: string, offset: number, changes: object, timestamp = Date.now()): Promise<void> {
-    const { router } = cluster.brokers[cluster.controller]!;
-    const { name, id: topicId, partitions } = router.image.topics.byName(`stream-${stream}`)!;
+    const { cluster: local } = cluster.brokers[cluster.controller]!;
+    const { name, id: topicId, partitions } = local.metadata.topics.byName(`stream-${stream}`)!;
     const state = JSON.stringify({ writer: 'forger', contentType: 'text/plain', tail: 1, ...changes });
     const headers = Object.entries({ offset: String(offset), stream: state }).map(([key, value]) => ({ key, value }));
     const partitionData = [{ index: 0, records: buildRecordBatch({ records: [{ value: null, timestamp, headers }] }) }];
     const request = { transactionalId: null, acks: -1, timeoutMs: 10_000, topicData: [{ name, topicId, partitionData }] };
-    const { responses } = await router.send(produce, request, partitions[0]!.leader);
+    const { responses } = await local.send(partitions[0]!.leader, produce, request);
     expect(responses[0]!.partitionResponses[0]).toMatchObject({ errorCode: 'NONE', baseOffset: BigInt(offset) });
   }
 

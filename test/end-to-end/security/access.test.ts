@@ -34,16 +34,16 @@ beforeAll(async () => {
   cluster = await BrokersInProcess.start(1, {
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
   });
-  // The request router has the principal of the broker, which has full access.
-  const { router } = cluster.brokers[0]!;
-  const { topics } = await router.send(createTopics, {
+  // This cluster has the principal of the broker, which has full access.
+  const { cluster: local } = cluster.brokers[0]!;
+  const { topics } = await local.send('anyone', createTopics, {
     topics: [{ name: 'orders', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }],
     timeoutMs: 10_000,
   });
   const isCoordinatorReady = async () => {
     const groups = [{ groupId: 'orders', topics: null }];
-    await router.send(findCoordinator, { keyType: 0, coordinatorKeys: ['orders'] });
-    return (await router.send(offsetFetch, { groups, requireStable: false })).groups[0]!.errorCode === 'NONE';
+    await local.send('anyone', findCoordinator, { keyType: 0, coordinatorKeys: ['orders'] });
+    return (await local.send('anyone', offsetFetch, { groups, requireStable: false })).groups[0]!.errorCode === 'NONE';
   };
   await until(isCoordinatorReady, { forMs: 30_000 });
   // Broker 77 does not exist, so that no request can unregister the broker of this test.
@@ -55,10 +55,12 @@ afterAll(async () => {
 
 /** Replaces all ACLs, so that clients have exactly this access. */
 async function grantOnly(grants: readonly Grant[]): Promise<void> {
-  const { router } = cluster.brokers[0]!;
+  const { cluster: local } = cluster.brokers[0]!;
   const any = 1;
   const everything = { resourceTypeFilter: any, patternTypeFilter: any, operation: any, permissionType: any };
-  await router.send(deleteAcls, { filters: [{ ...everything, resourceNameFilter: null, principalFilter: null, hostFilter: null }] });
+  await local.send('anyone', deleteAcls, {
+    filters: [{ ...everything, resourceNameFilter: null, principalFilter: null, hostFilter: null }],
+  });
   const creations = grants.map((grant) => {
     const [operation, type] = grant.split(' ') as [AclOperation, AclResourceType];
     return {
@@ -71,7 +73,7 @@ async function grantOnly(grants: readonly Grant[]): Promise<void> {
       permissionType: aclPermissionCodes.allow,
     };
   });
-  if (creations.length > 0) await router.send(createAcls, { creations });
+  if (creations.length > 0) await local.send('anyone', createAcls, { creations });
 }
 
 async function send({ api }: (typeof handlers)[number], version: number): Promise<string> {

@@ -184,14 +184,14 @@ test('a login with a client certificate reaches the logger of an embedded cluste
 
 test('each audited API writes a line for a typical request', async () => {
   await using open = await BrokersInProcess.start(1, { 'audit.log.file': '/audit.log' });
-  const router = open.brokers[0]!.router.as({ clientId: 'test', principal: { type: 'User', name: 'dave' } });
+  const local = open.brokers[0]!.cluster.as({ clientId: 'test', principal: { type: 'User', name: 'dave' } });
   const ids = { topic: 'orders', topicId: 'b3JkZXJzLW9yZGVycy1vcg', group: 'orders', transactionalId: 'orders', brokerId: 77 };
   const audited = handlers.filter(({ api, access }) => isAudited(api) && access !== 'broker');
 
   for (const { api, versions } of audited) {
     // Without partitions, ElectLeaders finds nothing to change.
     const elected = api.name === 'ElectLeaders' && { topicPartitions: [{ topic: 'orders', partitions: [9] }] };
-    await router.send(api, { ...(typicalRequest(api, versions.max, ids) as object), ...elected } as never);
+    await local.send('anyone', api, { ...(typicalRequest(api, versions.max, ids) as object), ...elected } as never);
   }
 
   const lines = parseLines(open.disks[0]!.readFile('/audit.log').toString());

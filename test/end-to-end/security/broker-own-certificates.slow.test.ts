@@ -67,6 +67,6 @@ async function expectCluster(count: number, protocols: Settings, settings: (id: 
   const brokers = (await startBrokers(count, protocols, settings)).map(({ broker }) => broker);
   expect(await Promise.all(brokers.map((broker) => broker.whenReady(15_000)))).not.toContain(false);
   const topics = [{ name: 'orders', numPartitions: count, replicationFactor: count, assignments: [], configs: [] }];
-  const response = await brokers[0]!.router.send(createTopics, { topics, timeoutMs: 10_000, validateOnly: false }, 'controller');
+  const response = await brokers[0]!.cluster.send('controller', createTopics, { topics, timeoutMs: 10_000, validateOnly: false });
   expect(response.topics[0]!.errorCode).toBe('NONE');
 }

@@ -2,7 +2,7 @@ import * as crypto from 'node:crypto';
 import { beforeEach, expect, test, vi } from 'vitest';
 import { buildBatch, FakeClient, loginListener, ordersId, TestBroker } from '#broker/testing.ts';
 import { createHttpListener } from '#http';
-import { FakeRouter } from '#http/testing.ts';
+import { FakeBackend } from '#http/testing.ts';
 import { checkChangedConfigs } from '#metadata/configs/validate.ts';
 import { NodeClock, NodeNetwork, silentLogger } from '#platform';
 import { type Codec, decompress } from '#protocol';
@@ -165,9 +165,9 @@ test.each([
 });
 
 test('CVE-2023-52251: a filter in an HTTP request is never executed', async () => {
-  const router = new FakeRouter();
-  router.addTopic('orders', 1);
-  const http = createHttpListener({ router, clock: new NodeClock(), log: silentLogger });
+  const backend = new FakeBackend();
+  backend.addTopic('orders', 1);
+  const http = createHttpListener({ backend, clock: new NodeClock(), log: silentLogger });
   const query = new URLSearchParams({ topic: 'orders', partition: '0', offset: '0', filter: 'globalThis.isHacked = true' });
 
   const { statusCode } = await http.inject(`/consume?${query}`);

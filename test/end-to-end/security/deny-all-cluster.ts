@@ -16,12 +16,11 @@ export class DenyAllCluster {
     const brokers = await BrokersInProcess.start(count, {
       'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
     });
-    // The request router has the principal of the broker, which has full access.
-    const { topics } = await brokers.brokers[0]!.router.send(
-      createTopics,
-      { topics: [{ name: 'hidden', numPartitions: 2, replicationFactor: 1, assignments: [], configs: [] }], timeoutMs: 10_000 },
-      'controller',
-    );
+    // This cluster has the principal of the broker, which has full access.
+    const { topics } = await brokers.brokers[0]!.cluster.send('controller', createTopics, {
+      topics: [{ name: 'hidden', numPartitions: 2, replicationFactor: 1, assignments: [], configs: [] }],
+      timeoutMs: 10_000,
+    });
     if (topics[0]!.errorCode !== 'NONE') throw new Error(`could not create the topic: ${topics[0]!.errorCode}`);
     return new DenyAllCluster(brokers, topics[0]!.topicId);
   }
@@ -29,8 +28,8 @@ export class DenyAllCluster {
   /** The topics, configs, ACLs, users, quotas, brokers and groups of the cluster. */
   async describeState(): Promise<string> {
     const { brokers } = this.brokers;
-    const { topics, configs, acls, brokers: registered, features, scramCredentials, clientQuotas } = brokers[0]!.router.image;
-    const groups = await Promise.all(brokers.map(({ router }) => router.send(listGroups, {}, 'local')));
+    const { topics, configs, acls, brokers: registered, features, scramCredentials, clientQuotas } = brokers[0]!.cluster.metadata;
+    const groups = await Promise.all(brokers.map(({ cluster: local }) => local.send('anyone', listGroups, {})));
     return JSON.stringify(
       [
         topics.all().map(({ name, id, partitions }) => [name, id, partitions.length]),

@@ -33,7 +33,7 @@ async function startBroker(nodeId = 1, port = 0, peers: readonly number[] = []):
   const broker = await Broker.start({
     platform,
     config: { nodeId, port, peers: peers.map((port) => ({ host, port })), directory: '/data', properties },
-    http: (router) => createHttpListener({ router, clock: platform.clock, log: platform.log }),
+    http: (backend) => createHttpListener({ backend, clock: platform.clock, log: platform.log }),
   });
   cleanups.push(() => broker.stop());
   if (peers.length === 0) expect(await broker.whenReady(20_000)).toBe(true);

@@ -164,12 +164,12 @@ async function attackListener(target: Target, listener: Listener): Promise<strin
   const { protocol } = listener.kind;
   const [newId, stoppedId] = [++lastId, ++lastId];
   const topics = await createTopicsWithSecret(broker, newId);
-  const stopped = broker.router.as({ principal: brokerPrincipal(stoppedId), clientId: 'stopped' });
-  expect((await stopped.send(brokerRegistration, registration(broker, stoppedId, { host, port: 1 }))).errorCode).toBe('NONE');
+  const stopped = broker.cluster.as({ principal: brokerPrincipal(stoppedId), clientId: 'stopped' });
+  expect((await stopped.send('anyone', brokerRegistration, registration(broker, stoppedId, { host, port: 1 }))).errorCode).toBe('NONE');
   const readState = () => ({
-    DeleteTopics: broker.router.image.topics.byName(topics.deleted)?.id,
-    Envelope: broker.router.image.topics.byName(topics.deletedInEnvelope)?.id,
-    BrokerRegistration: [newId, stoppedId, ownId].map((id) => broker.router.image.brokers.get(id)?.epoch).join(),
+    DeleteTopics: broker.cluster.metadata.topics.byName(topics.deleted)?.id,
+    Envelope: broker.cluster.metadata.topics.byName(topics.deletedInEnvelope)?.id,
+    BrokerRegistration: [newId, stoppedId, ownId].map((id) => broker.cluster.metadata.brokers.get(id)?.epoch).join(),
     Vote: broker.raft.leader.leaderEpoch,
   });
   const before = readState();
@@ -239,13 +239,13 @@ async function attack(client: BrokerClient, to: Address, { broker, brokerId, add
   ];
 }
 
-async function createTopicsWithSecret({ router }: Broker, id: number) {
+async function createTopicsWithSecret({ cluster: local }: Broker, id: number) {
   const names = { read: `read-${id}`, deleted: `deleted-${id}`, deletedInEnvelope: `deleted-in-envelope-${id}` };
   const topics = Object.values(names).map((name) => ({ name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }));
-  const created = await router.send(createTopics, { topics, timeoutMs: 10_000, validateOnly: false });
+  const created = await local.send('anyone', createTopics, { topics, timeoutMs: 10_000, validateOnly: false });
   const partitionData = [{ index: 0, records: buildRecordBatch({ records: [{ value: secret }], timestamp: Date.now() }) }];
   const topicData = [{ topicId: created.topics[0]!.topicId, partitionData }];
-  const { responses } = await router.send(produce, { transactionalId: null, acks: -1, timeoutMs: 10_000, topicData });
+  const { responses } = await local.send('anyone', produce, { transactionalId: null, acks: -1, timeoutMs: 10_000, topicData });
   expect(responses[0]!.partitionResponses[0]!.errorCode).toBe('NONE');
   return names;
 }

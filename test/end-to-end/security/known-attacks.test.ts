@@ -47,7 +47,7 @@ test('a client that poses as a follower gets no records and changes no replicati
   const response = await ask(fetchApi, 11, request as never);
 
   expect([response.errorCode, response.responses]).toEqual(['CLUSTER_AUTHORIZATION_FAILED', []]);
-  const { topics } = await denyAll.brokers.brokers[0]!.router.send(listOffsets, {
+  const { topics } = await denyAll.brokers.brokers[0]!.cluster.send('anyone', listOffsets, {
     replicaId: -1,
     isolationLevel: 0,
     topics: [{ name: 'hidden', partitions: [{ partitionIndex: 0, timestamp: -1n }] }],
@@ -83,7 +83,7 @@ test.each([null, '', 'of-another-user'])('transactional records with the transac
     operation: aclOperationCodes.write,
     permissionType: aclPermissionCodes.allow,
   };
-  await denyAll.brokers.brokers[0]!.router.send(createAcls, { creations: [writeTopic] });
+  await denyAll.brokers.brokers[0]!.cluster.send('anyone', createAcls, { creations: [writeTopic] });
   const records = buildRecordBatch({
     records: [{ value: 'v' }],
     timestamp: 1,

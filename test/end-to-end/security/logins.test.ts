@@ -47,7 +47,7 @@ beforeAll(async () => {
         ['super.users', 'User:admin;User:alice;User:carol'],
       ]),
     },
-    http: (router) => createHttpListener({ router, clock: platform.clock, log: platform.log }),
+    http: (backend) => createHttpListener({ backend, clock: platform.clock, log: platform.log }),
   });
   expect(await broker.whenReady(20_000)).toBe(true);
   const address = { host: '127.0.0.1', port: broker.port };

@@ -19,6 +19,9 @@ export function onShareErrors(cluster: Cluster, onError: (result: ShareResult, b
   return {
     clock: cluster.clock,
     retryTimeoutMs: cluster.retryTimeoutMs,
+    metadata: cluster.metadata,
+    hasLiveMetadata: cluster.hasLiveMetadata,
+    refresh: (names) => cluster.refresh(names),
     async send(to, api, request, options) {
       const response = await cluster.send(to, api, request, options);
       if (api.key !== shareFetch.key && api.key !== shareAcknowledge.key) return response;

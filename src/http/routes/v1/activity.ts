@@ -1,5 +1,6 @@
 import Type from 'typebox';
-import type { ActivityReports } from '#broker';
+import type { ActivityReports } from '#protocol/extensions/broker-report.ts';
+import type { BrokerInfo } from '../../backend.ts';
 import { HttpProblem } from '../../problem.ts';
 import type { V1Context } from '../../v1/context.ts';
 import { jsonRoute, type Route } from '../../v1/route.ts';
@@ -117,9 +118,9 @@ export const activityRoutes: readonly Route[] = [
       { title: 'BrokerMetrics' },
     ),
     async handle({ params: { broker } }, context) {
-      if (context.router.image.brokers.get(broker) === undefined)
+      if (context.cluster.metadata.brokers.get(broker) === undefined)
         throw new HttpProblem(404, 'BROKER_ID_NOT_REGISTERED', `Broker ${broker} does not exist.`);
-      const { memoryLimitBytes, memory, ...metrics } = await reportReader(context)(broker, 'metrics', {});
+      const { memoryLimitBytes, memory, ...metrics } = await requireBroker(context).readReport(context.client, broker, 'metrics', {});
       return { broker, ...metrics, memory: { ...memory, limitBytes: memoryLimitBytes } };
     },
   }),
@@ -188,16 +189,16 @@ export const activityRoutes: readonly Route[] = [
 ];
 
 /** After an error about an unknown topic, checks whether the topic exists now, for example because the client has created it. */
-function findUnknownTopic({ error, topic }: { error: string; topic?: string }, { router }: V1Context): { topicExists?: boolean } {
-  if (!error.startsWith('UNKNOWN_TOPIC') || topic === undefined || !router.caller.mayAsFilter('describe', { topic })) return {};
-  return { topicExists: router.image.topics.byName(topic) !== undefined };
+function findUnknownTopic({ error, topic }: { error: string; topic?: string }, { cluster, caller }: V1Context): { topicExists?: boolean } {
+  if (!error.startsWith('UNKNOWN_TOPIC') || topic === undefined || !caller.mayAsFilter('describe', { topic })) return {};
+  return { topicExists: cluster.metadata.topics.byName(topic) !== undefined };
 }
 
 /** @throws HttpProblem 501 in a gateway */
-function reportReader({ router }: V1Context): NonNullable<V1Context['router']['readReport']> {
-  if (router.readReport === undefined)
+function requireBroker({ broker }: V1Context): BrokerInfo {
+  if (broker === undefined)
     throw new HttpProblem(501, 'UNSUPPORTED_VERSION', 'Metrics, clients and events of brokers are not available in a gateway.');
-  return router.readReport.bind(router);
+  return broker;
 }
 
 /** Reads the reports of all brokers that are up. A broker that does not respond is only listed in the result. */
@@ -206,14 +207,14 @@ async function readAllReports<Name extends keyof ActivityReports>(
   name: Name,
   queryFor: (broker: number) => ActivityReports[Name]['query'],
 ) {
-  const read = reportReader(context);
-  context.router.caller.authorize('describe', 'cluster');
-  const brokers = context.router.image.brokers.all().filter(({ fenced }) => !fenced);
+  const own = requireBroker(context);
+  context.caller.authorize('describe', 'cluster');
+  const brokers = context.cluster.metadata.brokers.all().filter(({ fenced }) => !fenced);
   const unreachable: number[] = [];
   const results = await Promise.all(
     brokers.map(async ({ id: broker }) => {
       try {
-        return [{ broker, result: await read(broker, name, queryFor(broker)) }];
+        return [{ broker, result: await own.readReport(context.client, broker, name, queryFor(broker)) }];
       } catch {
         unreachable.push(broker);
         return [];

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { createHttpListener } from '#http';
 import { NetworkError, NodeClock, silentLogger } from '#platform';
 import { encodeClaim } from '../../records/claim-token.ts';
-import { FakeRouter } from '../../testing.ts';
+import { FakeBackend } from '../../testing.ts';
 
 const claim = encodeClaim({ memberId: 'worker', leader: 1, epoch: 1, ranges: [] });
 
@@ -11,13 +11,13 @@ test.each([
   { path: 'claims/renew', body: { claim }, status: 503, retriable: true },
   { path: 'claims/acknowledge', body: { claim, type: 'accept' }, status: 504, retriable: false },
 ])('if a broker restarts during POST $path, the status is $status, and retriable is $retriable', async ({ path, body, ...expected }) => {
-  const router = new FakeRouter();
-  router.addTopic('orders', 1);
-  router.intercept = ({ api }) => {
+  const backend = new FakeBackend();
+  backend.addTopic('orders', 1);
+  backend.intercept = ({ api }) => {
     if (api !== 'Metadata') throw new NetworkError('ECONNRESET', 'the connection was lost');
   };
   const listener = createHttpListener({
-    router,
+    backend,
     clock: new NodeClock(),
     log: silentLogger,
     retryTimeouts: { leaderMs: 50, outcomeMs: 50 },

@@ -171,9 +171,9 @@ async function findTopics(names: readonly string[], { cluster }: V1Context): Pro
 }
 
 /** Creates the offsets of a share group, unless this was done in the last minute. */
-async function prepareOnce(groupId: string, topics: readonly KnownTopic[], { router, cluster, clock }: V1Context): Promise<void> {
-  let times = prepared.get(router);
-  if (times === undefined) prepared.set(router, (times = new Map()));
+async function prepareOnce(groupId: string, topics: readonly KnownTopic[], { cluster, clock }: V1Context): Promise<void> {
+  let times = prepared.get(cluster);
+  if (times === undefined) prepared.set(cluster, (times = new Map()));
   const now = clock.monotonic();
   for (const [key, time] of times) {
     if (now - time < preparedMs) break;

@@ -1,7 +1,7 @@
 import Type from 'typebox';
-import type { RequestRouter } from '#broker';
+import type { Cluster } from '#client';
 import { describeBrokers, describeLogDirectories, type LogDirectory, type Quorum, readQuorum } from '#client';
-import { type Clock, NetworkError, programVersion } from '#platform';
+import { NetworkError, programVersion } from '#platform';
 import { KafkaError } from '#protocol';
 import { isAnonymous } from '#transport';
 import { brokerAddresses } from '../../broker-addresses.ts';
@@ -77,7 +77,7 @@ export const clusterRoutes: readonly Route[] = [
         version: programVersion(),
         user,
         readOnly: context.isReadOnly,
-        brokers: brokerAddresses(context.router, headers.host ?? '', context.client.local),
+        brokers: brokerAddresses(context, headers.host ?? '', context.client.local),
         features: featuresOf(context),
         links,
       };
@@ -113,14 +113,10 @@ export const clusterRoutes: readonly Route[] = [
         observers: Type.Array(QuorumMember),
       }),
     }),
-    async handle(_, { cluster, router, clock }) {
+    async handle(_, { cluster, broker: own }) {
       const [{ clusterId, brokers }, quorum] = await Promise.all([describeBrokers(cluster), readQuorum(cluster)]);
-      const leaders = await countLeaders(router, clock);
-      const {
-        partitionsWithoutLeader: withoutLeader,
-        partitionsBelowMinIsr: belowMinIsr = 0,
-        partitionsUnderReplicated = 0,
-      } = router.health();
+      const leaders = own && (await countLeaders(cluster));
+      const health = own?.health();
       return {
         clusterId,
         controller: quorum.leaderId,
@@ -128,7 +124,14 @@ export const clusterRoutes: readonly Route[] = [
           ...brokerToJson(broker),
           leaders: leaders === undefined ? null : (leaders.get(broker.brokerId) ?? 0),
         })),
-        partitions: withoutLeader === undefined ? null : { withoutLeader, belowMinIsr, underReplicated: partitionsUnderReplicated },
+        partitions:
+          health === undefined
+            ? null
+            : {
+                withoutLeader: health.partitionsWithoutLeader,
+                belowMinIsr: health.partitionsBelowMinIsr,
+                underReplicated: health.partitionsUnderReplicated,
+              },
         quorum: quorumToJson(quorum),
       };
     },
@@ -167,12 +170,11 @@ function brokerToJson({ brokerId, host, port, rack, isFenced }: BrokerAddress) {
   return { id: brokerId, host, port, rack, fenced: isFenced };
 }
 
-/** Counts the partitions that each broker leads. Undefined in a gateway, which does not have the metadata of all topics. */
-async function countLeaders({ image, refresh }: RequestRouter, clock: Clock): Promise<ReadonlyMap<number, number> | undefined> {
-  if (refresh !== undefined) return undefined;
+/** Counts the partitions that each broker leads. Only a broker has the metadata of all topics. */
+async function countLeaders({ metadata, clock }: Cluster): Promise<ReadonlyMap<number, number>> {
   const leaders = new Map<number, number>();
   const { scheduler } = clock;
-  for (const { partitions } of image.topics.all()) {
+  for (const { partitions } of metadata.topics.all()) {
     for (const { leader } of partitions) leaders.set(leader, (leaders.get(leader) ?? 0) + 1);
     await scheduler.pause();
   }

@@ -1,6 +1,7 @@
 import Type, { type Static } from 'typebox';
+import type { KnownPartition, KnownTopic } from '#client';
 import { addPartitions, alterSettings, createTopic, deleteTopic, findTopic, findTopics, readPartitionSizes } from '#client';
-import { isInternalTopic, type PartitionImage, type TopicImage, topicConfigs } from '#metadata';
+import { isInternalTopic, topicConfigs } from '#metadata';
 import { KafkaError } from '#protocol';
 import { HttpProblem } from '../../problem.ts';
 import type { V1Context } from '../../v1/context.ts';
@@ -40,12 +41,12 @@ export const topicRoutes: readonly Route[] = [
     }),
     response: Type.Object({ topics: Type.Array(Topic), ...pageProperties }),
     async handle({ query }, context) {
-      const { clock, cluster, router } = context;
+      const { clock, cluster, caller } = context;
       const { search = '', internal = false, sort = 'name' } = query;
       const text = search.toLowerCase();
       // Search the known topics, and request details only for the page. Metadata for thousands of topics would take much longer.
       await refreshTopics(context);
-      const topics = router.image.topics.all();
+      const topics = cluster.metadata.topics.all();
       const { page, total, next } = await pageOf(topics, {
         clock,
         path: '/v1/topics',
@@ -54,7 +55,7 @@ export const topicRoutes: readonly Route[] = [
           (internal || !isInternalTopic(name)) &&
           name.toLowerCase().includes(text) &&
           (!query.problems || partitions.some(hasProblem)) &&
-          router.caller.mayAsFilter('describe', { topic: name }),
+          caller.mayAsFilter('describe', { topic: name }),
         nameOf: ({ name }) => name,
         rankOf: await rankBy(sort, text, topics, context),
         isDescending: sort.startsWith('-'),
@@ -175,7 +176,7 @@ function settingOfNewTopic({ name, value }: { readonly name: string; readonly va
   return { name, value, documentation: known?.effect === 'acts' ? known.doc : null };
 }
 
-function hasProblem({ leader, isr, replicas }: PartitionImage): boolean {
+function hasProblem({ leader, isr, replicas }: KnownPartition): boolean {
   return leader < 0 || isr.length < replicas.length;
 }
 
@@ -183,9 +184,9 @@ function hasProblem({ leader, isr, replicas }: PartitionImage): boolean {
 async function rankBy(
   sort: string,
   text: string,
-  topics: readonly TopicImage[],
+  topics: readonly KnownTopic[],
   { cluster }: V1Context,
-): Promise<(topic: TopicImage) => number> {
+): Promise<(topic: KnownTopic) => number> {
   if (sort.endsWith('partitions')) return ({ partitions }) => partitions.length;
   if (sort === 'match') return ({ name }) => matchRank(name, text);
   if (!sort.endsWith('bytes')) return () => 0;

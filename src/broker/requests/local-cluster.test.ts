@@ -5,12 +5,11 @@ import { type CreateTopicsResponseInput, createTopics } from '#protocol/apis/cre
 import { metadata } from '#protocol/apis/metadata.ts';
 import { produce } from '#protocol/apis/produce.ts';
 import type { BrokerClient } from '#transport';
-import { checkClusterHealth } from '../membership/cluster-health.ts';
 import { buildBatch, ordersId, TestBroker } from '../testing.ts';
 import type { ControllerChannel } from './controller-channel.ts';
-import { LocalRouter } from './request-router.ts';
+import { LocalCluster } from './local-cluster.ts';
 
-async function startRouter(options: { isController?: boolean; failure?: NetworkError } = {}) {
+async function startCluster(options: { isController?: boolean; failure?: NetworkError } = {}) {
   const broker = await TestBroker.start({
     controller: {
       isActive: options.isController ?? false,
@@ -33,23 +32,16 @@ async function startRouter(options: { isController?: boolean; failure?: NetworkE
       return buildEnvelopeResponse({ throttleTimeMs: 0, topics: [] });
     },
   };
-  const router = new LocalRouter({
+  const cluster = new LocalCluster({
     nodeId: 1,
-    clusterId: () => 'cluster',
     image: () => broker.image,
     dispatcher: broker.dispatcher,
     client: client as unknown as BrokerClient,
     channel: channel as unknown as ControllerChannel,
     isController: () => options.isController ?? false,
     addressOf: (id) => broker.addressOf(id),
-    readiness: () => ({ ready: true, why: 'ready' }),
-    whenReady: async () => true,
-    hasBrokerSession: () => true,
-    hasController: () => true,
-    health: () => ({ ...checkClusterHealth(broker.image, () => 1, []), votes: true, partitionsNotInSync: 0 }),
-    minInsyncReplicas: () => 1,
   });
-  return { broker, router, sent, refusalOf: (response: object) => refusal!(response) };
+  return { broker, cluster, sent, refusalOf: (response: object) => refusal!(response) };
 }
 
 /** Builds the Envelope response that contains the controller's response to CreateTopics. */
@@ -66,39 +58,38 @@ const createOrdersRequest = {
 
 describe('Requests of the HTTP API', () => {
   test.each([
-    undefined,
-    'local',
+    'anyone',
     1,
   ] as const)('a request with destination %s is handled by this broker, and the response has all fields', async (to) => {
-    const { router, sent } = await startRouter();
+    const { cluster, sent } = await startCluster();
 
-    const result = await router.send(metadata, { topics: null }, to);
+    const result = await cluster.send(to, metadata, { topics: null });
 
     expect(result.brokers.map(({ nodeId }) => nodeId)).toEqual([1, 2]);
     expect([result.errorCode, result.throttleTimeMs, sent]).toEqual(['NONE', 0, []]);
   });
 
   test('a request with the id of another broker as its destination is sent once, to that broker', async () => {
-    const { router, sent } = await startRouter();
+    const { cluster, sent } = await startCluster();
 
-    await router.send(metadata, { topics: null }, 2);
+    await cluster.send(2, metadata, { topics: null });
 
     expect(sent).toEqual([{ to: 'localhost:8081', api: 'Metadata' }]);
   });
 
   test('a request to another broker is not retried after a connection reset, because the request may have taken effect (H2)', async () => {
-    const { router, sent } = await startRouter({ failure: new NetworkError('ECONNRESET', 'the connection was reset') });
+    const { cluster, sent } = await startCluster({ failure: new NetworkError('ECONNRESET', 'the connection was reset') });
 
-    const noResponse = router.send(produce, { acks: -1, timeoutMs: 1000, topicData: [] }, 2);
+    const noResponse = cluster.send(2, produce, { acks: -1, timeoutMs: 1000, topicData: [] });
 
     await expect(noResponse).rejects.toMatchObject({ name: 'NetworkError', code: 'ECONNRESET' });
     expect(sent).toEqual([{ to: 'localhost:8081', api: 'Produce' }]);
   });
 
   test('a request to an unregistered broker is rejected (H2)', async () => {
-    const { router, sent } = await startRouter();
+    const { cluster, sent } = await startCluster();
 
-    await expect(router.send(metadata, { topics: null }, 77)).rejects.toMatchObject({ errorName: 'BROKER_NOT_AVAILABLE' });
+    await expect(cluster.send(77, metadata, { topics: null })).rejects.toMatchObject({ errorName: 'BROKER_NOT_AVAILABLE' });
     expect(sent).toEqual([]);
   });
 
@@ -109,9 +100,9 @@ describe('Requests of the HTTP API', () => {
     isController,
     expected,
   }) => {
-    const { router, sent } = await startRouter({ isController });
+    const { cluster, sent } = await startCluster({ isController });
 
-    await router.send(createTopics, createOrdersRequest, 'controller');
+    await cluster.send('controller', createTopics, createOrdersRequest);
 
     expect(sent).toEqual(expected);
   });
@@ -128,26 +119,26 @@ describe('Requests of the HTTP API', () => {
     response,
     expected,
   }) => {
-    const { router, refusalOf } = await startRouter();
-    await router.send(createTopics, createOrdersRequest, 'controller');
+    const { cluster, refusalOf } = await startCluster();
+    await cluster.send('controller', createTopics, createOrdersRequest);
 
     expect(refusalOf(response)).toBe(expected);
   });
 
   test('a Produce request to the local broker returns NOT_LEADER_OR_FOLLOWER if another broker leads the partition', async () => {
-    const { broker, router } = await startRouter();
+    const { broker, cluster } = await startCluster();
     await broker.createTopic('orders', ordersId, [2]);
     const topicData = [{ topicId: ordersId, partitionData: [{ index: 0, records: buildBatch(['a']) }] }];
 
-    const result = await router.send(produce, { acks: -1, timeoutMs: 1000, topicData }, 'local');
+    const result = await cluster.send('anyone', produce, { acks: -1, timeoutMs: 1000, topicData });
 
     expect(result.responses[0]!.partitionResponses[0]!.errorCode).toBe('NOT_LEADER_OR_FOLLOWER');
   });
 
   test('a request to the local broker fails with a NetworkError if the handler returns no response (H1)', async () => {
-    const { router } = await startRouter();
+    const { cluster } = await startCluster();
 
-    const noResponse = router.send(produce, { acks: 0, timeoutMs: 1000, topicData: [] }, 'local');
+    const noResponse = cluster.send('anyone', produce, { acks: 0, timeoutMs: 1000, topicData: [] });
 
     await expect(noResponse).rejects.toMatchObject({ name: 'NetworkError', code: 'ECONNABORTED' });
   });

@@ -1,0 +1,72 @@
+import { isDiskReplaced, lostDirectory } from '#metadata';
+import { KafkaError } from '#protocol';
+import type { ActivityReports } from '#protocol/extensions/broker-report.ts';
+import type { Authorizer } from '#security';
+import type { BrokerClient, CallerIdentity } from '#transport';
+import type { BrokerActivity } from './activity/activity.ts';
+import { requestReport } from './activity/report-request.ts';
+import type { AdvertisedCluster } from './membership/advertised-controller.ts';
+import type { BrokerStatus } from './membership/broker-status.ts';
+import { Caller } from './requests/caller.ts';
+import type { LocalCluster } from './requests/local-cluster.ts';
+import type { Telemetry } from './telemetry.ts';
+
+interface BackendParts {
+  readonly cluster: LocalCluster;
+  readonly advertised: AdvertisedCluster;
+  readonly authorizer: Authorizer;
+  readonly status: BrokerStatus;
+  readonly telemetry: Telemetry;
+  readonly activity: BrokerActivity;
+  readonly client: BrokerClient;
+}
+
+export type BrokerBackend = ReturnType<typeof createHttpBackend>;
+
+/** Everything that a broker gives its HTTP server. The members are described in `HttpBackend` and `BrokerInfo` (http/backend.ts). */
+export function createHttpBackend({ cluster, advertised, authorizer, status, telemetry, activity, client }: BackendParts) {
+  const { services } = telemetry;
+  const hasSession = () => status.hasBrokerSession;
+  const rightsOf = (identity: CallerIdentity) => new Caller(identity, authorizer);
+  return {
+    accessOf: (identity: CallerIdentity) => ({ cluster: cluster.as(identity), sharedCluster: cluster, hasSession }),
+    clusterId: advertised.clusterId,
+    brokers: () => cluster.metadata.brokers.all(),
+    readiness: () => status.readiness(),
+    whenReady: (timeoutMs: number) => status.whenReady(cluster.clock, timeoutMs),
+    broker: {
+      id: cluster.nodeId,
+      quotas: services.quotas,
+      memory: services.memory,
+      logins: services.clientLogins,
+      audit: services.audit,
+      metricsSource: { telemetry, cluster },
+      rightsOf,
+      addressOf: advertised.addressOf,
+      hasController: () => status.hasController,
+      health: () => status.health(),
+      replicaStatus(topic: string, index: number) {
+        const image = cluster.metadata;
+        const partition = image.topics.byName(topic)!.partitions[index]!;
+        const running = partition.replicas.filter((id) => image.brokers.get(id)?.fenced === false);
+        return {
+          minInsyncReplicas: services.configs.minInsyncReplicas(image, topic, index),
+          replaced: running.filter((id) => partition.leader < 0 && isDiskReplaced(image, partition, id)),
+          corrupt: running.filter((id) => partition.directories[partition.replicas.indexOf(id)] === lostDirectory),
+        };
+      },
+      async readReport<Name extends keyof ActivityReports>(
+        identity: CallerIdentity,
+        brokerId: number,
+        name: Name,
+        query: ActivityReports[Name]['query'],
+      ): Promise<ActivityReports[Name]['result']> {
+        rightsOf(identity).authorize('describe', 'cluster');
+        if (brokerId === cluster.nodeId) return activity.report(name, query);
+        const address = cluster.addressOf(brokerId);
+        if (address === undefined) throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${brokerId} is not registered`);
+        return requestReport(name, query, { client, address });
+      },
+    },
+  };
+}

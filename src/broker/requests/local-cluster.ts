@@ -1,0 +1,114 @@
+import type { Cluster, Recipient, SendOptions } from '#client';
+import { requestMetadata } from '#client/metadata.ts';
+import type { MetadataImage } from '#metadata';
+import { type Address, type Clock, NetworkError } from '#platform';
+import { type Api, asKafkaError, KafkaError, type RequestInput, type ResponseOf, withDefaults } from '#protocol';
+import { fetch } from '#protocol/apis/fetch.ts';
+import { shareFetch } from '#protocol/apis/share-fetch.ts';
+import { openAuthorizer } from '#security';
+import { type BrokerClient, brokerPrincipal, type CallerIdentity, checkLogin, isAnonymous, type LiveLogin } from '#transport';
+import { isAudited } from './audited-changes.ts';
+import { Caller } from './caller.ts';
+import type { ControllerChannel } from './controller-channel.ts';
+import { sendToBrokerForCaller, sendToControllerForCaller } from './controller-requests.ts';
+import type { Dispatcher } from './dispatcher.ts';
+
+export interface LocalClusterOptions {
+  readonly nodeId: number;
+  readonly image: () => MetadataImage;
+  readonly dispatcher: Dispatcher;
+  readonly client: BrokerClient;
+  readonly channel: ControllerChannel;
+  readonly isController: () => boolean;
+  readonly addressOf: (brokerId: number) => Address | undefined;
+}
+
+/**
+ * The cluster as seen from inside a broker, for one caller. Requests to this broker go directly to the dispatcher. Other brokers get the
+ * principal of the caller, and authorize it themselves.
+ */
+export class LocalCluster implements Cluster {
+  readonly nodeId: number;
+  readonly clock: Clock;
+  readonly retryTimeoutMs: number;
+  readonly hasLiveMetadata = true;
+  readonly #options: LocalClusterOptions;
+  readonly #login: LiveLogin | undefined;
+  readonly #caller: Caller;
+
+  /** @param client default: the broker itself, which has full access */
+  constructor(options: LocalClusterOptions, client?: CallerIdentity) {
+    const { nodeId, dispatcher } = options;
+    this.nodeId = nodeId;
+    this.clock = dispatcher.clock;
+    this.retryTimeoutMs = options.client.requestTimeoutMs;
+    this.#options = options;
+    this.#login = client?.login;
+    this.#caller = new Caller(client ?? { clientId: `broker-${nodeId}`, principal: brokerPrincipal(nodeId) }, dispatcher.authorizer);
+  }
+
+  /** Returns the cluster that sends requests with the rights of this client, as long as its login is valid. */
+  as(client: CallerIdentity): LocalCluster {
+    return new LocalCluster(this.#options, client);
+  }
+
+  get metadata(): MetadataImage {
+    return this.#options.image();
+  }
+
+  /** The advertised address of a broker. */
+  addressOf(brokerId: number): Address | undefined {
+    return this.#options.addressOf(brokerId);
+  }
+
+  async refresh(names: readonly string[] | null): Promise<void> {
+    checkLogin(this.#login);
+    const isUsable = (topic: string) => this.metadata.topics.byName(topic) !== undefined && this.#caller.mayAsFilter('describe', { topic });
+    // The Metadata handler waits for topics that are being created. It also rejects callers without access, whether the topic exists or not.
+    const others = names?.filter((name) => !isUsable(name)) ?? [];
+    if (others.length > 0) await requestMetadata(this, others);
+  }
+
+  async send<A extends Api>(to: Recipient, api: A, request: RequestInput<A>, options: SendOptions = {}): Promise<ResponseOf<A>> {
+    checkLogin(this.#login);
+    const response = await this.#send(to, api, request, options);
+    // Other responses are still returned, so that the client learns the outcome of its changes.
+    if (api.key === fetch.key || api.key === shareFetch.key) checkLogin(this.#login);
+    return response;
+  }
+
+  #send<A extends Api>(to: Recipient, api: A, request: RequestInput<A>, options: SendOptions): Promise<ResponseOf<A>> {
+    const { client, dispatcher, isController } = this.#options;
+    if (to === 'anyone' || to === this.nodeId || (to === 'controller' && isController())) return this.#here(api, request);
+    if (to === 'controller')
+      return sendToControllerForCaller(this.#caller, { api, version: dispatcher.versionOf(api) }, request, this.#options.channel, options);
+    const address = this.addressOf(to);
+    if (address === undefined)
+      throw new KafkaError('BROKER_NOT_AVAILABLE', `cannot send ${api.name} to broker ${to}: the broker is not registered`);
+    const { timeoutMs, channel = api.name } = options;
+    // The other broker needs the client's principal only for its authorizer and its audit log. Otherwise, the request needs no Envelope.
+    const needsPrincipal = dispatcher.authorizer !== openAuthorizer || !isAnonymous(this.#caller.principal) || isAudited(api);
+    if (this.#caller.brokerId === undefined && needsPrincipal)
+      return sendToBrokerForCaller(this.#caller, { api, version: dispatcher.versionOf(api) }, request, {
+        client,
+        address,
+        channel,
+        timeoutMs,
+      });
+    return client.send(address, api, request, { channel: `http-${channel}`, timeoutMs });
+  }
+
+  async #here<A extends Api>(api: A, request: RequestInput<A>): Promise<ResponseOf<A>> {
+    const { dispatcher } = this.#options;
+    try {
+      const response = await dispatcher.dispatchLocal(api, withDefaults(api.request, request) as never, this.#caller);
+      const { scheduler } = dispatcher.clock;
+      const complete = withDefaults(api.response, response) as ResponseOf<A>;
+      // The caller probably needs even longer to process a long response.
+      await scheduler.pause();
+      return complete;
+    } catch (error) {
+      throw error instanceof NetworkError ? error : asKafkaError(error);
+    }
+  }
+}

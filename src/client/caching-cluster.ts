@@ -1,0 +1,46 @@
+import { type Clock, SingleFlight } from '#platform';
+import type { Api, RequestInput, ResponseOf } from '#protocol';
+import { type MetadataRequestInput, type MetadataResponse, metadata } from '#protocol/apis/metadata.ts';
+import type { Cluster, Recipient, SendOptions } from './cluster.ts';
+import { requestMetadata } from './metadata.ts';
+import { MetadataCache } from './metadata-cache.ts';
+
+/** Base class of the clusters outside a broker. They learn topics and brokers from each Metadata response that they get. */
+export abstract class CachingCluster implements Cluster {
+  readonly clock: Clock;
+  readonly retryTimeoutMs: number;
+  readonly metadata: MetadataCache;
+  readonly hasLiveMetadata = false;
+  /** Running refreshes, by their topics. */
+  readonly #refreshes = new Map<string, { readonly flight: SingleFlight; callers: number }>();
+
+  constructor(clock: Clock, retryTimeoutMs: number) {
+    this.clock = clock;
+    this.retryTimeoutMs = retryTimeoutMs;
+    this.metadata = new MetadataCache(clock);
+  }
+
+  async send<A extends Api>(to: Recipient, api: A, request: RequestInput<A>, options: SendOptions = {}): Promise<ResponseOf<A>> {
+    const response = await this.transmit(to, api, request, options);
+    if (api.key === metadata.key) this.metadata.apply(response as MetadataResponse, (request as MetadataRequestInput).topics === null);
+    return response;
+  }
+
+  async refresh(names: readonly string[] | null): Promise<void> {
+    const key = JSON.stringify(names);
+    const refresh = this.#refreshes.get(key) ?? {
+      flight: new SingleFlight(async () => void (await requestMetadata(this, names))),
+      callers: 0,
+    };
+    this.#refreshes.set(key, refresh);
+    refresh.callers++;
+    try {
+      await refresh.flight.run();
+    } finally {
+      if (--refresh.callers === 0) this.#refreshes.delete(key);
+    }
+  }
+
+  /** Sends a request, as described in {@link Cluster.send}. */
+  protected abstract transmit<A extends Api>(to: Recipient, api: A, request: RequestInput<A>, options: SendOptions): Promise<ResponseOf<A>>;
+}

@@ -1,0 +1,112 @@
+import type { Cluster, KnownBroker } from '#client';
+import type { MetricsSource } from '#metrics';
+import type { Address } from '#platform';
+import type { AclOperation, Resource } from '#protocol';
+import type { ActivityReports } from '#protocol/extensions/broker-report.ts';
+import type { CallerIdentity, MemoryBudget, Principal } from '#transport';
+import type { HttpAudit } from './audit-logins.ts';
+import type { HttpLogins } from './authentication.ts';
+
+/** What an HTTP server runs on: a broker, or a gateway in front of any Kafka cluster. */
+export interface HttpBackend {
+  /** @throws KafkaError SASL_AUTHENTICATION_FAILED if a gateway has no session for the client */
+  accessOf(client: CallerIdentity): ClusterAccess;
+  clusterId(): string | undefined;
+  brokers(): readonly KnownBroker[];
+  /** Whether requests can be served. If not, `why` contains the reason. */
+  readiness(): { ready: boolean; why: string };
+  /** Waits until requests can be served. Returns false after a timeout. */
+  whenReady(timeoutMs: number): Promise<boolean>;
+  /** Absent in a gateway. */
+  readonly broker?: BrokerInfo | undefined;
+}
+
+/** How one HTTP client reaches the cluster. */
+export interface ClusterAccess {
+  /** Sends requests with the rights of the client, as long as its login is valid. */
+  readonly cluster: Cluster;
+  /**
+   * The cluster for work that the client shares with others, such as a batch with records of several clients. It has the rights of the broker,
+   * so its user must authorize each client for each batch. In a gateway, only clients with the same login share it.
+   */
+  readonly sharedCluster: Cluster;
+  /**
+   * Whether the session with the cluster is active: that of a broker with the controller, or that of a login in a gateway. Without it, the
+   * latest records may be unknown. Streams then end, so that their clients connect again.
+   */
+  hasSession(): boolean;
+}
+
+/** What only a broker knows. */
+export interface BrokerInfo {
+  readonly id: number;
+  readonly quotas: ClientQuotas;
+  readonly memory: MemoryBudget;
+  readonly logins: HttpLogins;
+  readonly audit: HttpAudit['log'];
+  readonly metricsSource: MetricsSource;
+  /** Authorizes the actions of a client that do not go through its own {@link Cluster}. */
+  rightsOf(client: CallerIdentity): ClientRights;
+  /**
+   * The advertised address of a broker.
+   * @param local the address of this broker that the client connected to
+   */
+  addressOf(brokerId: number, local?: Address): Address | undefined;
+  /** Whether the cluster has an active controller, as far as this broker knows. */
+  hasController(): boolean;
+  health(): BrokerHealth;
+  /** The partition must exist. */
+  replicaStatus(topic: string, partition: number): ReplicaStatus;
+  /**
+   * Reads a report about a broker and its clients.
+   * @throws KafkaError CLUSTER_AUTHORIZATION_FAILED if the client may not describe the cluster; BROKER_NOT_AVAILABLE; NetworkError
+   */
+  readReport<Name extends keyof ActivityReports>(
+    client: CallerIdentity,
+    brokerId: number,
+    name: Name,
+    query: ActivityReports[Name]['query'],
+  ): Promise<ActivityReports[Name]['result']>;
+}
+
+export interface ClientRights {
+  /** @throws KafkaError if the client is not authorized */
+  authorize(operation: AclOperation, resource: Resource): void;
+  /** For results that only filter a list. The audit log does not contain these denials. */
+  mayAsFilter(operation: AclOperation, resource: Resource): boolean;
+}
+
+/** The quotas of a broker (KIP-13, KIP-124). HTTP clients have the same ones as Kafka clients. */
+export interface ClientQuotas {
+  /** False if no client has a quota. */
+  readonly isActive: boolean;
+  /** How long the client must wait. @param direction undefined to check only the quota of request time */
+  throttleMs(direction: 'produced' | 'fetched' | undefined, client: QuotaClient): number;
+  countBytes(direction: 'produced' | 'fetched', bytes: number, client: QuotaClient): void;
+  countBusyTime(busyMs: number, client: QuotaClient): void;
+}
+
+interface QuotaClient {
+  readonly principal: Principal;
+  readonly clientId: string | null;
+  readonly brokerId: undefined;
+}
+
+/** Problems of the cluster. GET /readyz also shows the other fields that the broker returns. */
+export interface BrokerHealth {
+  /** Describes all problems; undefined if the cluster is healthy. */
+  readonly trouble: string | undefined;
+  readonly partitionsWithoutLeader: number;
+  readonly partitionsBelowMinIsr: number;
+  readonly partitionsUnderReplicated: number;
+}
+
+/** Why the running brokers of a partition may be unable to serve it. */
+export interface ReplicaStatus {
+  /** Effective min.insync.replicas. */
+  readonly minInsyncReplicas: number;
+  /** Brokers that cannot become leader, because they restarted with a different data directory. */
+  readonly replaced: readonly number[];
+  /** Brokers whose log is corrupt. */
+  readonly corrupt: readonly number[];
+}

@@ -1,0 +1,105 @@
+import { type Recipient, RemoteCluster, type RemoteClusterOptions, type SendOptions } from '#client';
+import { NetworkError, securityErrorOf, sleep } from '#platform';
+import { type Api, type ErrorName, KafkaError, type RequestInput, type ResponseOf } from '#protocol';
+import { type MetadataRequestInput, type MetadataResponse, metadata } from '#protocol/apis/metadata.ts';
+import { findTopicChanges, untilKnownToBrokers } from './topic-changes.ts';
+
+/** How long a client waits for a topic that is created automatically. */
+const newTopicTimeoutMs = 2_000;
+const newTopicPollMs = 20;
+const newTopicErrors: ReadonlySet<ErrorName> = new Set<ErrorName>(['LEADER_NOT_AVAILABLE', 'UNKNOWN_TOPIC_OR_PARTITION']);
+
+export interface GatewayClusterOptions extends RemoteClusterOptions {
+  /** Called before each request. @throws KafkaError SASL_AUTHENTICATION_FAILED if the login of this cluster is no longer valid */
+  readonly confirmLogin?: () => Promise<void>;
+  /** Called when the cluster rejects the login of this cluster. Returns the error for the client. */
+  readonly onRejectedLogin: (reason: KafkaError) => KafkaError;
+}
+
+/**
+ * Sends the requests of HTTP clients with the same login to a Kafka cluster. The brokers authorize them. Unlike our brokers, Apache Kafka
+ * responds before all brokers know a change of a topic, so this class waits for that.
+ */
+export class GatewayCluster extends RemoteCluster {
+  /** True after the connections of the login were closed. */
+  isClosed = false;
+  /** Monotonic time of the last request. */
+  lastUsed = 0;
+  readonly #options: GatewayClusterOptions;
+
+  constructor(options: GatewayClusterOptions) {
+    super(options);
+    this.#options = options;
+  }
+
+  override async send<A extends Api>(to: Recipient, api: A, request: RequestInput<A>, given?: SendOptions): Promise<ResponseOf<A>> {
+    this.lastUsed = this.clock.monotonic();
+    await this.#options.confirmLogin?.();
+    const options = { channel: api.name, ...given };
+    if (to === 'controller') {
+      const response = await this.#sendToController(api, request, options);
+      await this.#awaitTopicChanges(api, request, response);
+      return response;
+    }
+    const response = await this.#send(to, api, request, options);
+    if (api.key !== metadata.key) return response;
+    return (await this.#awaitNewTopics(request as MetadataRequestInput, response as MetadataResponse)) as ResponseOf<A>;
+  }
+
+  /**
+   * Waits until the topics exist that a Metadata request creates automatically. Apache Kafka responds before they exist, with the same
+   * error as for topics that it does not create.
+   */
+  async #awaitNewTopics({ topics, allowAutoTopicCreation }: MetadataRequestInput, response: MetadataResponse): Promise<MetadataResponse> {
+    if (topics === null || allowAutoTopicCreation === false) return response;
+    const { clock } = this;
+    const deadline = clock.monotonic() + newTopicTimeoutMs;
+    let latest = response;
+    while (latest.topics.some(({ errorCode }) => newTopicErrors.has(errorCode)) && clock.monotonic() < deadline) {
+      await sleep(clock, newTopicPollMs);
+      latest = await this.send('anyone', metadata, { topics, allowAutoTopicCreation: false });
+    }
+    return latest;
+  }
+
+  /**
+   * Sends a request to the broker with the `controllerId` of the Metadata response, as Java clients do. In a cluster with ZooKeeper, only
+   * this broker accepts the request. In KRaft mode, `controllerId` is any live broker, which forwards the request.
+   */
+  async #sendToController<A extends Api>(api: A, request: RequestInput<A>, options: SendOptions): Promise<ResponseOf<A>> {
+    const { controllerId } = this.metadata;
+    if (controllerId >= 0) {
+      try {
+        return await this.#send(controllerId, api, request, options);
+      } catch (error) {
+        const wasNotSent = error instanceof NetworkError && error.code === 'ECONNREFUSED';
+        if (!wasNotSent && !(error instanceof KafkaError && error.errorName === 'BROKER_NOT_AVAILABLE')) throw error;
+      }
+    }
+    return this.#send('controller', api, request, options);
+  }
+
+  async #send<A extends Api>(to: Recipient, api: A, request: RequestInput<A>, options: SendOptions): Promise<ResponseOf<A>> {
+    try {
+      return await super.send(to, api, request, options);
+    } catch (error) {
+      const reason = findRejectedLogin(error);
+      throw reason === undefined ? error : this.#options.onRejectedLogin(reason);
+    }
+  }
+
+  async #awaitTopicChanges(api: Api, request: unknown, response: unknown): Promise<void> {
+    const changes = findTopicChanges(api, request, response);
+    if (changes.size === 0) return;
+    await this.refresh([...changes.keys()]).catch(() => {});
+    const brokers = this.metadata.brokers.all().map(({ id }) => id);
+    await untilKnownToBrokers(this, brokers, changes);
+    await this.refresh([...changes.keys()]).catch(() => {});
+  }
+}
+
+/** Returns the reason why the cluster rejected a login. Undefined if the error has another cause. */
+export function findRejectedLogin(error: unknown): KafkaError | undefined {
+  const cause = securityErrorOf(error)?.cause;
+  return cause instanceof KafkaError && cause.errorName === 'SASL_AUTHENTICATION_FAILED' ? cause : undefined;
+}
