@@ -3,9 +3,10 @@
  * batch has 16 kB of JSON records before compression, like the batches of a producer with the default batch.size.
  */
 import { parseArgs } from 'node:util';
-import { NodeClock } from '#platform';
+import { finishSteps, NodeClock, type Steps } from '#platform';
 import { buildRecordBatch, type Codec, loadCrc32c } from '#protocol';
 import { defaultLogConfig } from '#storage';
+import { MemoryBudget } from '#transport';
 import { BatchValidator } from '../src/broker/produce/batch-validator.ts';
 import { jsonRecord } from './json-record.ts';
 
@@ -20,7 +21,7 @@ const { values } = parseArgs({
 });
 const recordBytes = Number(values['record-size']);
 const recordCount = Math.max(1, Math.floor(Number(values['batch-size']) / recordBytes));
-const validator = new BatchValidator(new NodeClock());
+const validator = new BatchValidator(new NodeClock(), new MemoryBudget(0).decompression);
 // A broker loads the native code after its start, too.
 loadCrc32c();
 
@@ -44,7 +45,7 @@ function measure(batch: Buffer, seconds: number): { cpuMs: number; batches: numb
   const before = process.cpuUsage();
   const end = performance.now() + seconds * 1000;
   let batches = 0;
-  for (; performance.now() < end; batches++) validator.validate(batch, defaultLogConfig, { apiVersion: 13 });
+  for (; performance.now() < end; batches++) finishSteps(validator.validate(batch, defaultLogConfig, { apiVersion: 13 }) as Steps<Buffer>);
   const { user, system } = process.cpuUsage(before);
   return { cpuMs: (user + system) / 1000, batches };
 }

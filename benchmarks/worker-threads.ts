@@ -5,16 +5,17 @@
 import { createCipheriv, randomBytes } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
-import { NodeClock } from '#platform';
+import { finishSteps, NodeClock, type Steps } from '#platform';
 import { buildRecordBatch, crc32c, loadCrc32c } from '#protocol';
 import { defaultLogConfig } from '#storage';
+import { MemoryBudget } from '#transport';
 import { BatchValidator } from '../src/broker/produce/batch-validator.ts';
 import { jsonRecord } from './json-record.ts';
 
 /** A producer has at most five requests in flight. */
 const maxInFlight = 5;
 const [key, nonce] = [randomBytes(16), randomBytes(12)];
-const validator = new BatchValidator(new NodeClock());
+const validator = new BatchValidator(new NodeClock(), new MemoryBudget(0).decompression);
 
 const tasks = {
   checksum: { codec: 'none', run: (batch: Buffer) => crc32c(batch) },
@@ -40,7 +41,7 @@ if (isMainThread) {
 }
 
 function validate(batch: Buffer): void {
-  validator.validate(batch, defaultLogConfig, { apiVersion: 13 });
+  finishSteps(validator.validate(batch, defaultLogConfig, { apiVersion: 13 }) as Steps<Buffer>);
 }
 
 async function compare(name: TaskName, seconds: number): Promise<void> {

@@ -62,6 +62,13 @@ const reservedApis: { what: string; pattern: RegExp; folders: string[]; allowedI
     folders: filesThatFetch,
     allowedInTestHelpers: true,
   },
+  // All other code reads batches with `RecordBatch.read`, which limits the memory and yields.
+  {
+    what: 'decompression',
+    pattern:
+      /\b(create(Gunzip|Unzip|Inflate\w*|\w+Decompress)|(gunzip|unzip|inflate(Raw)?|(zstd|brotli|lz4|snappy)Decompress)(Sync)?|DecompressionStream)\b/,
+    folders: ['protocol/compression/zlib.ts'],
+  },
   { what: 'performance.now', pattern: /\bperformance\s*\.\s*now\b/, folders: ['platform'] },
   { what: 'process.hrtime', pattern: /\bprocess\s*\.\s*hrtime\b/, folders: ['platform'] },
   { what: 'randomness', pattern: /\b(randomBytes|randomInt|randomUUID|randomFill(Sync)?|getRandomValues)\b/, folders: ['platform'] },

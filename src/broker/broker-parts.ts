@@ -4,7 +4,15 @@ import { produce } from '#protocol/apis/produce.ts';
 import { metadataLogConfig, metadataTopicName, Raft } from '#raft';
 import type { AuditLog, BrokerCredentials } from '#security';
 import { LogDirectory } from '#storage';
-import { BrokerClient, type ClientConnection, type KafkaServer, type KafkaServerOptions, MemoryBudget, type TlsChoices } from '#transport';
+import {
+  BrokerClient,
+  type ClientConnection,
+  type KafkaServer,
+  type KafkaServerOptions,
+  type MemoryAccount,
+  MemoryBudget,
+  type TlsChoices,
+} from '#transport';
 import { ClientProblems } from './activity/client-problems.ts';
 import type { BrokerOptions } from './broker-options.ts';
 import type { BrokerConfig, Endpoint } from './config.ts';
@@ -15,6 +23,7 @@ import { advertisedEndpoints, listenersOf, openListeners } from './listeners/lis
 import { createAuditLog } from './logins/create-authorizer.ts';
 import { createBrokerCredentials } from './membership/create-broker-credentials.ts';
 import { Identity } from './membership/identity.ts';
+import type { MemoryLimits } from './memory-limits.ts';
 import { ClientQuotas } from './quotas/client-quotas.ts';
 import { readStartupSettings, type StartupSettings } from './settings.ts';
 
@@ -58,11 +67,12 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
   const settings = readStartupSettings(configs, platform.memoryBytes);
   Identity.check(platform.disk, config.directory, config.nodeId);
   const incarnationId = platform.random.uuid();
+  const memory = new MemoryBudget(settings.memory.requestBytes, platform.clock.scheduler);
   const logDirectory = await openLogDirectory(
     { ...platform, log: log.child({ part: 'storage' }) },
     config,
     configs,
-    settings,
+    { ...settings.memory.storage, decompression: memory.decompression },
     incarnationId,
   );
   const closing: Pick<BrokerParts, 'logDirectory'> & Partial<BrokerParts> = { logDirectory };
@@ -87,7 +97,6 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
     const problems = new ClientProblems(clock);
     const listeners = listenersOf(config).map(({ name }) => listenerSecurityOf(name, config.properties));
     const audit = createAuditLog(platform, { nodeId: config.nodeId, configs, listeners });
-    const memory = new MemoryBudget(settings.memory.requestBytes, clock.scheduler);
     const servers = await openListeners(config, {
       network,
       disk: platform.settingsDisk ?? platform.disk,
@@ -168,7 +177,7 @@ function openLogDirectory(
   platform: Platform,
   config: BrokerConfig,
   configs: EffectiveConfigs,
-  { memory }: StartupSettings,
+  memory: MemoryLimits['storage'] & { decompression: MemoryAccount },
   incarnationId: string,
 ): Promise<LogDirectory> {
   return LogDirectory.open({
@@ -182,7 +191,7 @@ function openLogDirectory(
     journalFileBytes: platform.disk.isPersistent ? Number(configs.broker(emptyImage, 'log.journal.file.bytes')) : 0,
     maxJournalAppendBytes: Number(configs.broker(emptyImage, 'log.journal.max.append.bytes')),
     setAsideBytes: Number(configs.broker(emptyImage, 'log.set.aside.bytes')),
-    ...memory.storage,
+    ...memory,
   });
 }
 

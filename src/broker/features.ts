@@ -95,14 +95,14 @@ export class Features {
     const { clock, random, log, configs, settings, cluster, replicaManager, quotas, audit, raft, hasBrokerSession, send } = options;
     const { nodeId, image, addressOf } = cluster;
     const { partitions } = replicaManager;
-    const { responses } = options.memory;
+    const { responses, decompression } = options.memory;
     const common = { nodeId, clock, log, configs, image };
 
     const coordinators = new Coordinators(replicaManager, image);
     const logger = log.child({ part: 'coordinators' });
     const coordinator = { ...common, logger, coordinators, memory: options.stateMemory, onFatalError: options.onFatalError };
     const groups = new GroupService({ ...coordinator, random: random.fork('groups'), onRebalance: options.onRebalance });
-    const share = new ShareGroups({ ...coordinator, groups, partitions, send, authorizer: options.authorizer });
+    const share = new ShareGroups({ ...coordinator, groups, partitions, send, decompression, authorizer: options.authorizer });
     const producerIds = new ProducerIdManager(options.allocateProducerIds);
     const transactions = startTransactionCoordinator({
       ...coordinator,
@@ -122,14 +122,20 @@ export class Features {
       newTopics: options.newTopics,
       sendToController: (request) => send(createTopics, request, 'controller', {}),
     });
-    const batchValidator = new BatchValidator(clock, settings.memory.parallelValidations);
+    const batchValidator = new BatchValidator(clock, decompression);
     const fetchSessions = new FetchSessions({
       random: random.fork('fetch-sessions'),
       now: () => clock.monotonic(),
       slots: settings.fetchSessionSlots,
       maxPartitions: settings.memory.sessionPartitions,
     });
-    const clientMetrics = new ClientMetrics({ clock, random: random.fork('client-metrics'), image, maxBytes: settings.telemetryMaxBytes });
+    const clientMetrics = new ClientMetrics({
+      clock,
+      random: random.fork('client-metrics'),
+      image,
+      maxBytes: settings.telemetryMaxBytes,
+      memory: decompression,
+    });
 
     const { controller, deadBrokerDetector, logDirectory, brokerAuthenticator, clientLogins, certificates } = options;
     const { logs: localLogs, throttles } = replicaManager;

@@ -22,8 +22,6 @@ export interface MemoryLimits {
    * expire early.
    */
   readonly storage: { readonly tailCacheBytes: number; readonly maxProducers: number };
-  /** Maximum number of large compressed batches that are validated at the same time. Each can need 100 times `max.message.bytes`. */
-  readonly parallelValidations: number;
   /** Maximum total number of partitions in all fetch sessions. */
   readonly sessionPartitions: number;
   /** Memory for the state of groups and transactions. */
@@ -44,7 +42,6 @@ export function readMemoryLimits(configs: EffectiveConfigs, availableBytes: numb
       tailCacheBytes: Math.min(totalBytes / 16, maxTailCacheBytes),
       maxProducers: Math.min(Math.floor(totalBytes / (4 * 1024)), maxProducers),
     },
-    parallelValidations: totalBytes < 1024 * MiB ? 1 : 2,
     sessionPartitions: Math.min(Math.floor(totalBytes / (8 * 1024)), maxSessionPartitions),
     coordinatorBytes: Math.min(totalBytes / 8, maxCoordinatorBytes),
   };

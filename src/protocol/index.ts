@@ -13,8 +13,11 @@ export {
 } from './acl-codes.ts';
 export { type ApiName, apiNames } from './api-names.ts';
 export { allApis, apiByKey } from './apis/index.ts';
-export { compressInBackground, decompressInBackground, type RunSteps } from './compression/background.ts';
-export { type Codec, codecById, codecId, compress, decompress, requireCodec } from './compression/codec.ts';
+export { type Codec, codecById, codecId, requireCodec } from './compression/codec.ts';
+export { compress } from './compression/compressor.ts';
+export { Decompressor } from './compression/decompressor.ts';
+export { isTooLargeError, MalformedDataError } from './compression/failures.ts';
+export { type DecompressionAccount, type MemoryLease, maxLeaseBytes, withMemory } from './compression/memory.ts';
 export { crc32c, loadCrc32c } from './crc32c.ts';
 export {
   asKafkaError,
@@ -53,11 +56,13 @@ export {
 } from './records/control.ts';
 export { recordBatchHeaderSize } from './records/layout.ts';
 export { maxOffset, minOffset } from './records/offsets.ts';
-export type { LogRecord, RecordContent, RecordSummary } from './records/read-records.ts';
+export type { LogRecord, RawRecord, RecordReader, RecordSummary } from './records/read-records.ts';
 export { RecordBatch } from './records/record-batch.ts';
 export { RecordBatchBuilder } from './records/record-batch-builder.ts';
+export { filterBatch, recompressBatch } from './records/rewrite.ts';
 export { addToSequence } from './records/sequence.ts';
 export { VarintReader, writeVarint, writeVarlong } from './records/varint.ts';
+export type { RecordContent } from './records/whole-records.ts';
 export {
   type Api,
   type DecodedOf,

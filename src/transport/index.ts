@@ -18,7 +18,7 @@ export {
 } from './listener-security.ts';
 export type { ListenerTls } from './listener-tls.ts';
 export { certificateLogin, checkLogin, expiringLogin, type LiveLogin, permanentLogin } from './live-login.ts';
-export { type MemoryAccount, MemoryBudget } from './memory-budget.ts';
+export { MemoryAccount, MemoryBudget } from './memory-budget.ts';
 export { anonymous, brokerIdOf, brokerPrincipal, isAnonymous, type Principal } from './principal.ts';
 export { RequestCounts } from './request-counts.ts';
 export type { SaslClient, SaslExchange } from './sasl-login.ts';

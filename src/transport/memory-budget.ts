@@ -7,6 +7,9 @@ export const smallRequestBytes = 64 * 1024;
 /** Reservations above this size are large: they must leave a quarter of the account free for smaller ones. */
 const largeReservationBytes = 1.5 * 1024 * 1024;
 
+/** One batch can get half of it, which is enough for the largest record that HTTP returns. */
+const minDecompressionBytes = 80 * 1024 * 1024;
+
 /**
  * Memory budget of a broker for requests and responses. Kafka requests, Kafka responses and HTTP bodies have separate accounts, so that
  * none of them can block the others.
@@ -21,6 +24,8 @@ export class MemoryBudget {
   readonly http: MemoryAccount;
   /** Kafka requests and responses of connections that have not logged in. They count towards no account. */
   readonly logins: LoginBudget;
+  /** Decompression and recompression, in addition to {@link limitBytes}. This work holds request memory, so it must not wait for that. */
+  readonly decompression: MemoryAccount;
 
   /** @param scheduler see {@link MemoryAccount} */
   constructor(limitBytes: number, scheduler?: Scheduler) {
@@ -29,6 +34,7 @@ export class MemoryBudget {
     this.responses = new MemoryAccount(limitBytes / 4, scheduler);
     this.http = new MemoryAccount(limitBytes / 4, scheduler);
     this.logins = new LoginBudget(limitBytes / 16);
+    this.decompression = new MemoryAccount(Math.max(limitBytes, minDecompressionBytes), scheduler);
   }
 }
 

@@ -1,6 +1,6 @@
 import type { MetadataImage } from '#metadata';
-import { type Clock, type Random, Semaphore, type Steps } from '#platform';
-import { codecById, decompressInBackground, KafkaError, requireCodec, zeroUuid } from '#protocol';
+import { type Clock, type Random, Semaphore } from '#platform';
+import { codecById, type DecompressionAccount, Decompressor, KafkaError, requireCodec, withMemory, zeroUuid } from '#protocol';
 import type { PushTelemetryRequest } from '#protocol/apis/push-telemetry.ts';
 import type { ClientConnection } from '#transport';
 import type { Caller } from '../requests/caller.ts';
@@ -42,6 +42,7 @@ export interface ReportedMetrics {
 export class ClientMetrics {
   readonly #clock: Clock;
   readonly #random: Random;
+  readonly #memory: DecompressionAccount;
   readonly #subscriptions: Subscriptions;
   /** Maximum size of the metrics in a request, before and after decompression. */
   readonly maxBytes: number;
@@ -52,7 +53,8 @@ export class ClientMetrics {
   /** Payloads are decoded one after the other, so that they need little memory. */
   readonly #decoding = new Semaphore(1);
 
-  constructor(options: { clock: Clock; random: Random; image: () => MetadataImage; maxBytes: number }) {
+  constructor(options: { clock: Clock; random: Random; image: () => MetadataImage; maxBytes: number; memory: DecompressionAccount }) {
+    this.#memory = options.memory;
     this.#clock = options.clock;
     this.#random = options.random;
     this.#subscriptions = new Subscriptions(options.image);
@@ -156,10 +158,13 @@ export class ClientMetrics {
   }
 
   async #decode({ compressionType, metrics }: PushTelemetryRequest): Promise<ClientMetric[]> {
-    const run = async <Result>(steps: Steps<Result>) => this.#clock.scheduler.run(steps);
+    const { maxBytes } = this;
+    const decoding = withMemory(this.#memory, function* (memory) {
+      const payload = yield* new Decompressor(requireCodec(compressionType), metrics, memory, maxBytes).readAll();
+      return yield* decodeMetrics(payload, maxSeriesPerClient + 1);
+    });
     try {
-      const payload = await decompressInBackground(requireCodec(compressionType), metrics, this.maxBytes, run);
-      return await run(decodeMetrics(payload, maxSeriesPerClient + 1));
+      return await this.#clock.scheduler.run(decoding);
     } catch (cause) {
       throw new KafkaError('INVALID_RECORD', `the metrics cannot be decoded: ${(cause as Error).message}`, { cause });
     }

@@ -1,48 +1,88 @@
+import { randomBytes } from 'node:crypto';
+import { constants, zstdCompressSync } from 'node:zlib';
+import { snappyCompress } from '@platformatic/wasm-utils';
 import { describe, expect, test } from 'vitest';
 import { NodeClock } from '#platform';
-import { buildRecordBatch, type Codec, compress, RecordBatch } from '#protocol';
+import { buildRecordBatch, type Codec, compress, RecordBatch, type RecordInput, recordBatchHeaderSize } from '#protocol';
 import { defaultLogConfig, type LogConfig } from '#storage';
+import { MemoryAccount } from '#transport';
 import { BatchValidator } from './batch-validator.ts';
 
+const MiB = 1024 * 1024;
 const codecs = ['gzip', 'snappy', 'lz4', 'zstd'] as const;
+const clock = new NodeClock();
 const now = Date.now();
 const source = { apiVersion: 13 };
-const validate = (batch: RecordBatch, config: Partial<LogConfig> = {}) =>
-  new BatchValidator(new NodeClock()).validate(batch.buffer, { ...defaultLogConfig, ...config }, source);
+const largeTopic = { maxMessageBytes: 100_000_000 };
 
-/** Builds a batch of 30,000 records with 3 MB of content, which compresses well. */
-function buildLargeBatch(compression: Codec): RecordBatch {
-  const records = Array.from({ length: 30_000 }, (_, index) => ({ key: 'k', value: Buffer.alloc(90), timestamp: now + (index % 7) }));
-  return new RecordBatch(buildRecordBatch({ records, compression }));
+/** An account that remembers its highest use. */
+class WatchedAccount extends MemoryAccount {
+  peakBytes = 0;
+
+  override tryReserve(bytes: number): boolean {
+    const isReserved = super.tryReserve(bytes);
+    this.peakBytes = Math.max(this.peakBytes, this.usedBytes);
+    return isReserved;
+  }
 }
 
+function stepsOf(batch: Buffer, config: Partial<LogConfig> = {}, account = new WatchedAccount(32 * MiB)) {
+  return new BatchValidator(clock, account).validate(batch, { ...defaultLogConfig, ...config }, source);
+}
+
+const validate = async (...input: Parameters<typeof stepsOf>) => clock.scheduler.run(stepsOf(...input));
+const build = (compression: Codec, records: RecordInput[]) => buildRecordBatch({ records, compression, timestamp: now });
+
+/** An uncompressed batch of 30,000 records with 3 MB of content, which compresses well. */
+const plain = build(
+  'none',
+  Array.from({ length: 30_000 }, (_, index) => ({ key: 'k', value: Buffer.alloc(90), timestamp: now + (index % 7) })),
+);
+const contentOf = (uncompressed: Buffer) => uncompressed.subarray(recordBatchHeaderSize);
+const withData = (codec: Codec, data: Buffer, batch = plain) => new RecordBatch(batch).withCompressedRecords(codec, data);
+const largeRecord = build('none', [{ key: 'k', value: Buffer.alloc(24 * MiB) }]);
+
 describe.each(codecs)('a large %s batch', (codec) => {
-  test('is validated in the background and not changed', async () => {
-    const batch = buildLargeBatch(codec);
+  const batch = withData(codec, compress(codec, contentOf(plain)));
+  const largeBatch = withData(codec, compress(codec, contentOf(largeRecord)), largeRecord);
 
-    const validated = validate(batch);
-
-    expect(validated).toBeInstanceOf(Promise);
-    expect(await validated).toBe(batch.buffer);
+  test('is validated in many steps and not changed', async () => {
+    expect([...stepsOf(batch)].length).toBeGreaterThan(10);
+    expect(await validate(batch)).toBe(batch);
   });
 
   test('is rejected if its last record is malformed', async () => {
-    const batch = buildLargeBatch(codec);
-    const malformed = compress(codec, batch.content().bytes.subarray(0, -1));
+    const malformed = withData(codec, compress(codec, contentOf(plain).subarray(0, -1)));
 
-    const validated = validate(new RecordBatch(batch.withCompressedRecords(codec, malformed)));
-
-    await expect(validated).rejects.toMatchObject({ errorName: 'INVALID_RECORD' });
+    await expect(validate(malformed)).rejects.toMatchObject({ errorName: 'INVALID_RECORD' });
   });
 
   test.each(codecs)('is recompressed if compression.type requires %s', async (compressionType) => {
-    const batch = buildLargeBatch(codec);
+    const converted = await validate(batch, { compressionType });
 
-    const converted = new RecordBatch(await validate(batch, { compressionType }));
+    expect(new RecordBatch(converted).compression).toBe(compressionType);
+    expect((await validate(converted, { ...largeTopic, compressionType: 'uncompressed' })).equals(plain)).toBe(true);
+  });
 
-    expect(converted.compression).toBe(compressionType);
-    expect(converted.isValidCrc()).toBe(true);
-    expect(converted.content().bytes.equals(batch.content().bytes)).toBe(true);
+  test('is validated in 3 MiB of memory, even if a record is larger than the account', async () => {
+    const account = new WatchedAccount(8 * MiB);
+
+    expect(await validate(largeBatch, largeTopic, account)).toBe(largeBatch);
+    expect(account.peakBytes).toBeGreaterThan(0);
+    expect(account.peakBytes).toBeLessThan(3 * MiB);
+    expect(account.usedBytes).toBe(0);
+  });
+
+  test.each([
+    { config: { compressionType: 'uncompressed' }, what: 'its uncompressed copy' },
+    { config: { cleanupPolicy: ['compact'] }, what: 'the compaction of its record' },
+  ] satisfies { config: Partial<LogConfig>; what: string }[])('is rejected if $what needs more memory than the broker has', async ({
+    config,
+  }) => {
+    const account = new WatchedAccount(32 * MiB);
+
+    await expect(validate(largeBatch, { ...largeTopic, ...config }, account)).rejects.toThrow('memory.max.bytes');
+    expect(account.usedBytes).toBe(0);
   });
 });
 
@@ -51,43 +91,67 @@ test.each([
   'lz4',
   'zstd',
 ] as const)('a %s batch that decompresses to more than 100 times max.message.bytes is rejected', async (codec) => {
-  const zeros = compress(codec, Buffer.alloc(6_000_000));
-  const bomb = new RecordBatch(buildLargeBatch(codec).withCompressedRecords(codec, zeros));
+  const bomb = build(codec, [{ value: Buffer.alloc(6_000_000) }]);
 
-  await expect(validate(bomb, { maxMessageBytes: 30_000 })).rejects.toMatchObject({ errorName: 'MESSAGE_TOO_LARGE' });
+  await expect(validate(bomb, { maxMessageBytes: 30_000 })).rejects.toThrow('larger than 4048576 bytes when decompressed');
 });
 
-test('an uncompressed batch with many small records is validated in the background and not changed', async () => {
-  const batch = new RecordBatch(buildRecordBatch({ records: Array.from({ length: 50_000 }, () => ({ value: '', timestamp: now })) }));
+const withWindow = (bytes: Buffer, windowLog: number) => zstdCompressSync(bytes, { params: { [constants.ZSTD_c_windowLog]: windowLog } });
 
-  const validated = validate(batch);
+test.each([
+  { what: 'a zstd window', codec: 'zstd', data: () => withWindow(contentOf(largeRecord), 24) },
+  { what: 'a zstd frame with a single segment', codec: 'zstd', data: () => withWindow(contentOf(largeRecord), 27) },
+  {
+    what: 'the window of a later zstd frame',
+    codec: 'zstd',
+    data: () => Buffer.concat([zstdCompressSync(''), withWindow(contentOf(largeRecord), 24)]),
+  },
+  { what: 'a raw snappy block', codec: 'snappy', data: () => snappyCompress(contentOf(largeRecord)) },
+] as const)('$what counts as memory', async ({ codec, data }) => {
+  const batch = withData(codec, data(), largeRecord);
 
-  expect(validated).toBeInstanceOf(Promise);
-  expect(await validated).toBe(batch.buffer);
+  await expect(validate(batch, largeTopic)).rejects.toThrow('memory.max.bytes');
+  expect(await validate(batch, largeTopic, new WatchedAccount(64 * MiB))).toBe(batch);
 });
 
-test('a small batch is validated synchronously', () => {
-  const batch = buildRecordBatch({ records: [{ value: 'x', timestamp: now }], compression: 'zstd' });
+test('the highest zstd level does not need the memory of its own window and tables', async () => {
+  const batch = build('lz4', [{ value: randomBytes(300_000) }]);
+  const before = process.resourceUsage().maxRSS;
 
-  expect(validate(new RecordBatch(batch))).toBe(batch);
+  await validate(batch, { compressionType: 'zstd', compressionLevel: 22 });
+
+  expect(process.resourceUsage().maxRSS - before).toBeLessThan(100 * 1024);
+});
+
+test.each([
+  { what: 'a million headers', batch: () => build('zstd', [{ value: null, headers: Array(1_000_000).fill({ key: '', value: null }) }]) },
+  {
+    what: 'a thousand empty frames',
+    batch: () => withData('zstd', Buffer.concat([...Array(1_000).fill(zstdCompressSync('')), zstdCompressSync(contentOf(plain))])),
+  },
+])('a batch with $what is validated in many steps', ({ batch }) => {
+  expect([...stepsOf(batch())].length).toBeGreaterThan(1_000);
+});
+
+test.each(['none', ...codecs] as const)('a small %s batch is validated in at most one step, without waiting', (codec) => {
+  const steps = [...stepsOf(build(codec, [{ value: 'x' }]))];
+
+  expect(steps).toEqual(codec === 'none' ? [] : [undefined]);
 });
 
 test('a batch with invalid data after its first zstd frame is rejected with UNKNOWN_SERVER_ERROR', async () => {
-  const batch = buildLargeBatch('zstd');
-  const records = Buffer.concat([batch.compressedRecords, Buffer.alloc(30, 0x99)]);
+  const data = Buffer.concat([compress('zstd', contentOf(plain)), Buffer.alloc(30, 0x99)]);
 
-  const validated = validate(new RecordBatch(batch.withCompressedRecords('zstd', records)));
-
-  await expect(validated).rejects.toMatchObject({ errorName: 'UNKNOWN_SERVER_ERROR' });
+  await expect(validate(withData('zstd', data))).rejects.toMatchObject({ errorName: 'UNKNOWN_SERVER_ERROR' });
 });
 
-test('eight concurrent decompression bombs are rejected, and are not all decompressed at the same time', async () => {
-  const bomb = new RecordBatch(buildLargeBatch('zstd').withCompressedRecords('zstd', compress('zstd', Buffer.alloc(300_000_000))));
-  const validator = new BatchValidator(new NodeClock());
-  const before = process.memoryUsage().rss;
+test('batches that together need more memory than the account are all validated, within the account', async () => {
+  const batch = withData('zstd', withWindow(contentOf(largeRecord), 23), largeRecord);
+  const account = new WatchedAccount(24 * MiB);
 
-  const results = await Promise.allSettled(Array.from({ length: 8 }, () => validator.validate(bomb.buffer, defaultLogConfig, source)));
+  const validated = await Promise.all(Array.from({ length: 12 }, () => validate(batch, largeTopic, account)));
 
-  expect(results.map((result) => result.status === 'rejected' && result.reason.errorName)).toEqual(Array(8).fill('MESSAGE_TOO_LARGE'));
-  expect(process.memoryUsage().rss - before).toBeLessThan(600_000_000);
+  expect(validated.every((each) => each === batch)).toBe(true);
+  expect(account.peakBytes).toBeLessThanOrEqual(24 * MiB);
+  expect(account.usedBytes).toBe(0);
 });

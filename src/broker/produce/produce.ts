@@ -152,7 +152,7 @@ function appendToPartition(
     const source = { apiVersion: context.apiVersion, onLogAppendTime: () => warnAboutTimestampType(context, dependencies) };
     const appended = validateAndAppend(
       connection,
-      () => dependencies.batchValidator.validate(requested.records, partition.log.config, source),
+      () => dependencies.clock.scheduler.run(dependencies.batchValidator.validate(requested.records, partition.log.config, source)),
       (records) => {
         authorizeAgain(name, context);
         const batch = new RecordBatch(records);

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { type Clock, NodeClock } from '#platform';
+import { finishSteps, type Steps } from '#platform';
 import { buildRecordBatch, type Codec, compress, RecordBatch } from '#protocol';
 import { defaultLogConfig, type LogConfig } from '#storage';
+import { MemoryBudget } from '#transport';
 import { BatchValidator } from './batch-validator.ts';
 
 const now = 1_700_000_000_000;
@@ -23,10 +24,9 @@ function batchOf(records: readonly number[] | Buffer, { count = 1, codec = 'none
   return batch;
 }
 
-/** Validates a small batch. */
 function validate(batch: Buffer, config: Partial<LogConfig> = {}, apiVersion = 13): Buffer {
-  const validator = new BatchValidator({ now: () => now } as Clock);
-  return validator.validate(batch, { ...defaultLogConfig, ...config }, { apiVersion }) as Buffer;
+  const validator = new BatchValidator({ now: () => now }, new MemoryBudget(0).decompression);
+  return finishSteps(validator.validate(batch, { ...defaultLogConfig, ...config }, { apiVersion }) as Steps<Buffer>);
 }
 
 describe.each(codecs)('a produced batch with compression %s', (codec) => {
@@ -47,13 +47,10 @@ describe.each(codecs)('a produced batch with compression %s', (codec) => {
     expect(() => validate(batchOf(records, { codec, count }))).toThrow(expect.objectContaining({ errorName: 'INVALID_RECORD' }));
   });
 
-  test('is rejected with INVALID_RECORD if it has one record, declared as 2^31-1', async () => {
-    const validator = new BatchValidator(new NodeClock());
+  test('is rejected with INVALID_RECORD if it has one record, declared as 2^31-1', () => {
     const batch = batchOf(recordAt(0), { codec, count: 0x7fffffff });
 
-    await expect(async () => validator.validate(batch, defaultLogConfig, { apiVersion: 13 })).rejects.toMatchObject({
-      errorName: 'INVALID_RECORD',
-    });
+    expect(() => validate(batch)).toThrow(expect.objectContaining({ errorName: 'INVALID_RECORD' }));
   });
 
   test('gets the highest timestamp of its records in the header, and the original batch is not changed', () => {

@@ -3,9 +3,12 @@
  * in Kafka. The log checks the rest, because it depends on the log's state: producer epoch, sequence number and segment.bytes.
  */
 import type { Steps } from '#platform';
-import { expectedEndOffsetOf, KafkaError, type LogRecord, type RecordBatch, type RecordContent, type RecordSummary } from '#protocol';
+import { expectedEndOffsetOf, KafkaError, type MemoryLease, type RecordBatch, type RecordReader, type RecordSummary } from '#protocol';
 import { checkBatchSize, type LogConfig } from '#storage';
 import { InvalidRecordsError, maxListedRecords, type RecordError } from './record-errors.ts';
+
+/** To limit the CPU time, a batch may decompress to this factor times `max.message.bytes`, plus 1 MiB. */
+const maxDecompressionRatio = 100;
 
 /** The circumstances in which a batch is produced. */
 export interface RuleContext {
@@ -15,6 +18,8 @@ export interface RuleContext {
   readonly apiVersion: number;
   /** Time of the broker, in milliseconds since 1970. */
   readonly now: number;
+  /** Memory that this broker can use for one batch. */
+  readonly maxMemoryBytes: number;
 }
 
 /** Checks a batch before its records are decompressed. @throws KafkaError */
@@ -24,16 +29,16 @@ type HeaderRule = (batch: RecordBatch, context: RuleContext) => void;
 type SummaryRule = (batch: RecordBatch, summary: RecordSummary, context: RuleContext) => void;
 
 /** Returns the reason why a record is invalid; undefined if the record is valid. */
-type RecordCheck = (record: LogRecord) => Omit<RecordError, 'batchIndex'> | undefined;
+type RecordCheck = (record: Pick<RecordReader, 'timestamp' | 'hasKey'>) => Omit<RecordError, 'batchIndex'> | undefined;
 
 /**
- * Returns a check for each record of a batch. Decoding records is slow, so a rule returns undefined if the topic's configuration or the
+ * Returns a check for each record of a batch. The checks need a second pass, so a rule returns undefined if the topic's configuration or the
  * summary shows that all records pass.
  */
 type RecordRule = (summary: RecordSummary, context: RuleContext) => RecordCheck | undefined;
 
 const headerRules: readonly HeaderRule[] = [requireIntactBatch, requireBaseOffsetZero, requireCodecOfApiVersion, limitBatchSize];
-const summaryRules: readonly SummaryRule[] = [requireConsecutiveOffsets, limitDecompressedRecordSize];
+const summaryRules: readonly SummaryRule[] = [requireConsecutiveOffsets, limitDecompressedRecordSize, limitCompactedRecordSize];
 const recordRules: readonly RecordRule[] = [requireKeyInCompactedTopic, limitTimestamp];
 
 /** Applies the header rules. @throws KafkaError CORRUPT_MESSAGE, INVALID_RECORD, UNSUPPORTED_COMPRESSION_TYPE, MESSAGE_TOO_LARGE */
@@ -44,36 +49,34 @@ export function checkHeader(batch: RecordBatch, context: RuleContext): void {
 /**
  * Checks that all records are well-formed, because a malformed record would stop every consumer of the partition. Then applies the summary
  * rules and the record rules.
- * @throws KafkaError INVALID_RECORD, INVALID_TIMESTAMP
+ * @throws KafkaError INVALID_RECORD, INVALID_TIMESTAMP, MESSAGE_TOO_LARGE
  */
-export function* checkRecords(batch: RecordBatch, content: RecordContent, context: RuleContext): Steps<RecordSummary> {
-  const summary = yield* batch.summarize(content);
+export function* checkRecords(batch: RecordBatch, memory: MemoryLease, context: RuleContext): Steps<RecordSummary> {
+  const reader = batch.read(memory, context.config.maxMessageBytes * maxDecompressionRatio + 1024 * 1024);
+  const summary = yield* reader.summarize();
+  reader.content.close();
   for (const rule of summaryRules) rule(batch, summary, context);
   const checks: RecordCheck[] = [];
   for (const rule of recordRules) {
     const check = rule(summary, context);
     if (check !== undefined) checks.push(check);
   }
-  if (checks.length > 0) yield* checkEachRecord(batch.records(content), checks);
+  if (checks.length > 0) yield* checkEachRecord(batch.read(memory), checks);
   return summary;
 }
 
-const recordsPerStep = 1000;
-
 /** Rejects the whole batch if any record is invalid. @throws InvalidRecordsError with the first violation of each record (KIP-467) */
-function* checkEachRecord(records: Iterable<LogRecord>, checks: readonly RecordCheck[]): Steps<void> {
+function* checkEachRecord(reader: RecordReader, checks: readonly RecordCheck[]): Steps<void> {
   const recordErrors: RecordError[] = [];
-  let batchIndex = 0;
-  for (const record of records) {
+  while (recordErrors.length < maxListedRecords && (yield* reader.next())) {
     for (const check of checks) {
-      const violation = check(record);
+      const violation = check(reader);
       if (violation === undefined) continue;
-      recordErrors.push({ batchIndex, ...violation });
+      recordErrors.push({ batchIndex: reader.count - 1, ...violation });
       break;
     }
-    if (recordErrors.length === maxListedRecords) break;
-    if (++batchIndex % recordsPerStep === 0) yield;
   }
+  reader.content.close();
   if (recordErrors.length > 0) throw new InvalidRecordsError(recordErrors);
 }
 
@@ -109,9 +112,19 @@ function limitDecompressedRecordSize({ compression }: RecordBatch, { maxRecordBy
     );
 }
 
+/** The cleaner holds each record in memory, and needs the other half for its codecs. */
+function limitCompactedRecordSize({ compression }: RecordBatch, { maxRecordBytes }: RecordSummary, context: RuleContext): void {
+  const maxBytes = Math.floor(context.maxMemoryBytes / 2);
+  if (compression !== 'none' && maxRecordBytes > maxBytes && context.config.cleanupPolicy.includes('compact'))
+    throw new KafkaError(
+      'MESSAGE_TOO_LARGE',
+      `a record has ${maxRecordBytes} uncompressed bytes, but this broker can compact only records of ${maxBytes} bytes; see memory.max.bytes`,
+    );
+}
+
 function requireKeyInCompactedTopic({ hasNullKey }: RecordSummary, { config }: RuleContext): RecordCheck | undefined {
   if (!hasNullKey || !config.cleanupPolicy.includes('compact')) return undefined;
-  return ({ key }) => (key === null ? { errorName: 'INVALID_RECORD', message: 'Records in a compacted topic must have a key' } : undefined);
+  return ({ hasKey }) => (hasKey ? undefined : { errorName: 'INVALID_RECORD', message: 'Records in a compacted topic must have a key' });
 }
 
 /** Applies message.timestamp.before.max.ms and message.timestamp.after.max.ms to the records that have a timestamp. */

@@ -1,15 +1,19 @@
 import type { DeadLetters, SharePartitionKey } from '#coordinators';
 import { type EffectiveConfigs, isInternalTopic, type MetadataImage, type TopicImage } from '#metadata';
-import { type Clock, type Logger, NetworkError, sleep } from '#platform';
+import { type Clock, type Logger, NetworkError, type Steps, sleep } from '#platform';
 import {
   asKafkaError,
   batchesIn,
   buildRecordBatch,
+  type DecompressionAccount,
   isRetriable,
+  isTooLargeError,
   KafkaError,
   type LogRecord,
+  type MemoryLease,
   type RecordBatch,
   type RecordInput,
+  withMemory,
 } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { produce } from '#protocol/apis/produce.ts';
@@ -18,6 +22,8 @@ import { findIndirectReader } from './dead-letter-access.ts';
 import type { ShareStateClientOptions } from './share-state-client.ts';
 
 const requestTimeoutMs = 10_000;
+/** Limit for the keys and values of one request, even if max.message.bytes is higher. */
+const maxContentBytes = 16 * 1024 * 1024;
 const minRetryMs = 100;
 const maxRetryMs = 10_000;
 const maxRecords = 500;
@@ -25,6 +31,7 @@ const maxRecords = 500;
 export interface DeadLetterTopicsOptions {
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly decompression: DecompressionAccount;
   readonly configs: EffectiveConfigs;
   readonly image: () => MetadataImage;
   readonly authorizer: Authorizer;
@@ -95,7 +102,9 @@ export class DeadLetterTopics {
     const maxBytes = configs.topicNumber(image(), topic.name, 'max.message.bytes');
     const origin = { groupId, topic: image().topics.byId(topicId)?.name ?? topicId, partition };
     const mayCopy = this.#mayCopy(groupId, origin.topic, topic.name);
-    const contents = mayCopy ? await readContents(source, letters, maxBytes) : { byOffset: new Map(), count: letters.length };
+    const contents = mayCopy
+      ? await readContents(source, letters, Math.min(maxBytes, maxContentBytes), this.#options)
+      : { byOffset: new Map(), count: letters.length };
     const encode = (count: number, hasContents: boolean) =>
       buildRecordBatch({
         records: letters
@@ -173,7 +182,12 @@ interface Contents {
 }
 
 /** @param maxBytes limit for the result, and for the content of a compressed batch */
-async function readContents(source: DeadLetterSource, letters: readonly DeadLetter[], maxBytes: number): Promise<Contents> {
+async function readContents(
+  source: DeadLetterSource,
+  letters: readonly DeadLetter[],
+  maxBytes: number,
+  { clock, decompression }: DeadLetterTopicsOptions,
+): Promise<Contents> {
   const byOffset = new Map<bigint, RecordContents>();
   let count = 0;
   for (let bytes = 0; count < letters.length && bytes < maxBytes; ) {
@@ -183,8 +197,8 @@ async function readContents(source: DeadLetterSource, letters: readonly DeadLett
       const wanted = new Set<bigint>();
       for (; count < letters.length && letters[count]!.offset <= batch.lastOffset; count++) wanted.add(letters[count]!.offset);
       if (wanted.size === 0) continue;
-      for (const { offset, key, value } of recordsOf(batch, maxBytes)) {
-        if (!wanted.has(offset)) continue;
+      const decoding = withMemory(decompression, (memory) => decodeWanted(batch, wanted, maxBytes, memory));
+      for (const { offset, key, value } of await clock.scheduler.run(decoding)) {
         bytes += (key?.length ?? 0) + (value?.length ?? 0);
         byOffset.set(offset, { key, value });
       }
@@ -204,12 +218,25 @@ async function readOrEmpty(source: DeadLetterSource, offset: bigint): Promise<Bu
   }
 }
 
-/** Decodes the records of a batch. Returns none if they are larger than `maxBytes` after decompression. */
-function recordsOf(batch: RecordBatch, maxBytes: number): Iterable<LogRecord> {
+/** Decodes some records of a batch. Returns none if the batch is larger than `maxBytes` after decompression. */
+function* decodeWanted(
+  batch: RecordBatch,
+  wanted: ReadonlySet<bigint>,
+  maxBytes: number,
+  memory: MemoryLease,
+): Steps<Omit<LogRecord, 'headers'>[]> {
+  const reader = batch.read(memory, maxBytes);
+  const records: Omit<LogRecord, 'headers'>[] = [];
   try {
-    return batch.records(batch.content(maxBytes));
+    while (yield* reader.next()) {
+      if (!wanted.has(reader.offset)) continue;
+      memory.add(reader.size);
+      const { headers: _, ...record } = yield* reader.decode();
+      records.push(record);
+    }
+    return records;
   } catch (error) {
-    if (asKafkaError(error).errorName === 'MESSAGE_TOO_LARGE') return [];
+    if (isTooLargeError(error)) return [];
     throw error;
   }
 }

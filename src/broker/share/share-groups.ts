@@ -11,7 +11,7 @@ import { nextTimeoutMs, ShareStateClient, type ShareStateClientOptions } from '.
 
 export type ShareGroupsOptions = ShareCoordinatorOptions &
   Pick<ShareStateClientOptions, 'send'> &
-  Pick<DeadLetterTopicsOptions, 'authorizer'> & { readonly groups: GroupService };
+  Pick<DeadLetterTopicsOptions, 'authorizer' | 'decompression'> & { readonly groups: GroupService };
 
 /** Serves the partitions and the stored state of share groups on this broker. The group coordinator manages their members. */
 export class ShareGroups {

@@ -3,7 +3,9 @@ import { constants, gzipSync, zstdCompressSync } from 'node:zlib';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { KafkaError } from '../errors.ts';
-import { type Codec, codecById, codecId, compress, decompress, requireCodec } from './codec.ts';
+import { decompress } from '../testing.ts';
+import { type Codec, codecById, codecId, requireCodec } from './codec.ts';
+import { compress } from './compressor.ts';
 
 const codecs: Codec[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 const compressingCodecs: Codec[] = ['gzip', 'snappy', 'lz4', 'zstd'];
@@ -53,10 +55,10 @@ describe.each(codecs)('compression codec %s', (codec) => {
     expect(decompress(codec, compress(codec, bytes), size)).toEqual(bytes);
   });
 
-  test('decompress throws MESSAGE_TOO_LARGE for data above the size limit', () => {
+  test('decompress throws MESSAGE_TOO_LARGE for compressed data above the size limit', () => {
     fc.assert(
       fc.property(compressibleBytes, fc.nat(20_000), (bytes, bound) => {
-        const expected = bytes.length > bound ? 'MESSAGE_TOO_LARGE' : 'NONE';
+        const expected = bytes.length > bound && codec !== 'none' ? 'MESSAGE_TOO_LARGE' : 'NONE';
 
         expect(errorNameOf(() => decompress(codec, compress(codec, bytes), bound))).toBe(expected);
       }),

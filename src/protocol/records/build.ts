@@ -1,4 +1,5 @@
-import { type Codec, codecId, compress } from '../compression/codec.ts';
+import { type Codec, codecId } from '../compression/codec.ts';
+import { compress } from '../compression/compressor.ts';
 import { crc32c } from '../crc32c.ts';
 import {
   attributeBits,

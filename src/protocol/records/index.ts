@@ -1,6 +1,9 @@
 /** Reads record batches, without the APIs. Background threads load only this part of the protocol, so that they start fast. */
+export { isTooLargeError } from '../compression/failures.ts';
+export { MemoryLease } from '../compression/memory.ts';
 export { KafkaError } from '../errors.ts';
 export { type AbortedTransaction, committedBatches } from './aborted-batches.ts';
 export { batchesIn } from './batches.ts';
-export type { LogRecord, RecordContent } from './read-records.ts';
+export type { LogRecord, RecordReader } from './read-records.ts';
 export type { RecordBatch } from './record-batch.ts';
+export type { RecordContent } from './whole-records.ts';

@@ -1,4 +1,6 @@
 import type { Steps } from '#platform/steps.ts';
+import type { Decompressor } from '../compression/decompressor.ts';
+import { noBytes } from '../compression/format.ts';
 import { KafkaError } from '../errors.ts';
 import { RecordScan } from './scan-records.ts';
 import { VarintReader } from './varint.ts';
@@ -9,7 +11,7 @@ export interface RecordHeader {
   readonly value: Buffer | null;
 }
 
-/** A decoded record. Its key and value are views of the decompressed batch. */
+/** A decoded record. */
 export interface LogRecord {
   readonly offset: bigint;
   /** Milliseconds since 1970; -1 if the producer has set no timestamp. */
@@ -19,27 +21,24 @@ export interface LogRecord {
   readonly headers: readonly RecordHeader[];
 }
 
+/** A record as it is stored. */
+export interface RawRecord {
+  readonly key: Buffer | null;
+  /** False for a tombstone. */
+  readonly hasValue: boolean;
+  /** The encoded key, value and headers. */
+  readonly body: Buffer;
+}
+
 /** The fields of a batch header that are needed to decode its records. */
-export interface BatchHeaderFields {
+interface BatchHeaderFields {
+  readonly isCompressed: boolean;
   readonly baseOffset: bigint;
   readonly lastOffsetDelta: number;
   readonly recordCount: number;
   readonly baseTimestamp: bigint;
   /** Timestamp of all records if the broker has set it (LogAppendTime), otherwise undefined. */
   readonly logAppendTime: bigint | undefined;
-}
-
-const noHeaders: readonly RecordHeader[] = [];
-const maxInt64 = 0x7fff_ffff_ffff_ffffn;
-
-function malformedRecord(reason: string): KafkaError {
-  return new KafkaError('INVALID_RECORD', `malformed record: ${reason}`);
-}
-
-/** The records of a batch after decompression. They extend from the byte `from` to the end of `bytes`. */
-export interface RecordContent {
-  readonly bytes: Buffer;
-  readonly from: number;
 }
 
 /** Properties of the records in a batch. The broker uses them to validate the batch. */
@@ -53,227 +52,269 @@ export interface RecordSummary {
   readonly maxRecordBytes: number;
 }
 
-/**
- * Decodes the records of a batch. Verifies the length of each record, that the offsets increase up to the last offset of the batch, and
- * that the number of records and bytes matches the header.
- * @param fromOffset skips the records before this offset
- * @throws KafkaError INVALID_RECORD for the first malformed record
- */
-export function* readRecords(content: RecordContent, frame: BatchHeaderFields, fromOffset = 0n): Generator<LogRecord, void, undefined> {
-  const reader = new RecordReader(content, frame);
-  const firstDelta = Number(fromOffset - frame.baseOffset);
-  while (reader.next()) {
-    if (reader.offsetDelta < firstDelta) reader.skipHeaders();
-    else yield reader.record();
-  }
+const maxScannedTimestamp = 2n ** 62n;
+const noHeaders: readonly RecordHeader[] = [];
+const maxVarintBytes = 5;
+/** Maximum size of the fields before the key: length, attributes, timestamp delta, offset delta and key length. */
+const maxPrefixBytes = 26;
+/** Estimated memory of the objects of a decoded record, and of each of its headers. */
+const recordObjectBytes = 256;
+const headerObjectBytes = 160;
+
+function malformedRecord(reason: string): KafkaError {
+  return new KafkaError('INVALID_RECORD', `malformed record: ${reason}`);
 }
 
-/** Number of records that {@link selectRecords} skips in one step. */
-const skippedPerStep = 1_000;
-
 /**
- * Decodes only the records that contain certain bytes, and possibly the first record from `fromOffset` on. Yields undefined regularly, so
- * that the caller can pause.
- * @param fromOffset skips the records before this offset
- * @param find returns the position of the next such bytes from a position on, or Infinity if there are none. Returns undefined if it has
- * searched only a part; it is then called again
- * @throws KafkaError INVALID_RECORD for a malformed record before the last match
+ * Reads the records of a batch while it is decompressed. {@link next} reads only the fields before the key. The rest of a record is held in
+ * memory only if the caller asks for it with {@link decode} or {@link peek}, at most once.
+ *
+ * Verifies the length of each record, that the offsets increase up to the last offset of the batch, and that the number of records and bytes
+ * matches the header. All steps throw KafkaError INVALID_RECORD for a malformed record, and the errors of {@link Decompressor.fill}.
  */
-export function* selectRecords(
-  content: RecordContent,
-  frame: BatchHeaderFields,
-  find: (from: number) => number | undefined,
-  fromOffset = 0n,
-): Generator<LogRecord | undefined, void, undefined> {
-  const reader = new RecordReader(content, frame);
-  const firstDelta = Number(fromOffset - frame.baseOffset);
-  for (let from = content.from; ; from = reader.end) {
-    let found = find(from);
-    for (; found === undefined; found = find(from)) yield undefined;
-    if (found >= content.bytes.length) return;
-    for (let skipped = 1; ; skipped++) {
-      if (!reader.next()) return;
-      if (reader.end > found && reader.offsetDelta >= firstDelta) break;
-      reader.skipHeaders();
-      if (skipped % skippedPerStep === 0) yield undefined;
-    }
-    yield reader.record();
-  }
-}
-
-/** Number of records that `summarizeRecords` validates in one step. */
-const recordsPerStep = 10_000;
-
-/**
- * Validates the records of a batch like `readRecords`, but does not create objects for them. Yields after a few thousand records, so that
- * the caller can pause.
- */
-export function* summarizeRecords(content: RecordContent, frame: BatchHeaderFields): Steps<RecordSummary> {
-  const { baseTimestamp, logAppendTime, recordCount } = frame;
-  const timestampAfter = (delta: number | bigint) =>
-    logAppendTime ?? (delta === 0 ? baseTimestamp : BigInt.asIntN(64, baseTimestamp + BigInt(delta)));
-  const scan = new RecordScan(content.bytes, content.from);
-  let scanned = 0;
-  while (scanned < recordCount && scan.scan(Math.min(scanned + recordsPerStep, recordCount))) {
-    scanned += recordsPerStep;
-    if (scanned < recordCount) yield;
-  }
-  if (scanned >= recordCount && recordCount > 0 && scan.isAtEnd) {
-    const { minTimestampDelta, maxTimestampDelta, hasNullKey, maxRecordBytes } = scan;
-    const minTimestamp = timestampAfter(minTimestampDelta);
-    const maxTimestamp = timestampAfter(maxTimestampDelta);
-    // Near the limits of int64, adding the deltas can overflow, which changes the order of the timestamps.
-    if (minTimestamp <= maxTimestamp) return { minTimestamp, maxTimestamp, hasNullKey, hasOffsetGaps: false, maxRecordBytes };
-  }
-  const reader = new RecordReader(content, frame);
-  const summary = { minTimestamp: maxInt64, maxTimestamp: -maxInt64, hasNullKey: false, hasOffsetGaps: false, maxRecordBytes: 0 };
-  for (let index = 0; reader.next(); index++) {
-    reader.skipHeaders();
-    const timestamp = timestampAfter(reader.timestampDelta);
-    if (timestamp < summary.minTimestamp) summary.minTimestamp = timestamp;
-    if (timestamp > summary.maxTimestamp) summary.maxTimestamp = timestamp;
-    if (reader.hasNullKey) summary.hasNullKey = true;
-    if (reader.offsetDelta !== index) summary.hasOffsetGaps = true;
-    if (reader.length > summary.maxRecordBytes) summary.maxRecordBytes = reader.length;
-    if (index % recordsPerStep === recordsPerStep - 1) yield;
-  }
-  return summary;
-}
-
-/** Iterates over the records of a batch. After each call of `next`, call either `record` or `skipHeaders` once. */
-class RecordReader {
-  readonly #bytes: Buffer;
-  readonly #frame: BatchHeaderFields;
-  readonly #reader: VarintReader;
-  readonly #end: number;
-  #remaining: number;
+export class RecordReader {
+  readonly content: Decompressor;
+  /** Number of records that were started. */
+  count = 0;
   /** Size of the current record in bytes. */
-  length = 0;
+  size = 0;
   /** Offset of the current record minus the base offset of the batch. */
   offsetDelta = -1;
-  timestampDelta: number | bigint = 0;
-  #keyStart = 0;
-  #keyLength = -1;
+  /** Estimated memory of all records that {@link decode} has returned. */
+  decodedBytes = 0;
+  readonly #batch: BatchHeaderFields;
+  readonly #maxBytes: number;
+  readonly #varints = new VarintReader(noBytes, 0, 0, malformedRecord);
+  #timestampDelta: number | bigint = 0;
+  /** Sizes of the key and the value; -1 for null. */
+  #keySize = -1;
+  #valueSize = -1;
+  /** Positions in the decompressed data: of the value of the current record, and after the record. */
   #valueStart = 0;
-  #valueLength = -1;
+  #end = 0;
+  #isInRecord = false;
 
-  constructor({ bytes, from }: RecordContent, frame: BatchHeaderFields) {
-    this.#bytes = bytes;
-    this.#frame = frame;
-    this.#reader = new VarintReader(bytes, from, bytes.length, malformedRecord);
-    this.#end = bytes.length;
-    this.#remaining = frame.recordCount;
+  /** @param maxBytes limit for the memory of a decoded record */
+  constructor(content: Decompressor, batch: BatchHeaderFields, maxBytes: number) {
+    this.content = content;
+    this.#batch = batch;
+    this.#maxBytes = maxBytes;
   }
 
-  get hasNullKey(): boolean {
-    return this.#keyLength < 0;
+  get offset(): bigint {
+    return this.#batch.baseOffset + BigInt(this.offsetDelta);
   }
 
-  /** Position after the current record. */
+  get timestamp(): bigint {
+    return this.#timestampAfter(this.#timestampDelta);
+  }
+
+  get hasKey(): boolean {
+    return this.#keySize >= 0;
+  }
+
+  /** Position in the decompressed data after the current record. */
   get end(): number {
-    return this.#reader.end;
+    return this.#end;
   }
 
-  next(): boolean {
-    const reader = this.#reader;
-    if (this.#remaining === 0) {
-      if (reader.at !== this.#end) throw malformedRecord(`the batch has ${this.#end - reader.at} extra bytes after its last record`);
+  /** Moves to the next record. Returns false after the last one. */
+  *next(): Steps<boolean> {
+    const { content } = this;
+    if (this.#isInRecord) yield* this.#readBody();
+    if (this.count === this.#batch.recordCount) {
+      if (!content.isComplete) yield* content.fill(1);
+      if (content.available > 0) throw malformedRecord('the batch has extra bytes after its last record');
       return false;
     }
-    this.#remaining--;
-    reader.end = this.#end;
-    const length = reader.varint();
-    if (length < 0 || length > this.#end - reader.at)
-      throw malformedRecord(`its length is ${length} bytes, but the batch has only ${this.#end - reader.at} more bytes`);
-    this.length = length;
-    reader.end = reader.at + length;
-    reader.at += 1; // skip the attributes, which Kafka does not use yet
-    this.timestampDelta = reader.varlong();
-    const offsetDelta = reader.varint();
-    if (offsetDelta <= this.offsetDelta || offsetDelta > this.#frame.lastOffsetDelta) {
-      throw malformedRecord(
-        `its offset delta ${offsetDelta} must be above ${this.offsetDelta}, and at most ${this.#frame.lastOffsetDelta}`,
-      );
-    }
-    this.offsetDelta = offsetDelta;
-    this.#keyLength = this.#length('key');
-    this.#keyStart = this.#skip(this.#keyLength);
-    this.#valueLength = this.#length('value');
-    this.#valueStart = this.#skip(this.#valueLength);
+    yield;
+    if (content.available < maxPrefixBytes) yield* content.fill(maxPrefixBytes);
+    this.#readPrefix();
     return true;
   }
 
-  record(): LogRecord {
-    const { baseOffset, baseTimestamp, logAppendTime } = this.#frame;
-    const delta = this.timestampDelta;
+  /** Decodes the current record. It stays valid, because its bytes are copied unless the batch is uncompressed. */
+  *decode(): Steps<LogRecord> {
+    const { content } = this;
+    if (content.available < this.#unread) yield* this.#hold();
+    const start = this.#position;
+    const { isCompressed } = this.#batch;
+    const body = this.#view();
+    const bytes = isCompressed ? Buffer.from(body) : body;
+    const slice = (position: number, size: number) => (size < 0 ? null : bytes.subarray(position - start, position - start + size));
+    let headers: RecordHeader[] | undefined;
+    let decodedBytes = recordObjectBytes + (isCompressed ? bytes.length : 0);
+    yield* this.#readBody((keyStart, keySize, valueStart, valueSize) => {
+      decodedBytes += headerObjectBytes;
+      if (decodedBytes > this.#maxBytes)
+        throw new KafkaError('MESSAGE_TOO_LARGE', `a record and its headers need more than ${this.#maxBytes} bytes of memory`);
+      (headers ??= []).push({
+        key: bytes.toString('utf8', keyStart - start, keyStart - start + keySize),
+        value: slice(valueStart, valueSize),
+      });
+    });
+    this.decodedBytes += decodedBytes;
+    const { offset, timestamp } = this;
     return {
-      offset: baseOffset + BigInt(this.offsetDelta),
-      timestamp: logAppendTime ?? (delta === 0 ? baseTimestamp : BigInt.asIntN(64, baseTimestamp + BigInt(delta))),
-      key: this.#slice(this.#keyStart, this.#keyLength),
-      value: this.#slice(this.#valueStart, this.#valueLength),
-      headers: this.#headers(),
+      offset,
+      timestamp,
+      key: slice(start, this.#keySize),
+      value: slice(this.#valueStart, this.#valueSize),
+      headers: headers ?? noHeaders,
     };
   }
 
-  skipHeaders(): void {
-    for (let left = this.#headerCount(); left > 0; left--) {
-      this.#skip(this.#headerKeyLength());
-      this.#skip(this.#length('header value'));
-    }
-    this.#endRecord();
+  /** Returns the current record without copying it, and without decoding its headers. It is valid until {@link next}. */
+  *peek(): Steps<RawRecord> {
+    if (this.content.available < this.#unread) yield* this.#hold();
+    const body = this.#view();
+    yield* this.#readBody();
+    return { key: this.hasKey ? body.subarray(0, this.#keySize) : null, hasValue: this.#valueSize >= 0, body };
   }
 
-  #headers(): readonly RecordHeader[] {
-    const count = this.#headerCount();
-    if (count === 0) {
-      this.#endRecord();
-      return noHeaders;
+  /** Validates all records without holding any of them. Call it instead of {@link next}. */
+  *summarize(): Steps<RecordSummary> {
+    const { content } = this;
+    const { recordCount } = this.#batch;
+    const scan = new RecordScan();
+    let minTimestamp: bigint | undefined;
+    let maxTimestamp: bigint | undefined;
+    const include = (timestamp: bigint) => {
+      if (minTimestamp === undefined || timestamp < minTimestamp) minTimestamp = timestamp;
+      if (maxTimestamp === undefined || timestamp > maxTimestamp) maxTimestamp = timestamp;
+    };
+    // Near the limits of int64, adding the deltas can overflow, which changes the order of the timestamps.
+    const mayScan = this.#batch.baseTimestamp < maxScannedTimestamp && this.#batch.baseTimestamp > -maxScannedTimestamp;
+    let hasOffsetGaps = false;
+    if (!content.isComplete) yield* content.fill(1);
+    for (;;) {
+      if (mayScan && !hasOffsetGaps) {
+        this.count = scan.scan(content, this.count, Math.min(recordCount, this.#batch.lastOffsetDelta + 1));
+        this.offsetDelta = this.count - 1;
+      }
+      if (this.count === recordCount && content.isComplete && content.available === 0) break;
+      // The scan has stopped at an unusual record, or at the end of a chunk.
+      if (!(yield* this.next())) break;
+      include(this.timestamp);
+      if (!this.hasKey) scan.hasNullKey = true;
+      if (this.offsetDelta !== this.count - 1) hasOffsetGaps = true;
+      if (this.size > scan.maxRecordBytes) scan.maxRecordBytes = this.size;
+      yield* this.#readBody();
     }
-    const headers: RecordHeader[] = [];
-    for (let left = count; left > 0; left--) {
-      const keyLength = this.#headerKeyLength();
-      const keyStart = this.#skip(keyLength);
-      const valueLength = this.#length('header value');
-      const valueStart = this.#skip(valueLength);
-      headers.push({ key: this.#bytes.toString('utf8', keyStart, keyStart + keyLength), value: this.#slice(valueStart, valueLength) });
+    const { minTimestampDelta, maxTimestampDelta, hasNullKey, maxRecordBytes } = scan;
+    if (minTimestampDelta <= maxTimestampDelta) {
+      include(this.#timestampAfter(minTimestampDelta));
+      include(this.#timestampAfter(maxTimestampDelta));
     }
-    this.#endRecord();
-    return headers;
+    return { minTimestamp: minTimestamp ?? -1n, maxTimestamp: maxTimestamp ?? -1n, hasNullKey, hasOffsetGaps, maxRecordBytes };
   }
 
-  #headerCount(): number {
-    const count = this.#reader.varint();
+  get #position(): number {
+    return this.content.droppedBytes + this.content.at;
+  }
+
+  /** Number of bytes up to the end of the current record. */
+  get #unread(): number {
+    return this.#end - this.#position;
+  }
+
+  #timestampAfter(delta: number | bigint): bigint {
+    const { baseTimestamp, logAppendTime } = this.#batch;
+    return logAppendTime ?? (delta === 0 ? baseTimestamp : BigInt.asIntN(64, baseTimestamp + BigInt(delta)));
+  }
+
+  #readPrefix(): void {
+    const { content } = this;
+    const { lastOffsetDelta } = this.#batch;
+    this.#end = Number.POSITIVE_INFINITY;
+    this.size = this.#varint();
+    if (this.size < 0) throw malformedRecord(`it has the invalid length ${this.size}`);
+    this.#end = this.#position + this.size;
+    content.at += 1; // skip the attributes, which Kafka does not use yet
+    this.#timestampDelta = this.#varintsAtPosition().varlong();
+    content.at = this.#varints.at;
+    const offsetDelta = this.#varint();
+    if (offsetDelta <= this.offsetDelta || offsetDelta > lastOffsetDelta)
+      throw malformedRecord(`its offset delta ${offsetDelta} must be above ${this.offsetDelta}, and at most ${lastOffsetDelta}`);
+    this.offsetDelta = offsetDelta;
+    this.#keySize = this.#length('key');
+    this.count++;
+    this.#isInRecord = true;
+  }
+
+  *#hold(): Steps<void> {
+    yield* this.content.fill(this.#unread);
+    if (this.content.available < this.#unread) throw this.#truncated();
+  }
+
+  #view(): Buffer {
+    const { bytes, at } = this.content;
+    return bytes.subarray(at, at + this.#unread);
+  }
+
+  /** Skips the key, the value and the headers. Decompresses more only if the record is not held. */
+  *#readBody(onHeader?: (keyStart: number, keySize: number, valueStart: number, valueSize: number) => void): Steps<void> {
+    const { content } = this;
+    this.#skip(this.#keySize);
+    if (this.#lacksVarint) yield* content.fill(maxVarintBytes);
+    this.#valueSize = this.#length('value');
+    this.#valueStart = this.#skip(this.#valueSize);
+    if (this.#lacksVarint) yield* content.fill(maxVarintBytes);
+    const count = this.#varint();
     // Each header has at least two bytes, so the remaining bytes limit the number of headers.
-    if (count < 0 || count > (this.#reader.end - this.#reader.at) / 2) throw malformedRecord(`it has the invalid header count ${count}`);
-    return count;
+    if (count < 0 || count > this.#unread / 2) throw malformedRecord(`it has the invalid header count ${count}`);
+    for (let left = count; left > 0; left--) {
+      if (this.#lacksVarint) yield* content.fill(maxVarintBytes);
+      const keySize = this.#length('header key');
+      if (keySize < 0) throw malformedRecord('one of its headers has no key');
+      const keyStart = this.#skip(keySize);
+      if (this.#lacksVarint) yield* content.fill(maxVarintBytes);
+      const valueSize = this.#length('header value');
+      const valueStart = this.#skip(valueSize);
+      onHeader?.(keyStart, keySize, valueStart, valueSize);
+      // A header takes less time than a step of the scheduler.
+      if (left % 256 === 0) yield;
+    }
+    if (this.#unread !== 0) throw malformedRecord(`it has ${this.#unread} extra bytes after its headers`);
+    if (content.available < 0) yield* content.fill(0);
+    if (content.available < 0) throw this.#truncated();
+    this.#isInRecord = false;
   }
 
-  #headerKeyLength(): number {
-    const length = this.#length('header key');
-    if (length < 0) throw malformedRecord('one of its headers has no key');
-    return length;
+  get #lacksVarint(): boolean {
+    return this.content.available < Math.min(maxVarintBytes, this.#unread);
   }
 
-  #endRecord(): void {
-    const rest = this.#reader.end - this.#reader.at;
-    if (rest !== 0) throw malformedRecord(`it has ${rest} extra bytes after its headers`);
+  #truncated(): KafkaError {
+    return malformedRecord(`its length is ${this.size} bytes, but the batch ends earlier`);
+  }
+
+  #varintsAtPosition(): VarintReader {
+    const { bytes, at, droppedBytes } = this.content;
+    const varints = this.#varints;
+    varints.bytes = bytes;
+    varints.at = at;
+    varints.end = Math.min(bytes.length, this.#end - droppedBytes);
+    return varints;
+  }
+
+  #varint(): number {
+    const value = this.#varintsAtPosition().varint();
+    this.content.at = this.#varints.at;
+    return value;
   }
 
   /** Reads the length of a key or value; -1 means null. */
   #length(field: string): number {
-    const length = this.#reader.varint();
-    if (length < -1 || length > this.#reader.end - this.#reader.at) throw malformedRecord(`its ${field} has the invalid length ${length}`);
+    const length = this.#varint();
+    if (length < -1 || length > this.#unread) throw malformedRecord(`its ${field} has the invalid length ${length}`);
     return length;
   }
 
   /** Skips `length` bytes, and returns the position of the first skipped byte. */
   #skip(length: number): number {
-    const start = this.#reader.at;
-    if (length > 0) this.#reader.at = start + length;
+    const start = this.#position;
+    if (length > 0) this.content.at += length;
     return start;
-  }
-
-  #slice(start: number, length: number): Buffer | null {
-    return length < 0 ? null : this.#bytes.subarray(start, start + length);
   }
 }

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { finishSteps } from '#platform/steps.ts';
-import { type Codec, compress } from '../compression/codec.ts';
+import type { Codec } from '../compression/codec.ts';
+import { summarize } from '../testing.ts';
 import { batchesIn, batchSizeAt, nextBatch } from './batches.ts';
 import { buildRecordBatch } from './build.ts';
 import { layout, recordBatchHeaderSize } from './layout.ts';
@@ -27,7 +27,7 @@ test.each(codecs)('records survive encoding and decoding with compression %s', (
       const batch = new RecordBatch(buildRecordBatch({ ...input, compression }));
 
       expect(errorNameOf(() => batch.validateForProduce())).toBe('NONE');
-      expect(errorNameOf(() => finishSteps(batch.summarize()))).toBe('NONE');
+      expect(errorNameOf(() => summarize(batch))).toBe('NONE');
       expect([...batch.records()]).toEqual(input.records.map((record, index) => ({ offset: input.baseOffset + BigInt(index), ...record })));
       expect(batch.baseOffset).toBe(input.baseOffset);
       expect(batch.lastOffset).toBe(input.baseOffset + BigInt(input.records.length - 1));
@@ -317,7 +317,7 @@ describe('decoding malformed records', () => {
   ])('the result of records() for a batch with $content is $error', ({ records, error }) => {
     const batch = new RecordBatch(withRecordData(one, Buffer.from(records)));
 
-    expect(errorNameOf(() => finishSteps(batch.summarize()))).toBe(error);
+    expect(errorNameOf(() => summarize(batch))).toBe(error);
     expect(errorNameOf(() => [...batch.records()])).toBe(error);
   });
 
@@ -325,7 +325,7 @@ describe('decoding malformed records', () => {
     const two = buildRecordBatch({ records: [{ value: 'v' }, { value: 'v' }] });
     const batch = new RecordBatch(withRecordData(two, Buffer.from([...good, ...good])));
 
-    expect(errorNameOf(() => finishSteps(batch.summarize()))).toBe('INVALID_RECORD');
+    expect(errorNameOf(() => summarize(batch))).toBe('INVALID_RECORD');
   });
 
   test('records() rejects a record count of 2^31-1 without allocating memory for it', () => {
@@ -350,10 +350,10 @@ describe('decoding malformed records', () => {
           }),
         );
 
-        const error = errorNameOf(() => [...batch.records(batch.content(10_000))]);
+        const error = errorNameOf(() => [...batch.records()]);
 
         expect(['NONE', 'INVALID_RECORD', 'MESSAGE_TOO_LARGE']).toContain(error);
-        expect(errorNameOf(() => finishSteps(batch.summarize(batch.content(10_000))))).toBe(error);
+        expect(errorNameOf(() => summarize(batch))).toBe(error);
       }),
       { numRuns: 700 },
     );
@@ -364,7 +364,7 @@ describe('decoding malformed records', () => {
       fc.property(fc.array(arbitraryRecord, { minLength: 1, maxLength: 20 }), (records) => {
         const timestamps = records.map(({ timestamp }) => timestamp).sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
 
-        expect(finishSteps(new RecordBatch(buildRecordBatch({ records })).summarize())).toMatchObject({
+        expect(summarize(new RecordBatch(buildRecordBatch({ records })))).toMatchObject({
           minTimestamp: timestamps[0],
           maxTimestamp: timestamps.at(-1),
           hasNullKey: records.some(({ key }) => key === null),
@@ -377,12 +377,11 @@ describe('decoding malformed records', () => {
   test.each(
     compressingCodecs,
   )('a %s decompression bomb passes validateForProduce, but decompressing its records throws MESSAGE_TOO_LARGE', (compression) => {
-    const bomb = compress(compression, Buffer.alloc(64 * 1024 * 1024));
-    const header = buildRecordBatch({ compression, records: [{ value: 'x' }] });
-    const batch = new RecordBatch(withRecordData(header, bomb));
+    const bomb = buildRecordBatch({ compression, records: [{ value: Buffer.alloc(64 * 1024 * 1024) }] });
+    const batch = new RecordBatch(bomb);
 
     expect(errorNameOf(() => batch.validateForProduce())).toBe('NONE');
-    expect(errorNameOf(() => [...batch.records(batch.content(1024 * 1024))])).toBe('MESSAGE_TOO_LARGE');
+    expect(errorNameOf(() => summarize(batch, 1024 * 1024))).toBe('MESSAGE_TOO_LARGE');
   });
 
   test.each(compressingCodecs)('records() throws INVALID_RECORD for invalid %s data', (compression) => {

@@ -1,5 +1,7 @@
-import type { Steps } from '#platform/steps.ts';
-import { type Codec, codecById, codecId, decompress, requireCodec } from '../compression/codec.ts';
+import { finishSteps } from '#platform/steps.ts';
+import { type Codec, codecById, codecId, requireCodec } from '../compression/codec.ts';
+import { Decompressor } from '../compression/decompressor.ts';
+import { MemoryLease } from '../compression/memory.ts';
 import { crc32c } from '../crc32c.ts';
 import { KafkaError } from '../errors.ts';
 import { readInt64, writeInt64 } from './int64.ts';
@@ -13,19 +15,9 @@ import {
   recordBatchHeaderSize,
   type TimestampType,
 } from './layout.ts';
-import {
-  type BatchHeaderFields,
-  type LogRecord,
-  type RecordContent,
-  type RecordSummary,
-  readRecords,
-  selectRecords,
-  summarizeRecords,
-} from './read-records.ts';
+import { type LogRecord, RecordReader } from './read-records.ts';
 import { addToSequence } from './sequence.ts';
-
-/** Default limit for the size of a batch's records after decompression. */
-const defaultMaxDecompressedBytes = 128 * 1024 * 1024;
+import { type RecordContent, readRecords, selectRecords } from './whole-records.ts';
 
 /**
  * A view of a record batch (magic 2) in a buffer. The buffer may end after the header, so that a log can be scanned without reading its
@@ -249,47 +241,65 @@ export class RecordBatch {
   }
 
   /**
-   * Decompresses the records, without decoding them. Does not verify the checksum.
+   * Starts to decompress the records. Does not verify the checksum.
    * @param maxBytes size limit after decompression
-   * @throws KafkaError INVALID_RECORD for malformed compressed data, MESSAGE_TOO_LARGE above `maxBytes`, CORRUPT_MESSAGE if the batch is
-   * incomplete
+   * @throws KafkaError CORRUPT_MESSAGE if the batch is incomplete
    */
-  content(maxBytes = defaultMaxDecompressedBytes): RecordContent {
+  decompress(memory: MemoryLease, maxBytes = Number.POSITIVE_INFINITY): Decompressor {
     const start = this.position + layout.records;
     const end = this.#end();
-    const { compression } = this;
-    if (compression === 'none') return { bytes: end === this.#source.length ? this.#source : this.#source.subarray(0, end), from: start };
     // If compaction has removed all records of a batch, the batch keeps its codec but has no data to decompress.
-    const bytes =
-      start === end && this.recordCount === 0 ? Buffer.alloc(0) : decompress(compression, this.#source.subarray(start, end), maxBytes);
-    return { bytes, from: 0 };
-  }
-
-  /** The records as they are stored, without decompressing them. */
-  get compressedRecords(): Buffer {
-    return this.#source.subarray(this.position + layout.records, this.#end());
-  }
-
-  /** Decodes the records from an offset on. @throws KafkaError INVALID_RECORD for malformed records, and the errors of {@link content} */
-  *records(content = this.content(), fromOffset = 0n): Generator<LogRecord, void, undefined> {
-    yield* readRecords(content, this.#headerFields(), fromOffset);
-  }
-
-  /** Decodes only the records that contain certain bytes, see {@link selectRecords}. */
-  select(
-    content: RecordContent,
-    find: (from: number) => number | undefined,
-    fromOffset = 0n,
-  ): Generator<LogRecord | undefined, void, undefined> {
-    return selectRecords(content, this.#headerFields(), find, fromOffset);
+    const codec = start === end && this.recordCount === 0 ? 'none' : this.compression;
+    return new Decompressor(codec, end === this.#source.length ? this.#source : this.#source.subarray(0, end), memory, maxBytes, start);
   }
 
   /**
-   * Validates all records and throws the same errors as `records`, but does not create objects for them. Yields regularly, so that the
-   * caller can pause between the steps, or run them all with `finish`.
+   * Starts to read the records, like {@link decompress}.
+   * @param maxBytes size limit after decompression, and limit for the memory of a decoded record
    */
-  summarize(content = this.content()): Steps<RecordSummary> {
-    return summarizeRecords(content, this.#headerFields());
+  read(memory: MemoryLease, maxBytes = Number.POSITIVE_INFINITY): RecordReader {
+    const { baseOffset, baseTimestamp, recordCount, lastOffsetDelta } = this;
+    if (recordCount < 0) throw new KafkaError('INVALID_RECORD', `the record batch has the invalid record count ${recordCount}`);
+    const logAppendTime = this.timestampType === 'LogAppendTime' ? this.maxTimestamp : undefined;
+    const header = { isCompressed: this.compression !== 'none', baseOffset, lastOffsetDelta, recordCount, baseTimestamp, logAppendTime };
+    return new RecordReader(this.decompress(memory, maxBytes), header, maxBytes);
+  }
+
+  /**
+   * Decodes all records, without a pause and without a limit. Use it only for batches that no client can write: control batches, and the
+   * logs of the metadata and the coordinators.
+   * @throws the errors of {@link RecordReader}
+   */
+  *records(content?: RecordContent, fromOffset = 0n): Generator<LogRecord, void, undefined> {
+    if (content !== undefined) return yield* readRecords(content, this.#headerFields(), fromOffset);
+    const memory = new MemoryLease(undefined);
+    try {
+      const reader = this.read(memory);
+      while (finishSteps(reader.next())) yield finishSteps(reader.decode());
+    } finally {
+      memory.end();
+    }
+  }
+
+  /** Decompresses all records at once. */
+  content(maxBytes = 128 * 1024 * 1024): RecordContent {
+    const memory = new MemoryLease(undefined);
+    try {
+      const bytes = finishSteps(this.decompress(memory, maxBytes).readAll());
+      return { bytes: this.compression === 'none' ? bytes : Buffer.from(bytes), from: 0 };
+    } finally {
+      memory.end();
+    }
+  }
+
+  select(content: RecordContent, find: (from: number) => number | undefined, fromOffset = 0n) {
+    return selectRecords(content, this.#headerFields(), find, fromOffset);
+  }
+
+  #headerFields() {
+    const { baseOffset, baseTimestamp, recordCount, lastOffsetDelta } = this;
+    const logAppendTime = this.timestampType === 'LogAppendTime' ? this.maxTimestamp : undefined;
+    return { baseOffset, baseTimestamp, recordCount, lastOffsetDelta, logAppendTime };
   }
 
   /** Returns a copy of the batch with the same header and records, in which the records are compressed with a different codec. */
@@ -301,18 +311,6 @@ export class RecordBatch {
     copy.writeInt16BE((this.attributes & ~attributeBits.codec) | codecId(codec), layout.attributes);
     copy.writeUInt32BE(crc32c(copy, layout.attributes), layout.crc);
     return copy;
-  }
-
-  #headerFields(): BatchHeaderFields {
-    const { recordCount, lastOffsetDelta } = this;
-    if (recordCount < 0) throw new KafkaError('INVALID_RECORD', `the record batch has the invalid record count ${recordCount}`);
-    return {
-      baseOffset: this.baseOffset,
-      lastOffsetDelta,
-      recordCount,
-      baseTimestamp: this.baseTimestamp,
-      logAppendTime: this.timestampType === 'LogAppendTime' ? this.maxTimestamp : undefined,
-    };
   }
 
   #computeCrc(): number {

@@ -1,9 +1,11 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { finishSteps } from '#platform/steps.ts';
-import { type BatchHeaderFields, readRecords, summarizeRecords } from './read-records.ts';
+import { summarize } from '../testing.ts';
+import { buildRecordBatch } from './build.ts';
+import { layout } from './layout.ts';
+import { RecordBatch } from './record-batch.ts';
 import { RecordScan } from './scan-records.ts';
-import { errorNameOf } from './testing.ts';
+import { errorNameOf, withRecordData } from './testing.ts';
 
 /** A varint, or bytes that are copied as they are. */
 type Field = number | Buffer;
@@ -60,17 +62,17 @@ function encode(records: Records, damage?: Damage): { bytes: Buffer; recordBytes
 }
 
 function scansAll(bytes: Buffer, count: number): boolean {
-  const scan = new RecordScan(bytes, 0);
-  return scan.scan(count) && scan.isAtEnd;
+  const content = { bytes, at: 0 };
+  return new RecordScan().scan(content, 0, count) === count && content.at === bytes.length;
 }
 
 test('the scan accepts ordinary records without the slower reader', () => {
   fc.assert(fc.property(arbitraryRecords, (records) => scansAll(encode(records).bytes, records.length)));
 });
 
-test('the scan accepts a value of 1 MiB and offset deltas of three bytes', () => {
+test('the scan accepts a value of 128 KiB and offset deltas of three bytes', () => {
   const small: Records[number] = { timestampDelta: 0, key: -1, value: 0, headers: [], filler: 0 };
-  const records = [{ ...small, value: 2 ** 20 }, ...Array<typeof small>(8200).fill(small)];
+  const records = [{ ...small, value: 2 ** 17 }, ...Array<typeof small>(8200).fill(small)];
 
   expect(scansAll(encode(records).bytes, records.length)).toBe(true);
 });
@@ -91,22 +93,17 @@ test('for records with a wrong or padded varint, the summary agrees with the dec
   fc.assert(
     fc.property(arbitraryRecords, arbitraryDamage, fc.constantFrom(0, 0, 0, 0, 1), (records, damage, cutBytes) => {
       const { bytes, recordBytes } = encode(records, damage);
-      const content = { bytes: bytes.subarray(0, bytes.length - cutBytes), from: 0 };
-      const frame: BatchHeaderFields = {
-        baseOffset: 0n,
-        lastOffsetDelta: records.length,
-        recordCount: records.length,
-        baseTimestamp: 1_700_000_000_000n,
-        logAppendTime: undefined,
-      };
+      const header = buildRecordBatch({ records: [{ value: null }], lastOffsetDelta: records.length, timestamp: 1_700_000_000_000n });
+      header.writeInt32BE(records.length, layout.recordCount);
+      const batch = new RecordBatch(withRecordData(header, bytes.subarray(0, bytes.length - cutBytes)));
 
-      const error = errorNameOf(() => [...readRecords(content, frame)]);
+      const error = errorNameOf(() => [...batch.records()]);
 
-      expect(errorNameOf(() => finishSteps(summarizeRecords(content, frame)))).toBe(error);
+      expect(errorNameOf(() => summarize(batch))).toBe(error);
       if (error !== 'NONE') return;
-      const decoded = [...readRecords(content, frame)];
+      const decoded = [...batch.records()];
       const timestamps = decoded.map(({ timestamp }) => Number(timestamp));
-      expect(finishSteps(summarizeRecords(content, frame))).toEqual({
+      expect(summarize(batch)).toEqual({
         minTimestamp: BigInt(Math.min(...timestamps)),
         maxTimestamp: BigInt(Math.max(...timestamps)),
         hasNullKey: decoded.some(({ key }) => key === null),

@@ -1,3 +1,5 @@
+import { chunkBytes } from '../compression/format.ts';
+
 /** Maximum number of bytes of a varint that the scan decodes. Longer varints are valid, but rare. */
 const maxVarintBytes = 4;
 /** Returned for a varint that the scan does not decode. It is odd, so it is never the length of a key, a value or a record. */
@@ -34,13 +36,10 @@ function sizeOf(zigzag: number): number {
 
 /**
  * Validates the records of a batch in one pass that allocates no memory per record. The scan accepts only ordinary records: their numbers
- * have at most 28 bits and no padding, and their offsets have no gaps. If it stops at a record, {@link readRecords} finds out whether the
+ * have at most 28 bits and no padding, and their offsets have no gaps. If it stops at a record, `RecordReader` finds out whether the
  * record is valid.
  */
 export class RecordScan {
-  readonly #bytes: Uint8Array;
-  #at: number;
-  #index = 0;
   /** Lowest and highest difference between the timestamp of a record and the base timestamp of the batch, in milliseconds. */
   minTimestampDelta = 0x7fffffff;
   maxTimestampDelta = -0x80000000;
@@ -48,54 +47,51 @@ export class RecordScan {
   /** Size of the largest record in bytes. */
   maxRecordBytes = 0;
 
-  constructor(bytes: Uint8Array, from: number) {
-    this.#bytes = bytes;
-    this.#at = from;
-  }
-
-  /** Whether all bytes were scanned. */
-  get isAtEnd(): boolean {
-    return this.#at === this.#bytes.length;
-  }
-
-  /** Scans records until `count` records of the batch were scanned. Returns false if it stops at a record that is not an ordinary record. */
-  scan(count: number): boolean {
-    const bytes = this.#bytes;
+  /**
+   * Scans the records in the next chunk of `content`, and advances its position. Stops at a record that is not ordinary, or not in this chunk.
+   * @param first index of the next record
+   * @param count index at which to stop
+   * @returns the index of the first record that was not scanned
+   */
+  scan(content: { readonly bytes: Uint8Array; at: number }, first: number, count: number): number {
+    const { bytes } = content;
+    const chunkEnd = Math.min(bytes.length, content.at + chunkBytes);
     let { minTimestampDelta, maxTimestampDelta, maxRecordBytes } = this;
-    let at = this.#at;
-    for (let index = this.#index; index < count; index++) {
+    let start = content.at;
+    let index = first;
+    for (; index < count && start < chunkEnd; index++) {
+      let at = start;
       const size = readZigzag(bytes, at);
       const length = size >>> 1;
       at += sizeOf(size);
       const end = at + length;
-      if (size & 1 || length < minRecordLength || end > bytes.length) return false;
+      if (size & 1 || length < minRecordLength || end > chunkEnd) break;
       if (length > maxRecordBytes) maxRecordBytes = length;
       at++; // skip the attributes, which Kafka does not use yet
       const timestamp = readZigzag(bytes, at);
-      if (timestamp === unusual) return false;
+      if (timestamp === unusual) break;
       at += sizeOf(timestamp);
       const timestampDelta = (timestamp >>> 1) ^ -(timestamp & 1);
       if (timestampDelta > maxTimestampDelta) maxTimestampDelta = timestampDelta;
       if (timestampDelta < minTimestampDelta) minTimestampDelta = timestampDelta;
-      if (readZigzag(bytes, at) !== 2 * index) return false;
+      if (readZigzag(bytes, at) !== 2 * index) break;
       at += sizeOf(2 * index);
       const key = readZigzag(bytes, at);
       if (key === 1) this.hasNullKey = true;
-      else if (key & 1) return false;
+      else if (key & 1) break;
       at += sizeOf(key) + (key >>> 1);
       const value = readZigzag(bytes, at);
-      if (value & 1 && value !== 1) return false;
+      if (value & 1 && value !== 1) break;
       at += sizeOf(value) + (value >>> 1);
       // This also detects a field that extends beyond the end of the record.
-      if (bytes[at] === 0 ? at + 1 !== end : !areHeaders(bytes, at, end)) return false;
-      at = end;
+      if (bytes[at] === 0 ? at + 1 !== end : !areHeaders(bytes, at, end)) break;
+      start = end;
     }
-    this.#at = at;
-    this.#index = count;
+    content.at = start;
     this.minTimestampDelta = minTimestampDelta;
     this.maxTimestampDelta = maxTimestampDelta;
     this.maxRecordBytes = maxRecordBytes;
-    return true;
+    return index;
   }
 }
 

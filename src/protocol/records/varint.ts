@@ -52,7 +52,7 @@ function encodeZigzag64(value: number | bigint): bigint {
 
 /** Reads consecutive varints and varlongs. @param fail creates the error for a malformed varint */
 export class VarintReader {
-  readonly bytes: Uint8Array;
+  bytes: Uint8Array;
   readonly #fail: (reason: string) => Error;
   /** Position of the next varint. */
   at: number;

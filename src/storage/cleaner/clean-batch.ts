@@ -1,4 +1,13 @@
-import { buildRecordBatch, type LogRecord, type RecordBatch } from '#protocol';
+import type { Steps, Task } from '#platform';
+import {
+  buildRecordBatch,
+  type DecompressionAccount,
+  filterBatch,
+  type MemoryLease,
+  type RawRecord,
+  type RecordBatch,
+  withMemory,
+} from '#protocol';
 import type { AbortedTransaction } from '../format/transaction-index.ts';
 import type { ProducerState } from '../producers/producer-state.ts';
 import type { OffsetMap } from './offset-map.ts';
@@ -19,6 +28,9 @@ export interface CleaningRules {
   readonly producer: (producerId: bigint) => ProducerState | undefined;
   /** compression.gzip.level or compression.zstd.level, if the topic sets one. */
   readonly compressionLevel: number | undefined;
+  readonly memory: DecompressionAccount | undefined;
+  /** Called for each record. Throws an error to stop, for example if the broker is stopping. */
+  assertWanted(): void;
 }
 
 /** Result of compacting one batch. */
@@ -36,8 +48,12 @@ export interface CleanedBatch {
  * has records of its transaction. Removes all records of aborted transactions. The remaining records keep their offsets and sequence
  * numbers.
  */
-export function cleanBatch(batch: RecordBatch, transactions: TransactionTracker, rules: CleaningRules): CleanedBatch {
-  return batch.isControl ? cleanMarker(batch, transactions, rules) : cleanDataBatch(batch, transactions, rules);
+export function* cleanBatch(batch: RecordBatch, transactions: TransactionTracker, rules: CleaningRules): Task<CleanedBatch> {
+  if (batch.isControl) return cleanMarker(batch, transactions, rules);
+  if (transactions.isAborted(batch)) return { bytes: remainderOf(batch, rules) };
+  // The offset map covers only records below `mappedUpTo`, so keep all later records until the next compaction.
+  if (batch.baseOffset >= rules.mappedUpTo) return { bytes: batch.buffer };
+  return yield* withMemory(rules.memory, (memory) => cleanRecords(batch, rules, memory));
 }
 
 /**
@@ -45,46 +61,53 @@ export function cleanBatch(batch: RecordBatch, transactions: TransactionTracker,
  * end offset of the segment does not change.
  */
 export function removeAllRecords(batch: RecordBatch): Buffer {
-  return batch.isControl ? batch.buffer : rebuildBatch(batch, []);
+  return batch.isControl ? batch.buffer : withoutRecords(batch);
 }
 
-function cleanDataBatch(batch: RecordBatch, transactions: TransactionTracker, rules: CleaningRules): CleanedBatch {
-  const mustKeep = isLastBatchOfProducer(batch, rules);
-  if (transactions.isAborted(batch)) return { bytes: mustKeep ? rebuildBatch(batch, []) : undefined };
-  // The offset map covers only records below `mappedUpTo`, so keep all later records until the next compaction.
-  if (batch.baseOffset >= rules.mappedUpTo) return { bytes: batch.buffer };
-  const kept: LogRecord[] = [];
+/** Returns what remains of a batch whose records are all removed. */
+function remainderOf(batch: RecordBatch, rules: CleaningRules): Buffer | undefined {
+  return isLastBatchOfProducer(batch, rules) ? withoutRecords(batch) : undefined;
+}
+
+/** Holds one record at a time. Reads the batch a second time if it must be copied. */
+function* cleanRecords(batch: RecordBatch, rules: CleaningRules, memory: MemoryLease): Steps<CleanedBatch> {
+  let keptCount = 0;
   let hasTombstones = false;
   let purges = false;
-  for (const record of batch.records()) {
-    const outcome = decideRecordOutcome(record, batch, rules);
+  const reader = batch.read(memory);
+  while (yield* reader.next()) {
+    const record = yield* reader.peek();
+    const outcome = decideRecordOutcome(record, reader.offset, batch, rules);
     if (outcome === 'purged') purges = true;
     if (outcome !== 'kept') continue;
-    kept.push(record);
-    if (record.value === null) hasTombstones = true;
+    keptCount++;
+    if (!record.hasValue) hasTombstones = true;
   }
-  if (kept.length === 0) return { bytes: mustKeep ? rebuildBatch(batch, []) : undefined, purgesTombstones: purges };
+  reader.content.close();
+  if (keptCount === 0) return { bytes: remainderOf(batch, rules), purgesTombstones: purges };
   // The tombstones are kept for delete.retention.ms from now on, because this compaction removes all older records of the deleted keys.
   const setsHorizon = hasTombstones && batch.deleteHorizonMs === undefined && batch.lastOffset < rules.mappedUpTo;
-  if (kept.length === batch.recordCount && !setsHorizon) return { bytes: batch.buffer };
-  return {
-    bytes: rebuildBatch(batch, kept, rules.compressionLevel, setsHorizon ? newDeleteHorizon(rules) : batch.deleteHorizonMs),
-    purgesTombstones: purges,
-  };
+  if (keptCount === batch.recordCount && !setsHorizon) return { bytes: batch.buffer };
+  const deleteHorizonMs = setsHorizon ? newDeleteHorizon(rules) : batch.deleteHorizonMs;
+  const header = { ...headerOf(batch), compressionLevel: rules.compressionLevel, deleteHorizonMs };
+  const bytes = yield* filterBatch(batch, memory, header, (record, offset) => decideRecordOutcome(record, offset, batch, rules) === 'kept');
+  return { bytes, purgesTombstones: purges };
 }
 
 function decideRecordOutcome(
-  { key, value, offset }: LogRecord,
+  { key, hasValue }: RawRecord,
+  offset: bigint,
   { deleteHorizonMs }: RecordBatch,
-  { keys, mappedUpTo, now }: CleaningRules,
+  { keys, mappedUpTo, now, assertWanted }: CleaningRules,
 ): 'kept' | 'replaced' | 'purged' {
+  assertWanted();
   if (offset >= mappedUpTo) return 'kept';
   // Remove a record without a key. Otherwise it would stay in the log forever, because no later record can replace it.
   // Such a record was written before cleanup.policy was set to compact.
   if (key === null) return 'replaced';
   const newest = keys.offsetOf(key);
   if (newest !== undefined && newest > offset) return 'replaced';
-  return value !== null || deleteHorizonMs === undefined || now < Number(deleteHorizonMs) ? 'kept' : 'purged';
+  return hasValue || deleteHorizonMs === undefined || now < Number(deleteHorizonMs) ? 'kept' : 'purged';
 }
 
 function cleanMarker(batch: RecordBatch, transactions: TransactionTracker, rules: CleaningRules): CleanedBatch {
@@ -93,7 +116,8 @@ function cleanMarker(batch: RecordBatch, transactions: TransactionTracker, rules
   // Kafka's log cleaner may have removed the marker and left an empty control batch.
   if (batch.recordCount === 0) return { bytes: undefined };
   const { deleteHorizonMs } = batch;
-  if (deleteHorizonMs === undefined) return { bytes: rebuildBatch(batch, [...batch.records()], undefined, newDeleteHorizon(rules)) };
+  if (deleteHorizonMs === undefined)
+    return { bytes: buildRecordBatch({ ...headerOf(batch), records: [...batch.records()], deleteHorizonMs: newDeleteHorizon(rules) }) };
   // Keep the last marker of each producer, because recovery reads the producer epoch and coordinator epoch from it.
   const isKept = isLastBatchOfProducer(batch, rules) || rules.now < Number(deleteHorizonMs);
   return isKept ? { bytes: batch.buffer } : { bytes: undefined, purgesTombstones: true };
@@ -110,23 +134,21 @@ function newDeleteHorizon({ now, deleteRetentionMs }: CleaningRules): bigint {
   return BigInt(now) + BigInt(deleteRetentionMs);
 }
 
-function rebuildBatch(batch: RecordBatch, records: readonly LogRecord[], compressionLevel?: number, deleteHorizonMs?: bigint): Buffer {
-  const isEmpty = records.length === 0;
-  const { timestampType } = batch;
-  return buildRecordBatch({
-    records,
-    baseOffset: batch.baseOffset,
-    lastOffsetDelta: batch.lastOffsetDelta,
+function withoutRecords(batch: RecordBatch): Buffer {
+  return buildRecordBatch({ ...headerOf(batch), records: [] });
+}
+
+/** The header fields that compaction keeps. */
+function headerOf(batch: RecordBatch) {
+  const { baseOffset, lastOffsetDelta, producerId, producerEpoch, baseSequence, isTransactional, isControl, timestampType } = batch;
+  const producer = { producerId, producerEpoch, baseSequence, isTransactional };
+  return {
+    baseOffset,
+    lastOffsetDelta,
     leaderEpoch: batch.partitionLeaderEpoch,
-    compression: isEmpty ? 'none' : batch.compression,
-    compressionLevel,
-    producerId: batch.producerId,
-    producerEpoch: batch.producerEpoch,
-    baseSequence: batch.baseSequence,
-    isTransactional: batch.isTransactional,
-    isControl: batch.isControl,
+    ...producer,
+    isControl,
     timestampType,
-    timestamp: isEmpty || timestampType === 'LogAppendTime' ? batch.maxTimestamp : undefined,
-    deleteHorizonMs,
-  });
+    timestamp: batch.maxTimestamp,
+  };
 }

@@ -1,4 +1,5 @@
-import type { RecordBatch } from '#protocol';
+import type { Steps, Task } from '#platform';
+import { type MemoryLease, type RecordBatch, withMemory } from '#protocol';
 import type { LogHost } from '../log/log-host.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import type { Segment } from '../segment/segment.ts';
@@ -78,6 +79,8 @@ export class Cleaning {
       mappedUpTo,
       producer: (producerId) => producers.get(producerId),
       compressionLevel: config.compressionLevel,
+      memory: this.#host.decompression,
+      assertWanted: () => assertWanted(this.#walk),
     };
     let bytesBefore = 0;
     let bytesAfter = 0;
@@ -102,9 +105,10 @@ export class Cleaning {
     const view = this.#view;
     for (const segment of view.segments) {
       if (segment.baseOffset >= to || view.endOffsetOf(segment) <= from) continue;
-      await walkSegment({ view, segment, offset: from }, this.#walk, (batch) => {
+      await walkSegment({ view, segment, offset: from }, this.#walk, async (batch) => {
         if (batch.isControl) transactions.endTransaction(batch);
-        else if (!transactions.isAborted(batch)) firstUnmapped = this.#addKeysToOffsetMap(batch, keys);
+        else if (!transactions.isAborted(batch))
+          firstUnmapped = await this.#run(withMemory(this.#host.decompression, (memory) => this.#addKeysToOffsetMap(batch, keys, memory)));
         return firstUnmapped === undefined;
       });
       if (firstUnmapped !== undefined) break;
@@ -113,10 +117,14 @@ export class Cleaning {
   }
 
   /** Adds the keys of a batch to the offset map. @returns the offset of the first record that did not fit; undefined if all records fit */
-  #addKeysToOffsetMap(batch: RecordBatch, keys: OffsetMap): bigint | undefined {
+  *#addKeysToOffsetMap(batch: RecordBatch, keys: OffsetMap, memory: MemoryLease): Steps<bigint | undefined> {
     const { from } = this.#section;
     if (batch.lastOffset < from) return undefined;
-    for (const { key, offset } of batch.records()) {
+    const reader = batch.read(memory);
+    while (yield* reader.next()) {
+      assertWanted(this.#walk);
+      const { offset } = reader;
+      const { key } = yield* reader.peek();
       if (key !== null && offset >= from && !keys.put(key, offset)) return offset;
     }
     return undefined;
@@ -140,8 +148,8 @@ export class Cleaning {
       for (let takesNext = true; takesNext; count++) {
         const original = view.segments[count]!;
         takesNext = original.size === 0 && this.#canMergeSegment(copy.segment, undefined, count + 1, rules);
-        await walkSegment({ view, segment: original, offset: original.baseOffset }, this.#walk, (batch, isLast) => {
-          let { bytes, aborted, purgesTombstones: purges = false } = cleanBatch(batch, transactions, rules);
+        await walkSegment({ view, segment: original, offset: original.baseOffset }, this.#walk, async (batch, isLast) => {
+          let { bytes, aborted, purgesTombstones: purges = false } = await this.#run(cleanBatch(batch, transactions, rules));
           if (purges) purgedBefore = batch.lastOffset + 1n;
           if (isLast) {
             takesNext = this.#canMergeSegment(copy.segment, bytes, count + 1, rules);
@@ -184,6 +192,10 @@ export class Cleaning {
     const result = await this.#view.wait(operation);
     assertWanted(this.#walk);
     return result;
+  }
+
+  #run<Result>(task: Task<Result>): Promise<Result> {
+    return this.#wait(async () => this.#host.clock.scheduler.run(task));
   }
 
   #runDiskOperation<Result>(act: () => Result): Result {

@@ -34,7 +34,7 @@ export function assertWanted({ log, signal }: WalkOptions): void {
 export async function walkSegment(
   { view, segment, offset }: { view: SegmentView; segment: ReadableSegment; offset: bigint },
   options: WalkOptions,
-  visit: (batch: RecordBatch, isLast: boolean) => boolean,
+  visit: (batch: RecordBatch, isLast: boolean) => boolean | Promise<boolean>,
 ): Promise<void> {
   const { log, clock, ioBufferBytes, ioQuota, maxBytesPerSecond, signal } = options;
   const waitFor = async (pause: Promise<void> | undefined) => {
@@ -48,7 +48,7 @@ export async function walkSegment(
     await waitFor(throttleMs > 0 ? sleep(clock, throttleMs, signal) : undefined);
     for (let at = 0; at < bytes.length; ) {
       const batch = new RecordBatch(bytes.subarray(at, (at += batchSizeAt(bytes, at))));
-      if (!visit(batch, position + at === segment.size)) return;
+      if (!(await visit(batch, position + at === segment.size))) return;
       const pause = clock.scheduler.pause();
       if (pause !== undefined) await waitFor(pause);
     }

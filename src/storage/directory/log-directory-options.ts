@@ -1,4 +1,5 @@
 import type { Platform } from '#platform';
+import type { DecompressionAccount } from '#protocol';
 import type { CleanerSettings } from '../cleaner/log-cleaner.ts';
 import type { SegmentCheckOptions } from '../cleaner/segment-check.ts';
 import type { LogConfig } from '../format/log-config.ts';
@@ -17,6 +18,8 @@ export interface LogDirectoryOptions {
   configFor?: (topic: string) => LogConfig | undefined;
   /** Size of the cache for the latest batches, which all partitions share. An eighth of it is for records that are read ahead, and a sixteenth for indexes. */
   tailCacheBytes?: number;
+  /** Memory for compaction and for searches by timestamp. Default: no limit. */
+  decompression?: DecompressionAccount;
   /** Whether Apache Kafka opens the directory next; see {@link LogHost.savesRecentBatches}. */
   savesRecentBatches?: boolean;
   /** Maximum number of producer states. Above it, the states of idle producers expire before producer.id.expiration.ms. */

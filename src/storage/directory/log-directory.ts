@@ -212,6 +212,7 @@ export class LogDirectory {
       cache: new TailCache(cacheBytes - readAheadBytes - indexBytes),
       readAhead: new ReadAhead(clock, readAheadBytes),
       indexCache: new IndexCache(indexBytes),
+      decompression: options.decompression,
       savesRecentBatches: options.savesRecentBatches ?? false,
       syncDataDirectory: () => this.#directorySync.run(),
     };

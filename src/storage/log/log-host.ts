@@ -1,4 +1,5 @@
 import type { Logger } from '#platform';
+import type { DecompressionAccount } from '#protocol';
 import type { Flusher } from '../durability/flusher.ts';
 import type { ReadAhead } from '../read/read-ahead.ts';
 import type { TailCache } from '../read/tail-cache.ts';
@@ -29,6 +30,7 @@ export interface LogHost extends SegmentsHost {
   readonly flusher: Flusher;
   readonly cache: TailCache;
   readonly readAhead: ReadAhead;
+  readonly decompression: DecompressionAccount | undefined;
   readonly checkpoints: LogCheckpoints;
   /**
    * Whether the last producer snapshot of a log ends before the recent batches of its producers. Apache Kafka can then detect duplicates of

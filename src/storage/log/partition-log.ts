@@ -435,7 +435,15 @@ export class PartitionLog implements ReplicaLog {
       epochs,
       producers,
       tail,
-      reader: new LogReader({ segments, epochs, tail, readAhead: host.readAhead, corrupted: (error) => this.markCorrupt(error) }),
+      reader: new LogReader({
+        segments,
+        epochs,
+        tail,
+        readAhead: host.readAhead,
+        clock: host.clock,
+        decompression: host.decompression,
+        corrupted: (error) => this.markCorrupt(error),
+      }),
       flusher: new LogFlusher(host.flusher, { name, topicId, partition, segments, syncedOffset, isStrict: this.strict }),
       compaction: new LogCompaction(segments, host.checkpoints, { cleanedOffset, purgedTombstonesBefore }),
     };

@@ -1,5 +1,6 @@
+import type { Clock } from '#platform';
 import { DiskError } from '#platform';
-import { KafkaError, RecordBatch, recordBatchHeaderSize } from '#protocol';
+import { type DecompressionAccount, KafkaError, RecordBatch, recordBatchHeaderSize, withMemory } from '#protocol';
 import {
   baseOffsetAt,
   batchSizeAt,
@@ -74,6 +75,8 @@ export interface LogReaderOptions {
   readonly epochs: EpochCache;
   readonly tail: PartitionTail;
   readonly readAhead: ReadAhead;
+  readonly clock: Clock;
+  readonly decompression: DecompressionAccount | undefined;
   /** Called when a read for a client has found corruption. */
   readonly corrupted: (error: CorruptLogError) => void;
 }
@@ -216,7 +219,8 @@ export class LogReader implements FileBatchesOwner {
   }
 
   async #findRecord(view: SegmentView, timestamp: bigint): Promise<TimestampedOffset | undefined> {
-    const { logStartOffset } = this.#options.segments;
+    const { segments, clock, decompression } = this.#options;
+    const { logStartOffset } = segments;
     for (const segment of view.segments) {
       if (segment.maxTimestamp < timestamp) continue;
       const offset = await view.wait(() => segment.findTimestamp(timestamp));
@@ -224,10 +228,16 @@ export class LogReader implements FileBatchesOwner {
         for (let at = 0; at < bytes.length; at += batchSizeAt(bytes, at)) {
           const batch = new RecordBatch(bytes, at);
           if (batch.maxTimestamp < timestamp) continue;
-          for (const record of batch.records()) {
-            if (record.timestamp >= timestamp && record.offset >= logStartOffset)
-              return { offset: record.offset, timestamp: record.timestamp, leaderEpoch: batch.partitionLeaderEpoch };
-          }
+          const search = withMemory(decompression, function* (memory) {
+            const record = batch.read(memory);
+            while (yield* record.next()) {
+              if (record.timestamp >= timestamp && record.offset >= logStartOffset)
+                return { offset: record.offset, timestamp: record.timestamp, leaderEpoch: batch.partitionLeaderEpoch };
+            }
+            return undefined;
+          });
+          const found = await view.wait(async () => clock.scheduler.run(search));
+          if (found !== undefined) return found;
         }
       }
     }

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { finishSteps } from '#platform';
 import { batchesIn, buildRecordBatch, controlRecordType, RecordBatch, readEndTransactionMarker } from '#protocol';
+import { summarize } from '../../../src/protocol/testing.ts';
 import { describeBatches } from './describe-batches.ts';
 
 interface Golden {
@@ -49,7 +49,7 @@ test.each(all)('every record batch that Kafka wrote to $file is valid, and there
     if (!batch.isControl && batch.timestampType === 'CreateTime' && batch.deleteHorizonMs === undefined) {
       expect(() => new RecordBatch(batch.buffer).validateForProduce()).not.toThrow();
     }
-    expect(() => finishSteps(batch.summarize())).not.toThrow();
+    expect(() => summarize(batch)).not.toThrow();
     position += batch.sizeInBytes;
   }
 

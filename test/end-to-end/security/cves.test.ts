@@ -5,7 +5,7 @@ import { createHttpListener } from '#http';
 import { FakeBackend } from '#http/testing.ts';
 import { checkChangedConfigs } from '#metadata/configs/validate.ts';
 import { NodeClock, NodeNetwork, silentLogger } from '#platform';
-import { type Codec, decompress } from '#protocol';
+import type { Codec } from '#protocol';
 import { alterPartition } from '#protocol/apis/alter-partition.ts';
 import { fetch as fetchApi } from '#protocol/apis/fetch.ts';
 import { produce } from '#protocol/apis/produce.ts';
@@ -14,6 +14,7 @@ import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
 import { createScramCredential } from '#security';
 import { createClientFinal } from '#security/sasl/testing.ts';
 import { KafkaServer } from '#transport';
+import { decompress } from '../../../src/protocol/testing.ts';
 
 vi.mock('node:crypto', async (importOriginal) => {
   const original = await importOriginal<typeof crypto>();

@@ -1,0 +1,121 @@
+import type { Steps } from '#platform/steps.ts';
+import { type Codec, formats } from './codec.ts';
+import { createTooLargeError } from './failures.ts';
+import { type Chunks, chunkBytes, DecoderOutput, noBytes } from './format.ts';
+import type { MemoryLease, MemoryMeter } from './memory.ts';
+
+/**
+ * Decompresses data from any Kafka client, chunk by chunk. The reader takes bytes from `bytes`, and advances `at`. To skip data, it moves `at`
+ * beyond the end of `bytes`. Skipped data needs no memory.
+ */
+export class Decompressor implements MemoryMeter {
+  /** The part of the data that is in memory. Its content is valid until the next {@link fill}. */
+  bytes: Buffer;
+  /** Position in `bytes` of the next byte to read. */
+  at: number;
+  /** Number of bytes before `bytes`, which were dropped. */
+  droppedBytes = 0;
+  /** Number of bytes that were decompressed so far. */
+  outputBytes = 0;
+  readonly #codec: Codec;
+  readonly #maxBytes: number;
+  readonly #memory: MemoryLease;
+  readonly #output: DecoderOutput | undefined;
+  /** Undefined after the last chunk. */
+  #chunks: Chunks | undefined;
+  /** Holds data that spans several chunks. */
+  #joined = noBytes;
+  #usedBytes = 0;
+
+  /**
+   * @param maxBytes size limit after decompression, which limits the CPU time. It does not apply to the codec 'none'
+   * @param from position in `input` at which the data starts
+   */
+  constructor(codec: Codec, input: Buffer, memory: MemoryLease, maxBytes: number, from = 0) {
+    this.#codec = codec;
+    this.#maxBytes = maxBytes;
+    this.#memory = memory;
+    this.bytes = codec === 'none' ? input : noBytes;
+    this.at = codec === 'none' ? from : 0;
+    if (codec === 'none') return;
+    this.#output = new DecoderOutput(this);
+    this.#chunks = formats[codec].decompress(input.subarray(from), this.#output);
+    memory.opened.add(this);
+  }
+
+  /** Number of unread bytes in memory. Negative after a skip. */
+  get available(): number {
+    return this.bytes.length - this.at;
+  }
+
+  /** Whether the rest of the data is in memory. */
+  get isComplete(): boolean {
+    return this.#chunks === undefined;
+  }
+
+  /**
+   * Decompresses until `count` bytes are available, or until the data ends. Drops the bytes before `at`.
+   * @throws MalformedDataError; KafkaError MESSAGE_TOO_LARGE above the size limit
+   */
+  *fill(count: number): Steps<void> {
+    while (this.#chunks !== undefined && this.available < count) {
+      this.#keepUnreadBytes(count);
+      const { done, value: chunk } = this.#chunks.next();
+      if (done) {
+        this.#chunks = undefined;
+        return;
+      }
+      this.outputBytes += chunk.length;
+      if (this.outputBytes > this.#maxBytes) throw createTooLargeError(this.#codec, this.#maxBytes);
+      this.#output!.count(chunk);
+      if (this.bytes.length === 0) this.bytes = chunk;
+      else this.#join(chunk, this.bytes.length, count);
+      yield;
+    }
+  }
+
+  /** Decompresses all remaining data, and returns it. It is valid until {@link close}. */
+  *readAll(): Steps<Buffer> {
+    yield* this.fill(this.#maxBytes + 1);
+    return this.bytes.subarray(this.at);
+  }
+
+  /** Charges memory until {@link close}. */
+  add(bytes: number): void {
+    this.#usedBytes += bytes;
+    this.#memory.add(bytes);
+  }
+
+  /** Frees the memory before the lease ends. */
+  close(): void {
+    if (this.#output === undefined || !this.#memory.opened.delete(this)) return;
+    this.#chunks?.return();
+    this.#output.close();
+    this.bytes = this.#joined = noBytes;
+    this.#memory.free(this.#usedBytes);
+  }
+
+  /** Moves the unread bytes out of the decoder's buffer, which the next chunk overwrites. */
+  #keepUnreadBytes(count: number): void {
+    const { bytes } = this;
+    const dropped = Math.min(this.at, bytes.length);
+    this.droppedBytes += dropped;
+    this.at -= dropped;
+    if (dropped === bytes.length) this.bytes = noBytes;
+    else if (dropped > 0 || bytes.buffer !== this.#joined.buffer) this.#join(bytes.subarray(dropped), 0, count);
+  }
+
+  /** Appends a chunk to the first bytes of the joined data. The buffer grows with the data, because a declared length may be wrong. */
+  #join(chunk: Buffer, keptBytes: number, count: number): void {
+    const size = keptBytes + chunk.length;
+    const previous = this.#joined;
+    if (size > previous.length) {
+      const capacity = Math.max(size, Math.min(2 * size, count + chunkBytes));
+      this.add(capacity - previous.length);
+      this.#joined = Buffer.allocUnsafeSlow(capacity);
+      previous.copy(this.#joined, 0, 0, keptBytes);
+    }
+    chunk.copy(this.#joined, keptBytes);
+    this.bytes = this.#joined.subarray(0, size);
+  }
+}

@@ -1,0 +1,166 @@
+/** gzip and zstd, with Node's zlib. */
+
+// Do not import zlib functions by name, because old Node versions lack some of them.
+// In such a version, an import by name would fail before the program can report that Node is too old.
+import zlib from 'node:zlib';
+import { MalformedDataError } from './failures.ts';
+import { chunkBytes, type DecoderOutput, type Encoder, type Format, noBytes } from './format.ts';
+import type { MemoryLease } from './memory.ts';
+
+/** Input of one call of zlib. Input can take time without producing any output. */
+const blockBytes = 64 * 1024;
+/** A stream allocates an output buffer of this size, which {@link Engine} does not use. */
+const streamOptions = { chunkSize: 64 };
+
+const zstdMagic = 0xfd2fb528;
+const skippableMagic = 0x184d2a50; // skippable frames use this magic number and the next 15
+/** Flags in the header of a zstd frame (RFC 8878). */
+const singleSegment = 0x20;
+const hasChecksum = 0x04;
+/** Type of a zstd block that contains only one byte, which is repeated. */
+const runLengthBlock = 1;
+
+/** Highest level of zstd whose own window and tables are small. At level 22, they would need 800 MiB. */
+const maxSmallLevel = 3;
+/** Memory of a zstd encoder for more than one block. */
+const zstdEncoderBytes = 12 * 1024 * 1024;
+
+export const gzip: Format = {
+  /** Accepts concatenated members, because zlib joins their content. */
+  *decompress(bytes, output) {
+    const engine = new Engine('gzip', zlib.createGunzip(streamOptions));
+    try {
+      for (let at = 0, isLast = false; !isLast; at += blockBytes) {
+        isLast = at + blockBytes >= bytes.length;
+        const flush = isLast ? zlib.constants.Z_FINISH : zlib.constants.Z_NO_FLUSH;
+        // zlib stops at zeros after a member.
+        if ((yield* engine.write(bytes.subarray(at, at + blockBytes), flush, output.buffer(chunkBytes))) > 0) return;
+      }
+    } finally {
+      engine.close();
+    }
+  },
+
+  createEncoder({ level }, memory) {
+    const stream = zlib.createGzip({ ...streamOptions, ...(level !== undefined && { level }) });
+    return createEncoder(new Engine('gzip', stream), zlib.constants.Z_FINISH, chunkBytes, memory);
+  },
+};
+
+export const zstd: Format = {
+  /** Accepts concatenated and skippable frames. */
+  *decompress(bytes, output) {
+    let at = 0;
+    do {
+      const magic = readUint(bytes, at, 4);
+      if (magic === zstdMagic) {
+        at = yield* decompressZstdFrame(bytes, at, output);
+      } else if ((magic & 0xfffffff0) >>> 0 === skippableMagic) {
+        at += 8 + readUint(bytes, at + 4, 4);
+        yield noBytes;
+      } else throw new MalformedDataError('zstd', `a frame starts with the unknown magic number 0x${magic.toString(16)}`);
+    } while (at < bytes.length);
+    if (at > bytes.length) throw new MalformedDataError('zstd', 'a frame is truncated');
+  },
+
+  createEncoder({ level, inputBytes }, memory) {
+    const { ZSTD_c_compressionLevel, ZSTD_c_windowLog, ZSTD_c_hashLog, ZSTD_c_chainLog, ZSTD_e_end } = zlib.constants;
+    const params = {
+      ...(level !== undefined && { [ZSTD_c_compressionLevel]: level }),
+      ...(level !== undefined && level > maxSmallLevel && { [ZSTD_c_windowLog]: 21, [ZSTD_c_hashLog]: 20, [ZSTD_c_chainLog]: 20 }),
+    };
+    const stream = zlib.createZstdCompress({ ...streamOptions, params, pledgedSrcSize: inputBytes });
+    return createEncoder(new Engine('zstd', stream), ZSTD_e_end, zstdEncoderBytes, memory);
+  },
+};
+
+/** Passes a frame to zlib block by block, because zlib reports neither its window nor its end. Returns the position after the frame. */
+function* decompressZstdFrame(bytes: Buffer, start: number, output: DecoderOutput): Generator<Buffer, number, void> {
+  const flags = readUint(bytes, start + 4, 1);
+  const window = readUint(bytes, start + 5, 1);
+  // The window of a single segment is its whole content.
+  output.keepWindow(flags & singleSegment ? Number.POSITIVE_INFINITY : 2 ** (10 + (window >> 3)) * (1 + (window & 7) / 8));
+  const dictionaryIdBytes = (1 << (flags & 3)) >> 1;
+  const contentSizeBytes = flags >> 6 > 0 ? 1 << (flags >> 6) : flags & singleSegment ? 1 : 0;
+  let end = start + (flags & singleSegment ? 5 : 6) + dictionaryIdBytes + contentSizeBytes;
+  const engine = new Engine('zstd', zlib.createZstdDecompress(streamOptions));
+  try {
+    for (let from = start, isLast = false; !isLast; from = end) {
+      const header = readUint(bytes, end, 3);
+      isLast = (header & 1) === 1;
+      end += 3 + (((header >> 1) & 3) === runLengthBlock ? 1 : header >> 3) + (isLast && flags & hasChecksum ? 4 : 0);
+      yield* engine.write(bytes.subarray(from, end), zlib.constants.ZSTD_e_continue, output.buffer(chunkBytes));
+    }
+    return end;
+  } finally {
+    engine.close();
+  }
+}
+
+function readUint(bytes: Buffer, at: number, size: number): number {
+  if (at + size > bytes.length) throw new MalformedDataError('zstd', 'a frame is truncated');
+  return bytes.readUIntLE(at, size);
+}
+
+/** Output buffer of all encoders. They copy their output at once. */
+let encoded: Buffer | undefined;
+
+/** @param stateBytes memory of the engine. zlib needs it only if there is more than one block */
+function createEncoder(engine: Engine, endFlush: number, stateBytes: number, memory: MemoryLease): Encoder {
+  let isFirst = true;
+  memory.opened.add(engine);
+  return {
+    blockBytes,
+    encode(block, isLast) {
+      if (isFirst && !isLast) memory.add(stateBytes);
+      isFirst = false;
+      encoded ??= Buffer.allocUnsafeSlow(blockBytes);
+      return Array.from(engine.write(block, isLast ? endFlush : 0, encoded), (piece) => Buffer.from(piece));
+    },
+  };
+}
+
+/** The members of a zlib stream that Node's own synchronous functions use. */
+interface StreamInternals {
+  /** Null after an error. */
+  readonly _handle: {
+    writeSync(flush: number, input: Buffer, from: number, length: number, output: Buffer, at: number, room: number): void;
+    close(): void;
+  } | null;
+  /** After a write: the unused bytes of the output, and of the input. */
+  readonly _writeState: Uint32Array;
+}
+
+/**
+ * Runs a zlib stream synchronously, one output buffer at a time. Node's public API returns all output at once, or uses the thread pool. The
+ * thread pool would slow down small batches, and a simulation could not be repeated.
+ */
+class Engine {
+  readonly #codec: string;
+  readonly #stream: zlib.Gzip & StreamInternals;
+
+  constructor(codec: string, stream: zlib.Gzip | zlib.Gunzip | zlib.ZstdCompress | zlib.ZstdDecompress) {
+    this.#codec = codec;
+    this.#stream = stream as zlib.Gzip & StreamInternals;
+    stream.on('error', ignore);
+  }
+
+  /** Yields the output for some input, as `Chunks`. Returns the number of input bytes that zlib has not used. */
+  *write(input: Buffer, flush: number, output: Buffer): Generator<Buffer, number, void> {
+    const stream = this.#stream;
+    for (let unread = input.length; ; ) {
+      stream._handle!.writeSync(flush, input, input.length - unread, unread, output, 0, output.length);
+      if (stream.errored) throw new MalformedDataError(this.#codec, stream.errored.message, { cause: stream.errored });
+      const room = stream._writeState[0]!;
+      unread = stream._writeState[1]!;
+      yield output.subarray(0, output.length - room);
+      if (room > 0) return unread;
+    }
+  }
+
+  close(): void {
+    this.#stream._handle?.close();
+  }
+}
+
+function ignore(): void {}

@@ -1,0 +1,26 @@
+import { finishSteps } from '#platform/steps.ts';
+import type { Codec } from './compression/codec.ts';
+import { Decompressor } from './compression/decompressor.ts';
+import { MemoryLease } from './compression/memory.ts';
+import type { RecordSummary } from './records/read-records.ts';
+import type { RecordBatch } from './records/record-batch.ts';
+
+/** Decompresses all data at once. */
+export function decompress(codec: Codec, bytes: Uint8Array, maxBytes = Number.POSITIVE_INFINITY): Buffer {
+  const memory = new MemoryLease(undefined);
+  try {
+    return Buffer.from(finishSteps(new Decompressor(codec, Buffer.from(bytes), memory, maxBytes).readAll()));
+  } finally {
+    memory.end();
+  }
+}
+
+/** Validates the records of a batch at once. */
+export function summarize(batch: RecordBatch, maxBytes?: number): RecordSummary {
+  const memory = new MemoryLease(undefined);
+  try {
+    return finishSteps(batch.read(memory, maxBytes).summarize());
+  } finally {
+    memory.end();
+  }
+}
