@@ -95,6 +95,15 @@ describe('import rules between the folders of src/', () => {
     expect(paths.length).toBeGreaterThan(100);
     expect(paths.flatMap((path) => violationsIn(path, readFileSync(join(root, path), 'utf8')))).toEqual([]);
   });
+
+  test('only the partition reader builds Fetch requests, apart from the folders that replicate logs or serve these requests', () => {
+    const exempt = /^(raft|replication|broker\/(fetch|replicas|requests))\/|(\.test|testing)\.ts$/;
+    const importsFetch = /^import \{[^}]*\} from '#protocol\/apis\/fetch\.ts'/m;
+
+    const users = paths.filter((path) => !exempt.test(path) && importsFetch.test(readFileSync(join(root, path), 'utf8')));
+
+    expect(users).toEqual(['client/reader/partition-reader.ts']);
+  });
 });
 
 test('http/ does not import the broker, so that its routes also work in the gateway', () => {

@@ -1,4 +1,13 @@
-import { type AbortedTransaction, committedBatches, KafkaError, type LogRecord, type RecordBatch, type RecordContent } from '#protocol';
+import {
+  type AbortedTransaction,
+  batchesIn,
+  committedBatches,
+  KafkaError,
+  type LogRecord,
+  type RecordBatch,
+  type RecordContent,
+} from '#protocol';
+import type { FetchedPartition } from './reader/partition-reader.ts';
 
 /** The records of one batch, or of a part of it, that a read_committed consumer may read. */
 export interface ReadBatch {
@@ -20,6 +29,15 @@ const maxRecordsPerPart = 10_000;
 /** The fields of a {@link ReadBatch} that come from the header of the batch. */
 export function positionAfter(batch: RecordBatch): Omit<ReadBatch, 'records'> {
   return { nextOffset: batch.lastOffset + 1n, leaderEpoch: batch.partitionLeaderEpoch, maxTimestamp: batch.maxTimestamp };
+}
+
+/**
+ * Decodes the batches of a fetched partition and returns their committed records.
+ * @param offset the offset at which the fetch started
+ * @param maxBytes see {@link committedRecords}
+ */
+export function batchesOf({ records, abortedTransactions }: FetchedPartition, offset: bigint, maxBytes?: number): Iterable<ReadBatch> {
+  return committedRecords(batchesIn(records ?? Buffer.alloc(0)), abortedTransactions ?? [], offset, maxBytes);
 }
 
 /**

@@ -24,10 +24,9 @@ export { alterSettings, describeSettings, type Setting, type SettingsOwner, sett
 export { ByteParts } from './byte-parts.ts';
 export { CachingCluster } from './caching-cluster.ts';
 export { type Cluster, ClusterWithTimeouts, type Recipient, type SendOptions } from './cluster.ts';
-export { positionAfter, type ReadBatch } from './committed-records.ts';
+export { batchesOf, positionAfter, type ReadBatch } from './committed-records.ts';
 export { GroupConsumer } from './consumer/group-consumer.ts';
 export { exactJson } from './exact-json.ts';
-export { batchesOf, type FetchedPartition, fetchFrom } from './fetch.ts';
 export { deleteGroup } from './groups/delete-group.ts';
 export { type DescribedGroup, describeGroup } from './groups/describe-groups.ts';
 export { type Lag, lagOf, UnreadRecordCache } from './groups/lag.ts';
@@ -74,7 +73,6 @@ export {
   readMetadata,
   type TopicPartition,
 } from './metadata.ts';
-export { diagnoseOutOfRange } from './out-of-range.ts';
 export { partitionForRecordKey } from './partitioner.ts';
 export { CopyRejected, ExactCopy } from './producer/exact-copy.ts';
 export {
@@ -92,11 +90,25 @@ export { Partitioner } from './producer/partitioner.ts';
 export { newIdentity, Producer } from './producer/producer.ts';
 export { estimateRecordSize } from './producer/record-size.ts';
 export { maxBatchBytes, maxBatchRecords, SharedWriter, type WriteSeries } from './producer/shared-writer.ts';
+export { FetchLoops } from './reader/fetch-loops.ts';
 export { findLastRecords } from './reader/last-records.ts';
+export {
+  type FetchedBatches,
+  type FetchedPartition,
+  type LogGap,
+  type LogPosition,
+  type PartitionPosition,
+  positionAfterFetch,
+  type ReadOutcome,
+  type ReadSettings,
+  readPartition,
+  readPartitions,
+  storedBatchesOf,
+} from './reader/partition-reader.ts';
 export { type ReadRange, TopicReader } from './reader/topic-reader.ts';
 export { type ParsedRecord, recordJson } from './record-json.ts';
 export { RemoteCluster, type RemoteClusterOptions } from './remote-cluster.ts';
-export { isRetriableFailure, withRetry } from './retry.ts';
+export { isRetriableFailure, TopicDeletedError, withRetry } from './retry.ts';
 export {
   type AcknowledgeType,
   acknowledgeClaim,

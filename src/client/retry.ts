@@ -33,8 +33,16 @@ export function isRetriable(name: ErrorName): boolean {
   return retriableErrors.has(name);
 }
 
+/** The topic is gone for good, so a retry cannot help, although Kafka's error is a retriable one. */
+export class TopicDeletedError extends KafkaError {
+  constructor(message: string) {
+    super('UNKNOWN_TOPIC_OR_PARTITION', message);
+  }
+}
+
 /** True if a request that failed with this error may succeed when it is sent again. This includes all network errors. */
 export function isRetriableFailure(error: unknown): error is NetworkError | KafkaError {
+  if (error instanceof TopicDeletedError) return false;
   return error instanceof NetworkError || (error instanceof KafkaError && isRetriable(error.errorName));
 }
 

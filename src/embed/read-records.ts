@@ -1,17 +1,15 @@
 import {
   batchesOf,
-  createPartitionError,
   earliestTimestamp,
   type FetchedPartition,
-  fetchFrom,
   findOffsets,
   type Isolation,
+  type LogPosition,
   latestTimestamp,
   nameOf,
-  type PartitionRequest,
   type PartitionResult,
   readMetadata,
-  sendToLeaders,
+  readPartitions,
   type TopicPartition,
 } from '#client';
 import { KafkaError } from '#protocol';
@@ -34,10 +32,6 @@ export interface RecordsOptions extends WaitOptions {
   readonly partition?: number;
   /** Default read_committed: records of open and aborted transactions are not returned. */
   readonly isolation?: Isolation;
-}
-
-interface PartitionPosition extends TopicPartition {
-  readonly offset: bigint;
 }
 
 const partitionBytes = 1024 * 1024;
@@ -72,11 +66,12 @@ export async function readRecords(cluster: DirectCluster, topic: string, options
 }
 
 /** Returns all partitions of a topic, or only the requested one. @throws KafkaError UNKNOWN_TOPIC_OR_PARTITION */
-async function partitionsToRead(cluster: DirectCluster, topic: string, only: number | undefined): Promise<TopicPartition[]> {
+async function partitionsToRead(cluster: DirectCluster, topic: string, only: number | undefined): Promise<LogPosition[]> {
   const found = (await readMetadata(cluster, [topic])).topics.get(topic);
   if (found === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic} does not exist`);
   const partitions = found.partitions.filter(({ partition }) => only === undefined || partition === only);
-  if (partitions.length > 0) return partitions.map(({ partition }) => ({ topic, partition }));
+  if (partitions.length > 0)
+    return partitions.map(({ partition }) => ({ topic, topicId: found.id, partition, offset: 0n, leaderEpoch: -1 }));
   throw new KafkaError(
     'UNKNOWN_TOPIC_OR_PARTITION',
     `topic ${topic} has no partition ${only} (number of partitions: ${found.partitions.length})`,
@@ -85,10 +80,10 @@ async function partitionsToRead(cluster: DirectCluster, topic: string, only: num
 
 async function startPositions(
   cluster: DirectCluster,
-  partitions: readonly TopicPartition[],
+  partitions: readonly LogPosition[],
   from: NonNullable<RecordsOptions['from']>,
   isolation: Isolation,
-): Promise<PartitionPosition[]> {
+): Promise<LogPosition[]> {
   if (typeof from === 'bigint' || typeof from === 'number') return partitions.map((each) => ({ ...each, offset: BigInt(from) }));
   const timestamp = from === 'start' ? earliestTimestamp : from === 'end' ? latestTimestamp : BigInt(from.getTime());
   const requested = partitions.map((each) => ({ ...each, timestamp }));
@@ -118,35 +113,30 @@ async function offsetsOrThrow(responses: Promise<PartitionResult<{ readonly offs
 /** The records read so far from one topic, and the next offset of each partition. */
 class TopicRecordReader {
   readonly records: ReadRecord[] = [];
+  readonly positions: readonly LogPosition[];
   readonly #cluster: DirectCluster;
   readonly #isolation: Isolation;
-  readonly #offsets = new Map<number, bigint>();
-  readonly #topic: string;
-  readonly #errors = new Map<number, string>();
+  readonly #errors = new Map<LogPosition, string>();
 
-  constructor(cluster: DirectCluster, isolation: Isolation, positions: readonly PartitionPosition[]) {
+  constructor(cluster: DirectCluster, isolation: Isolation, positions: readonly LogPosition[]) {
     this.#cluster = cluster;
     this.#isolation = isolation;
-    this.#topic = positions[0]!.topic;
-    for (const { partition, offset } of positions) this.#offsets.set(partition, offset);
-  }
-
-  get positions(): PartitionPosition[] {
-    return Array.from(this.#offsets, ([partition, offset]) => ({ topic: this.#topic, partition, offset }));
+    this.positions = positions;
   }
 
   hasReached(ends: ReadonlyMap<number, bigint>): boolean {
-    return [...this.#offsets].every(([partition, offset]) => offset >= (ends.get(partition) ?? 0n));
+    return this.positions.every(({ partition, offset }) => offset >= (ends.get(partition) ?? 0n));
   }
 
   /** Fetches the records that exist now. */
   async readAvailable(): Promise<void> {
-    const positions = this.positions;
-    const responses = await sendToLeaders(this.#cluster, positions, (leader, requested) => this.#fetch(leader, requested));
-    for (const [index, response] of responses.entries()) {
-      const { partition, offset } = positions[index]!;
-      if ('error' in response) this.#errors.set(partition, response.error.message);
-      else this.#add(partition, offset, response.value);
+    const settings = { isolation: this.#isolation, maxBytes: partitionBytes * this.positions.length, partitionBytes };
+    this.#errors.clear();
+    for (const [position, outcome] of await readPartitions(this.#cluster, this.positions, settings)) {
+      if (outcome.type === 'failure') this.#errors.set(position, outcome.error.message);
+      else if (outcome.type === 'batches') this.#add(position, outcome.fetched);
+      // A test may wait for an offset that does not exist yet.
+      else if (outcome.gap.reason === 'truncated') position.offset = outcome.gap.to;
     }
   }
 
@@ -156,32 +146,14 @@ class TopicRecordReader {
     const last = this.records.at(-1);
     const values = last === undefined ? '' : `, last record ${formatRecord(last)}`;
     const partitions = this.positions.map((position) => `${nameOf(position)} up to offset ${position.offset}`).join(', ');
-    const errors = Array.from(this.#errors, ([partition, error]) => `; ${this.#topic}-${partition}: ${error}`).join('');
+    const errors = Array.from(this.#errors, ([position, error]) => `; ${nameOf(position)}: ${error}`).join('');
     return `${count}${n === undefined ? '' : ` of ${n}`}${values} (${partitions})${errors}`;
   }
 
-  async #fetch(leader: number, requested: readonly PartitionRequest<PartitionPosition>[]): Promise<PartitionResult<FetchedPartition>[]> {
-    const partitions = requested.map(({ item, topic, current }) => ({ ...item, topicId: topic.id, leaderEpoch: current.leaderEpoch }));
-    const limits = { maxWaitMs: 0, maxBytes: partitionBytes * partitions.length, partitionBytes };
-    const responses = await fetchFrom(this.#cluster, leader, partitions, { isolation: this.#isolation, ...limits });
-    return requested.map(({ item }, index) => {
-      const found = responses[index]!;
-      // If retention has deleted records at the fetch offset, continue at the log start offset.
-      if (found.errorCode === 'NONE' || (found.errorCode === 'OFFSET_OUT_OF_RANGE' && found.logStartOffset > item.offset))
-        return { value: found };
-      return createPartitionError(found.errorCode, item, `reading at offset ${item.offset}`);
-    });
-  }
-
-  #add(partition: number, from: bigint, fetched: FetchedPartition): void {
-    this.#errors.delete(partition);
-    if (fetched.errorCode === 'OFFSET_OUT_OF_RANGE') {
-      this.#offsets.set(partition, fetched.logStartOffset);
-      return;
-    }
-    for (const { records, nextOffset } of batchesOf(fetched, from)) {
-      for (const record of records) this.records.push(readRecord(this.#topic, partition, record));
-      this.#offsets.set(partition, nextOffset);
+  #add(position: LogPosition, fetched: FetchedPartition): void {
+    for (const { records, nextOffset } of batchesOf(fetched, position.offset)) {
+      for (const record of records) this.records.push(readRecord(position.topic, position.partition, record));
+      position.offset = nextOffset;
     }
   }
 }

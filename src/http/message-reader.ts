@@ -1,112 +1,76 @@
-import type { KnownTopic } from '#client';
-import { type Clock, sleep } from '#platform';
-import { batchesIn, type ErrorName, type RecordBatch } from '#protocol';
-import { type FetchResponse, fetch } from '#protocol/apis/fetch.ts';
-import { listOffsets } from '#protocol/apis/list-offsets.ts';
-import { type PartitionResponse, readFromLeader } from './leader-request.ts';
-import type { LiveCaller } from './live-caller.ts';
+import {
+  ClusterWithTimeouts,
+  type FetchedPartition,
+  findOffsets,
+  isRetriableFailure,
+  type KnownTopic,
+  latestTimestamp,
+  readPartition,
+  storedBatchesOf,
+  TopicDeletedError,
+} from '#client';
+import { sleep } from '#platform';
+import { KafkaError, type RecordBatch } from '#protocol';
 import { HttpProblem } from './problem.ts';
 import { maxDecompressedBytes } from './records/search-batches.ts';
-import type { RetryTimeouts } from './retry-timeouts.ts';
-import type { RouteContext } from './routes/context.ts';
+import { notReadyError, type RouteContext } from './routes/context.ts';
+import { httpProblemOfPartition } from './unavailable.ts';
 
-type ReaderContext = Pick<RouteContext, 'cluster' | 'broker' | 'server' | 'hasSession' | 'caller' | 'clock' | 'retryTimeouts'>;
-
-const readCommittedIsolation = 1;
-const earliestTimestamp = -2n;
-const latestTimestamp = -1n;
-const readTimeoutMs = 10_000;
-const retryIntervalMs = 20;
-
-type FetchedPartition = FetchResponse['responses'][number]['partitions'][number];
+/** A limit of one byte fetches exactly one batch, because Kafka always returns the first batch whole. */
+const oneBatch = { maxBytes: 1, partitionBytes: 1 };
+const requestTimeoutMs = 10_000;
+const retryIntervalMs = 50;
 
 /** Result of reading one offset: a message (null for a tombstone), or `past-the-end` if no record has this offset yet. */
 export type ReadResult = { message: string | null } | 'past-the-end';
 
-/** Reads single committed messages for GET /consume, with the rights of one client. */
-export class MessageReader {
-  readonly #context: ReaderContext;
-  readonly #caller: LiveCaller;
-  readonly #clock: Clock;
-  readonly #retryTimeouts: RetryTimeouts;
-
-  constructor(options: ReaderContext) {
-    this.#context = options;
-    this.#caller = options.caller;
-    this.#clock = options.clock;
-    this.#retryTimeouts = options.retryTimeouts;
+/**
+ * Reads the committed message at an offset, for GET /consume. Bytes that are not UTF-8 become U+FFFD.
+ * @throws HttpProblem 404 OFFSET_OUT_OF_RANGE with `nextOffset` if the message was deleted by retention, removed by compaction or aborted,
+ * or if the offset holds a transaction marker; 503 if no leader knows the high watermark
+ */
+export async function readMessage(context: RouteContext, topic: KnownTopic, partition: number, offset: bigint): Promise<ReadResult> {
+  const { server, clock, retryTimeouts } = context;
+  const deadline = clock.monotonic() + retryTimeouts.leaderMs;
+  // This loop does all retries, so that they share one deadline.
+  const cluster = new ClusterWithTimeouts(context.cluster, 0, requestTimeoutMs);
+  for (;;) {
+    const result = await readOnce({ ...context, cluster }, topic, partition, offset);
+    if (!(result instanceof HttpProblem)) return result;
+    if (clock.monotonic() + retryIntervalMs > deadline) throw result;
+    if (!(await server.whenReady(deadline - clock.monotonic()))) throw notReadyError(server.readiness().why);
+    await sleep(clock, retryIntervalMs);
   }
+}
 
-  /**
-   * Reads the message at an offset. Bytes that are not UTF-8 become U+FFFD.
-   * @throws HttpProblem 404 OFFSET_OUT_OF_RANGE with `nextOffset` if the message was deleted by retention, removed by compaction or
-   * aborted, or if the offset holds a transaction marker; 503 if no leader knows the high watermark
-   */
-  async read(topic: KnownTopic, partition: number, offset: bigint): Promise<ReadResult> {
-    const deadline = this.#clock.monotonic() + this.#retryTimeouts.leaderMs;
-    for (;;) {
-      const fetched = await this.#fetch(topic, partition, offset, deadline);
-      this.#caller.authorize('read', { topic: topic.name });
-      for (const batch of batchesIn(fetched.records ?? Buffer.alloc(0))) {
-        if (batch.lastOffset >= offset) return extractMessage(batch, offset, fetched);
-      }
-      if (fetched.errorCode === 'OFFSET_OUT_OF_RANGE') {
-        const logStartOffset = await this.#findOffset(earliestTimestamp, topic, partition, deadline);
-        if (offset < logStartOffset)
-          throw noMessageError(offset, logStartOffset, `The log starts at offset ${logStartOffset}. Earlier records were deleted.`);
-      }
-      // A new leader may not know the latest high watermark yet. ListOffsets then returns OFFSET_NOT_AVAILABLE (KIP-207), which is retried.
-      const isPastTheEnd = offset >= (await this.#findOffset(latestTimestamp, topic, partition, deadline));
-      // Without contact with the controller, this broker may have sent the request to a former leader, which lacks the latest records.
-      if (isPastTheEnd && this.#context.hasSession()) return 'past-the-end';
-      if (this.#clock.monotonic() >= deadline) throw isPastTheEnd ? lostControllerError() : readTimeoutError(offset);
-      if (!(await this.#context.server.whenReady(deadline - this.#clock.monotonic())))
-        throw new HttpProblem(503, 'NOT_READY', this.#context.server.readiness().why);
-      await sleep(this.#clock, retryIntervalMs);
-    }
-  }
-
-  /**
-   * Fetches the batch that contains the offset. If no batch contains it, fetches the next batch. A limit of one byte fetches exactly one
-   * batch, because Kafka always returns the first batch whole.
-   */
-  #fetch(topic: KnownTopic, partition: number, fetchOffset: bigint, deadline: number): Promise<FetchedPartition> {
-    return this.#readFromLeader(topic, partition, deadline, ['OFFSET_OUT_OF_RANGE'], async (to, leaderEpoch) => {
-      const partitions = [{ partition, currentLeaderEpoch: leaderEpoch, fetchOffset, partitionMaxBytes: 1 }];
-      const request = {
-        maxWaitMs: 0,
-        minBytes: 0,
-        maxBytes: 1,
-        isolationLevel: readCommittedIsolation,
-        topics: [{ topic: topic.name, topicId: topic.id, partitions }],
-        forgottenTopicsData: [],
-      };
-      const response = await this.#context.cluster.send(to, fetch, request, { timeoutMs: readTimeoutMs });
-      return response.responses[0]?.partitions[0];
-    });
-  }
-
-  async #findOffset(timestamp: bigint, topic: KnownTopic, partition: number, deadline: number): Promise<bigint> {
-    const { offset } = await this.#readFromLeader(topic, partition, deadline, [], async (to, leaderEpoch) => {
-      const partitions = [{ partitionIndex: partition, currentLeaderEpoch: leaderEpoch, timestamp }];
-      const request = { replicaId: -1, isolationLevel: readCommittedIsolation, topics: [{ name: topic.name, partitions }] };
-      const response = await this.#context.cluster.send(to, listOffsets, request, { timeoutMs: readTimeoutMs });
-      return response.topics[0]?.partitions[0];
-    });
-    return offset;
-  }
-
-  /**
-   * Sends a read request with the latest leader epoch that this broker knows. A leader in a different epoch rejects the request (KIP-320).
-   */
-  #readFromLeader<T extends PartitionResponse>(
-    topic: KnownTopic,
-    partition: number,
-    deadline: number,
-    expected: readonly ErrorName[],
-    send: (to: number, leaderEpoch: number) => Promise<T | undefined>,
-  ): Promise<T> {
-    return readFromLeader(this.#context, topic, partition, deadline, send, expected);
+/** Returns a problem if another attempt may succeed. */
+async function readOnce(
+  context: RouteContext,
+  { name: topic, id: topicId }: KnownTopic,
+  partition: number,
+  offset: bigint,
+): Promise<ReadResult | HttpProblem> {
+  const { cluster, caller } = context;
+  try {
+    const outcome = await readPartition(cluster, { topic, topicId, partition, offset, leaderEpoch: -1 }, oneBatch);
+    caller.authorize('read', { topic });
+    if (outcome.type === 'batches') {
+      const batch = storedBatchesOf(outcome.fetched).find(({ lastOffset }) => lastOffset >= offset);
+      if (batch !== undefined) return extractMessage(batch, offset, outcome.fetched);
+    } else if (outcome.gap.reason === 'deleted')
+      throw noMessageError(offset, outcome.gap.to, `The log starts at offset ${outcome.gap.to}. Earlier records were deleted.`);
+    // A new leader may not know the latest high watermark yet. ListOffsets then returns OFFSET_NOT_AVAILABLE (KIP-207).
+    const end = (await findOffsets(cluster, [{ topic, partition, timestamp: latestTimestamp }], 'read_committed'))[0]!;
+    if ('error' in end) throw end.error;
+    if (offset < end.value.offset) return readTimeoutError(offset);
+    // Without contact with the controller, this broker may have sent the request to a former leader, which lacks the latest records.
+    return context.hasSession() ? 'past-the-end' : lostControllerError();
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+    if (error instanceof TopicDeletedError) throw new HttpProblem(404, error.errorName, 'The topic was deleted during the request.');
+    const problem = httpProblemOfPartition(context, { topicId, partition }, error, 'read');
+    if (isRetriableFailure(error)) return problem;
+    throw problem;
   }
 }
 

@@ -2,14 +2,18 @@ import { NetworkError, securityErrorOf, sleep, type Timer } from '#platform';
 import { KafkaError, type LogRecord } from '#protocol';
 import { consumerGroupHeartbeat } from '#protocol/apis/consumer-group-heartbeat.ts';
 import type { Cluster } from '../cluster.ts';
+import { batchesOf } from '../committed-records.ts';
 import { coordinatorOf, sendToCoordinator } from '../coordinator.ts';
 import { commitOffsets, committedOffsets } from '../groups/offsets.ts';
 import { earliestTimestamp, findOffsets } from '../list-offsets.ts';
 import { nameOf, readMetadata, type TopicPartition } from '../metadata.ts';
+import { ProblemReporter } from '../problem-reporter.ts';
+import { FetchLoops } from '../reader/fetch-loops.ts';
+import { describeGap, type ReadOutcome } from '../reader/partition-reader.ts';
+import { consumerSettings } from '../reader/topic-reader.ts';
+import { TopicDeletedError } from '../retry.ts';
 import { type IdPartition, keyOf, Membership } from './membership.ts';
-import { PartitionReaders } from './partition-readers.ts';
 import { Position } from './position.ts';
-import { ProblemReporter } from './problem-reporter.ts';
 
 const rebalanceTimeoutMs = 60_000;
 const heartbeatTimeoutMs = 5_000;
@@ -40,7 +44,9 @@ export interface GroupConsumerOptions {
 export class GroupConsumer {
   readonly #options: GroupConsumerOptions;
   readonly #membership: Membership;
-  readonly #readers: PartitionReaders;
+  readonly #readers: FetchLoops<Position>;
+  readonly #stopping = new AbortController();
+  readonly #readProblems: ProblemReporter;
   readonly #positions = new Map<string, Position>();
   #coordinator: number | undefined;
   /**
@@ -49,7 +55,6 @@ export class GroupConsumer {
    */
   #incarnation = 0;
   #isReconciling = false;
-  #isStopping = false;
   readonly #problems: ProblemReporter;
   #wakeUp: (() => void) | undefined;
   #heartbeatLoop: Promise<void> = Promise.resolve();
@@ -65,11 +70,12 @@ export class GroupConsumer {
     const { groupId, memberId, topic, cluster } = options;
     this.#problems = new ProblemReporter(cluster.clock, options.note, `The coordinator of group ${groupId} is available again.`);
     this.#membership = new Membership({ groupId, memberId, topics: [topic], rebalanceTimeoutMs });
-    this.#readers = new PartitionReaders(cluster, {
-      deliver: (partition, record) => options.deliver(partition, record),
-      note: options.note,
-      topicMissing: () => this.scheduleTopicCheck(),
-      failed: (error) => this.#fail(error),
+    this.#readProblems = new ProblemReporter(cluster.clock, options.note, 'The problem is resolved. Reading continues.');
+    this.#readers = new FetchLoops({
+      cluster,
+      settings: { ...consumerSettings, signal: this.#stopping.signal },
+      handle: (outcomes) => this.#consume(outcomes),
+      failed: (error) => (error instanceof TopicDeletedError ? this.scheduleTopicCheck() : this.#fail(error)),
     });
   }
 
@@ -81,7 +87,10 @@ export class GroupConsumer {
     const { clock } = this.#options.cluster;
     this.#commitTimer = clock.every(commitIntervalMs, () => void this.commitProgress([...this.#positions.values()]));
     return new Promise<void>((resolve, reject) => {
-      this.#fail = reject;
+      this.#fail = (error) => {
+        this.#readers.remove([...this.#positions.values()]);
+        reject(error);
+      };
       this.#heartbeatLoop = this.#runHeartbeats();
       this.#heartbeatLoop.then(resolve, reject);
     }).finally(() => {
@@ -95,11 +104,10 @@ export class GroupConsumer {
    * @throws KafkaError, NetworkError if the member may still be in the group
    */
   async stop(): Promise<void> {
-    this.#isStopping = true;
+    this.#stopping.abort();
     this.#wakeUp?.();
     const positions = [...this.#positions.values()];
     await Promise.all(positions.map((position) => position.stop()));
-    this.#readers.close();
     await this.#heartbeatLoop.catch(() => {});
     await this.commitWithRetry(positions);
     if (!this.#hasSentHeartbeat) return;
@@ -116,9 +124,31 @@ export class GroupConsumer {
     this.#membership.checkLeaveResponse(response);
   }
 
+  async #consume(outcomes: ReadonlyMap<Position, ReadOutcome>): Promise<void> {
+    const { deliver, note } = this.#options;
+    this.#readProblems.observe(outcomes.values());
+    for (const [position, outcome] of outcomes) {
+      if (outcome.type !== 'gap') continue;
+      // An offset out of range is reset as with auto.offset.reset=earliest, so that the group skips no record.
+      const { gap, logStartOffset } = outcome;
+      position.offset = logStartOffset ?? position.offset;
+      const next = logStartOffset === undefined ? 'there' : `at the log start offset ${logStartOffset}`;
+      note(`${describeGap(gap, logStartOffset !== undefined)}, continuing ${next}.`);
+    }
+    for (const [position, outcome] of outcomes) {
+      if (outcome.type !== 'batches') continue;
+      for (const batch of batchesOf(outcome.fetched, position.offset)) {
+        for (const record of batch.records) await position.deliver(record, batch.leaderEpoch, () => deliver(position, record));
+        if (position.isStopped) break;
+        position.offset = batch.nextOffset;
+        position.leaderEpoch = batch.leaderEpoch;
+      }
+    }
+  }
+
   async #runHeartbeats(): Promise<void> {
     const { clock } = this.#options.cluster;
-    while (!this.#isStopping) {
+    while (!this.#stopping.signal.aborted) {
       const now = clock.monotonic();
       if (now >= this.#membership.nextHeartbeatAt) await this.#heartbeat();
       else await this.waitForHeartbeatTime(this.#membership.nextHeartbeatAt - now);
@@ -137,7 +167,7 @@ export class GroupConsumer {
       if (result === 'retry') this.#coordinator = undefined;
       else this.#problems.resolve();
       if (result === 'fenced') await this.#handleFencing();
-      if (result === 'assigned' && !this.#isStopping) this.#reconcile();
+      if (result === 'assigned' && !this.#stopping.signal.aborted) this.#reconcile();
     } catch (error) {
       const isRetriable = error instanceof NetworkError || (error instanceof KafkaError && error.errorName.startsWith('COORDINATOR'));
       if (securityErrorOf(error) !== undefined) throw error;
@@ -159,7 +189,7 @@ export class GroupConsumer {
       .catch((error: unknown) => this.#fail(error))
       .finally(() => {
         this.#isReconciling = false;
-        if (!this.#isStopping && this.#membership.partitionsToRevoke.length + this.#membership.partitionsToStart.length > 0)
+        if (!this.#stopping.signal.aborted && this.#membership.partitionsToRevoke.length + this.#membership.partitionsToStart.length > 0)
           this.#reconcile();
       });
   }
@@ -173,9 +203,9 @@ export class GroupConsumer {
       this.#membership.markRevoked(toRevoke);
       this.#wakeUp?.();
     }
-    if (toStart.length === 0 || this.#isStopping) return;
+    if (toStart.length === 0 || this.#stopping.signal.aborted) return;
     const positions = await this.findStartPositions(toStart);
-    if (incarnation !== this.#incarnation || this.#isStopping) return;
+    if (incarnation !== this.#incarnation || this.#stopping.signal.aborted) return;
     if (positions === undefined) return void (await sleep(this.#options.cluster.clock, retryBackoffMs));
     for (const position of positions) this.#positions.set(keyOf(position), position);
     this.#membership.markStarted(toStart);
@@ -186,8 +216,8 @@ export class GroupConsumer {
 
   async #revoke(partitions: readonly IdPartition[]): Promise<void> {
     const positions = partitions.flatMap((each) => this.#positions.get(keyOf(each)) ?? []);
-    await Promise.all(positions.map((position) => position.stop()));
     this.#readers.remove(positions);
+    await Promise.all(positions.map((position) => position.stop()));
     await this.commitWithRetry(positions);
     for (const position of positions) this.#positions.delete(keyOf(position));
     if (positions.length > 0)

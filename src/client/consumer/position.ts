@@ -1,8 +1,9 @@
 import type { LogRecord } from '#protocol';
 import type { TopicPartition } from '../metadata.ts';
+import type { LogPosition } from '../reader/partition-reader.ts';
 
 /** Progress of a consumer in one partition: the offset of the next record and the committed offset. */
-export class Position implements TopicPartition {
+export class Position implements LogPosition {
   readonly topic: string;
   readonly topicId: string;
   readonly partition: number;
@@ -28,10 +29,11 @@ export class Position implements TopicPartition {
   }
 
   /** Processes a record, and then advances the offset. Does nothing after {@link stop} was called. */
-  async deliver(record: LogRecord, consume: (record: LogRecord) => Promise<void>): Promise<void> {
+  async deliver(record: LogRecord, leaderEpoch: number, consume: () => Promise<void>): Promise<void> {
     if (this.isStopped) return;
-    this.#delivery = consume(record).then(() => {
+    this.#delivery = consume().then(() => {
       this.offset = record.offset + 1n;
+      this.leaderEpoch = leaderEpoch;
     });
     await this.#delivery;
   }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Clock } from '#platform';
-import { ProblemReporter } from './problem-reporter.ts';
+import { ProblemReporter } from '../problem-reporter.ts';
 
 test('the user gets one message after a problem has lasted 1.5 s, and another message when the problem is resolved', () => {
   let now = 0;

@@ -1,7 +1,7 @@
 import type { Cluster } from '../cluster.ts';
-import { findFirstCommittedRecords, type OffsetRange } from '../first-committed.ts';
 import { earliestTimestamp, findOffsets, type Isolation, latestTimestamp } from '../list-offsets.ts';
 import { nameOf, type TopicPartition } from '../metadata.ts';
+import { findFirstCommittedRecords, type OffsetRange } from '../reader/first-committed.ts';
 
 /** Consumer lag of a group in one partition. A value is null if it is unknown, for example while the partition has no leader. */
 export interface Lag extends TopicPartition {

@@ -108,6 +108,8 @@ test('a reader retries a fetch after a retriable error, and fails after any othe
 });
 
 test.each(['Metadata', 'Fetch'])('a reader stops when a broker rejects the login before a %s request', async (rejected) => {
+  // The reader looks for the new leader after its first fetch.
+  cluster.topics.get('orders')![0]!.leader = 3;
   cluster.intercept = ({ api }) => {
     if (api === rejected) throw new SecurityError('ECONNREFUSED', 'the broker rejected the authentication');
     return undefined;

@@ -1,6 +1,7 @@
+import type { PartitionPosition } from '#client';
 import { crc32c, VarintReader, writeVarint, writeVarlong } from '#protocol';
 import { HttpProblem } from '../problem.ts';
-import type { PartitionPosition, TopicPositions } from './positions.ts';
+import type { TopicPositions } from './positions.ts';
 
 const formatVersion = 1;
 const topicIdBytes = 16;

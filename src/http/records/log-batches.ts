@@ -1,9 +1,8 @@
-import { batchesOf, type Cluster, type KnownTopic, type ReadBatch } from '#client';
+import { batchesOf, type Cluster, type FetchedBatches, type ReadBatch, type ReadSettings, readPartitions } from '#client';
 import type { Scheduler, Timer } from '#platform';
 import type { MemoryAccount } from '#transport';
 import { HttpProblem } from '../problem.ts';
 import { BatchDecoder, hasLargeBatch } from './batch-decoder.ts';
-import { type FetchOutcome, LogFetcher } from './log-fetcher.ts';
 import type { RecordGap } from './positions.ts';
 import { ReadAhead } from './read-ahead.ts';
 import { markAsAvailable, postpone, type ReadPosition } from './read-position.ts';
@@ -15,6 +14,7 @@ import { TopicBatch } from './topic-batch.ts';
 const defaultFetchBytes = 512 * 1024;
 /** A search keeps only the matching records, so it can fetch more at once. */
 const searchFetchBytes = 1024 * 1024;
+const fetchTimeoutMs = 3_000;
 /** Maximum time that a fetch waits while the memory for HTTP is used up. */
 const maxMemoryWaitMs = 5_000;
 
@@ -22,7 +22,6 @@ export interface LogBatchesOptions {
   readonly cluster: Cluster;
   readonly memory: MemoryAccount;
   readonly scheduler: Scheduler;
-  readonly topics: readonly KnownTopic[];
   /** Omits most records that do not match. */
   readonly filter: RecordFilter | undefined;
   readonly fetchBytes: number | undefined;
@@ -38,7 +37,7 @@ export interface PositionedBatch {
 }
 
 /** Fetched batches of a partition that were not read yet. */
-interface FetchedBatches {
+interface UnreadBatches {
   readonly position: ReadPosition;
   readonly batches: Iterator<ReadBatch>;
   isAtEnd(offset: bigint): boolean;
@@ -48,22 +47,21 @@ interface FetchedBatches {
 /** The batches that a reader has fetched from the log, within the memory budget. */
 export class LogBatches {
   readonly #options: LogBatchesOptions;
-  readonly #fetcher: LogFetcher;
   readonly #decoder: BatchDecoder;
-  #fetched: FetchedBatches[] = [];
+  #fetched: UnreadBatches[] = [];
   #heldBytes = 0;
   #readBytes = 0;
-  readonly #fetchBytes: number;
+  readonly #settings: ReadSettings;
   readonly #ahead: ReadAhead;
   /** Whether the last fetch had no matching records, so that the next batches are probably needed, too. */
   #isSearching = false;
 
   constructor(options: LogBatchesOptions) {
     this.#options = options;
-    const { cluster, memory, topics, filter, limit, scheduler } = options;
-    this.#fetchBytes = options.fetchBytes ?? (filter === undefined ? defaultFetchBytes : searchFetchBytes);
-    this.#fetcher = new LogFetcher(cluster, topics);
-    this.#ahead = new ReadAhead(this.#fetcher, memory, this.#fetchBytes);
+    const { cluster, memory, filter, limit, scheduler } = options;
+    const maxBytes = options.fetchBytes ?? (filter === undefined ? defaultFetchBytes : searchFetchBytes);
+    this.#settings = { maxBytes, timeoutMs: fetchTimeoutMs };
+    this.#ahead = new ReadAhead(cluster, memory, this.#settings);
     this.#decoder = new BatchDecoder({ filter, limit, scheduler });
   }
 
@@ -79,7 +77,7 @@ export class LogBatches {
   /** Fetches the next batches of these partitions. Returns the ranges of offsets whose records no longer exist. */
   async fetch(positions: readonly ReadPosition[]): Promise<{ position: ReadPosition; gap: RecordGap }[]> {
     const { cluster, memory, scheduler, filter } = this.#options;
-    const fetchBytes = this.#fetchBytes;
+    const fetchBytes = this.#settings.maxBytes;
     const prefetched = await this.#ahead.take(positions);
     if (prefetched === undefined && !(await this.#reserve(fetchBytes))) {
       for (const position of positions) postpone(position, memoryUsedUpError(), cluster.clock.monotonic());
@@ -93,9 +91,9 @@ export class LogBatches {
     const gaps: { position: ReadPosition; gap: RecordGap }[] = [];
     let heldBytes = 0;
     try {
-      const outcomes = prefetched ?? (await this.#fetcher.fetch(positions, fetchBytes));
+      const outcomes = prefetched ?? (await readPartitions(cluster, positions, this.#settings));
       const now = cluster.clock.monotonic();
-      const fetched: [ReadPosition, FetchOutcome & { type: 'batches' }][] = [];
+      const fetched: [ReadPosition, FetchedBatches][] = [];
       for (const [position, outcome] of outcomes) {
         if (outcome.type === 'failure') {
           postpone(position, outcome.error, now);
@@ -119,7 +117,7 @@ export class LogBatches {
 
   /** Returns the batch with the oldest records, so that partitions are read at about the same pace. */
   next(): PositionedBatch | undefined {
-    let oldest: FetchedBatches | undefined;
+    let oldest: UnreadBatches | undefined;
     for (const each of this.#fetched) if (oldest === undefined || timestampOf(each) < timestampOf(oldest)) oldest = each;
     if (oldest === undefined) return undefined;
     const { position, next } = oldest;
@@ -137,13 +135,13 @@ export class LogBatches {
   }
 
   /** Adds the fetched batches of a partition. Returns the memory that they need. */
-  async #add(position: ReadPosition, { fetched, isAtEnd }: FetchOutcome & { type: 'batches' }): Promise<number> {
+  async #add(position: ReadPosition, { fetched, isAtEnd }: FetchedBatches): Promise<number> {
     const bytes = fetched.records?.length ?? 0;
     this.#readBytes += bytes;
     const isLongWork = this.#options.filter !== undefined || hasLargeBatch(fetched);
     const decoded = isLongWork ? await this.#decoder.decode(fetched, position.offset, position.end) : undefined;
     const batches = (decoded?.batches ?? batchesOf(fetched, position.offset, maxDecompressedBytes))[Symbol.iterator]();
-    const added: FetchedBatches = { position, batches, isAtEnd, next: undefined };
+    const added: UnreadBatches = { position, batches, isAtEnd, next: undefined };
     if (decodeNext(added, position.offset)) this.#fetched.push(added);
     return decoded?.bytes ?? bytes;
   }
@@ -171,7 +169,7 @@ export class LogBatches {
 }
 
 /** Decodes the next fetched batch of a partition. Returns false if there is none. */
-function decodeNext(fetched: FetchedBatches, offset: bigint): boolean {
+function decodeNext(fetched: UnreadBatches, offset: bigint): boolean {
   const { position, batches } = fetched;
   const next = batches.next();
   if (next.done) {
@@ -182,7 +180,7 @@ function decodeNext(fetched: FetchedBatches, offset: bigint): boolean {
   return true;
 }
 
-function timestampOf({ next }: FetchedBatches): bigint {
+function timestampOf({ next }: UnreadBatches): bigint {
   return next!.records[0]?.timestamp ?? -1n;
 }
 

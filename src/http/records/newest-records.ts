@@ -1,8 +1,7 @@
-import type { Cluster, KnownTopic } from '#client';
+import type { Cluster, KnownTopic, PartitionPosition } from '#client';
 import type { MemoryAccount } from '#transport';
 import type { LiveCaller } from '../live-caller.ts';
 import { HttpProblem } from '../problem.ts';
-import type { PartitionPosition } from './positions.ts';
 import { RecordReader } from './record-reader.ts';
 import type { TopicTails } from './topic-tail.ts';
 

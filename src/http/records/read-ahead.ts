@@ -1,15 +1,20 @@
-import { positionAfter } from '#client';
-import { batchesIn, type RecordBatch } from '#protocol';
+import {
+  type Cluster,
+  type FetchedBatches,
+  type LogPosition,
+  positionAfterFetch,
+  type ReadOutcome,
+  type ReadSettings,
+  readPartitions,
+} from '#client';
 import type { MemoryAccount } from '#transport';
-import type { FetchOutcome, LogFetcher, TopicPosition } from './log-fetcher.ts';
 import type { ReadPosition } from './read-position.ts';
 
 /** The outcome of a fetch for each partition. */
-export type FetchOutcomes = ReadonlyMap<ReadPosition, FetchOutcome>;
-type Batches = FetchOutcome & { readonly type: 'batches' };
+export type FetchOutcomes = ReadonlyMap<ReadPosition, ReadOutcome>;
 
 /** The position from which the reader will probably fetch next. It is a copy, because a fetch may change it. */
-interface ExpectedPosition extends TopicPosition {
+interface ExpectedPosition extends LogPosition {
   readonly position: ReadPosition;
 }
 
@@ -21,21 +26,21 @@ interface StartedFetch {
 
 /** Fetches the next batches of a search while another thread searches the previous ones. */
 export class ReadAhead {
-  readonly #fetcher: LogFetcher;
+  readonly #cluster: Cluster;
   readonly #memory: MemoryAccount;
-  readonly #fetchBytes: number;
+  readonly #settings: ReadSettings;
   #started: StartedFetch | undefined;
 
-  constructor(fetcher: LogFetcher, memory: MemoryAccount, fetchBytes: number) {
-    this.#fetcher = fetcher;
+  constructor(cluster: Cluster, memory: MemoryAccount, settings: ReadSettings) {
+    this.#cluster = cluster;
     this.#memory = memory;
-    this.#fetchBytes = fetchBytes;
+    this.#settings = settings;
   }
 
   /** Starts to fetch the batches after these, unless memory is scarce. */
-  start(fetched: readonly (readonly [ReadPosition, Batches])[]): void {
+  start(fetched: readonly (readonly [ReadPosition, FetchedBatches])[]): void {
     const expected = fetched.flatMap(([position, batches]) => expectNext(position, batches) ?? []);
-    if (expected.length === 0 || this.#memory.isScarce || !this.#memory.tryReserve(this.#fetchBytes)) return;
+    if (expected.length === 0 || this.#memory.isScarce || !this.#memory.tryReserve(this.#settings.maxBytes)) return;
     this.#started = { expected, outcomes: this.#fetch(expected) };
   }
 
@@ -54,7 +59,7 @@ export class ReadAhead {
     }
     this.#started = undefined;
     const outcomes = await started.outcomes;
-    if (outcomes === undefined) this.#memory.release(this.#fetchBytes);
+    if (outcomes === undefined) this.#memory.release(this.#settings.maxBytes);
     return outcomes;
   }
 
@@ -62,12 +67,12 @@ export class ReadAhead {
   clear(): void {
     const started = this.#started;
     this.#started = undefined;
-    void started?.outcomes.then(() => this.#memory.release(this.#fetchBytes));
+    void started?.outcomes.then(() => this.#memory.release(this.#settings.maxBytes));
   }
 
   async #fetch(expected: readonly ExpectedPosition[]): Promise<FetchOutcomes | undefined> {
     try {
-      const outcomes = [...(await this.#fetcher.fetch(expected, this.#fetchBytes))];
+      const outcomes = [...(await readPartitions(this.#cluster, expected, this.#settings))];
       // After a gap or a diverging epoch, discard the result. The caller repeats the fetch, and updates its own position.
       if (outcomes.some(([, outcome]) => outcome.type !== 'batches' || outcome.fetched.divergingEpoch.endOffset >= 0n)) return undefined;
       return new Map(outcomes.map(([{ position }, outcome]) => [position, outcome]));
@@ -78,10 +83,8 @@ export class ReadAhead {
 }
 
 /** Returns undefined if the reader is at the end of the partition. */
-function expectNext(position: ReadPosition, { fetched, isAtEnd }: Batches): ExpectedPosition | undefined {
-  let last: RecordBatch | undefined;
-  for (const batch of batchesIn(fetched.records ?? Buffer.alloc(0))) last = batch;
-  const { topic, partition } = position;
-  const { nextOffset: offset, leaderEpoch } = last === undefined ? { ...position, nextOffset: position.offset } : positionAfter(last);
-  return offset >= position.end || isAtEnd(offset) ? undefined : { position, topic, partition, offset, leaderEpoch };
+function expectNext(position: ReadPosition, { fetched, isAtEnd }: FetchedBatches): ExpectedPosition | undefined {
+  const { topic, topicId, partition } = position;
+  const next = positionAfterFetch(position, fetched);
+  return next.offset >= position.end || isAtEnd(next.offset) ? undefined : { position, topic, topicId, partition, ...next };
 }

@@ -1,14 +1,12 @@
-import { nameOf } from '#client';
+import { type LogPosition, nameOf, type PartitionPosition } from '#client';
 import type { EndOffsets } from './end-offsets.ts';
-import type { PartitionPosition } from './positions.ts';
 
 const minBackoffMs = 50;
 const maxBackoffMs = 1_000;
 const maxOffset = 2n ** 63n - 1n;
 
 /** Position of a reader in one partition, and where it gets the next records. */
-export interface ReadPosition extends PartitionPosition {
-  readonly topic: string;
+export interface ReadPosition extends LogPosition {
   readonly topicAsJson: string;
   /** First offset that is not read. */
   end: bigint;
@@ -33,12 +31,13 @@ export interface PositionOptions {
 }
 
 export function createPosition(
-  topic: string,
+  { name: topic, id: topicId }: { readonly name: string; readonly id: string },
   { partition, offset, leaderEpoch }: PartitionPosition,
   { ends, preferredPartition }: PositionOptions = {},
 ): ReadPosition {
   return {
     topic,
+    topicId,
     topicAsJson: JSON.stringify(topic),
     partition,
     offset,

@@ -1,11 +1,11 @@
-import { type Cluster, findOffsets, type KnownTopic, latestTimestamp, partitionForRecordKey } from '#client';
+import { type Cluster, findOffsets, type KnownTopic, latestTimestamp, type PartitionPosition, partitionForRecordKey } from '#client';
 import type { ValueFormat } from '#notation';
 import type { LogRecord } from '#protocol';
 import type { MemoryAccount } from '#transport';
 import type { LiveCaller } from '../live-caller.ts';
 import type { EndOffsets } from './end-offsets.ts';
 import { LogBatches, type PositionedBatch } from './log-batches.ts';
-import type { PartitionPosition, RecordGap, TopicPositions } from './positions.ts';
+import type { RecordGap, TopicPositions } from './positions.ts';
 import { createPosition, findPosition, postpone, type ReadPosition } from './read-position.ts';
 import type { RecordFilter } from './record-filter.ts';
 import type { TopicTail, TopicTails } from './topic-tail.ts';
@@ -73,7 +73,7 @@ export class RecordReader {
       partitions: partitions.map((position) => {
         // Most producers use Kafka's default partitioner, so the records with the key are probably in this partition.
         const preferredPartition = key && partitionForRecordKey(key, known.partitions.length);
-        return createPosition(name, position, { ends, preferredPartition });
+        return createPosition(known, position, { ends, preferredPartition });
       }),
       tail: undefined,
       nextSequence: 0,
@@ -81,9 +81,8 @@ export class RecordReader {
     }));
     this.topics = this.#topics;
     const { cluster, memory, tails, filter, fetchBytes, limit } = options;
-    const topics = options.topics.map(({ known }) => known);
     const isCancelled = () => this.#isInterrupted;
-    this.#log = new LogBatches({ cluster, memory, scheduler: tails.scheduler, topics, filter, fetchBytes, limit, isCancelled });
+    this.#log = new LogBatches({ cluster, memory, scheduler: tails.scheduler, filter, fetchBytes, limit, isCancelled });
   }
 
   /** Returns the next record or gap that is in memory, and moves the position past it. @throws HttpProblem 401, 403 */
@@ -298,7 +297,7 @@ export class RecordReader {
     if (!this.#options.includesNewPartitions) return;
     for (const { partition } of tail.topic.partitions)
       if (findPosition(topic.partitions, partition) === undefined)
-        topic.partitions.push(createPosition(topic.name, { partition, offset: 0n, leaderEpoch: -1 }));
+        topic.partitions.push(createPosition(topic, { partition, offset: 0n, leaderEpoch: -1 }));
   }
 
   /** Waits until a tail has new records, or until a monotonic time. */

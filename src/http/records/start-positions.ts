@@ -8,13 +8,14 @@ import {
   type KnownTopic,
   latestTimestamp,
   nameOf,
+  type PartitionPosition,
   partitionOf,
 } from '#client';
 import { parseDatetime } from '#notation';
 import { HttpProblem } from '../problem.ts';
 import { type CursorTopic, checksumOf, decodeCursor, isCursor } from './cursor.ts';
 import { findNewestRecords, type SearchServices } from './newest-records.ts';
-import type { PartitionPosition, TopicPositions } from './positions.ts';
+import type { TopicPositions } from './positions.ts';
 
 /** Maximum N for `from=-N`. The timestamps of more records would need too much memory. */
 const maxNewestRecords = 1_000;

@@ -2,26 +2,21 @@ import {
   batchesOf,
   type Cluster,
   type FetchedPartition,
-  fetchFrom,
-  isRetriableFailure,
+  FetchLoops,
   type KnownTopic,
-  partitionOf,
-  readMetadata,
+  type LogPosition,
+  type PartitionPosition,
+  type ReadOutcome,
+  refreshLeaders,
 } from '#client';
-import { type Scheduler, sleep, type Timer } from '#platform';
-import { KafkaError } from '#protocol';
+import type { Scheduler, Timer } from '#platform';
 import type { MemoryAccount } from '#transport';
 import { BatchDecoder, hasLargeBatch } from './batch-decoder.ts';
-import { expectedLeaderEpoch } from './log-fetcher.ts';
-import type { PartitionPosition } from './positions.ts';
 import { maxDecompressedBytes } from './search-batches.ts';
 import { TopicBatch } from './topic-batch.ts';
 
-const fetchLimits = { isolation: 'read_committed', maxWaitMs: 500, maxBytes: 1024 * 1024, partitionBytes: 256 * 1024 } as const;
-/** Longer than `maxWaitMs`. If a leader hangs, the tail finds the new leader after this time. */
-const fetchTimeoutMs = 2_500;
-const retryBackoffMs = 100;
-/** How often a tail looks for new leaders and partitions. */
+const fetchSettings = { maxWaitMs: 500, maxBytes: 1024 * 1024, partitionBytes: 256 * 1024, timeoutMs: 2_000 };
+/** How often a tail looks for new partitions. */
 const metadataIntervalMs = 1_000;
 /** Maximum size of the batches that a tail keeps for slower readers. */
 const maxKeptBytes = 2 * 1024 * 1024;
@@ -69,12 +64,9 @@ interface TopicTailOptions extends TopicTailsOptions {
 }
 
 /** A partition that the tail reads. */
-interface FollowedPartition {
-  readonly partition: number;
+interface FollowedPartition extends LogPosition {
   /** First offset that readers can still get from the tail. */
   start: bigint;
-  offset: bigint;
-  leaderEpoch: number;
 }
 
 /**
@@ -86,15 +78,14 @@ interface FollowedPartition {
 export class TopicTail {
   readonly #options: TopicTailOptions;
   readonly #followed = new Map<number, FollowedPartition>();
-  readonly #leadersInUse = new Set<number>();
+  readonly #loops: FetchLoops<FollowedPartition>;
+  readonly #stopping = new AbortController();
   readonly #waiting = new Set<() => void>();
   readonly #metadataTimer: Timer;
   readonly #decoder: BatchDecoder;
   #topic: KnownTopic;
   #readers = 0;
   #lingering: Timer | undefined;
-  #isStopped = false;
-  #refreshing: Promise<void> | undefined;
   #batches: { readonly batch: TopicBatch; readonly bytes: number }[] = [];
   #keptBytes = 0;
   #firstSequence = 0;
@@ -104,11 +95,17 @@ export class TopicTail {
     this.#options = options;
     this.#topic = options.topic;
     this.#decoder = new BatchDecoder({ scheduler: options.scheduler });
+    this.#loops = new FetchLoops({
+      cluster: options.cluster,
+      settings: { ...fetchSettings, channel: `tail-${options.topic.name}`, signal: this.#stopping.signal },
+      handle: (outcomes) => this.#handle(outcomes),
+      failed: (_error, followed) => this.#abandon(followed),
+    });
     this.#metadataTimer = options.cluster.clock.every(metadataIntervalMs, () => void this.#refresh());
     options.closing.addEventListener('abort', this.#stop);
   }
 
-  /** The latest known metadata of the topic. */
+  /** The topic, with all partitions that the tail has seen. */
   get topic(): KnownTopic {
     return this.#topic;
   }
@@ -150,9 +147,9 @@ export class TopicTail {
   follow(position: PartitionPosition): boolean {
     const { partition, offset, leaderEpoch } = position;
     if (!this.#followed.has(partition)) {
-      this.#followed.set(partition, { partition, start: offset, offset, leaderEpoch });
-      // A reader follows all its partitions at once. Fetch them together.
-      queueMicrotask(() => this.#startFetching());
+      const followed = { topic: this.#topic.name, topicId: this.#topic.id, partition, start: offset, offset, leaderEpoch };
+      this.#followed.set(partition, followed);
+      this.#loops.add([followed]);
     }
     return this.covers(position);
   }
@@ -174,8 +171,8 @@ export class TopicTail {
   }
 
   readonly #stop = (): void => {
-    if (this.#isStopped) return;
-    this.#isStopped = true;
+    if (this.#stopping.signal.aborted) return;
+    this.#stopping.abort();
     this.#metadataTimer.cancel();
     this.#lingering?.cancel();
     this.#options.closing.removeEventListener('abort', this.#stop);
@@ -188,78 +185,28 @@ export class TopicTail {
     this.#waiting.clear();
   }
 
-  /** Starts to fetch from each leader that has partitions to read. */
-  #startFetching(): void {
-    for (const { partition } of this.#followed.values()) {
-      const leader = this.#leaderOf(partition);
-      if (leader < 0 || this.#leadersInUse.has(leader) || this.#isStopped) continue;
-      this.#leadersInUse.add(leader);
-      void this.#fetchFrom(leader);
+  async #handle(outcomes: ReadonlyMap<FollowedPartition, ReadOutcome>): Promise<void> {
+    await this.#options.scheduler.pause();
+    for (const [followed, outcome] of outcomes) {
+      if (outcome.type === 'gap') this.#abandon([followed]);
+      else if (outcome.type === 'batches') await this.#append(followed, outcome.fetched);
     }
   }
 
-  #leaderOf(partition: number): number {
-    return partitionOf(this.#topic, partition)?.leader ?? -1;
-  }
-
-  /** Fetches new records from one leader, until it has no more partitions to read. Never rejects. */
-  async #fetchFrom(leader: number): Promise<void> {
-    const { cluster, scheduler } = this.#options;
-    for (;;) {
-      const followed = [...this.#followed.values()].filter(({ partition }) => this.#leaderOf(partition) === leader);
-      if (followed.length === 0 || this.#isStopped) {
-        this.#leadersInUse.delete(leader);
-        return;
-      }
-      const requested = followed.map(({ partition, offset, leaderEpoch: lastFetchedEpoch }) => {
-        const leaderEpoch = expectedLeaderEpoch(partitionOf(this.#topic, partition)!, lastFetchedEpoch);
-        return { topic: this.#topic.name, topicId: this.#topic.id, partition, offset, leaderEpoch, lastFetchedEpoch };
-      });
-      let isLeaderValid = true;
-      try {
-        const responses = await fetchFrom(cluster, leader, requested, fetchLimits, {
-          channel: `tail-${this.#topic.name}`,
-          timeoutMs: fetchTimeoutMs,
-        });
-        await scheduler.pause();
-        for (const [index, response] of responses.entries())
-          if (!(await this.#append(followed[index]!, requested[index]!.offset, response))) isLeaderValid = false;
-      } catch (error) {
-        isLeaderValid = false;
-        if (!isRetriableFailure(error)) for (const each of followed) this.#abandon(each);
-      }
-      if (isLeaderValid) continue;
-      await sleep(cluster.clock, retryBackoffMs);
-      await this.#refresh();
-    }
-  }
-
-  /**
-   * Adds fetched batches for all readers.
-   * @returns false if the partition may have a new leader
-   */
-  async #append(followed: FollowedPartition, offset: bigint, fetched: FetchedPartition): Promise<boolean> {
-    const { errorCode, divergingEpoch, records } = fetched;
-    // During the request, the partition may have moved to another leader, which has returned the same records.
-    const isOutdated = () => this.#followed.get(followed.partition) !== followed || this.#isStopped;
-    if (isOutdated() || followed.offset !== offset) return true;
-    if (errorCode !== 'NONE' || divergingEpoch.endOffset >= 0n) {
-      const isTemporary = errorCode !== 'NONE' && isRetriableFailure(new KafkaError(errorCode));
-      if (!isTemporary) this.#abandon(followed);
-      return !isTemporary;
-    }
-    let bytes = (records?.length ?? 0) * copiesInMemory;
-    let next = offset;
+  /** Adds fetched batches for all readers. */
+  async #append(followed: FollowedPartition, fetched: FetchedPartition): Promise<void> {
+    const { offset } = followed;
+    let bytes = (fetched.records?.length ?? 0) * copiesInMemory;
     const batches = hasLargeBatch(fetched)
       ? (await this.#decoder.decode(fetched, offset)).batches
       : batchesOf(fetched, offset, maxDecompressedBytes);
     for (const batch of batches) {
-      if (isOutdated() || followed.offset !== next) return true;
-      this.#batches.push({ batch: new TopicBatch(JSON.stringify(this.#topic.name), followed.partition, next, batch), bytes });
+      if (this.#stopping.signal.aborted) return;
+      this.#batches.push({ batch: new TopicBatch(JSON.stringify(this.#topic.name), followed.partition, followed.offset, batch), bytes });
       this.#keptBytes += bytes;
       this.#options.memory.add(bytes);
       bytes = 0;
-      next = followed.offset = batch.nextOffset;
+      followed.offset = batch.nextOffset;
       followed.leaderEpoch = batch.leaderEpoch;
       const pause = this.#options.scheduler.pause();
       if (pause !== undefined) {
@@ -267,19 +214,19 @@ export class TopicTail {
         await pause;
       }
     }
-    if (next === offset) return true;
+    if (followed.offset === offset) return;
     if (this.#readers === 0) this.#evict(0);
     if (this.#keptBytes > maxKeptBytes) this.#evict(maxKeptBytes / 2);
     this.#wakeReaders();
-    return true;
   }
 
   /**
-   * Stops reading a partition. Its readers fetch the next records themselves, and find out what has happened. Its batches may no longer be
+   * Stops reading partitions. Their readers fetch the next records themselves, and find out what has happened. The kept batches may no longer be
    * in the log.
    */
-  #abandon({ partition }: FollowedPartition): void {
-    this.#followed.delete(partition);
+  #abandon(abandoned: readonly FollowedPartition[]): void {
+    this.#loops.remove(abandoned);
+    for (const { partition } of abandoned) this.#followed.delete(partition);
     this.#evict(0);
     this.#revision++;
     this.#wakeReaders();
@@ -308,32 +255,14 @@ export class TopicTail {
     this.#revision++;
   }
 
-  /**
-   * Updates the leaders and partitions of the topic. If the topic was deleted, its readers get an error when they fetch records themselves.
-   */
-  #refresh(): Promise<void> {
-    this.#refreshing ??= this.#readTopic().finally(() => {
-      this.#refreshing = undefined;
-    });
-    return this.#refreshing;
-  }
-
-  async #readTopic(): Promise<void> {
-    const { name, id, partitions } = this.#topic;
-    try {
-      const known = (await readMetadata(this.#options.cluster, [name])).topics.get(name);
-      // This broker may not know all topics yet.
-      if (known?.partitions.length === 0) return;
-      if (known?.id === id) {
-        this.#topic = known;
-        if (known.partitions.length > partitions.length) {
-          this.#revision++;
-          this.#wakeReaders();
-        }
-        this.#startFetching();
-      } else for (const followed of this.#followed.values()) this.#abandon(followed);
-    } catch {
-      // The broker may be unavailable. The next refresh tries again.
-    }
+  /** Looks for new partitions of the topic. */
+  async #refresh(): Promise<void> {
+    const { cluster } = this.#options;
+    await refreshLeaders(cluster, [this.#topic.name]);
+    const known = cluster.metadata.topics.byId(this.#topic.id);
+    if (known === undefined || known.partitions.length <= this.#topic.partitions.length) return;
+    this.#topic = known;
+    this.#revision++;
+    this.#wakeReaders();
   }
 }

@@ -1,5 +1,5 @@
 import { readIntegerParameter, readStringParameter } from '../input.ts';
-import { MessageReader } from '../message-reader.ts';
+import { readMessage } from '../message-reader.ts';
 import { findPartition } from '../partitions.ts';
 import { HttpProblem } from '../problem.ts';
 import { authorize, findExistingTopic, type HttpResponse, type RouteContext, waitUntilReady } from './context.ts';
@@ -16,7 +16,7 @@ export async function consumeRoute(query: Readonly<Record<string, unknown>>, con
   authorize(context, 'read', { topic: name });
   const topic = await findExistingTopic(name, context);
   findPartition(topic, partition);
-  const reading = await new MessageReader(context).read(topic, partition, offset);
+  const reading = await readMessage(context, topic, partition, offset);
   if (reading === 'past-the-end') return noContentResponse;
   return { status: 200, json: `{"offset":${offset},"message":${JSON.stringify(reading.message)}}` };
 }

@@ -3,15 +3,17 @@ import {
   type Cluster,
   describeSettings,
   earliestTimestamp,
-  fetchFrom,
   type KnownPartition,
   type KnownTopic,
   latestTimestamp,
+  type ReadSettings,
   readMetadata,
+  readPartition,
+  storedBatchesOf,
   withRetry,
 } from '#client';
 import { sleep } from '#platform';
-import { batchesIn, buildRecordBatch, type ErrorName, errorSentence, KafkaError, type RecordBatch, type RecordInput } from '#protocol';
+import { buildRecordBatch, type ErrorName, errorSentence, KafkaError, type RecordBatch, type RecordInput } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { deleteTopics } from '#protocol/apis/delete-topics.ts';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
@@ -22,7 +24,6 @@ import { HttpProblem } from '../problem.ts';
 const fetchBytes = 1024 * 1024;
 const responseGraceMs = 5_000;
 const metadataPollMs = 20;
-const emptyBuffer = Buffer.alloc(0);
 
 /** Configs of the topic. They disable retention, because a stream is kept until it is deleted or expires. */
 const configs = [
@@ -118,8 +119,8 @@ export class StreamTopic {
    * @throws KafkaError OFFSET_OUT_OF_RANGE if the offset was deleted
    */
   read(offset: number): Promise<RecordBatch[]> {
-    return this.#send(async (partition) => {
-      const batches = await this.#fetch(partition, offset, 0);
+    return withRetry(this.#cluster, 'read', async () => {
+      const batches = await this.#fetch(offset, {});
       // A new leader returns no records until it knows the high watermark.
       if (batches.length === 0) throw this.#error('OFFSET_NOT_AVAILABLE');
       return batches;
@@ -128,18 +129,14 @@ export class StreamTopic {
 
   /** Waits until there is a record at `offset`, which is the end of the log, or until `maxWaitMs` have passed. */
   async waitFor(offset: number, maxWaitMs: number): Promise<void> {
-    await this.#send((partition) => this.#fetch(partition, offset, maxWaitMs));
+    await withRetry(this.#cluster, 'read', () => this.#fetch(offset, { maxWaitMs, channel: `follow-${this.name}` }));
   }
 
-  async #fetch({ leader, leaderEpoch }: KnownPartition, offset: number, maxWaitMs: number): Promise<RecordBatch[]> {
-    const position = { topic: this.name, topicId: this.id, partition: 0, offset: BigInt(offset), leaderEpoch };
-    const settings = { isolation: 'read_uncommitted', maxWaitMs, maxBytes: fetchBytes, partitionBytes: fetchBytes } as const;
-    // A request that waits needs a separate connection, so that it does not delay others.
-    const options = { timeoutMs: maxWaitMs + responseGraceMs, ...(maxWaitMs > 0 && { channel: `follow-${this.name}` }) };
-    const [fetched] = await fetchFrom(this.#cluster, leader, [position], settings, options);
-    const { errorCode, records } = fetched!;
-    if (errorCode !== 'NONE') throw this.#error(errorCode);
-    return [...batchesIn(records ?? emptyBuffer)];
+  async #fetch(offset: number, wait: Pick<ReadSettings, 'maxWaitMs' | 'channel'>): Promise<RecordBatch[]> {
+    const position = { topic: this.name, topicId: this.id, partition: 0, offset: BigInt(offset), leaderEpoch: -1 };
+    const outcome = await readPartition(this.#cluster, position, { isolation: 'read_uncommitted', maxBytes: fetchBytes, ...wait });
+    if (outcome.type === 'gap') throw this.#error('OFFSET_OUT_OF_RANGE');
+    return storedBatchesOf(outcome.fetched);
   }
 
   /**

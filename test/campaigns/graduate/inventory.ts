@@ -3,7 +3,6 @@ import {
   type Cluster,
   committedOffsets,
   describeSettings,
-  fetchFrom,
   findAcls,
   findQuotas,
   findUsers,
@@ -11,9 +10,11 @@ import {
   listGroupStates,
   quotasToJson,
   readMetadata,
+  readPartition,
+  storedBatchesOf,
   toAclFilters,
 } from '#client';
-import { batchesIn, KafkaError, type RecordBatch } from '#protocol';
+import { KafkaError, type RecordBatch } from '#protocol';
 import { describeProducers } from '#protocol/apis/describe-producers.ts';
 import { describeTransactions } from '#protocol/apis/describe-transactions.ts';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
@@ -120,10 +121,9 @@ async function* batchesOf(cluster: Cluster, topic: KnownTopic, partition: number
   const [start, end] = await offsetsOf(cluster, topic, partition, leader);
   for (let offset = start; offset < end; ) {
     const position = { topic: topic.name, topicId: topic.id, partition, offset, leaderEpoch: -1 };
-    const settings = { isolation: 'read_uncommitted', maxWaitMs: 0, maxBytes: 2 ** 22, partitionBytes: 2 ** 22 } as const;
-    const [fetched] = await fetchFrom(cluster, leader, [position], settings);
-    if (fetched!.errorCode !== 'NONE') throw new KafkaError(fetched!.errorCode, `cannot fetch ${topic.name}-${partition}`);
-    for (const batch of batchesIn(fetched!.records ?? Buffer.alloc(0))) {
+    const outcome = await readPartition(cluster, position, { isolation: 'read_uncommitted', maxBytes: 2 ** 22 });
+    if (outcome.type === 'gap') throw new KafkaError('OFFSET_OUT_OF_RANGE', `cannot fetch ${topic.name}-${partition}`);
+    for (const batch of storedBatchesOf(outcome.fetched)) {
       yield batch;
       offset = batch.lastOffset + 1n;
     }

@@ -1,4 +1,5 @@
 import type { Clock } from '#platform';
+import type { ReadOutcome } from './reader/partition-reader.ts';
 
 /** How long a problem must last before it is reported. Leader elections and coordinator moves cause short problems, which are normal. */
 const reportAfterMs = 1_500;
@@ -27,6 +28,13 @@ export class ProblemReporter {
     if (this.#isReported || now - this.#since < reportAfterMs) return;
     this.#isReported = true;
     this.#note(`${problem.replace(/\.?$/, '.')} Retrying until the problem is resolved.`);
+  }
+
+  /** Reports the first failure of a response, or else that the problem is resolved. */
+  observe(outcomes: Iterable<ReadOutcome>): void {
+    const failure = [...outcomes].find((outcome) => outcome.type === 'failure');
+    if (failure === undefined) this.resolve();
+    else this.report(failure.error.message);
   }
 
   resolve(): void {

@@ -1,0 +1,88 @@
+import { Backoff, sleep } from '#platform';
+import type { Cluster } from '../cluster.ts';
+import { type LogPosition, leaderOf, type ReadOutcome, type ReadSettings, readPartitions } from './partition-reader.ts';
+
+const backoffPolicy = { initialMs: 50, maxMs: 200 };
+
+export interface FetchLoopsOptions<Position> {
+  readonly cluster: Cluster;
+  /** The signal ends all loops. No callback is called after that. */
+  readonly settings: ReadSettings & { readonly signal: AbortSignal };
+  /** Processes one response, and moves the positions past its batches. The next fetch of these partitions waits for the promise. */
+  handle(outcomes: ReadonlyMap<Position, ReadOutcome>): Promise<void>;
+  /** Called after a fatal error of a read or of `handle`. The partitions are fetched again, unless the caller removes them. */
+  failed(error: unknown, positions: readonly Position[]): void;
+}
+
+/**
+ * Reads partitions continuously, and follows their leaders. There is one loop for each leader, so a broker that hangs does not delay the
+ * partitions of other brokers. Partitions without a leader wait in a loop of their own.
+ */
+export class FetchLoops<Position extends LogPosition> {
+  readonly #options: FetchLoopsOptions<Position>;
+  readonly #positions = new Set<Position>();
+  /** Positions that a loop is reading. No other loop takes them, even after a leader change, so no batch is read twice. */
+  readonly #inFlight = new Set<Position>();
+  readonly #leadersWithLoop = new Set<number>();
+
+  constructor(options: FetchLoopsOptions<Position>) {
+    this.#options = options;
+  }
+
+  add(positions: readonly Position[]): void {
+    for (const position of positions) this.#positions.add(position);
+    // Callers add partitions one by one. Fetch them together.
+    queueMicrotask(() => this.#startLoops());
+  }
+
+  /** Stops reading these partitions. A pending response for them is ignored. */
+  remove(positions: readonly Position[]): void {
+    for (const position of positions) this.#positions.delete(position);
+  }
+
+  #idlePositions(): Position[] {
+    return this.#options.settings.signal.aborted ? [] : [...this.#positions].filter((position) => !this.#inFlight.has(position));
+  }
+
+  #startLoops(): void {
+    for (const position of this.#idlePositions()) {
+      const leader = leaderOf(this.#options.cluster, position);
+      if (!this.#leadersWithLoop.has(leader)) void this.#loop(leader);
+    }
+  }
+
+  /** Reads from one leader, until it has no more partitions to read. */
+  async #loop(leader: number): Promise<void> {
+    const { cluster, settings } = this.#options;
+    const backoff = new Backoff(backoffPolicy);
+    this.#leadersWithLoop.add(leader);
+    for (;;) {
+      const positions = this.#idlePositions().filter((position) => leaderOf(cluster, position) === leader);
+      if (positions.length === 0) break;
+      for (const position of positions) this.#inFlight.add(position);
+      if (await this.#read(positions)) backoff.reset();
+      else await sleep(cluster.clock, backoff.nextDelayMs(), settings.signal);
+      for (const position of positions) this.#inFlight.delete(position);
+      this.#startLoops();
+    }
+    this.#leadersWithLoop.delete(leader);
+  }
+
+  /** Returns false after an error. */
+  async #read(positions: readonly Position[]): Promise<boolean> {
+    const { cluster, settings, handle, failed } = this.#options;
+    const isWanted = (position: Position) => this.#positions.has(position) && !settings.signal.aborted;
+    try {
+      // A read may move a position. It gets copies, so that a position that was removed in the meantime stays unchanged.
+      const copies = positions.map((position) => ({ ...(position as LogPosition), position }));
+      const outcomes = new Map<Position, ReadOutcome>();
+      for (const [{ position, offset, leaderEpoch }, outcome] of await readPartitions(cluster, copies, settings))
+        if (isWanted(position)) outcomes.set(Object.assign(position, { offset, leaderEpoch }), outcome);
+      if (outcomes.size > 0) await handle(outcomes);
+      return ![...outcomes.values()].some(({ type }) => type === 'failure');
+    } catch (error) {
+      if (positions.some(isWanted)) failed(error, positions.filter(isWanted));
+      return false;
+    }
+  }
+}

@@ -1,0 +1,59 @@
+import type { LogRecord } from '#protocol';
+import type { Cluster } from '../cluster.ts';
+import { batchesOf } from '../committed-records.ts';
+import { createPartitionError, type PartitionResult, sendToLeaders } from '../leaders.ts';
+import { nameOf, type TopicPartition } from '../metadata.ts';
+import { type LogPosition, type ReadOutcome, readPartitions } from './partition-reader.ts';
+
+const singleSettings = { maxBytes: 64 * 1024 };
+/** Size limits of a Fetch response for many partitions. Partitions whose first batch does not fit are fetched again one by one. */
+const sharedSettings = { maxBytes: 1024 * 1024, partitionBytes: 16 * 1024 };
+
+/** A range of offsets in which to search for the first record. */
+export interface OffsetRange extends TopicPartition {
+  readonly from: bigint;
+  /** Exclusive. */
+  readonly to: bigint;
+}
+
+/**
+ * In each offset range, finds the first record that a read_committed consumer would read. Skips transaction markers, aborted records and
+ * deleted offsets. The result is undefined if the range contains no such record.
+ */
+export function findFirstCommittedRecords(
+  cluster: Cluster,
+  ranges: readonly OffsetRange[],
+): Promise<PartitionResult<LogRecord | undefined>[]> {
+  return sendToLeaders(cluster, ranges, async (_leader, requests) => {
+    const searches = requests.map(({ item, topic }) => ({ ...item, topicId: topic.id, offset: item.from, leaderEpoch: -1 }));
+    // A Fetch request can contain a partition only once, but several groups may need records of the same partition.
+    const distinct = [...new Map(searches.map((search) => [nameOf(search), search])).values()];
+    const first = await readPartitions(cluster, distinct, sharedSettings);
+    return cluster.clock.scheduler.map(searches, (search) => findFirstInRange(cluster, search, first.get(search)), { parallel: 8 });
+  });
+}
+
+/** @param shared outcome of the fetch for many partitions; undefined if it did not contain this range */
+async function findFirstInRange(
+  cluster: Cluster,
+  search: OffsetRange & LogPosition,
+  shared: ReadOutcome | undefined,
+): Promise<PartitionResult<LogRecord | undefined>> {
+  let outcome = shared?.type === 'batches' && !shared.fetched.records?.length ? undefined : shared;
+  for (; outcome !== undefined || search.offset < search.to; outcome = undefined) {
+    outcome ??= (await readPartitions(cluster, [search], singleSettings)).get(search)!;
+    if (outcome.type === 'failure') return outcome;
+    if (outcome.type === 'gap') {
+      if (outcome.gap.reason === 'deleted') continue;
+      return createPartitionError('OFFSET_OUT_OF_RANGE', search, `offset ${outcome.gap.to} is after the end of the log`);
+    }
+    const { offset } = search;
+    for (const { records, nextOffset } of batchesOf(outcome.fetched, offset)) {
+      if (records.length > 0) return { value: records[0]! };
+      search.offset = nextOffset;
+    }
+    // A newly elected leader returns no records until it knows the high watermark.
+    if (search.offset === offset) return createPartitionError('OFFSET_NOT_AVAILABLE', search, `offset ${offset} is not readable yet`);
+  }
+  return { value: undefined };
+}
