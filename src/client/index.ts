@@ -91,7 +91,6 @@ export { newIdentity, Producer } from './producer/producer.ts';
 export { estimateRecordSize } from './producer/record-size.ts';
 export { maxBatchBytes, maxBatchRecords, SharedWriter, type WriteSeries } from './producer/shared-writer.ts';
 export { FetchLoops } from './reader/fetch-loops.ts';
-export { findLastRecords } from './reader/last-records.ts';
 export {
   type FetchedBatches,
   type FetchedPartition,
@@ -105,6 +104,8 @@ export {
   readPartitions,
   storedBatchesOf,
 } from './reader/partition-reader.ts';
+export { resolvePosition } from './reader/resolve-position.ts';
+export { type ScanRecords, scanTopic } from './reader/scan.ts';
 export { type ReadRange, TopicReader } from './reader/topic-reader.ts';
 export { type ParsedRecord, recordJson } from './record-json.ts';
 export { RemoteCluster, type RemoteClusterOptions } from './remote-cluster.ts';

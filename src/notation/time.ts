@@ -17,3 +17,9 @@ function normalizeTimeZone(zone: string | undefined): string {
   const digits = zone.slice(1).replace(':', '').padEnd(4, '0');
   return `${zone[0]}${digits.slice(0, 2)}:${digits.slice(2)}`;
 }
+
+/** Parses milliseconds since 1970, or a date and time as {@link parseDatetime} does. */
+export function parseTime(text: string): bigint | undefined {
+  const time = /^[0-9]{1,18}$/.test(text) ? text : parseDatetime(text);
+  return time === undefined ? undefined : BigInt(time);
+}

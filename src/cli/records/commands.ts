@@ -45,7 +45,7 @@ function addConsumeCommand(program: Command, done: (code: ExitCode) => void): vo
   const consume = addOutputOptions(
     addClusterOptions(program.command('consume [topic]').description('print the existing and new records of a topic')),
   )
-    .option('--offset <position>', 'where to start: beginning, end, an offset, +N, -N, or @TIME (default: beginning)')
+    .option('--offset <position>', 'where to start: beginning, end, an offset, +N, -N, newest:N, group:NAME or @TIME (default: beginning)')
     .option('-o <value>', 'short for --output or --offset, depending on the value (repeatable)', collectValues)
     .option('-e, --exit', 'exit at the current end of the topic')
     .option('--until <position>', 'exit at this position, in the same format as --offset')

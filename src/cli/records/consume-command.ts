@@ -1,4 +1,5 @@
 import { type Cluster, type KnownTopic, type ReadBatch, type ReadRange, TopicReader } from '#client';
+import type { PositionSpec } from '#notation';
 import type { LogRecord } from '#protocol';
 import { requireTopic } from '../admin/require-topic.ts';
 import { withCluster } from '../admin/with-cluster.ts';
@@ -7,7 +8,7 @@ import { printNotice } from '../print.ts';
 import { ByteSink, OutputClosedError } from './byte-sink.ts';
 import { type ConsumeFlags, type ConsumePlan, readConsumeFlags } from './consume-flags.ts';
 import { consumeAsMember } from './consume-group.ts';
-import { type PositionSpec, parsePartitions, resolveRanges } from './offset-spec.ts';
+import { parsePartitions, resolveRanges } from './offset-spec.ts';
 import { createOutput, type RecordOutput } from './outputs.ts';
 import { type Progress, progressBar } from './progress.ts';
 import { StopRequest } from './stop-request.ts';

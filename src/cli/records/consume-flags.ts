@@ -1,8 +1,9 @@
 import type { Isolation } from '#client';
+import type { PositionSpec } from '#notation';
 import { parseInteger } from '../addresses.ts';
 import type { AdminFlags } from '../admin/admin-flags.ts';
 import { UsageError } from '../cli-error.ts';
-import { type PositionSpec, parsePosition, parseTime } from './offset-spec.ts';
+import { parsePositionFlag } from './offset-spec.ts';
 import { type OutputFormat, outputFormats, parseOutput } from './outputs.ts';
 
 /** The flags of `consume` and `tail` as parsed by commander. */
@@ -45,8 +46,8 @@ export function readConsumeFlags(flags: ConsumeFlags, defaultFrom: PositionSpec)
   if (flags.group !== undefined) checkGroupFlags(flags, offset);
   const exitAtEnd = flags.exit === true;
   return {
-    from: offset === undefined ? defaultFrom : parsePosition('--offset', offset),
-    until: flags.until === undefined ? (exitAtEnd ? { at: 'end' } : undefined) : parseUntil(flags.until),
+    from: offset === undefined ? defaultFrom : parsePositionFlag('--offset', offset),
+    until: flags.until === undefined ? (exitAtEnd ? { at: 'end' } : undefined) : parsePositionFlag('--until', flags.until),
     count: flags.count === undefined ? undefined : parseCount(flags.count),
     isolation,
     output: output ?? 'text',
@@ -94,12 +95,6 @@ function checkGroupFlags(flags: ConsumeFlags, offset: string | undefined): void 
       'cannot be combined with --group, which reads only committed records',
       'Remove it',
     );
-}
-
-function parseUntil(text: string): PositionSpec {
-  return /^@|^s@/.test(text) || /^[0-9]{4}-/.test(text)
-    ? { at: 'time', timestamp: parseTime('--until', text.replace(/^s?@/, '')) }
-    : parsePosition('--until', text);
 }
 
 function parseCount(text: string): number {

@@ -1,23 +1,10 @@
 import { expect, test } from 'vitest';
 import { type ConsumeFlags, readConsumeFlags } from './consume-flags.ts';
-import { parsePosition } from './offset-spec.ts';
+import { parsePositionFlag } from './offset-spec.ts';
 import { type ProduceFlags, readProduceFlags } from './produce-flags.ts';
 
-test.each([
-  ['beginning', { at: 'beginning' }],
-  ['end', { at: 'end' }],
-  ['17', { at: 'offset', offset: 17n }],
-  ['+5', { at: 'after beginning', count: 5n }],
-  ['-5', { at: 'before end', count: 5n }],
-  ['@1764057600000', { at: 'time', timestamp: 1764057600000n }],
-  ['@2025-11-25T08:00:00Z', { at: 'time', timestamp: 1764057600000n }],
-  ['s@1764057600000', { at: 'time', timestamp: 1764057600000n }],
-])('--offset=%s is parsed as %o', (text, expected) => {
-  expect(parsePosition('--offset', text)).toEqual(expected);
-});
-
 test.each(['', 'first', '5-', '@soon'])('--offset="%s" is rejected, because it is neither an offset nor a time', (text) => {
-  expect(() => parsePosition('--offset', text)).toThrow(`--offset=${text}`.replace('@', '').slice(0, 9));
+  expect(() => parsePositionFlag('--offset', text)).toThrow(`--offset=${text}`);
 });
 
 const fromBeginning = { at: 'beginning' } as const;

@@ -3,7 +3,7 @@ import { parseInteger } from '../addresses.ts';
 import type { AdminFlags } from '../admin/admin-flags.ts';
 import { UsageError } from '../cli-error.ts';
 import { type InputFormat, inputFormats, type TextOptions } from './inputs.ts';
-import { parseTime } from './offset-spec.ts';
+import { parseTimeFlag } from './offset-spec.ts';
 
 /** The flags of `produce` as parsed by commander. */
 export interface ProduceFlags extends AdminFlags {
@@ -61,7 +61,7 @@ export function readProduceFlags(flags: ProduceFlags): ProducePlan {
     keepPartitions: flags.keepPartitions === true,
     key: flags.key === undefined ? undefined : Buffer.from(flags.key),
     headers: (flags.header ?? []).map(parseHeader),
-    timestamp: flags.timestamp === undefined ? undefined : parseTime('--timestamp', flags.timestamp),
+    timestamp: flags.timestamp === undefined ? undefined : parseTimeFlag('--timestamp', flags.timestamp),
     compression: parseCompression(flags.compression ?? 'none'),
     acks,
     isIdempotent: acks === -1 && flags.idempotence !== false,

@@ -3,6 +3,7 @@ import { buildEndTransactionMarker } from '#protocol';
 import { readMetadata } from '../metadata.ts';
 import { FakeCluster } from '../testing.ts';
 import { findLastRecords } from './last-records.ts';
+import { scanTopic } from './scan.ts';
 
 test.each([
   { count: 0n, expected: [10n, 5n] },
@@ -28,5 +29,11 @@ test.each([
   const topic = (await readMetadata(cluster, ['orders'])).topics.get('orders')!;
   const partitions = [10n, 5n].map((end, partition) => ({ partition, start: 0n, end }));
 
-  expect(await findLastRecords({ cluster, topic, isolation: 'read_committed', note: () => {} }, partitions, count)).toEqual(expected);
+  expect(
+    await findLastRecords(
+      scanTopic({ cluster, topic, isolation: 'read_committed', note: () => {} }),
+      partitions.map((each) => ({ ...each, topic })),
+      count,
+    ),
+  ).toEqual(expected);
 });

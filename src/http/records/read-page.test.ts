@@ -154,7 +154,10 @@ describe('GET /v1/topics/{topic}/records', () => {
   });
 
   test.each([
-    { query: 'from=-1', expected: ['c'] },
+    { query: 'from=newest:1', expected: ['c'] },
+    { query: 'from=-1', expected: ['c', 'e'] },
+    { query: 'from=%2B2', expected: ['c'] },
+    { query: 'from=2&partition=0', expected: ['c'] },
     { query: 'from=-1&partition=0', expected: ['c'] },
     { query: 'partition=0&offset=1', expected: ['b', 'c'] },
     { query: 'from=1970-01-01T00:00:00.001Z', expected: ['a', 'b', 'c', 'd', 'e'] },
@@ -170,7 +173,7 @@ describe('GET /v1/topics/{topic}/records', () => {
     expect(valuesOf(await get(`/v1/topics/orders/records?${encodeURI(query)}`)).sort()).toEqual(expected);
   });
 
-  test('from=-N selects the newest records of all partitions, and continues after them', async () => {
+  test('from=newest:N selects the newest records of all partitions, and continues after them', async () => {
     cluster.addTopic('events', 4);
     const write = (timestamp: number) =>
       // Most records are in partition 3, and the last ones of partition 1 are old.
@@ -185,10 +188,10 @@ describe('GET /v1/topics/{topic}/records', () => {
     const range = (from: number, to: number) => Array.from({ length: to - from }, (_, index) => from + index);
 
     for (const count of [1, 7, 30, 100, 1_000]) {
-      const page = await get(`/v1/topics/events/records?from=-${count}&limit=1000`);
+      const page = await get(`/v1/topics/events/records?from=newest:${count}&limit=1000`);
       expect(numbersOf(page)).toEqual(range(Math.max(0, 100 - count), 100));
     }
-    const first = await get('/v1/topics/events/records?from=-10&limit=4');
+    const first = await get('/v1/topics/events/records?from=newest:10&limit=4');
     for (let timestamp = 100; timestamp < 110; timestamp++) write(timestamp);
     const second = await get(first.next.replace('limit=4', 'limit=100'));
 
@@ -342,8 +345,9 @@ describe('GET /v1/topics/{topic}/records', () => {
   test.each([
     { url: '/v1/topics/missing/records', status: 404, detail: 'Topic "missing" does not exist.' },
     { url: '/v1/topics/orders/records?partition=7', status: 404, detail: 'Topic "orders" has partitions 0 to 1, but no partition 7.' },
-    { url: '/v1/topics/orders/records?from=yesterday', status: 400, detail: /"from" must be earliest, latest/ },
-    { url: '/v1/topics/orders/records?from=140', status: 400, detail: /not an offset.* use partition=0&offset=140\./ },
+    { url: '/v1/topics/orders/records?from=yesterday', status: 400, detail: /"from" must be a cursor, earliest, latest/ },
+    { url: '/v1/topics/orders/records?from=140', status: 400, detail: /needs a single partition.* from=@140 for a time/ },
+    { url: '/v1/topics/orders/records?from=1764057600000&partition=0', status: 400, detail: /1764057600000/ },
     { url: '/v1/topics/orders/records?from=-1001', status: 400, detail: /at most 1000 records/ },
     { url: '/v1/topics/orders/records?from=latest&partition=0&offset=0', status: 400, detail: /either "from" or "offset"/ },
     { url: '/v1/topics/orders/records?from=group:missing', status: 404, detail: /missing/ },

@@ -129,7 +129,7 @@ test('until=TIME and until=CURSOR end before the first record after it, even in 
       .map((line) => JSON.parse(line)) as { value: string; cursor: string }[];
   };
 
-  const untilTime = await read('until=1700000000003');
+  const untilTime = await read('until=@1700000000003');
   expect(untilTime.map(({ value }) => value)).toEqual(['v1', 'v2']);
 
   const untilCursor = await read(`until=${untilTime[0]!.cursor}`);
@@ -150,7 +150,7 @@ test('a page with until ends there, and its next page has the records that were 
 });
 
 test.each([
-  ['until=earliest', '"until" must be latest, a time'],
+  ['until=soon', '"until" must be a cursor, earliest, latest'],
   ['where=a', '"where" must be a path, an operator'],
   [Array(21).fill('contains=a').join('&'), 'must NOT have more than 20 items'],
   [`contains=${'a'.repeat(251)}`, 'at most 250 bytes'],

@@ -1,7 +1,7 @@
 import type { OutgoingHttpHeaders } from 'node:http';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { findOffsets, latestTimestamp, partitionOf, readMetadata } from '#client';
-import type { ValueFormat } from '#notation';
+import { parsePosition, type ValueFormat } from '#notation';
 import { sleep } from '#platform';
 import { HttpProblem, httpProblemOfException } from '../problem.ts';
 import { jsonContentType } from '../problem-format.ts';
@@ -69,7 +69,8 @@ export async function serveRecords(
   if (query.offset !== undefined && query.from !== undefined && !isCursor(query.from))
     throw new HttpProblem(400, 'INVALID_REQUEST', 'Use either "from" or "offset", not both.');
   const positions = await findPositions(topics, { ...query, from }, context, reply);
-  if (query.offset !== undefined && !isCursor(from)) await assertOffsetExists(positions[0]!, context);
+  const isOffset = query.offset === undefined ? parsePosition(from)?.at === 'offset' : !isCursor(from);
+  if (isOffset) await assertOffsetExists(positions[0]!, context);
   const ends = await findEnds(positions, { ...query, progress: query.progress && format !== undefined }, context, reply);
   const { cluster, caller, tails, memory } = context;
   const reader = new RecordReader({

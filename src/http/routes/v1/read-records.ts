@@ -52,7 +52,7 @@ const query = {
   from: Type.Optional(
     Type.String({
       description:
-        'Where to start: `earliest`, `latest`, `-10` for the newest 10 records of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z`, or a cursor. Default: `earliest` for a page, `latest` for a stream.',
+        'Where to start: `earliest`, `latest`, `-10` for the last 10 records of each partition, `newest:10` for the newest 10 of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z` or `@1764057600000`, or a cursor. Default: `earliest` for a page, `latest` for a stream.',
     }),
   ),
   partition: Type.Optional(
@@ -97,7 +97,7 @@ const query = {
   until: Type.Optional(
     Type.String({
       description:
-        'Where to stop: `latest` for the end of each partition at the start of the request, a time, or a cursor. Default: never.',
+        'Where to stop: `latest` for the end of each partition at the start of the request, another position as in `from`, or a cursor. Default: never.',
     }),
   ),
   progress: Type.Optional(

@@ -40,7 +40,7 @@ class Topic {
     if (position === 'latest') return this.#partitions.map((times) => times.length);
     if (position === 'earliest') return this.#partitions.map(() => 0);
     if (position.startsWith('[')) return JSON.parse(position) as number[];
-    if (position.startsWith('-')) return this.#findNewest(-Number(position));
+    if (position.startsWith('newest:')) return this.#findNewest(Number(position.slice('newest:'.length)));
     const time = Date.parse(position);
     return this.#partitions.map((times) => {
       const offset = times.findIndex((each) => each >= time);

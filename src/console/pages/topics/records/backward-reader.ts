@@ -92,7 +92,7 @@ export class BackwardReader implements RecordSource {
 
   /** Reads the newest records without a filter. The broker finds their positions. */
   async #readNewest(signal: AbortSignal, onChange: () => void): Promise<boolean> {
-    const count = await this.#readWindow({ from: `-${pageRecords}` }, signal, onChange);
+    const count = await this.#readWindow({ from: `newest:${pageRecords}` }, signal, onChange);
     const times = this.#window.records.map(({ timestamp }) => Number(timestamp));
     this.#finishWindow();
     if (count < pageRecords) return true;

@@ -1,0 +1,56 @@
+import { type Cluster, nameOf, type ScanRecords } from '#client';
+import type { MemoryAccount } from '#transport';
+import type { LiveCaller } from '../live-caller.ts';
+import { HttpProblem } from '../problem.ts';
+import { RecordReader } from './record-reader.ts';
+import type { TopicTails } from './topic-tail.ts';
+
+export interface SearchServices {
+  readonly cluster: Cluster;
+  readonly caller: LiveCaller;
+  readonly tails: TopicTails;
+  readonly memory: MemoryAccount;
+  /** Whether the client has disconnected, or the server stops. */
+  isCancelled(): boolean;
+}
+
+/** Scans records with the rights of the client, and within the memory budget. */
+export function scanRecords({ cluster, caller, tails, memory, isCancelled }: SearchServices): ScanRecords {
+  return async (ranges, visit) => {
+    const topics = Array.from(
+      Map.groupBy(ranges, ({ topic }) => topic),
+      ([known, group]) => ({
+        name: known.name,
+        id: known.id,
+        known,
+        partitions: group.map(({ partition, from }) => ({ partition, offset: from, leaderEpoch: -1 })),
+      }),
+    );
+    const names = ranges.map(({ topic, partition }) => nameOf({ topic: topic.name, partition }));
+    const ends = new Map(names.map((name, index) => [name, ranges[index]!.until]));
+    const indexes = new Map(names.map((name, index) => [name, index]));
+    const reader = new RecordReader({ cluster, caller, tails, memory, topics, ends, includesNewPartitions: false });
+    const indexOf = new Map(
+      reader.topics.flatMap(({ name, partitions }) =>
+        partitions.map((position) => [position, indexes.get(nameOf({ topic: name, partition: position.partition }))!] as const),
+      ),
+    );
+    const retryUntil = cluster.clock.monotonic() + cluster.retryTimeoutMs;
+    try {
+      while (!isCancelled()) {
+        const item = reader.take();
+        if (item === undefined) {
+          if (reader.isFinished) return;
+          if (await reader.load(0, retryUntil)) continue;
+          if (reader.failure !== undefined) throw reader.failure;
+          if (await reader.confirmEnd()) return;
+        } else if ('record' in item) visit(indexOf.get(item.position)!, item.record);
+        const pause = cluster.clock.scheduler.pause();
+        if (pause !== undefined) await pause;
+      }
+    } finally {
+      reader.close();
+    }
+    throw new HttpProblem(503, 'BROKER_NOT_AVAILABLE', 'This broker is stopping. Retry later.');
+  };
+}
