@@ -4,7 +4,7 @@ import { type Clock, NetworkError, SimulatedWorld } from '#platform';
 import { buildRecordBatch } from '#protocol';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
 import type { ListOffsetsRequest } from '#protocol/apis/list-offsets.ts';
-import { MessageReader } from './message-reader.ts';
+import { type MessageContext, readMessage } from './message-reader.ts';
 import type { HttpProblem } from './problem.ts';
 import { defaultRetryTimeouts } from './retry-timeouts.ts';
 import { FakeBackend, type SentRequest } from './testing.ts';
@@ -12,7 +12,7 @@ import { FakeBackend, type SentRequest } from './testing.ts';
 let world: SimulatedWorld;
 let clock: Clock;
 let backend: FakeBackend;
-let reader: MessageReader;
+let context: MessageContext;
 let topic: KnownTopic;
 
 beforeEach(() => {
@@ -21,19 +21,19 @@ beforeEach(() => {
   backend = new FakeBackend();
   topic = backend.addTopic('test', 1, 3);
   backend.clock = clock;
-  reader = new MessageReader({
+  context = {
     ...backend.accessOf(),
     server: backend,
     broker: backend.broker,
     caller: backend.caller,
     clock,
     retryTimeouts: defaultRetryTimeouts,
-  });
+  };
 });
 
 /** Reads the message at an offset. Returns the message, 204 past the end of the log, or the status of the HTTP error. */
 async function read(offset: bigint): Promise<string | null | number> {
-  const reading = reader.read(topic, 0, offset).then(
+  const reading = readMessage(context, topic, 0, offset).then(
     (result) => (result === 'past-the-end' ? 204 : result.message),
     (problem: HttpProblem) => problem.status,
   );
@@ -45,17 +45,18 @@ function appendMessages(...texts: string[]): void {
 }
 
 const apis = () => backend.sent.map(({ api }) => api);
-const emptyFetchResponse = {
-  responses: [{ partitions: [{ partitionIndex: 0, errorCode: 'NONE', records: Buffer.alloc(0), abortedTransactions: null }] }],
-};
-const fetchErrorResponse = (errorCode: string) => ({ responses: [{ partitions: [{ partitionIndex: 0, errorCode, records: null }] }] });
-const listOffsetsErrorResponse = (errorCode: string) => ({ topics: [{ partitions: [{ partitionIndex: 0, errorCode, offset: -1n }] }] });
+const listOffsetsErrorResponse = (errorCode: string) => ({ topics: [{ name: 'test', partitions: [{ partitionIndex: 0, errorCode }] }] });
+
+function emptyFetchResponse(errorCode = 'NONE') {
+  const partition = { partitionIndex: 0, errorCode, records: null, divergingEpoch: { epoch: -1, endOffset: -1n } };
+  return { errorCode: 'NONE', responses: [{ topicId: topic.id, partitions: [partition] }] };
+}
 
 /** Simulates a new leader that learns the high watermark only at `atMs`. */
 function delayHighWatermarkUntil(atMs: number): void {
   backend.intercept = ({ api }) => {
     if (world.nowMs >= atMs) return undefined;
-    return api === 'Fetch' ? emptyFetchResponse : listOffsetsErrorResponse('OFFSET_NOT_AVAILABLE');
+    return api === 'Fetch' ? emptyFetchResponse() : listOffsetsErrorResponse('OFFSET_NOT_AVAILABLE');
   };
 }
 
@@ -88,7 +89,7 @@ describe('a read past the end of the log', () => {
 
   test('a read fetches again if the high watermark advances between Fetch and ListOffsets (invariant H4)', async () => {
     appendMessages('acknowledged');
-    backend.intercept = () => (backend.sent.length === 1 ? emptyFetchResponse : undefined);
+    backend.intercept = () => (backend.sent.length === 1 ? emptyFetchResponse() : undefined);
 
     expect(await read(0n)).toBe('acknowledged');
     expect(apis()).toEqual(['Fetch', 'ListOffsets', 'Fetch']);
@@ -162,7 +163,7 @@ describe('the leader epoch in read requests', () => {
     backend.intercept = ({ to }) => {
       if (to !== 1) return undefined;
       if (backend.sent.length === 3) backend.moveLeader('test', 0, 2);
-      return fetchErrorResponse(name);
+      return emptyFetchResponse(name);
     };
 
     expect(await read(0n)).toBe('Hello');

@@ -24,12 +24,14 @@ const retryIntervalMs = 50;
 /** Result of reading one offset: a message (null for a tombstone), or `past-the-end` if no record has this offset yet. */
 export type ReadResult = { message: string | null } | 'past-the-end';
 
+export type MessageContext = Pick<RouteContext, 'cluster' | 'broker' | 'server' | 'hasSession' | 'caller' | 'clock' | 'retryTimeouts'>;
+
 /**
  * Reads the committed message at an offset, for GET /consume. Bytes that are not UTF-8 become U+FFFD.
  * @throws HttpProblem 404 OFFSET_OUT_OF_RANGE with `nextOffset` if the message was deleted by retention, removed by compaction or aborted,
  * or if the offset holds a transaction marker; 503 if no leader knows the high watermark
  */
-export async function readMessage(context: RouteContext, topic: KnownTopic, partition: number, offset: bigint): Promise<ReadResult> {
+export async function readMessage(context: MessageContext, topic: KnownTopic, partition: number, offset: bigint): Promise<ReadResult> {
   const { server, clock, retryTimeouts } = context;
   const deadline = clock.monotonic() + retryTimeouts.leaderMs;
   // This loop does all retries, so that they share one deadline.
@@ -45,7 +47,7 @@ export async function readMessage(context: RouteContext, topic: KnownTopic, part
 
 /** Returns a problem if another attempt may succeed. */
 async function readOnce(
-  context: RouteContext,
+  context: MessageContext,
   { name: topic, id: topicId }: KnownTopic,
   partition: number,
   offset: bigint,

@@ -264,6 +264,9 @@ export class FakeBackend implements HttpBackend, Cluster {
         return {
           partitionIndex: partition,
           errorCode: outside ? 'OFFSET_OUT_OF_RANGE' : 'NONE',
+          highWatermark: log.end,
+          lastStableOffset: log.end,
+          divergingEpoch: { epoch: -1, endOffset: -1n },
           abortedTransactions: log.abortedTransactions,
           records: outside ? null : (records ?? Buffer.alloc(0)),
         };

@@ -809,7 +809,7 @@ export interface KafkaHttp {
    */
   readRecords(input: {
     topic: string;
-    /** Where to start: `earliest`, `latest`, `-10` for the newest 10 records of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z`, or a cursor. Default: `earliest` for a page, `latest` for a stream. */
+    /** Where to start: `earliest`, `latest`, `-10` for the last 10 records of each partition, `newest:10` for the newest 10 of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z` or `@1764057600000`, or a cursor. Default: `earliest` for a page, `latest` for a stream. */
     from?: string;
     /** Partitions to read. Default: all, including new ones. */
     partition?: number | number[];
@@ -829,7 +829,7 @@ export interface KafkaHttp {
     contains?: string | string[];
     /** Returns only records whose JSON value meets this condition, such as `$.customer.country=NZ`, `$.items[0].price>=5` or `$.items[*].name~tea`. Operators: `=`, `!=`, `<`, `<=`, `>`, `>=`, and `~` (contains the text). */
     where?: string | string[];
-    /** Where to stop: `latest` for the end of each partition at the start of the request, a time, or a cursor. Default: never. */
+    /** Where to stop: `latest` for the end of each partition at the start of the request, another position as in `from`, or a cursor. Default: never. */
     until?: string;
     /** Whether a stream reports its progress, at most twice a second, even while no record matches. */
     progress?: boolean;
@@ -843,7 +843,7 @@ export interface KafkaHttp {
    */
   readRecordsPage(input: {
     topic: string;
-    /** Where to start: `earliest`, `latest`, `-10` for the newest 10 records of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z`, or a cursor. Default: `earliest` for a page, `latest` for a stream. */
+    /** Where to start: `earliest`, `latest`, `-10` for the last 10 records of each partition, `newest:10` for the newest 10 of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z` or `@1764057600000`, or a cursor. Default: `earliest` for a page, `latest` for a stream. */
     from?: string;
     /** Partitions to read. Default: all, including new ones. */
     partition?: number | number[];
@@ -863,7 +863,7 @@ export interface KafkaHttp {
     contains?: string | string[];
     /** Returns only records whose JSON value meets this condition, such as `$.customer.country=NZ`, `$.items[0].price>=5` or `$.items[*].name~tea`. Operators: `=`, `!=`, `<`, `<=`, `>`, `>=`, and `~` (contains the text). */
     where?: string | string[];
-    /** Where to stop: `latest` for the end of each partition at the start of the request, a time, or a cursor. Default: never. */
+    /** Where to stop: `latest` for the end of each partition at the start of the request, another position as in `from`, or a cursor. Default: never. */
     until?: string;
     /** Whether a stream reports its progress, at most twice a second, even while no record matches. */
     progress?: boolean;
@@ -879,7 +879,7 @@ export interface KafkaHttp {
    */
   readRecordsOfTopics(input: {
     topic: string | string[];
-    /** Where to start: `earliest`, `latest`, `-10` for the newest 10 records of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z`, or a cursor. Default: `earliest` for a page, `latest` for a stream. */
+    /** Where to start: `earliest`, `latest`, `-10` for the last 10 records of each partition, `newest:10` for the newest 10 of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z` or `@1764057600000`, or a cursor. Default: `earliest` for a page, `latest` for a stream. */
     from?: string;
     /** Partitions to read. Default: all, including new ones. */
     partition?: number | number[];
@@ -899,7 +899,7 @@ export interface KafkaHttp {
     contains?: string | string[];
     /** Returns only records whose JSON value meets this condition, such as `$.customer.country=NZ`, `$.items[0].price>=5` or `$.items[*].name~tea`. Operators: `=`, `!=`, `<`, `<=`, `>`, `>=`, and `~` (contains the text). */
     where?: string | string[];
-    /** Where to stop: `latest` for the end of each partition at the start of the request, a time, or a cursor. Default: never. */
+    /** Where to stop: `latest` for the end of each partition at the start of the request, another position as in `from`, or a cursor. Default: never. */
     until?: string;
     /** Whether a stream reports its progress, at most twice a second, even while no record matches. */
     progress?: boolean;
@@ -913,7 +913,7 @@ export interface KafkaHttp {
    */
   readRecordsOfTopicsPage(input: {
     topic: string | string[];
-    /** Where to start: `earliest`, `latest`, `-10` for the newest 10 records of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z`, or a cursor. Default: `earliest` for a page, `latest` for a stream. */
+    /** Where to start: `earliest`, `latest`, `-10` for the last 10 records of each partition, `newest:10` for the newest 10 of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z` or `@1764057600000`, or a cursor. Default: `earliest` for a page, `latest` for a stream. */
     from?: string;
     /** Partitions to read. Default: all, including new ones. */
     partition?: number | number[];
@@ -933,7 +933,7 @@ export interface KafkaHttp {
     contains?: string | string[];
     /** Returns only records whose JSON value meets this condition, such as `$.customer.country=NZ`, `$.items[0].price>=5` or `$.items[*].name~tea`. Operators: `=`, `!=`, `<`, `<=`, `>`, `>=`, and `~` (contains the text). */
     where?: string | string[];
-    /** Where to stop: `latest` for the end of each partition at the start of the request, a time, or a cursor. Default: never. */
+    /** Where to stop: `latest` for the end of each partition at the start of the request, another position as in `from`, or a cursor. Default: never. */
     until?: string;
     /** Whether a stream reports its progress, at most twice a second, even while no record matches. */
     progress?: boolean;

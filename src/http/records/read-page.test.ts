@@ -156,7 +156,7 @@ describe('GET /v1/topics/{topic}/records', () => {
   test.each([
     { query: 'from=newest:1', expected: ['c'] },
     { query: 'from=-1', expected: ['c', 'e'] },
-    { query: 'from=%2B2', expected: ['c'] },
+    { query: 'from=+2', expected: ['c'] },
     { query: 'from=2&partition=0', expected: ['c'] },
     { query: 'from=-1&partition=0', expected: ['c'] },
     { query: 'partition=0&offset=1', expected: ['b', 'c'] },
@@ -170,7 +170,7 @@ describe('GET /v1/topics/{topic}/records', () => {
     append(1, 'd', 'e');
     cluster.offsets.set('readers', new Map([['orders-0', 2n]]));
 
-    expect(valuesOf(await get(`/v1/topics/orders/records?${encodeURI(query)}`)).sort()).toEqual(expected);
+    expect(valuesOf(await get(`/v1/topics/orders/records?${encodeURI(query).replace('+', '%2B')}`)).sort()).toEqual(expected);
   });
 
   test('from=newest:N selects the newest records of all partitions, and continues after them', async () => {
@@ -347,12 +347,12 @@ describe('GET /v1/topics/{topic}/records', () => {
     { url: '/v1/topics/orders/records?partition=7', status: 404, detail: 'Topic "orders" has partitions 0 to 1, but no partition 7.' },
     { url: '/v1/topics/orders/records?from=yesterday', status: 400, detail: /"from" must be a cursor, earliest, latest/ },
     { url: '/v1/topics/orders/records?from=140', status: 400, detail: /needs a single partition.* from=@140 for a time/ },
-    { url: '/v1/topics/orders/records?from=1764057600000&partition=0', status: 400, detail: /1764057600000/ },
+    { url: '/v1/topics/orders/records?from=1764057600000&partition=0', status: 404, detail: /1764057600000/ },
     { url: '/v1/topics/orders/records?from=-1001', status: 400, detail: /at most 1000 records/ },
     { url: '/v1/topics/orders/records?from=latest&partition=0&offset=0', status: 400, detail: /either "from" or "offset"/ },
     { url: '/v1/topics/orders/records?from=group:missing', status: 404, detail: /missing/ },
     { url: '/v1/topics/orders/records?wait=long', status: 400, detail: /"wait" must be a duration/ },
-    { url: '/v1/topics/orders/records?offset=1', status: 400, detail: /"offset" needs a single partition/ },
+    { url: '/v1/topics/orders/records?offset=1', status: 400, detail: /An offset needs a single partition/ },
     { url: '/v1/topics/orders/records?form=earliest', status: 400, detail: /form/ },
   ])('$url returns status $status', async ({ url, status, detail }) => {
     const problem = await get(url);

@@ -14,7 +14,7 @@ export interface StartRequest {
   /** A position or a cursor. */
   readonly from: string;
   /** Name of the query parameter with this text. Default: `from`. */
-  readonly parameter?: 'until';
+  readonly parameter?: 'from' | 'until';
   /** First offset, if the client reads a single partition. A cursor takes precedence. */
   readonly offset: bigint | undefined;
   /** Partitions to read. Undefined for all. */

@@ -193,7 +193,7 @@ test.skipIf(!hasChromium)('an import names the first wrong line before anything 
   await page.getByLabel('Input').selectOption('several');
   await page.getByLabel('Or paste records').fill('{"value":1}\n\n{"valeu":2}');
 
-  await page.getByText('Line 3: "value" is missing. Use null for a tombstone.').waitFor();
+  await page.getByText('Line 3: "value" is missing, and there is an unknown field "valeu".').waitFor();
   expect(await page.getByRole('dialog').getByRole('button', { name: 'Send', exact: true }).isDisabled()).toBe(true);
 });
 
