@@ -42,8 +42,8 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
     if (waitsForStartingBrokers(state, now)) return { records: [], response: respond(true, false) };
     return { records: yield* unfencingRecords(state, findJoiningBrokers(state, now)), response: respond(false, false) };
   }
-  const failed = directoryFailureRecords(state, broker, request.offlineLogDirs);
-  const records = failed.length > 0 || broker.fenced ? failed : cordonRecords(state, broker, cordoned);
+  const failed = yield* directoryFailureRecords(state, broker, request.offlineLogDirs);
+  const records = failed.length > 0 || broker.fenced ? failed : yield* cordonRecords(state, broker, cordoned);
   return { records, response: respond(broker.fenced, false) };
 }
 

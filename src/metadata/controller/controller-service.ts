@@ -482,7 +482,7 @@ function* prepareChange<R>(controller: Controller, act: (controller: Controller)
       'POLICY_VIOLATION',
       `the request would write ${bytes} bytes of metadata, but the maximum is ${maxBatchBytes}; split it into several requests`,
     );
-  return { ...decision, encoded, prepared: yield* controller.prepareInSteps(records) };
+  return { ...decision, encoded, prepared: yield* controller.prepare(records) };
 }
 
 /**

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { finishSteps, type Random, type Steps } from '#platform';
+import type { Random, Steps } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { EffectiveConfigs } from '../configs/effective-configs.ts';
 import type { MetadataDelta } from '../image/delta.ts';
@@ -133,7 +133,7 @@ export class Controller implements ControllerState {
    * record that cannot be applied, and stop again whenever they start.
    * @throws AssertionError if a record contradicts the metadata
    */
-  *prepareInSteps(records: readonly MetadataRecord[]): Steps<ImageBuilder> {
+  *prepare(records: readonly MetadataRecord[]): Steps<ImageBuilder> {
     const builder = new ImageBuilder(this.#image);
     for (const record of records) {
       builder.apply(record);
@@ -141,11 +141,6 @@ export class Controller implements ControllerState {
     }
     yield* builder.calculateDelta();
     return builder;
-  }
-
-  /** Like {@link prepareInSteps}, but without pauses. */
-  prepare(records: readonly MetadataRecord[]): ImageBuilder {
-    return finishSteps(this.prepareInSteps(records));
   }
 
   /**

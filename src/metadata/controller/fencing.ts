@@ -79,11 +79,11 @@ export function* leadershipTransferRecords(view: MetadataView, broker: BrokerIma
 }
 
 /** Removes replicas in failed directories from their ISRs. Replicas of the broker in other directories are not affected. */
-export function directoryFailureRecords(view: MetadataView, broker: BrokerImage, offline: readonly string[]): MetadataRecord[] {
+export function* directoryFailureRecords(view: MetadataView, broker: BrokerImage, offline: readonly string[]): Steps<MetadataRecord[]> {
   const left = broker.directories.filter((directory) => !offline.includes(directory));
   if (left.length === broker.directories.length) return [];
   const change = brokerRegistrationChange(broker, { logDirs: left });
-  return [change, ...removeFailedReplicasFromIsrs(applyToView(view, [change]), { ...broker, directories: left })];
+  return [change, ...(yield* removeFailedReplicasFromIsrs(applyToView(view, [change]), { ...broker, directories: left }))];
 }
 
 /**
@@ -91,11 +91,11 @@ export function directoryFailureRecords(view: MetadataView, broker: BrokerImage,
  * the broker also leaves every ISR in which another member still accepts records. Otherwise, producers would wait for this broker.
  * @param cordoned null if the broker does not report cordoned directories
  */
-export function cordonRecords(view: MetadataView, broker: BrokerImage, cordoned: readonly string[] | null): MetadataRecord[] {
+export function* cordonRecords(view: MetadataView, broker: BrokerImage, cordoned: readonly string[] | null): Steps<MetadataRecord[]> {
   const change = cordonChange(view, broker, cordoned);
   const after = change.length === 0 ? view : applyToView(view, change);
   return areAllDirectoriesCordoned(after.image.brokers.get(broker.id)!)
-    ? [...change, ...removeCordonedBrokerFromIsrs(after, broker.id)]
+    ? [...change, ...(yield* removeCordonedBrokerFromIsrs(after, broker.id))]
     : change;
 }
 

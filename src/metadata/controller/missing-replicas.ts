@@ -1,3 +1,4 @@
+import type { Steps } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { type BrokerImage, replicationFactorOf } from '../image/image.ts';
 import { brokerRecord } from '../image/records.ts';
@@ -18,13 +19,13 @@ const replicationFactorConfigs = new Map([
  * was running can have too few replicas. If such a topic already has replicas on all other brokers, the new broker also gets a replica,
  * unless the topic already has the default replication factor.
  */
-export function addMissingReplicas(state: ControllerState, added: BrokerImage): MetadataRecord[] {
+export function* addMissingReplicas(state: ControllerState, added: BrokerImage): Steps<MetadataRecord[]> {
   const before = state.image.brokers.all().length;
   if (before >= state.settings.expectedBrokers) return [];
   const view = applyToView(state, [brokerRecord(added)]);
   const factor = (topic: string) =>
     state.configs.brokerNumber(view.image, replicationFactorConfigs.get(topic) ?? 'default.replication.factor');
-  const records = changePartitions(view, (partition, { name }) => {
+  const records = yield* changePartitions(view, (partition, { name }) => {
     if (partition.replicas.length !== before || isReassigning(partition) || replicationFactorOf(partition) >= factor(name))
       return undefined;
     return { replicas: [...partition.replicas, added.id], addingReplicas: [added.id], election: 'online' };

@@ -1,3 +1,4 @@
+import type { Steps } from '#platform';
 import type { BrokerRegistrationRequest } from '#protocol/apis/broker-registration.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { isReservedDirectory, unassignedDirectory } from '../image/directory-ids.ts';
@@ -16,7 +17,7 @@ import { changePartitions } from './partition-records.ts';
  *   of a partition is an exception: the metadata keeps its old directory. The partition then has no leader until the old directory is back,
  *   or an operator runs an unclean election.
  */
-export function newIncarnationRecords(view: MetadataView, request: BrokerRegistrationRequest): MetadataRecord[] {
+export function newIncarnationRecords(view: MetadataView, request: BrokerRegistrationRequest): Steps<MetadataRecord[]> {
   const { brokerId, logDirs } = request;
   const known = view.image.brokers.get(brokerId);
   const isUnclean = known === undefined || known.epoch !== request.previousBrokerEpoch;

@@ -1,4 +1,4 @@
-import { finishSteps, type Steps } from '#platform';
+import type { Steps } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { PartitionRecord } from '#protocol/stored/partition-record.ts';
 import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '../image/image.ts';
@@ -43,7 +43,7 @@ export function initialPartitionState(
  */
 export function removeBrokersFromIsrs(view: MetadataView, brokerIds: readonly number[]): Steps<MetadataRecord[]> {
   const isGone = (id: number) => brokerIds.includes(id);
-  return changePartitionsInSteps(view, (partition) => {
+  return changePartitions(view, (partition) => {
     if (!isGone(partition.leader) && !partition.isr.some(isGone)) return undefined;
     return { isr: partition.isr.filter((id) => !isGone(id)) };
   });
@@ -51,7 +51,7 @@ export function removeBrokersFromIsrs(view: MetadataView, brokerIds: readonly nu
 
 /** After brokers were unfenced, elects leaders for the partitions that have a replica on one of these brokers, but no leader. */
 export function electLeadersOfUnfencedBrokers(view: MetadataView, brokerIds: readonly number[]): Steps<MetadataRecord[]> {
-  return changePartitionsInSteps(view, (partition) => {
+  return changePartitions(view, (partition) => {
     if (partition.leader !== -1 || !partition.replicas.some((id) => brokerIds.includes(id))) return undefined;
     return { isr: partition.isr.filter((id) => isActive(view.image.brokers.get(id))) };
   });
@@ -59,7 +59,7 @@ export function electLeadersOfUnfencedBrokers(view: MetadataView, brokerIds: rea
 
 /** Removes a broker in controlled shutdown from the ISR of every partition that another replica can lead. */
 export function* transferLeaderships(view: MetadataView, brokerId: number): Steps<MetadataRecord[]> {
-  const records = yield* changePartitionsInSteps(view, (partition) => {
+  const records = yield* changePartitions(view, (partition) => {
     const others = partition.isr.filter((id) => id !== brokerId);
     if (others.length === partition.isr.length || others.length === 0) return undefined;
     return { isr: others };
@@ -70,7 +70,7 @@ export function* transferLeaderships(view: MetadataView, brokerId: number): Step
 }
 
 /** Removes a broker with a full disk from every ISR that has another member that still accepts records. */
-export function removeCordonedBrokerFromIsrs(view: MetadataView, brokerId: number): MetadataRecord[] {
+export function removeCordonedBrokerFromIsrs(view: MetadataView, brokerId: number): Steps<MetadataRecord[]> {
   const canWrite = (id: number, topic: string) => canWriteTo(topic, view.image.brokers.get(id));
   return changePartitions(view, ({ isr }, { name }) => {
     const others = isr.filter((id) => id !== brokerId);
@@ -80,7 +80,7 @@ export function removeCordonedBrokerFromIsrs(view: MetadataView, brokerId: numbe
 }
 
 /** Removes a broker from the ISR of every partition whose replica on this broker is in a failed directory. */
-export function removeFailedReplicasFromIsrs(view: MetadataView, broker: BrokerImage): MetadataRecord[] {
+export function removeFailedReplicasFromIsrs(view: MetadataView, broker: BrokerImage): Steps<MetadataRecord[]> {
   return changePartitions(view, (partition) => {
     if (!partition.isr.includes(broker.id) || hasReplicaDirectory(broker, partition)) return undefined;
     return { isr: partition.isr.filter((id) => id !== broker.id) };
@@ -94,7 +94,7 @@ type FindTarget = (partition: PartitionImage, topic: TopicImage) => PartitionTar
  * and partition epoch get the same change, which is calculated only once. This is much faster for topics with thousands of partitions.
  * @param targetOf must not depend on the id or the epochs of the partition
  */
-function* changePartitionsInSteps(view: MetadataView, targetOf: FindTarget): Steps<MetadataRecord[]> {
+export function* changePartitions(view: MetadataView, targetOf: FindTarget): Steps<MetadataRecord[]> {
   const records: MetadataRecord[] = [];
   for (const topic of view.image.topics.all()) {
     const changes = new Map<string, MetadataRecord | undefined>();
@@ -110,11 +110,6 @@ function* changePartitionsInSteps(view: MetadataView, targetOf: FindTarget): Ste
     }
   }
   return records;
-}
-
-/** Like {@link changePartitionsInSteps}, but without pauses. */
-export function changePartitions(view: MetadataView, targetOf: FindTarget): MetadataRecord[] {
-  return finishSteps(changePartitionsInSteps(view, targetOf));
 }
 
 /** Describes everything that a partition change depends on, except the topic. */

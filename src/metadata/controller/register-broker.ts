@@ -1,3 +1,4 @@
+import type { Steps } from '#platform';
 import { type ErrorName, KafkaError } from '#protocol';
 import {
   type BrokerRegistrationRequest,
@@ -19,11 +20,11 @@ import type { ControllerState, Decision } from './state.ts';
  * incarnation of the broker, and are rejected (M6).
  * @throws KafkaError INVALID_REGISTRATION if the registration contains an invalid value, such as an impossible address
  */
-export function registerBroker(
+export function* registerBroker(
   state: ControllerState,
   request: BrokerRegistrationRequest,
   now: number,
-): Decision<BrokerRegistrationResponseInput> {
+): Steps<Decision<BrokerRegistrationResponseInput>> {
   const fault = explainInvalidRegistration(request);
   if (fault !== undefined) throw new KafkaError('INVALID_REGISTRATION', fault);
   const known = state.image.brokers.get(request.brokerId);
@@ -31,7 +32,7 @@ export function registerBroker(
   if (refusal !== undefined) return { records: [], response: { throttleTimeMs: 0, errorCode: refusal } };
   // A broker that got no response repeats its registration. Return the same epoch, and do not change the state.
   const isRetry = known?.incarnationId === request.incarnationId && known.directories.join() === request.logDirs.join();
-  const partitionChanges = isRetry ? [] : newIncarnationRecords(state, request);
+  const partitionChanges = isRetry ? [] : yield* newIncarnationRecords(state, request);
   const epoch = isRetry ? known.epoch : state.nextOffset + BigInt(partitionChanges.length);
   const broker: BrokerImage = {
     id: request.brokerId,
@@ -51,7 +52,7 @@ export function registerBroker(
     cordonedDirectories: null,
   };
   const records = [...partitionChanges, brokerRecord(broker)];
-  if (known === undefined) records.push(...addMissingReplicas(state, broker));
+  if (known === undefined) records.push(...(yield* addMissingReplicas(state, broker)));
   const message = 'a broker has started with an older copy of its data directory: its replicas must catch up before they can lead';
   const warnings = !isRetry && hasOlderCopy(known, request) ? [{ fields: { brokerId: broker.id }, message }] : [];
   return { records, response: { throttleTimeMs: 0, errorCode: 'NONE', brokerEpoch: epoch }, warnings };

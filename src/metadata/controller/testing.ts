@@ -108,7 +108,7 @@ export class TestCluster {
     const { records, response, warnings = [] } = 'records' in decided ? decided : finishSteps(decided);
     this.records.push(...records);
     this.warnings.push(...warnings);
-    if (records.length > 0) this.controller.apply(this.controller.prepare(records), BigInt(this.records.length - 1), this.now);
+    if (records.length > 0) this.controller.apply(finishSteps(this.controller.prepare(records)), BigInt(this.records.length - 1), this.now);
     return response;
   }
 

@@ -1,4 +1,4 @@
-import { finishSteps } from '#platform';
+import type { Steps } from '#platform';
 import {
   unregisterBroker as api,
   type UnregisterBrokerRequest,
@@ -14,19 +14,22 @@ import type { ControllerState, Decision } from './state.ts';
  * UnregisterBroker: removes a broker from the cluster metadata. A running broker is fenced first, as if its session had expired. It then
  * registers again.
  */
-export function unregisterBroker(state: ControllerState, request: UnregisterBrokerRequest): Decision<UnregisterBrokerResponseInput> {
+export function* unregisterBroker(
+  state: ControllerState,
+  request: UnregisterBrokerRequest,
+): Steps<Decision<UnregisterBrokerResponseInput>> {
   const broker = state.image.brokers.get(request.brokerId);
   if (broker === undefined) {
     const errorMessage = `no broker ${request.brokerId} is registered`;
     return { records: [], response: { throttleTimeMs: 0, errorCode: 'BROKER_ID_NOT_REGISTERED', errorMessage } };
   }
   const records: MetadataRecord[] = [
-    ...finishSteps(fencingRecords(state, broker.fenced ? [] : [broker])),
+    ...(yield* fencingRecords(state, broker.fenced ? [] : [broker])),
     { name: 'UnregisterBrokerRecord', value: { brokerId: broker.id, brokerEpoch: broker.epoch } },
   ];
   const message = 'unregistered a running broker, which will register again; stop a broker before you unregister it';
   return {
-    records: [...records, ...finishSteps(removeBrokersFromIsrs(applyToView(state, records), [broker.id]))],
+    records: [...records, ...(yield* removeBrokersFromIsrs(applyToView(state, records), [broker.id]))],
     response: { throttleTimeMs: 0, errorCode: 'NONE', errorMessage: null },
     warnings: broker.fenced ? [] : [{ fields: { brokerId: broker.id }, message }],
   };
