@@ -273,6 +273,25 @@ test('the runtime calls tick() when the next deadline of the coordinator expires
   expect(cores[0]!.values.get('ticked')).toBe('true');
 });
 
+test('an expired timer of a coordinator waits while the budget of the scheduler is used up', async () => {
+  const { runtime, lead, pass, world, cores } = startRuntime();
+  const { clock } = world.node('broker').platform;
+  lead();
+  await pass();
+  let pause: Promise<void> | undefined;
+  clock.after(100 - clock.monotonic(), () => {
+    while (pause === undefined) pause = clock.scheduler.pause();
+  });
+  cores[0]!.nextDeadline = 100;
+  await world.finish(runtime.request(0, (core) => core.get('a')));
+
+  await world.run({ forMs: 100 - clock.monotonic() });
+  expect([pause !== undefined, cores[0]!.nextDeadline]).toEqual([true, 100]);
+  await pass();
+
+  expect(cores[0]!.values.get('ticked')).toBe('true');
+});
+
 test('transactional records take effect when their transaction commits, even after a coordinator failover', async () => {
   const { runtime, log, lead, pass, world } = startRuntime();
   lead();

@@ -172,13 +172,17 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
    * it stopped, the same record or a retried request could stop the next coordinator too, until no broker is left.
    */
   #reload(error: unknown): void {
-    const { clock, logger, name } = this.#options;
+    const { logger, name } = this.#options;
     logger.error(
       { partition: name, error: String(error), stack: (error as Error)?.stack },
       'coordinator failed with an unexpected error, reloading its log',
     );
     this.#discardState(new KafkaError('NOT_COORDINATOR', `the coordinator for ${name} is reloading its log after an error`));
-    clock.after(backoffMs(backoffs.storage), () => {
+    this.#loadLater();
+  }
+
+  #loadLater(): void {
+    this.#options.clock.after(backoffMs(backoffs.storage), () => {
       if (!this.#isUnloaded) void this.#load();
     });
   }
@@ -212,9 +216,7 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
     } catch (error) {
       if (this.#isUnloaded) return;
       logger.error({ partition: name, error: String(error) }, 'coordinator could not load its log; will retry');
-      clock.after(backoffMs(backoffs.storage), () => {
-        if (!this.#isUnloaded) void this.#load();
-      });
+      this.#loadLater();
     }
   }
 
@@ -322,7 +324,11 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
     if (this.#timer !== undefined && this.#timer.at <= deadline) return;
     this.#timer?.timer.cancel();
     const { clock } = this.#options;
-    const timer = clock.after(Math.max(0, deadline - clock.monotonic()), () => this.#onTimer());
+    const onTimer = () => this.#onTimer();
+    // The timers of many coordinators can expire in the same tick, and each may compute a part of an assignment.
+    const timer = clock.after(Math.max(0, deadline - clock.monotonic()), () => {
+      if (clock.scheduler.admit(onTimer)) onTimer();
+    });
     this.#timer = { at: deadline, timer };
   }
 

@@ -2,9 +2,12 @@ import { backoffMs, backoffs, type Steps } from '#platform';
 import type { DecisionBuilder } from '../decision-builder.ts';
 import type { Assignment } from './assignment.ts';
 
-/** One step handles about one partition or member. The first steps take about 10 µs each, before the code is optimized. */
-const stepsPerTurn = 250;
-const recordsPerTurn = 25;
+/**
+ * Work in one decision. Other requests of the coordinator wait for a whole decision, even if the scheduler pauses it. One step handles about
+ * one partition or member. The first steps take about 10 µs each, before the code is optimized.
+ */
+const stepsPerDecision = 250;
+const recordsPerDecision = 25;
 
 /** The operations of a group draft that write a target assignment. */
 export interface AssignableDraft {
@@ -18,11 +21,11 @@ export interface AssignableDraft {
 }
 
 /**
- * Computes the target assignment of a large group over many turns of the event loop. A single turn would block it for more than 100 ms. If
+ * Computes the target assignment of a large group in many decisions. A single one would block other groups for more than 100 ms. If
  * members join or leave during the computation, the group gets a new assignment afterwards. If the coordinator moves, the next heartbeat
  * starts the computation again.
  *
- * The records of the members are also written over several turns. Until the last one, the group keeps its old target epoch, so stable
+ * The records of the members are also written in several decisions. Until the last one, the group keeps its old target epoch, so stable
  * members are not affected. Other members may get their new partitions earlier, but never while another member owns them.
  * @param startDraft creates a draft that changes the current group; undefined if the group no longer exists
  */
@@ -46,7 +49,7 @@ export function assignInBackground(
       const { done, value } = steps.next(draft);
       if (!done) timers.set(name, builder.now.monotonic, run(steps, draft));
       else if (value === 'outdated') timers.set(name, builder.now.monotonic, start);
-      // The records of this turn are lost, so start again.
+      // The records of this decision are lost, so start again.
       builder.onAppendFailure((_error, later) => timers.set(name, later.now.monotonic + backoffMs(backoffs.storage), start));
     };
   if (!timers.has(name)) timers.set(name, first.now.monotonic, start);
@@ -54,14 +57,14 @@ export function assignInBackground(
 
 type Assigning = Generator<void, 'complete' | 'outdated', AssignableDraft>;
 
-/** Each `yield` ends a turn, and returns the draft for the next one. */
+/** Each `yield` ends a decision, and returns the draft for the next one. */
 function* runAssignment(first: AssignableDraft): Assigning {
   let draft = first;
   const epoch = draft.group.groupEpoch;
   const steps = draft.computeTargets();
   let step = steps.next();
   for (let count = 1; !step.done; count++) {
-    if (count % stepsPerTurn === 0) draft = yield;
+    if (count % stepsPerDecision === 0) draft = yield;
     step = steps.next();
   }
   draft = yield;
@@ -70,7 +73,7 @@ function* runAssignment(first: AssignableDraft): Assigning {
     if (draft.group.members.has(memberId)) draft.writeTarget(memberId, target);
     // A static member was replaced by its new incarnation, which does not change the group epoch.
     else if (draft.group.groupEpoch === epoch) return 'outdated';
-    if (++written % recordsPerTurn === 0) draft = yield;
+    if (++written % recordsPerDecision === 0) draft = yield;
   }
   draft.writeTargetEpoch(epoch);
   return 'complete';
