@@ -1,5 +1,6 @@
 import { channel } from 'node:diagnostics_channel';
 import { ControllerService, emptyImage, MetadataLoader } from '#metadata';
+import { awaitLater } from '#platform';
 import { loadCrc32c } from '#protocol';
 import { awaitTopics } from '#protocol/extensions/await-topics.ts';
 import type { Raft } from '#raft';
@@ -81,7 +82,7 @@ export class Broker {
     let broker: Broker | undefined;
     // Requests that arrive while the broker is starting wait for this promise.
     const opened = Promise.withResolvers<Broker>();
-    opened.promise.catch(() => {});
+    awaitLater(opened.promise);
     let parts: BrokerParts | undefined;
     try {
       parts = await openBrokerParts(options, {

@@ -1,4 +1,5 @@
 import type { Telemetry } from '#broker';
+import type { Scheduler } from '#platform';
 import type { MetricSamples } from './metric-samples.ts';
 
 /**
@@ -47,8 +48,8 @@ export interface ScrapeContext {
    * without traffic are omitted.
    */
   readonly maxSeries: number;
-  /** Yields to the event loop if the scrape has blocked it for 5 ms. Collectors call this function in long loops. */
-  yieldToEventLoop(): Promise<void>;
+  /** Collectors pause after each item of a long loop. */
+  readonly scheduler: Pick<Scheduler, 'pause'>;
 }
 
 /** Collects a group of related metrics. */

@@ -64,13 +64,13 @@ export class Metrics {
     format: MetricsFormat;
   }): Promise<{ contentType: string; text: string }> {
     const { telemetry, clock } = this.#options;
-    const yieldToEventLoop = async () => clock.scheduler.pause();
+    const { scheduler } = clock;
     const samples = new MetricSamples();
     this.#process = await readProcessMetrics();
     const scrape = {
       telemetry,
       samples,
-      yieldToEventLoop,
+      scheduler,
       includesPartitions: detail === 'partition' || countPartitions(telemetry) <= maxSeriesPerMetric,
       maxSeries: detail === 'partition' ? Number.POSITIVE_INFINITY : maxSeriesPerMetric,
     };
@@ -83,13 +83,13 @@ export class Metrics {
         .replace(/_$/, '');
       samples.set(scrapeSuccess, hasSucceeded ? 1 : 0, name);
       samples.set(scrapeDuration, (clock.monotonic() - startedAt) / 1000, name);
-      await yieldToEventLoop();
+      await scheduler.pause();
     }
     const definitions = [...this.#collectors.flatMap(({ metrics }) => metrics), ...scrapeMetrics];
     const text = await formatMetrics(
       [...samples.listFamilies(definitions), ...samples.clientFamilies, ...this.#process],
       format,
-      yieldToEventLoop,
+      scheduler,
     );
     return { contentType: contentTypes[format], text };
   }

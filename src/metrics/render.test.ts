@@ -20,9 +20,9 @@ async function text(
   samples: MetricSamples,
   definitions: readonly MetricDefinition[],
   format: MetricsFormat = 'prometheus',
-  yieldToEventLoop = async () => {},
+  pause = async () => {},
 ): Promise<string> {
-  return formatMetrics(samples.listFamilies(definitions), format, yieldToEventLoop);
+  return formatMetrics(samples.listFamilies(definitions), format, { pause });
 }
 
 describe('formatMetrics', () => {

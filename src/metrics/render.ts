@@ -1,4 +1,5 @@
 import { type Metric, Registry } from 'prom-client';
+import type { Scheduler } from '#platform';
 import type { MetricFamily, Series } from './metric-samples.ts';
 
 /** Text format of the metrics: Prometheus or OpenMetrics. */
@@ -12,14 +13,11 @@ export const contentTypes: Readonly<Record<MetricsFormat, string>> = {
 /** Number of series per call of prom-client, which cannot pause. A call per series would format the HELP line each time. */
 const seriesPerChunk = 500;
 
-/**
- * Formats metrics as text. Avoids prom-client's metric classes, which are slower because they hash the labels of each series.
- * @param yieldToEventLoop called after every 500 series
- */
+/** Formats metrics as text. Avoids prom-client's metric classes, which are slower because they hash the labels of each series. */
 export async function formatMetrics(
   families: readonly MetricFamily[],
   format: MetricsFormat,
-  yieldToEventLoop: () => Promise<void>,
+  scheduler: Pick<Scheduler, 'pause'>,
 ): Promise<string> {
   const registry = new Registry();
   registry.setContentType(contentTypes[format] as typeof Registry.PROMETHEUS_CONTENT_TYPE);
@@ -32,7 +30,7 @@ export async function formatMetrics(
       registry.registerMetric(metric as unknown as Metric);
       const text = await registry.getSingleMetricAsString(metric.name);
       chunks.push(from === 0 ? text : removeHeader(text));
-      await yieldToEventLoop();
+      await scheduler.pause();
     }
     texts.push(chunks.join('\n'));
   }

@@ -43,3 +43,8 @@ export function waitUpTo(clock: Clock, timeoutMs: number, event: Promise<unknown
     if (signal?.aborted) end();
   });
 }
+
+/** Returns the result of `work`, or undefined after `timeoutMs`. The work then continues. @throws the error of `work` */
+export function resultWithin<Result>(clock: Clock, timeoutMs: number, work: Promise<Result>): Promise<Result | undefined> {
+  return Promise.race([work, waitUpTo(clock, timeoutMs, work) as Promise<undefined>]);
+}

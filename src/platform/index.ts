@@ -8,7 +8,7 @@ export { awaitLater } from './await-later.ts';
 export { background, ignoreError } from './background.ts';
 export { Backoff, type BackoffPolicy, backoffMs, backoffs, retry } from './backoff.ts';
 export { BoundedMap } from './bounded-map.ts';
-export { type Clock, sleep, type Timer, waitUpTo } from './clock.ts';
+export { type Clock, resultWithin, sleep, type Timer, waitUpTo } from './clock.ts';
 export { escapeControlCharacters, escapeTerminalSequences } from './control-characters.ts';
 export { type Disk, DiskError, type DiskFile, type DiskLock, type FileRange, type PlatformFile } from './disk.ts';
 export { type BucketCounts, bucketBoundsMs, DurationHistogram, durationQuantile } from './duration-histogram.ts';

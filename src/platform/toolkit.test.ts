@@ -7,6 +7,7 @@ import {
   backoffMs,
   InFlight,
   ignoreError,
+  resultWithin,
   retry,
   Semaphore,
   SimulatedWorld,
@@ -117,4 +118,16 @@ test('a token bucket without a limit never throttles, and is full when it gets a
   bucket.take(1e9, Number.POSITIVE_INFINITY, 0);
 
   expect([bucket.throttleMs(Number.POSITIVE_INFINITY, 0), bucket.available(100, 0)]).toEqual([0, 100]);
+});
+
+test('resultWithin returns the result or the error of work that ends in time, and otherwise undefined', async () => {
+  const world = new SimulatedWorld({ seed: 1 });
+  const { clock } = world.node('one').platform;
+  const slow = sleep(clock, 100).then(() => 'done');
+  const failing = sleep(clock, 10).then(() => Promise.reject('failed'));
+
+  const results = Promise.allSettled([resultWithin(clock, 200, slow), resultWithin(clock, 50, slow), resultWithin(clock, 50, failing)]);
+  await world.run({ forMs: 100 });
+
+  expect(await results).toMatchObject([{ value: 'done' }, { status: 'fulfilled', value: undefined }, { reason: 'failed' }]);
 });

@@ -1,4 +1,4 @@
-import { backoffMs, backoffs, type Clock, type Logger, LogLimiter, NetworkError, type Timer } from '#platform';
+import { backoffMs, backoffs, type Clock, type Logger, LogLimiter, NetworkError, type Timer, waitUpTo } from '#platform';
 import { type ErrorName, KafkaError } from '#protocol';
 import { brokerHeartbeat } from '#protocol/apis/broker-heartbeat.ts';
 import { brokerRegistration } from '#protocol/apis/broker-registration.ts';
@@ -68,7 +68,7 @@ export class BrokerLifecycle {
   #rejection: ErrorName | undefined;
   readonly #rejectionLog: LogLimiter;
   #onRunning: (() => void)[] = [];
-  #onMayStop: (() => void) | undefined;
+  readonly #mayStop = Promise.withResolvers<void>();
 
   constructor(options: LifecycleOptions) {
     this.#options = options;
@@ -131,14 +131,8 @@ export class BrokerLifecycle {
     const registered = this.#state === 'registered' || this.#state === 'running';
     this.#state = registered ? 'stopping' : 'stopped';
     if (registered) {
-      await new Promise<void>((resolve) => {
-        const timer = this.#options.clock.after(timeoutMs, resolve);
-        this.#onMayStop = () => {
-          timer.cancel();
-          resolve();
-        };
-        if (!this.#inFlight) this.#next(0);
-      });
+      if (!this.#inFlight) this.#next(0);
+      await waitUpTo(this.#options.clock, timeoutMs, this.#mayStop.promise);
     }
     this.stop();
   }
@@ -168,7 +162,7 @@ export class BrokerLifecycle {
       // Before the cluster is formed, this broker sends no requests to a controller, so do not increase the backoff.
       this.#failures = this.#options.clusterId() === undefined ? 1 : this.#failures + 1;
       // If all brokers stop at the same time, there may be no controller to allow the shutdown. After two failed requests, stop anyway.
-      if (this.#state === 'stopping' && this.#failures > 1) this.#onMayStop?.();
+      if (this.#state === 'stopping' && this.#failures > 1) this.#mayStop.resolve();
       if (!(error instanceof NetworkError || error instanceof KafkaError)) throw error;
       this.#options.log.debug({ error: error.message }, 'registration or heartbeat failed; will retry');
     } finally {
@@ -249,7 +243,7 @@ export class BrokerLifecycle {
       { timeoutMs: this.#state === 'stopping' ? 1000 : 2000, channel: 'heartbeat', refusal: (result) => result.errorCode },
     );
     if (response.errorCode === 'STALE_BROKER_EPOCH' || response.errorCode === 'BROKER_ID_NOT_REGISTERED') {
-      if (this.#state === 'stopping') return this.#onMayStop?.();
+      if (this.#state === 'stopping') return this.#mayStop.resolve();
       this.#options.log.warn(
         { error: response.errorCode },
         'the controller rejected a heartbeat because this registration is outdated, registering again',
@@ -260,7 +254,7 @@ export class BrokerLifecycle {
     if (response.errorCode !== 'NONE') throw new KafkaError(response.errorCode);
     this.#waitsForOthers = response.isFenced && response.isCaughtUp && !wantsFence;
     if (!response.isFenced) this.#sessionEndMs = sentAt + this.#options.sessionTimeoutMs * safeSessionFraction;
-    if (response.shouldShutDown) this.#onMayStop?.();
+    if (response.shouldShutDown) this.#mayStop.resolve();
     if (this.#state === 'stopping') return;
     if (response.isFenced && (this.#state === 'running' || wantsFence)) {
       this.#state = 'registered';

@@ -13,8 +13,6 @@ import type { SessionPartition } from './share-sessions.ts';
 const noRecords = Buffer.alloc(0);
 /** The acquire mode in which a response never contains more than the maximum number of records (KIP-1206). */
 const strictMode = 1;
-/** Number of partitions after which a fetch yields to other requests. */
-const partitionsPerTurn = 200;
 /** Maximum time that a fetch waits for the state of a partition, before it continues with other partitions. */
 const maxOpeningMs = 1_000;
 
@@ -83,9 +81,9 @@ export async function fetchUntilDue(
       const changes = new SharePartitionChanges({ clock, connection: caller.connection });
       // Without a session with the controller, another broker may have taken over the partitions, and deliver the same records.
       if (!hasBrokerSession()) changes.retrySoon();
-      for (const [index, target] of (hasBrokerSession() ? order : []).entries()) {
+      for (const target of hasBrokerSession() ? order : []) {
         if (limits.maxRecords <= 0 || limits.maxBytes <= 0) break;
-        if (index % partitionsPerTurn === partitionsPerTurn - 1) await clock.nextTurn();
+        await clock.scheduler.pause();
         try {
           const partition = findSharePartition(target, context, dependencies);
           // If the session has ended, skip the partition, because nothing would close it.

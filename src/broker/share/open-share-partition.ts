@@ -10,11 +10,10 @@ import {
   type StateMemory,
   StateSize,
 } from '#coordinators';
-import { type Clock, SingleFlight, type Timer } from '#platform';
+import { backoffMs, backoffs, type Clock, ignoreError, Semaphore, SingleFlight, type Timer } from '#platform';
 import { asKafkaError, type ErrorName, KafkaError } from '#protocol';
 import type { ShareStateClient } from './share-state-client.ts';
 
-const saveRetryMs = 1_000;
 /** Minimum time between two checks for a reset of the offsets. */
 const resetCheckIntervalMs = 5_000;
 /** Estimated size of a record before the first read. */
@@ -54,7 +53,7 @@ export class OpenSharePartition {
   readonly #deadLetterWrites = new SingleFlight(() => this.#writeDeadLetters());
   readonly #watchers = new Set<() => void>();
   #timer: { readonly at: number; readonly timer: Timer } | undefined;
-  #fetching: Promise<unknown> = Promise.resolve();
+  readonly #fetches = new Semaphore(1);
   #bytesPerRecord = initialRecordBytes;
   readonly #size = new StateSize();
   #nextResetCheckAt: number;
@@ -103,9 +102,7 @@ export class OpenSharePartition {
 
   /** Runs a fetch after the earlier ones. Otherwise, several members would read the same records, and only one of them would get them. */
   fetchInOrder<Result>(fetch: () => Promise<Result>): Promise<Result> {
-    const result = this.#fetching.then(fetch);
-    this.#fetching = result.catch(() => {});
-    return result;
+    return this.#fetches.run(fetch);
   }
 
   /** Locks records for a member. Returns none if the partition was closed, because its state may have been opened again. */
@@ -142,7 +139,7 @@ export class OpenSharePartition {
     const { clock, key, states, stateEpoch, onFenced } = this.#options;
     if (clock.monotonic() < this.#nextResetCheckAt) return;
     this.#nextResetCheckAt = clock.monotonic() + resetCheckIntervalMs;
-    const stored = await states.summarize(key).catch(() => undefined);
+    const stored = await states.summarize(key).catch(ignoreError);
     if (stored !== undefined && stored.stateEpoch > stateEpoch) onFenced();
   }
 
@@ -156,10 +153,9 @@ export class OpenSharePartition {
   async whenIdle(): Promise<void> {
     while (!this.#isClosed && !this.#partition.isIdle) {
       this.#saveLater();
-      let stop = () => {};
-      await new Promise<void>((resolve) => {
-        stop = this.watch(resolve);
-      });
+      const { promise, resolve } = Promise.withResolvers<void>();
+      const stop = this.watch(resolve);
+      await promise;
       stop();
     }
   }
@@ -198,7 +194,7 @@ export class OpenSharePartition {
       const error: KafkaError = asKafkaError(thrown);
       this.#partition.finishStoring(false);
       if (fencingErrors.has(error.errorName)) onFenced();
-      else this.#options.clock.after(saveRetryMs, () => this.#saveLater());
+      else this.#options.clock.after(backoffMs(backoffs.storage), () => this.#saveLater());
       throw error;
     }
     this.#partition.finishStoring(true);
@@ -209,7 +205,7 @@ export class OpenSharePartition {
 
   #saveLater(): void {
     // The state stays unsaved after an error, and is saved again later.
-    if (!this.#isClosed) this.#saves.run().catch(() => {});
+    if (!this.#isClosed) this.#saves.run().catch(ignoreError);
   }
 
   #writeDeadLettersLater(): void {

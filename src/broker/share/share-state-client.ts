@@ -1,6 +1,6 @@
 import { fromStored, partitionForKey, type SharePartitionKey, type StoredShareState, toStored } from '#coordinators';
 import type { MetadataImage } from '#metadata';
-import { type Clock, NetworkError, sleep } from '#platform';
+import { backoffs, type Clock, NetworkError, retry } from '#platform';
 import { type Api, asKafkaError, type ErrorName, KafkaError, type RequestInput, type ResponseOf } from '#protocol';
 import { deleteShareGroupState } from '#protocol/apis/delete-share-group-state.ts';
 import { initializeShareGroupState } from '#protocol/apis/initialize-share-group-state.ts';
@@ -11,7 +11,6 @@ import { shareStateTopic } from '../coordination/internal-topics.ts';
 import { coordinatorKeyOf } from './share-coordinator-service.ts';
 
 const retryTimeoutMs = 5_000;
-const retryIntervalMs = 50;
 const requestTimeoutMs = 5_000;
 /** Maximum time for a client request that needs many partitions. The default request timeout of Kafka clients is longer (30 s). */
 const clientTimeoutMs = 25_000;
@@ -117,10 +116,14 @@ export class ShareStateClient {
     startedAt = this.#options.clock.monotonic(),
   ): Promise<ResponseOf<A> extends { readonly results: readonly { readonly partitions: readonly (infer R)[] }[] } ? R : Result> {
     const { clock, send } = this.#options;
-    const deadline = startedAt + retryTimeoutMs;
-    for (;;) {
-      const timeoutMs = nextTimeoutMs(clock, startedAt);
+    const options = {
+      backoff: backoffs.request,
+      timeoutMs: startedAt + retryTimeoutMs - clock.monotonic(),
+      isRetriable: (error: unknown) => temporaryErrors.has((error as KafkaError).errorName),
+    };
+    return retry(clock, options, async () => {
       try {
+        const timeoutMs = nextTimeoutMs(clock, startedAt);
         const response = (await send(api, request, this.#coordinatorOf(key), { timeoutMs })) as unknown as {
           readonly results: readonly { readonly partitions: readonly PartitionResult[] }[];
         };
@@ -128,15 +131,12 @@ export class ShareStateClient {
         if (result === undefined) throw new KafkaError('UNKNOWN_SERVER_ERROR', `the response to ${api.name} lacks the partition`);
         if (result.errorCode !== 'NONE') throw new KafkaError(result.errorCode, result.errorMessage ?? undefined);
         return result as never;
-      } catch (thrown) {
-        const error =
-          thrown instanceof NetworkError
-            ? new KafkaError('COORDINATOR_NOT_AVAILABLE', thrown.message, { cause: thrown })
-            : asKafkaError(thrown);
-        if (!temporaryErrors.has(error.errorName) || clock.monotonic() >= deadline) throw error;
-        await sleep(clock, retryIntervalMs);
+      } catch (error) {
+        throw error instanceof NetworkError
+          ? new KafkaError('COORDINATOR_NOT_AVAILABLE', error.message, { cause: error })
+          : asKafkaError(error);
       }
-    }
+    });
   }
 
   #coordinatorOf(key: SharePartitionKey): number {

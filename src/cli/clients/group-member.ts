@@ -1,5 +1,5 @@
 import { type Cluster, GroupConsumer, RemoteCluster, readMetadata } from '#client';
-import { type Clock, nodePlatform, silentLogger, sleep } from '#platform';
+import { nodePlatform, silentLogger } from '#platform';
 import type { LogRecord } from '#protocol';
 import { formatAddress } from '../addresses.ts';
 import { asCliError } from '../admin/with-cluster.ts';
@@ -7,6 +7,7 @@ import { CliError, UsageError } from '../cli-error.ts';
 import { readCredentials } from '../client-settings.ts';
 import { createCommandClient } from '../command-client.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
+import { leaveGroup } from '../leave-group.ts';
 import { print } from '../print.ts';
 import { keepProcessAlive, onStopSignals } from '../signals.ts';
 import { chooseTopic } from './choose-partition.ts';
@@ -16,8 +17,6 @@ import { InteractiveSession } from './interactive-session.ts';
 
 /** How long to retry requests while a coordinator or partition leader is unavailable. */
 const retryTimeoutMs = 15_000;
-/** Timeout for the final commit and for leaving the group. */
-const leaveTimeoutMs = 10_000;
 
 /** The reader of stdout has closed the pipe. */
 class OutputClosedError extends Error {}
@@ -111,17 +110,6 @@ async function consumeChosenTopic(
   session.close();
   await join(chosen.topic).run();
   return undefined;
-}
-
-/** Commits the offsets of the printed messages and leaves the group. @returns the error message if this fails */
-async function leaveGroup(member: GroupConsumer | undefined, clock: Clock): Promise<string | undefined> {
-  if (member === undefined) return undefined;
-  const stopped = member.stop().then(
-    () => undefined,
-    (error: Error) => error.message,
-  );
-  const failure = await Promise.race([stopped, sleep(clock, leaveTimeoutMs).then(() => `no response for ${leaveTimeoutMs / 1000} s`)]);
-  return failure === undefined ? undefined : `Could not leave the group (${failure}). The next consumer may print the last messages again.`;
 }
 
 /**

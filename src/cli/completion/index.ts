@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { nodePlatform } from '#platform';
+import { nodePlatform, resultWithin } from '#platform';
 import { type AdminFlags, hasBootstrapServers, usesLocalBroker } from '../admin/admin-flags.ts';
 import { readClientSettings } from '../client-settings.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
@@ -55,8 +55,7 @@ async function fetchNames(kind: NameKind, words: readonly string[]): Promise<str
     const { topics } = await readMetadata(cluster, null);
     return [...topics.values()].filter(({ isInternal }) => !isInternal).map(({ name }) => name);
   }).catch(() => []);
-  const { clock } = nodePlatform();
-  return Promise.race([clusterNames, new Promise<string[]>((resolve) => clock.after(namesTimeoutMs, () => resolve([])))]);
+  return (await resultWithin(nodePlatform().clock, namesTimeoutMs, clusterNames)) ?? [];
 }
 
 /** Whether the flags and the environment contain everything that is needed to connect. Completion cannot prompt for a password. */

@@ -2,13 +2,13 @@ import { type Cluster, committedOffsets, findOffsets, GroupConsumer, type KnownT
 import { nodePlatform, silentLogger, sleep } from '#platform';
 import { asCliError } from '../admin/with-cluster.ts';
 import type { ExitCode } from '../exit-codes.ts';
+import { leaveGroup } from '../leave-group.ts';
 import type { ByteSink } from './byte-sink.ts';
 import type { ConsumePlan } from './consume-flags.ts';
 import type { RecordOutput } from './outputs.ts';
 import { StopRequest } from './stop-request.ts';
 
 const pollIntervalMs = 250;
-const leaveTimeoutMs = 10_000;
 
 /** Consumes a topic as a member of a group, and commits the offsets of printed records. */
 export async function consumeAsMember(
@@ -22,10 +22,7 @@ export async function consumeAsMember(
 ): Promise<ExitCode> {
   const stopRequest = new StopRequest(cluster.clock);
   let remaining = count ?? Number.POSITIVE_INFINITY;
-  let finish: () => void = () => {};
-  const finished = new Promise<void>((resolve) => {
-    finish = resolve;
-  });
+  const { promise: finished, resolve: finish } = Promise.withResolvers<void>();
   const member = new GroupConsumer({
     cluster,
     groupId,
@@ -49,15 +46,8 @@ export async function consumeAsMember(
     output.end(sink);
     await sink.flush();
   } finally {
-    const leaving = member.stop().then(
-      () => undefined,
-      (error: Error) => error.message,
-    );
-    const failure = await Promise.race([
-      leaving,
-      sleep(cluster.clock, leaveTimeoutMs).then(() => `no response for ${leaveTimeoutMs / 1000} s`),
-    ]);
-    if (failure !== undefined) note(`Could not leave the group (${failure}). The next consumer may print the last messages again.`);
+    const failure = await leaveGroup(member, cluster.clock);
+    if (failure !== undefined) note(failure);
     stopRequest.removeHandlers();
   }
   return stopRequest.exitCode;

@@ -1,6 +1,6 @@
 import { type Cluster, ExactCopy, type KnownTopic, newIdentity, type ParsedRecord, Partitioner, Producer } from '#client';
 import { formatBytes, pluralize } from '#notation';
-import { awaitLater, describeStandardInput, nodePlatform, silentLogger, sleep } from '#platform';
+import { awaitLater, describeStandardInput, nodePlatform, resultWithin, silentLogger } from '#platform';
 import type { RecordInput } from '#protocol';
 import { requireTopic } from '../admin/require-topic.ts';
 import { withCluster } from '../admin/with-cluster.ts';
@@ -89,9 +89,9 @@ async function writeInput(
   let bytes = 0;
   try {
     for (;;) {
-      const chunk = await Promise.race([next, stopRequest.requested, sleep(cluster.clock, 1000).then(() => 'timeout' as const)]);
+      const chunk = await resultWithin(cluster.clock, 1000, Promise.race([next, stopRequest.requested]));
       if (chunk === 'stop') return;
-      if (chunk !== 'timeout') {
+      if (chunk !== undefined) {
         for (const record of chunk.done ? reader.last() : reader.records(chunk.value)) target.add(record);
         if (chunk.done) return;
         bytes += chunk.value.length;

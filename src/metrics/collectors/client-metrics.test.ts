@@ -26,7 +26,7 @@ async function collect(clients: Readonly<Record<string, readonly Metric[]>>, max
   };
   const samples = new MetricSamples();
   const telemetry = { services: { clientMetrics } };
-  await clientMetricsCollector().collect({ telemetry, samples, maxSeries, yieldToEventLoop: async () => {} } as unknown as ScrapeContext);
+  await clientMetricsCollector().collect({ telemetry, samples, maxSeries, scheduler: { pause() {} } } as unknown as ScrapeContext);
   return samples.clientFamilies.flatMap(({ definition: { name, type }, lines }) =>
     lines.map(({ labels, value }) => `${type} ${name}${JSON.stringify(labels)} ${value}`),
   );

@@ -22,7 +22,7 @@ export function clientMetricsCollector(): Collector {
   return { title: 'Client metrics', metrics: [reportingClients, ignoredSeries], collect: collectClientMetrics };
 }
 
-async function collectClientMetrics({ telemetry, samples, maxSeries, yieldToEventLoop }: ScrapeContext): Promise<void> {
+async function collectClientMetrics({ telemetry, samples, maxSeries, scheduler }: ScrapeContext): Promise<void> {
   const { clientMetrics } = telemetry.services;
   if (!clientMetrics.isEnabled) return;
   const families = new Map<string, MetricFamily & { readonly lines: Series[] }>();
@@ -45,7 +45,7 @@ async function collectClientMetrics({ telemetry, samples, maxSeries, yieldToEven
       const labels = Object.entries(attributes).map(([label, text]) => [toPrometheusName(label), text]);
       family.lines.push({ labels: { ...Object.fromEntries(labels), ...own }, value });
     }
-    await yieldToEventLoop();
+    await scheduler.pause();
   }
   samples.set(reportingClients, clients);
   samples.set(ignoredSeries, clientMetrics.ignoredSeries);

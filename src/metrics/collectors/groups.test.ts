@@ -37,7 +37,7 @@ function createScrape(groups: Readonly<Record<string, readonly CommittedOffset[]
     samples,
     includesPartitions: true,
     maxSeries,
-    yieldToEventLoop: async () => {},
+    scheduler: { pause() {} },
   } as unknown as ScrapeContext;
   const seriesOf = (collector: { metrics: Parameters<MetricSamples['listFamilies']>[0] }) =>
     Object.fromEntries(samples.listFamilies(collector.metrics).map(({ definition, lines }) => [definition.name, lines]));

@@ -1,7 +1,7 @@
 import type { Telemetry } from '#broker';
 import { type Cluster, type Lag, lagOf, UnreadRecordCache } from '#client';
 import type { GroupSnapshot } from '#coordinators';
-import { IdMap, idKey, ignoreError, sleep } from '#platform';
+import { IdMap, idKey, ignoreError, resultWithin } from '#platform';
 import { zeroUuid } from '#protocol';
 import { type Collector, defineGauge, type ScrapeContext } from '../definition.ts';
 
@@ -62,14 +62,12 @@ export function groupCollector(cluster: Cluster): Collector {
         for (const partition of partitions) committed.push(partition);
         sums += new Set(partitions.map(({ topic }) => topic)).size;
         if (sums > scrape.maxSeries) return;
-        await scrape.yieldToEventLoop();
+        await scrape.scheduler.pause();
       }
       if (committed.length === 0) return;
       // After the timeout, the lag request continues in the background, but this scrape reports no lag.
-      const lags = await Promise.race([
-        lagOf(cluster, committed, { cache: unreadRecords, timeLimitMs: recordAgeTimeoutMs }).catch(ignoreError),
-        sleep(cluster.clock, lagTimeoutMs).then(() => undefined),
-      ]);
+      const request = lagOf(cluster, committed, { cache: unreadRecords, timeLimitMs: recordAgeTimeoutMs });
+      const lags = await resultWithin(cluster.clock, lagTimeoutMs, request).catch(ignoreError);
       await reportOffsetsAndLags(scrape, committed, lags);
     },
   };
@@ -120,7 +118,7 @@ async function reportOffsetsAndLags(
       const partitionLag = lags?.[index];
       if (partitionLag?.lag != null) samples.set(lag, partitionLag.lag, group, topic, partition);
       if (partitionLag?.lagMs != null) samples.set(lagSeconds, partitionLag.lagMs / 1000, group, group, topic, partition);
-      await scrape.yieldToEventLoop();
+      await scrape.scheduler.pause();
     }
   }
   for (const indexes of groupByGroupAndTopic(committed).values()) {

@@ -98,7 +98,7 @@ async function collectLogMetrics(scrape: ScrapeContext): Promise<void> {
       samples.set(logEndOffset, log.logEndOffset, topic, index);
       samples.set(segmentCount, log.segments.count, topic, index);
     }
-    await scrape.yieldToEventLoop();
+    await scrape.scheduler.pause();
   }
   for (const [topic, bytes] of sizes) samples.set(topicSize, bytes, topic);
 }

@@ -77,7 +77,7 @@ async function collectPartitionMetrics(scrape: ScrapeContext): Promise<void> {
         reportReplicas(scrape, topic, partition);
         reportOffsets(scrape, topic, partition, partitions.replica(topic.name, partition.partition));
       } else if (partition.leader < 0 && controller.isActive) reportReplicas(scrape, topic, partition);
-      await scrape.yieldToEventLoop();
+      await scrape.scheduler.pause();
     }
   }
 }

@@ -103,7 +103,7 @@ async function collectReplicationMetrics(scrape: ScrapeContext): Promise<void> {
       if (isr.length === minIsr) counts.atMin++;
       if (addingReplicas.length + removingReplicas.length > 0) counts.moving++;
     }
-    await scrape.yieldToEventLoop();
+    await scrape.scheduler.pause();
   }
   samples.set(leaderCount, counts.led);
   samples.set(underReplicatedCount, counts.under);
