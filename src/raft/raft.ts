@@ -316,7 +316,7 @@ export class Raft {
   /**
    * Writes a snapshot of all records up to and including `lastContainedOffset`, which must be committed. Then deletes all snapshots except
    * the latest two. Also deletes the log records that both of these snapshots cover.
-   * @param records read later, in time slices. Must not change until the promise resolves.
+   * @param records read later, in steps. Must not change until the promise resolves.
    */
   createSnapshot(
     lastContainedOffset: bigint,

@@ -105,7 +105,7 @@ export class SnapshotStore {
 
   /**
    * Writes a snapshot, which is durable when the promise resolves. Does nothing if the snapshot exists already.
-   * @param records read in time slices, so that a large snapshot does not block the event loop
+   * @param records read in steps, so that a large snapshot does not block the event loop
    */
   async create(
     id: SnapshotId,

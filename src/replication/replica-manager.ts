@@ -196,7 +196,7 @@ export class ReplicaManager {
 
   /**
    * Starts and stops leaders and followers immediately after a metadata change. Does not wait until earlier changes are applied to the
-   * logs. Works in time slices, because a broker that fails can change the leaders of thousands of partitions.
+   * logs. Works in steps, because a broker that fails can change the leaders of thousands of partitions.
    */
   async #updateRolesNow(delta: MetadataDelta): Promise<void> {
     const { scheduler } = this.#options.clock;
@@ -243,7 +243,7 @@ export class ReplicaManager {
     this.#reportApplied(image);
   }
 
-  /** Calls `act` for each item, in time slices, because thousands of partitions would otherwise block the event loop. */
+  /** Calls `act` for each item, in steps, because thousands of partitions would otherwise block the event loop. */
   #forEach<Item>(items: readonly Item[], act: (item: Item) => unknown): Promise<void> {
     return this.#options.clock.scheduler.forEach(items, act, { parallel: parallelPartitions });
   }
@@ -466,7 +466,7 @@ export class ReplicaManager {
   }
 
   /**
-   * Times out requests, removes lagging followers from the ISR and detects corrupt logs. Runs in time slices, so that thousands of replicas
+   * Times out requests, removes lagging followers from the ISR and detects corrupt logs. Runs in steps, so that thousands of replicas
    * do not delay requests.
    */
   async #checkPartitions(): Promise<void> {

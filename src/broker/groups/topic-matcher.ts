@@ -14,7 +14,7 @@ const maxEvaluations = 1000;
 
 /**
  * Finds the topics that match the regular expressions of consumer groups. With thousands of topics, a search takes many milliseconds. It
- * therefore runs in time slices, and its result is cached for all members and groups.
+ * therefore runs in steps, and its result is cached for all members and groups.
  */
 export class TopicMatcher {
   readonly #clock: Clock;
