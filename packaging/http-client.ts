@@ -5,7 +5,7 @@ import { routes } from '#http/v1/routes.ts';
 import type { JsonSchema } from '#http/v1/schema.ts';
 
 /** The generated part of the client `kafka-lite-cluster/http`: a typed method per route. `npm run docs` writes it. */
-export const httpClient = { path: 'src/http/client/routes.ts', render: () => renderClient(routes) };
+export const httpClient = { path: 'src/http/client/routes.ts', render: () => renderClient(routes.filter(({ tag }) => tag !== undefined)) };
 
 type Schemas = OpenApiDocument['components']['schemas'];
 

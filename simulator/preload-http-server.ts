@@ -4,5 +4,4 @@
  */
 export async function preloadHttpServer(): Promise<void> {
   await import('../src/http/loaded-server.ts');
-  await import('../src/http/application.ts');
 }

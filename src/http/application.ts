@@ -1,148 +1,108 @@
-import type { IncomingMessage } from 'node:http';
-import fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
-import type { Address, Logger } from '#platform';
-import { HttpProblem } from './problem.ts';
-import { jsonContentType, originalFormat, sendProblem } from './problem-format.ts';
-import { readBody } from './records/read-body.ts';
-import { callerOf, localAddressOf } from './request-caller.ts';
-import { type ApplicationOptions, type ApplicationStyle, addRequestHooks } from './request-hooks.ts';
-import { serveWithinQuotas } from './route-quotas.ts';
-import { consumeRoute } from './routes/consume.ts';
-import type { ContextFactory, HttpResponse, RouteContext } from './routes/context.ts';
-import { createTopicRoute } from './routes/create-topic.ts';
-import { entryPointsRoute } from './routes/entry-points.ts';
-import { healthRoute, readinessRoute } from './routes/health.ts';
-import { listTopicsRoute } from './routes/list-topics.ts';
-import { metadataRoute } from './routes/metadata.ts';
-import { metricsRoute } from './routes/metrics.ts';
-import { produceRoute } from './routes/produce.ts';
+import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
+import type { Logger } from '#platform';
+import { HttpProblem, httpProblemOfException } from './problem.ts';
+import { jsonContentType, sendProblem } from './problem-format.ts';
+import { type ApplicationOptions, addRequestHooks } from './request-hooks.ts';
+import { waitUntilReady } from './routes/context.ts';
 import { toHttpProblem } from './thrown-problem.ts';
+import type { V1Context } from './v1/context.ts';
+import { toJsonInTimeSlices } from './v1/json.ts';
+import { checkResponses } from './v1/response-check.ts';
+import type { Route } from './v1/route.ts';
+import { apiOfUrl, routes } from './v1/routes.ts';
+import { InputValidator } from './v1/validate.ts';
 
-/** The parts of an HTTP request that route handlers use. */
-interface RouteInput {
-  readonly body: Buffer;
-  readonly query: Readonly<Record<string, unknown>>;
-  /** The Accept header. */
-  readonly accept: string;
-  /** The broker's address that the client connected to. */
-  readonly local: Address | undefined;
-}
+/** Maximum length of a topic or group name in a path. Longer ones get status 414. */
+const maxParamLength = 1_000;
 
-interface Route {
-  readonly method: 'GET' | 'POST';
-  readonly path: string;
-  /** What the route does, in Markdown without a full stop. */
-  readonly summary: string;
-  handle(input: RouteInput, context: RouteContext): Promise<HttpResponse>;
-}
-
-/** All routes outside `/v1`. GET routes also accept HEAD requests. */
-export const routes: readonly Route[] = [
-  {
-    method: 'GET',
-    path: '/',
-    summary: 'List the entry points. Browsers get the console',
-    handle: ({ accept }) => entryPointsRoute(accept),
-  },
-  { method: 'POST', path: '/create-topic', summary: 'Create a topic', handle: ({ body }, context) => createTopicRoute(body, context) },
-  { method: 'GET', path: '/list-topics', summary: 'List the names of all topics', handle: (_, context) => listTopicsRoute(context) },
-  {
-    method: 'GET',
-    path: '/metadata',
-    summary: 'List the partitions of all topics with their leaders',
-    handle: ({ local }, context) => metadataRoute(context, local),
-  },
-  {
-    method: 'POST',
-    path: '/produce',
-    summary: 'Write a message to a partition',
-    handle: ({ body }, context) => produceRoute(body, context),
-  },
-  {
-    method: 'GET',
-    path: '/consume',
-    summary: 'Read the message at an offset',
-    handle: ({ query }, context) => consumeRoute(query, context),
-  },
-  { method: 'GET', path: '/healthz', summary: 'Check that the process responds', handle: () => healthRoute() },
-  {
-    method: 'GET',
-    path: '/readyz',
-    summary: 'Check that the broker is ready, and list problems of the cluster',
-    handle: (_, context) => readinessRoute(context),
-  },
-  {
-    method: 'GET',
-    path: '/metrics',
-    summary: 'Metrics of this broker for Prometheus',
-    handle: ({ query, accept }, context) => metricsRoute(query, accept, context),
-  },
-];
-
-const style: ApplicationStyle = {
-  acceptsTickets: false,
-  problems: originalFormat,
-  browserBodies: 'json',
-  cors: { requestHeaders: 'authorization, content-type', responseHeaders: 'retry-after' },
-};
-
-const emptyBody = Buffer.alloc(0);
-
-/** Builds the application with the routes outside `/v1`. */
-export async function buildApplication(contextOf: ContextFactory, options: ApplicationOptions): Promise<FastifyInstance> {
-  const { limits, log } = options;
-  const { scheduler } = options.clock;
+/** Builds the Fastify application from the route table. @param contextOf creates the services for one request */
+export async function buildApplication(
+  contextOf: (request: FastifyRequest, route: Route) => V1Context,
+  options: ApplicationOptions,
+): Promise<FastifyInstance> {
+  const { clock, log, controls } = options;
+  const served = routes.filter(({ feature }) => feature !== 'faults' || controls !== undefined);
+  const validator = new InputValidator();
   const application = fastify({
-    bodyLimit: limits.bodyBytes,
-    frameworkErrors: (error, _request, reply) => sendError(reply as FastifyReply, error, log),
+    // On a busy machine, loading may take longer than the default of 10 s.
+    pluginTimeout: 0,
+    routerOptions: { maxParamLength },
+    frameworkErrors: (error, { url }, reply) => sendProblem(reply as FastifyReply, toHttpProblem(error, log), apiOfUrl(url).problems),
   });
-  // Accept JSON bodies with any Content-Type, because curl -d sends application/x-www-form-urlencoded.
+  // RequestBody reads the body later. JSON routes ignore the Content-Type, because curl -d sends application/x-www-form-urlencoded.
   application.removeAllContentTypeParsers();
-  application.addContentTypeParser('*', (request: FastifyRequest, body: IncomingMessage) => readBody(body, request.routeOptions.bodyLimit));
-  addRequestHooks(application, options, style);
-  for (const { method, path, handle } of routes) {
-    await scheduler.pause();
+  application.addContentTypeParser('*', (_request, _stream, done) => done(null));
+  addRequestHooks(application, options, apiOfUrl);
+  if (process.env['CHECK_HTTP_RESPONSES'] !== undefined) checkResponses(application);
+  application.setErrorHandler((error: Error, request, reply) => {
+    const problem = problemOf(error, request, log);
+    return request.route?.sendError?.(problem, request, reply) ?? sendProblem(reply, problem, request.api.problems);
+  });
+  application.setNotFoundHandler((request, reply) => sendProblem(reply, unknownRouteError(served, request), request.api.problems));
+  await clock.scheduler.map(served, (route) => {
     application.route({
-      method,
-      url: path,
-      handler: async (request, reply) => {
-        const body = Buffer.isBuffer(request.body) ? request.body : emptyBody;
-        const { accept = '' } = request.headers;
-        const client = callerOf(request.socket, request.login);
-        const context = contextOf(client);
-        const input = { body, query: request.query as Record<string, unknown>, accept, local: localAddressOf(request.socket) };
-        const {
-          status,
-          json,
-          text,
-          contentType = jsonContentType,
-          location,
-        } = await serveWithinQuotas({ route: path, bodyBytes: body.length, client }, context, () => handle(input, context));
-        reply.code(status);
-        const content = json ?? text;
-        if (content !== undefined) reply.header('content-type', contentType);
-        if (location !== undefined) reply.header('location', location);
-        return reply.send(content);
-      },
+      method: route.method,
+      url: toFastifyPath(route),
+      config: { route },
+      handler: (request, reply) => serve(route, contextOf(request, route), validator, request, reply),
     });
-  }
-  application.setErrorHandler((error: FastifyError, _request, reply) => sendError(reply, error, log));
-  application.setNotFoundHandler((request, reply) => sendError(reply, unknownRouteError(request.method, request.url), log));
+  });
   await application.ready();
   return application;
 }
 
-function unknownRouteError(method: string, url: string): HttpProblem {
-  const path = url.split('?', 1)[0] ?? '';
-  const methods = routes.filter((route) => route.path === path).map((route) => route.method);
-  if (methods.length > 0) {
-    const allowed = methods.flatMap((known) => (known === 'GET' ? ['GET', 'HEAD'] : [known])).join(', ');
-    return new HttpProblem(405, 'METHOD_NOT_ALLOWED', `${path} supports ${allowed}, but not ${method}.`, { headers: { allow: allowed } });
+/** Serves a request that has passed the hooks: checks the quota and the input, waits for the cluster, and runs the route. */
+async function serve(route: Route, context: V1Context, validator: InputValidator, request: FastifyRequest, reply: FastifyReply) {
+  const { quota, body, clock } = context;
+  try {
+    quota.check();
+    request.quota = quota;
+    const json = route.body && validator.checkBody(route.body, await body.json(), route.api);
+    const input = { ...validator.checkParameters(route, request), body: json, headers: request.headers };
+    if (!route.worksWithoutController) await waitUntilReady(context);
+    let result = await quota.measure(() => route.handle(input, context, request, reply));
+    if (route.kind === 'json') {
+      if (route.response === undefined) return reply.code(204).send();
+      if (route.location !== undefined) reply.header('location', route.location(result));
+      reply.code(route.status ?? 200);
+      result = await toJsonInTimeSlices(result, clock);
+    }
+    if (typeof result === 'string' && !reply.hasHeader('content-type')) reply.header('content-type', jsonContentType);
+    return result;
+  } catch (error) {
+    throw httpProblemOfException(error, route.method === 'GET' ? 'read' : 'write', 'the cluster');
+  } finally {
+    body.release();
   }
-  const known = routes.map((route) => `${route.method} ${route.path}`).join(', ');
-  return new HttpProblem(404, 'NOT_FOUND', `Unknown path. The API is in /v1, and /docs describes all routes. Paths outside /v1: ${known}.`);
 }
 
-function sendError(reply: FastifyReply, thrown: Error, log: Logger): FastifyReply {
-  return sendProblem(reply, toHttpProblem(thrown, log), style.problems);
+/** Converts an error to an HTTP error. Names the types that the route supports if the Content-Type is not a media type. */
+function problemOf(error: Error & { code?: string }, { route, headers }: FastifyRequest, log: Logger): HttpProblem {
+  if (error.code !== 'FST_ERR_CTP_INVALID_MEDIA_TYPE') return toHttpProblem(error, log);
+  const contentType = JSON.stringify((headers['content-type'] ?? '').slice(0, 100));
+  const types = route?.kind === 'raw' && route.requests !== undefined ? Object.keys(route.requests) : ['application/json'];
+  const supported = types.map((type) => (type === '*/*' ? 'any other type, such as text/plain' : type)).join(', ');
+  return new HttpProblem(415, 'UNSUPPORTED_MEDIA_TYPE', `The Content-Type ${contentType} is not a media type. Supported: ${supported}.`);
+}
+
+function toFastifyPath({ path, isPathOpen }: Route): string {
+  return (isPathOpen ? path.replace(/\{\w+\}$/, '*') : path).replaceAll(/\{(\w+)\}/g, ':$1');
+}
+
+function unknownRouteError(served: readonly Route[], { method, url, api }: FastifyRequest): HttpProblem {
+  const path = url.split('?', 1)[0]!;
+  const methods = new Set<string>(served.filter((route) => matchesPath(route, path)).map((route) => route.method));
+  if (methods.has('GET')) methods.add('HEAD');
+  if (methods.size === 0) {
+    const known = served.filter((route) => route.api === api).map((route) => `${route.method} ${route.path}`);
+    return new HttpProblem(404, 'NOT_FOUND', api.describeUnknownPath(path, known));
+  }
+  const allow = [...methods].join(', ');
+  return new HttpProblem(405, 'METHOD_NOT_ALLOWED', `${path} supports ${allow}, but not ${method}.`, { headers: { allow } });
+}
+
+function matchesPath({ path, isPathOpen }: Route, requested: string): boolean {
+  const [pattern, parts] = [path.split('/'), requested.split('/')];
+  const isLongEnough = pattern.length === parts.length || (isPathOpen === true && pattern.length < parts.length);
+  return isLongEnough && pattern.every((part, index) => part === parts[index] || part.startsWith('{'));
 }

@@ -14,7 +14,6 @@ import {
   usesSasl,
 } from '#transport';
 import { HttpProblem, httpProblemOfErrorCode } from './problem.ts';
-import { wantsConsole } from './routes/entry-points.ts';
 import { ticketExpiryOf } from './tickets/accept-tickets.ts';
 
 declare module 'fastify' {
@@ -30,25 +29,6 @@ const anonymousLogin = permanentLogin(anonymous);
 export type HttpLogins = Pick<ClientLogins, 'verifyPassword' | 'verifyToken'>;
 
 /**
- * Routes that need no login. Load balancers and orchestrators use the first two as health checks. The files of the web console and the
- * documentation contain no data. The console asks for a login before it requests any.
- */
-const openRoutes: ReadonlySet<string | undefined> = new Set([
-  '/healthz',
-  '/readyz',
-  '/console',
-  '/console/*',
-  '/docs',
-  '/docs/errors',
-  '/openapi.json',
-]);
-
-/** Whether a request needs no login. At `/`, a browser is only redirected to the console. */
-function isOpen({ routeOptions: { url }, headers }: FastifyRequest): boolean {
-  return openRoutes.has(url) || (url === '/' && wantsConsole(headers.accept ?? ''));
-}
-
-/**
  * Identifies the user of each HTTP request before its body is read. If Kafka clients must log in on a port, HTTP clients must log in too:
  * with a password (Basic), an access token (Bearer) or a client certificate. Browsers may add a remembered password to the requests of any
  * web page, so `CrossSiteGuard` must check the origin first.
@@ -58,7 +38,7 @@ export function authenticateRequests(application: FastifyInstance, logins: HttpL
   application.addHook('onRequest', (request, _reply, done) => {
     request.login = anonymousLogin;
     const connection = connectionOf(request.socket);
-    if (connection === undefined || isOpen(request)) {
+    if (connection === undefined || request.route?.needsLogin?.(request.headers) === false) {
       done();
       return;
     }

@@ -86,7 +86,7 @@ export interface ClientQuotas {
   countBusyTime(busyMs: number, client: QuotaClient): void;
 }
 
-interface QuotaClient {
+export interface QuotaClient {
   readonly principal: Principal;
   readonly clientId: string | null;
   readonly brokerId: undefined;

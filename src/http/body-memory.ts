@@ -1,19 +1,11 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import type { Clock } from '#platform';
+import { type Clock, Semaphore } from '#platform';
 import type { MemoryAccount } from '#transport';
 import type { HttpLimits } from './http-limits.ts';
 import { HttpProblem } from './problem.ts';
-import type { ProblemFormat } from './problem-format.ts';
 import { isNdjson } from './records/media-type.ts';
 import { onResponseEnd } from './response-end.ts';
-
-declare module 'fastify' {
-  interface FastifyContextConfig {
-    /** True if the route accepts an endless NDJSON body, with one JSON value per line. */
-    hasEndlessBody?: boolean | undefined;
-  }
-}
 
 /** Minimum memory of a request that counts towards the memory budget. Smaller requests are not counted, to keep them fast. */
 const minCountedBytes = 4 * 1024;
@@ -24,15 +16,45 @@ const copiesOfRequest = 3;
 /** Copies of a response in memory while it is sent: as text and as UTF-8. */
 const copiesOfResponse = 2;
 
+interface BodyMemoryOptions {
+  readonly memory: MemoryAccount;
+  readonly clock: Clock;
+  readonly limits: HttpLimits;
+}
+
+/** Counts what JSON bodies are parsed to. This can be 30 times their size, and is known only after they were read. */
+export class BodyMemory {
+  readonly #options: BodyMemoryOptions;
+  /** Lets one request exceed the budget. Each waiting request holds the memory of its bytes, so all of them could wait for each other. */
+  readonly #overdraft = new Semaphore(1);
+
+  constructor(options: BodyMemoryOptions) {
+    this.#options = options;
+  }
+
+  /** @returns a function that releases the memory @throws HttpProblem 503 after {@link HttpLimits.memoryTimeoutMs} */
+  async reserveParsed(bytes: number): Promise<() => void> {
+    const { memory, clock, limits } = this.#options;
+    if (bytes <= smallBodyBytes) memory.add(bytes);
+    if (bytes <= smallBodyBytes || memory.tryReserve(bytes)) return () => memory.release(bytes);
+    const timeout = new AbortController();
+    const timer = clock.after(limits.memoryTimeoutMs, () => timeout.abort(memoryUsedUpError('Nothing was changed; retry later.')));
+    await this.#overdraft.acquire(timeout.signal);
+    timer.cancel();
+    memory.add(bytes);
+    return () => {
+      memory.release(bytes);
+      this.#overdraft.release();
+    };
+  }
+}
+
 /**
  * Counts the bodies of HTTP requests and responses in the memory budget. While the memory for HTTP is used up, a large request waits before
  * its body is read. After {@link HttpLimits.memoryTimeoutMs}, the client gets status 503. A large response is replaced by status 503
- * immediately.
+ * immediately, unless it has the results of written records.
  */
-export function limitBodyMemory(
-  application: FastifyInstance,
-  { memory, clock, limits, problems }: { memory: MemoryAccount; clock: Clock; limits: HttpLimits; problems: ProblemFormat },
-): void {
+export function limitBodyMemory(application: FastifyInstance, { memory, clock, limits }: BodyMemoryOptions): void {
   application.addHook('onRequest', (request, reply, done) => {
     const bytes = isStreamed(request) ? 0 : bodyBytesOf(request.headers, limits.bodyBytes) * copiesOfRequest;
     if (bytes < minCountedBytes) {
@@ -58,12 +80,12 @@ export function limitBodyMemory(
         done(memoryUsedUpError('Nothing was changed; retry later.'));
       });
   });
-  application.addHook('onSend', (_request, reply, payload, done) => {
+  application.addHook('onSend', ({ route, api: { problems } }, reply, payload, done) => {
     const length = typeof payload === 'string' || Buffer.isBuffer(payload) ? payload.length : 0;
     const bytes = length * copiesOfResponse;
     if (length <= smallBodyBytes) {
       done();
-    } else if (memory.isFull) {
+    } else if (memory.isFull && route?.quota !== 'produced') {
       const problem = memoryUsedUpError('Retry later.');
       reply.code(problem.status).headers(problem.headers).header('content-type', problems.contentType).removeHeader('content-length');
       done(null, problems.serialize(problem));
@@ -76,15 +98,15 @@ export function limitBodyMemory(
 }
 
 /** True if the route reads the body as an endless stream. Such a route counts the memory of the body itself. */
-function isStreamed({ routeOptions, headers }: FastifyRequest): boolean {
-  return routeOptions.config.hasEndlessBody === true && isNdjson(headers);
+function isStreamed({ route, headers }: FastifyRequest): boolean {
+  return route?.kind === 'raw' && route.hasEndlessBody === true && isNdjson(headers);
 }
 
 /** Body size according to the headers. The size of a chunked body is unknown, so the maximum is assumed. */
 function bodyBytesOf(headers: IncomingHttpHeaders, maxBodyBytes: number): number {
   if (headers['transfer-encoding'] !== undefined) return maxBodyBytes;
   const length = Number(headers['content-length'] ?? 0);
-  // Fastify rejects bodies that are too large.
+  // RequestBody rejects bodies that are too large.
   return length <= maxBodyBytes ? length : 0;
 }
 

@@ -5,6 +5,7 @@ import { NodeClock, silentLogger } from '#platform';
 import type { HttpAccess } from './access.ts';
 import { createHttpListener, type HttpListener } from './listener.ts';
 import { FakeBackend } from './testing.ts';
+import { routes as table } from './v1/routes.ts';
 
 let backend: FakeBackend;
 let listener: HttpListener;
@@ -72,11 +73,9 @@ describe('HTTP requests from cross-site web pages', () => {
   });
 
   test('no route that changes something accepts a cross-site request, including those that browsers send without a CORS preflight', async () => {
-    const { error } = (await get('/unknown', {})).json();
-    const routes = [...error.matchAll(/(POST|PUT|DELETE|PATCH) (\/[^ ,]*[^ ,.])/g)].map(([, method, path]) => ({
-      method,
-      url: path.replace('{group}', 'readers'),
-    }));
+    const routes = table
+      .filter(({ method }) => method !== 'GET')
+      .map(({ method, path }) => ({ method, url: path.replaceAll(/\{\w+\}/g, 'test') }));
     const requests = routes.flatMap((route) =>
       [
         { origin: 'https://evil.example', 'content-type': 'text/plain' },

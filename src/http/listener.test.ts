@@ -4,7 +4,6 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { afterEach, expect, test, vi } from 'vitest';
 import { NodeClock, silentLogger } from '#platform';
 import { MemoryBudget } from '#transport';
-import { routes } from './application.ts';
 import { createHttpListener, type HttpListener, type HttpListenerOptions } from './listener.ts';
 import { FakeBackend } from './testing.ts';
 
@@ -48,22 +47,6 @@ test('a connection serves several pipelined requests', async () => {
   const text = await readUntilClosed(socket);
 
   expect(text.match(/HTTP\/1\.1 200 OK/g)).toHaveLength(4);
-});
-
-test('the routes outside /v1 are registered in time slices', async () => {
-  const countTurns = async (msPerReading: number) => {
-    const clock = new NodeClock();
-    let nowMs = 0;
-    clock.monotonic = () => (nowMs += msPerReading);
-    const nextTurn = vi.spyOn(clock, 'nextTurn');
-    const { listener } = await startHttpServer({ clock });
-    await listener.inject('/healthz');
-    return nextTurn.mock.calls.length;
-  };
-
-  const [onFastMachine, onSlowMachine] = [await countTurns(0), await countTurns(10)];
-
-  expect(onSlowMachine - onFastMachine).toBeGreaterThanOrEqual(routes.length);
 });
 
 test('only five pipelined requests of a connection are handled at the same time', async () => {

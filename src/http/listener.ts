@@ -10,7 +10,6 @@ import type { HttpLogins } from './authentication.ts';
 import type { HttpBackend } from './backend.ts';
 import type { ClusterControls } from './cluster-controls.ts';
 import type { HttpLimits } from './http-limits.ts';
-import { loadInTurns } from './load-in-turns.ts';
 import type { LoadedServer } from './loaded-server.ts';
 import type { RetryTimeouts } from './retry-timeouts.ts';
 
@@ -47,6 +46,18 @@ export interface HttpListenerOptions {
   /** Lets users stop and isolate brokers. By default, the HTTP API has no routes for this. */
   controls?: ClusterControls | undefined;
 }
+
+/** The largest parts of the server. A single import would compile and run all of them without a pause. */
+const largeModules = [
+  // Importing node:http as an ES module would also load Node's WebSocket client, which takes 40 ms.
+  ...['node:http', 'node:https', 'node:http2'].map((name) => () => process.getBuiltinModule(name)),
+  () => import('fastify'),
+  () => import('./v1/schemas.ts'),
+  () => import('./v1/validate.ts'),
+  () => import('./routes/v1/read-records.ts'),
+  () => import('./routes/v1/streams.ts'),
+  () => import('./v1/routes.ts'),
+];
 
 /** Creates the HTTP listener. Loads its server on the first request, so that the broker starts faster and needs less memory. */
 export function createHttpListener(options: HttpListenerOptions): HttpListener {
@@ -94,9 +105,7 @@ class LazyHttpListener implements HttpListener {
   }
 
   async inject(request: InjectOptions | string): Promise<LightMyRequestResponse> {
-    const { applicationFor } = await this.#load();
-    const url = typeof request === 'string' ? request : (request.url ?? request.path ?? '/');
-    return (await applicationFor(typeof url === 'string' ? url : (url.pathname ?? '/'))).inject(request);
+    return (await this.#load()).application.inject(request);
   }
 
   async close({ graceMs = 5_000 }: { graceMs?: number } = {}): Promise<void> {
@@ -106,7 +115,7 @@ class LazyHttpListener implements HttpListener {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  async #drain({ server, close }: LoadedServer, graceMs: number): Promise<void> {
+  async #drain({ server, application }: LoadedServer, graceMs: number): Promise<void> {
     const { clock } = this.#options;
     const deadline = clock.monotonic() + graceMs;
     server.closeIdleConnections();
@@ -120,7 +129,7 @@ class LazyHttpListener implements HttpListener {
       closeIdle();
     });
     server.closeAllConnections();
-    await close();
+    await application.close();
     // Fastify does not close a server that never listened on a port. Its timer for connection checks would keep the broker in memory.
     server.close();
   }
@@ -131,9 +140,11 @@ class LazyHttpListener implements HttpListener {
   }
 
   async #build(): Promise<LoadedServer> {
-    // Importing node:http as an ES module would also load Node's WebSocket client, which takes 40 ms.
-    const parts = [() => process.getBuiltinModule('node:http')];
-    const { loadServer } = await loadInTurns(this.#options.clock, parts, () => import('./loaded-server.ts'));
+    for (const load of largeModules) {
+      await this.#options.clock.nextTurn();
+      await load();
+    }
+    const { loadServer } = await import('./loaded-server.ts');
     this.#running = await loadServer(this.#options, this.#closing.signal);
     return this.#running;
   }

@@ -1,64 +1,47 @@
-import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
-import type { FastifyInstance } from 'fastify';
+import type { Server } from 'node:http';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { type Cluster, ClusterWithTimeouts } from '#client';
 import type { Metrics } from '#metrics';
-import type { Clock, Logger } from '#platform';
-import type { CallerIdentity } from '#transport';
-import { type MemoryAccount, MemoryBudget } from '#transport';
+import { type Clock, type Logger, Semaphore } from '#platform';
+import { MemoryBudget } from '#transport';
+import { buildApplication } from './application.ts';
+import { acceptsLogins } from './authentication.ts';
 import type { BrokerInfo } from './backend.ts';
+import { BodyMemory } from './body-memory.ts';
 import { isBrokerOrigin } from './broker-addresses.ts';
 import { CrossSiteGuard } from './guard.ts';
 import { HttpLatencies } from './http-latencies.ts';
 import { defaultHttpLimits } from './http-limits.ts';
 import type { HttpListenerOptions } from './listener.ts';
 import { createLiveCaller } from './live-caller.ts';
-import { loadInTurns } from './load-in-turns.ts';
 import { MessageProducer } from './message-producer.ts';
 import { TopicTails } from './records/topic-tail.ts';
+import { callerOf } from './request-caller.ts';
 import type { ApplicationOptions } from './request-hooks.ts';
 import { defaultRetryTimeouts } from './retry-timeouts.ts';
-import type { ContextFactory, RouteContext } from './routes/context.ts';
+import type { RouteContext } from './routes/context.ts';
 import { SchemaRegistry } from './schemas/schema-registry.ts';
+import { ClientQuota } from './server/client-quota.ts';
+import { RequestBody } from './server/request-body.ts';
 import { createHttpServer } from './server.ts';
 import { SharedStreams } from './streams/shared-streams.ts';
 import { Tickets } from './tickets/tickets.ts';
-import { isV1Path } from './v1/paths.ts';
+import type { V1Context } from './v1/context.ts';
+import type { Route } from './v1/route.ts';
 
 /** Memory budget of a process that runs no broker. */
 const defaultMemoryBytes = 256 * 1024 * 1024;
 
-/** Fastify, and the slowest modules of Node that it needs. */
-const applicationParts = [
-  () => process.getBuiltinModule('node:https'),
-  () => process.getBuiltinModule('node:http2'),
-  () => import('fastify'),
-];
-
-/** The largest parts of the API v1: TypeBox, Ajv, the two largest groups of routes, and the other routes. */
-const v1Parts = [
-  () => import('./v1/schemas.ts'),
-  () => import('./v1/validate.ts'),
-  () => import('./routes/v1/read-records.ts'),
-  () => import('./routes/v1/streams.ts'),
-  () => import('./v1/routes.ts'),
-];
-
 /** The HTTP server of a listener, with its routes. */
 export interface LoadedServer {
   readonly server: Server;
-  /**
-   * Returns the Fastify application that serves a URL. The routes in `/v1` belong to a second application, which is loaded on the first
-   * request.
-   */
-  applicationFor(url: string): FastifyInstance | Promise<FastifyInstance>;
-  close(): Promise<void>;
+  readonly application: FastifyInstance;
 }
 
 /** Creates the HTTP server of a listener. @param closing aborted when the listener closes */
 export async function loadServer(listenerOptions: HttpListenerOptions, closing: AbortSignal): Promise<LoadedServer> {
   const { backend, clock, log, access = { hosts: [], origins: [] }, gate } = listenerOptions;
   const { broker } = backend;
-  const { buildApplication } = await loadInTurns(clock, applicationParts, () => import('./application.ts'));
   const times = new HttpLatencies();
   const audit = listenerOptions.audit ?? broker?.audit;
   const options: ApplicationOptions = {
@@ -79,35 +62,20 @@ export async function loadServer(listenerOptions: HttpListenerOptions, closing: 
     controls: listenerOptions.controls,
     schemas: access.schemaRegistry && new SchemaRegistry(access.schemaRegistry),
   };
-  const contextOf = createContextFactory(listenerOptions, { times, memory: options.memory, closing });
-  const application = await buildApplication(contextOf, options);
-  let v1: Promise<FastifyInstance> | undefined;
-  const loadV1 = () => {
-    v1 ??= loadInTurns(clock, v1Parts, () => import('./v1/application.ts')).then(({ buildV1Application }) =>
-      buildV1Application(contextOf, options),
-    );
-    return v1;
-  };
-  const handle: RequestListener = (request, response) => {
-    if (isV1Path(request.url ?? '')) serveWith(loadV1(), request, response);
-    else application.routing(request, response);
-  };
-  const server = createHttpServer(handle, options);
+  const application = await buildApplication(createContextFactory(listenerOptions, options, closing), options);
+  const server = createHttpServer(application.routing, options);
   // Node enforces headersTimeout and requestTimeout only after the 'listening' event. This server never listens, so emit the event here.
   server.emit('listening');
-  return {
-    server,
-    applicationFor: (url) => (isV1Path(url) ? loadV1() : application),
-    close: async () => void (await Promise.all([application.close(), v1?.then((loaded) => loaded.close())])),
-  };
+  return { server, application };
 }
 
 function createContextFactory(
-  { backend, clock, log, readyWaitMs = 5_000, access, ...options }: HttpListenerOptions,
-  { times, memory, closing }: { times: HttpLatencies; memory: MemoryAccount; closing: AbortSignal },
-): ContextFactory {
+  { backend, clock, log, readyWaitMs = 5_000, ...options }: HttpListenerOptions,
+  { limits, times, memory, tickets, controls, schemas, isReadOnly }: ApplicationOptions,
+  closing: AbortSignal,
+): (request: FastifyRequest, route: Route) => V1Context {
   const retryTimeouts = { ...defaultRetryTimeouts, ...options.retryTimeouts };
-  const isReadOnly = access?.isReadOnly ?? false;
+  const bodies = { maxBytes: limits.bodyBytes, memory: new BodyMemory({ memory, clock, limits }), parsing: new Semaphore(1), clock };
   const { broker } = backend;
   const metrics = createLazyMetrics(broker, { http: times, clock, log });
   /** Services that many clients use together. Each of them requires the `LiveCaller` of a client to write or deliver its records. */
@@ -126,7 +94,13 @@ function createContextFactory(
     }
     return services;
   };
-  return (client: CallerIdentity) => {
+  return (request, route) => {
+    const client = callerOf(request.socket, request.login);
+    const quotaClient = { principal: request.login.principal, clientId: client.clientId, brokerId: undefined };
+    const quota =
+      route.quota === 'exempt'
+        ? new ClientQuota(undefined, quotaClient, undefined, clock)
+        : new ClientQuota(broker?.quotas, quotaClient, route.quota, clock);
     const { cluster, sharedCluster, hasSession } = backend.accessOf(client);
     const services = sharedServicesOf(sharedCluster);
     return {
@@ -142,13 +116,17 @@ function createContextFactory(
       closing,
       isReadOnly,
       metrics,
+      client,
+      quota,
+      body: new RequestBody(request.raw, { ...bodies, quota }),
+      memory,
+      log,
+      tickets,
+      acceptsLogins: acceptsLogins(request),
+      controls,
+      schemas,
     };
   };
-}
-
-/** Serves a request with an application that may still be loading. */
-function serveWith(application: Promise<FastifyInstance>, request: IncomingMessage, response: ServerResponse): void {
-  application.then((loaded) => loaded.routing(request, response)).catch((error: unknown) => response.destroy(error as Error));
 }
 
 /** Loads the metrics module on the first request for /metrics, so that the broker starts faster. */

@@ -15,9 +15,8 @@ function readOnlyError(request: string): HttpProblem {
   return new HttpProblem(403, 'READ_ONLY', `This server is read-only, and does not allow ${request}.`);
 }
 
-function mayChange({ method, is404, query, routeOptions }: FastifyRequest): boolean {
-  const { route } = routeOptions.config;
-  if (readMethods.has(method) || is404 || route?.changesNothing) return false;
-  const isDryRun = route?.query?.properties['dryRun'] !== undefined && (query as { dryRun?: unknown }).dryRun === 'true';
+function mayChange({ method, query, route }: FastifyRequest): boolean {
+  if (readMethods.has(method) || route === undefined || route.changesNothing) return false;
+  const isDryRun = route.query?.properties['dryRun'] !== undefined && (query as { dryRun?: unknown }).dryRun === 'true';
   return !isDryRun;
 }

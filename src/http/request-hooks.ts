@@ -6,18 +6,20 @@ import { auditLogins, type HttpAudit } from './audit-logins.ts';
 import { authenticateRequests, type HttpLogins } from './authentication.ts';
 import { limitBodyMemory } from './body-memory.ts';
 import type { ClusterControls } from './cluster-controls.ts';
-import { type BrowserBodies, type CrossSiteGuard, checkContentType } from './guard.ts';
+import { type CrossSiteGuard, checkContentType } from './guard.ts';
 import type { HttpLatencies } from './http-latencies.ts';
 import type { HttpLimits } from './http-limits.ts';
 import { HttpProblem } from './problem.ts';
-import { type ProblemFormat, securityHeaders } from './problem-format.ts';
+import { securityHeaders } from './problem-format.ts';
 import { rejectChanges } from './read-only.ts';
 import { checkEncoding } from './request-encoding.ts';
+import type { Api } from './routes/apis.ts';
 import type { SchemaRegistry } from './schemas/schema-registry.ts';
+import type { ClientQuota } from './server/client-quota.ts';
 import { acceptTickets } from './tickets/accept-tickets.ts';
 import type { Tickets } from './tickets/tickets.ts';
+import type { Route } from './v1/route.ts';
 
-/** Options that the routes outside `/v1` and those in `/v1` have in common. */
 export interface ApplicationOptions {
   readonly limits: HttpLimits;
   readonly clock: Clock;
@@ -36,55 +38,69 @@ export interface ApplicationOptions {
   readonly schemas: SchemaRegistry | undefined;
 }
 
-/** Differences between the routes in `/v1` and those outside it. */
-export interface ApplicationStyle {
-  /** Whether `?ticket=` can replace the Authorization header. */
-  readonly acceptsTickets: boolean;
-  readonly problems: ProblemFormat;
-  readonly browserBodies: BrowserBodies;
-  /** Headers that web pages of allowed origins may send and read, as in the CORS headers of a response. */
-  readonly cors: { readonly requestHeaders: string; readonly responseHeaders: string };
+declare module 'fastify' {
+  interface FastifyContextConfig {
+    route?: Route;
+  }
+
+  interface FastifyRequest {
+    /** The row of the route table. Undefined for an unknown path or method. */
+    route: Route | undefined;
+    api: Api;
+    /** Set once the request has passed the quota check. */
+    quota: ClientQuota | undefined;
+  }
 }
 
-/** Adds what happens to each request before its route runs: checks for browsers, the login, and the memory budget. Measures latencies. */
-export function addRequestHooks(application: FastifyInstance, options: ApplicationOptions, style: ApplicationStyle): void {
-  const { limits, clock, times, guard, memory, gate, logins, tickets, isReadOnly } = options;
+/**
+ * Adds what happens to each request before its route runs: checks for browsers, the login, the read-only mode and the memory budget. Also
+ * measures latencies, and counts responses in the quotas.
+ * @param apiOfUrl finds the conventions for a request without a route
+ */
+export function addRequestHooks(application: FastifyInstance, options: ApplicationOptions, apiOfUrl: (url: string) => Api): void {
+  const { clock, times, guard, gate, logins, tickets, isReadOnly } = options;
+  application.decorateRequest('route').decorateRequest('api').decorateRequest('quota');
+  application.addHook('onRequest', (request, _reply, done) => {
+    request.route = request.routeOptions.config.route;
+    request.api = request.route?.api ?? apiOfUrl(request.url);
+    done();
+  });
   if (gate !== undefined) application.addHook('onRequest', gate);
-  application.addHook('onResponse', (request, reply, done) => {
-    times.observe(request.method, documentedRoutePattern(request.routeOptions.url), reply.statusCode, reply.elapsedTime);
+  application.addHook('onResponse', ({ method, route }, reply, done) => {
+    times.observe(method, route?.path ?? '', reply.statusCode, reply.elapsedTime);
     done();
   });
   application.addHook('onRequest', (request, reply, done) => {
     const { method = 'GET', headers, httpVersionMinor } = request.raw;
+    const { api } = request;
     reply.headers(securityHeaders);
     let foreignOrigin: string | undefined;
     try {
       if (headers.host === undefined && httpVersionMinor > 0) throw missingHostError();
       foreignOrigin = guard.checkOrigin(method, headers);
       // Without these headers, the browser would hide all later errors from the page.
-      if (foreignOrigin !== undefined) reply.headers(corsHeaders(foreignOrigin, style));
-      checkContentType(method, headers, style.browserBodies);
+      if (foreignOrigin !== undefined) reply.headers(corsHeaders(foreignOrigin, api));
+      checkContentType(method, headers, api.browserBodies);
       checkEncoding(request.raw);
     } catch (refusal) {
       done(refusal as Error);
       return;
     }
     if (foreignOrigin !== undefined && method === 'OPTIONS' && headers['access-control-request-method'] !== undefined) {
-      reply.code(204).headers(preflightHeaders(headers, style)).send();
+      reply.code(204).headers(preflightHeaders(headers, api)).send();
       return;
     }
     done();
   });
-  if (style.acceptsTickets) acceptTickets(application, tickets);
+  acceptTickets(application, tickets);
   authenticateRequests(application, logins, clock);
   if (options.audit !== undefined) auditLogins(application, options.audit);
   if (isReadOnly) rejectChanges(application);
-  limitBodyMemory(application, { memory, clock, limits, problems: style.problems });
-}
-
-/** Converts Fastify's route pattern to the documented form, such as `/v1/groups/{group}`. Empty for an unknown path. */
-function documentedRoutePattern(url: string | undefined): string {
-  return url?.replace(/:(\w+)/g, '{$1}') ?? '';
+  limitBodyMemory(application, options);
+  application.addHook('onSend', ({ quota }, reply, payload, done) => {
+    if (reply.statusCode === 200 && (typeof payload === 'string' || Buffer.isBuffer(payload))) quota?.countResponse(payload);
+    done();
+  });
 }
 
 function missingHostError(): HttpProblem {
@@ -92,12 +108,12 @@ function missingHostError(): HttpProblem {
 }
 
 /** CORS headers that allow web pages from this origin to read the response. */
-function corsHeaders(origin: string, { cors }: ApplicationStyle): Record<string, string> {
+function corsHeaders(origin: string, { cors }: Api): Record<string, string> {
   return { 'access-control-allow-origin': origin, 'access-control-expose-headers': cors.responseHeaders, vary: 'Origin' };
 }
 
 /** Headers of the response to a CORS preflight request. */
-function preflightHeaders(headers: IncomingHttpHeaders, { cors }: ApplicationStyle): Record<string, string> {
+function preflightHeaders(headers: IncomingHttpHeaders, { cors }: Api): Record<string, string> {
   return {
     'access-control-allow-methods': 'GET, HEAD, POST, PUT, PATCH, DELETE',
     'access-control-allow-headers': cors.requestHeaders,

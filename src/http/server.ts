@@ -4,10 +4,9 @@ import type { MemoryAccount } from '#transport';
 import type { HttpLimits } from './http-limits.ts';
 import { PipelinedRequests } from './pipelined-requests.ts';
 import { HttpProblem } from './problem.ts';
-import { originalFormat, securityHeaders } from './problem-format.ts';
+import { type ProblemFormat, securityHeaders } from './problem-format.ts';
 import { hasStreamedBody } from './streamed-bodies.ts';
-import { isV1Path } from './v1/paths.ts';
-import { problemDetails } from './v1/problem-details.ts';
+import { apiOfUrl } from './v1/routes.ts';
 
 /** Creates the HTTP server. It does not listen on a port. Pass each socket to it with `server.emit('connection', socket)`. */
 export function createHttpServer(handle: RequestListener, { limits, memory }: { limits: HttpLimits; memory: MemoryAccount }): Server {
@@ -32,7 +31,7 @@ export function createHttpServer(handle: RequestListener, { limits, memory }: { 
   server.on('clientError', (error: MalformedRequest, socket) => {
     if (error.code === 'ERR_HTTP_REQUEST_TIMEOUT' && hasStreamedBody(socket as Socket)) return;
     const [, url = requests.lastUrl(socket as Socket)] = /^[A-Z]+ (\S+)/.exec(error.rawPacket?.toString('latin1', 0, 200) ?? '') ?? [];
-    rejectMalformedRequest(socket as Socket, error, url);
+    rejectMalformedRequest(socket as Socket, error, apiOfUrl(url).problems);
   });
   return server;
 }
@@ -40,13 +39,12 @@ export function createHttpServer(handle: RequestListener, { limits, memory }: { 
 type MalformedRequest = Error & { readonly code?: string; readonly rawPacket?: Buffer };
 
 /** Responds to a malformed or timed-out HTTP request. Then closes the connection, because the start of the next request cannot be found. */
-function rejectMalformedRequest(socket: Socket, error: MalformedRequest, url: string): void {
+function rejectMalformedRequest(socket: Socket, error: MalformedRequest, { contentType, serialize }: ProblemFormat): void {
   if (!socket.writable || error.code === 'ECONNRESET') {
     socket.destroy();
     return;
   }
   const [status, problem] = malformedRequestError(error.code);
-  const { contentType, serialize } = isV1Path(url) ? problemDetails : originalFormat;
   const body = serialize(problem);
   const headers = { 'content-type': contentType, 'content-length': Buffer.byteLength(body), connection: 'close', ...securityHeaders };
   const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);

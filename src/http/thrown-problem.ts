@@ -3,12 +3,10 @@ import { KafkaError } from '#protocol';
 import { HttpProblem, httpProblemOfException } from './problem.ts';
 
 /** Converts an error that a route or Fastify has thrown to an HTTP error. Logs unexpected errors. */
-export function toHttpProblem(thrown: Error & { statusCode?: number; code?: string }, log: Logger): HttpProblem {
+export function toHttpProblem(thrown: Error & { statusCode?: number }, log: Logger): HttpProblem {
   if (thrown instanceof HttpProblem) return thrown;
   if (thrown instanceof NetworkError || thrown instanceof KafkaError)
     return httpProblemOfException(thrown, 'write', 'the cluster') as HttpProblem;
-  if (thrown.code === 'FST_ERR_CTP_BODY_TOO_LARGE')
-    return new HttpProblem(413, 'MESSAGE_TOO_LARGE', 'The body exceeds the size limit of this server.');
   if (thrown.statusCode !== undefined && thrown.statusCode >= 400 && thrown.statusCode < 500) {
     return new HttpProblem(thrown.statusCode, 'INVALID_REQUEST', thrown.message);
   }

@@ -1250,6 +1250,12 @@ export interface KafkaHttp {
   createStream(input: {
     /** Name of the stream. May contain slashes. */
     name: string;
+    streamTtl?: string;
+    streamExpiresAt?: string;
+    streamClosed?: string;
+    streamForkedFrom?: string;
+    streamForkOffset?: string;
+    streamForkSubOffset?: string;
     body?: RequestBody;
   }, options?: RequestOptions): Promise<Response>;
   /**
@@ -1260,6 +1266,11 @@ export interface KafkaHttp {
   appendToStream(input: {
     /** Name of the stream. May contain slashes. */
     name: string;
+    streamClosed?: string;
+    streamSeq?: string;
+    producerId?: string;
+    producerEpoch?: string;
+    producerSeq?: string;
     body?: RequestBody;
   }, options?: RequestOptions): Promise<Response>;
   /**
@@ -1340,8 +1351,8 @@ export const routes: Readonly<Record<string, RouteCall>> = {
   listQuotas: {"method":"GET","path":"/v1/quotas","result":"json"},
   updateQuotas: {"method":"PATCH","path":"/v1/quotas","body":"*","query":["dryRun"],"result":"nothing"},
   createTicket: {"method":"POST","path":"/v1/tickets","body":"*","query":[],"result":"json"},
-  createStream: {"method":"PUT","path":"/v1/stream/{name}","body":"body","query":[],"result":"response"},
-  appendToStream: {"method":"POST","path":"/v1/stream/{name}","body":"body","query":[],"result":"response"},
+  createStream: {"method":"PUT","path":"/v1/stream/{name}","headers":{"streamTtl":"stream-ttl","streamExpiresAt":"stream-expires-at","streamClosed":"stream-closed","streamForkedFrom":"stream-forked-from","streamForkOffset":"stream-fork-offset","streamForkSubOffset":"stream-fork-sub-offset"},"body":"body","query":[],"result":"response"},
+  appendToStream: {"method":"POST","path":"/v1/stream/{name}","headers":{"streamClosed":"stream-closed","streamSeq":"stream-seq","producerId":"producer-id","producerEpoch":"producer-epoch","producerSeq":"producer-seq"},"body":"body","query":[],"result":"response"},
   readStream: {"method":"GET","path":"/v1/stream/{name}","result":"response"},
   deleteStream: {"method":"DELETE","path":"/v1/stream/{name}","result":"nothing"},
 };

@@ -1,10 +1,11 @@
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import Type from 'typebox';
 import { type BrokerAddress, brokerAddresses } from '../broker-addresses.ts';
 import { HttpProblem } from '../problem.ts';
-import { callerOf } from '../request-caller.ts';
-import type { ContextFactory } from '../routes/context.ts';
+import { staticPage } from '../routes/apis.ts';
+import { type Route, rawRoute } from '../v1/route.ts';
+import { text } from '../v1/schemas.ts';
 import type { ConsoleFile } from './files.ts';
 
 /** Address of the console. Each view has an address below it. */
@@ -40,32 +41,45 @@ interface ServedFile extends ConsoleFile {
   compressed?: Promise<Buffer>;
 }
 
-/** Serves the web console. Its files contain no data, so they need no login. */
-export function serveConsole(application: FastifyInstance, contextOf: ContextFactory): void {
-  let files: Promise<ReadonlyMap<string, ServedFile>> | undefined;
-  const load = () => {
-    // In the bundle, this module contains all files. Clients of the API do not need it.
-    files ??= import('./files.ts').then(({ loadConsoleFiles }) => loadConsoleFiles()).then((loaded) => new Map(Object.entries(loaded)));
-    return files;
-  };
-  const serve = async (request: FastifyRequest, reply: FastifyReply) => {
-    const path = (request.params as { '*'?: string })['*'] ?? '';
-    const loaded = await load();
-    // Views have addresses without a file, such as /console/topics/orders.
-    const isFile = path.startsWith('assets/') || loaded.has(path);
-    const file = loaded.get(isFile ? path : 'index.html');
-    if (file === undefined) throw new HttpProblem(404, 'NOT_FOUND', `The console has no file ${path}.`);
-    reply.header('content-type', file.type).header('cache-control', path.startsWith('assets/') ? immutable : 'no-cache');
-    if (file.type.startsWith('text/html')) {
-      const client = callerOf(request.socket, request.login);
-      const brokers = brokerAddresses(contextOf(client), request.headers.host ?? '', client.local);
-      reply.headers({ 'content-security-policy': contentSecurityPolicy(brokers), 'referrer-policy': 'no-referrer' });
-    }
-    reply.header('vary', 'accept-encoding');
-    if (!/\bgzip\b/.test(String(request.headers['accept-encoding'] ?? ''))) return reply.send(file.text);
-    file.compressed ??= compress(file.text);
-    return reply.header('content-encoding', 'gzip').send(await file.compressed);
-  };
-  application.get('/console', (_, reply) => reply.redirect(consolePath));
-  application.get('/console/*', serve);
+let files: Promise<ReadonlyMap<string, ServedFile>> | undefined;
+
+function loadFiles(): Promise<ReadonlyMap<string, ServedFile>> {
+  // In the bundle, this module contains all files. Clients of the API do not need it.
+  files ??= import('./files.ts').then(({ loadConsoleFiles }) => loadConsoleFiles()).then((loaded) => new Map(Object.entries(loaded)));
+  return files;
 }
+
+/** The web console. Its files need no login. The console asks for one before it requests any data. */
+export const consoleRoutes: readonly Route[] = [
+  rawRoute({
+    ...staticPage,
+    id: 'openConsole',
+    path: '/console',
+    summary: 'The web console',
+    handle: async (_, _context, _request, reply) => reply.redirect(consolePath),
+  }),
+  rawRoute({
+    ...staticPage,
+    id: 'getConsoleFile',
+    path: '/console/{path}',
+    isPathOpen: true,
+    summary: 'A view or a file of the web console',
+    params: Type.Object({ path: text('identifier') }),
+    async handle({ params: { path }, headers }, context, _request, reply) {
+      const loaded = await loadFiles();
+      // Views have addresses without a file, such as /console/topics/orders.
+      const isFile = path.startsWith('assets/') || loaded.has(path);
+      const file = loaded.get(isFile ? path : 'index.html');
+      if (file === undefined) throw new HttpProblem(404, 'NOT_FOUND', `The console has no file ${path}.`);
+      reply.header('content-type', file.type).header('cache-control', path.startsWith('assets/') ? immutable : 'no-cache');
+      if (file.type.startsWith('text/html')) {
+        const brokers = brokerAddresses(context, headers.host ?? '', context.client.local);
+        reply.headers({ 'content-security-policy': contentSecurityPolicy(brokers), 'referrer-policy': 'no-referrer' });
+      }
+      reply.header('vary', 'accept-encoding');
+      if (!/\bgzip\b/.test(String(headers['accept-encoding'] ?? ''))) return reply.send(file.text);
+      file.compressed ??= compress(file.text);
+      return reply.header('content-encoding', 'gzip').send(await file.compressed);
+    },
+  }),
+];

@@ -320,6 +320,7 @@ describe('GET /v1/topics/{topic}/records', () => {
     let bytes = 0;
     const quotas = {
       isActive: true,
+      countBusyTime: () => 0,
       throttleMs: () => (bytes > 0 ? 1_500 : 0),
       countBytes: (_: string, count: number) => {
         bytes += count;

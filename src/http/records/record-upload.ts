@@ -6,13 +6,13 @@ import { RecordJsonError } from '#notation';
 import type { Timer } from '#platform';
 import { memoryUsedUpError } from '../body-memory.ts';
 import { HttpProblem } from '../problem.ts';
+import { measureJson } from '../server/json-size.ts';
 import { endStreamedBody, startStreamedBody } from '../streamed-bodies.ts';
 import { toHttpProblem } from '../thrown-problem.ts';
 import type { V1Context } from '../v1/context.ts';
 import { RecordWrites, resultOfProblem } from './record-writes.ts';
 import type { UploadResponse } from './upload-response.ts';
 import { hasSeveralObjects, locateProblem } from './write-problems.ts';
-import type { WriteQuota } from './write-quota.ts';
 
 /** Maximum size of the records of one stream that wait to be written. Above this size, the body is not read. */
 const maxWaitingBytes = 1024 * 1024;
@@ -28,8 +28,6 @@ const copiesOfRecord = 3;
 export interface RecordUploadOptions {
   readonly topic: KnownTopic;
   readonly context: V1Context;
-  readonly quota: WriteQuota;
-  readonly maxLineBytes: number;
 }
 
 /**
@@ -44,6 +42,8 @@ export class RecordUpload {
   readonly #series = new Map<number, WriteSeries>();
   /** Resolves when the results of all records so far were sent. */
   #results: Promise<void> = Promise.resolve();
+  /** Resolves when the last event of the body was handled. Undefined if none is waiting. */
+  #scheduled: Promise<void> | undefined;
   #waitingBytes = 0;
   /** Number of the next line, from 1 on. */
   #lineNumber = 1;
@@ -72,9 +72,9 @@ export class RecordUpload {
     try {
       await new Promise<void>((resolve) => {
         this.#onStopped = resolve;
-        this.#body.on('data', (chunk: Buffer) => this.#receive(chunk));
-        this.#body.on('end', () => this.#receiveEnd());
-        this.#body.on('close', () => this.#stop());
+        this.#body.on('data', (chunk: Buffer) => this.#schedule(() => this.#receive(chunk)));
+        this.#body.on('end', () => this.#schedule(() => this.#receiveEnd()));
+        this.#body.on('close', () => this.#schedule(() => this.#stop()));
         // The client may have disconnected while the request was waiting for its topic or for earlier requests.
         if (this.#body.destroyed) this.#stop();
         else if (closing.aborted) close();
@@ -93,10 +93,27 @@ export class RecordUpload {
 
   #onStopped: () => void = () => {};
 
+  /** Handles an event of the body when the scheduler allows it. Keeps the order of events. */
+  #schedule(handle: () => void): void {
+    const waiting = this.#scheduled ?? this.#options.context.clock.scheduler.pause();
+    if (waiting === undefined) {
+      handle();
+      return;
+    }
+    this.#pause();
+    const scheduled = waiting.then(() => {
+      if (this.#scheduled === scheduled) this.#scheduled = undefined;
+      handle();
+      this.#resume();
+    });
+    this.#scheduled = scheduled;
+  }
+
   #receive(chunk: Buffer): void {
     if (this.#hasStopped) return;
-    const { quota, maxLineBytes } = this.#options;
-    quota.count(chunk.length);
+    const { quota, body } = this.#options.context;
+    const maxLineBytes = body.maxBytes;
+    quota.countRequest(chunk.length);
     const lines = this.#lines.wholeLines(chunk);
     this.#watchLine(lines !== undefined);
     if (lines !== undefined) this.#write(lines);
@@ -126,8 +143,8 @@ export class RecordUpload {
     const { topic, context } = this.#options;
     const { caller, memory, producer } = context;
     const writes = new RecordWrites({ caller, topic, producer, series: this.#series, isPaced: true });
-    const problem = this.#addLines(lines, writes);
-    const bytes = lines.length * copiesOfRecord;
+    const { problem, parsedBytes } = context.quota.measure(() => this.#addLines(lines, writes));
+    const bytes = lines.length * copiesOfRecord + parsedBytes;
     memory.add(bytes);
     this.#waitingBytes += lines.length;
     const written = writes.send();
@@ -155,17 +172,21 @@ export class RecordUpload {
     if (problem !== undefined) this.#stop();
   }
 
-  /** Adds the records in these lines. Returns the problem of the first invalid line, at which it stops. */
-  #addLines(lines: Buffer, writes: RecordWrites): HttpProblem | undefined {
+  /** Adds the records in these lines. Returns their memory, and the problem of the first invalid line, at which it stops. */
+  #addLines(lines: Buffer, writes: RecordWrites): { parsedBytes: number; problem?: HttpProblem } {
+    let parsedBytes = 0;
     try {
       for (const line of isUtf8(lines) ? lines.toString('utf8').split('\n') : decodeLines(lines)) {
-        if (line !== '' && line !== '\r') writes.add(parseLine(line));
+        if (line !== '' && line !== '\r') {
+          parsedBytes += measureJson(line, {}).parsedBytes;
+          writes.add(parseLine(line));
+        }
         this.#lineNumber++;
       }
     } catch (error) {
-      return toHttpProblem(locateProblem(error as Error, `Line ${this.#lineNumber}`), this.#options.context.log);
+      return { parsedBytes, problem: toHttpProblem(locateProblem(error as Error, `Line ${this.#lineNumber}`), this.#options.context.log) };
     }
-    return undefined;
+    return { parsedBytes };
   }
 
   /**
@@ -208,7 +229,7 @@ export class RecordUpload {
   }
 
   #pauseWhileThrottled(): void {
-    const { throttleTimeMs } = this.#options.quota;
+    const { throttleTimeMs } = this.#options.context.quota;
     if (throttleTimeMs === 0) return;
     this.#pause();
     this.#options.context.clock.after(throttleTimeMs, () => this.#resume());

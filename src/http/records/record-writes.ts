@@ -10,6 +10,10 @@ import { explainWriteProblem } from './write-problems.ts';
 /** Number of results that {@link RecordWrites.results} formats at once. */
 const resultsPerStep = 1_000;
 
+/** Maximum number of records in a JSON array. A stream of records has no limit. */
+export const maxRecordsPerArray = 100_000;
+export const maxHeadersPerRecord = 10_000;
+
 export interface WriteOptions {
   readonly caller: LiveCaller;
   readonly topic: KnownTopic;
@@ -92,8 +96,10 @@ export class RecordWrites {
     return [...this.#latest.keys()];
   }
 
-  /** @throws HttpProblem 404 if the record has a partition that does not exist */
+  /** @throws HttpProblem 404 if the record has a partition that does not exist; 413 if it has too many headers */
   add(record: ParsedRecord): void {
+    if ((record.headers?.length ?? 0) > maxHeadersPerRecord)
+      throw new HttpProblem(413, 'MESSAGE_TOO_LARGE', `A record may have at most ${maxHeadersPerRecord} headers.`);
     const bytes = estimateRecordSize(record);
     const partition = this.#partitionOf(record, bytes);
     let write = this.#latest.get(partition);

@@ -152,7 +152,7 @@ test('a page with until ends there, and its next page has the records that were 
 test.each([
   ['until=soon', '"until" must be a cursor, earliest, latest'],
   ['where=a', '"where" must be a path, an operator'],
-  [Array(21).fill('contains=a').join('&'), 'must NOT have more than 20 items'],
+  [Array(21).fill('contains=a').join('&'), 'has more than 20 entries'],
   [`contains=${'a'.repeat(251)}`, 'at most 250 bytes'],
 ])('an invalid search is an error: %s', async (query, detail) => {
   const response = await fetch(`${server.url}${orders}?${query}`);

@@ -4,7 +4,6 @@ import { recordJson } from '#client';
 import type { LogRecord } from '#protocol';
 import { HttpProblem } from '../problem.ts';
 import type { V1Context } from '../v1/context.ts';
-import { ReadQuota } from './read-quota.ts';
 import { RecordReader } from './record-reader.ts';
 import { assertEndIsCurrent, findPositions } from './serve-records.ts';
 
@@ -24,8 +23,6 @@ export async function serveRecord(
   request: FastifyRequest,
   reply: FastifyReply,
 ): Promise<unknown> {
-  const quota = new ReadQuota(context);
-  quota.check();
   const topics = await findPositions([topic], { from: '', offset, partition: [partition] }, context, reply);
   const { cluster, caller, tails, memory } = context;
   // A limit of one byte fetches one batch, because Kafka returns the first batch whole.
@@ -40,7 +37,6 @@ export async function serveRecord(
     const metadata = recordJson.recordAsJson(JSON.stringify(topic), partition, { ...record, value: null });
     if (metadata.length <= maxMetadataLength) reply.header('kafka-record', escapeNonAscii(metadata));
     if (value === null) return reply.code(204).send();
-    quota.count(value.length);
     return reply.header('content-type', contentTypeOf(value)).send(value);
   } finally {
     reader.close();

@@ -12,7 +12,6 @@ import { startSearchThread } from './batch-decoder.ts';
 import { CursorWriter, isCursor } from './cursor.ts';
 import { type EndOffsets, findEndOffsets } from './end-offsets.ts';
 import { gapAsJson } from './gap-json.ts';
-import { ReadQuota } from './read-quota.ts';
 import { createRecordFilter, type FilterQuery } from './record-filter.ts';
 import { type RecordPage, readPage } from './record-page.ts';
 import { RecordReader } from './record-reader.ts';
@@ -62,8 +61,6 @@ export async function serveRecords(
   if (lastEventId === finalEventId) return reply.code(204).send();
   const filter = createRecordFilter(query);
   const waitMs = query.wait === undefined ? undefined : parseWait(query.wait);
-  const quota = new ReadQuota(context);
-  quota.check();
   if (filter !== undefined && query.until !== undefined) startSearchThread();
   const from = (typeof lastEventId === 'string' && lastEventId) || query.from || (format === undefined ? 'earliest' : 'latest');
   if (query.offset !== undefined && query.from !== undefined && !isCursor(query.from))
@@ -99,7 +96,7 @@ export async function serveRecords(
         filter,
         progress,
       };
-      await sendStream(streamRequest, { reader, format, quota }, context, request, reply);
+      await sendStream(streamRequest, { reader, format }, context, request, reply);
       return undefined;
     }
     const retryMs = context.retryTimeouts.leaderMs;
@@ -114,7 +111,6 @@ export async function serveRecords(
     const page = await readPage(reader, pageRequest, { clock: context.clock, scheduler: tails.scheduler, memory });
     if (page.isAtEnd && page.records.length === 0) await assertEndIsCurrent(context, retryMs);
     const json = pageAsJson(page, continueUrl(request.url, new CursorWriter(reader.topics).current()));
-    quota.count(json.length);
     reply.header('content-type', jsonContentType).header('cache-control', 'no-store');
     return json;
   } finally {
@@ -237,13 +233,12 @@ function continueUrl(url: string, cursor: string): string {
 interface StreamParts {
   readonly reader: RecordReader;
   readonly format: StreamFormat;
-  readonly quota: ReadQuota;
 }
 
 /** Sends a stream, which may take hours. An error becomes part of the stream, because the status was already sent. */
 async function sendStream(
   streamRequest: ConstructorParameters<typeof RecordStream>[1],
-  { reader, format, quota }: StreamParts,
+  { reader, format }: StreamParts,
   context: V1Context,
   request: FastifyRequest,
   reply: FastifyReply,
@@ -266,7 +261,7 @@ async function sendStream(
     return;
   }
   const output = new StreamOutput(response, context);
-  const countBytes = (bytes: number) => quota.countAndWait(bytes, output);
+  const countBytes = (bytes: number) => context.quota.countAndWait(bytes, output);
   try {
     const end = await new RecordStream(
       { reader, format, output, clock, scheduler: tails.scheduler, countBytes, knowsLatestRecords: hasSession },

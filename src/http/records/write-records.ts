@@ -14,15 +14,16 @@ import { problemDetails } from '../v1/problem-details.ts';
 import { identifyRequest } from './idempotency-key.ts';
 import { isNdjson, mediaTypeOf } from './media-type.ts';
 import { checkRawValue, rejectForm } from './raw-value.ts';
-import { decodeText, readBody } from './read-body.ts';
 import { RecordUpload } from './record-upload.ts';
-import { RecordWrites } from './record-writes.ts';
+import { maxRecordsPerArray, RecordWrites } from './record-writes.ts';
 import { UploadResponse } from './upload-response.ts';
 import { hasSeveralObjects, locateProblem } from './write-problems.ts';
-import { WriteQuota } from './write-quota.ts';
 
 const bodyLimitHint =
   'This is the limit for an HTTP request. For more records, use NDJSON (Content-Type: application/x-ndjson), which has no size limit.';
+
+/** Memory of the result of a record, and of its copy with the defaults. */
+const bytesPerRecord = 128;
 
 /** Query parameters of a request that writes records. They apply to all records that do not have their own. */
 export interface WriteQuery {
@@ -41,32 +42,27 @@ export async function writeRecords(
   reply: FastifyReply,
 ): Promise<unknown> {
   authorize(context, 'write', { topic: name });
-  const quota = new WriteQuota(context);
-  quota.check();
   await afterEarlierRequests(request.raw);
   const topic = await findExistingTopic(name, context, true);
-  if (!isNdjson(request.headers)) return writeBody({ topic, query, context, quota, request, reply });
+  if (!isNdjson(request.headers)) return writeBody({ topic, query, context, request, reply });
   rejectForStreams(request, query);
-  const maxLineBytes = request.routeOptions.bodyLimit;
-  return new RecordUpload(request.raw, new UploadResponse(reply), { topic, context, quota, maxLineBytes }).run();
+  return new RecordUpload(request.raw, new UploadResponse(reply), { topic, context }).run();
 }
 
 interface WriteRequest {
   readonly topic: KnownTopic;
   readonly query: WriteQuery;
   readonly context: V1Context;
-  readonly quota: WriteQuota;
   readonly request: FastifyRequest;
   readonly reply: FastifyReply;
 }
 
-async function writeBody({ topic, query, context, quota, request, reply }: WriteRequest): Promise<string | Buffer> {
+async function writeBody({ topic, query, context, request, reply }: WriteRequest): Promise<string | Buffer> {
   const { headers } = request;
   const expectedEndOffset = parseCondition(headers['if-match'], context);
   const type = mediaTypeOf(headers);
   rejectForm(type);
-  const body = await readBody(request.raw, request.routeOptions.bodyLimit, bodyLimitHint);
-  quota.count(body.length);
+  const body = await context.body.bytes(bodyLimitHint);
   const key = headers['idempotency-key'];
   const identity =
     key === undefined
@@ -77,7 +73,12 @@ async function writeBody({ topic, query, context, quota, request, reply }: Write
   const defaults = toDefaults(query);
   let isArray = false;
   if (type === 'application/json') {
-    const text = decodeText(body);
+    const limits = { maxElements: maxRecordsPerArray, isParsedInParts: true } as const;
+    const defaultBytes = defaults === undefined ? 0 : sizeOfDefaults(defaults);
+    const { text, elementCount } = await context.body.jsonText(limits, bytesPerRecord + defaultBytes);
+    if (elementCount * defaultBytes > context.body.maxBytes)
+      throw new HttpProblem(413, 'MESSAGE_TOO_LARGE', `The parameters would add more than ${context.body.maxBytes} bytes to the records.`);
+    context.quota.countRequest(elementCount * defaultBytes);
     isArray = isJsonArray(text);
     await addRecords(text, writes, defaults, scheduler);
   } else {
@@ -171,6 +172,11 @@ function toDefaults({ key, partition, timestamp, header }: WriteQuery): RecordDe
     ...(timestamp !== undefined && { timestamp }),
     ...(header !== undefined && { headers: header.map(parseHeader) }),
   };
+}
+
+/** Approximate number of bytes that the defaults add to each record. */
+function sizeOfDefaults({ key, headers = [] }: RecordDefaults): number {
+  return headers.reduce((sum, { key, value }) => sum + 8 + key.length + (value?.length ?? 0), key?.length ?? 0);
 }
 
 function withDefaults(record: ParsedRecord, { key = null, partition, timestamp, headers }: RecordDefaults): ParsedRecord {

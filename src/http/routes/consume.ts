@@ -1,22 +1,34 @@
-import { readIntegerParameter, readStringParameter } from '../input.ts';
+import Type from 'typebox';
 import { readMessage } from '../message-reader.ts';
 import { findPartition } from '../partitions.ts';
-import { HttpProblem } from '../problem.ts';
-import { authorize, findExistingTopic, type HttpResponse, type RouteContext, waitUntilReady } from './context.ts';
+import { invalidRequestError } from '../problem.ts';
+import { rawRoute } from '../v1/route.ts';
+import { nullable, text } from '../v1/schemas.ts';
+import { originalApi } from './apis.ts';
+import { authorize, findExistingTopic } from './context.ts';
 
-const noContentResponse: HttpResponse = { status: 204 };
-
-/** GET /consume?topic=test&partition=1&offset=0 */
-export async function consumeRoute(query: Readonly<Record<string, unknown>>, context: RouteContext): Promise<HttpResponse> {
-  const name = readStringParameter(query, 'topic');
-  const partition = Number(readIntegerParameter(query, 'partition'));
-  const offset = readIntegerParameter(query, 'offset');
-  if (offset < 0n) throw new HttpProblem(400, 'INVALID_REQUEST', `The parameter "offset" must be 0 or more, not ${offset}.`);
-  await waitUntilReady(context);
-  authorize(context, 'read', { topic: name });
-  const topic = await findExistingTopic(name, context);
-  findPartition(topic, partition);
-  const reading = await readMessage(context, topic, partition, offset);
-  if (reading === 'past-the-end') return noContentResponse;
-  return { status: 200, json: `{"offset":${offset},"message":${JSON.stringify(reading.message)}}` };
-}
+export const consumeRoute = rawRoute({
+  id: 'consume',
+  method: 'GET',
+  path: '/consume',
+  api: originalApi,
+  summary: 'Read the message at an offset',
+  quota: 'fetched',
+  // The numbers are strings, because offsets have 64 bits, and because the conversion to numbers would accept 0x10 and 1e3.
+  query: Type.Object({
+    topic: text('topicName', { minLength: 1, 'x-error': 'UNKNOWN_TOPIC_OR_PARTITION' }),
+    partition: text('identifier', { pattern: '^-?[0-9]{1,19}$' }),
+    offset: text('identifier', { pattern: '^[0-9]{1,19}$' }),
+  }),
+  responses: { 'application/json': Type.Object({ offset: Type.Integer(), message: nullable(Type.String()) }) },
+  async handle({ query }, context, _request, reply) {
+    const [partition, offset] = [Number(query.partition), BigInt(query.offset)];
+    if (BigInt.asIntN(64, offset) !== offset) throw invalidRequestError('Parameter "offset" is outside the 64-bit range.');
+    authorize(context, 'read', { topic: query.topic });
+    const topic = await findExistingTopic(query.topic, context);
+    findPartition(topic, partition);
+    const reading = await readMessage(context, topic, partition, offset);
+    if (reading === 'past-the-end') return reply.code(204).send();
+    return `{"offset":${offset},"message":${JSON.stringify(reading.message)}}`;
+  },
+});

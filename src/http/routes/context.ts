@@ -3,7 +3,6 @@ import type { Metrics } from '#metrics';
 import type { Clock } from '#platform';
 import type { AclOperation, Resource } from '#protocol';
 import { metadata } from '#protocol/apis/metadata.ts';
-import type { CallerIdentity } from '#transport';
 import type { BrokerInfo, ClusterAccess, HttpBackend } from '../backend.ts';
 import type { LiveCaller } from '../live-caller.ts';
 import type { MessageProducer } from '../message-producer.ts';
@@ -36,19 +35,6 @@ export interface RouteContext {
   readonly isReadOnly: boolean;
   /** Metrics of this broker, created on the first call. Undefined if this process runs no broker. */
   metrics(): Promise<Metrics | undefined>;
-}
-
-/** Creates the services for the request of a client. */
-export type ContextFactory = (client: CallerIdentity) => RouteContext;
-
-/** HTTP response of a route: JSON, other text, or no body. */
-export interface HttpResponse {
-  readonly status: number;
-  readonly json?: string;
-  readonly text?: string;
-  readonly contentType?: string;
-  /** Where a browser continues after a redirect. */
-  readonly location?: string;
 }
 
 /** Waits until the cluster is ready. @throws HttpProblem 503 with the reason after `readyWaitMs` */

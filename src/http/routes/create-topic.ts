@@ -1,34 +1,39 @@
+import Type from 'typebox';
 import { refreshLeaders } from '#client';
 import { sleep } from '#platform';
 import { type CreateTopicsResponse, createTopics } from '#protocol/apis/create-topics.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
-import { parseBody, readInteger, readString } from '../input.ts';
 import { HttpProblem, hasUnknownOutcome, httpProblemOfErrorCode, httpProblemOfException, unknownOutcomeError } from '../problem.ts';
-import { type HttpResponse, type RouteContext, waitUntilReady } from './context.ts';
+import { jsonRoute } from '../v1/route.ts';
+import { text } from '../v1/schemas.ts';
+import { originalApi } from './apis.ts';
+import type { RouteContext } from './context.ts';
 
 /** Maximum time to wait until all live brokers know the new topic. */
 const createTimeoutMs = 30_000;
 const retryIntervalMs = 50;
 
-const topicCreatedResponse: HttpResponse = { status: 200, json: '{"status":"created"}' };
-
-/** POST /create-topic {"topic":"test","partitions":3} */
-export async function createTopicRoute(bytes: Buffer, context: RouteContext): Promise<HttpResponse> {
-  const body = parseBody(bytes);
-  const topic = readString(body, 'topic');
-  const partitions = readInteger(body, 'partitions');
-  if (topic === '') throw new HttpProblem(400, 'INVALID_TOPIC_EXCEPTION', '"topic" must not be empty.');
-  if (partitions <= 0) throw new HttpProblem(400, 'INVALID_PARTITIONS', `"partitions" must be 1 or more, not ${partitions}.`);
-  if (partitions > 0x7fffffff) throw new HttpProblem(400, 'INVALID_PARTITIONS', `"partitions" must be less than 2^31, not ${partitions}.`);
-  await waitUntilReady(context);
-
-  const result = await createTopicWithRetries(context, topic, partitions);
-  if (result.errorCode === 'NONE') return topicCreatedResponse;
-  if (result.errorCode === 'TOPIC_ALREADY_EXISTS') {
-    throw new HttpProblem(409, 'TOPIC_ALREADY_EXISTS', `Topic ${JSON.stringify(topic)} already exists. It was not changed.`);
-  }
-  throw httpProblemOfErrorCode(result.errorCode, 'write', result.errorMessage);
-}
+export const createTopicRoute = jsonRoute({
+  id: 'createTopicWithPartitions',
+  method: 'POST',
+  path: '/create-topic',
+  api: originalApi,
+  summary: 'Create a topic',
+  body: Type.Object({ topic: text('topicName'), partitions: Type.Integer() }, { examples: [{ topic: 'test', partitions: 3 }] }),
+  response: Type.Object({ status: Type.String() }),
+  async handle({ body: { topic, partitions } }, context) {
+    if (topic === '') throw new HttpProblem(400, 'INVALID_TOPIC_EXCEPTION', '"topic" must not be empty.');
+    if (partitions <= 0) throw new HttpProblem(400, 'INVALID_PARTITIONS', `"partitions" must be 1 or more, not ${partitions}.`);
+    if (partitions > 0x7fffffff)
+      throw new HttpProblem(400, 'INVALID_PARTITIONS', `"partitions" must be less than 2^31, not ${partitions}.`);
+    const result = await createTopicWithRetries(context, topic, partitions);
+    if (result.errorCode === 'NONE') return { status: 'created' };
+    if (result.errorCode === 'TOPIC_ALREADY_EXISTS') {
+      throw new HttpProblem(409, 'TOPIC_ALREADY_EXISTS', `Topic ${JSON.stringify(topic)} already exists. It was not changed.`);
+    }
+    throw httpProblemOfErrorCode(result.errorCode, 'write', result.errorMessage);
+  },
+});
 
 /**
  * Creates a topic, and retries if the controller fails. The failed controller may already have created the topic. After a retry,

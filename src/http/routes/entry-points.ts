@@ -1,13 +1,23 @@
-import type { HttpResponse } from './context.ts';
+import type { IncomingHttpHeaders } from 'node:http';
+import Type from 'typebox';
+import { type Route, rawRoute } from '../v1/route.ts';
+import { originalApi } from './apis.ts';
 
 const entryPoints = { console: '/console/', api: '/v1', docs: '/docs', openapi: '/openapi.json', readiness: '/readyz' };
 
-/** GET /: opens the web console for people, and lists the entry points for programs. */
-export async function entryPointsRoute(accept: string): Promise<HttpResponse> {
-  return wantsConsole(accept) ? { status: 302, location: entryPoints.console } : { status: 200, json: JSON.stringify(entryPoints) };
-}
+const isBrowser = ({ accept = '' }: IncomingHttpHeaders) => accept.includes('text/html');
 
-/** Whether a request for `/` comes from a browser. */
-export function wantsConsole(accept: string): boolean {
-  return accept.includes('text/html');
-}
+export const entryPointRoutes: readonly Route[] = [
+  rawRoute({
+    id: 'listEntryPoints',
+    method: 'GET',
+    path: '/',
+    api: originalApi,
+    summary: 'List the entry points. Browsers get the console',
+    needsLogin: (headers) => !isBrowser(headers),
+    worksWithoutController: true,
+    responses: { 'application/json': Type.Record(Type.String(), Type.String()) },
+    handle: async ({ headers }, _context, _request, reply) =>
+      isBrowser(headers) ? reply.redirect(entryPoints.console) : JSON.stringify(entryPoints),
+  }),
+];

@@ -1,31 +1,43 @@
-import { type HttpResponse, notReadyError, type RouteContext } from './context.ts';
+import Type from 'typebox';
+import { jsonRoute, type Route } from '../v1/route.ts';
+import { originalApi } from './apis.ts';
+import { notReadyError } from './context.ts';
 
 /** Replaces the description of a problem for clients that may not describe the cluster. */
 const hiddenTrouble = 'The cluster has a problem. To see its description, log in as a user with DESCRIBE on the cluster.';
 
-const aliveResponse: HttpResponse = { status: 200, json: '{"status":"alive"}' };
+/** Load balancers and orchestrators use these routes, so they need no login and have no quota. */
+const healthCheck = { method: 'GET', api: originalApi, needsLogin: () => false, quota: 'exempt', worksWithoutController: true } as const;
 
-/** GET /healthz: liveness check. */
-export async function healthRoute(): Promise<HttpResponse> {
-  return aliveResponse;
-}
-
-/**
- * GET /readyz: returns 200 if this broker has joined the cluster. The response lists problems of other brokers, which do not affect the
- * status.
- */
-export async function readinessRoute({ server, broker, caller }: RouteContext): Promise<HttpResponse> {
-  const { ready, why } = server.readiness();
-  if (!ready) throw notReadyError(why);
-  const { trouble, ...counts } = broker?.health() ?? { trouble: undefined };
-  // Everyone may use this route, but the description of a problem can contain topic names.
-  const shown = trouble === undefined || caller.mayAsFilter('describe', 'cluster') ? trouble : hiddenTrouble;
-  const json = JSON.stringify({
-    status: 'ready',
-    ...(broker && { broker: broker.id }),
-    clusterId: server.clusterId() ?? null,
-    trouble: shown ?? null,
-    ...counts,
-  });
-  return { status: 200, json };
-}
+export const healthRoutes: readonly Route[] = [
+  jsonRoute({
+    ...healthCheck,
+    id: 'checkHealth',
+    path: '/healthz',
+    summary: 'Check that the process responds',
+    response: Type.Object({ status: Type.String() }),
+    handle: async () => ({ status: 'alive' }),
+  }),
+  jsonRoute({
+    ...healthCheck,
+    id: 'checkReadiness',
+    path: '/readyz',
+    summary: 'Check that the broker is ready, and list problems of the cluster',
+    description: 'The status is 200 if this broker has joined the cluster. Problems of other brokers do not affect it.',
+    response: Type.Object({ status: Type.String() }, { additionalProperties: true }),
+    async handle(_, { server, broker, caller }) {
+      const { ready, why } = server.readiness();
+      if (!ready) throw notReadyError(why);
+      const { trouble, ...counts } = broker?.health() ?? { trouble: undefined };
+      // Everyone may use this route, but the description of a problem can contain topic names.
+      const shown = trouble === undefined || caller.mayAsFilter('describe', 'cluster') ? trouble : hiddenTrouble;
+      return {
+        status: 'ready',
+        ...(broker && { broker: broker.id }),
+        clusterId: server.clusterId() ?? null,
+        trouble: shown ?? null,
+        ...counts,
+      };
+    },
+  }),
+];

@@ -1,13 +1,38 @@
+import Type from 'typebox';
 import type { Address } from '#platform';
 import { leaderAddress, userTopics } from '../partitions.ts';
-import { type HttpResponse, type RouteContext, refreshTopics, waitUntilReady } from './context.ts';
+import { jsonRoute, type Route, rawRoute } from '../v1/route.ts';
+import { originalApi } from './apis.ts';
+import { type RouteContext, refreshTopics } from './context.ts';
 
-/** GET /metadata */
-export async function metadataRoute(context: RouteContext, local: Address | undefined): Promise<HttpResponse> {
-  await waitUntilReady(context);
-  await refreshTopics(context);
-  return { status: 200, json: partitionLeadersAsJson(context, local) };
-}
+const Leaders = Type.Array(Type.Object({ partition: Type.Integer(), broker: Type.String() }));
+
+export const metadataRoutes: readonly Route[] = [
+  jsonRoute({
+    id: 'listTopicNames',
+    method: 'GET',
+    path: '/list-topics',
+    api: originalApi,
+    summary: 'List the names of all topics',
+    response: Type.Object({ topics: Type.Array(Type.String()) }),
+    async handle(_, context) {
+      await refreshTopics(context);
+      return { topics: userTopics(context).map(({ name }) => name) };
+    },
+  }),
+  rawRoute({
+    id: 'listLeaders',
+    method: 'GET',
+    path: '/metadata',
+    api: originalApi,
+    summary: 'List the partitions of all topics with their leaders',
+    responses: { 'application/json': Type.Object({ topic_partitions: Type.Record(Type.String(), Leaders) }) },
+    async handle(_, context) {
+      await refreshTopics(context);
+      return partitionLeadersAsJson(context, context.client.local);
+    },
+  }),
+];
 
 /**
  * Builds the JSON text directly to keep the topics sorted. JSON.stringify would move topics with numeric names, such as "10", to the front.

@@ -1,18 +1,32 @@
-import { readEnumParameter } from '../input.ts';
+import Type from 'typebox';
 import { HttpProblem } from '../problem.ts';
-import { authorize, type HttpResponse, type RouteContext } from './context.ts';
+import { rawRoute } from '../v1/route.ts';
+import { oneOf } from '../v1/schemas.ts';
+import { originalApi } from './apis.ts';
+import { authorize } from './context.ts';
 
 const openMetricsContentType = 'application/openmetrics-text';
 
-/** GET /metrics, GET /metrics?detail=partition: metrics in the Prometheus or OpenMetrics format, depending on the Accept header. */
-export async function metricsRoute(query: Readonly<Record<string, unknown>>, accept: string, context: RouteContext): Promise<HttpResponse> {
-  authorize(context, 'describe', 'cluster');
-  const detail = readEnumParameter(query, 'detail', ['partition']);
-  const metrics = await context.metrics();
-  if (metrics === undefined) throw new HttpProblem(404, 'NOT_FOUND', 'This process runs no broker. Read /metrics of a broker instead.');
-  const { contentType, text } = await metrics.read({
-    detail,
-    format: accept.includes(openMetricsContentType) ? 'openmetrics' : 'prometheus',
-  });
-  return { status: 200, text, contentType };
-}
+export const metricsRoute = rawRoute({
+  id: 'readMetrics',
+  method: 'GET',
+  path: '/metrics',
+  api: originalApi,
+  summary: 'Metrics of this broker for Prometheus',
+  description: 'The header `Accept` selects the format of Prometheus or OpenMetrics.',
+  quota: 'exempt',
+  worksWithoutController: true,
+  query: Type.Object({ detail: Type.Optional(oneOf(['partition'])) }),
+  responses: { 'text/plain': Type.String(), [openMetricsContentType]: Type.String() },
+  async handle({ query: { detail }, headers: { accept = '' } }, context, _request, reply) {
+    authorize(context, 'describe', 'cluster');
+    const metrics = await context.metrics();
+    if (metrics === undefined) throw new HttpProblem(404, 'NOT_FOUND', 'This process runs no broker. Read /metrics of a broker instead.');
+    const { contentType, text } = await metrics.read({
+      detail,
+      format: accept.includes(openMetricsContentType) ? 'openmetrics' : 'prometheus',
+    });
+    reply.header('content-type', contentType);
+    return text;
+  },
+});

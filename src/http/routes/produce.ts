@@ -1,17 +1,26 @@
-import { parseBody, readInteger, readString } from '../input.ts';
+import Type from 'typebox';
 import { findPartition } from '../partitions.ts';
-import { authorize, findExistingTopic, type HttpResponse, type RouteContext, waitUntilReady } from './context.ts';
+import { rawRoute } from '../v1/route.ts';
+import { text } from '../v1/schemas.ts';
+import { originalApi } from './apis.ts';
+import { authorize, findExistingTopic } from './context.ts';
 
-/** POST /produce {"topic":"test","partition":1,"message":"Hello"} */
-export async function produceRoute(bytes: Buffer, context: RouteContext): Promise<HttpResponse> {
-  const body = parseBody(bytes);
-  const name = readString(body, 'topic');
-  const partition = readInteger(body, 'partition');
-  const message = readString(body, 'message');
-  if (!context.server.readiness().ready) await waitUntilReady(context);
-  authorize(context, 'write', { topic: name });
-  const topic = await findExistingTopic(name, context);
-  findPartition(topic, partition);
-  const offset = await context.producer.produce(context.caller, topic, partition, message);
-  return { status: 200, json: `{"offset":${offset}}` };
-}
+export const produceRoute = rawRoute({
+  id: 'produce',
+  method: 'POST',
+  path: '/produce',
+  api: originalApi,
+  summary: 'Write a message to a partition',
+  quota: 'produced',
+  body: Type.Object(
+    { topic: text('topicName', { 'x-error': 'UNKNOWN_TOPIC_OR_PARTITION' }), partition: Type.Integer(), message: text('data') },
+    { examples: [{ topic: 'test', partition: 1, message: 'Hello' }] },
+  ),
+  responses: { 'application/json': Type.Object({ offset: Type.Integer() }) },
+  async handle({ body: { topic: name, partition, message } }, context) {
+    authorize(context, 'write', { topic: name });
+    const topic = await findExistingTopic(name, context);
+    findPartition(topic, partition);
+    return `{"offset":${await context.producer.produce(context.caller, topic, partition, message)}}`;
+  },
+});

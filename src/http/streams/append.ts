@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { HttpProblem } from '../problem.ts';
-import { mediaTypeOf, splitMessages } from './messages.ts';
+import { mediaTypeOf } from './messages.ts';
 import { formatOffset } from './offset.ts';
 import type { ProducerState, StreamState } from './state.ts';
 import { maxProducers } from './stored-state.ts';
@@ -15,9 +15,9 @@ export interface ProducerRequest {
 
 /** An append to a stream. */
 export interface AppendRequest {
-  /** Undefined only if the body is empty. */
+  /** Undefined only if there are no messages. */
   readonly contentType: string | undefined;
-  readonly body: Buffer;
+  readonly messages: readonly Buffer[];
   readonly closes: boolean;
   /** The header Stream-Seq. */
   readonly sequence: string | undefined;
@@ -33,22 +33,20 @@ export interface AppendResult {
 
 /** Decides whether a stream accepts an append. @param end offset of the next record in the stream's topic */
 export function decideAppend(state: StreamState, end: number, request: AppendRequest): Decision<AppendResult> {
-  const { body, closes, producer, sequence } = request;
+  const { messages, closes, producer, sequence } = request;
   const key = producer && createHash('sha256').update(producer.id).digest('base64url').slice(0, 16);
   const known = state.producers?.find(([each]) => each === key);
   // A repeated request succeeds, even if the stream was closed or has a later Stream-Seq by now.
   if (producer !== undefined && known !== undefined && isDuplicate(producer, known))
     return { result: { state, isDuplicate: true, producerSequence: known[2] } };
   if (state.isClosed) {
-    if (body.length === 0) return { result: { state, isDuplicate: true, producerSequence: undefined } };
+    if (messages.length === 0) return { result: { state, isDuplicate: true, producerSequence: undefined } };
     throw closedError(state);
   }
-  if (body.length > 0) checkContentType(state, request.contentType!);
+  if (messages.length > 0) checkContentType(state, request.contentType!);
   if (producer !== undefined) checkProducer(producer, known);
   if (sequence !== undefined && state.sequence !== undefined && sequence <= state.sequence)
     throw new HttpProblem(409, 'STREAM_SEQ_CONFLICT', `Stream-Seq must be greater than ${state.sequence}, the last one of the stream`);
-  const messages = splitMessages(state.contentType, body);
-  if (messages.length === 0 && body.length > 0) throw new HttpProblem(400, 'INVALID_REQUEST', 'The array contains no messages');
   const others = state.producers?.filter(([each]) => each !== key).slice(1 - maxProducers) ?? [];
   const next: StreamState = {
     ...state,

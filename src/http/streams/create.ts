@@ -21,7 +21,8 @@ export interface CreateRequest {
   /** Milliseconds since 1970. */
   readonly expiresAt: number | undefined;
   readonly closes: boolean;
-  readonly body: Buffer;
+  /** Reads the first messages. A fork may inherit the content type that decides how they are split. */
+  readonly readMessages: (contentType: string) => Promise<Buffer[]>;
   readonly fork: ForkRequest | undefined;
 }
 

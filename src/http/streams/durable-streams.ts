@@ -5,7 +5,7 @@ import { HttpProblem } from '../problem.ts';
 import type { RetryTimeouts } from '../retry-timeouts.ts';
 import { type AppendRequest, type AppendResult, decideAppend, tailAfter } from './append.ts';
 import { type CreateRequest, defaultContentType, type ForkRequest, findDifference } from './create.ts';
-import { isJson, mediaTypeOf, splitMessages } from './messages.ts';
+import { isJson, mediaTypeOf } from './messages.ts';
 import type { SharedStreams } from './shared-streams.ts';
 import type { InheritedMessages, RegisteredFork, StreamState } from './state.ts';
 import { maxSources } from './stored-state.ts';
@@ -14,6 +14,8 @@ import { StreamTopic } from './stream-topic.ts';
 import { topicOfStream } from './topic-name.ts';
 
 const retryBackoffMs = 50;
+/** Approximate size of a record without its message. */
+const recordOverheadBytes = 32;
 /** How long a request to create a stream waits while another request may be deleting the previous one. */
 const deletionWaitMs = 2_000;
 /** Maximum number of deleted forks that a read checks to choose between the statuses 404 and 410. */
@@ -79,7 +81,7 @@ export class DurableStreams {
   async append(name: string, request: AppendRequest): Promise<AppendResult> {
     const log = await this.#find(topicOfStream(name));
     if (log === undefined) throw notFoundError(name);
-    const group = { client: this.#client, bytes: request.body.length };
+    const group = { client: this.#client, bytes: request.messages.reduce((sum, { length }) => sum + length + recordOverheadBytes, 0) };
     return log.append((tail) => decideAppend(this.#checkState(name, tail), tail.end, request), group);
   }
 
@@ -187,14 +189,14 @@ export class DurableStreams {
 
   /** Prepares the first state and messages of a stream. @throws HttpProblem if the request is invalid, before anything is created */
   async #prepare(request: CreateRequest): Promise<NewStream> {
-    const { contentType = defaultContentType, ttl, expiresAt, closes, body, fork } = request;
+    const { contentType = defaultContentType, ttl, expiresAt, closes, readMessages, fork } = request;
     const { state, messages } =
       fork === undefined ? { state: { contentType, tail: 0 }, messages: [] } : await this.#prepareFork(request, fork);
     // A fork inherits the expiry of its source.
     const expiry = ttl === undefined && expiresAt === undefined ? {} : { ttl, expiresAt };
     return {
       state: { ...state, ...expiry, ...(closes && { isClosed: true }) },
-      messages: [...messages, ...splitMessages(state.contentType, body)],
+      messages: [...messages, ...(await readMessages(state.contentType))],
     };
   }
 

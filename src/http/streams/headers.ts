@@ -1,13 +1,15 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { HttpProblem } from '../problem.ts';
+import type { RequestBody } from '../server/request-body.ts';
 import type { AppendRequest, ProducerRequest } from './append.ts';
 import type { CreateRequest, ForkRequest } from './create.ts';
+import { readMessages } from './messages.ts';
 import { parseOffset } from './offset.ts';
 
 const streamPath = '/v1/stream/';
 
 /** Reads the headers of a request that creates a stream. @throws HttpProblem 400 */
-export function parseCreateRequest(headers: IncomingHttpHeaders, body: Buffer): CreateRequest {
+export function parseCreateRequest(headers: IncomingHttpHeaders, body: RequestBody): CreateRequest {
   const { 'content-type': contentType = '' } = headers;
   const ttl = integerOf(headers, 'stream-ttl');
   const expiresAt = expiryOf(headers);
@@ -17,19 +19,22 @@ export function parseCreateRequest(headers: IncomingHttpHeaders, body: Buffer): 
     ttl,
     expiresAt,
     closes: closesStream(headers),
-    body,
+    readMessages: (type) => readMessages(type, body),
     fork: forkOf(headers),
   };
 }
 
-/** Reads the headers of a request that appends to a stream or closes it. @throws HttpProblem 400 */
-export function parseAppendRequest(headers: IncomingHttpHeaders, body: Buffer): AppendRequest {
+/** Reads a request that appends to a stream or closes it. @throws HttpProblem 400 */
+export async function readAppendRequest(headers: IncomingHttpHeaders, body: RequestBody): Promise<AppendRequest> {
+  const isEmpty = (await body.bytes()).length === 0;
   const closes = closesStream(headers);
   const { 'content-type': contentType } = headers;
   const producer = producerOf(headers);
-  if (body.length === 0 && !closes) throw invalid('The body is empty. Only a request with Stream-Closed: true may have no body');
-  if (body.length > 0 && !contentType) throw invalid('The Content-Type header is missing');
-  return { contentType, body, closes, sequence: textOf(headers, 'stream-seq'), producer };
+  if (isEmpty && !closes) throw invalid('The body is empty. Only a request with Stream-Closed: true may have no body');
+  if (!isEmpty && !contentType) throw invalid('The Content-Type header is missing');
+  const messages = isEmpty ? [] : await readMessages(contentType!, body);
+  if (!isEmpty && messages.length === 0) throw invalid('The array contains no messages');
+  return { contentType, messages, closes, sequence: textOf(headers, 'stream-seq'), producer };
 }
 
 function closesStream(headers: IncomingHttpHeaders): boolean {

@@ -1,5 +1,10 @@
 import { splitJsonArray } from '#notation';
-import { parseJson } from '../input.ts';
+import { maxDepth, type RequestBody } from '../server/request-body.ts';
+
+/** Maximum number of messages in a request. All of them are written in one batch. */
+const maxMessages = 10_000;
+/** Memory of a message in addition to its bytes: its buffer, its record and the header with its offset. */
+const bytesPerMessage = 512;
 
 /** Returns the media type without parameters, in lower case. */
 export function mediaTypeOf(contentType: string): string {
@@ -12,14 +17,16 @@ export function isJson(contentType: string): boolean {
 
 /**
  * Splits the body of a request into messages. In a JSON stream, each element of an array is a message. Otherwise, the body is one message.
- * @throws HttpProblem 400 if the body is not valid JSON
+ * @throws HttpProblem 400 if the body is not valid JSON; 413 if it has too many messages
  */
-export function splitMessages(contentType: string, body: Buffer): Buffer[] {
-  if (body.length === 0) return [];
-  if (!isJson(contentType)) return [body];
-  const text = body.toString();
+export async function readMessages(contentType: string, body: RequestBody): Promise<Buffer[]> {
+  const bytes = await body.bytes();
+  if (bytes.length === 0) return [];
+  if (!isJson(contentType)) return [bytes];
+  const json = await body.jsonText({ maxDepth, maxElements: maxMessages }, bytesPerMessage);
+  const { text } = json;
   // The text of each element is kept, so that numbers keep all their digits.
-  const messages = Array.isArray(parseJson(body)) ? Array.from(splitJsonArray(text, 0), (element) => element.trim()) : [text.trim()];
+  const messages = Array.isArray(await body.parse(json)) ? Array.from(splitJsonArray(text, 0), (element) => element.trim()) : [text.trim()];
   return messages.filter((message) => message !== '').map((message) => Buffer.from(message));
 }
 

@@ -2,7 +2,7 @@ import { type Clock, NetworkError } from '#platform';
 import { KafkaError } from '#protocol';
 import type { LiveCaller } from '../live-caller.ts';
 import { HttpProblem, httpProblemOfException } from '../problem.ts';
-import type { ReadQuota } from '../records/read-quota.ts';
+import type { ClientQuota } from '../server/client-quota.ts';
 import type { DurableStreams, OpenStream } from './durable-streams.ts';
 import { controlEvent, dataEvent, errorEvent, nextCursor } from './events.ts';
 import { isJson, joinMessages, mediaTypeOf } from './messages.ts';
@@ -27,7 +27,7 @@ export class StreamReader {
   readonly #streams: DurableStreams;
   readonly #caller: LiveCaller;
   readonly #name: string;
-  readonly #quota: ReadQuota;
+  readonly #quota: ClientQuota;
   readonly #clock: Clock;
   /** Aborted when the client has disconnected or the server stops. */
   readonly #signal: AbortSignal;
@@ -38,7 +38,7 @@ export class StreamReader {
     caller: LiveCaller;
     name: string;
     stream: OpenStream;
-    quota: ReadQuota;
+    quota: ClientQuota;
     clock: Clock;
     signal: AbortSignal;
   }) {
@@ -59,7 +59,6 @@ export class StreamReader {
     const isUpToDate = next >= state.tail;
     const isClosed = isUpToDate && state.isClosed === true;
     const body = joinMessages(state.contentType, messages);
-    this.#quota.count(body.length);
     return { body, isEmpty: messages.length === 0, next, isUpToDate, isClosed };
   }
 
@@ -115,6 +114,7 @@ export class StreamReader {
     const encoding = isBinary(this.#stream.state.contentType) ? 'base64' : 'utf8';
     for (let position = from; !signal.aborted; ) {
       const page = await this.readPage(position);
+      this.#quota.countResponse(page.body);
       position = page.next;
       const control = controlEvent({ ...page, cursor: nextCursor(this.#clock.now(), cursor) });
       yield page.isEmpty ? control : dataEvent(page.body, encoding) + control;

@@ -2,9 +2,6 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { HttpProblem } from '../problem.ts';
 import type { Tickets } from './tickets.ts';
 
-/** The routes that accept tickets. They select topics only with the path parameter and the query parameter `topic`. */
-const ticketRoutes: ReadonlySet<string | undefined> = new Set(['/v1/topics/:topic/records', '/v1/records']);
-
 /** The URL contains a ticket, so neither other servers nor caches may see it. */
 const ticketHeaders = { 'referrer-policy': 'no-referrer', 'cache-control': 'no-store' };
 
@@ -29,7 +26,7 @@ export function acceptTickets(application: FastifyInstance, tickets: Tickets): v
   application.addHook('onRequest', (request, reply, done) => {
     const query = request.query as Record<string, unknown>;
     const { ticket } = query;
-    if (ticket === undefined || !ticketRoutes.has(request.routeOptions.url) || !['GET', 'HEAD'].includes(request.method)) {
+    if (ticket === undefined || !request.route?.acceptsTickets) {
       done();
       return;
     }

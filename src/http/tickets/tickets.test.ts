@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import fastify from 'fastify';
 import { EncryptJWT } from 'jose';
 import { beforeEach, expect, test } from 'vitest';
+import { routes } from '../v1/routes.ts';
 import { acceptTickets } from './accept-tickets.ts';
 import { type Ticket, Tickets } from './tickets.ts';
 
@@ -20,6 +21,9 @@ const broker = (ownSecret: string | undefined = secret) => new Tickets({ clock, 
 /** Sends a request to a server that returns the query parameters and the login that its routes receive. */
 async function get(url: string, { tickets = broker(), headers = {}, method = 'GET' as 'GET' | 'POST' } = {}) {
   const application = fastify();
+  application.addHook('onRequest', async (request) => {
+    request.route = routes.find((route) => route.method === method && route.path.replace('{topic}', ':topic') === request.routeOptions.url);
+  });
   acceptTickets(application, tickets);
   for (const path of ['/v1/topics/:topic/records', '/v1/records', '/v1/topics'])
     application.all(path, (request) => ({ query: request.query, authorization: request.headers.authorization }));

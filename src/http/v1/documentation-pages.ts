@@ -66,7 +66,7 @@ function renderUnversionedRoutes(routes: readonly UnversionedRoute[]): string {
     ({ method, path, summary }) =>
       `<tr><td><span class="method">${method}</span> <code>${escapeHtml(path)}</code></td><td>${renderInline(summary)}</td></tr>`,
   );
-  return `<section id="unversioned"><h2>Routes outside /v1</h2><p>For health checks and metrics, and the API that existed before /v1. docs/operating/http-api.md describes them.</p><table><tbody>${rows.join('')}</tbody></table></section>`;
+  return `<section id="unversioned"><h2>Routes outside /v1</h2><p>For health checks, metrics and people, and the API that existed before /v1. docs/operating/http-api.md describes them.</p><table><tbody>${rows.join('')}</tbody></table></section>`;
 }
 
 /** Renders the page with all error codes. The `type` of an error response is a link to its row. */

@@ -1,12 +1,10 @@
 import { createHash } from 'node:crypto';
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { Clock } from '#platform';
-import { routes as unversionedRoutes } from '../application.ts';
-import { jsonContentType } from '../problem-format.ts';
+import type { FastifyReply, FastifyRequest } from 'fastify';
+import { staticPage } from '../routes/apis.ts';
 import { renderErrorsPage, renderRoutesPage, style } from './documentation-pages.ts';
 import { exampleServer } from './example-command.ts';
 import { createOpenApiDocument } from './openapi.ts';
-import { routes } from './routes.ts';
+import { type Route, rawRoute } from './route.ts';
 
 /** The pages contain no scripts, and no other page can embed them. */
 const contentSecurityPolicy = [
@@ -17,20 +15,39 @@ const contentSecurityPolicy = [
   "frame-ancestors 'none'",
 ].join('; ');
 
-/** Serves the OpenAPI document and the pages for people. All are rendered on the first request. */
-export function serveDocumentation(application: FastifyInstance, clock: Pick<Clock, 'nextTurn'>): void {
-  const document = lazy(() => createOpenApiDocument(routes));
+/** The OpenAPI document and the pages for people. All are rendered on the first request. @param routes returns the route table */
+export function documentationRoutes(routes: () => readonly Route[]): Route[] {
+  const document = lazy(() => createOpenApiDocument(routes()));
   const openapi = lazy(() => JSON.stringify(document()));
-  const routesPage = lazy(() => renderRoutesPage(document(), unversionedRoutes));
+  const routesPage = lazy(() =>
+    renderRoutesPage(
+      document(),
+      routes().filter(({ tag }) => tag === undefined),
+    ),
+  );
   const errorsPage = lazy(renderErrorsPage);
-  application.get('/openapi.json', (_, reply) => reply.header('content-type', jsonContentType).send(openapi()));
-  application.get('/docs', async (request, reply) => {
-    document();
-    // Other requests run between the two slow steps.
-    await clock.nextTurn();
-    return sendPage(reply, routesPage().replaceAll(exampleServer, serverOf(request)));
-  });
-  application.get('/docs/errors', (_, reply) => sendPage(reply, errorsPage()));
+  return [
+    rawRoute({ ...staticPage, id: 'getOpenApi', path: '/openapi.json', summary: 'The OpenAPI document', handle: async () => openapi() }),
+    rawRoute({
+      ...staticPage,
+      id: 'getDocs',
+      path: '/docs',
+      summary: 'This page',
+      async handle(_, { clock }, request, reply) {
+        document();
+        // Other requests run between the two slow steps.
+        await clock.scheduler.pause();
+        return sendPage(reply, routesPage().replaceAll(exampleServer, serverOf(request)));
+      },
+    }),
+    rawRoute({
+      ...staticPage,
+      id: 'getErrorDocs',
+      path: '/docs/errors',
+      summary: 'The error codes of `/v1`',
+      handle: async (_, _context, _request, reply) => sendPage(reply, errorsPage()),
+    }),
+  ];
 }
 
 /** Returns the address that the reader of the page has used, for the example commands. */

@@ -5,17 +5,19 @@ import { exampleCommand } from './example-command.ts';
 import { createOpenApiDocument } from './openapi.ts';
 import { printType } from './print-type.ts';
 import { jsonRoute } from './route.ts';
-import { routes } from './routes.ts';
+import { routes as table } from './routes.ts';
 import { InputValidator } from './validate.ts';
 
+const routes = table.filter(({ path }) => path.startsWith('/v1'));
+
 test('the OpenAPI document of all routes is valid', async () => {
-  const document = JSON.parse(JSON.stringify(createOpenApiDocument(routes)));
+  const document = JSON.parse(JSON.stringify(createOpenApiDocument(table)));
 
   expect(await new Validator().validate(document)).toEqual({ valid: true });
 });
 
 test('the OpenAPI document contains every route once', () => {
-  const { paths } = createOpenApiDocument(routes);
+  const { paths } = createOpenApiDocument(table);
   const operations = Object.values(paths).flatMap((path) => Object.values(path));
 
   expect(operations.map(({ operationId }) => operationId).sort()).toEqual(routes.map(({ id }) => id).sort());
@@ -23,7 +25,7 @@ test('the OpenAPI document contains every route once', () => {
 });
 
 test('every example command in the documentation has a valid body', () => {
-  const { paths, components } = createOpenApiDocument(routes);
+  const { paths, components } = createOpenApiDocument(table);
   const validator = new InputValidator();
   const invalid = routes.flatMap(({ method, path, ...route }) => {
     const body = route.kind === 'json' ? route.body : route.requests?.['application/json'];

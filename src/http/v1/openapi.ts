@@ -35,7 +35,8 @@ export interface OpenApiDocument {
 const tagOrder: readonly RouteTag[] = ['Topics', 'Records', 'Groups', 'Cluster', 'Security', 'Streams'];
 
 /** Creates the OpenAPI 3.1 document from the route table. Schemas with a title become components. */
-export function createOpenApiDocument(routes: readonly Route[]): OpenApiDocument {
+export function createOpenApiDocument(table: readonly Route[]): OpenApiDocument {
+  const routes = table.filter(({ tag }) => tag !== undefined);
   const schemas = new NamedSchemas();
   const paths: Record<string, Record<string, Operation>> = {};
   for (const route of [...routes].sort((a, b) => (a.path < b.path ? -1 : a.path === b.path ? 0 : 1))) {
@@ -71,12 +72,12 @@ function describeRoute(route: Route, schemas: NamedSchemas): Operation {
   const pathNames = [...route.path.matchAll(/\{(\w+)\}/g)].map(([, name]) => name!);
   return {
     operationId: id,
-    tags: [tag],
+    tags: [tag!],
     summary,
     ...(description !== undefined && { description }),
     parameters: [
       ...pathNames.map((name): Parameter => {
-        const { description, ...schema }: JsonSchema = params?.properties[name] ?? { type: 'string' };
+        const { description, ...schema }: JsonSchema = params.properties[name]!;
         return { name, in: 'path', required: true, ...(description !== undefined && { description }), schema: schemas.refer(schema) };
       }),
       ...parametersOf('query', query, schemas),

@@ -1,7 +1,7 @@
 import Type from 'typebox';
 import type { Clock } from '#platform';
 import { HttpProblem } from '../problem.ts';
-import { nullable } from './schemas.ts';
+import { nullable, text } from './schemas.ts';
 
 const defaultLimit = 100;
 /** Number of entries that are processed in one turn of the event loop. */
@@ -10,7 +10,7 @@ const entriesPerTurn = 500;
 /** Query parameters of routes that return long lists page by page. */
 export const pageParameters = {
   limit: Type.Optional(Type.Integer({ minimum: 1, maximum: 1000, default: defaultLimit, description: 'Maximum number of entries' })),
-  from: Type.Optional(Type.String({ description: 'Where the page starts. `next` in the previous page contains it' })),
+  from: Type.Optional(text('text', { description: 'Where the page starts. `next` in the previous page contains it' })),
   skip: Type.Optional(Type.Integer({ minimum: 0, description: 'Number of entries to skip at the start of the list' })),
 };
 

@@ -5,13 +5,6 @@ import { ProblemDetails } from './problem-schema.ts';
 import type { Route } from './route.ts';
 import { closeObjects } from './schema.ts';
 
-declare module 'fastify' {
-  interface FastifyContextConfig {
-    /** The route in the table of the HTTP API v1. */
-    route?: Route;
-  }
-}
-
 /**
  * Checks every JSON response against the schema of its route. The documentation and the generated client depend on these schemas. A wrong
  * response becomes status 500. Tests enable this check with the environment variable CHECK_HTTP_RESPONSES.
@@ -19,10 +12,10 @@ declare module 'fastify' {
 export function checkResponses(application: FastifyInstance): void {
   const ajv = new Ajv({ strict: false, formats: { 'date-time': true } });
   const compiled = new Map<TSchema, ValidateFunction>();
-  application.addHook('onSend', (request, reply, payload, done) => {
-    const { route } = request.routeOptions.config;
+  application.addHook('onSend', ({ route }, reply, payload, done) => {
     const [type = ''] = String(reply.getHeader('content-type') ?? '').split(';');
-    const schema = type === 'application/problem+json' ? ProblemDetails : route && responseSchema(route, type);
+    const schema =
+      type === 'application/problem+json' ? ProblemDetails : reply.statusCode >= 400 ? undefined : route && responseSchema(route, type);
     if (!type.endsWith('json') || schema === undefined || (typeof payload !== 'string' && !Buffer.isBuffer(payload))) {
       done();
       return;

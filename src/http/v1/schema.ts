@@ -19,7 +19,14 @@ export interface JsonSchema {
   readonly minItems?: number;
   readonly maxItems?: number;
   readonly minimum?: number;
+  readonly maximum?: number;
+  readonly maxLength?: number;
+  readonly maxProperties?: number;
+  readonly propertyNames?: JsonSchema;
   readonly $ref?: string;
+  /** What a string in a request is. See `text` in schemas.ts. */
+  readonly 'x-kind'?: string;
+  readonly 'x-error'?: string;
 }
 
 /**
@@ -27,13 +34,19 @@ export interface JsonSchema {
  * parts of an intersection.
  */
 export function closeObjects(schema: JsonSchema): JsonSchema {
-  return {
+  return mapSchemas(schema, (each) => (each.properties === undefined ? each : { additionalProperties: false, ...each }));
+}
+
+/** Converts a schema and all schemas in it, except the parts of intersections. */
+export function mapSchemas(schema: JsonSchema, convert: (schema: JsonSchema) => JsonSchema): JsonSchema {
+  const { properties, patternProperties, items, anyOf } = schema;
+  const mapAll = (schemas: Readonly<Record<string, JsonSchema>>) =>
+    Object.fromEntries(Object.entries(schemas).map(([key, value]) => [key, mapSchemas(value, convert)]));
+  return convert({
     ...schema,
-    ...(schema.properties !== undefined && {
-      additionalProperties: schema.additionalProperties ?? false,
-      properties: Object.fromEntries(Object.entries(schema.properties).map(([key, value]) => [key, closeObjects(value)])),
-    }),
-    ...(schema.items !== undefined && { items: closeObjects(schema.items) }),
-    ...(schema.anyOf !== undefined && { anyOf: schema.anyOf.map(closeObjects) }),
-  };
+    ...(properties !== undefined && { properties: mapAll(properties) }),
+    ...(patternProperties !== undefined && { patternProperties: mapAll(patternProperties) }),
+    ...(items !== undefined && { items: mapSchemas(items, convert) }),
+    ...(anyOf !== undefined && { anyOf: anyOf.map((each) => mapSchemas(each, convert)) }),
+  });
 }

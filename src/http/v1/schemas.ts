@@ -1,6 +1,26 @@
-import Type, { type TSchema } from 'typebox';
+import Type, { type TSchema, type TSchemaOptions, type TStringOptions } from 'typebox';
+import { type ErrorName, maxBytesOfKind } from '#protocol';
 
 /** Schemas that many routes use. */
+
+/** The kinds of Kafka's strings, and `data`: the content of a record or a token, which only the size of the request limits. */
+export type TextKind = keyof typeof maxBytesOfKind | 'data';
+
+/**
+ * A string in a request. Its kind determines its maximum length in bytes of UTF-8.
+ * @param options.x-error the error if the string is too long. Default: INVALID_TOPIC_EXCEPTION for topics, otherwise INVALID_REQUEST
+ */
+export function text(kind: TextKind, options: TStringOptions & { 'x-error'?: ErrorName } = {}) {
+  return Type.String({ 'x-kind': kind, ...(kind !== 'data' && { maxLength: maxBytesOfKind[kind] }), ...options });
+}
+
+/** An object in a request whose keys the client chooses. */
+export function mapOf<Value extends TSchema>(keys: TextKind, values: Value, options: TSchemaOptions & { maxProperties: number }) {
+  return Type.Record(Type.String(), values, { propertyNames: text(keys), ...options });
+}
+
+/** Maximum length of lists of partitions, offsets or ACLs in a request. */
+export const maxListItems = 10_000;
 
 export const Int64 = Type.Unsafe<bigint | number | string>({
   title: 'Int64',
@@ -20,7 +40,8 @@ export const SettingChanges = settingChanges({ 'retention.ms': '3600000' });
 
 /** New values of settings by name, with an example. */
 export function settingChanges(example: Readonly<Record<string, string>>) {
-  return Type.Record(Type.String(), Type.Union([Type.String(), Type.Number(), Type.Boolean(), Type.Null()]), {
+  return mapOf('configName', Type.Union([text('text'), Type.Number(), Type.Boolean(), Type.Null()]), {
+    maxProperties: 1_000,
     description: `New values by name, such as \`${JSON.stringify(example)}\`. \`null\` resets a setting to its default`,
     examples: [example],
   });

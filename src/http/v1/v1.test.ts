@@ -45,7 +45,7 @@ describe('routes in /v1', () => {
     const page = (await listener.inject({ url: '/docs', headers: { host: 'localhost' } })).body;
     const errors = (await listener.inject({ url: '/docs/errors', headers: { host: 'localhost' } })).body;
 
-    expect(routes.filter(({ id }) => !page.includes(`<article id="${id}">`))).toEqual([]);
+    expect(routes.filter(({ id, tag }) => tag !== undefined && !page.includes(`<article id="${id}">`))).toEqual([]);
     expect(errors).toContain('<tr id="UNKNOWN_TOPIC_OR_PARTITION">');
   });
 

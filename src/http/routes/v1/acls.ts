@@ -13,7 +13,7 @@ import {
 import { type AclResource, aclOperations, aclOperationsByType, parseAclPattern, toUserPrincipal } from '#security';
 import { HttpProblem } from '../../problem.ts';
 import { jsonRoute, type Route } from '../../v1/route.ts';
-import { dryRun, oneOf } from '../../v1/schemas.ts';
+import { dryRun, maxListItems, oneOf, text } from '../../v1/schemas.ts';
 
 const resourceType = oneOf(Object.keys(aclResourceTypeCodes) as AclResourceType[]);
 const operation = oneOf(['all', ...aclOperations] as const);
@@ -36,10 +36,12 @@ const Acl = Type.Object(
 const NewAcl = Type.Object(
   {
     resourceType,
-    resourceName: Type.Optional(Type.String({ description: 'Name of the topic or group. `*` means all. Not needed for the cluster' })),
+    resourceName: Type.Optional(
+      text('resourceName', { description: 'Name of the topic or group. `*` means all. Not needed for the cluster' }),
+    ),
     patternType: Type.Optional(oneOf(patternTypes, '`prefixed` for all names that start with `resourceName`. Default: `literal`')),
-    principal: Type.String({ description: 'The user, such as `User:alice`, or `User:*` for everyone' }),
-    host: Type.Optional(Type.String({ description: 'IP address or network of the client. Default: `*`' })),
+    principal: text('principal', { description: 'The user, such as `User:alice`, or `User:*` for everyone' }),
+    host: Type.Optional(text('identifier', { description: 'IP address or network of the client. Default: `*`' })),
     operation,
     permission: Type.Optional(oneOf(permissions, 'Default: `allow`')),
   },
@@ -47,11 +49,11 @@ const NewAcl = Type.Object(
 );
 
 const selection = {
-  user: Type.Optional(Type.String()),
-  host: Type.Optional(Type.String()),
-  topic: Type.Optional(Type.String({ description: 'Name of a topic, or a prefix with `*` at the end' })),
-  group: Type.Optional(Type.String({ description: 'Name of a group, or a prefix with `*` at the end' })),
-  transactionalId: Type.Optional(Type.String()),
+  user: Type.Optional(text('principal')),
+  host: Type.Optional(text('identifier')),
+  topic: Type.Optional(text('resourceName', { description: 'Name of a topic, or a prefix with `*` at the end' })),
+  group: Type.Optional(text('resourceName', { description: 'Name of a group, or a prefix with `*` at the end' })),
+  transactionalId: Type.Optional(text('resourceName')),
   cluster: Type.Optional(Type.Boolean({ description: 'Only ACLs of the cluster' })),
   operation: Type.Optional(operation),
   permission: Type.Optional(oneOf(permissions)),
@@ -78,7 +80,7 @@ export const aclRoutes: readonly Route[] = [
     tag: 'Security',
     summary: 'Create ACLs',
     description: 'ACLs that exist already are not an error.',
-    body: Type.Object({ acls: Type.Array(NewAcl, { minItems: 1 }) }),
+    body: Type.Object({ acls: Type.Array(NewAcl, { minItems: 1, maxItems: maxListItems }) }),
     response: Type.Object({ acls: Type.Array(Acl) }),
     status: 201,
     async handle({ body }, { cluster }) {
@@ -94,7 +96,7 @@ export const aclRoutes: readonly Route[] = [
     tag: 'Security',
     summary: 'Delete the ACLs that match all parameters',
     description: 'Needs at least one parameter. Here, the name of a topic or group selects only ACLs with exactly this name.',
-    query: Type.Object({ ...selection, user: Type.Optional(Type.String({ examples: ['alice'] })), dryRun }),
+    query: Type.Object({ ...selection, user: Type.Optional(text('principal', { examples: ['alice'] })), dryRun }),
     response: Type.Object({ acls: Type.Array(Acl, { description: 'The deleted ACLs' }) }),
     async handle({ query: { dryRun: isDryRun, ...query } }, { cluster }) {
       if (Object.keys(query).length === 0)

@@ -4,7 +4,7 @@ import type { BrokerInfo } from '../../backend.ts';
 import { HttpProblem } from '../../problem.ts';
 import type { V1Context } from '../../v1/context.ts';
 import { jsonRoute, type Route } from '../../v1/route.ts';
-import { nullable, oneOf } from '../../v1/schemas.ts';
+import { nullable, oneOf, text } from '../../v1/schemas.ts';
 
 const Timestamp = Type.Number({ description: 'Milliseconds since 1970' });
 const defaultLimit = 200;
@@ -133,7 +133,7 @@ export const activityRoutes: readonly Route[] = [
     description:
       'Connections with recent errors come first, even if they are closed. The others follow, newest first. Connections between brokers are not listed. Not available in a gateway.',
     query: Type.Object({
-      search: Type.Optional(Type.String({ description: 'Part of the client id, software, user or address' })),
+      search: Type.Optional(text('text', { description: 'Part of the client id, software, user or address' })),
       limit: Type.Optional(Type.Integer({ minimum: 1, maximum: 1000, default: defaultLimit })),
       metrics: Type.Optional(Type.Boolean({ default: false, description: 'Whether to return the metrics that clients have sent' })),
     }),
@@ -173,7 +173,7 @@ export const activityRoutes: readonly Route[] = [
     summary: 'List recent events: new leaders, new controllers, changes of broker states, and rebalances',
     description:
       'The brokers keep events only while someone reads them: from the first request until a minute after the last one. Not available in a gateway.',
-    query: Type.Object({ from: Type.Optional(Type.String({ description: '`next` of the previous response (default: all events)' })) }),
+    query: Type.Object({ from: Type.Optional(text('text', { description: '`next` of the previous response (default: all events)' })) }),
     response: Type.Object({
       events: Type.Array(ClusterEvent, { description: 'Oldest first' }),
       next: Type.String({ description: 'Value of `from` for later events' }),

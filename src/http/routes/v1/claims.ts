@@ -15,11 +15,10 @@ import { KafkaError } from '#protocol';
 import { HttpProblem, httpProblemOfException } from '../../problem.ts';
 import { jsonContentType } from '../../problem-format.ts';
 import { decodeClaim, encodeClaim } from '../../records/claim-token.ts';
-import { ReadQuota } from '../../records/read-quota.ts';
 import { parseWait } from '../../records/wait-parameter.ts';
 import type { V1Context } from '../../v1/context.ts';
 import { jsonRoute, type Route, rawRoute } from '../../v1/route.ts';
-import { oneOf } from '../../v1/schemas.ts';
+import { oneOf, text } from '../../v1/schemas.ts';
 import { KafkaRecord } from './read-records.ts';
 
 const defaultRecords = 100;
@@ -30,7 +29,7 @@ const preparedMs = 60_000;
 
 /** A claim that has expired. With it, the example commands return an error that says what to do. */
 const exampleClaim = 'WyJtIiwxLDEsW11d';
-const claimText = Type.String({ description: 'Token that identifies the locked records in the next request' });
+const claimText = text('data', { description: 'Token that identifies the locked records in the next request' });
 const lockMs = Type.Integer({ description: 'How long the records are locked, in milliseconds' });
 
 const random = new SystemRandom();
@@ -40,6 +39,7 @@ const prepared = new WeakMap<object, Map<string, number>>();
 export const claimRoutes: readonly Route[] = [
   rawRoute({
     id: 'claimRecords',
+    quota: 'fetched',
     method: 'POST',
     path: '/v1/groups/{group}/claims',
     tag: 'Groups',
@@ -50,13 +50,13 @@ export const claimRoutes: readonly Route[] = [
       'the end of the topics, unless its setting `share.auto.offset.reset` is `earliest`. Partitions that are added later start at offset 0.',
     query: Type.Object(
       {
-        topic: Type.Array(Type.String(), { minItems: 1, maxItems: 100 }),
+        topic: Type.Array(text('topicName'), { minItems: 1, maxItems: 100 }),
         limit: Type.Optional(
           Type.Integer({ minimum: 1, maximum: 1_000, description: `Maximum number of records. Default: ${defaultRecords}.` }),
         ),
         wait: Type.Optional(
           Type.Unsafe<string>({
-            anyOf: [{ type: 'string' }, { type: 'integer', minimum: 0 }],
+            anyOf: [text('identifier'), { type: 'integer', minimum: 0 }],
             description: 'How long to wait for records, such as `30s`. A number is in seconds. At most one minute. Default: 0.',
           }),
         ),
@@ -80,8 +80,6 @@ export const claimRoutes: readonly Route[] = [
     },
     async handle({ params, query: { topic: names, limit = defaultRecords, wait = 0 } }, context, request, reply) {
       const { cluster } = context;
-      const quota = new ReadQuota(context);
-      quota.check();
       const groupId = (params as { group: string }).group;
       const claimed = await asRepeatable(async () => {
         const topics = await findTopics(names, context);
@@ -105,7 +103,6 @@ export const claimRoutes: readonly Route[] = [
           `${recordJson.recordAsJson(JSON.stringify(topic), partition, record).slice(0, -1)},"deliveryCount":${deliveryCount}}`,
       );
       const body = `{"records":[${records.join(',')}],"claim":"${encodeClaim(claimed.claim)}","lockMs":${claimed.lockMs}}`;
-      quota.count(body.length);
       return reply.send(body);
     },
   }),
@@ -125,7 +122,7 @@ export const claimRoutes: readonly Route[] = [
         except: Type.Optional(
           Type.Array(
             Type.Object({
-              topic: Type.String(),
+              topic: text('topicName'),
               partition: Type.Integer({ minimum: 0 }),
               offset: Type.Integer({ minimum: 0 }),
               type: oneOf(['accept', 'release', 'reject']),

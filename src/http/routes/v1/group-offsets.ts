@@ -17,15 +17,15 @@ import { durationExamples, parseDatetime, parseDuration } from '#notation';
 import { KafkaError } from '#protocol';
 import { HttpProblem, httpProblemOfErrorCode, invalidRequestError } from '../../problem.ts';
 import { jsonRoute, type Route } from '../../v1/route.ts';
-import { dryRun, Int64, nullable, oneOf } from '../../v1/schemas.ts';
+import { dryRun, Int64, maxListItems, nullable, oneOf, text } from '../../v1/schemas.ts';
 
 const partition = Type.Integer({ minimum: 0 });
 const Offset = Type.Object(
   {
-    topic: Type.String(),
+    topic: text('topicName'),
     partition,
     offset: Type.Integer({ minimum: 0, description: 'Offset of the record that the group reads next' }),
-    metadata: Type.Optional(Type.String()),
+    metadata: Type.Optional(text('text')),
   },
   { title: 'OffsetToCommit' },
 );
@@ -35,14 +35,21 @@ const Reset = Type.Object(
     to: Type.Optional(oneOf(['earliest', 'latest', 'current'], 'The first record, the end, or the committed offset')),
     toOffset: Type.Optional(Type.Integer({ description: 'This offset' })),
     shiftBy: Type.Optional(Type.Integer({ description: 'The committed offset plus this number' })),
-    toDatetime: Type.Optional(Type.String({ description: 'The first record from this time on, such as `2026-11-25T08:30:00.000`' })),
-    byDuration: Type.Optional(Type.String({ description: 'How far to go back in time, such as `PT1H` for one hour' })),
-    offsets: Type.Optional(Type.Array(Offset, { minItems: 1, description: 'An offset for each partition' })),
+    toDatetime: Type.Optional(text('text', { description: 'The first record from this time on, such as `2026-11-25T08:30:00.000`' })),
+    byDuration: Type.Optional(text('text', { description: 'How far to go back in time, such as `PT1H` for one hour' })),
+    offsets: Type.Optional(Type.Array(Offset, { minItems: 1, maxItems: maxListItems, description: 'An offset for each partition' })),
     topics: Type.Optional(
-      Type.Array(Type.Union([Type.String(), Type.Object({ topic: Type.String(), partitions: Type.Array(partition) })]), {
-        minItems: 1,
-        description: 'Topics, or some of their partitions, as in `["test",{"topic":"orders","partitions":[0,1]}]`',
-      }),
+      Type.Array(
+        Type.Union([
+          text('topicName'),
+          Type.Object({ topic: text('topicName'), partitions: Type.Array(partition, { maxItems: maxListItems }) }),
+        ]),
+        {
+          minItems: 1,
+          maxItems: maxListItems,
+          description: 'Topics, or some of their partitions, as in `["test",{"topic":"orders","partitions":[0,1]}]`',
+        },
+      ),
     ),
     allTopics: Type.Optional(Type.Boolean({ description: 'All partitions with a committed offset' })),
   },
@@ -59,7 +66,7 @@ export const groupOffsetRoutes: readonly Route[] = [
     description:
       'Commits all offsets, or none if a partition does not exist. Other offsets of the group do not change. Creates the group if it does ' +
       'not exist. Fails with 409 while the group has members.',
-    body: Type.Object({ offsets: Type.Array(Offset, { minItems: 1 }) }),
+    body: Type.Object({ offsets: Type.Array(Offset, { minItems: 1, maxItems: maxListItems }) }),
     async handle({ params, body }, { cluster }) {
       const offsets = toOffsetsToCommit(body.offsets);
       // Fails before the commit if a partition does not exist.
@@ -101,7 +108,7 @@ export const groupOffsetRoutes: readonly Route[] = [
     path: '/v1/groups/{group}/offsets',
     tag: 'Groups',
     summary: 'Delete the committed offsets of a group for a topic',
-    query: Type.Object({ topic: Type.String(), partition: Type.Optional(partition) }),
+    query: Type.Object({ topic: text('topicName'), partition: Type.Optional(partition) }),
     async handle({ params, query }, { cluster }) {
       const partitions = query.partition === undefined ? 'all' : [query.partition];
       await deleteOffsetsOf(cluster, params['group']!, [{ topic: query.topic, partitions }]);

@@ -11,7 +11,7 @@ import {
 } from '#client';
 import { matchRank, pageOf, pageParameters, pageProperties } from '../../v1/page.ts';
 import { jsonRoute, type Route } from '../../v1/route.ts';
-import { Int64, nullable, oneOf } from '../../v1/schemas.ts';
+import { Int64, nullable, oneOf, text } from '../../v1/schemas.ts';
 
 const properties = {
   group: Type.String(),
@@ -78,9 +78,9 @@ export const groupRoutes: readonly Route[] = [
     tag: 'Groups',
     summary: 'List groups',
     query: Type.Object({
-      search: Type.Optional(Type.String({ description: 'Text that the group id contains (not case-sensitive)' })),
+      search: Type.Optional(text('text', { description: 'Text that the group id contains (not case-sensitive)' })),
       type: Type.Optional(oneOf(['classic', 'consumer', 'share', 'streams'])),
-      state: Type.Optional(Type.String({ description: 'Only groups in this state, such as `Stable` or `Empty`' })),
+      state: Type.Optional(text('identifier', { description: 'Only groups in this state, such as `Stable` or `Empty`' })),
       sort: Type.Optional(
         oneOf(sortKeys, 'Sort order (default: `group`). A minus sign reverses it. `match`: ids that start with `search` first'),
       ),
@@ -89,12 +89,12 @@ export const groupRoutes: readonly Route[] = [
     }),
     response: Type.Object({ groups: Type.Array(ListedGroup), ...pageProperties }),
     async handle({ query }, { clock, cluster }) {
-      const text = query.search?.toLowerCase() ?? '';
+      const searched = query.search?.toLowerCase() ?? '';
       const state = query.state?.toLowerCase();
       const { sort = 'group' } = query;
       const groups = (await listGroupStates(cluster)).filter(
         (group) =>
-          group.groupId.toLowerCase().includes(text) &&
+          group.groupId.toLowerCase().includes(searched) &&
           (query.type ?? group.type) === group.type &&
           (state === undefined || state === group.state.toLowerCase()),
       );
@@ -104,7 +104,7 @@ export const groupRoutes: readonly Route[] = [
         path: '/v1/groups',
         query,
         nameOf: ({ groupId }) => groupId,
-        rankOf: ({ groupId }) => (sort === 'match' ? matchRank(groupId, text) : Number(unread?.get(groupId) ?? 0)),
+        rankOf: ({ groupId }) => (sort === 'match' ? matchRank(groupId, searched) : Number(unread?.get(groupId) ?? 0)),
         isDescending: sort.startsWith('-'),
       });
       const [members, lags] = await Promise.all([countGroupMembers(cluster, page), query.lag ? lagOfGroups(cluster, page) : undefined]);

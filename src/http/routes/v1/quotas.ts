@@ -1,13 +1,13 @@
 import Type from 'typebox';
 import { alterQuotas, findQuotas, type QuotaEntity, quotasToJson } from '#client';
 import { jsonRoute, type Route } from '../../v1/route.ts';
-import { dryRun, nullable } from '../../v1/schemas.ts';
+import { dryRun, mapOf, nullable, text } from '../../v1/schemas.ts';
 
 const Clients = Type.Object(
   {
-    user: Type.Optional(nullable(Type.String())),
-    'client-id': Type.Optional(nullable(Type.String())),
-    ip: Type.Optional(nullable(Type.String())),
+    user: Type.Optional(nullable(text('principal'))),
+    'client-id': Type.Optional(nullable(text('clientId'))),
+    ip: Type.Optional(nullable(text('identifier'))),
   },
   { description: 'The clients that the quotas apply to. `null` means all that have no quota of their own', minProperties: 1 },
 );
@@ -19,7 +19,11 @@ export const quotaRoutes: readonly Route[] = [
     path: '/v1/quotas',
     tag: 'Security',
     summary: 'List quotas',
-    query: Type.Object({ user: Type.Optional(Type.String()), clientId: Type.Optional(Type.String()), ip: Type.Optional(Type.String()) }),
+    query: Type.Object({
+      user: Type.Optional(text('principal')),
+      clientId: Type.Optional(text('clientId')),
+      ip: Type.Optional(text('identifier')),
+    }),
     response: Type.Object({
       quotas: Type.Array(Type.Object({ clients: Clients, quotas: Type.Record(Type.String(), Type.Number()) })),
     }),
@@ -37,7 +41,8 @@ export const quotaRoutes: readonly Route[] = [
     query: Type.Object({ dryRun }),
     body: Type.Object({
       clients: Clients,
-      quotas: Type.Record(Type.String(), nullable(Type.Number({ exclusiveMinimum: 0 })), {
+      quotas: mapOf('configName', nullable(Type.Number({ exclusiveMinimum: 0 })), {
+        maxProperties: 100,
         description: 'New values by name, such as `{"producer_byte_rate":1048576}`. `null` removes a quota',
       }),
     }),

@@ -5,7 +5,7 @@ import { serveRecord } from '../../records/serve-record.ts';
 import { type RecordQuery, serveRecords } from '../../records/serve-records.ts';
 import { eventStream, problemAsEvents } from '../../records/stream-format.ts';
 import { type Route, rawRoute } from '../../v1/route.ts';
-import { Int64 } from '../../v1/schemas.ts';
+import { Int64, text } from '../../v1/schemas.ts';
 
 const Bytes = Type.Union([Type.String(), Type.Null(), Type.Object({ base64: Type.String() })], {
   title: 'Bytes',
@@ -48,9 +48,11 @@ const Page = Type.Object(
   { title: 'RecordPage' },
 );
 
+const offsetText = text('identifier', { pattern: '^[0-9]{1,18}$' });
+
 const query = {
   from: Type.Optional(
-    Type.String({
+    text('text', {
       description:
         'Where to start: `earliest`, `latest`, `-10` for the last 10 records of each partition, `newest:10` for the newest 10 of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z` or `@1764057600000`, or a cursor. Default: `earliest` for a page, `latest` for a stream.',
     }),
@@ -60,10 +62,7 @@ const query = {
   ),
   offset: Type.Optional(
     Type.Unsafe<string>({
-      anyOf: [
-        { type: 'string', pattern: '^[0-9]{1,18}$' },
-        { type: 'integer', minimum: 0 },
-      ],
+      anyOf: [offsetText, { type: 'integer', minimum: 0 }],
       description: 'Offset of the first record to return. Needs exactly one `partition`, and cannot be after its end.',
     }),
   ),
@@ -72,30 +71,30 @@ const query = {
     Type.Integer({ minimum: 1, maximum: 8 * 1024 * 1024, description: 'Approximate size limit of a page. Default: 1 MiB.' }),
   ),
   wait: Type.Optional(
-    Type.String({
+    text('text', {
       description:
         'How long to wait for new records, such as `30s`. A page is returned as soon as there is a record. A stream ends after this time without records: `wait=0s` reads all existing records.',
     }),
   ),
-  key: Type.Optional(Type.String({ description: 'Returns only records with this key.' })),
+  key: Type.Optional(text('text', { description: 'Returns only records with this key.' })),
   header: Type.Optional(
-    Type.Array(Type.String(), { maxItems: 20, description: 'Returns only records with this header, such as `type:paid`.' }),
+    Type.Array(text('text'), { maxItems: 20, description: 'Returns only records with this header, such as `type:paid`.' }),
   ),
   contains: Type.Optional(
-    Type.Array(Type.String(), {
+    Type.Array(text('text'), {
       maxItems: 20,
       description: 'Returns only records with this text in the key, the value or a header. Ignores the case of ASCII letters.',
     }),
   ),
   where: Type.Optional(
-    Type.Array(Type.String({ maxLength: 1_000 }), {
+    Type.Array(text('text', { maxLength: 1_000 }), {
       maxItems: 20,
       description:
         'Returns only records whose JSON value meets this condition, such as `$.customer.country=NZ`, `$.items[0].price>=5` or `$.items[*].name~tea`. Operators: `=`, `!=`, `<`, `<=`, `>`, `>=`, and `~` (contains the text).',
     }),
   ),
   until: Type.Optional(
-    Type.String({
+    text('text', {
       description:
         'Where to stop: `latest` for the end of each partition at the start of the request, another position as in `from`, or a cursor. Default: never.',
     }),
@@ -142,13 +141,14 @@ export const readRecordRoutes: readonly Route[] = [
     method: 'GET',
     path: '/v1/topics/{topic}/partitions/{partition}/records/{offset}',
     tag: 'Records',
+    quota: 'fetched',
     summary: 'Read the value of a single record',
     description:
       'Returns the value as it was written, with the type `application/json`, `text/plain` or `application/octet-stream`. For a tombstone, the status is 204. The header `kafka-record` contains the key, timestamp and headers as JSON. With `If-None-Match`, the status for an unchanged record is 304.',
     params: Type.Object({
-      topic: Type.String(),
+      topic: text('topicName'),
       partition: Type.Integer({ minimum: 0 }),
-      offset: Type.String({ pattern: '^[0-9]{1,18}$' }),
+      offset: offsetText,
     }),
     responses: { 'application/octet-stream': Type.String() },
     handle: ({ params }, context, request, reply) => serveRecord(params, context, request, reply),
@@ -158,10 +158,12 @@ export const readRecordRoutes: readonly Route[] = [
     method: 'GET',
     path: '/v1/topics/{topic}/records',
     tag: 'Records',
+    quota: 'fetched',
     summary: 'Read or follow the records of a topic',
     description,
     query: Type.Object(query, { additionalProperties: false }),
     responses,
+    acceptsTickets: true,
     sendError: sendErrorAsEvents,
     handle: (input, context, request, reply) =>
       serveRecords([(input.params as { topic: string }).topic], input.query as RecordQuery, context, request, reply),
@@ -171,10 +173,12 @@ export const readRecordRoutes: readonly Route[] = [
     method: 'GET',
     path: '/v1/records',
     tag: 'Records',
+    quota: 'fetched',
     summary: 'Read or follow the records of several topics',
     description,
-    query: Type.Object({ topic: Type.Array(Type.String(), { minItems: 1, maxItems: 100 }), ...query }, { additionalProperties: false }),
+    query: Type.Object({ topic: Type.Array(text('topicName'), { minItems: 1, maxItems: 100 }), ...query }, { additionalProperties: false }),
     responses,
+    acceptsTickets: true,
     sendError: sendErrorAsEvents,
     handle: (input, context, request, reply) => serveRecords(input.query.topic, input.query as RecordQuery, context, request, reply),
   }),

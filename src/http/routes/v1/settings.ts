@@ -1,8 +1,8 @@
-import Type, { type Static } from 'typebox';
+import Type, { type Static, type TObject } from 'typebox';
 import { alterSettings, type Cluster, describeBrokers, describeSettings, type Setting as SettingOf, type SettingsOwner } from '#client';
 import { HttpProblem } from '../../problem.ts';
 import { jsonRoute, type Route, type RouteTag } from '../../v1/route.ts';
-import { dryRun, nullable, type SettingChanges, settingChanges } from '../../v1/schemas.ts';
+import { dryRun, nullable, type SettingChanges, settingChanges, text } from '../../v1/schemas.ts';
 
 const Setting = Type.Object(
   {
@@ -22,6 +22,7 @@ interface SettingsPath {
   /** Last part of the route ids: `TopicSettings` for `getTopicSettings` and `updateTopicSettings`. */
   readonly id: string;
   readonly path: `/${string}`;
+  readonly params?: TObject;
   readonly tag: RouteTag;
   readonly subject: string;
   /** Settings that exist for this owner, with valid values. */
@@ -49,6 +50,7 @@ const paths: readonly SettingsPath[] = [
   {
     id: 'BrokerSettings',
     path: '/v1/brokers/{broker}/settings',
+    params: Type.Object({ broker: text('identifier') }),
     tag: 'Cluster',
     subject: 'a broker',
     example: { 'log.retention.ms': '3600000' },
@@ -64,17 +66,16 @@ const paths: readonly SettingsPath[] = [
   },
 ];
 
-export const settingsRoutes: readonly Route[] = paths.flatMap(({ id, path, tag, subject, example, ownerOf }) => [
+export const settingsRoutes: readonly Route[] = paths.flatMap(({ id, subject, example, ownerOf, ...place }) => [
   jsonRoute({
     id: `get${id}`,
     method: 'GET',
-    path,
-    tag,
+    ...place,
     summary: `List the settings of ${subject}`,
     query: Type.Object({ changed: Type.Optional(Type.Boolean({ description: 'Omit settings that have their default value' })) }),
     response: Type.Object({ settings: Type.Array(Setting) }),
     async handle({ params, query }, { cluster }) {
-      const owner = ownerOf(params);
+      const owner = ownerOf(params as Record<string, string>);
       await requireBroker(cluster, owner);
       const settings = await describeSettings(cluster, owner);
       return { settings: settings.filter(({ source }) => !query.changed || source !== 'default').map(settingToJson) };
@@ -83,15 +84,14 @@ export const settingsRoutes: readonly Route[] = paths.flatMap(({ id, path, tag, 
   jsonRoute({
     id: `update${id}`,
     method: 'PATCH',
-    path,
-    tag,
+    ...place,
     summary: `Change settings of ${subject}`,
     description: 'All settings in the request change, or none.',
     query: Type.Object({ dryRun }),
     body: settingChanges(example),
     bodyName: 'settings',
     async handle({ params, query, body }, { cluster }) {
-      const owner = ownerOf(params);
+      const owner = ownerOf(params as Record<string, string>);
       await requireBroker(cluster, owner);
       await alterSettings(cluster, owner, settingsToText(body), { isDryRun: query.dryRun });
       return undefined;

@@ -3,22 +3,22 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import Type, { type Static } from 'typebox';
 import { afterEarlierRequests } from '../../connection-order.ts';
 import { HttpProblem } from '../../problem.ts';
-import { ReadQuota } from '../../records/read-quota.ts';
 import { assertEndIsCurrent } from '../../records/serve-records.ts';
-import { WriteQuota } from '../../records/write-quota.ts';
-import { readBody } from '../../streams/body.ts';
 import { DurableStreams } from '../../streams/durable-streams.ts';
 import { nextCursor } from '../../streams/events.ts';
-import { parseAppendRequest, parseCreateRequest } from '../../streams/headers.ts';
+import { parseCreateRequest, readAppendRequest } from '../../streams/headers.ts';
 import { formatOffset, type Position, parseOffset } from '../../streams/offset.ts';
 import { isBinary, type Page, StreamReader } from '../../streams/read.ts';
 import type { StreamState } from '../../streams/state.ts';
 import type { V1Context } from '../../v1/context.ts';
 import { type Route, rawRoute } from '../../v1/route.ts';
+import { text } from '../../v1/schemas.ts';
 
-const params = Type.Object({ name: Type.String({ description: 'Name of the stream. May contain slashes.', examples: ['chat'] }) });
+const params = Type.Object({ name: text('identifier', { description: 'Name of the stream. May contain slashes.', examples: ['chat'] }) });
 const path = '/v1/stream/{name}';
 const common = { path, isPathOpen: true, tag: 'Streams', params } as const;
+/** Declares optional headers. streams/headers.ts parses them. */
+const textHeaders = (...names: string[]) => Type.Object(Object.fromEntries(names.map((name) => [name, Type.Optional(text('identifier'))])));
 const anyBody = { '*/*': Type.Unknown() };
 
 /** Maximum wait of a long poll. The first long poll of a client ends sooner, so that the client soon gets its cursor. */
@@ -30,10 +30,10 @@ const securityHeaders = { 'content-security-policy': 'sandbox', 'cross-origin-re
 const Query = Type.Object(
   {
     offset: Type.Optional(
-      Type.String({ description: '`-1` (default) for the start, `now` for the end, or the `Stream-Next-Offset` of a response.' }),
+      text('identifier', { description: '`-1` (default) for the start, `now` for the end, or the `Stream-Next-Offset` of a response.' }),
     ),
     live: Type.Optional(Type.Union([Type.Literal('long-poll'), Type.Literal('sse')], { description: 'Waits for new messages.' })),
-    cursor: Type.Optional(Type.String({ description: 'The `Stream-Cursor` of the previous response.' })),
+    cursor: Type.Optional(text('identifier', { description: 'The `Stream-Cursor` of the previous response.' })),
   },
   { additionalProperties: true },
 );
@@ -42,17 +42,24 @@ export const streamRoutes: readonly Route[] = [
   rawRoute({
     ...common,
     id: 'createStream',
+    quota: 'produced',
     method: 'PUT',
     summary: 'Create a durable stream',
     description:
       'Implements [Durable Streams](https://github.com/durable-streams/durable-streams) 1.0. The body contains the first messages. Options are in the headers `Stream-TTL`, `Stream-Expires-At`, `Stream-Closed` and `Stream-Forked-From`.',
+    headers: textHeaders(
+      'stream-ttl',
+      'stream-expires-at',
+      'stream-closed',
+      'stream-forked-from',
+      'stream-fork-offset',
+      'stream-fork-sub-offset',
+    ),
     requests: anyBody,
     responses: anyBody,
     async handle({ params: { name }, headers }, context, request, reply) {
-      const { isNew, state } = await streamsFor(name, context, request).create(
-        name,
-        parseCreateRequest(headers, await readWithinQuota(request, context)),
-      );
+      await context.body.bytes();
+      const { isNew, state } = await streamsFor(name, context, request).create(name, parseCreateRequest(headers, context.body));
       const location = `${request.protocol}://${request.host}${request.url.split('?', 1)[0]}`;
       return send(reply, isNew ? 201 : 200, { ...headersOf(state), 'content-type': state.contentType, ...(isNew && { location }) });
     },
@@ -60,25 +67,28 @@ export const streamRoutes: readonly Route[] = [
   rawRoute({
     ...common,
     id: 'appendToStream',
+    quota: 'produced',
     method: 'POST',
     summary: 'Append to a durable stream, or close it',
     description:
       'In a JSON stream, each element of an array is a message. `Stream-Closed: true` closes the stream. With `Producer-Id`, `Producer-Epoch` and `Producer-Seq`, a repeated request has no effect.',
+    headers: textHeaders('stream-closed', 'stream-seq', 'producer-id', 'producer-epoch', 'producer-seq'),
     requests: anyBody,
     responses: anyBody,
     async handle({ params: { name }, headers }, context, request, reply) {
       await afterEarlierRequests(request.raw);
-      const append = parseAppendRequest(headers, await readWithinQuota(request, context));
+      const append = await readAppendRequest(headers, context.body);
       const { state, isDuplicate, producerSequence } = await streamsFor(name, context, request).append(name, append);
       const producer = append.producer !== undefined &&
         producerSequence !== undefined && { 'producer-epoch': append.producer.epoch, 'producer-seq': producerSequence };
-      const status = append.producer === undefined || isDuplicate || append.body.length === 0 ? 204 : 200;
+      const status = append.producer === undefined || isDuplicate || append.messages.length === 0 ? 204 : 200;
       return send(reply, status, { ...headersOf(state), ...producer });
     },
   }),
   rawRoute({
     ...common,
     id: 'readStream',
+    quota: 'fetched',
     method: 'GET',
     summary: 'Read a durable stream, and follow it',
     description:
@@ -87,8 +97,6 @@ export const streamRoutes: readonly Route[] = [
     responses: { ...anyBody, 'text/event-stream': Type.String() },
     async handle({ params: { name }, query, headers }, context, request, reply) {
       rejectTopicParameters(query);
-      const quota = new ReadQuota(context);
-      quota.check();
       const streams = streamsFor(name, context, request);
       let stream = await streams.open(name);
       if (startOf(query, stream.state) > stream.state.tail) {
@@ -105,7 +113,7 @@ export const streamRoutes: readonly Route[] = [
         caller: context.caller,
         name,
         stream,
-        quota,
+        quota: context.quota,
         clock: context.clock,
         signal: signalOf(reply, context),
       });
@@ -161,15 +169,6 @@ function streamsFor(
     throw new HttpProblem(501, 'SUBSCRIPTIONS_UNSUPPORTED', 'Subscriptions of Durable Streams are not supported');
   const client = JSON.stringify([principal, remote?.host, headers.authorization]);
   return new DurableStreams({ cluster, retryTimeouts, shared: streams, client, isReadOnly });
-}
-
-/** @throws HttpProblem 413, or 429 if the client is above its quota */
-async function readWithinQuota(request: FastifyRequest, context: V1Context): Promise<Buffer> {
-  const quota = new WriteQuota(context);
-  quota.check();
-  const body = await readBody(request);
-  quota.count(body.length);
-  return body;
 }
 
 /** Returns the position at which a request starts to read. @throws HttpProblem 400 */

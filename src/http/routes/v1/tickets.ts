@@ -1,5 +1,6 @@
 import Type from 'typebox';
 import { jsonRoute, type Route } from '../../v1/route.ts';
+import { text } from '../../v1/schemas.ts';
 import { authorize } from '../context.ts';
 
 export const ticketRoutes: readonly Route[] = [
@@ -16,7 +17,7 @@ export const ticketRoutes: readonly Route[] = [
       'or until the password of the user changes.',
     body: Type.Object(
       {
-        topics: Type.Array(Type.String({ minLength: 1 }), {
+        topics: Type.Array(text('topicName', { minLength: 1 }), {
           minItems: 1,
           maxItems: 100,
           description: 'The topics that the ticket can read',

@@ -7,7 +7,7 @@ import { HttpProblem } from '../../problem.ts';
 import type { V1Context } from '../../v1/context.ts';
 import { matchRank, pageOf, pageParameters, pageProperties } from '../../v1/page.ts';
 import { jsonRoute, type Route } from '../../v1/route.ts';
-import { dryRun, nullable, oneOf, SettingChanges } from '../../v1/schemas.ts';
+import { dryRun, nullable, oneOf, SettingChanges, text } from '../../v1/schemas.ts';
 import { refreshTopics } from '../context.ts';
 import { settingsToText } from './settings.ts';
 import { Topic, topicsWithTotals, topicToJson, totalBytes } from './topic-json.ts';
@@ -30,7 +30,7 @@ export const topicRoutes: readonly Route[] = [
     description:
       'Returns the topics that the client may describe. The server filters and sorts them, so this stays fast with thousands of topics.',
     query: Type.Object({
-      search: Type.Optional(Type.String({ description: 'Text that the name contains (not case-sensitive)' })),
+      search: Type.Optional(text('text', { description: 'Text that the name contains (not case-sensitive)' })),
       internal: Type.Optional(Type.Boolean({ description: 'Include internal topics, such as `__consumer_offsets`' })),
       problems: Type.Optional(Type.Boolean({ description: 'Only topics with a partition that has no leader or an out-of-sync replica' })),
       sort: Type.Optional(
@@ -43,7 +43,7 @@ export const topicRoutes: readonly Route[] = [
     async handle({ query }, context) {
       const { clock, cluster, caller } = context;
       const { search = '', internal = false, sort = 'name' } = query;
-      const text = search.toLowerCase();
+      const searched = search.toLowerCase();
       // Search the known topics, and request details only for the page. Metadata for thousands of topics would take much longer.
       await refreshTopics(context);
       const topics = cluster.metadata.topics.all();
@@ -53,11 +53,11 @@ export const topicRoutes: readonly Route[] = [
         query,
         matches: ({ name, partitions }) =>
           (internal || !isInternalTopic(name)) &&
-          name.toLowerCase().includes(text) &&
+          name.toLowerCase().includes(searched) &&
           (!query.problems || partitions.some(hasProblem)) &&
           caller.mayAsFilter('describe', { topic: name }),
         nameOf: ({ name }) => name,
-        rankOf: await rankBy(sort, text, topics, context),
+        rankOf: await rankBy(sort, searched, topics, context),
         isDescending: sort.startsWith('-'),
       });
       const found = await findTopics(
@@ -78,7 +78,7 @@ export const topicRoutes: readonly Route[] = [
     query: Type.Object({ dryRun }),
     body: Type.Object(
       {
-        name: Type.String(),
+        name: text('topicName'),
         partitions: Type.Optional(Type.Integer({ minimum: 1, maximum: 2 ** 31 - 1, description: 'Default: `num.partitions`' })),
         replicas: Type.Optional(
           Type.Integer({ minimum: 1, maximum: 2 ** 15 - 1, description: 'Replication factor. Default: `default.replication.factor`' }),

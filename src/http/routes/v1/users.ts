@@ -3,7 +3,7 @@ import { findUsers, removeCredential, scramMechanisms, setPassword } from '#clie
 import { SystemRandom } from '#platform';
 import { HttpProblem } from '../../problem.ts';
 import { jsonRoute, type Route } from '../../v1/route.ts';
-import { oneOf } from '../../v1/schemas.ts';
+import { oneOf, text } from '../../v1/schemas.ts';
 
 const minIterations = 4096;
 const mechanism = oneOf(scramMechanisms);
@@ -43,8 +43,8 @@ export const userRoutes: readonly Route[] = [
       'The cluster stores only keys that are derived from the password (SCRAM). Use HTTPS, because the request contains the password itself. ' +
       'A changed password ends the connections that have logged in with the old one.',
     body: Type.Object({
-      password: Type.String({ minLength: 1 }),
-      mechanisms: Type.Optional(Type.Array(mechanism, { minItems: 1, description: 'Default: all' })),
+      password: text('text', { minLength: 1 }),
+      mechanisms: Type.Optional(Type.Array(mechanism, { minItems: 1, maxItems: 10, description: 'Default: all' })),
       iterations: Type.Optional(Type.Integer({ minimum: minIterations, maximum: 16_384, default: minIterations })),
     }),
     response: Type.Object({

@@ -1,10 +1,11 @@
 import Type from 'typebox';
+import { maxHeadersPerRecord, maxRecordsPerArray } from '../../records/record-writes.ts';
 import { writeRecords } from '../../records/write-records.ts';
 import { type Route, rawRoute } from '../../v1/route.ts';
-import { Int64 } from '../../v1/schemas.ts';
+import { Int64, mapOf, text } from '../../v1/schemas.ts';
 
-const NewBytes = Type.Object({ base64: Type.String() }, { title: 'NewBytes', description: 'Bytes that are not UTF-8' });
-const Text = Type.Union([Type.String(), Type.Null(), NewBytes]);
+const NewBytes = Type.Object({ base64: text('data') }, { title: 'NewBytes', description: 'Bytes that are not UTF-8' });
+const Text = Type.Union([text('data'), Type.Null(), NewBytes]);
 
 /** A record to write. Only `value` is required. */
 const NewRecord = Type.Object(
@@ -15,13 +16,19 @@ const NewRecord = Type.Object(
     }),
     key: Type.Optional(Text),
     headers: Type.Optional(
-      Type.Union([Type.Record(Type.String(), Text), Type.Array(Type.Array(Text, { minItems: 2, maxItems: 2 }))], {
-        description: 'An object, or a list of pairs if names repeat',
-      }),
+      Type.Union(
+        [
+          mapOf('data', Text, { maxProperties: maxHeadersPerRecord }),
+          Type.Array(Type.Array(Text, { minItems: 2, maxItems: 2 }), { maxItems: maxHeadersPerRecord }),
+        ],
+        {
+          description: 'An object, or a list of pairs if names repeat',
+        },
+      ),
     ),
     partition: Type.Optional(Type.Integer({ minimum: 0, description: 'Default: chosen by the key, as in other Kafka clients' })),
     timestamp: Type.Optional(
-      Type.Union([Type.Integer(), Type.String()], { description: 'Milliseconds since 1970; above 2^53 as a string. Default: now' }),
+      Type.Union([Type.Integer(), text('data')], { description: 'Milliseconds since 1970; above 2^53 as a string. Default: now' }),
     ),
   },
   { title: 'NewRecord', examples: [{ key: 'alice', value: { item: 'tea' } }] },
@@ -43,14 +50,17 @@ export const writeRecordRoutes: readonly Route[] = [
 - \`Idempotency-Key: ...\` makes it safe to retry a request: the records are written only once, and the response has the same offsets.
 - \`If-Match: "7"\` writes the records only if the next record of the partition gets offset 7. Otherwise, the status is 412, and \`endOffset\` is the offset of the next record.
 - A stream ends at the first record that fails. Records without a result were not written. If none was written, the status is that of the error.`,
+    quota: 'produced',
     hasEndlessBody: true,
     bodyName: 'records',
     headers: Type.Object({
-      'idempotency-key': Type.Optional(Type.String({ description: 'A unique string that makes it safe to retry the request' })),
-      'if-match': Type.Optional(Type.String({ description: 'The offset that the next record of the partition must get, in quotes' })),
+      'idempotency-key': Type.Optional(text('identifier', { description: 'A unique string that makes it safe to retry the request' })),
+      'if-match': Type.Optional(
+        text('identifier', { description: 'The offset that the next record of the partition must get, in quotes' }),
+      ),
     }),
     query: Type.Object({
-      key: Type.Optional(Type.String({ description: 'Key for records without one' })),
+      key: Type.Optional(text('data', { description: 'Key for records without one' })),
       partition: Type.Optional(Type.Integer({ minimum: 0, description: 'Partition for records without one' })),
       timestamp: Type.Optional(
         Type.Integer({
@@ -59,12 +69,14 @@ export const writeRecordRoutes: readonly Route[] = [
           description: 'Timestamp for records without one, in milliseconds since 1970',
         }),
       ),
-      header: Type.Optional(Type.Array(Type.String(), { description: 'Header for records without headers, as `name:value`' })),
+      header: Type.Optional(
+        Type.Array(text('data'), { maxItems: 100, description: 'Header for records without headers, as `name:value`' }),
+      ),
     }),
     requests: {
-      'application/json': Type.Union([NewRecord, Type.Array(NewRecord)]),
+      'application/json': Type.Union([NewRecord, Type.Array(NewRecord, { maxItems: maxRecordsPerArray })]),
       'application/x-ndjson': NewRecord,
-      '*/*': Type.String({ description: 'The value of one record' }),
+      '*/*': text('data', { description: 'The value of one record' }),
     },
     responses: {
       'application/json': Type.Union([WriteResult, Type.Array(WriteResult)]),

@@ -1,7 +1,6 @@
 /** A user who loses access during an operation writes and reads no further records. revocation.slow.test.ts has all combinations. */
 import { expect, onTestFinished, test } from 'vitest';
 import { listHandlers } from '#broker/testing.ts';
-import { routes as originalRoutes } from '#http/application.ts';
 import { routes } from '#http/v1/routes.ts';
 import { operations, readsThatWaitForLeader, withoutRecords } from './operations.ts';
 import { RevocationCluster } from './revocation-cluster.ts';
@@ -11,7 +10,7 @@ const handlers = await listHandlers();
 test('every route and Kafka API of clients is tested with revoked access, or declared to have no records', () => {
   // The controller serves no records to clients.
   const apis = handlers.filter(({ access, location }) => access !== 'broker' && location !== 'controller').map(({ api }) => api.name);
-  const existing = [...originalRoutes.map(({ method, path }) => `${method} ${path}`), ...routes.map(({ id }) => id), ...apis];
+  const existing = [...routes.map(({ id, tag, method, path }) => (tag === undefined ? `${method} ${path}` : id)), ...apis];
 
   const listed = [...new Set(operations.map(({ covers }) => covers)), ...readsThatWaitForLeader, ...withoutRecords];
 

@@ -1,0 +1,66 @@
+import { HttpProblem, invalidRequestError } from '../problem.ts';
+
+/** V8 hashes longer strings only by their length. An object with many such keys takes quadratic time. */
+const maxKeyLength = 16_383;
+/** Maximum memory of what one call of JSON.parse creates, without the text of strings. This also limits the time of the call. */
+const maxParsedBytes = 12 * 1024 * 1024;
+
+/** Approximate memory of a parsed object or array, of a key, and of an entry in an object or array. */
+const [containerBytes, keyBytes, entryBytes] = [64, 96, 24];
+
+const [quote, backslash, comma, colon] = [0x22, 0x5c, 0x2c, 0x3a];
+const [openBracket, closeBracket, openBrace, closeBrace] = [0x5b, 0x5d, 0x7b, 0x7d];
+
+export interface JsonLimits {
+  /** Maximum nesting depth. */
+  readonly maxDepth?: number;
+  /** Maximum number of elements if the text is an array. */
+  readonly maxElements?: number;
+  /** Set if the caller parses an array element by element, and pauses between them. */
+  readonly isParsedInParts?: true;
+}
+
+export interface JsonSize {
+  /** Approximate memory of the parsed value, without the text of its strings. */
+  readonly parsedBytes: number;
+  /** Number of elements if the text is an array, otherwise 1. An empty array also counts as 1. */
+  readonly elementCount: number;
+}
+
+/**
+ * Checks that a JSON text from a client is safe to parse, and estimates its memory. The text need not be valid JSON.
+ * @throws HttpProblem 400 if it is nested too deep or has a very long key; 413 if it has too many values
+ */
+export function measureJson(text: string, { maxDepth = Number.POSITIVE_INFINITY, maxElements, isParsedInParts }: JsonLimits): JsonSize {
+  let [parsedBytes, elementCount, depth, stringLength] = [0, 1, 0, 0];
+  let byteLimit = maxParsedBytes;
+  let isArray = false;
+  for (let at = 0; at < text.length; at++) {
+    const char = text.charCodeAt(at);
+    if (char === quote) {
+      const start = ++at;
+      for (; at < text.length && text.charCodeAt(at) !== quote; at++) if (text.charCodeAt(at) === backslash) at++;
+      stringLength = at - start;
+    } else if (char === colon) {
+      if (stringLength > maxKeyLength) throw invalidRequestError(`A key in the JSON is longer than ${maxKeyLength} characters.`);
+      parsedBytes += keyBytes;
+    } else if (char === comma) {
+      parsedBytes += entryBytes;
+      if (depth === 1 && isArray) {
+        if (++elementCount > (maxElements ?? elementCount)) throw tooLargeError(`The array has more than ${maxElements} elements.`);
+        if (isParsedInParts) byteLimit = parsedBytes + maxParsedBytes;
+      }
+    } else if (char === openBrace || char === openBracket) {
+      if (depth === 0) isArray = char === openBracket;
+      if (++depth > maxDepth) throw invalidRequestError(`The body is nested more than ${maxDepth} levels deep.`);
+      parsedBytes += containerBytes;
+    } else if (char === closeBrace || char === closeBracket) depth--;
+    if (parsedBytes > byteLimit) throw tooLargeError('The JSON has too many values.');
+  }
+  return { parsedBytes, elementCount };
+}
+
+function tooLargeError(message: string): HttpProblem {
+  const hint = 'Send fewer values in a request. To write a large JSON document as one value, send it as a string.';
+  return new HttpProblem(413, 'MESSAGE_TOO_LARGE', message, { details: { hint } });
+}

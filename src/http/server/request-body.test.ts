@@ -1,0 +1,78 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { MemoryBudget } from '#transport';
+import { HttpProblem } from '../problem.ts';
+import { bodyMemoryOf, bodyOf } from './testing.ts';
+
+const nested = (depth: number) => `${'{"a":'.repeat(depth)}1${'}'.repeat(depth)}`;
+const arrayOf = (element: string, count: number) => `[${Array(count).fill(element)}]`;
+
+test('a JSON body is parsed like JSON.parse does', async () => {
+  await fc.assert(
+    fc.asyncProperty(fc.json({ maxDepth: 10, stringUnit: 'grapheme' }), async (text) => {
+      expect(await bodyOf(text).json()).toEqual(JSON.parse(text));
+    }),
+  );
+});
+
+test('random bytes are either parsed or rejected with status 400', async () => {
+  await fc.assert(
+    fc.asyncProperty(fc.uint8Array(), async (bytes) => {
+      await bodyOf(bytes)
+        .json()
+        .catch((error: unknown) => expect([error instanceof HttpProblem, (error as HttpProblem).status]).toEqual([true, 400]));
+    }),
+  );
+});
+
+test.each([
+  { what: '32 levels', body: nested(32) },
+  { what: 'brackets and quotes in a string', body: JSON.stringify([`${'[{'.repeat(100)}\\"${'['.repeat(100)}`]) },
+  { what: 'a key of 16,383 characters', body: `{"${'k'.repeat(16_383)}":1}` },
+  { what: 'a long string', body: `{"a":"${'v,:'.repeat(1_000_000)}"}` },
+  { what: '1 MB of numbers', body: arrayOf('0', 500_000) },
+])('a JSON body with $what is accepted', async ({ body }) => {
+  expect(await bodyOf(body).json()).toBeTypeOf('object');
+});
+
+test.each([
+  { what: '33 levels', body: nested(33), status: 400, message: '32 levels' },
+  { what: '100,000 levels', body: nested(100_000), status: 400, message: '32 levels' },
+  { what: 'a key of 16,384 characters', body: `{"${'k'.repeat(16_384)}" :1}`, status: 400, message: 'key' },
+  { what: '4 MB of numbers', body: arrayOf('0', 2_000_000), status: 413, message: 'too many values' },
+  { what: '1 MB of objects', body: arrayOf('{}', 300_000), status: 413, message: 'too many values' },
+])('a JSON body with $what is rejected with status $status', async ({ body, status, message }) => {
+  await expect(bodyOf(body).json()).rejects.toMatchObject({ status, message: expect.stringContaining(message) });
+});
+
+test('in an array that is parsed in parts, the limit of values applies to each element', async () => {
+  const limits = { isParsedInParts: true } as const;
+
+  expect(await bodyOf(arrayOf(arrayOf('0', 1_000), 1_000)).jsonText(limits)).toMatchObject({ elementCount: 1_000 });
+  await expect(bodyOf(`[1,${arrayOf('0', 1_000_000)}]`).jsonText(limits)).rejects.toMatchObject({ status: 413 });
+});
+
+test('a JSON body counts in the memory budget by its values, until it is released', async () => {
+  const memory = new MemoryBudget(2 ** 29).http;
+  const body = bodyOf(arrayOf('{}', 100_000), bodyMemoryOf(memory));
+
+  await body.json();
+  expect(memory.usedBytes).toBeGreaterThan(100_000 * 56);
+  body.release();
+
+  expect(memory.usedBytes).toBe(0);
+});
+
+test('while the memory is used up, one body at a time is parsed, and the others wait until their timeout', async () => {
+  const account = new MemoryBudget(2 ** 22).http;
+  account.add(2 ** 20);
+  const memory = bodyMemoryOf(account, 50);
+  const [first, second, third] = [1, 2, 3].map(() => bodyOf(arrayOf('{}', 10_000), memory));
+
+  await first!.json();
+  await expect(second!.json()).rejects.toMatchObject({ status: 503, code: 'OVERLOADED' });
+  const parsed = third!.json();
+  first!.release();
+
+  expect(await parsed).toHaveLength(10_000);
+});

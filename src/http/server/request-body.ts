@@ -1,0 +1,124 @@
+import { isUtf8 } from 'node:buffer';
+import type { IncomingMessage } from 'node:http';
+import { ByteParts } from '#client';
+import type { Clock, Semaphore } from '#platform';
+import type { BodyMemory } from '../body-memory.ts';
+import { HttpProblem, invalidRequestError } from '../problem.ts';
+import type { ClientQuota } from './client-quota.ts';
+import { type JsonLimits, measureJson } from './json-size.ts';
+
+/** Maximum nesting depth of a body that is parsed as a whole. */
+export const maxDepth = 32;
+
+export interface RequestBodyOptions {
+  readonly maxBytes: number;
+  readonly memory: BodyMemory;
+  readonly quota: ClientQuota;
+  readonly clock: Clock;
+  /** A lock that all requests share, so that pipelined requests keep their order when they wait for the scheduler. */
+  readonly parsing: Semaphore;
+}
+
+/** A JSON body that is safe to parse. */
+export interface JsonText {
+  readonly text: string;
+  /** See `JsonSize`. */
+  readonly elementCount: number;
+}
+
+/** The body of a request. Routes read it only through this class, which applies the size limit, the quotas and the memory budget. */
+export class RequestBody {
+  readonly #stream: IncomingMessage;
+  readonly #options: RequestBodyOptions;
+  readonly #releases: (() => void)[] = [];
+  #bytes: Promise<Buffer> | undefined;
+
+  constructor(stream: IncomingMessage, options: RequestBodyOptions) {
+    this.#stream = stream;
+    this.#options = options;
+  }
+
+  get maxBytes(): number {
+    return this.#options.maxBytes;
+  }
+
+  /**
+   * Reads the whole body.
+   * @param hint what the client can do if the body is too large
+   * @throws HttpProblem 413
+   */
+  bytes(hint = 'Send less data in a request.'): Promise<Buffer> {
+    return (this.#bytes ??= this.#read(hint));
+  }
+
+  /** Reads and parses a JSON body. @throws HttpProblem 400, 413, 503 */
+  async json(): Promise<unknown> {
+    return this.parse(await this.jsonText({ maxDepth }));
+  }
+
+  /**
+   * Reads a JSON body, checks its limits, and reserves the memory that it needs when it is parsed.
+   * @param bytesPerElement memory that the route needs in addition for each element of an array
+   * @throws HttpProblem 400, 413, 503
+   */
+  async jsonText(limits: JsonLimits, bytesPerElement = 0): Promise<JsonText> {
+    const bytes = await this.bytes();
+    if (bytes.length === 0) throw invalidRequestError('The body is empty. It must be JSON.');
+    const { text, parsedBytes, elementCount } = await this.#runInOrder(() => {
+      if (!isUtf8(bytes)) throw invalidRequestError('The body is not UTF-8.');
+      const text = bytes.toString('utf8');
+      return { text, ...measureJson(text, limits) };
+    });
+    this.#releases.push(await this.#options.memory.reserveParsed(parsedBytes + elementCount * bytesPerElement));
+    return { text, elementCount };
+  }
+
+  /** @throws HttpProblem 400 */
+  parse({ text }: JsonText): Promise<unknown> {
+    return this.#runInOrder(() => {
+      try {
+        return JSON.parse(text);
+      } catch (error) {
+        throw invalidRequestError(`The body is not JSON: ${(error as Error).message}.`);
+      }
+    });
+  }
+
+  /** Releases the memory of the parsed body. */
+  release(): void {
+    for (const release of this.#releases.splice(0)) release();
+  }
+
+  #runInOrder<Result>(work: () => Result): Promise<Result> {
+    const { parsing, clock, quota } = this.#options;
+    return parsing.run(async () => {
+      await clock.scheduler.pause();
+      return quota.measure(work);
+    });
+  }
+
+  #read(hint: string): Promise<Buffer> {
+    const stream = this.#stream;
+    const { maxBytes, quota } = this.#options;
+    return new Promise((resolve, reject) => {
+      const parts = new ByteParts();
+      let size = Number(stream.headers['content-length'] ?? 0) > maxBytes ? Number.POSITIVE_INFINITY : 0;
+      const end = () => {
+        // Node discards the rest of a large body, so that the client can read the error.
+        stream.off('data', receive).off('end', end).off('close', end);
+        if (size > maxBytes)
+          reject(new HttpProblem(413, 'MESSAGE_TOO_LARGE', `The body is larger than ${maxBytes} bytes.`, { details: { hint } }));
+        else if (!stream.readableEnded) reject(invalidRequestError('The connection was closed before the end of the body.'));
+        else resolve(parts.take());
+      };
+      const receive = (chunk: Buffer) => {
+        size += chunk.length;
+        quota.countRequest(chunk.length);
+        if (size > maxBytes) end();
+        else parts.push(chunk);
+      };
+      if (size > maxBytes || stream.closed) end();
+      else stream.on('data', receive).on('end', end).on('close', end);
+    });
+  }
+}

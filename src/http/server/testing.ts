@@ -1,0 +1,21 @@
+import type { IncomingMessage } from 'node:http';
+import { Readable } from 'node:stream';
+import { NodeClock, Semaphore } from '#platform';
+import { anonymous, type MemoryAccount, MemoryBudget } from '#transport';
+import { BodyMemory } from '../body-memory.ts';
+import { defaultHttpLimits } from '../http-limits.ts';
+import { ClientQuota } from './client-quota.ts';
+import { RequestBody } from './request-body.ts';
+
+const clock = new NodeClock();
+
+export function bodyMemoryOf(memory: MemoryAccount, memoryTimeoutMs = defaultHttpLimits.memoryTimeoutMs): BodyMemory {
+  return new BodyMemory({ memory, clock, limits: { ...defaultHttpLimits, memoryTimeoutMs } });
+}
+
+/** Creates the body of a request from a client without quotas. */
+export function bodyOf(content: string | Uint8Array, memory = bodyMemoryOf(new MemoryBudget(2 ** 29).http)): RequestBody {
+  const stream = Object.assign(Readable.from([Buffer.from(content)]), { headers: {} }) as IncomingMessage;
+  const quota = new ClientQuota(undefined, { principal: anonymous, clientId: 'http', brokerId: undefined }, undefined, clock);
+  return new RequestBody(stream, { maxBytes: defaultHttpLimits.bodyBytes, memory, quota, clock, parsing: new Semaphore(1) });
+}
