@@ -56,7 +56,7 @@ export {
 } from './records/control.ts';
 export { recordBatchHeaderSize } from './records/layout.ts';
 export { maxOffset, minOffset } from './records/offsets.ts';
-export type { LogRecord, RawRecord, RecordReader, RecordSummary } from './records/read-records.ts';
+export { type LogRecord, type RawRecord, type RecordReader, type RecordSummary, summarizeRecords } from './records/read-records.ts';
 export { RecordBatch } from './records/record-batch.ts';
 export { RecordBatchBuilder } from './records/record-batch-builder.ts';
 export { filterBatch, recompressBatch } from './records/rewrite.ts';

@@ -2,7 +2,7 @@ import { finishSteps } from '#platform/steps.ts';
 import type { Codec } from './compression/codec.ts';
 import { Decompressor } from './compression/decompressor.ts';
 import { MemoryLease } from './compression/memory.ts';
-import type { RecordSummary } from './records/read-records.ts';
+import { type RecordSummary, summarizeRecords } from './records/read-records.ts';
 import type { RecordBatch } from './records/record-batch.ts';
 
 /** Decompresses all data at once. */
@@ -19,7 +19,7 @@ export function decompress(codec: Codec, bytes: Uint8Array, maxBytes = Number.PO
 export function summarize(batch: RecordBatch, maxBytes?: number): RecordSummary {
   const memory = new MemoryLease(undefined);
   try {
-    return finishSteps(batch.read(memory, maxBytes).summarize());
+    return finishSteps(summarizeRecords(batch.decompress(memory, maxBytes), batch));
   } finally {
     memory.end();
   }

@@ -1,13 +1,11 @@
 import type { Clock, Steps, Task } from '#platform';
 import {
-  type Codec,
   type DecompressionAccount,
   KafkaError,
   MalformedDataError,
   type MemoryLease,
   maxLeaseBytes,
   RecordBatch,
-  type RecordSummary,
   recompressBatch,
   recordBatchHeaderSize,
   withMemory,
@@ -30,10 +28,12 @@ export interface BatchSource {
 export class BatchValidator {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #account: DecompressionAccount;
+  readonly #maxMemoryBytes: number;
 
   constructor(clock: Pick<Clock, 'now'>, account: DecompressionAccount) {
     this.#clock = clock;
     this.#account = account;
+    this.#maxMemoryBytes = maxLeaseBytes(account);
   }
 
   /**
@@ -42,8 +42,13 @@ export class BatchValidator {
    * @throws KafkaError the errors of the rules; UNKNOWN_SERVER_ERROR if the records cannot be decompressed, as in Kafka
    */
   *validate(records: Buffer | null, config: LogConfig, source: BatchSource): Task<ValidatedBatch> {
-    const context = { config, apiVersion: source.apiVersion, now: this.#clock.now(), maxMemoryBytes: maxLeaseBytes(this.#account) };
-    let batch = decodeBatch(records);
+    const context = { config, apiVersion: source.apiVersion, now: this.#clock.now(), maxMemoryBytes: this.#maxMemoryBytes };
+    if (records === null || records.length < recordBatchHeaderSize)
+      throw new KafkaError(
+        'INVALID_RECORD',
+        `the produce request has no complete record batch for this partition, only ${records?.length ?? 0} bytes`,
+      );
+    let batch = new RecordBatch(records);
     checkHeader(batch, context);
     if (batch.timestampType === 'LogAppendTime') {
       source.onLogAppendTime?.();
@@ -57,41 +62,19 @@ export class BatchValidator {
   }
 }
 
+/**
+ * Applies the rules for the records, and builds the batch to append. This is the only place that creates a {@link ValidatedBatch}. Its header
+ * contains the highest timestamp of the records, as in Kafka, because retention and searches by timestamp use this field.
+ */
 function* prepareBatch(batch: RecordBatch, memory: MemoryLease, context: RuleContext): Steps<ValidatedBatch> {
   const { config } = context;
-  const summary = yield* checkRecords(batch, memory, context);
-  const codec = requiredCodec(batch, config);
-  if (codec === undefined) return buildBatchToAppend(batch, summary, config);
+  const { maxTimestamp } = yield* checkRecords(batch, memory, context);
+  const codec = config.compressionType === 'uncompressed' ? 'none' : config.compressionType;
   const checkSize = (bytes: number) => checkBatchSize(bytes, config);
-  return buildBatchToAppend(
-    batch,
-    summary,
-    config,
-    yield* recompressBatch(batch, memory, { codec, level: config.compressionLevel, checkSize }),
-  );
-}
-
-function decodeBatch(records: Buffer | null): RecordBatch {
-  if (records === null || records.length < recordBatchHeaderSize)
-    throw new KafkaError(
-      'INVALID_RECORD',
-      `the produce request has no complete record batch for this partition, only ${records?.length ?? 0} bytes`,
-    );
-  return new RecordBatch(records);
-}
-
-/** Returns the codec that compression.type requires; undefined if the batch need not be recompressed. */
-function requiredCodec({ compression }: RecordBatch, { compressionType }: LogConfig): Codec | undefined {
-  const required = compressionType === 'uncompressed' ? 'none' : compressionType;
-  return required === 'producer' || required === compression ? undefined : required;
-}
-
-/**
- * Builds the batch to append, after all rules have passed. This is the only place that creates a {@link ValidatedBatch}. Its header contains
- * the highest timestamp of the records, as in Kafka, because retention and searches by timestamp use this field.
- * @param converted the batch in another codec
- */
-function buildBatchToAppend(batch: RecordBatch, { maxTimestamp }: RecordSummary, config: LogConfig, converted?: Buffer): ValidatedBatch {
+  const converted =
+    codec === 'producer' || codec === batch.compression
+      ? undefined
+      : yield* recompressBatch(batch, memory, { codec, level: config.compressionLevel, checkSize });
   let bytes = converted ?? batch.buffer;
   // With LogAppendTime, the log sets the timestamp.
   if (batch.maxTimestamp !== maxTimestamp && config.messageTimestampType === 'CreateTime') {

@@ -3,7 +3,15 @@
  * in Kafka. The log checks the rest, because it depends on the log's state: producer epoch, sequence number and segment.bytes.
  */
 import type { Steps } from '#platform';
-import { expectedEndOffsetOf, KafkaError, type MemoryLease, type RecordBatch, type RecordReader, type RecordSummary } from '#protocol';
+import {
+  expectedEndOffsetOf,
+  KafkaError,
+  type MemoryLease,
+  type RecordBatch,
+  type RecordReader,
+  type RecordSummary,
+  summarizeRecords,
+} from '#protocol';
 import { checkBatchSize, type LogConfig } from '#storage';
 import { InvalidRecordsError, maxListedRecords, type RecordError } from './record-errors.ts';
 
@@ -38,7 +46,7 @@ type RecordCheck = (record: Pick<RecordReader, 'timestamp' | 'hasKey'>) => Omit<
 type RecordRule = (summary: RecordSummary, context: RuleContext) => RecordCheck | undefined;
 
 const headerRules: readonly HeaderRule[] = [requireIntactBatch, requireBaseOffsetZero, requireCodecOfApiVersion, limitBatchSize];
-const summaryRules: readonly SummaryRule[] = [requireConsecutiveOffsets, limitDecompressedRecordSize, limitCompactedRecordSize];
+const summaryRules: readonly SummaryRule[] = [requireConsecutiveOffsets, limitDecompressedRecordSize];
 const recordRules: readonly RecordRule[] = [requireKeyInCompactedTopic, limitTimestamp];
 
 /** Applies the header rules. @throws KafkaError CORRUPT_MESSAGE, INVALID_RECORD, UNSUPPORTED_COMPRESSION_TYPE, MESSAGE_TOO_LARGE */
@@ -52,9 +60,9 @@ export function checkHeader(batch: RecordBatch, context: RuleContext): void {
  * @throws KafkaError INVALID_RECORD, INVALID_TIMESTAMP, MESSAGE_TOO_LARGE
  */
 export function* checkRecords(batch: RecordBatch, memory: MemoryLease, context: RuleContext): Steps<RecordSummary> {
-  const reader = batch.read(memory, context.config.maxMessageBytes * maxDecompressionRatio + 1024 * 1024);
-  const summary = yield* reader.summarize();
-  reader.content.close();
+  const content = batch.decompress(memory, context.config.maxMessageBytes * maxDecompressionRatio + 1024 * 1024);
+  const summary = yield* summarizeRecords(content, batch);
+  if (content.outputBytes > 0) content.close();
   for (const rule of summaryRules) rule(batch, summary, context);
   const checks: RecordCheck[] = [];
   for (const rule of recordRules) {
@@ -104,18 +112,17 @@ function requireConsecutiveOffsets(_batch: RecordBatch, { hasOffsetGaps }: Recor
   if (hasOffsetGaps) throw new KafkaError('INVALID_RECORD', 'the offsets of the records are not consecutive');
 }
 
-function limitDecompressedRecordSize({ compression }: RecordBatch, { maxRecordBytes }: RecordSummary, { config }: RuleContext): void {
-  if (compression !== 'none' && maxRecordBytes > config.maxDecompressedMessageBytes)
+function limitDecompressedRecordSize({ compression }: RecordBatch, { maxRecordBytes }: RecordSummary, context: RuleContext): void {
+  if (compression === 'none') return;
+  const { maxDecompressedMessageBytes, cleanupPolicy } = context.config;
+  if (maxRecordBytes > maxDecompressedMessageBytes)
     throw new KafkaError(
       'INVALID_RECORD',
-      `a record has ${maxRecordBytes} uncompressed bytes, but max.decompressed.message.bytes allows only ${config.maxDecompressedMessageBytes}`,
+      `a record has ${maxRecordBytes} uncompressed bytes, but max.decompressed.message.bytes allows only ${maxDecompressedMessageBytes}`,
     );
-}
-
-/** The cleaner holds each record in memory, and needs the other half for its codecs. */
-function limitCompactedRecordSize({ compression }: RecordBatch, { maxRecordBytes }: RecordSummary, context: RuleContext): void {
+  // The cleaner holds each record in memory, and needs the other half for its codecs.
   const maxBytes = Math.floor(context.maxMemoryBytes / 2);
-  if (compression !== 'none' && maxRecordBytes > maxBytes && context.config.cleanupPolicy.includes('compact'))
+  if (maxRecordBytes > maxBytes && cleanupPolicy.includes('compact'))
     throw new KafkaError(
       'MESSAGE_TOO_LARGE',
       `a record has ${maxRecordBytes} uncompressed bytes, but this broker can compact only records of ${maxBytes} bytes; see memory.max.bytes`,

@@ -17,12 +17,13 @@ export class Decompressor implements MemoryMeter {
   droppedBytes = 0;
   /** Number of bytes that were decompressed so far. */
   outputBytes = 0;
+  /** Whether the rest of the data is in memory. */
+  isComplete: boolean;
   readonly #codec: Codec;
   readonly #maxBytes: number;
   readonly #memory: MemoryLease;
   readonly #output: DecoderOutput | undefined;
-  /** Undefined after the last chunk. */
-  #chunks: Chunks | undefined;
+  readonly #chunks: Chunks | undefined;
   /** Holds data that spans several chunks. */
   #joined = noBytes;
   #usedBytes = 0;
@@ -37,6 +38,7 @@ export class Decompressor implements MemoryMeter {
     this.#memory = memory;
     this.bytes = codec === 'none' ? input : noBytes;
     this.at = codec === 'none' ? from : 0;
+    this.isComplete = codec === 'none';
     if (codec === 'none') return;
     this.#output = new DecoderOutput(this);
     this.#chunks = formats[codec].decompress(input.subarray(from), this.#output);
@@ -48,21 +50,16 @@ export class Decompressor implements MemoryMeter {
     return this.bytes.length - this.at;
   }
 
-  /** Whether the rest of the data is in memory. */
-  get isComplete(): boolean {
-    return this.#chunks === undefined;
-  }
-
   /**
    * Decompresses until `count` bytes are available, or until the data ends. Drops the bytes before `at`.
    * @throws MalformedDataError; KafkaError MESSAGE_TOO_LARGE above the size limit
    */
   *fill(count: number): Steps<void> {
-    while (this.#chunks !== undefined && this.available < count) {
+    while (!this.isComplete && this.available < count) {
       this.#keepUnreadBytes(count);
-      const { done, value: chunk } = this.#chunks.next();
+      const { done, value: chunk } = this.#chunks!.next();
       if (done) {
-        this.#chunks = undefined;
+        this.isComplete = true;
         return;
       }
       this.outputBytes += chunk.length;

@@ -1,7 +1,9 @@
 import type { Steps } from '#platform/steps.ts';
+import type { Codec } from '../compression/codec.ts';
 import type { Decompressor } from '../compression/decompressor.ts';
 import { noBytes } from '../compression/format.ts';
 import { KafkaError } from '../errors.ts';
+import type { TimestampType } from './layout.ts';
 import { RecordScan } from './scan-records.ts';
 import { VarintReader } from './varint.ts';
 
@@ -31,14 +33,14 @@ export interface RawRecord {
 }
 
 /** The fields of a batch header that are needed to decode its records. */
-interface BatchHeaderFields {
-  readonly isCompressed: boolean;
+interface BatchHeader {
+  readonly compression: Codec;
   readonly baseOffset: bigint;
   readonly lastOffsetDelta: number;
   readonly recordCount: number;
   readonly baseTimestamp: bigint;
-  /** Timestamp of all records if the broker has set it (LogAppendTime), otherwise undefined. */
-  readonly logAppendTime: bigint | undefined;
+  readonly maxTimestamp: bigint;
+  readonly timestampType: TimestampType;
 }
 
 /** Properties of the records in a batch. The broker uses them to validate the batch. */
@@ -52,6 +54,7 @@ export interface RecordSummary {
   readonly maxRecordBytes: number;
 }
 
+const maxInt64 = 2n ** 63n - 1n;
 const maxScannedTimestamp = 2n ** 62n;
 const noHeaders: readonly RecordHeader[] = [];
 const maxVarintBytes = 5;
@@ -63,6 +66,48 @@ const headerObjectBytes = 160;
 
 function malformedRecord(reason: string): KafkaError {
   return new KafkaError('INVALID_RECORD', `malformed record: ${reason}`);
+}
+
+function timestampAfter(batch: BatchHeader, delta: number | bigint): bigint {
+  if (batch.timestampType === 'LogAppendTime') return batch.maxTimestamp;
+  return delta === 0 ? batch.baseTimestamp : BigInt.asIntN(64, batch.baseTimestamp + BigInt(delta));
+}
+
+/** Validates all records of a batch without holding any of them. Throws the errors of {@link RecordReader}. */
+export function* summarizeRecords(content: Decompressor, batch: BatchHeader): Steps<RecordSummary> {
+  const { recordCount, lastOffsetDelta, baseTimestamp } = batch;
+  // Near the limits of int64, adding the deltas can overflow, which changes the order of the timestamps.
+  const mayScan = baseTimestamp < maxScannedTimestamp && baseTimestamp > -maxScannedTimestamp;
+  const scan = new RecordScan();
+  let reader: RecordReader | undefined;
+  let minTimestamp = maxInt64;
+  let maxTimestamp = -maxInt64;
+  let hasOffsetGaps = false;
+  if (!content.isComplete) yield* content.fill(1);
+  for (let count = 0; ; count++) {
+    if (mayScan && !hasOffsetGaps) count = scan.scan(content, count, Math.min(recordCount, lastOffsetDelta + 1));
+    if (count === recordCount && content.isComplete && content.at === content.bytes.length) break;
+    // The scan has stopped at an unusual record, or at the end of a chunk.
+    reader ??= new RecordReader(content, batch, 0);
+    reader.count = count;
+    if (!hasOffsetGaps) reader.offsetDelta = count - 1;
+    if (!(yield* reader.next())) break;
+    const { timestamp } = reader;
+    if (timestamp < minTimestamp) minTimestamp = timestamp;
+    if (timestamp > maxTimestamp) maxTimestamp = timestamp;
+    if (!reader.hasKey) scan.hasNullKey = true;
+    if (reader.offsetDelta !== count) hasOffsetGaps = true;
+    if (reader.size > scan.maxRecordBytes) scan.maxRecordBytes = reader.size;
+    yield* reader.skip();
+  }
+  const { minTimestampDelta, maxTimestampDelta, hasNullKey, maxRecordBytes } = scan;
+  if (minTimestampDelta <= maxTimestampDelta) {
+    const lowest = timestampAfter(batch, minTimestampDelta);
+    const highest = maxTimestampDelta === minTimestampDelta ? lowest : timestampAfter(batch, maxTimestampDelta);
+    if (lowest < minTimestamp) minTimestamp = lowest;
+    if (highest > maxTimestamp) maxTimestamp = highest;
+  }
+  return { minTimestamp, maxTimestamp, hasNullKey, hasOffsetGaps, maxRecordBytes };
 }
 
 /**
@@ -82,7 +127,7 @@ export class RecordReader {
   offsetDelta = -1;
   /** Estimated memory of all records that {@link decode} has returned. */
   decodedBytes = 0;
-  readonly #batch: BatchHeaderFields;
+  readonly #batch: BatchHeader;
   readonly #maxBytes: number;
   readonly #varints = new VarintReader(noBytes, 0, 0, malformedRecord);
   #timestampDelta: number | bigint = 0;
@@ -95,9 +140,11 @@ export class RecordReader {
   #isInRecord = false;
 
   /** @param maxBytes limit for the memory of a decoded record */
-  constructor(content: Decompressor, batch: BatchHeaderFields, maxBytes: number) {
+  constructor(content: Decompressor, batch: BatchHeader, maxBytes: number) {
     this.content = content;
-    this.#batch = batch;
+    const { compression, baseOffset, lastOffsetDelta, recordCount, baseTimestamp, maxTimestamp, timestampType } = batch;
+    if (recordCount < 0) throw new KafkaError('INVALID_RECORD', `the record batch has the invalid record count ${recordCount}`);
+    this.#batch = { compression, baseOffset, lastOffsetDelta, recordCount, baseTimestamp, maxTimestamp, timestampType };
     this.#maxBytes = maxBytes;
   }
 
@@ -106,7 +153,7 @@ export class RecordReader {
   }
 
   get timestamp(): bigint {
-    return this.#timestampAfter(this.#timestampDelta);
+    return timestampAfter(this.#batch, this.#timestampDelta);
   }
 
   get hasKey(): boolean {
@@ -138,7 +185,7 @@ export class RecordReader {
     const { content } = this;
     if (content.available < this.#unread) yield* this.#hold();
     const start = this.#position;
-    const { isCompressed } = this.#batch;
+    const isCompressed = this.#batch.compression !== 'none';
     const body = this.#view();
     const bytes = isCompressed ? Buffer.from(body) : body;
     const slice = (position: number, size: number) => (size < 0 ? null : bytes.subarray(position - start, position - start + size));
@@ -172,41 +219,9 @@ export class RecordReader {
     return { key: this.hasKey ? body.subarray(0, this.#keySize) : null, hasValue: this.#valueSize >= 0, body };
   }
 
-  /** Validates all records without holding any of them. Call it instead of {@link next}. */
-  *summarize(): Steps<RecordSummary> {
-    const { content } = this;
-    const { recordCount } = this.#batch;
-    const scan = new RecordScan();
-    let minTimestamp: bigint | undefined;
-    let maxTimestamp: bigint | undefined;
-    const include = (timestamp: bigint) => {
-      if (minTimestamp === undefined || timestamp < minTimestamp) minTimestamp = timestamp;
-      if (maxTimestamp === undefined || timestamp > maxTimestamp) maxTimestamp = timestamp;
-    };
-    // Near the limits of int64, adding the deltas can overflow, which changes the order of the timestamps.
-    const mayScan = this.#batch.baseTimestamp < maxScannedTimestamp && this.#batch.baseTimestamp > -maxScannedTimestamp;
-    let hasOffsetGaps = false;
-    if (!content.isComplete) yield* content.fill(1);
-    for (;;) {
-      if (mayScan && !hasOffsetGaps) {
-        this.count = scan.scan(content, this.count, Math.min(recordCount, this.#batch.lastOffsetDelta + 1));
-        this.offsetDelta = this.count - 1;
-      }
-      if (this.count === recordCount && content.isComplete && content.available === 0) break;
-      // The scan has stopped at an unusual record, or at the end of a chunk.
-      if (!(yield* this.next())) break;
-      include(this.timestamp);
-      if (!this.hasKey) scan.hasNullKey = true;
-      if (this.offsetDelta !== this.count - 1) hasOffsetGaps = true;
-      if (this.size > scan.maxRecordBytes) scan.maxRecordBytes = this.size;
-      yield* this.#readBody();
-    }
-    const { minTimestampDelta, maxTimestampDelta, hasNullKey, maxRecordBytes } = scan;
-    if (minTimestampDelta <= maxTimestampDelta) {
-      include(this.#timestampAfter(minTimestampDelta));
-      include(this.#timestampAfter(maxTimestampDelta));
-    }
-    return { minTimestamp: minTimestamp ?? -1n, maxTimestamp: maxTimestamp ?? -1n, hasNullKey, hasOffsetGaps, maxRecordBytes };
+  /** Validates the rest of the current record now. Otherwise {@link next} does it. */
+  skip(): Steps<void> {
+    return this.#readBody();
   }
 
   get #position(): number {
@@ -216,11 +231,6 @@ export class RecordReader {
   /** Number of bytes up to the end of the current record. */
   get #unread(): number {
     return this.#end - this.#position;
-  }
-
-  #timestampAfter(delta: number | bigint): bigint {
-    const { baseTimestamp, logAppendTime } = this.#batch;
-    return logAppendTime ?? (delta === 0 ? baseTimestamp : BigInt.asIntN(64, baseTimestamp + BigInt(delta)));
   }
 
   #readPrefix(): void {

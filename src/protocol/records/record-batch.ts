@@ -258,11 +258,7 @@ export class RecordBatch {
    * @param maxBytes size limit after decompression, and limit for the memory of a decoded record
    */
   read(memory: MemoryLease, maxBytes = Number.POSITIVE_INFINITY): RecordReader {
-    const { baseOffset, baseTimestamp, recordCount, lastOffsetDelta } = this;
-    if (recordCount < 0) throw new KafkaError('INVALID_RECORD', `the record batch has the invalid record count ${recordCount}`);
-    const logAppendTime = this.timestampType === 'LogAppendTime' ? this.maxTimestamp : undefined;
-    const header = { isCompressed: this.compression !== 'none', baseOffset, lastOffsetDelta, recordCount, baseTimestamp, logAppendTime };
-    return new RecordReader(this.decompress(memory, maxBytes), header, maxBytes);
+    return new RecordReader(this.decompress(memory, maxBytes), this, maxBytes);
   }
 
   /**
