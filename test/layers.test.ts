@@ -201,7 +201,7 @@ describe('check of the import rules', () => {
   test.each([
     ['storage/a.ts', `import { x } from '#platform';\nimport { y } from './b.ts';\nimport { z } from './deeper/c.ts';`],
     ['storage/deep/a.ts', `import { y } from '../b.ts';\nimport assert from 'node:assert/strict';`],
-    ['broker/a.ts', `import { x } from '#protocol/apis/fetch.ts';\nimport { y } from '#protocol/stored/topic-record.ts';`],
+    ['broker/a.ts', `import { x } from '#protocol/apis/fetch.ts';\nimport { y } from '#protocol/stored/metadata-log.ts';`],
     ['broker/a.ts', `import { x } from '#security';\nimport { y } from '#coordinators';`],
     ['main.ts', `import { run } from '#cli';`],
     ['index.ts', `export { startCluster } from '#embed';`],

@@ -1,6 +1,9 @@
 import { decodeMessageAt, encodeMessage } from '#protocol';
-import { consumerProtocolAssignment } from '#protocol/stored/consumer-protocol-assignment.ts';
-import { type ConsumerProtocolSubscriptionInput, consumerProtocolSubscription } from '#protocol/stored/consumer-protocol-subscription.ts';
+import {
+  type ConsumerProtocolSubscriptionInput,
+  consumerProtocolAssignment,
+  consumerProtocolSubscription,
+} from '#protocol/stored/consumer-protocol.ts';
 
 /** Some partitions of one topic. */
 export interface TopicPartitions {

@@ -1,7 +1,7 @@
 /** Test support for this folder and others: creates single metadata records, and random sequences of valid records. */
 import fc from 'fast-check';
+import type { PartitionChangeRecord } from '#protocol/stored/metadata-log.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
-import type { PartitionChangeRecord } from '#protocol/stored/partition-change-record.ts';
 import { unassignedDirectory } from './image/directory-ids.ts';
 
 /** Creates a UUID from a number, for readable test data. */

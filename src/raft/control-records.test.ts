@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { encodeMessage, RecordBatch, zeroUuid } from '#protocol';
-import { votersRecord } from '#protocol/stored/voters-record.ts';
+import { votersRecord } from '#protocol/stored/raft.ts';
 import { buildRaftBatch, readControlBatch } from './control-records.ts';
 
 function votersBatch(change: (value: Buffer) => Buffer = (value) => value): RecordBatch {

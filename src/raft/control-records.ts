@@ -7,11 +7,15 @@ import {
   KafkaError,
   type RecordBatch,
 } from '#protocol';
-import { kRaftVersionRecord } from '#protocol/stored/kraft-version-record.ts';
-import { leaderChangeMessage } from '#protocol/stored/leader-change-message.ts';
-import { snapshotFooterRecord } from '#protocol/stored/snapshot-footer-record.ts';
-import { snapshotHeaderRecord } from '#protocol/stored/snapshot-header-record.ts';
-import { type VotersRecord, type VotersRecordInput, votersRecord } from '#protocol/stored/voters-record.ts';
+import {
+  kRaftVersionRecord,
+  leaderChangeMessage,
+  snapshotFooterRecord,
+  snapshotHeaderRecord,
+  type VotersRecord,
+  type VotersRecordInput,
+  votersRecord,
+} from '#protocol/stored/raft.ts';
 import type { BatchInfo, ControlRecord, Voter } from './types.ts';
 import { sortById, votingMembers } from './voters.ts';
 

@@ -3,7 +3,7 @@ import { type ConsumerGroupDescribeResponse, consumerGroupDescribe } from '#prot
 import { type DescribeGroupsResponse, describeGroups } from '#protocol/apis/describe-groups.ts';
 import { type ShareGroupDescribeResponse, shareGroupDescribe } from '#protocol/apis/share-group-describe.ts';
 import { type StreamsGroupDescribeResponse, streamsGroupDescribe } from '#protocol/apis/streams-group-describe.ts';
-import { consumerProtocolAssignment } from '#protocol/stored/consumer-protocol-assignment.ts';
+import { consumerProtocolAssignment } from '#protocol/stored/consumer-protocol.ts';
 import type { Cluster } from '../cluster.ts';
 import { sendToCoordinator } from '../coordinator.ts';
 import type { TopicPartition } from '../metadata.ts';

@@ -1,6 +1,6 @@
 import type { Steps } from '#platform';
 import type { ErrorName } from '#protocol';
-import type { OffsetCommitValueInput } from '#protocol/stored/offset-commit-value.ts';
+import type { OffsetCommitValueInput } from '#protocol/stored/offsets.ts';
 import type { DecisionBuilder } from './decision-builder.ts';
 
 /** Offsets to commit for the partitions of one topic. */

@@ -1,6 +1,6 @@
 import { IdMap, IdSet } from '#platform';
 import { zeroUuid } from '#protocol';
-import type { OffsetCommitValueInput } from '#protocol/stored/offset-commit-value.ts';
+import type { OffsetCommitValueInput } from '#protocol/stored/offsets.ts';
 import type { EndTransactionMarker, RecordPosition, StateSize } from '../runtime/index.ts';
 import type { OffsetRecord } from './records.ts';
 import { offsetBytes } from './state-bytes.ts';

@@ -1,83 +1,66 @@
 import { decodeMessageAt, encodeWithPrefix, type Message, ProtocolError, zeroUuid } from '#protocol';
-import { consumerGroupCurrentMemberAssignmentKey } from '#protocol/stored/consumer-group-current-member-assignment-key.ts';
+import { type GroupMetadataValueInput, groupMetadataKey, groupMetadataValue } from '#protocol/stored/classic-groups.ts';
 import {
   type ConsumerGroupCurrentMemberAssignmentValueInput,
-  consumerGroupCurrentMemberAssignmentValue,
-} from '#protocol/stored/consumer-group-current-member-assignment-value.ts';
-import { consumerGroupMemberMetadataKey } from '#protocol/stored/consumer-group-member-metadata-key.ts';
-import {
   type ConsumerGroupMemberMetadataValueInput,
-  consumerGroupMemberMetadataValue,
-} from '#protocol/stored/consumer-group-member-metadata-value.ts';
-import { consumerGroupMetadataKey } from '#protocol/stored/consumer-group-metadata-key.ts';
-import { type ConsumerGroupMetadataValueInput, consumerGroupMetadataValue } from '#protocol/stored/consumer-group-metadata-value.ts';
-import { consumerGroupRegularExpressionKey } from '#protocol/stored/consumer-group-regular-expression-key.ts';
-import {
+  type ConsumerGroupMetadataValueInput,
   type ConsumerGroupRegularExpressionValueInput,
-  consumerGroupRegularExpressionValue,
-} from '#protocol/stored/consumer-group-regular-expression-value.ts';
-import { consumerGroupTargetAssignmentMemberKey } from '#protocol/stored/consumer-group-target-assignment-member-key.ts';
-import {
   type ConsumerGroupTargetAssignmentMemberValueInput,
-  consumerGroupTargetAssignmentMemberValue,
-} from '#protocol/stored/consumer-group-target-assignment-member-value.ts';
-import { consumerGroupTargetAssignmentMetadataKey } from '#protocol/stored/consumer-group-target-assignment-metadata-key.ts';
-import {
   type ConsumerGroupTargetAssignmentMetadataValueInput,
+  consumerGroupCurrentMemberAssignmentKey,
+  consumerGroupCurrentMemberAssignmentValue,
+  consumerGroupMemberMetadataKey,
+  consumerGroupMemberMetadataValue,
+  consumerGroupMetadataKey,
+  consumerGroupMetadataValue,
+  consumerGroupRegularExpressionKey,
+  consumerGroupRegularExpressionValue,
+  consumerGroupTargetAssignmentMemberKey,
+  consumerGroupTargetAssignmentMemberValue,
+  consumerGroupTargetAssignmentMetadataKey,
   consumerGroupTargetAssignmentMetadataValue,
-} from '#protocol/stored/consumer-group-target-assignment-metadata-value.ts';
-import { groupMetadataKey } from '#protocol/stored/group-metadata-key.ts';
-import { type GroupMetadataValueInput, groupMetadataValue } from '#protocol/stored/group-metadata-value.ts';
-import { offsetCommitKey } from '#protocol/stored/offset-commit-key.ts';
-import { type OffsetCommitValueInput, offsetCommitValue } from '#protocol/stored/offset-commit-value.ts';
-import { shareGroupCurrentMemberAssignmentKey } from '#protocol/stored/share-group-current-member-assignment-key.ts';
+} from '#protocol/stored/consumer-groups.ts';
+import { legacyOffsetCommitKey, type OffsetCommitValueInput, offsetCommitKey, offsetCommitValue } from '#protocol/stored/offsets.ts';
 import {
   type ShareGroupCurrentMemberAssignmentValue,
-  shareGroupCurrentMemberAssignmentValue,
-} from '#protocol/stored/share-group-current-member-assignment-value.ts';
-import { shareGroupMemberMetadataKey } from '#protocol/stored/share-group-member-metadata-key.ts';
-import { type ShareGroupMemberMetadataValue, shareGroupMemberMetadataValue } from '#protocol/stored/share-group-member-metadata-value.ts';
-import { shareGroupMetadataKey } from '#protocol/stored/share-group-metadata-key.ts';
-import { type ShareGroupMetadataValue, shareGroupMetadataValue } from '#protocol/stored/share-group-metadata-value.ts';
-import { shareGroupStatePartitionMetadataKey } from '#protocol/stored/share-group-state-partition-metadata-key.ts';
-import {
+  type ShareGroupMemberMetadataValue,
+  type ShareGroupMetadataValue,
   type ShareGroupStatePartitionMetadataValue,
-  shareGroupStatePartitionMetadataValue,
-} from '#protocol/stored/share-group-state-partition-metadata-value.ts';
-import { shareGroupTargetAssignmentMemberKey } from '#protocol/stored/share-group-target-assignment-member-key.ts';
-import {
   type ShareGroupTargetAssignmentMemberValue,
-  shareGroupTargetAssignmentMemberValue,
-} from '#protocol/stored/share-group-target-assignment-member-value.ts';
-import { shareGroupTargetAssignmentMetadataKey } from '#protocol/stored/share-group-target-assignment-metadata-key.ts';
-import {
   type ShareGroupTargetAssignmentMetadataValue,
+  shareGroupCurrentMemberAssignmentKey,
+  shareGroupCurrentMemberAssignmentValue,
+  shareGroupMemberMetadataKey,
+  shareGroupMemberMetadataValue,
+  shareGroupMetadataKey,
+  shareGroupMetadataValue,
+  shareGroupStatePartitionMetadataKey,
+  shareGroupStatePartitionMetadataValue,
+  shareGroupTargetAssignmentMemberKey,
+  shareGroupTargetAssignmentMemberValue,
+  shareGroupTargetAssignmentMetadataKey,
   shareGroupTargetAssignmentMetadataValue,
-} from '#protocol/stored/share-group-target-assignment-metadata-value.ts';
-import { streamsGroupCurrentMemberAssignmentKey } from '#protocol/stored/streams-group-current-member-assignment-key.ts';
+} from '#protocol/stored/share-groups.ts';
 import {
   type StreamsGroupCurrentMemberAssignmentValue,
-  streamsGroupCurrentMemberAssignmentValue,
-} from '#protocol/stored/streams-group-current-member-assignment-value.ts';
-import { streamsGroupMemberMetadataKey } from '#protocol/stored/streams-group-member-metadata-key.ts';
-import {
   type StreamsGroupMemberMetadataValue,
-  streamsGroupMemberMetadataValue,
-} from '#protocol/stored/streams-group-member-metadata-value.ts';
-import { streamsGroupMetadataKey } from '#protocol/stored/streams-group-metadata-key.ts';
-import { type StreamsGroupMetadataValueInput, streamsGroupMetadataValue } from '#protocol/stored/streams-group-metadata-value.ts';
-import { streamsGroupTargetAssignmentMemberKey } from '#protocol/stored/streams-group-target-assignment-member-key.ts';
-import {
+  type StreamsGroupMetadataValueInput,
   type StreamsGroupTargetAssignmentMemberValue,
-  streamsGroupTargetAssignmentMemberValue,
-} from '#protocol/stored/streams-group-target-assignment-member-value.ts';
-import { streamsGroupTargetAssignmentMetadataKey } from '#protocol/stored/streams-group-target-assignment-metadata-key.ts';
-import {
   type StreamsGroupTargetAssignmentMetadataValue,
+  type StreamsGroupTopologyValue,
+  streamsGroupCurrentMemberAssignmentKey,
+  streamsGroupCurrentMemberAssignmentValue,
+  streamsGroupMemberMetadataKey,
+  streamsGroupMemberMetadataValue,
+  streamsGroupMetadataKey,
+  streamsGroupMetadataValue,
+  streamsGroupTargetAssignmentMemberKey,
+  streamsGroupTargetAssignmentMemberValue,
+  streamsGroupTargetAssignmentMetadataKey,
   streamsGroupTargetAssignmentMetadataValue,
-} from '#protocol/stored/streams-group-target-assignment-metadata-value.ts';
-import { streamsGroupTopologyKey } from '#protocol/stored/streams-group-topology-key.ts';
-import { type StreamsGroupTopologyValue, streamsGroupTopologyValue } from '#protocol/stored/streams-group-topology-value.ts';
+  streamsGroupTopologyKey,
+  streamsGroupTopologyValue,
+} from '#protocol/stored/streams-groups.ts';
 import type { RecordCodec } from '../runtime/index.ts';
 
 /** Record of a committed offset. The value is null in a tombstone. */
@@ -142,90 +125,39 @@ export type StreamsGroupRecord =
 export type GroupRecord = OffsetRecord | ClassicGroupRecord | ConsumerGroupRecord | ShareGroupRecord | StreamsGroupRecord;
 
 interface RecordFormat {
-  /** Versions of the record key that identify this record type. New records use the last version in this list. */
-  readonly keyVersions: readonly number[];
   readonly key: Message;
   readonly value: Message;
-  /** Selects the version for writing a record value. */
-  versionOf(value: never): number;
+  /** Selects the version for writing a record value. Default: 0 */
+  versionOf?(value: never): number;
 }
 
 const recordFormats: Readonly<Record<GroupRecord['kind'], RecordFormat>> = {
-  offset: { keyVersions: [0, 1], key: offsetCommitKey, value: offsetCommitValue, versionOf: offsetValueVersion },
-  'classic-group': { keyVersions: [2], key: groupMetadataKey, value: groupMetadataValue, versionOf: () => 3 },
-  'consumer-group': { keyVersions: [3], key: consumerGroupMetadataKey, value: consumerGroupMetadataValue, versionOf: () => 0 },
-  member: { keyVersions: [5], key: consumerGroupMemberMetadataKey, value: consumerGroupMemberMetadataValue, versionOf: () => 0 },
-  target: {
-    keyVersions: [6],
-    key: consumerGroupTargetAssignmentMetadataKey,
-    value: consumerGroupTargetAssignmentMetadataValue,
-    versionOf: () => 0,
-  },
-  'target-member': {
-    keyVersions: [7],
-    key: consumerGroupTargetAssignmentMemberKey,
-    value: consumerGroupTargetAssignmentMemberValue,
-    versionOf: () => 0,
-  },
-  'current-member': {
-    keyVersions: [8],
-    key: consumerGroupCurrentMemberAssignmentKey,
-    value: consumerGroupCurrentMemberAssignmentValue,
-    versionOf: () => 0,
-  },
-  regex: { keyVersions: [16], key: consumerGroupRegularExpressionKey, value: consumerGroupRegularExpressionValue, versionOf: () => 0 },
-  'share-member': { keyVersions: [10], key: shareGroupMemberMetadataKey, value: shareGroupMemberMetadataValue, versionOf: () => 0 },
-  'share-group': { keyVersions: [11], key: shareGroupMetadataKey, value: shareGroupMetadataValue, versionOf: () => 0 },
-  'share-target': {
-    keyVersions: [12],
-    key: shareGroupTargetAssignmentMetadataKey,
-    value: shareGroupTargetAssignmentMetadataValue,
-    versionOf: () => 0,
-  },
-  'share-target-member': {
-    keyVersions: [13],
-    key: shareGroupTargetAssignmentMemberKey,
-    value: shareGroupTargetAssignmentMemberValue,
-    versionOf: () => 0,
-  },
-  'share-current-member': {
-    keyVersions: [14],
-    key: shareGroupCurrentMemberAssignmentKey,
-    value: shareGroupCurrentMemberAssignmentValue,
-    versionOf: () => 0,
-  },
-  'share-state': {
-    keyVersions: [15],
-    key: shareGroupStatePartitionMetadataKey,
-    value: shareGroupStatePartitionMetadataValue,
-    versionOf: () => 0,
-  },
-  'streams-group': { keyVersions: [17], key: streamsGroupMetadataKey, value: streamsGroupMetadataValue, versionOf: () => 0 },
-  'streams-member': { keyVersions: [19], key: streamsGroupMemberMetadataKey, value: streamsGroupMemberMetadataValue, versionOf: () => 0 },
-  'streams-target': {
-    keyVersions: [20],
-    key: streamsGroupTargetAssignmentMetadataKey,
-    value: streamsGroupTargetAssignmentMetadataValue,
-    versionOf: () => 0,
-  },
-  'streams-target-member': {
-    keyVersions: [21],
-    key: streamsGroupTargetAssignmentMemberKey,
-    value: streamsGroupTargetAssignmentMemberValue,
-    versionOf: () => 0,
-  },
-  'streams-current-member': {
-    keyVersions: [22],
-    key: streamsGroupCurrentMemberAssignmentKey,
-    value: streamsGroupCurrentMemberAssignmentValue,
-    versionOf: () => 0,
-  },
-  'streams-topology': { keyVersions: [23], key: streamsGroupTopologyKey, value: streamsGroupTopologyValue, versionOf: () => 0 },
+  offset: { key: offsetCommitKey, value: offsetCommitValue, versionOf: offsetValueVersion },
+  'classic-group': { key: groupMetadataKey, value: groupMetadataValue, versionOf: () => 3 },
+  'consumer-group': { key: consumerGroupMetadataKey, value: consumerGroupMetadataValue },
+  member: { key: consumerGroupMemberMetadataKey, value: consumerGroupMemberMetadataValue },
+  target: { key: consumerGroupTargetAssignmentMetadataKey, value: consumerGroupTargetAssignmentMetadataValue },
+  'target-member': { key: consumerGroupTargetAssignmentMemberKey, value: consumerGroupTargetAssignmentMemberValue },
+  'current-member': { key: consumerGroupCurrentMemberAssignmentKey, value: consumerGroupCurrentMemberAssignmentValue },
+  regex: { key: consumerGroupRegularExpressionKey, value: consumerGroupRegularExpressionValue },
+  'share-member': { key: shareGroupMemberMetadataKey, value: shareGroupMemberMetadataValue },
+  'share-group': { key: shareGroupMetadataKey, value: shareGroupMetadataValue },
+  'share-target': { key: shareGroupTargetAssignmentMetadataKey, value: shareGroupTargetAssignmentMetadataValue },
+  'share-target-member': { key: shareGroupTargetAssignmentMemberKey, value: shareGroupTargetAssignmentMemberValue },
+  'share-current-member': { key: shareGroupCurrentMemberAssignmentKey, value: shareGroupCurrentMemberAssignmentValue },
+  'share-state': { key: shareGroupStatePartitionMetadataKey, value: shareGroupStatePartitionMetadataValue },
+  'streams-group': { key: streamsGroupMetadataKey, value: streamsGroupMetadataValue },
+  'streams-member': { key: streamsGroupMemberMetadataKey, value: streamsGroupMemberMetadataValue },
+  'streams-target': { key: streamsGroupTargetAssignmentMetadataKey, value: streamsGroupTargetAssignmentMetadataValue },
+  'streams-target-member': { key: streamsGroupTargetAssignmentMemberKey, value: streamsGroupTargetAssignmentMemberValue },
+  'streams-current-member': { key: streamsGroupCurrentMemberAssignmentKey, value: streamsGroupCurrentMemberAssignmentValue },
+  'streams-topology': { key: streamsGroupTopologyKey, value: streamsGroupTopologyValue },
 };
 
-const recordKindByKeyVersion = new Map(
-  Object.entries(recordFormats).flatMap(([kind, { keyVersions }]) => keyVersions.map((version) => [version, kind as GroupRecord['kind']])),
-);
+const recordKindByKeyVersion = new Map<number | undefined, GroupRecord['kind']>([
+  ...Object.entries(recordFormats).map(([kind, { key }]) => [key.apiKey, kind as GroupRecord['kind']] as const),
+  [legacyOffsetCommitKey.apiKey, 'offset'],
+]);
 
 /**
  * Encodes and decodes records of `__consumer_offsets`. Every key starts with an int16 that identifies the record type. Every value starts
@@ -233,10 +165,10 @@ const recordKindByKeyVersion = new Map(
  */
 export const groupRecordCodec: RecordCodec<GroupRecord> = {
   encode({ kind, key, value }) {
-    const { keyVersions, versionOf, ...messages } = recordFormats[kind];
-    const written = { key: encodeWithPrefix(keyVersions.at(-1)!, messages.key, 0, key) };
+    const { versionOf, ...messages } = recordFormats[kind];
+    const written = { key: encodeWithPrefix(messages.key.apiKey!, messages.key, 0, key) };
     if (value === null) return { ...written, value };
-    const version = versionOf(value as never);
+    const version = versionOf?.(value as never) ?? 0;
     return { ...written, value: encodeWithPrefix(version, messages.value, version, value) };
   },
 

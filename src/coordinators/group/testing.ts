@@ -10,7 +10,7 @@ import {
 } from '#protocol/apis/consumer-group-heartbeat.ts';
 import { type JoinGroupRequestInput, type JoinGroupResponseInput, joinGroup } from '#protocol/apis/join-group.ts';
 import { type SyncGroupRequestInput, type SyncGroupResponseInput, syncGroup } from '#protocol/apis/sync-group.ts';
-import { type ConsumerProtocolSubscriptionInput, consumerProtocolSubscription } from '#protocol/stored/consumer-protocol-subscription.ts';
+import { type ConsumerProtocolSubscriptionInput, consumerProtocolSubscription } from '#protocol/stored/consumer-protocol.ts';
 import { type Decide, type DecisionContext, type EndTransactionMarker, StateMemory } from '../runtime/index.ts';
 import type { GroupConfig, StreamsGroupConfig } from './config.ts';
 import type { GroupDecision, TopicsImage } from './decision-builder.ts';

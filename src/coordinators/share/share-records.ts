@@ -1,8 +1,12 @@
 import { decodeMessageAt, encodeWithPrefix, type Message, ProtocolError } from '#protocol';
-import { shareSnapshotKey } from '#protocol/stored/share-snapshot-key.ts';
-import { type ShareSnapshotValueInput, shareSnapshotValue } from '#protocol/stored/share-snapshot-value.ts';
-import { shareUpdateKey } from '#protocol/stored/share-update-key.ts';
-import { type ShareUpdateValueInput, shareUpdateValue } from '#protocol/stored/share-update-value.ts';
+import {
+  type ShareSnapshotValueInput,
+  type ShareUpdateValueInput,
+  shareSnapshotKey,
+  shareSnapshotValue,
+  shareUpdateKey,
+  shareUpdateValue,
+} from '#protocol/stored/share-state.ts';
 import type { RecordCodec } from '../runtime/index.ts';
 
 /** Identifies a partition that a share group reads. */

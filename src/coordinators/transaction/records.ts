@@ -1,6 +1,5 @@
 import { type DecodedOf, decodeMessageAt, encodeWithPrefix, type Message, ProtocolError } from '#protocol';
-import { transactionLogKey } from '#protocol/stored/transaction-log-key.ts';
-import { transactionLogValue } from '#protocol/stored/transaction-log-value.ts';
+import { transactionLogKey, transactionLogValue } from '#protocol/stored/transactions.ts';
 import type { RecordCodec } from '../runtime/index.ts';
 import { type TransactionRecord, transactionStatuses } from './transaction.ts';
 

@@ -1,5 +1,5 @@
+import type { PartitionChangeRecord } from '#protocol/stored/metadata-log.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
-import type { PartitionChangeRecord } from '#protocol/stored/partition-change-record.ts';
 import type { EffectiveConfigs } from '../configs/effective-configs.ts';
 import { eligibleLeaderReplicasFeature } from '../features.ts';
 import { isReservedDirectory, lostDirectory, unassignedDirectory } from '../image/directory-ids.ts';

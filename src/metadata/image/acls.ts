@@ -10,7 +10,7 @@ import {
   aclResourceTypeCodes,
   namesOfCodes,
 } from '#protocol';
-import type { AccessControlEntryRecord } from '#protocol/stored/access-control-entry-record.ts';
+import type { AccessControlEntryRecord } from '#protocol/stored/metadata-log.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { PersistentMap } from './persistent-map.ts';
 

@@ -1,5 +1,6 @@
 import type { Message } from '#protocol';
-import { decodeMetadataRecord, encodeMetadataRecord, type MetadataRecord, metadataRecords } from '#protocol/stored/metadata-record.ts';
+import { metadataRecords } from '#protocol/stored/metadata-log.ts';
+import { decodeMetadataRecord, encodeMetadataRecord, type MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { aclRecord } from './acls.ts';
 import { clientQuotaRecords } from './client-quotas.ts';
 import {

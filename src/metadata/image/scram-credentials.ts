@@ -1,6 +1,6 @@
 import { createHash, createHmac } from 'node:crypto';
+import type { UserScramCredentialRecord } from '#protocol/stored/metadata-log.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
-import type { UserScramCredentialRecord } from '#protocol/stored/user-scram-credential-record.ts';
 import { PersistentMap } from './persistent-map.ts';
 
 export type ScramMechanism = 'SCRAM-SHA-256' | 'SCRAM-SHA-512';

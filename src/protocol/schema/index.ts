@@ -30,6 +30,7 @@ export {
   decodeMessage,
   decodeMessageAt,
   defineApi,
+  defineKey,
   defineMessage,
   encodeMessage,
   encodeWithPrefix,

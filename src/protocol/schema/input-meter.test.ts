@@ -6,8 +6,7 @@ import { offsetCommit } from '../apis/offset-commit.ts';
 import { privateApis } from '../extensions/private-apis.ts';
 import { decodeRequest, decodeRequestHeader } from '../frames/frames.ts';
 import { requestHeader } from '../frames/headers.ts';
-import { consumerProtocolAssignment } from '../stored/consumer-protocol-assignment.ts';
-import { consumerProtocolSubscription } from '../stored/consumer-protocol-subscription.ts';
+import { consumerProtocolAssignment, consumerProtocolSubscription } from '../stored/consumer-protocol.ts';
 import { type Api, encodeMessage, type Field, type Fields, InputMeter, type RequestInput, Writer } from './index.ts';
 
 function decode<A extends Api>(api: A, version: number, request: RequestInput<A>, meter = new InputMeter()) {

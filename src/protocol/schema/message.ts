@@ -96,6 +96,11 @@ export function defineMessage<F extends Fields>(definition: {
   return new Message(name, apiKey, parseVersions(versions), parseVersions(flexible), fields);
 }
 
+/** Defines the key of a coordinator's record. Keys have one version and no tagged fields, because compaction compares their bytes. */
+export function defineKey<F extends Fields>(name: string, apiKey: number, fields: F): Message<DecodedObject<F>, InputObject<F>> {
+  return defineMessage({ name, apiKey, versions: '0', flexible: 'none', fields });
+}
+
 /** Type of the nodes that serve an API in Apache Kafka. */
 export type ListenerKind = 'broker' | 'controller';
 

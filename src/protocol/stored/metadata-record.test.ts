@@ -1,10 +1,8 @@
 import { expect, test } from 'vitest';
 import { KafkaError } from '../errors.ts';
 import { ProtocolError } from '../schema/index.ts';
-import { featureLevelRecord } from './feature-level-record.ts';
+import { featureLevelRecord, partitionChangeRecord, topicRecord } from './metadata-log.ts';
 import { decodeMetadataRecord, encodeMetadataRecord } from './metadata-record.ts';
-import { partitionChangeRecord } from './partition-change-record.ts';
-import { topicRecord } from './topic-record.ts';
 
 const topicId = 'vPeOCWypqUOSepEvx0cbog';
 

@@ -1,63 +1,6 @@
 import { KafkaError } from '../errors.ts';
 import { type DecodedOf, type InputOf, type Message, ProtocolError, Reader, Writer } from '../schema/index.ts';
-import { abortTransactionRecord } from './abort-transaction-record.ts';
-import { accessControlEntryRecord } from './access-control-entry-record.ts';
-import { beginTransactionRecord } from './begin-transaction-record.ts';
-import { brokerRegistrationChangeRecord } from './broker-registration-change-record.ts';
-import { clearElrRecord } from './clear-elr-record.ts';
-import { clientQuotaRecord } from './client-quota-record.ts';
-import { configRecord } from './config-record.ts';
-import { delegationTokenRecord } from './delegation-token-record.ts';
-import { endTransactionRecord } from './end-transaction-record.ts';
-import { featureLevelRecord } from './feature-level-record.ts';
-import { fenceBrokerRecord } from './fence-broker-record.ts';
-import { noOpRecord } from './no-op-record.ts';
-import { partitionChangeRecord } from './partition-change-record.ts';
-import { partitionRecord } from './partition-record.ts';
-import { producerIdsRecord } from './producer-ids-record.ts';
-import { registerBrokerRecord } from './register-broker-record.ts';
-import { registerControllerRecord } from './register-controller-record.ts';
-import { removeAccessControlEntryRecord } from './remove-access-control-entry-record.ts';
-import { removeDelegationTokenRecord } from './remove-delegation-token-record.ts';
-import { removeTopicRecord } from './remove-topic-record.ts';
-import { removeUserScramCredentialRecord } from './remove-user-scram-credential-record.ts';
-import { topicRecord } from './topic-record.ts';
-import { unfenceBrokerRecord } from './unfence-broker-record.ts';
-import { unregisterBrokerRecord } from './unregister-broker-record.ts';
-import { unregisterControllerRecord } from './unregister-controller-record.ts';
-import { userScramCredentialRecord } from './user-scram-credential-record.ts';
-import { zkMigrationStateRecord } from './zk-migration-state-record.ts';
-
-/** All types of metadata log records by name, in the order of their keys. */
-export const metadataRecords = {
-  RegisterBrokerRecord: registerBrokerRecord,
-  UnregisterBrokerRecord: unregisterBrokerRecord,
-  TopicRecord: topicRecord,
-  PartitionRecord: partitionRecord,
-  ConfigRecord: configRecord,
-  PartitionChangeRecord: partitionChangeRecord,
-  FenceBrokerRecord: fenceBrokerRecord,
-  UnfenceBrokerRecord: unfenceBrokerRecord,
-  RemoveTopicRecord: removeTopicRecord,
-  DelegationTokenRecord: delegationTokenRecord,
-  UserScramCredentialRecord: userScramCredentialRecord,
-  FeatureLevelRecord: featureLevelRecord,
-  ClientQuotaRecord: clientQuotaRecord,
-  ProducerIdsRecord: producerIdsRecord,
-  BrokerRegistrationChangeRecord: brokerRegistrationChangeRecord,
-  AccessControlEntryRecord: accessControlEntryRecord,
-  RemoveAccessControlEntryRecord: removeAccessControlEntryRecord,
-  NoOpRecord: noOpRecord,
-  ZkMigrationStateRecord: zkMigrationStateRecord,
-  RemoveUserScramCredentialRecord: removeUserScramCredentialRecord,
-  BeginTransactionRecord: beginTransactionRecord,
-  EndTransactionRecord: endTransactionRecord,
-  AbortTransactionRecord: abortTransactionRecord,
-  RemoveDelegationTokenRecord: removeDelegationTokenRecord,
-  RegisterControllerRecord: registerControllerRecord,
-  ClearElrRecord: clearElrRecord,
-  UnregisterControllerRecord: unregisterControllerRecord,
-};
+import { metadataRecords } from './metadata-log.ts';
 
 type MetadataRecords = typeof metadataRecords;
 export type MetadataRecordName = keyof MetadataRecords;

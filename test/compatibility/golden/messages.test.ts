@@ -13,7 +13,8 @@ import {
   type Message,
 } from '#protocol';
 import { storedMessages } from '#protocol/stored/index.ts';
-import { decodeMetadataRecord, encodeMetadataRecord, metadataRecords } from '#protocol/stored/metadata-record.ts';
+import { metadataRecords } from '#protocol/stored/metadata-log.ts';
+import { decodeMetadataRecord, encodeMetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { expectedValue, parseJson, withRecordsAsSizes } from './kafka-json.ts';
 
 /** A message that Kafka's classes have written; see GoldenMessages.java. */

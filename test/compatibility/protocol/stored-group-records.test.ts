@@ -3,14 +3,16 @@ import { expect, test } from 'vitest';
 import { type GroupRecord, groupRecordCodec } from '#coordinators/group/records.ts';
 import { TestCoordinator } from '#coordinators/group/testing.ts';
 import type { Message } from '#protocol';
-import { consumerGroupCurrentMemberAssignmentValue } from '#protocol/stored/consumer-group-current-member-assignment-value.ts';
-import { consumerGroupMemberMetadataValue } from '#protocol/stored/consumer-group-member-metadata-value.ts';
-import { consumerGroupMetadataValue } from '#protocol/stored/consumer-group-metadata-value.ts';
-import { consumerGroupRegularExpressionValue } from '#protocol/stored/consumer-group-regular-expression-value.ts';
-import { consumerGroupTargetAssignmentMemberValue } from '#protocol/stored/consumer-group-target-assignment-member-value.ts';
-import { consumerGroupTargetAssignmentMetadataValue } from '#protocol/stored/consumer-group-target-assignment-metadata-value.ts';
-import { groupMetadataValue } from '#protocol/stored/group-metadata-value.ts';
-import { offsetCommitValue } from '#protocol/stored/offset-commit-value.ts';
+import { groupMetadataValue } from '#protocol/stored/classic-groups.ts';
+import {
+  consumerGroupCurrentMemberAssignmentValue,
+  consumerGroupMemberMetadataValue,
+  consumerGroupMetadataValue,
+  consumerGroupRegularExpressionValue,
+  consumerGroupTargetAssignmentMemberValue,
+  consumerGroupTargetAssignmentMetadataValue,
+} from '#protocol/stored/consumer-groups.ts';
+import { offsetCommitValue } from '#protocol/stored/offsets.ts';
 import { valuesOf } from './arbitrary.ts';
 
 const group = { groupId: 'readers' };

@@ -3,8 +3,7 @@ import { test } from 'vitest';
 import { transactionRecordCodec } from '#coordinators/transaction/records.ts';
 import { TestCoordinator, transactionalId } from '#coordinators/transaction/testing.ts';
 import { encodeMessage, KafkaError } from '#protocol';
-import { transactionLogKey } from '#protocol/stored/transaction-log-key.ts';
-import { type TransactionLogValueInput, transactionLogValue } from '#protocol/stored/transaction-log-value.ts';
+import { type TransactionLogValueInput, transactionLogKey, transactionLogValue } from '#protocol/stored/transactions.ts';
 import { valuesOf } from './arbitrary.ts';
 
 const valueVersion = 1;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { IdMap, IdSet } from '#platform';
 import { KafkaError } from '#protocol';
-import type { GroupMetadataValueInput } from '#protocol/stored/group-metadata-value.ts';
+import type { GroupMetadataValueInput } from '#protocol/stored/classic-groups.ts';
 import { StateSize } from '../../runtime/index.ts';
 import type { DecisionBuilder } from '../decision-builder.ts';
 import type { Group, OffsetCommitter } from '../group.ts';

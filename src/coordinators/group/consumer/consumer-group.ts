@@ -1,5 +1,5 @@
 import type { AclImage } from '#metadata';
-import type { ConsumerGroupMemberMetadataValueInput } from '#protocol/stored/consumer-group-member-metadata-value.ts';
+import type { ConsumerGroupMemberMetadataValueInput } from '#protocol/stored/consumer-groups.ts';
 import type { TopicsImage } from '../decision-builder.ts';
 import type { Group, OffsetCommitter } from '../group.ts';
 import {

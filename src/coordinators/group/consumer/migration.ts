@@ -1,6 +1,6 @@
 import { IdMap } from '#platform';
 import { decodeMessageAt, InputMeter, KafkaError } from '#protocol';
-import { consumerProtocolAssignment } from '#protocol/stored/consumer-protocol-assignment.ts';
+import { consumerProtocolAssignment } from '#protocol/stored/consumer-protocol.ts';
 import type { ClassicGroup } from '../classic/classic-group.ts';
 import { type ClassicMember, protocolMetadataOf } from '../classic/member.ts';
 import { discardClassicGroup, prepareRebalance } from '../classic/rebalance.ts';

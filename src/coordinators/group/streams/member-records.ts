@@ -1,4 +1,4 @@
-import type { StreamsGroupCurrentMemberAssignmentValue } from '#protocol/stored/streams-group-current-member-assignment-value.ts';
+import type { StreamsGroupCurrentMemberAssignmentValue } from '#protocol/stored/streams-groups.ts';
 import type { Assignment, AssignmentEpochs } from '../modern/assignment.ts';
 import type { MemberState } from '../modern/reconcile.ts';
 import type { StreamsGroupRecord } from '../records.ts';

@@ -1,5 +1,5 @@
 import type { StreamsGroupHeartbeatRequest } from '#protocol/apis/streams-group-heartbeat.ts';
-import type { StreamsGroupMemberMetadataValue } from '#protocol/stored/streams-group-member-metadata-value.ts';
+import type { StreamsGroupMemberMetadataValue } from '#protocol/stored/streams-groups.ts';
 import { emptyAssignment, emptyAssignmentEpochs } from '../modern/assignment.ts';
 import type { ReconcilableMember } from '../modern/reconcile.ts';
 

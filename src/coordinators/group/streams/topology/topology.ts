@@ -1,5 +1,5 @@
 import { KafkaError, maxBytesOfKind } from '#protocol';
-import type { StreamsGroupTopologyValue } from '#protocol/stored/streams-group-topology-value.ts';
+import type { StreamsGroupTopologyValue } from '#protocol/stored/streams-groups.ts';
 
 /** The topology of a Kafka Streams application, as its clients send it and as the log stores it. */
 export type Topology = StreamsGroupTopologyValue;

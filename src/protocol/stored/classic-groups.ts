@@ -1,4 +1,7 @@
-import { array, bytes, defineMessage, type InputOf, int32, int64, string } from '../schema/index.ts';
+import { array, bytes, defineKey, defineMessage, type InputOf, int32, int64, string } from '../schema/index.ts';
+
+/** Key of the record with the state of a classic group. */
+export const groupMetadataKey = defineKey('GroupMetadataKey', 2, { group: string() });
 
 const memberMetadata = {
   memberId: string(),
