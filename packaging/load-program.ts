@@ -11,7 +11,7 @@ import { cachedDataVersionTag } from 'node:v8';
 // Old versions of Node lack some exports of these modules. With default imports, the program can still report that Node is too old.
 import vm from 'node:vm';
 import zlib from 'node:zlib';
-import { openCodeDirectory } from '../src/platform/node/code-directory.ts';
+import { openCodeDirectory } from '../src/platform/node/tricks/code-directory.ts';
 
 /** The diagnostics channel on which a broker reports that it is running. */
 const brokerRunning = 'kafka-lite-cluster.broker-running';

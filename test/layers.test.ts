@@ -29,7 +29,7 @@ const rootFiles = new Map([
  * it loads anything else.
  */
 const importedByFile =
-  /^#(protocol\/(apis|extensions|stored)\/[a-z0-9-]+|protocol\/records\/index|client\/(exact-json|metadata)|platform\/(steps|control-characters|node\/code-directory)|http\/cluster-controls|http\/gateway\/index)\.ts$/;
+  /^#(protocol\/(apis|extensions|stored)\/[a-z0-9-]+|protocol\/records\/index|client\/(exact-json|metadata)|platform\/(steps|control-characters|node\/tricks\/(code-directory|heap-flags))|http\/cluster-controls|http\/gateway\/index)\.ts$/;
 
 /** Test helpers that tests of other folders may import. */
 const testHelperPattern = /\/testing\.ts$/;
@@ -68,6 +68,11 @@ const reservedApis: { what: string; pattern: RegExp; folders: string[]; allowedI
     pattern:
       /\b(create(Gunzip|Unzip|Inflate\w*|\w+Decompress)|(gunzip|unzip|inflate(Raw)?|(zstd|brotli|lz4|snappy)Decompress)(Sync)?|DecompressionStream)\b/,
     folders: ['protocol/compression/zlib.ts'],
+  },
+  {
+    what: 'an internal of Node or V8',
+    pattern: /\bsetFlagsFromString\b|\._handle\b|\bprocess\s*\.\s*binding\b/,
+    folders: ['platform/node/tricks/'],
   },
   { what: 'performance.now', pattern: /\bperformance\s*\.\s*now\b/, folders: ['platform'] },
   { what: 'process.hrtime', pattern: /\bprocess\s*\.\s*hrtime\b/, folders: ['platform'] },
@@ -183,6 +188,7 @@ describe('check of the import rules', () => {
     ['raft/a.ts', 'const later = { run: setImmediate };', 'only platform and http/client/wait.ts may use a timer'],
     ['raft/a.ts', 'const start = performance.now();', 'only platform may use performance.now'],
     ['raft/a.ts', 'const response = await fetch(url);', `only ${filesThatFetch.join(' and ')} may use fetch`],
+    ['platform/node/a.ts', 'socket._handle.fd;', 'only platform/node/tricks/ may use an internal of Node or V8'],
     ['raft/a.ts', 'process.hrtime.bigint();', 'only platform may use process.hrtime'],
     ['raft/a.ts', `import { randomBytes } from 'node:crypto';`, 'only platform may use randomness'],
     ['raft/a.ts', `\`\${\`\${Date.now()}\`}\``, 'only platform may use Date.now'],
@@ -242,7 +248,7 @@ function violationsIn(path: string, source: string): string[] {
   if (!isTest) {
     for (const { what, pattern, folders, allowedInTestHelpers } of reservedApis) {
       if (allowedInTestHelpers && mayShareTests) continue;
-      if (!folders.includes(name) && !folders.includes(path) && pattern.test(code))
+      if (!folders.some((each) => each === name || (each.includes('/') && path.startsWith(each))) && pattern.test(code))
         faults.push(`only ${folders.join(' and ')} may use ${what}`);
     }
   }

@@ -1,8 +1,8 @@
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { type RaftSeedResult, simulateSeed } from '#raft/simulation/play-seed.ts';
 import { printMutantTable } from './mutant-table.ts';
 import { raftMutants } from './mutants.ts';
+import { type RaftSeedResult, simulateSeed } from './play-seed.ts';
 import { plantMutant, runSeeds, runWorkerProcess } from './workers.ts';
 
 const usage = `npm run campaign raft -- [options]

@@ -1,12 +1,12 @@
 import { RaftContext } from '#raft/context.ts';
 import { EpochTrust } from '#raft/epoch-trust.ts';
 import { Leader } from '#raft/leader.ts';
-import { SimulatedLog } from '#raft/simulation/simulated-log.ts';
-import type { Mutation } from '#raft/simulation/simulated-node.ts';
+import { SimulatedLog } from '#raft/testing-log.ts';
 import type { RaftEffect } from '#raft/types.ts';
 import { VoteRequestCheck } from '#raft/vote-request-check.ts';
 import { VoterChanges } from '#raft/voter-changes.ts';
 import { findVoter, majorityOf } from '#raft/voters.ts';
+import type { Mutation } from './simulated-node.ts';
 
 /** A deliberate bug in the Raft code, or in the simulated disk below it, that the Raft simulation must detect. */
 export interface RaftMutant {

@@ -1,6 +1,6 @@
 import { fork } from 'node:child_process';
-import { type RaftSeedResult, simulateSeed } from '#raft/simulation/play-seed.ts';
 import { raftMutants } from './mutants.ts';
+import { type RaftSeedResult, simulateSeed } from './play-seed.ts';
 
 /** The command line option that starts a worker process. */
 const workerFlag = '--worker';

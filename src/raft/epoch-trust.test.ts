@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { SimulatedCluster } from './simulation/simulated-cluster.ts';
 import { batch, TestNode, voter } from './testing.ts';
 import type { FetchMessage, RaftFetchResponse, RaftRequest } from './types.ts';
 
@@ -163,28 +162,4 @@ test('a leader serves an observer in a later epoch, but does not count that fetc
   expect(node.core.voters).toHaveLength(3);
   expect(node.core.highWatermark).toBe(2n);
   expect(node.request(fetchAtEnd(node, 4, 900)).response).toMatchObject({ error: 'UNKNOWN_LEADER_EPOCH' });
-});
-
-test('a restarted new voter is elected within 10 s by a voter that has missed the voter change (KIP-853)', () => {
-  for (let seed = 1; seed <= 20; seed++) {
-    const cluster = new SimulatedCluster({ seed, nodes: 3 });
-    cluster.heal();
-    cluster.run(5000);
-    const first = cluster.leader!.self.address.port;
-    const [lagging, added] = [(first + 1) % 3, (first + 2) % 3];
-    cluster.changeVoters(added);
-    cluster.run(cluster.now + 1000);
-    cluster.crash(lagging);
-    cluster.changeVoters(added);
-    cluster.run(cluster.now + 1000);
-
-    cluster.crash(first);
-    cluster.crash(added);
-    for (const index of [lagging, added]) cluster.start(index);
-    expect(cluster.nodes[lagging]!.core.voters).toHaveLength(2);
-    cluster.run(cluster.now + 10_000, () => cluster.hasConverged);
-
-    expect(cluster.leader?.self.address.port, `seed ${seed}\n${cluster.describe()}`).toBe(added);
-    expect(cluster.leader!.core.epoch).toBeGreaterThan(500);
-  }
 });

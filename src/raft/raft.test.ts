@@ -5,8 +5,8 @@ import { zeroUuid } from '#protocol';
 import { ClusterMismatchError } from './cluster-mismatch-error.ts';
 import { readFormation } from './formation-file.ts';
 import { readElection } from './quorum-state.ts';
-import { RaftBroker } from './simulation/raft-broker.ts';
 import { metadataDirectory, startThreeBrokers, TestHosts } from './testing.ts';
+import { RaftBroker } from './testing-broker.ts';
 
 test('three new brokers form one cluster, and all deliver the leader’s records in order', async () => {
   const hosts = await startThreeBrokers(1);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { RaftBroker } from './simulation/raft-broker.ts';
 import { metadataDirectory, startThreeBrokers, TestHosts } from './testing.ts';
+import type { RaftBroker } from './testing-broker.ts';
 
 /** These tests check that known bugs of other Raft implementations do not occur here. For corrupt logs, see also repair.test.ts. */
 

@@ -3,8 +3,8 @@ import { type CrashMode, type Disk, SeededRandom, SimulatedWorld, simulatedPlatf
 import { buildRaftBatch, encodeControlRecord } from './control-records.ts';
 import { metadataTopicName } from './metadata-log.ts';
 import { RaftNode } from './raft-node.ts';
-import { RaftBroker } from './simulation/raft-broker.ts';
-import { SimulatedLog } from './simulation/simulated-log.ts';
+import { RaftBroker } from './testing-broker.ts';
+import { SimulatedLog } from './testing-log.ts';
 import {
   type BatchInfo,
   defaultRaftConfig,

@@ -6,6 +6,7 @@ import { maxPendingWriteBytes } from '../write-buffer-limit.ts';
 import { LargeWrites } from './large-writes.ts';
 import { toNetworkError } from './network-error.ts';
 import type { TlsServer } from './tls-server.ts';
+import { descriptorOf } from './tricks/libc.ts';
 
 /** A connection that uses a Node socket. The socket must have been created with `allowHalfOpen`. */
 export class NodeConnection implements Connection {
@@ -167,10 +168,9 @@ export class NodeConnection implements Connection {
   };
 
   readonly #sendFromFile = (file: FileRange, start: number, length: number): number => {
-    const socket = this.#socket as Socket & { readonly _handle?: { readonly fd?: number } | null };
-    const descriptor = socket._handle?.fd;
+    const descriptor = descriptorOf(this.#socket);
     // Without a descriptor, the caller reads the file and sends the bytes with a normal write.
-    return descriptor === undefined || descriptor < 0 ? 0 : file.sendTo(descriptor, start, length);
+    return descriptor === undefined ? 0 : file.sendTo(descriptor, start, length);
   };
 
   readonly #onFileError = (error: unknown): void => {

@@ -2,8 +2,8 @@ import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { DiskError, type DiskLock } from '../disk.ts';
 import { errorCode, runDiskOperation } from './disk-error.ts';
-import { type FileLock, lockFile } from './file-lock.ts';
 import { currentProcess, describeLockHolder, isHolderRunning, type LockHolder, parseLockHolder } from './lock-holder.ts';
+import { type FileLock, lockFile } from './tricks/file-lock.ts';
 
 /*
  * A data directory is locked with a kernel lock on its file `.lock`. The file `.lock-holder` says which process has the lock, for the error

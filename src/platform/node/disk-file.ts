@@ -1,8 +1,8 @@
 import fs from 'node:fs';
 import { DiskError, type PlatformFile } from '../disk.ts';
 import { runDiskOperation, toDiskError } from './disk-error.ts';
-import { loadLibc } from './libc.ts';
 import type { OpenFiles, ReopenableFile } from './open-files.ts';
+import { loadLibc } from './tricks/libc.ts';
 
 const writeThroughFlags = fs.constants.O_WRONLY | fs.constants.O_DSYNC;
 

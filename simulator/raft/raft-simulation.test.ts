@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { optionsForSeed, simulate, simulateSeed } from './simulation/play-seed.ts';
-import { SimulatedCluster, type SimulationOptions } from './simulation/simulated-cluster.ts';
+import { optionsForSeed, simulate, simulateSeed } from './play-seed.ts';
+import { SimulatedCluster, type SimulationOptions } from './simulated-cluster.ts';
 
 /** Runs a simulation. If it fails, adds the simulation options to the error message. */
 function simulateWithOptionsInError(options: SimulationOptions): SimulatedCluster {
@@ -95,4 +95,28 @@ test('a minority of --peers never forms a cluster', () => {
 
   expect(cluster.runningNodes.map(({ core }) => core.clusterId)).toEqual([undefined, undefined]);
   expect(cluster.runningNodes.map(({ core }) => core.epoch)).toEqual([0, 0]);
+});
+
+test('a restarted new voter is elected within 10 s by a voter that has missed the voter change (KIP-853)', () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const cluster = new SimulatedCluster({ seed, nodes: 3 });
+    cluster.heal();
+    cluster.run(5000);
+    const first = cluster.leader!.self.address.port;
+    const [lagging, added] = [(first + 1) % 3, (first + 2) % 3];
+    cluster.changeVoters(added);
+    cluster.run(cluster.now + 1000);
+    cluster.crash(lagging);
+    cluster.changeVoters(added);
+    cluster.run(cluster.now + 1000);
+
+    cluster.crash(first);
+    cluster.crash(added);
+    for (const index of [lagging, added]) cluster.start(index);
+    expect(cluster.nodes[lagging]!.core.voters).toHaveLength(2);
+    cluster.run(cluster.now + 10_000, () => cluster.hasConverged);
+
+    expect(cluster.leader?.self.address.port, `seed ${seed}\n${cluster.describe()}`).toBe(added);
+    expect(cluster.leader!.core.epoch).toBeGreaterThan(500);
+  }
 });

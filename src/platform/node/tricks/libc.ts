@@ -1,4 +1,5 @@
 import { createRequire } from 'node:module';
+import type { Socket } from 'node:net';
 import { getSystemErrorName } from 'node:util';
 
 /** Functions of the C library that Node does not offer. */
@@ -33,6 +34,12 @@ const mapFailed = -1;
 
 let libc: Libc | undefined;
 let isLoaded = false;
+
+/** Returns the file descriptor of a socket, from a private field of Node. Undefined on Windows, and after the socket was closed. */
+export function descriptorOf(socket: Socket & { readonly _handle?: { readonly fd?: number } | null }): number | undefined {
+  const descriptor = socket._handle?.fd ?? -1;
+  return descriptor < 0 ? undefined : descriptor;
+}
 
 /** Loads the functions on first use, which takes a few milliseconds. Returns undefined if they are not supported on this platform. */
 export function loadLibc(): Libc | undefined {

@@ -2,7 +2,7 @@ import { type Address, type Platform, silentLogger } from '#platform';
 import { apiByKey, decodeRequest, decodeRequestHeader, encodeResponse } from '#protocol';
 import { LogDirectory, readMetaProperties, writeMetaProperties } from '#storage';
 import { BrokerClient, KafkaServer } from '#transport';
-import { metadataLogConfig, metadataTopicName, Raft, type RaftListener } from '../index.ts';
+import { metadataLogConfig, metadataTopicName, Raft, type RaftListener } from './index.ts';
 
 export interface RaftBrokerOptions {
   readonly platform: Platform;

@@ -1,6 +1,7 @@
-import type { Voter } from '../types.ts';
-import { majorityOf, votingMembers } from '../voters.ts';
-import type { SimulatedDisk, SimulatedNode } from './simulated-node.ts';
+import type { Voter } from '#raft/types.ts';
+import { majorityOf, votingMembers } from '#raft/voters.ts';
+import type { SimulatedDisk } from './simulated-disk.ts';
+import type { SimulatedNode } from './simulated-node.ts';
 
 /** Decides which disks may fail and which voters may change, so that a majority of every recent voter set keeps its data. */
 export class VoterSets {

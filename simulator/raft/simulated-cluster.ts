@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { type Random, SeededRandom } from '#platform';
-import { defaultRaftConfig, type RaftRequest, type RaftResponse, type SnapshotId, type Voter } from '../types.ts';
-import { findVoter, majorityOf, votingMembers } from '../voters.ts';
+import type { SimulatedBatch, SimulatedSnapshot } from '#raft/testing-log.ts';
+import { defaultRaftConfig, type RaftRequest, type RaftResponse, type SnapshotId, type Voter } from '#raft/types.ts';
+import { findVoter, majorityOf, votingMembers } from '#raft/voters.ts';
 import { ActionQueue } from './action-queue.ts';
 import { HostileBroker, hostileAddress } from './hostile-broker.ts';
 import { InvariantChecker } from './invariant-checker.ts';
-import type { SimulatedBatch, SimulatedSnapshot } from './simulated-log.ts';
-import { emptyDisk, type Mutation, type SimulatedDisk, type SimulatedEnvironment, SimulatedNode } from './simulated-node.ts';
+import { emptyDisk, type SimulatedDisk } from './simulated-disk.ts';
+import { type Mutation, type SimulatedEnvironment, SimulatedNode } from './simulated-node.ts';
 import { VoterSets } from './voter-sets.ts';
 
 export interface SimulationOptions {

@@ -1,49 +1,11 @@
 import assert from 'node:assert/strict';
 import type { Random } from '#platform';
-import { RaftNode } from '../raft-node.ts';
-import type {
-  ElectionState,
-  EpochEnd,
-  FormationState,
-  RaftConfig,
-  RaftEffect,
-  RaftEvent,
-  RaftRequest,
-  RaftResponse,
-  SnapshotId,
-  Voter,
-} from '../types.ts';
-import { VoterHistory } from '../voters.ts';
+import { RaftNode } from '#raft/raft-node.ts';
+import { type SimulatedBatch, SimulatedLog, type SimulatedSnapshot } from '#raft/testing-log.ts';
+import type { RaftConfig, RaftEffect, RaftEvent, RaftRequest, RaftResponse, SnapshotId, Voter } from '#raft/types.ts';
+import { VoterHistory } from '#raft/voters.ts';
 import type { InvariantChecker } from './invariant-checker.ts';
-import { type DurableLog, type SimulatedBatch, SimulatedLog, type SimulatedSnapshot } from './simulated-log.ts';
-
-/** The durable state of a node. */
-export interface SimulatedDisk {
-  readonly directoryId: string;
-  election: ElectionState;
-  formation: FormationState | undefined;
-  clusterId: string | undefined;
-  log: DurableLog;
-  /** Flushed offset at the time of the crash. The leader may have counted all records below this offset as replicated. */
-  flushedOffset: bigint;
-  /** Epoch and end offset that a node with a corrupt log must reach before it is allowed to vote; undefined if the log is intact. */
-  repairTarget: EpochEnd | undefined;
-  /** Batches that were lost when the log became corrupt. */
-  lost: readonly SimulatedBatch[];
-}
-
-export function emptyDisk(directoryId: string): SimulatedDisk {
-  return {
-    directoryId,
-    election: { epoch: 0, leaderId: -1, votedFor: undefined },
-    formation: undefined,
-    clusterId: undefined,
-    log: { startOffset: 0n, batches: [], snapshot: undefined },
-    flushedOffset: 0n,
-    repairTarget: undefined,
-    lost: [],
-  };
-}
+import type { SimulatedDisk } from './simulated-disk.ts';
 
 /** The simulated time, network and checks that a node uses. */
 export interface SimulatedEnvironment {

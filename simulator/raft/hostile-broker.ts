@@ -1,5 +1,5 @@
 import type { Random } from '#platform';
-import type { RaftRequest, RaftResponse, Voter } from '../types.ts';
+import type { RaftRequest, RaftResponse, Voter } from '#raft/types.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 
 const maxInt32 = 2 ** 31 - 1;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import type { ElectionState, ReplicaKey } from '../types.ts';
-import { replicaKeyString } from '../voters.ts';
-import type { SimulatedBatch, SimulatedLog } from './simulated-log.ts';
-import type { SimulatedDisk } from './simulated-node.ts';
+import type { SimulatedBatch, SimulatedLog } from '#raft/testing-log.ts';
+import type { ElectionState, ReplicaKey } from '#raft/types.ts';
+import { replicaKeyString } from '#raft/voters.ts';
+import type { SimulatedDisk } from './simulated-disk.ts';
 
 /** Checks the invariants of docs/internals/invariants.md on all simulated nodes. Throws an error if an invariant is violated. */
 export class InvariantChecker {

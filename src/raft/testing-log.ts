@@ -1,5 +1,5 @@
-import type { BatchInfo, EpochEnd, LogView, SnapshotId, Voter } from '../types.ts';
-import { votingMembers } from '../voters.ts';
+import type { BatchInfo, EpochEnd, LogView, SnapshotId, Voter } from './types.ts';
+import { votingMembers } from './voters.ts';
 
 /** A batch in the simulation. Each appended batch has a unique `content`. */
 export interface SimulatedBatch extends BatchInfo {

@@ -1,7 +1,7 @@
 import fs from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
-import { DiskError } from '../disk.ts';
-import { errorCode } from './disk-error.ts';
+import { DiskError } from '../../disk.ts';
+import { errorCode } from '../disk-error.ts';
 
 /** Primary result codes of SQLite. */
 const sqliteBusy = 5;
