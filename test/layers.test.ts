@@ -72,7 +72,8 @@ const reservedApis: { what: string; pattern: RegExp; folders: string[]; allowedI
   {
     what: 'an internal of Node or V8',
     pattern: /\bsetFlagsFromString\b|\._handle\b|\bprocess\s*\.\s*binding\b/,
-    folders: ['platform/node/tricks/'],
+    // protocol/ cannot import platform/.
+    folders: ['platform/node/tricks/', 'protocol/compression/zlib.ts'],
   },
   { what: 'performance.now', pattern: /\bperformance\s*\.\s*now\b/, folders: ['platform'] },
   { what: 'process.hrtime', pattern: /\bprocess\s*\.\s*hrtime\b/, folders: ['platform'] },
@@ -188,7 +189,11 @@ describe('check of the import rules', () => {
     ['raft/a.ts', 'const later = { run: setImmediate };', 'only platform and http/client/wait.ts may use a timer'],
     ['raft/a.ts', 'const start = performance.now();', 'only platform may use performance.now'],
     ['raft/a.ts', 'const response = await fetch(url);', `only ${filesThatFetch.join(' and ')} may use fetch`],
-    ['platform/node/a.ts', 'socket._handle.fd;', 'only platform/node/tricks/ may use an internal of Node or V8'],
+    [
+      'platform/node/a.ts',
+      'socket._handle.fd;',
+      'only platform/node/tricks/ and protocol/compression/zlib.ts may use an internal of Node or V8',
+    ],
     ['raft/a.ts', 'process.hrtime.bigint();', 'only platform may use process.hrtime'],
     ['raft/a.ts', `import { randomBytes } from 'node:crypto';`, 'only platform may use randomness'],
     ['raft/a.ts', `\`\${\`\${Date.now()}\`}\``, 'only platform may use Date.now'],
