@@ -93,15 +93,20 @@ export function encodeResponse<A extends Api>(
   });
 }
 
-/** Like {@link encodeResponse}, but yields regularly, so that the caller can pause while it encodes a long response. */
+/**
+ * Like {@link encodeResponse}, but yields regularly, so that the caller can pause while it encodes a long response.
+ * @param originalNames from the {@link InputMeter} of the request
+ */
 export function* encodeResponseInSteps<A extends Api>(
   api: A,
   version: number,
   correlationId: number,
   response: ResponseInput<A>,
   onError?: () => void,
+  originalNames?: ReadonlyMap<string, string>,
 ): Generator<void, Buffer[], void> {
   const writer = startFrame();
+  writer.originalNames = originalNames;
   responseHeader.encode(responseHeaderVersion(api, version), writer, { correlationId });
   yield* api.response.encodeInSteps(version, writer, response);
   if (writer.hasError) onError?.();

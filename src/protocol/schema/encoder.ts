@@ -8,6 +8,8 @@ import { Writer } from './writer.ts';
 
 /** Maximum length of an error message in characters. This is enough to list about 20 partitions. */
 const maxErrorMessageLength = 1_000;
+/** Maximum length of all error messages of a response. A request can cause the same error for each of 100,000 partitions. */
+const maxErrorMessagesLength = 1_000_000;
 
 /** Encodes one field or message. */
 export type EncodeFunction = (writer: Writer, value: never) => void;
@@ -185,7 +187,7 @@ function createFieldEncoder(field: Field, context: FieldContext): EncodeFunction
       return (writer, value: ErrorName) => writer.errorCode(errorCode(value));
     case 'string': {
       const encode = createStringEncoder(nullable, compact, context);
-      return /\.(errorMessage|\w+ErrorMessage)$/.test(context.path) ? truncateMessages(encode) : encode;
+      return /\.(errorMessage|\w+ErrorMessage)$/.test(context.path) ? truncateMessages(encode, nullable) : encode;
     }
     case 'bytes':
     case 'records':
@@ -209,10 +211,15 @@ function createStringEncoder(nullable: boolean, compact: boolean, context: Field
 
 /**
  * Truncates error messages. They often quote a string of the request. With a very long string, the message would not fit into the
- * response, and the client would not learn about the error.
+ * response, and the client would not learn about the error. If a response has too many messages, the later errors have only their codes.
  */
-function truncateMessages(encode: EncodeFunction): EncodeFunction {
-  return (writer, value: string | null) => encode(writer, (value === null ? null : truncateText(value, maxErrorMessageLength)) as never);
+function truncateMessages(encode: EncodeFunction, nullable: boolean): EncodeFunction {
+  const omitted = nullable ? null : '';
+  return (writer, value: string | null) => {
+    const message = value && (writer.errorMessageLength < maxErrorMessagesLength ? truncateText(value, maxErrorMessageLength) : omitted);
+    writer.errorMessageLength += message?.length ?? 0;
+    encode(writer, message as never);
+  };
 }
 
 function createArrayEncoder(element: Field, nullable: boolean, context: FieldContext): EncodeFunction {

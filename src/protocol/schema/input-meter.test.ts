@@ -81,11 +81,11 @@ test('a list of many long ids is rejected before they are compared with each oth
   expect(() => decode(describeGroups, 5, { groups })).toThrow(/may have only 212 list elements/);
 });
 
-test('free text does not limit the number of elements, but all strings together may have at most 16 MiB', () => {
+test('free text does not limit the number of elements, but all strings together may have at most 8 MiB', () => {
   const text = 't'.repeat(16_384);
 
-  expect(decode(offsetCommit, 8, commit('group', 1_000, text)).topics[0]!.partitions).toHaveLength(1_000);
-  expect(() => decode(offsetCommit, 8, commit('group', 1_024, text))).toThrow(/more than 16777216 characters/);
+  expect(decode(offsetCommit, 8, commit('group', 500, text)).topics[0]!.partitions).toHaveLength(500);
+  expect(() => decode(offsetCommit, 8, commit('group', 512, text))).toThrow(/more than 8388608 characters/);
 });
 
 test('unknown tagged fields count as elements, also in the header', () => {

@@ -5,7 +5,7 @@ import { maxBytesOfKind, type StringKind } from './string-kinds.ts';
 /** Maximum number of list elements and tagged fields in a message. Clients send far fewer. */
 const maxElements = 100_000;
 /** Maximum length of all strings of a message together, in characters. */
-const maxTextLength = 16 * 1024 * 1024;
+const maxTextLength = 8 * 1024 * 1024;
 /** Ids up to this length are short. They do not reduce the number of elements that a message may have. */
 const maxShortIdLength = 256;
 /**

@@ -166,3 +166,15 @@ test('decodeMessage rejects extra bytes, and decodeMessageAt ignores them', () =
   expect(() => decodeMessage(parcelMessage, 2, bytes.subarray(1))).toThrow('2 extra bytes after the message');
   expect(decodeMessageAt(parcelMessage, 2, bytes, 1)).toMatchObject({ value: { id: 1 }, end: bytes.length - 2 });
 });
+
+test('after a million characters of error messages in a response, further errors have no message', () => {
+  const fields = { errors: array({ errorMessage: string({ nullable: '0+' }) }) };
+  const failures = defineMessage({ name: 'Failures', versions: '0', flexible: '0+', fields });
+  const errors = Array.from({ length: 100_000 }, () => ({ errorMessage: 'x'.repeat(8000) }));
+
+  const encoded = encodeMessage(failures, 0, { errors });
+
+  expect(encoded.length).toBeLessThan(1_300_000);
+  const decoded = decodeMessage(failures, 0, encoded).errors;
+  expect([decoded[0]!.errorMessage!.length, decoded.at(-1)!.errorMessage]).toEqual([1003, null]);
+});

@@ -19,6 +19,10 @@ const maxFastStringLength = 40;
 export class Writer {
   /** Whether an error code other than NONE was written. */
   hasError = false;
+  /** Number of characters in the error messages that were written. */
+  errorMessageLength = 0;
+  /** The names to write in place of their stand-ins; see `InputMeter`. */
+  originalNames: ReadonlyMap<string, string> | undefined;
   #buffers: Buffer[] = [];
   #chunk: Buffer;
   #view: DataView;
@@ -119,6 +123,7 @@ export class Writer {
 
   string(value: string): void {
     if (this.#writeShortAscii(value, 2)) return;
+    value = this.originalNames?.get(value) ?? value;
     const bytes = Buffer.byteLength(value);
     if (bytes > maxStringBytes) throwStringTooLong(bytes);
     this.int16(bytes);
@@ -132,6 +137,7 @@ export class Writer {
 
   compactString(value: string): void {
     if (this.#writeShortAscii(value, 1)) return;
+    value = this.originalNames?.get(value) ?? value;
     const bytes = Buffer.byteLength(value);
     if (bytes > maxStringBytes) throwStringTooLong(bytes);
     this.unsignedVarint(bytes + 1);
