@@ -47,6 +47,11 @@ export interface ClientConnection {
   readonly sendsFiles: boolean;
   /** Ignores further requests, and ends the connection after the responses to the requests in progress. */
   closeAfterResponses(): void;
+  /**
+   * Charges what the current request has decoded to, until the client has received the response. Call it before the request has any effect.
+   * If it returns false, drop the request and return null. The connection passes the same frame again when there is memory.
+   */
+  reserveDecoded?(bytes: number): boolean;
   /** Closes the connection immediately. */
   destroy(): void;
   /** Calls `callback` once when the connection is closed, or immediately if it is closed already. */

@@ -12,6 +12,7 @@ const idle: ConnectionActivity = {
   unsentBytes: 0,
   partialRequestBytes: undefined,
   hasReservedMemory: false,
+  blockingMs: 0,
 };
 
 test.each<{ activity: Partial<ConnectionActivity>; expectedS: number; reason: string }>([

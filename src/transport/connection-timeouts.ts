@@ -23,6 +23,8 @@ export interface ConnectionActivity {
   readonly partialRequestBytes: number | undefined;
   /** Whether memory is reserved for the incomplete request. */
   readonly hasReservedMemory: boolean;
+  /** For how long other connections have waited for the memory of its decoded requests. */
+  readonly blockingMs: number;
 }
 
 /** A timeout that has expired. The connection must be closed. */
@@ -80,6 +82,8 @@ export class ConnectionTimeouts {
     if (state === 'sniffing') return this.#checkFirstRequest(now, activity.tlsSince);
     if (unsentBytes > 0 && now - this.#lastProgressAt >= this.#readTimeoutMs(unsentBytes))
       return { close: 'immediately', errorKind: 'stalled', reason: `does not read its responses (${unsentBytes} bytes pending)` };
+    if (activity.blockingMs >= this.#limits.contendedTimeoutMs)
+      return { close: 'immediately', errorKind: 'slow', reason: 'keeps a request with long lists open while others wait for its memory' };
     if (state === 'ending') return this.#checkEnding(now, unsentBytes);
     if (activity.awaitsLogin && now - this.#acceptedAt >= this.#limits.loginTimeoutMs)
       return { close: 'after responses', errorKind: 'login', reason: `did not log in within ${this.#limits.loginTimeoutMs / 1000} s` };

@@ -18,6 +18,8 @@ export class MemoryBudget {
   readonly limitBytes: number;
   /** Kafka requests: from their first byte until they are handled. */
   readonly requests: MemoryAccount;
+  /** The objects that Kafka requests with long lists decode to. A request that waits here already holds memory of `requests`. */
+  readonly decoded: MemoryAccount;
   /** Kafka responses, from reading the records until the client has received them. */
   readonly responses: MemoryAccount;
   /** Bodies of HTTP requests and responses. */
@@ -31,6 +33,7 @@ export class MemoryBudget {
   constructor(limitBytes: number, scheduler?: Scheduler) {
     this.limitBytes = limitBytes;
     this.requests = new MemoryAccount(limitBytes / 2, scheduler);
+    this.decoded = new MemoryAccount(limitBytes / 4, scheduler);
     this.responses = new MemoryAccount(limitBytes / 4, scheduler);
     this.http = new MemoryAccount(limitBytes / 4, scheduler);
     this.logins = new LoginBudget(limitBytes / 16);

@@ -1,6 +1,7 @@
 import { type Address, type Clock, type Connection, freeMemory, type Logger, type PeerCertificate, type Timer } from '#platform';
 import type { ClientConnection, HttpSocket, RawResponse, ResponseOrPromise } from './client-connection.ts';
 import { type ConnectionState, ConnectionTimeouts } from './connection-timeouts.ts';
+import { DecodedMemory } from './decoded-memory.ts';
 import { FrameError, FrameSplitter } from './frame-splitter.ts';
 import type { ServerLimits } from './limits.ts';
 import { type ListenerSecurity, usesSasl, usesTls } from './listener-security.ts';
@@ -8,7 +9,7 @@ import type { ListenerTls } from './listener-tls.ts';
 import { certificateLogin, type LiveLogin } from './live-login.ts';
 import type { Stranger } from './login-budget.ts';
 import { type MemoryBudget, smallRequestBytes } from './memory-budget.ts';
-import { anonymous, type Principal } from './principal.ts';
+import { anonymous, brokerIdOf, type Principal } from './principal.ts';
 import { explainRefusedProtocol, httpsRequired, tlsRequired } from './refused-protocol.ts';
 import type { RequestCounts } from './request-counts.ts';
 import { type QueuedResponse, ResponseQueue } from './response-queue.ts';
@@ -81,6 +82,10 @@ export class ServerConnection implements ClientConnection, Stranger {
   #cancelReservation: (() => void) | undefined;
   /** Response bytes that the client has not received yet, as counted in the memory budget. */
   #unsentBytes = 0;
+  /** Undefined until the first request with long lists. */
+  #decoded: DecodedMemory | undefined;
+  /** The next request, if it has had to wait for memory to be decoded. */
+  #deferredFrame: Buffer | undefined;
   /** Size of the requests in progress that arrived before the login. */
   #loginRequestBytes = 0;
   /** The timer that unmutes the connection; undefined unless it is muted. */
@@ -184,6 +189,12 @@ export class ServerConnection implements ClientConnection, Stranger {
     if (this.#state !== 'gone') this.#connection.destroy();
   }
 
+  reserveDecoded(bytes: number): boolean {
+    // Brokers never wait, because clients wait for them. The requests of a login have no lists.
+    if (bytes <= smallRequestBytes || this.#awaitsLogin || brokerIdOf(this.principal) !== undefined) return true;
+    return (this.#decoded ??= new DecodedMemory(this.#memory.decoded, () => this.#process())).reserve(bytes);
+  }
+
   evict(heldBytes: number): void {
     this.#owner.logClientError('login', this, `holds ${heldBytes} bytes before its login, and memory is scarce; closing the connection`);
     this.#isEnding = true;
@@ -205,6 +216,7 @@ export class ServerConnection implements ClientConnection, Stranger {
       unsentBytes: pendingBytes,
       partialRequestBytes: isReceivingRequest ? this.#splitter.bufferedBytes : undefined,
       hasReservedMemory: this.#reservedBytes > 0,
+      blockingMs: this.#decoded?.measureBlocking(now) ?? 0,
     });
     if (expired === undefined) return;
     const { close, errorKind, reason } = expired;
@@ -220,6 +232,7 @@ export class ServerConnection implements ClientConnection, Stranger {
       this.#hasUnreadResponses ||
       this.#unmuteTimer !== undefined ||
       this.#cancelReservation !== undefined ||
+      this.#decoded?.isWaiting === true ||
       waitingCount >= this.#limits.maxRequestsInProgress ||
       (waitingCount > 0 && (this.#memory.requests.isFull || this.#memory.responses.isScarce))
     );
@@ -249,6 +262,7 @@ export class ServerConnection implements ClientConnection, Stranger {
     this.#cancelReservation = undefined;
     this.#memory.requests.release(this.#reservedBytes);
     this.#reservedBytes = 0;
+    this.#deferredFrame = undefined;
   }
 
   #countUnsentBytes(bytes: number): void {
@@ -347,6 +361,7 @@ export class ServerConnection implements ClientConnection, Stranger {
     do {
       canContinue = this.#handleFrames();
       this.#send();
+      if (this.#unsentBytes === 0) this.#decoded?.releaseResponded();
     } while (canContinue && this.#state === 'kafka');
     this.#processing = false;
     if (this.#state !== 'kafka') return;
@@ -372,7 +387,7 @@ export class ServerConnection implements ClientConnection, Stranger {
       if (this.#responses.readyBytes > this.#limits.maxPendingBytes) return true;
       if (this.#splitter.hasPartialFrame && !this.#waitsForTurn) this.#waitsForTurn = !this.#owner.clock.scheduler.admit(this.#continue);
       if (this.#waitsForTurn) return false;
-      const frame = this.#nextFrame();
+      const frame = this.#deferredFrame ?? this.#nextFrame();
       if (frame === undefined) return false;
       this.#handleFrame(frame);
     }
@@ -398,6 +413,7 @@ export class ServerConnection implements ClientConnection, Stranger {
   #handleFrame(frame: Buffer): void {
     const reservedBytes = this.#reservedBytes;
     this.#reservedBytes = 0;
+    this.#deferredFrame = undefined;
     this.#timeouts.endRequest();
     const isBeforeLogin = this.#awaitsLogin;
     let response: ResponseOrPromise;
@@ -406,6 +422,12 @@ export class ServerConnection implements ClientConnection, Stranger {
     } catch (error) {
       response = this.#handleRequestError(error);
     }
+    if (this.#decoded?.isWaiting) {
+      this.#reservedBytes = reservedBytes;
+      this.#deferredFrame = frame;
+      return;
+    }
+    const decodedBytes = this.#decoded?.start() ?? 0;
     if (response instanceof Promise) {
       const queued = this.#responses.addRequest();
       const size = frame.length;
@@ -415,6 +437,7 @@ export class ServerConnection implements ClientConnection, Stranger {
       const complete = (settled: RawResponse) => {
         if (isBeforeLogin) this.#loginRequestBytes -= size;
         else this.#releaseRequest(size, disposable);
+        this.#decoded?.markResponded(decodedBytes);
         this.#completeResponse(queued, settled);
       };
       response.then(complete, (error) => complete(this.#handleRequestError(error)));
@@ -422,6 +445,7 @@ export class ServerConnection implements ClientConnection, Stranger {
     }
     if (reservedBytes > 0) this.#releaseRequest(frame.length, this.#owner.isDisposable(frame) ? frame : undefined);
     if (response === 'close') this.#isEnding = true;
+    this.#decoded?.markResponded(decodedBytes);
     this.#responses.addResponse(response);
   }
 
@@ -436,7 +460,10 @@ export class ServerConnection implements ClientConnection, Stranger {
   }
 
   #completeResponse(queued: QueuedResponse, response: RawResponse): void {
-    if (this.#state !== 'kafka') return;
+    if (this.#state !== 'kafka') {
+      this.#decoded?.releaseResponded();
+      return;
+    }
     if (response === 'close') this.#isEnding = true;
     // Several responses may complete at the same time, for example after an fsync. Send them in one write.
     if (!this.#responses.complete(queued, response) || this.#flushScheduled) return;
@@ -496,6 +523,8 @@ export class ServerConnection implements ClientConnection, Stranger {
     this.#releaseReservation();
     this.#countUnsentBytes(0);
     this.#memory.logins.update(this, 0);
+    // Requests in progress keep their memory, but not for ever: a JoinGroup waits for its group even without its connection.
+    if (this.#decoded?.close()) this.#owner.clock.after(this.#limits.contendedTimeoutMs, () => this.#decoded!.releaseAll());
     for (const callback of this.#closeCallbacks.splice(0)) callback();
   }
 }

@@ -10,9 +10,9 @@ const maxUnauthenticated = 64;
 const authenticationApis: ReadonlySet<number> = new Set([apiVersions.key, saslHandshake.key, saslAuthenticate.key]);
 
 /**
- * Connections above the connection limit (`max.connections`, or the limit of open files). Only other brokers can use them, so that clients
- * with many connections cannot disconnect the brokers of a cluster from each other. Apache Kafka also accepts connections of brokers above
- * the limit.
+ * Connections above the connection limit (`max.connections`, or the limit of open files). They can only authenticate. Other brokers then
+ * stay, so that clients with many connections cannot disconnect the brokers of a cluster from each other. Apache Kafka also accepts
+ * connections of brokers above the limit. A client stays only if it can take the place of a connection without a login.
  */
 export class SurplusConnections {
   readonly #unauthenticated = new Set<ServerConnection>();

@@ -40,7 +40,7 @@ const memoryUsed = defineGauge(
   'kafkalite_request_memory_used_bytes',
   'broker',
   ['use'],
-  'Memory in use for Kafka requests, Kafka responses, HTTP bodies and decompression. A client that reads slowly increases the memory for responses.',
+  'Memory in use for Kafka requests, their decoded lists, Kafka responses, HTTP bodies and decompression. A client that reads slowly increases the memory for responses.',
 );
 const memoryLimit = defineGauge(
   'kafkalite_request_memory_limit_bytes',
@@ -108,7 +108,7 @@ function collectServerMetrics({ telemetry, samples }: ScrapeContext): void {
   samples.set(failedLogins, failed);
   samples.set(expiredSessions, expired);
   for (const [listener, expiresAt] of telemetry.connections.certificateExpiry) samples.set(certificateExpiry, expiresAt / 1000, listener);
-  for (const use of ['requests', 'responses', 'http', 'decompression'] as const) {
+  for (const use of ['requests', 'decoded', 'responses', 'http', 'decompression'] as const) {
     const { usedBytes, limitBytes, waitingCount } = memory[use];
     samples.set(memoryUsed, usedBytes, use);
     samples.set(memoryLimit, limitBytes, use);

@@ -1,0 +1,85 @@
+import type { MemoryAccount } from './memory-budget.ts';
+
+/**
+ * The memory that the requests of one connection decode to. A request holds it from decoding until the client has received the response,
+ * because the response has an item for each element of the request.
+ */
+export class DecodedMemory {
+  readonly #account: MemoryAccount;
+  readonly #onReserved: () => void;
+  /** Reserved for the next request. */
+  #nextBytes = 0;
+  /** Held by requests that have started, including `#respondedBytes`. */
+  #startedBytes = 0;
+  /** Held by requests whose responses are ready. */
+  #respondedBytes = 0;
+  #cancelReservation: (() => void) | undefined;
+  /** When a check first saw that this connection has released nothing while others wait. */
+  #blockingSince: number | undefined;
+
+  constructor(account: MemoryAccount, onReserved: () => void) {
+    this.#account = account;
+    this.#onReserved = onReserved;
+  }
+
+  get isWaiting(): boolean {
+    return this.#cancelReservation !== undefined;
+  }
+
+  /** Reserves memory for the next request. Returns false if the request must wait for `onReserved`. After that, it returns true. */
+  reserve(decodedBytes: number): boolean {
+    if (this.#nextBytes > 0) return true;
+    // The largest requests run one at a time, but must leave room for smaller ones.
+    const bytes = Math.min(decodedBytes, this.#account.limitBytes / 2);
+    this.#cancelReservation = this.#account.reserve(bytes, () => {
+      if (!this.isWaiting) return;
+      this.#cancelReservation = undefined;
+      this.#nextBytes = bytes;
+      this.#onReserved();
+    });
+    if (!this.isWaiting) this.#nextBytes = bytes;
+    return !this.isWaiting;
+  }
+
+  /** Called when a request has started. @returns its reserved bytes, for {@link markResponded} */
+  start(): number {
+    const bytes = this.#nextBytes;
+    this.#nextBytes = 0;
+    this.#startedBytes += bytes;
+    return bytes;
+  }
+
+  markResponded(bytes: number): void {
+    this.#respondedBytes = Math.min(this.#respondedBytes + bytes, this.#startedBytes);
+  }
+
+  /** Called when the client has received all responses that are ready. */
+  releaseResponded(): void {
+    if (this.#respondedBytes === 0) return;
+    this.#account.release(this.#respondedBytes);
+    this.#startedBytes -= this.#respondedBytes;
+    this.#respondedBytes = 0;
+    this.#blockingSince = undefined;
+  }
+
+  /** Returns for how many milliseconds other connections have waited for the memory of this one. Called once per second. */
+  measureBlocking(now: number): number {
+    const isBlocking = this.#startedBytes + this.#nextBytes > 0 && this.#account.waitingCount > (this.isWaiting ? 1 : 0);
+    this.#blockingSince = isBlocking ? (this.#blockingSince ?? now) : undefined;
+    return now - (this.#blockingSince ?? now);
+  }
+
+  /** Called when the connection is closed. @returns whether requests in progress still hold memory */
+  close(): boolean {
+    this.#cancelReservation?.();
+    this.#cancelReservation = undefined;
+    this.markResponded(this.start());
+    this.releaseResponded();
+    return this.#startedBytes > 0;
+  }
+
+  releaseAll(): void {
+    this.markResponded(this.#startedBytes);
+    this.releaseResponded();
+  }
+}
