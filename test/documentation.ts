@@ -83,7 +83,7 @@ function renderDifferences(): string {
     'not in this table, and for every row that it does not observe. A request that Apache Kafka accepts is refused only to protect data or security.',
     'Messages, ids, addresses and sizes are not compared, nor are [unsupported APIs](apis.md).',
     '',
-    'Brokers also use [protocol extensions](protocol-extensions.md) that Apache Kafka does not have.',
+    'Brokers also use [protocol extensions](protocol-extensions.md) and [limits](limits.md) that Apache Kafka does not have.',
     '',
     '| here | Apache Kafka | because |',
     '|---|---|---|',
