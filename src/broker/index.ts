@@ -9,5 +9,6 @@ export { recoverCluster } from './membership/recover-cluster.ts';
 export type { HandlerResult } from './requests/handler.ts';
 export type { InterceptedRequest, Interceptor } from './requests/interceptor.ts';
 export type { LocalCluster } from './requests/local-cluster.ts';
+export type { Outcome } from './requests/request.ts';
 export type { RequestLatency } from './requests/request-latencies.ts';
 export type { Telemetry } from './telemetry.ts';

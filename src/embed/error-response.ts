@@ -1,7 +1,6 @@
 import type { HandlerResult, InterceptedRequest } from '#broker';
 import type { Api, ErrorName, KafkaError } from '#protocol';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
-import type { ResponseOrPromise } from '#transport';
 
 type RequestFields = Readonly<Record<string, unknown>>;
 
@@ -24,37 +23,36 @@ export function topicsInRequest(request: unknown, nameOf: (topicId: string) => s
  * Creates a response whose error fields contain the injected error. If `topic` is given, only this topic gets the error, and the broker
  * executes the rest of the request.
  */
-export function createErrorResponse(
+export async function createErrorResponse(
   received: InterceptedRequest,
   error: KafkaError,
   topic: string | undefined,
   nameOf: (topicId: string) => string | undefined,
-): ResponseOrPromise {
+): Promise<HandlerResult<Api>> {
   const { api, request } = received;
   const isAffected = (item: unknown) => topic === undefined || topicNameIn(item, nameOf) === topic;
   if (api.name === 'Metadata') return serveMetadataWithError(received, error, isAffected);
   const [failing, rest] = splitRequest(request as RequestFields, isAffected);
   const response =
     api.name === 'Fetch' ? createFetchErrorResponse(failing as unknown as FetchRequest, error) : received.failed(failing as never, error);
-  if (topic === undefined || !hasTopics(rest)) return received.encode(response as HandlerResult<Api>);
-  return received.execute(rest as never).then((served) => received.encode(mergeResponses(served, response as HandlerResult<Api>)));
+  if (topic === undefined || !hasTopics(rest)) return response;
+  return mergeResponses(await received.serve(rest), response);
 }
 
 /**
  * Injects an error into a Metadata response. Only the affected topics get the error. The response still contains the brokers, because
  * clients need their addresses to retry.
  */
-function serveMetadataWithError(
+async function serveMetadataWithError(
   received: InterceptedRequest,
   error: KafkaError,
   isAffected: (item: unknown) => boolean,
-): ResponseOrPromise {
-  return received.execute(received.request).then((response) => {
-    if (response === null || response === 'close') return response;
-    const { topics } = response as unknown as { topics: readonly RequestFields[] };
-    const marked = topics.map((topic) => (isAffected(topic) ? { ...topic, errorCode: error.errorName, partitions: [] } : topic));
-    return received.encode({ ...(response as object), topics: marked } as never);
-  });
+): Promise<HandlerResult<Api>> {
+  const response = await received.serve();
+  if (response === null || response === 'close') return response;
+  const { topics } = response as { topics: readonly RequestFields[] };
+  const marked = topics.map((topic) => (isAffected(topic) ? { ...topic, errorCode: error.errorName, partitions: [] } : topic));
+  return { ...(response as object), topics: marked };
 }
 
 const fetchSessionErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([

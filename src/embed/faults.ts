@@ -1,8 +1,8 @@
-import type { InterceptedRequest, Interceptor } from '#broker';
+import type { InterceptedRequest, Interceptor, Outcome } from '#broker';
 import { type Clock, sleep } from '#platform';
 import { KafkaError } from '#protocol';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
-import type { ClientConnection, ResponseOrPromise } from '#transport';
+import type { ClientConnection } from '#transport';
 import { createErrorResponse, topicsInRequest } from './error-response.ts';
 import { ActiveFault, type Fault, type Injection } from './fault.ts';
 import { type RecordedRequest, type RequestFilter, RequestRecorder } from './recorded-requests.ts';
@@ -47,7 +47,7 @@ export class FaultInjector {
     return (received) => this.#intercept(broker, received);
   }
 
-  #intercept(broker: number, received: InterceptedRequest): ResponseOrPromise {
+  #intercept(broker: number, received: InterceptedRequest): Outcome {
     const isFromBroker = this.#isBroker(received.clientId);
     if (isFromBroker && this.#injections.length === 0) return received.serve();
     const topics = isFromBroker && received.api.name === 'Fetch' ? [] : topicsInRequest(received.request, this.#nameOf);
@@ -68,7 +68,7 @@ export class FaultInjector {
     activeFaults: readonly ActiveFault[],
     delayMs: number,
     earlierRequest: Promise<unknown> | undefined,
-  ): ResponseOrPromise {
+  ): Outcome {
     let settle = () => {};
     const thisRequest = new Promise<void>((resolve) => {
       settle = resolve;
@@ -87,7 +87,7 @@ export class FaultInjector {
     return response;
   }
 
-  #applyFault(received: InterceptedRequest, activeFaults: readonly ActiveFault[]): ResponseOrPromise {
+  #applyFault(received: InterceptedRequest, activeFaults: readonly ActiveFault[]): Outcome {
     const fault = activeFaults.find(({ fault: { drop, error } }) => (drop ?? false) !== false || error !== undefined)?.fault;
     if (fault === undefined) return received.serve();
     if (fault.drop === true) return 'close';

@@ -42,6 +42,8 @@ export interface ClientConnection {
   requests?: RequestCounts;
   /** The SASL session or certificate that has proven {@link principal}. While it is invalid, responses must not contain records. */
   login?: LiveLogin | undefined;
+  /** Resolves when the last request that later ones must not overtake has taken effect. Undefined if there is none. */
+  pausedWork?: Promise<void> | undefined;
   readonly closed: boolean;
   /** Whether responses to this client may contain file ranges. False for example with TLS. */
   readonly sendsFiles: boolean;

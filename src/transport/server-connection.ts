@@ -59,6 +59,7 @@ export class ServerConnection implements ClientConnection, Stranger {
   certificateUser: string | undefined;
   clientSoftware?: { name: string; version: string };
   requests?: RequestCounts;
+  pausedWork: Promise<void> | undefined;
   readonly #connection: Connection;
   readonly #owner: ServerConnectionOwner;
   readonly #limits: ServerLimits;

@@ -30,7 +30,7 @@ export const controllerHandlers = controllerApis.map((definition) => {
   const options = {
     versions,
     ...(access === 'broker' && sender !== 'client' ? { access, sender } : { access: access as Exclude<Access, 'broker'> }),
-    ...(sender === 'client' && { location: 'controller' as const, hasLongResponse: true }),
+    ...(sender === 'client' && { location: 'controller' as const }),
     ...(api.key === incrementalAlterConfigs.key && { isLocal: isForLoggers as (request: unknown) => boolean }),
     ...(failed && { failed }),
   };

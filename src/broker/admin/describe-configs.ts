@@ -22,7 +22,6 @@ export const handleDescribeConfigs = handler(
   {
     versions: '1-4',
     access: 'per resource',
-    hasLongResponse: true,
     afterCatchUp: true,
     failed: (request, error) => ({
       throttleTimeMs: 0,

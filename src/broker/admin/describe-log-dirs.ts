@@ -12,7 +12,6 @@ export const handleDescribeLogDirs = handler(
   {
     versions: '1-5',
     access: 'describe cluster',
-    hasLongResponse: true,
     // DescribeLogDirs responses below version 3 have no top-level error code. Clients interpret an empty one as a missing authorization.
     failed: (_, { errorName: errorCode }, apiVersion) => ({
       throttleTimeMs: 0,

@@ -13,7 +13,6 @@ export const handleDescribeProducers = handler(
   {
     versions: '0',
     access: 'per resource',
-    hasLongResponse: true,
     failed: (request, error) => ({
       throttleTimeMs: 0,
       topics: request.topics.map(({ name, partitionIndexes }) => ({

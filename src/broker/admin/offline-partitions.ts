@@ -10,7 +10,7 @@ type DescribedReplica = ResponseInput<typeof describeReplicas>['replicas'][numbe
 /** DescribeReplicas: the records that this broker has of partitions without a leader. */
 export const handleDescribeReplicas = handler(
   describeReplicas,
-  { versions: '0', access: 'describe cluster', afterCatchUp: true, hasLongResponse: true },
+  { versions: '0', access: 'describe cluster', afterCatchUp: true },
   async ({ partitions }, _context, dependencies: AdminDependencies) => {
     const { clock, image, nodeId } = dependencies;
     if (new Set(partitions.map(({ topicId, partition }) => `${topicId}/${partition}`)).size < partitions.length)

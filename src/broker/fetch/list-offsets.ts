@@ -27,7 +27,6 @@ export const handleListOffsets = handler(
   {
     versions: '1-11',
     access: 'per resource',
-    hasLongResponse: true,
     failed: (request, error) => ({
       topics: request.topics.map(({ name, partitions }) => ({
         name,

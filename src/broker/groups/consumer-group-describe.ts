@@ -14,7 +14,6 @@ export const handleConsumerGroupDescribe = handler(
   {
     versions: '0-1',
     access: 'per resource',
-    hasLongResponse: true,
     afterCatchUp: true,
     failed: (request, error) => ({ throttleTimeMs: 0, groups: request.groupIds.map((groupId) => groupErrorResponse(groupId, error)) }),
   },

@@ -13,7 +13,6 @@ export const handleDescribeGroups = handler(
   {
     versions: '0-6',
     access: 'per resource',
-    hasLongResponse: true,
     failed: (request, error, apiVersion) => ({
       throttleTimeMs: 0,
       groups: request.groups.map((groupId) => groupErrorResponse(groupId, error, apiVersion)),

@@ -8,7 +8,6 @@ export const handleListGroups = handler(
   {
     versions: '0-5',
     access: 'per resource',
-    hasLongResponse: true,
     afterCatchUp: true,
     failed: (_, error) => ({ throttleTimeMs: 0, errorCode: error.errorName, groups: [] }),
   },

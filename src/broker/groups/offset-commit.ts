@@ -18,7 +18,6 @@ export const handleOffsetCommit = handler(
   {
     versions: '2-10',
     access: 'per resource',
-    hasLongResponse: 'to long requests',
     failed: (request, error) => ({
       throttleTimeMs: 0,
       topics: request.topics.map((topic) => topicErrorResponse(topic, convertCommitError(error.errorName))),

@@ -15,7 +15,6 @@ export const handleOffsetFetch = handler(
   {
     versions: '1-10',
     access: 'per resource',
-    hasLongResponse: true,
     failed: (request, error, apiVersion) =>
       apiVersion >= 8
         ? { groups: request.groups.map(({ groupId }) => ({ groupId, topics: [], errorCode: error.errorName })) }

@@ -1,20 +1,19 @@
 import { AssertionError } from 'node:assert/strict';
 import { isInternalTopic } from '#metadata';
-import type { Clock, Logger } from '#platform';
-import { awaitLater } from '#platform';
-import { asKafkaError, type ErrorName, expectedEndOffsetOf, KafkaError, RecordBatch, type ResponseInput } from '#protocol';
+import { type Clock, type Logger, type Task } from '#platform';
+import { asKafkaError, expectedEndOffsetOf, KafkaError, RecordBatch, type ResponseInput } from '#protocol';
 import { type ProduceRequest, produce } from '#protocol/apis/produce.ts';
-import type { AppendResult, LocalPartitions, Partition, TopicTraffic, TransactionVerification } from '#replication';
-import type { ClientConnection } from '#transport';
+import type { AppendResult, LocalPartitions, Partition, TransactionVerification, ValidatedBatch } from '#replication';
 import type { Context } from '../requests/handler.ts';
 import { type HandlerResult, handler } from '../requests/handler.ts';
 import type { AdvertisedBrokers } from '../requests/leader-hints.ts';
 import { currentLeaderOf, nodeEndpointsOf } from '../requests/leader-hints.ts';
+import { andThen } from '../requests/request.ts';
+import { runInOrder } from '../requests/run-in-order.ts';
 import { resolveTopic } from '../topics/topics.ts';
 import type { TransactionVerifier } from '../transactions/transaction-verifier.ts';
-import { runBeforeLaterAppends, validateAndAppend } from './append-order.ts';
-import type { BatchValidator } from './batch-validator.ts';
-import { listInvalidRecords } from './record-errors.ts';
+import type { BatchSource, BatchValidator } from './batch-validator.ts';
+import { InvalidRecordsError, maxListedRecords } from './record-errors.ts';
 
 export interface ProduceDependencies extends AdvertisedBrokers {
   readonly clock: Clock;
@@ -25,15 +24,14 @@ export interface ProduceDependencies extends AdvertisedBrokers {
 }
 
 type RequestedTopic = ProduceRequest['topicData'][number];
-type RequestedPartition = RequestedTopic['partitionData'][number];
 type ProduceResponseInput = ResponseInput<typeof produce>;
-type PartitionResponse = ProduceResponseInput['responses'][number]['partitionResponses'][number];
+type PartitionInput = ProduceResponseInput['responses'][number]['partitionResponses'][number];
+type PartitionResponse = { -readonly [Name in keyof PartitionInput]: PartitionInput[Name] };
 
 /**
  * Produce: appends record batches. The handler appends all batches before it waits for an fsync or for followers, so that pipelined
- * requests keep their order. Two kinds of batches are appended later. The first batch of a transaction in a partition waits until the
- * transaction coordinator has verified the partition. Later batches of the transaction wait for it. A large compressed batch waits until it
- * was validated in the background. Later batches of the connection wait for it.
+ * requests keep their order. Only the first batch of a transaction in a partition is appended later, when the transaction coordinator has
+ * verified the partition. Later batches of the transaction wait for it.
  */
 export const handleProduce = handler(
   produce,
@@ -61,118 +59,145 @@ export const handleProduce = handler(
     if (request.acks < -1 || request.acks > 1) {
       throw new KafkaError('INVALID_REQUIRED_ACKS', `acks must be -1 (all), 0 or 1, not ${request.acks}`);
     }
-    const { connection } = context.caller;
-    const partitionCount = request.topicData.reduce((sum, { partitionData }) => sum + partitionData.length, 0);
-    if (partitionCount > maxPartitionsAtOnce)
-      return runBeforeLaterAppends(connection, () => appendInTimeSlices(request, context, dependencies));
-    const started = request.topicData.map((topic) => ({
-      topic,
-      partitions: topic.partitionData.map((requested) => appendToPartition(topic, requested, request, context, dependencies, connection)),
-    }));
-    return respondWhenCommitted(started, request, context, dependencies);
+    const appends = new Appends(request, context, dependencies);
+    return andThen(runInOrder(appends.appendAll(), context.caller, dependencies.clock.scheduler), () => appends.respondWhenCommitted());
   },
 );
 
-/** Maximum number of partitions in a request that is processed in a single turn of the event loop. */
-const maxPartitionsAtOnce = 500;
+/** The appends of one request. Each of them fills in its part of the response. */
+class Appends implements BatchSource {
+  readonly #request: ProduceRequest;
+  readonly #context: Context;
+  readonly #dependencies: ProduceDependencies;
+  readonly #responses: ProduceResponseInput['responses'][number][] = [];
+  readonly #commits: Promise<void>[] = [];
+  readonly #failures: { readonly topic: RequestedTopic; readonly response: PartitionResponse }[] = [];
+  #listedRecords = 0;
 
-async function appendInTimeSlices(
-  request: ProduceRequest,
-  context: Context,
-  dependencies: ProduceDependencies,
-): Promise<HandlerResult<typeof produce>> {
-  const { scheduler } = dependencies.clock;
-  const started: TopicAppends[] = [];
-  for (const topic of request.topicData) {
-    const partitions: PartitionAppend[] = [];
-    for (const requested of topic.partitionData) {
-      // Pass no connection. Otherwise, the batches would wait for the end of their own request.
-      const partition = appendToPartition(topic, requested, request, context, dependencies, undefined);
-      partitions.push(partition);
-      if (partition.committed !== undefined) awaitLater(watchCommit(partition, request, dependencies));
-      const pause = scheduler.pause();
-      if (pause !== undefined) await pause;
-    }
-    started.push({ topic, partitions });
+  constructor(request: ProduceRequest, context: Context, dependencies: ProduceDependencies) {
+    this.#request = request;
+    this.#context = context;
+    this.#dependencies = dependencies;
   }
-  return respondWhenCommitted(started, request, context, dependencies);
-}
 
-function respondWhenCommitted(
-  started: readonly TopicAppends[],
-  request: ProduceRequest,
-  context: Context,
-  dependencies: ProduceDependencies,
-): HandlerResult<typeof produce> | Promise<HandlerResult<typeof produce>> {
-  const respond = () =>
-    request.acks === 0 ? respondWithoutAcks(started, context, dependencies) : buildResponse(started, context, dependencies);
-  const waiting: PartitionAppend[] = [];
-  for (const { partitions } of started) for (const partition of partitions) if (partition.committed !== undefined) waiting.push(partition);
-  if (waiting.length === 0) return respond();
-  const commits = waiting.map((partition) => watchCommit(partition, request, dependencies));
-  return (commits.length === 1 ? commits[0]! : Promise.all(commits)).then(respond);
-}
+  *appendAll(): Task<void> {
+    for (const topic of this.#request.topicData) {
+      const partitionResponses: PartitionResponse[] = [];
+      this.#responses.push({ name: topic.name, topicId: topic.topicId, partitionResponses });
+      for (const { index, records } of topic.partitionData) {
+        const response: PartitionResponse = { index, errorCode: 'NONE', baseOffset: -1n, logAppendTimeMs: -1n, logStartOffset: -1n };
+        partitionResponses.push(response);
+        let partition: Partition | undefined;
+        const fail = (error: unknown) => this.#fail(topic, partition, response, error);
+        try {
+          partition = this.#findLeader(topic, index);
+          const batch = yield* this.#dependencies.batchValidator.validate(records, partition.log.config, this);
+          const appended = this.#append(partition, batch);
+          const committed = andThen(appended, (result) => report(result, response));
+          if (committed !== undefined) this.#commits.push(committed.catch(fail));
+        } catch (error) {
+          fail(error);
+        }
+        yield;
+      }
+    }
+  }
 
-interface TopicAppends {
-  readonly topic: RequestedTopic;
-  readonly partitions: readonly PartitionAppend[];
-}
+  respondWhenCommitted(): HandlerResult<typeof produce> | Promise<HandlerResult<typeof produce>> {
+    const commits = this.#commits;
+    if (commits.length === 0) return this.#respond();
+    return (commits.length === 1 ? commits[0]! : Promise.all(commits)).then(() => this.#respond());
+  }
 
-interface PartitionAppend {
-  readonly index: number;
-  /** Traffic counters of the topic; undefined if this broker does not lead the partition. */
-  readonly traffic: TopicTraffic | undefined;
-  committed: Promise<void> | undefined;
-  response: PartitionResponse;
-}
+  get apiVersion(): number {
+    return this.#context.apiVersion;
+  }
 
-function appendToPartition(
-  topic: RequestedTopic,
-  requested: RequestedPartition,
-  request: ProduceRequest,
-  context: Context,
-  dependencies: ProduceDependencies,
-  connection: ClientConnection | undefined,
-): PartitionAppend {
-  const { index } = requested;
-  let traffic: TopicTraffic | undefined;
-  try {
+  onLogAppendTime(): void {
+    const { remote } = this.#context.caller;
+    this.#dependencies.log.warn({ remote }, 'a producer has set the timestamp type LogAppendTime; the type of the topic applies instead');
+  }
+
+  #findLeader({ name: requestedName, topicId }: RequestedTopic, index: number): Partition {
+    const { apiVersion, caller } = this.#context;
     const { name, id } = resolveTopic(
       'write',
-      { name: topic.name, topicId: topic.topicId, byId: context.apiVersion >= 13 },
-      context.caller,
-      dependencies.image(),
+      { name: requestedName, topicId, byId: apiVersion >= 13 },
+      caller,
+      this.#dependencies.image(),
     );
     // Only coordinators append to internal topics. Records of clients could corrupt the state of the coordinators.
     if (isInternalTopic(name)) throw new KafkaError('INVALID_TOPIC_EXCEPTION', `clients cannot write to the internal topic ${name}`);
-    const partition = dependencies.partitions.leader(name, index, -1, id);
-    traffic = partition.traffic;
-    traffic.produceRequests++;
-    const timeoutMs = Math.max(request.timeoutMs, 1);
-    const source = { apiVersion: context.apiVersion, onLogAppendTime: () => warnAboutTimestampType(context, dependencies) };
-    const appended = validateAndAppend(
-      connection,
-      () => dependencies.clock.scheduler.run(dependencies.batchValidator.validate(requested.records, partition.log.config, source)),
-      (records) => {
-        authorizeAgain(name, context);
-        const batch = new RecordBatch(records);
-        if (batch.isTransactional)
-          return partition.appendTransactional(
-            records,
-            request.acks,
-            timeoutMs,
-            buildVerification(name, index, batch, request, context, dependencies),
-          );
-        if (batch.baseOffset !== 0n) checkCondition(partition, batch);
-        return partition.append(records, request.acks, timeoutMs);
-      },
-    );
-    if (appended instanceof Promise) return appendLater(index, traffic, appended);
-    return { index, traffic, committed: appended.committed, response: successResponse(index, appended.info) };
-  } catch (error) {
-    if (traffic !== undefined) traffic.failedProduceRequests++;
-    return { index, traffic, committed: undefined, response: partitionErrorResponse(index, error, request, dependencies) };
+    const partition = this.#dependencies.partitions.leader(name, index, -1, id);
+    partition.traffic.produceRequests++;
+    return partition;
   }
+
+  #append(partition: Partition, records: ValidatedBatch): AppendResult | Promise<AppendResult> {
+    const { topic, index } = partition;
+    const { acks } = this.#request;
+    const timeoutMs = Math.max(this.#request.timeoutMs, 1);
+    authorizeAgain(topic, this.#context);
+    const batch = new RecordBatch(records);
+    if (batch.isTransactional) {
+      const verification = buildVerification(topic, index, batch, this.#request, this.#context, this.#dependencies);
+      return partition.appendTransactional(records, acks, timeoutMs, verification);
+    }
+    if (batch.baseOffset !== 0n) checkCondition(partition, batch);
+    return partition.append(records, acks, timeoutMs);
+  }
+
+  /** Puts an error into the response. The base offset stays, as in Kafka, because an appended batch may still be committed later. */
+  #fail(topic: RequestedTopic, partition: Partition | undefined, response: PartitionResponse, error: unknown): void {
+    if (error instanceof AssertionError) throw error;
+    if (partition !== undefined) partition.traffic.failedProduceRequests++;
+    this.#failures.push({ topic, response });
+    Object.assign(response, { errorCode: 'UNKNOWN_SERVER_ERROR', logAppendTimeMs: -1n, logStartOffset: -1n });
+    if (error instanceof KafkaError) Object.assign(response, { errorCode: error.errorName, errorMessage: error.message });
+    else
+      this.#dependencies.log.error(
+        { error: String(error), stack: (error as Error)?.stack },
+        'could not append a record batch of a produce request',
+      );
+    if (!(error instanceof InvalidRecordsError)) return;
+    // The response lists the invalid records (KIP-467).
+    const listed = error.recordErrors.slice(0, maxListedRecords - this.#listedRecords);
+    this.#listedRecords += listed.length;
+    response.recordErrors = listed.map(({ batchIndex, message }) => ({ batchIndex, batchIndexErrorMessage: message }));
+  }
+
+  #respond(): HandlerResult<typeof produce> {
+    const [failure] = this.#failures;
+    if (this.#request.acks !== 0) return { responses: this.#responses, nodeEndpoints: failure === undefined ? [] : this.#addLeaderHints() };
+    if (failure === undefined) return null;
+    // With acks=0 there is no response. As in Kafka, closing the connection tells the producer about the error.
+    const { index: partition, errorCode: error } = failure.response;
+    const fields = { topic: failure.topic.name, partition, error, remote: this.#context.caller.remote };
+    this.#dependencies.log.debug(fields, 'a produce request with acks=0 failed, closing the connection');
+    return 'close';
+  }
+
+  /** Names the current leader of each partition that this broker does not lead (KIP-951). Returns the addresses of these leaders. */
+  #addLeaderHints() {
+    const { apiVersion } = this.#context;
+    const leaderIds: number[] = [];
+    for (const { topic, response } of this.#failures) {
+      if (response.errorCode !== 'NOT_LEADER_OR_FOLLOWER' || apiVersion < 10) continue;
+      const leader = currentLeaderOf(topic, response.index, apiVersion >= 13, this.#dependencies.image());
+      if (leader === undefined) continue;
+      response.currentLeader = leader;
+      leaderIds.push(leader.leaderId);
+    }
+    return nodeEndpointsOf(leaderIds, this.#dependencies);
+  }
+}
+
+/** Puts the offsets of an append into the response. Returns the promise that the response must wait for. */
+function report({ info, committed }: AppendResult, response: PartitionResponse): AppendResult['committed'] {
+  response.baseOffset = info.firstOffset;
+  response.logAppendTimeMs = BigInt(info.logAppendTimeMs);
+  response.logStartOffset = info.logStartOffset;
+  return committed;
 }
 
 /**
@@ -183,10 +208,6 @@ function appendToPartition(
 function authorizeAgain(topic: string, { caller }: Context): void {
   if (!caller.hasValidLogin) throw new KafkaError('NOT_ENOUGH_REPLICAS', 'the login ended before the batch was appended; log in again');
   caller.authorize('write', { topic });
-}
-
-function warnAboutTimestampType({ caller }: Context, { log }: ProduceDependencies): void {
-  log.warn({ remote: caller.remote }, 'a producer has set the timestamp type LogAppendTime; the type of the topic applies instead');
 }
 
 /**
@@ -254,101 +275,4 @@ function convertVerificationError(error: KafkaError, apiVersion: number): KafkaE
   }
   // Producers of all versions retry after NOT_ENOUGH_REPLICAS, without refreshing their metadata.
   return new KafkaError('NOT_ENOUGH_REPLICAS', `could not verify that the partition was added to the transaction; retry: ${message}`);
-}
-
-/** Response for a batch that is appended later: a large batch, or one that the transaction coordinator must verify first. */
-function appendLater(index: number, traffic: TopicTraffic, appended: Promise<AppendResult>): PartitionAppend {
-  const started: PartitionAppend = { index, traffic, committed: undefined, response: { index, errorCode: 'NONE', baseOffset: -1n } };
-  started.committed = appended.then(({ info, committed }) => {
-    started.response = successResponse(index, info);
-    return committed;
-  });
-  return started;
-}
-
-function successResponse(index: number, info: AppendResult['info']): PartitionResponse {
-  return {
-    index,
-    errorCode: 'NONE',
-    baseOffset: info.firstOffset,
-    logAppendTimeMs: BigInt(info.logAppendTimeMs),
-    logStartOffset: info.logStartOffset,
-    recordErrors: [],
-    errorMessage: null,
-  };
-}
-
-function partitionErrorResponse(index: number, error: unknown, request: ProduceRequest, { log }: ProduceDependencies): PartitionResponse {
-  let errorName: ErrorName = 'UNKNOWN_SERVER_ERROR';
-  if (error instanceof AssertionError) throw error;
-  if (error instanceof KafkaError) errorName = error.errorName;
-  else log.error({ error: String(error), stack: (error as Error)?.stack }, 'could not append a record batch of a produce request');
-  return {
-    index,
-    errorCode: errorName,
-    baseOffset: -1n,
-    logAppendTimeMs: -1n,
-    logStartOffset: -1n,
-    recordErrors: listInvalidRecords(error, request),
-    errorMessage: error instanceof KafkaError ? error.message : null,
-  };
-}
-
-/**
- * Returns no response, because the producer uses acks=0. If an append failed, closes the connection, as in Kafka, to tell the producer
- * about the error.
- */
-function respondWithoutAcks(started: readonly TopicAppends[], { caller }: Context, { log }: ProduceDependencies): null | 'close' {
-  for (const { topic, partitions } of started) {
-    for (const { response } of partitions) {
-      if (response.errorCode === 'NONE') continue;
-      const { errorCode: error, index: partition } = response;
-      log.debug(
-        { topic: topic.name, partition, error, remote: caller.remote },
-        'a produce request with acks=0 failed, closing the connection',
-      );
-      return 'close';
-    }
-  }
-  return null;
-}
-
-/**
- * Starts {@link waitUntilCommitted}, and forgets the original promise. If the append fails, that promise would keep the error with its list
- * of invalid records in memory until all batches of the request are complete.
- */
-function watchCommit(started: PartitionAppend, request: ProduceRequest, dependencies: ProduceDependencies): Promise<void> {
-  started.committed = waitUntilCommitted(started, request, dependencies);
-  return started.committed;
-}
-
-/**
- * Waits until the batch is committed. If this fails, the response contains the error and the base offset, as in Kafka, because the appended
- * batch may still be committed later.
- */
-async function waitUntilCommitted(started: PartitionAppend, request: ProduceRequest, dependencies: ProduceDependencies): Promise<void> {
-  try {
-    await started.committed;
-  } catch (error) {
-    if (started.traffic !== undefined) started.traffic.failedProduceRequests++;
-    started.response = { ...partitionErrorResponse(started.index, error, request, dependencies), baseOffset: started.response.baseOffset };
-  }
-}
-
-/** Builds the response. For partitions that this broker does not lead, it contains the current leader. */
-function buildResponse(started: readonly TopicAppends[], { apiVersion }: Context, dependencies: ProduceDependencies): ProduceResponseInput {
-  const leaders = new Set<number>();
-  const hinted = (topic: RequestedTopic, response: PartitionResponse): PartitionResponse => {
-    if (response.errorCode !== 'NOT_LEADER_OR_FOLLOWER' || apiVersion < 10) return response;
-    const currentLeader = currentLeaderOf(topic, response.index, apiVersion >= 13, dependencies.image());
-    if (currentLeader === undefined) return response;
-    leaders.add(currentLeader.leaderId);
-    return { ...response, currentLeader };
-  };
-  const responses = started.map(({ topic, partitions }) => ({
-    name: topic.name,
-    topicId: topic.topicId,
-    partitionResponses: partitions.map(({ response }) => hinted(topic, response)),
-  }));
-  return { responses, throttleTimeMs: 0, ...(leaders.size === 0 ? {} : { nodeEndpoints: nodeEndpointsOf(leaders, dependencies) }) };
 }

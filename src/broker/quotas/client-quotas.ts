@@ -1,16 +1,13 @@
 import { type ClientQuotasImage, type EffectiveConfigs, emptyImage, type MetadataImage } from '#metadata';
 import { type Clock, TokenBucket } from '#platform';
-import { type Api, decodeResponse } from '#protocol';
+import type { Api } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
-import { produce } from '#protocol/apis/produce.ts';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
-import type { ClientConnection } from '#transport';
 import type { Caller } from '../requests/caller.ts';
 import { ConnectionRates } from './connection-rates.ts';
 import { ControllerMutations } from './controller-mutations.ts';
 import { HostQuotas, type HostQuotasOptions } from './host-quotas.ts';
-import { MeteredRequest } from './metered-request.ts';
 import { Quota, type QuotaUse } from './quota.ts';
 import { WindowedRate } from './windowed-rate.ts';
 
@@ -82,21 +79,9 @@ export class ClientQuotas {
     for (const quota of this.all) quota.apply(this.#hostQuotas);
   }
 
-  /** Starts to measure a request. Returns undefined if no quota applies to it. @param requestBytes size without the request header */
-  meter(api: Api, requestBytes: number, caller: Caller): MeteredRequest | undefined {
-    if (!this.isActive || caller.brokerId !== undefined || requestsBeforeLogin.has(api.key)) return undefined;
-    // Count the bytes of an HTTP client only on the broker that received the HTTP request. It forwards the records to other brokers in
-    // requests without a client connection.
-    const countsBytes = api.key === produce.key && caller.connection !== undefined;
-    const throttleTimeMs = countsBytes ? this.countBytes('produced', requestBytes, caller) : 0;
-    return new MeteredRequest({ quotas: this, clock: this.#clock, caller, throttleTimeMs });
-  }
-
-  /** Mutes a client connection if the controller has throttled the client. @param response the response of the controller */
-  muteIfThrottled(api: Api, apiVersion: number, response: Buffer, connection: ClientConnection): void {
-    if (!this.isActive) return;
-    const { throttleTimeMs = 0 } = decodeResponse(api, apiVersion, response).response as { throttleTimeMs?: number };
-    connection.mute(throttleTimeMs);
+  /** Whether a request counts towards quotas. */
+  appliesTo(api: Api, { brokerId }: QuotaClient): boolean {
+    return this.isActive && brokerId === undefined && !requestsBeforeLogin.has(api.key);
   }
 
   /** Counts bytes that a client has sent or received. @returns the throttle time in milliseconds */

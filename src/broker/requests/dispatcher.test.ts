@@ -497,11 +497,7 @@ test('a failed assertion in a request handler closes the connection and stops th
   expect(broken).toEqual(['offsets go back']);
 });
 
-test.each([
-  { hasLongResponse: true, clientId: 'a', slices: true },
-  { hasLongResponse: 'to long requests', clientId: 'a', slices: false },
-  { hasLongResponse: 'to long requests', clientId: 'a'.repeat(20_000), slices: true },
-] as const)('with hasLongResponse=$hasLongResponse, a response is encoded in several turns of the event loop: $slices', async (given) => {
+test('a long response of any API is encoded in several ticks', async () => {
   const broker = await TestBroker.start();
   let encoded = 0;
   const topics = Array.from({ length: 1_000 }, (_, index) => ({
@@ -512,17 +508,17 @@ test.each([
     },
     partitions: [],
   }));
-  const list = handler(metadata, { versions: '0-13', access: 'per resource', hasLongResponse: given.hasLongResponse }, () => ({
+  const list = handler(metadata, { versions: '0-13', access: 'per resource' }, () => ({
     brokers: [],
     topics,
   }));
   const dispatcher = broker.createDispatcher([list.bind(undefined)]);
 
-  const result = dispatcher.dispatch(encodeRequestFrame(metadata, 8, { topics: null }, given.clientId), broker.client);
+  const result = dispatcher.dispatch(encodeRequestFrame(metadata, 8, { topics: null }), broker.client);
   for (let turn = 0; turn < 20; turn++) await Promise.resolve();
   const early = encoded;
   const response = decodeFrame(metadata, 8, await broker.done(Promise.resolve(result)));
 
-  expect(early < 200).toBe(given.slices);
+  expect(early).toBeLessThan(200);
   expect(response.topics).toHaveLength(1_000);
 });

@@ -34,11 +34,6 @@ export interface HandlerOptions<A extends Api, Dependencies = void> {
    */
   readonly afterCatchUp?: boolean;
   /**
-   * Whether the response can contain thousands of items. It is then encoded in time slices, so that it does not block the event loop. With
-   * 'to long requests', this applies only to requests of more than 10 KB. Encoding in time slices is slower for short responses.
-   */
-  readonly hasLongResponse?: boolean | 'to long requests';
-  /**
    * Minimum version in ApiVersions responses, if it is lower than the supported minimum. Needed for Produce, because librdkafka assumes an
    * old broker if version 0 of Produce is missing.
    */

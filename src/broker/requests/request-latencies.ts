@@ -1,11 +1,12 @@
 import { DurationHistogram } from '#platform';
 import type { Api } from '#protocol';
+import { type FetchRequest, fetch } from '#protocol/apis/fetch.ts';
 
 /**
  * Sender of a request. The latency metrics separate fetches of followers and of clients, as Kafka does with FetchFollower and
  * FetchConsumer.
  */
-export type RequestSource = 'client' | 'follower';
+type RequestSource = 'client' | 'follower';
 
 /** Latency of the requests of one API version since the broker started. */
 export interface RequestLatency {
@@ -24,7 +25,8 @@ export interface RequestLatency {
 export class RequestLatencies {
   readonly #times = new Map<number, RequestLatency>();
 
-  of(api: Api, version: number, source: RequestSource): RequestLatency {
+  of(api: Api, version: number, request: unknown): RequestLatency {
+    const source = api.key === fetch.key && isFromFollower(request as FetchRequest) ? 'follower' : 'client';
     const key = (api.key * 64 + version) * 2 + (source === 'client' ? 0 : 1);
     let time = this.#times.get(key);
     if (time === undefined) {
@@ -37,4 +39,9 @@ export class RequestLatencies {
   all(): readonly RequestLatency[] {
     return [...this.#times.values()];
   }
+}
+
+/** Followers send their broker id as the replica id, and clients send -1. Since version 15, the replica id is in `replicaState`. */
+function isFromFollower({ replicaId, replicaState }: FetchRequest): boolean {
+  return Math.max(replicaId, replicaState.replicaId) >= 0;
 }

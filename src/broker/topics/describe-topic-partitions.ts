@@ -15,7 +15,6 @@ export const handleDescribeTopicPartitions = handler(
   {
     versions: '0',
     access: 'per resource',
-    hasLongResponse: true,
     afterCatchUp: true,
     failed: (request, error) => ({
       throttleTimeMs: 0,

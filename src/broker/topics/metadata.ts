@@ -17,7 +17,6 @@ export const handleMetadata = handler(
   {
     versions: '0-13',
     access: 'per resource',
-    hasLongResponse: true,
     afterCatchUp: true,
     failed: (request, error) => ({
       brokers: [],

@@ -20,7 +20,6 @@ export const handleTxnOffsetCommit = handler(
   {
     versions: '0-6',
     access: 'per resource',
-    hasLongResponse: 'to long requests',
     failed: (request, { errorName }) => ({
       throttleTimeMs: 0,
       topics: request.topics.map((topic) => topicErrorResponse(topic, errorName)),

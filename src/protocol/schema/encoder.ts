@@ -41,43 +41,65 @@ export function compileEncoder(fields: Fields, version: number, flexible: boolea
   return createStructEncoder(fields, { version, flexible, path: owner });
 }
 
-/** Number of nested lists whose elements are encoded in steps. Deeper lists are encoded without a pause. */
-const steppedListDepth = 2;
-
-/** Like {@link compileEncoder}, but the function yields regularly, so that the caller can pause while it encodes a long message. */
+/** Like {@link compileEncoder}, but the function yields between the elements of all lists of structs. */
 export function compileSteppedEncoder(fields: Fields, version: number, flexible: boolean, owner: string): SteppedEncodeFunction {
-  return createSteppedStructEncoder(fields, { version, flexible, path: owner }, steppedListDepth);
+  return createSteppedEncoder(fields, { version, flexible, path: owner });
 }
 
-function createSteppedStructEncoder(fields: Fields, context: FieldContext, listDepth: number): SteppedEncodeFunction {
+/** A part of a struct: a run of plain fields, then the list of structs that ends the run, if any. */
+interface StructPart {
+  readonly encodePlain: EncodeFunction;
+  readonly list?: FieldEncoder & { readonly encodeElement: EncodeFunction | SteppedEncodeFunction };
+}
+
+function createSteppedEncoder(fields: Fields, context: FieldContext): SteppedEncodeFunction {
   const { fieldEncoders, tagged } = createFieldEncoders(fields, context);
-  const listEncoders = new Map(
-    fieldEncoders.flatMap(({ name }) => {
-      const { element } = fields[name]!;
-      if (element?.kind !== 'struct' || !includesVersion(fields[name]!.versions, context.version)) return [];
-      const inner = { ...context, path: `${context.path}.${name}[]` };
-      const encodeElement = createFieldEncoder(element, inner);
-      const encodeInSteps = listDepth > 1 ? createSteppedStructEncoder(element.fields!, inner, listDepth - 1) : undefined;
-      return [[name, { encodeElement, encodeInSteps }] as const];
-    }),
-  );
-  return function* (writer, value: Record<string, unknown>) {
-    for (const { name, encode } of fieldEncoders) {
-      const list = listEncoders.get(name);
-      const elements = value[name] as readonly never[] | null | undefined;
-      if (list === undefined || elements === null || elements === undefined) {
-        encode(writer, value[name] as never);
+  const parts: StructPart[] = [];
+  let plain: FieldEncoder[] = [];
+  for (const encoder of fieldEncoders) {
+    const field = fields[encoder.name]!;
+    if (!isListOfStructs(field, context)) {
+      plain.push(encoder);
+      continue;
+    }
+    const element = field.element!;
+    const inner = { ...context, path: `${context.path}.${encoder.name}[]` };
+    const hasLists = Object.values(element.fields!).some((nested) => isListOfStructs(nested, context));
+    const encodeElement = hasLists ? createSteppedEncoder(element.fields!, inner) : createFieldEncoder(element, inner);
+    parts.push({ encodePlain: combineEncoders(plain), list: { ...encoder, encodeElement } });
+    plain = [];
+  }
+  parts.push({ encodePlain: combineEncoders(plain) });
+  return function* (writer, value: Record<string, never>) {
+    for (const { encodePlain, list } of parts) {
+      encodePlain(writer, value as never);
+      if (list === undefined) continue;
+      const elements = value[list.name] as readonly never[] | null | undefined;
+      if (elements === null || elements === undefined) {
+        list.encode(writer, elements as never);
         continue;
       }
       encodeLength(writer, elements.length, context);
-      for (const element of elements) {
-        if (list.encodeInSteps !== undefined && element !== null) yield* list.encodeInSteps(writer, element);
-        else list.encodeElement(writer, element);
-        yield;
+      for (let index = 0; index < elements.length; index++) {
+        if (index > 0) yield;
+        const steps = list.encodeElement(writer, elements[index]!);
+        if (steps !== undefined) yield* steps;
       }
     }
-    if (context.flexible) encodeTaggedFields(writer, value as Record<string, never>, tagged);
+    if (context.flexible) encodeTaggedFields(writer, value, tagged);
   };
+}
+
+function isListOfStructs({ element, versions }: Field, { version }: FieldContext): boolean {
+  return element?.kind === 'struct' && includesVersion(versions, version);
+}
+
+function combineEncoders(encoders: readonly FieldEncoder[]): EncodeFunction {
+  const names = encoders.map(({ name }) => name);
+  return encodeFields(
+    names,
+    encoders.map(({ encode }) => encode),
+  );
 }
 
 function createFieldEncoders(fields: Fields, context: FieldContext): { fieldEncoders: FieldEncoder[]; tagged: TaggedField[] } {
@@ -99,13 +121,10 @@ function createFieldEncoders(fields: Fields, context: FieldContext): { fieldEnco
 
 function createStructEncoder(fields: Fields, context: FieldContext): EncodeFunction {
   const { fieldEncoders, tagged } = createFieldEncoders(fields, context);
-  const encode = encodeFields(
-    fieldEncoders.map(({ name }) => name),
-    fieldEncoders.map((fieldEncoder) => fieldEncoder.encode),
-  );
-  if (!context.flexible) return encode as EncodeFunction;
+  const encode = combineEncoders(fieldEncoders);
+  if (!context.flexible) return encode;
   return (writer, value: Record<string, never>) => {
-    encode(writer, value);
+    encode(writer, value as never);
     encodeTaggedFields(writer, value, tagged);
   };
 }

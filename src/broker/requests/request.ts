@@ -1,0 +1,31 @@
+import type { Api, KafkaError, RequestOf, ResponseInput } from '#protocol';
+import type { Context, Handler, HandlerResult } from './handler.ts';
+
+/** A request on its way through the stages of the dispatcher. */
+export interface Request {
+  /** A Kafka connection of the client, an Envelope of another broker (KIP-590), or this process, such as its HTTP API. */
+  readonly origin: 'connection' | 'envelope' | 'local';
+  readonly handler: Handler;
+  readonly body: RequestOf<Api>;
+  readonly context: Context;
+  /** The request as it arrived, without its length prefix. Undefined if `body` was never encoded, or has changed. */
+  readonly frame: Buffer | undefined;
+  /** Size of the encoded body, for quotas. */
+  readonly bodyBytes: number;
+}
+
+/** A promise only if a stage or the handler had to wait. */
+export type Outcome = HandlerResult<Api> | Promise<HandlerResult<Api>>;
+
+export type Serve = (request: Request) => Outcome;
+
+/** Passes a value to `use`: at once, or when its promise resolves. */
+export function andThen<Value, Result>(value: Value | Promise<Value>, use: (value: Value) => Result): Result | Promise<Awaited<Result>> {
+  return value instanceof Promise ? (value.then(use) as Promise<Awaited<Result>>) : use(value);
+}
+
+/** Builds the response of an API for a request that failed as a whole. */
+export function errorResponseTo({ handler, body, context }: Request, error: KafkaError): ResponseInput<Api> | 'close' {
+  if (handler.failed !== undefined) return handler.failed(body, error, context.apiVersion);
+  return { errorCode: error.errorName, errorMessage: error.message };
+}

@@ -1,0 +1,18 @@
+import type { Scheduler, Task } from '#platform';
+import type { Caller } from './caller.ts';
+
+/**
+ * Runs the part of a request that must take effect in the order of its connection, such as the appends of a Produce request. If it pauses,
+ * these parts of later requests wait for it. In Kafka, this applies to whole requests.
+ */
+export function runInOrder<Result>(task: Task<Result>, { connection }: Caller, scheduler: Scheduler): Result | Promise<Result> {
+  const earlier = connection?.pausedWork;
+  const result = earlier === undefined ? scheduler.run(task) : earlier.then(() => scheduler.run(task));
+  if (connection === undefined || !(result instanceof Promise)) return result;
+  const end = () => {
+    if (connection.pausedWork === ended) connection.pausedWork = undefined;
+  };
+  const ended = result.then(end, end);
+  connection.pausedWork = ended;
+  return result;
+}

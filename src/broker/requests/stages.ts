@@ -1,0 +1,191 @@
+import { AssertionError } from 'node:assert/strict';
+import type { MetadataImage } from '#metadata';
+import { type Clock, type Logger, NetworkError } from '#platform';
+import { type Api, asKafkaError, decodeResponse, encodeRequest, KafkaError } from '#protocol';
+import type { AuditLog, Authorizer } from '#security';
+import type { ClientQuotas } from '../quotas/client-quotas.ts';
+import { auditResponse, isAudited } from './audited-changes.ts';
+import type { Caller } from './caller.ts';
+import type { CatchUpGate } from './catch-up-gate.ts';
+import type { HandlerResult } from './handler.ts';
+import type { Interceptor } from './interceptor.ts';
+import { andThen, errorResponseTo, type Outcome, type Request, type Serve } from './request.ts';
+
+export interface StageDependencies {
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly audit: AuditLog;
+  readonly authorizer: Authorizer;
+  readonly image: () => MetadataImage;
+  readonly quotas: ClientQuotas;
+  readonly catchUpGate: CatchUpGate;
+  /** Whether the cluster is formed. Until then, only handlers with `beforeFormed` respond. */
+  isFormed(): boolean;
+  isController(): boolean;
+  /** Sends a request frame to the active controller, and returns the response frame (KIP-590). */
+  forward(frame: Buffer, apiName: string, caller: Caller): Promise<Buffer>;
+  /** Called when an assertion has failed. The broker must stop, because its state may be corrupt. */
+  onFatalError?(error: AssertionError): void;
+  /** Intercepts the requests of connections, to inject faults in tests. */
+  readonly intercept?: Interceptor | undefined;
+}
+
+/**
+ * One stage of the dispatcher. It responds itself, or passes the request to `next` and may change the outcome. It calls `next` synchronously
+ * unless it must wait, so that the requests of a connection start in order.
+ */
+type Stage = (next: Serve, dependencies: StageDependencies) => Serve;
+
+/** Builds the path of every request, however it has arrived. The first stage is the outermost. */
+export function createPipeline(dependencies: StageDependencies): Serve {
+  const stages: Stage[] = [awaitMetadata, injectFaults, enforceQuotas, forwardToController, auditChanges, respondWithErrors, authorize];
+  const callHandler: Serve = ({ handler, body, context }) => handler.handle(body, context);
+  return stages.reduceRight((next, stage) => stage(next, dependencies), callHandler);
+}
+
+/**
+ * Waits until this broker has the metadata that a request needs: topics, features, or the ACLs of the client. After a timeout, it closes the
+ * connection, so that the client tries another broker. Other requests fail with BROKER_NOT_AVAILABLE, which is retriable.
+ */
+function awaitMetadata(next: Serve, { catchUpGate, authorizer, isFormed, log }: StageDependencies): Serve {
+  const mustWait = ({ origin, handler: { afterCatchUp, access, beforeFormed, location }, context }: Request): boolean => {
+    if (origin === 'connection' && !beforeFormed && !isFormed()) return true;
+    // The active controller always has the latest metadata.
+    if (catchUpGate.isOpen || (origin !== 'connection' && location === 'controller')) return false;
+    return afterCatchUp === true || (access !== 'anyone' && access !== 'broker' && authorizer.needsAcls(context.caller.principal));
+  };
+  const serveLater = async (request: Request): Promise<HandlerResult<Api>> => {
+    const { connection, remote } = request.context.caller;
+    if ((await catchUpGate.pass(connection)) && isFormed()) return next(request);
+    const reason = 'this broker has not caught up with the metadata log yet';
+    if (request.origin !== 'connection') throw new KafkaError('BROKER_NOT_AVAILABLE', reason);
+    log.debug({ api: request.handler.api.name, remote }, `${reason}, closing a client connection`);
+    return 'close';
+  };
+  return (request) => (mustWait(request) ? serveLater(request) : next(request));
+}
+
+/** Lets an embedded cluster record, delay and fail the requests of connections. */
+function injectFaults(next: Serve, { intercept }: StageDependencies): Serve {
+  if (intercept === undefined) return next;
+  return (request) => {
+    if (request.origin !== 'connection') return next(request);
+    const { apiVersion, caller } = request.context;
+    return intercept({
+      api: request.handler.api,
+      apiVersion,
+      clientId: caller.clientId,
+      request: request.body,
+      connection: caller.connection!,
+      serve: (body) => next(body === undefined ? request : { ...request, body, frame: undefined }),
+      failed: (body, error) => errorResponseTo({ ...request, body }, error),
+    });
+  };
+}
+
+/**
+ * Counts the produced bytes, and the time until the handler waits for something. A client above its quota gets the throttle time in the
+ * response, and its connection is muted (KIP-219). The HTTP server enforces the quotas of its clients itself.
+ */
+function enforceQuotas(next: Serve, { quotas, clock }: StageDependencies): Serve {
+  return (request) => {
+    const { api } = request.handler;
+    const { caller } = request.context;
+    if (request.origin === 'local' || !quotas.appliesTo(api, caller)) return next(request);
+    // The bytes in an Envelope belong to an HTTP client. The broker that received them has counted them.
+    const bytesMs =
+      api.name === 'Produce' && request.origin === 'connection' ? quotas.countBytes('produced', request.bodyBytes, caller) : 0;
+    // Mute the connection now, so that the requests that the client has already sent wait too.
+    caller.connection?.mute(bytesMs);
+    const startedAt = clock.monotonic();
+    const outcome = next(request);
+    const busyMs = clock.monotonic() - startedAt;
+    return andThen(outcome, (response) => {
+      // As in Kafka, the quota for request time does not apply to requests without a response (acks=0).
+      if (response === null || response === 'close') return response;
+      const { throttleTimeMs: handlerMs = 0 } = response as { throttleTimeMs?: number };
+      const throttleTimeMs = Math.max(bytesMs, handlerMs, quotas.countBusyTime(busyMs, caller));
+      caller.connection?.mute(throttleTimeMs);
+      return throttleTimeMs === handlerMs ? response : { ...(response as object), throttleTimeMs };
+    });
+  };
+}
+
+/** Sends a request that changes the metadata to the active controller, which runs the remaining stages. */
+function forwardToController(next: Serve, dependencies: StageDependencies): Serve {
+  const { isFormed, isController, forward } = dependencies;
+  const send = async (request: Request): Promise<HandlerResult<Api>> => {
+    const { api } = request.handler;
+    const { apiVersion, caller } = request.context;
+    try {
+      const header = { correlationId: 0, clientId: caller.clientId };
+      const frame = request.frame ?? Buffer.concat(encodeRequest(api, apiVersion, header, request.body)).subarray(4);
+      return decodeResponse(api, apiVersion, await forward(frame, api.name, caller)).response;
+    } catch (error) {
+      return respondWithError(request, error, dependencies);
+    }
+  };
+  return (request) => {
+    const { origin, handler, body } = request;
+    if (handler.location !== 'controller' || isController()) return next(request);
+    if (origin === 'envelope') throw new KafkaError('NOT_CONTROLLER');
+    return origin === 'connection' && isFormed() && handler.isLocal?.(body) !== true ? send(request) : next(request);
+  };
+}
+
+/** Writes the changes of a request to the audit log. */
+function auditChanges(next: Serve, dependencies: StageDependencies): Serve {
+  return (request) => {
+    const { handler, body, context } = request;
+    if (!isAudited(handler.api)) return next(request);
+    return andThen(next(request), (response) => {
+      auditResponse(handler.api, body, response, context.caller, dependencies);
+      return response;
+    });
+  };
+}
+
+/** Converts a thrown error to the error response of the API. */
+function respondWithErrors(next: Serve, dependencies: StageDependencies): Serve {
+  return (request) => {
+    try {
+      const outcome = next(request);
+      return outcome instanceof Promise ? outcome.catch((error: unknown) => respondWithError(request, error, dependencies)) : outcome;
+    } catch (error) {
+      return respondWithError(request, error, dependencies);
+    }
+  };
+}
+
+/** Checks the access that the API needs, and that a request which names a broker as its sender comes from this broker. */
+function authorize(next: Serve): Serve {
+  return (request) => {
+    const { handler, body, context } = request;
+    context.caller.authorizeApi(handler.access);
+    const sender = handler.sender?.(body, context);
+    if (sender === undefined || sender === context.caller.brokerId) return next(request);
+    // If the ACLs deny the request too, the audit log records the denial.
+    context.caller.authorize('cluster-action', 'cluster');
+    throw new KafkaError('CLUSTER_AUTHORIZATION_FAILED', 'only a broker of this cluster may send this request');
+  };
+}
+
+function respondWithError(request: Request, thrown: unknown, { log, onFatalError }: StageDependencies): Awaited<Outcome> {
+  const api = request.handler.api.name;
+  if (thrown instanceof AssertionError) {
+    log.error({ api, error: thrown.message, stack: thrown.stack }, 'an assertion failed in a request handler, stopping the broker');
+    onFatalError?.(thrown);
+    return 'close';
+  }
+  const error = thrown instanceof NetworkError ? toTimeoutError(thrown) : asKafkaError(thrown);
+  if (error.errorName === 'UNKNOWN_SERVER_ERROR')
+    log.error({ api, error: String(thrown), stack: (thrown as Error)?.stack }, 'unexpected error in a request handler');
+  return errorResponseTo(request, error);
+}
+
+/** Converts a network error between brokers to REQUEST_TIMED_OUT, which tells the client that the request may have taken effect. */
+function toTimeoutError(error: NetworkError): KafkaError {
+  return new KafkaError('REQUEST_TIMED_OUT', `no response; the request may or may not have been applied: ${error.message}`, {
+    cause: error,
+  });
+}
