@@ -86,7 +86,9 @@ export class FakeClient implements ClientConnection {
   sendsFiles = false;
   clientSoftware?: { name: string; version: string };
   requests?: RequestCounts;
-  readonly closeCallbacks: (() => void)[] = [];
+  readonly closeCallbacks = new Set<() => void>();
+  readonly #closed = new AbortController();
+  readonly signal = this.#closed.signal;
   /** The times for which the broker has muted this connection. */
   readonly mutedMs: number[] = [];
 
@@ -94,8 +96,9 @@ export class FakeClient implements ClientConnection {
     this.mutedMs.push(durationMs);
   }
 
-  onClose(callback: () => void): void {
-    this.closeCallbacks.push(callback);
+  onClose(callback: () => void): () => void {
+    this.closeCallbacks.add(callback);
+    return () => this.closeCallbacks.delete(callback);
   }
 
   closeAfterResponses(): void {
@@ -108,7 +111,9 @@ export class FakeClient implements ClientConnection {
 
   disconnect(): void {
     this.closed = true;
-    for (const callback of this.closeCallbacks.splice(0)) callback();
+    this.#closed.abort();
+    for (const callback of this.closeCallbacks) callback();
+    this.closeCallbacks.clear();
   }
 }
 

@@ -56,8 +56,10 @@ export interface ClientConnection {
   reserveDecoded?(bytes: number): boolean;
   /** Closes the connection immediately. */
   destroy(): void;
-  /** Calls `callback` once when the connection is closed, or immediately if it is closed already. */
-  onClose(callback: () => void): void;
+  /** Calls `callback` once when the connection is closed, or immediately if it is closed already. Returns a function that removes it. */
+  onClose(callback: () => void): () => void;
+  /** Aborts when the connection is closed. */
+  readonly signal: AbortSignal;
   /**
    * Handles no further requests of this connection for `durationMs`, because its client has exceeded a quota (KIP-219). Responses are still
    * sent. If the connection is already muted for longer, nothing changes.

@@ -4,7 +4,7 @@
  */
 export { BrokerClient, type TlsChoices } from './broker-client.ts';
 export type { CallerIdentity } from './caller-identity.ts';
-export type { ClientConnection, HttpSocket, ResponseOrPromise } from './client-connection.ts';
+export type { ClientConnection, HttpSocket, RawResponse, ResponseOrPromise } from './client-connection.ts';
 export type { ClientSecurity } from './client-security.ts';
 export { connectionOf } from './http-connections.ts';
 export { type ConnectionDelay, KafkaServer, type KafkaServerOptions } from './kafka-server.ts';

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { type Address, type Clock, type Connection, freeMemory, type Logger, type PeerCertificate, type Timer } from '#platform';
 import type { ClientConnection, HttpSocket, RawResponse, ResponseOrPromise } from './client-connection.ts';
 import { type ConnectionState, ConnectionTimeouts } from './connection-timeouts.ts';
@@ -96,7 +97,8 @@ export class ServerConnection implements ClientConnection, Stranger {
   /** Whether the next request waits for the scheduler. */
   #waitsForTurn = false;
   #flushScheduled = false;
-  readonly #closeCallbacks: (() => void)[] = [];
+  readonly #closeCallbacks = new Set<() => void>();
+  #signal: AbortSignal | undefined;
 
   constructor(id: number, connection: Connection, owner: ServerConnectionOwner, now: number) {
     this.id = id;
@@ -161,9 +163,14 @@ export class ServerConnection implements ClientConnection, Stranger {
     return this.#state === 'gone';
   }
 
-  onClose(callback: () => void): void {
+  onClose(callback: () => void): () => void {
     if (this.closed) callback();
-    else this.#closeCallbacks.push(callback);
+    else this.#closeCallbacks.add(callback);
+    return () => this.#closeCallbacks.delete(callback);
+  }
+
+  get signal(): AbortSignal {
+    return (this.#signal ??= signalOnClose(this));
   }
 
   mute(durationMs: number): void {
@@ -526,6 +533,15 @@ export class ServerConnection implements ClientConnection, Stranger {
     this.#memory.logins.update(this, 0);
     // Requests in progress keep their memory, but not for ever: a JoinGroup waits for its group even without its connection.
     if (this.#decoded?.close()) this.#owner.clock.after(this.#limits.contendedTimeoutMs, () => this.#decoded!.releaseAll());
-    for (const callback of this.#closeCallbacks.splice(0)) callback();
+    for (const callback of this.#closeCallbacks) callback();
+    this.#closeCallbacks.clear();
   }
+}
+
+function signalOnClose(connection: ClientConnection): AbortSignal {
+  const closed = new AbortController();
+  // Every request in progress may wait for it.
+  setMaxListeners(0, closed.signal);
+  connection.onClose(() => closed.abort());
+  return closed.signal;
 }

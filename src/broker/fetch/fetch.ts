@@ -5,7 +5,6 @@ import { type FetchRequest, fetch } from '#protocol/apis/fetch.ts';
 import { metadataTopicId, metadataTopicName } from '#raft';
 import { findDivergingEpoch, type IsolationLevel, type Partition } from '#replication';
 import type { ClientQuotas } from '../quotas/client-quotas.ts';
-import { onDisconnect } from '../requests/client-waits.ts';
 import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
 import { currentLeaderOf, nodeEndpointsOf } from '../requests/leader-hints.ts';
@@ -510,7 +509,7 @@ function waitForChange({ targets }: FetchContext, timeoutMs: number, { caller }:
       resolve();
     };
     const timer = clock.after(timeoutMs, wake);
-    const forget = connection === undefined ? undefined : onDisconnect(connection, wake);
+    const forget = connection?.onClose(wake);
     targets.onPartitionChanged = wake;
   });
 }

@@ -1,6 +1,7 @@
+import { waitUpTo } from '#platform';
 import type { ReadOptions, ReadResult } from '#replication';
 import type { MemoryAccount } from '#transport';
-import { type WaitingClient, waitWithTimeout } from '../requests/client-waits.ts';
+import type { WaitingClient } from '../requests/caller.ts';
 
 /** Maximum bytes that a fetch reads from each partition while the memory for responses is used up. */
 const smallReadBytes = 64 * 1024;
@@ -84,7 +85,7 @@ export class ResponseMemory {
       reserved.resolve();
     });
     if (cancel === undefined) return true;
-    await waitWithTimeout(maxWaitMs, reserved.promise, this.#client);
+    await waitUpTo(this.#client.clock, maxWaitMs, reserved.promise, this.#client.connection?.signal);
     if (!isReserved) cancel();
     return isReserved;
   }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { PartitionQuota } from '#metadata';
-import { encodeResponse } from '#protocol';
+import { decodeResponse, encodeRequest, encodeResponse } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { fetch } from '#protocol/apis/fetch.ts';
@@ -8,7 +8,6 @@ import { metadata } from '#protocol/apis/metadata.ts';
 import { produce } from '#protocol/apis/produce.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { anonymous, brokerPrincipal } from '#transport';
-import type { Caller } from '../requests/caller.ts';
 import { buildBatch, FakeClient, ordersId, recordTexts, TestBroker } from '../testing.ts';
 
 /** Sets or removes a quota of the default user. */
@@ -203,12 +202,14 @@ test('topics that a Metadata request creates count towards controller_mutation_r
 });
 
 test('the records of an HTTP client do not count again on the partition leader', async () => {
-  const { quotas } = await startWithQuota('producer_byte_rate', 1000);
-  const client = { principal: anonymous, clientId: 'http', brokerId: undefined };
+  const broker = await startWithQuota('producer_byte_rate', 1000);
+  const client = { principal: anonymous, clientId: 'http', brokerId: undefined, remote: undefined };
+  const frame = Buffer.concat(encodeRequest(produce, 9, { correlationId: 1, clientId: 'http' }, produceRequest(1, 20_000))).subarray(4);
 
-  quotas.meter(produce, 20_000, client as Caller);
+  const response = await broker.settle(broker.dispatcher.dispatchForwarded(frame, client));
 
-  expect(quotas.throttleMs('produced', client)).toBe(0);
+  expect(decodeResponse(produce, 9, response!).response.responses[0]!.partitionResponses[0]!.errorCode).toBe('NONE');
+  expect(broker.quotas.throttleMs('produced', client)).toBe(0);
 });
 
 test('a broker that has not authenticated yet is not throttled', async () => {

@@ -1,4 +1,4 @@
-import type { Address } from '#platform';
+import type { Address, Clock } from '#platform';
 import { type Access, type AclOperation, type AclResourceType, type ErrorName, KafkaError, type Resource } from '#protocol';
 import type { Authorizer } from '#security';
 import { anonymous, brokerIdOf, type CallerIdentity, type ClientConnection, type LiveLogin, type Principal } from '#transport';
@@ -97,4 +97,10 @@ function authorizationErrorFor(resource: Resource): ErrorName {
   if ('topic' in resource) return 'TOPIC_AUTHORIZATION_FAILED';
   if ('group' in resource) return 'GROUP_AUTHORIZATION_FAILED';
   return 'transactionalId' in resource ? 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED' : 'DELEGATION_TOKEN_AUTHORIZATION_FAILED';
+}
+
+/** A client whose request waits. It has no connection if the request was forwarded, or came over HTTP. */
+export interface WaitingClient {
+  readonly clock: Clock;
+  readonly connection: ClientConnection | undefined;
 }

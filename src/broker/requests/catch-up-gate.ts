@@ -1,6 +1,6 @@
 import type { Clock } from '#platform';
+import { waitUpTo } from '#platform';
 import type { ClientConnection } from '#transport';
-import { waitWithTimeout } from './client-waits.ts';
 
 /**
  * Maximum time that a request waits for this broker to catch up with the metadata log. A restarted broker usually catches up within a
@@ -35,7 +35,7 @@ export class CatchUpGate {
   async pass(connection: ClientConnection | undefined): Promise<boolean> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#waiting.add(resolve);
-    await waitWithTimeout(maxCatchUpWaitMs, promise, { clock: this.#clock, connection });
+    await waitUpTo(this.#clock, maxCatchUpWaitMs, promise, connection?.signal);
     this.#waiting.delete(resolve);
     return this.#isOpen;
   }

@@ -6,6 +6,7 @@ import {
   decodeRequestHeader,
   encodeResponse,
   encodeResponseInSteps,
+  InputMeter,
   KafkaError,
   ProtocolError,
   type RequestHeader,
@@ -96,6 +97,7 @@ export class Dispatcher {
       context,
       frame: undefined,
       bodyBytes: 0,
+      meter: undefined,
     });
     if (response === null || response === 'close')
       throw new NetworkError('ECONNABORTED', `the handler of ${api.name} returned no response`);
@@ -116,6 +118,7 @@ export class Dispatcher {
     const handler = this.#handlerFor(header);
     if (handler === undefined) return this.#rejectUnsupported(header, connection);
     const request = this.#decode('connection', handler, frame, header, Caller.of(connection, header.clientId, this.authorizer));
+    if (connection.reserveDecoded?.(request.meter!.decodedBytes) === false) return null;
     if (!connection.restricted) connection.trusted = true;
     (connection.requests ??= new RequestCounts(header.clientId, startedAt)).add(header.apiKey, header.apiVersion, startedAt);
     const outcome = this.#serve(request);
@@ -137,8 +140,9 @@ export class Dispatcher {
 
   /** @throws ProtocolError */
   #decode(origin: Request['origin'], handler: Handler, frame: Buffer, { apiVersion, bodyOffset }: RequestHeader, caller: Caller): Request {
-    const body = decodeRequest(handler.api, apiVersion, frame, bodyOffset);
-    return { origin, handler, body, context: { apiVersion, caller }, frame, bodyBytes: frame.length - bodyOffset };
+    const meter = new InputMeter();
+    const body = decodeRequest(handler.api, apiVersion, frame, bodyOffset, meter);
+    return { origin, handler, body, context: { apiVersion, caller }, frame, bodyBytes: frame.length - bodyOffset, meter };
   }
 
   #respond(request: Request, header: RequestHeader, response: HandlerResult<Api>): ResponseOrPromise {
@@ -150,9 +154,8 @@ export class Dispatcher {
   *#encode(request: Request, { apiVersion, correlationId }: RequestHeader, response: ResponseInput<Api>): Steps<RawResponse> {
     const { api } = request.handler;
     try {
-      return yield* encodeResponseInSteps(api, apiVersion, correlationId, response, () =>
-        this.#rememberErrors(request, response as object),
-      );
+      const onError = () => this.#rememberErrors(request, response as object);
+      return yield* encodeResponseInSteps(api, apiVersion, correlationId, response, onError, request.meter?.originalNames);
     } catch (error) {
       this.#options.log.error(
         { api: api.name, apiVersion, error: String(error) },

@@ -6,7 +6,7 @@ import { type FetchRequest, fetch } from '#protocol/apis/fetch.ts';
  * Sender of a request. The latency metrics separate fetches of followers and of clients, as Kafka does with FetchFollower and
  * FetchConsumer.
  */
-type RequestSource = 'client' | 'follower';
+export type RequestSource = 'client' | 'follower';
 
 /** Latency of the requests of one API version since the broker started. */
 export interface RequestLatency {

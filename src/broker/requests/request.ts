@@ -1,4 +1,4 @@
-import type { Api, KafkaError, RequestOf, ResponseInput } from '#protocol';
+import type { Api, InputMeter, KafkaError, RequestOf, ResponseInput } from '#protocol';
 import type { Context, Handler, HandlerResult } from './handler.ts';
 
 /** A request on its way through the stages of the dispatcher. */
@@ -12,6 +12,8 @@ export interface Request {
   readonly frame: Buffer | undefined;
   /** Size of the encoded body, for quotas. */
   readonly bodyBytes: number;
+  /** What the body has decoded to. Undefined if it was never encoded. */
+  readonly meter: InputMeter | undefined;
 }
 
 /** A promise only if a stage or the handler had to wait. */

@@ -4,7 +4,6 @@ import { asKafkaError, KafkaError } from '#protocol';
 import { type ShareFetchRequest, type ShareFetchResponseInput, shareFetch } from '#protocol/apis/share-fetch.ts';
 import { checkGroupFeature } from '../groups/group-features.ts';
 import type { Caller } from '../requests/caller.ts';
-import { onDisconnect } from '../requests/client-waits.ts';
 import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
 import { currentLeaderOf, nodeEndpointsOf } from '../requests/leader-hints.ts';
@@ -58,7 +57,7 @@ export const handleShareFetch = handler(
     const { connection, brokerId } = caller;
     // End the session when the client disconnects. Not for requests of brokers, whose connections carry the requests of many HTTP clients.
     if (request.shareSessionEpoch === 0 && connection !== undefined && brokerId === undefined)
-      share.sessions.endOnDisconnect(groupId, memberId, (callback) => onDisconnect(connection, callback));
+      share.sessions.endOnDisconnect(groupId, memberId, (callback) => connection.onClose(callback));
     const results = new FetchedPartitions();
     // Clients report a failed acknowledgement for each acknowledged partition that the response omits.
     await acknowledgeAll(request.topics, { groupId, memberId }, context, dependencies, (target, error) => {

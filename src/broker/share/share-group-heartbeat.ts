@@ -1,10 +1,10 @@
 import type { InitializedTopic, UninitializedTopic } from '#coordinators';
+import { waitUpTo } from '#platform';
 import { asKafkaError } from '#protocol';
 import { shareGroupHeartbeat } from '#protocol/apis/share-group-heartbeat.ts';
 import { shareKeyType } from '../coordination/coordinators.ts';
 import { checkGroupFeature } from '../groups/group-features.ts';
 import { groupClientOf } from '../groups/join-group.ts';
-import { waitWithTimeout } from '../requests/client-waits.ts';
 import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
 import type { ShareDependencies } from './dependencies.ts';
@@ -67,7 +67,7 @@ export const handleShareGroupHeartbeat = handler(
 /** Completes the deletion of the group's earlier states, at most for {@link maxInitializationMs}. Later heartbeats try it again. */
 async function finishDeletion(groupId: string, { caller }: Context, { clock, share }: ShareDependencies): Promise<void> {
   const work = share.deleteStates(groupId, 'read', clock.monotonic(), caller);
-  await waitWithTimeout(maxInitializationMs, work, { clock, connection: caller.connection });
+  await waitUpTo(clock, maxInitializationMs, work, caller.connection?.signal);
 }
 
 /**
@@ -105,7 +105,7 @@ async function initializePartitions(
   // Start with a different partition each time, so that partitions without a coordinator do not block the others.
   const first = random.below(partitions.length);
   const work = clock.scheduler.forEach([...partitions.slice(first), ...partitions.slice(0, first)], initialize);
-  await waitWithTimeout(maxInitializationMs, work, { clock, connection: caller.connection });
+  await waitUpTo(clock, maxInitializationMs, work, caller.connection?.signal);
   isDue = true;
   return [...created].flatMap(([topic, found]) => (found.length === 0 ? [] : [{ ...topic, partitions: [...found] }]));
 }

@@ -1,5 +1,5 @@
 import type { Partition } from '#replication';
-import { onDisconnect, type WaitingClient } from '../requests/client-waits.ts';
+import type { WaitingClient } from '../requests/caller.ts';
 import type { OpenSharePartition } from './open-share-partition.ts';
 
 const retryMs = 200;
@@ -48,7 +48,7 @@ export class SharePartitionChanges {
     if (!this.#hasChanged)
       await new Promise<void>((resolve) => {
         const timer = clock.after(this.#mustRetry ? Math.min(timeoutMs, retryMs) : timeoutMs, resolve);
-        const forget = connection === undefined ? undefined : onDisconnect(connection, resolve);
+        const forget = connection?.onClose(resolve);
         this.#stops.push(
           () => timer.cancel(),
           () => forget?.(),

@@ -1,6 +1,7 @@
 import type { TopicToCreate } from '#coordinators';
 import type { EffectiveConfigs, MetadataImage } from '#metadata';
 import type { Clock, Logger } from '#platform';
+import { waitUpTo } from '#platform';
 import { asKafkaError, type ErrorName, type RequestInput, type ResponseOf } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import type { AuditLog } from '#security';
@@ -9,7 +10,6 @@ import type { InternalTopic } from '../coordination/internal-topics.ts';
 import type { ClientQuotas } from '../quotas/client-quotas.ts';
 import { auditedClient } from '../requests/audited-changes.ts';
 import type { Caller } from '../requests/caller.ts';
-import { waitWithTimeout } from '../requests/client-waits.ts';
 import type { NewTopics } from './new-topics.ts';
 
 type WantedTopic = RequestInput<typeof createTopics>['topics'][number];
@@ -64,7 +64,7 @@ export class TopicCreator {
       ...missing.map((name) => this.#pending.get(name)),
       mayCreate && missing.length > 0 && this.isAutoCreationEnabled ? this.#autoCreate(missing, caller) : undefined,
     ].filter((wait) => wait !== undefined);
-    return waits.length === 0 ? undefined : waitWithTimeout(maxTopicWaitMs, Promise.all(waits), { clock, connection: caller.connection });
+    return waits.length === 0 ? undefined : waitUpTo(clock, maxTopicWaitMs, Promise.all(waits), caller.connection?.signal);
   }
 
   /** Waits until every live broker has opened the partitions of the internal topic for a coordinator type. Creates the topic on first use. */
@@ -74,7 +74,7 @@ export class TopicCreator {
     if (topic === undefined) return undefined;
     const isMissing = image().topics.byName(topic.name) === undefined;
     const wait = isMissing ? this.#createInternalTopic(topic) : newTopics.waitUntilOnAllBrokers([topic.name]);
-    return wait && waitWithTimeout(maxTopicWaitMs, wait, { clock, connection });
+    return wait && waitUpTo(clock, maxTopicWaitMs, wait, connection?.signal);
   }
 
   /**
