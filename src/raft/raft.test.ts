@@ -213,7 +213,8 @@ test('a large snapshot does not block the event loop', async () => {
   })();
   await hosts.world.finish(Promise.all([written, observed]));
 
-  expect(mostPerTurn).toBeLessThan(100);
+  // In simulated time, each of the scheduler's two queues gets 64 steps per tick.
+  expect(mostPerTurn).toBeLessThanOrEqual(128);
 });
 
 test('a broker with a corrupt latest snapshot starts from the previous snapshot and the log', async () => {

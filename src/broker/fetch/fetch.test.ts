@@ -184,12 +184,12 @@ describe('Fetch with fetch.max.wait.ms', () => {
     expect(broker.world.nowMs).toBe(before);
   });
 
-  test('many pending fetches on one connection share one disconnect callback', async () => {
+  test('a fetch that has waited leaves no disconnect callback behind', async () => {
     const broker = await startWithOrdersTopic();
 
     for (let i = 0; i < 20; i++) await broker.send(fetch, 12, buildFetchRequest(12, [{}], { maxWaitMs: 10 }));
 
-    expect(broker.client.closeCallbacks).toHaveLength(1);
+    expect(broker.client.closeCallbacks.size).toBe(0);
   });
 
   test('a fetch does not wait if a partition has an error, or if the request contains no partitions', async () => {

@@ -206,7 +206,7 @@ test('the records of an HTTP client do not count again on the partition leader',
   const client = { principal: anonymous, clientId: 'http', brokerId: undefined, remote: undefined };
   const frame = Buffer.concat(encodeRequest(produce, 9, { correlationId: 1, clientId: 'http' }, produceRequest(1, 20_000))).subarray(4);
 
-  const response = await broker.settle(broker.dispatcher.dispatchForwarded(frame, client));
+  const response = await broker.done(broker.dispatcher.dispatchForwarded(frame, client));
 
   expect(decodeResponse(produce, 9, response!).response.responses[0]!.partitionResponses[0]!.errorCode).toBe('NONE');
   expect(broker.quotas.throttleMs('produced', client)).toBe(0);

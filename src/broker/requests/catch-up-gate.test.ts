@@ -113,9 +113,9 @@ test('a broker closes the connection of a Metadata request after 3 s if it has n
 });
 
 test('a broker responds to ApiVersions before it has caught up with the metadata log', async () => {
-  const { send } = await restartBroker();
+  const { broker, send } = await restartBroker();
 
-  const response = decodeFrame(apiVersions, 3, await send(apiVersions, 3, { clientSoftwareName: 'test', clientSoftwareVersion: '1' }));
+  const response = await broker.done(send(apiVersions, 3, { clientSoftwareName: 'test', clientSoftwareVersion: '1' }));
 
-  expect(response.errorCode).toBe('NONE');
+  expect(decodeFrame(apiVersions, 3, response).errorCode).toBe('NONE');
 });

@@ -28,7 +28,7 @@ import { vote } from '#protocol/apis/vote.ts';
 import { defaultPrincipalData } from '#protocol/stored/default-principal-data.ts';
 import { openAuthorizer } from '#security';
 import { brokerPrincipal } from '#transport';
-import { buildBatch, decodeFrame, ordersId, TestBroker } from '../testing.ts';
+import { buildBatch, decodeFrame, FakeClient, ordersId, TestBroker } from '../testing.ts';
 import { Caller } from './caller.ts';
 import { CatchUpGate } from './catch-up-gate.ts';
 import type { ControllerChannel } from './controller-channel.ts';
@@ -521,4 +521,19 @@ test('a long response of any API is encoded in several ticks', async () => {
 
   expect(early).toBeLessThan(200);
   expect(response.topics).toHaveLength(1_000);
+});
+
+test('a request has no effect until the connection has reserved the memory that it decodes to', async () => {
+  const broker = await TestBroker.start();
+  const asked: number[] = [];
+  const client = Object.assign(new FakeClient(), { reserveDecoded: (bytes: number) => asked.push(bytes) > 1 });
+  const request = { topics: Array.from({ length: 1000 }, () => ({ name: 'new' })), allowAutoTopicCreation: true };
+
+  expect(broker.dispatch(metadata, 9, request, client)).toBeNull();
+  await broker.pass(100);
+  expect(broker.sent).toEqual([]);
+  expect(asked[0]).toBeGreaterThan(100_000);
+
+  await broker.send(metadata, 9, request, client);
+  expect(broker.sent).toHaveLength(1);
 });

@@ -1,4 +1,4 @@
-import { NetworkError, type Steps } from '#platform';
+import { type Clock, NetworkError, type Steps } from '#platform';
 import {
   type Api,
   apiByKey,
@@ -35,6 +35,7 @@ export interface DispatcherOptions extends StageDependencies {
 export class Dispatcher {
   readonly handlers: readonly Handler[];
   readonly authorizer: Authorizer;
+  readonly clock: Clock;
   /** Latency of requests on Kafka connections. */
   readonly times = new RequestLatencies();
   readonly #options: DispatcherOptions;
@@ -44,6 +45,7 @@ export class Dispatcher {
   constructor(options: DispatcherOptions) {
     this.handlers = options.handlers;
     this.authorizer = options.authorizer;
+    this.clock = options.clock;
     this.#options = options;
     this.#byKey = new Map(options.handlers.map((handler) => [handler.api.key, handler]));
     this.#serve = createPipeline(options);
@@ -112,7 +114,7 @@ export class Dispatcher {
   }
 
   #dispatch(frame: Buffer, connection: ClientConnection): ResponseOrPromise {
-    const { clock } = this.#options;
+    const { clock } = this;
     const startedAt = clock.monotonic();
     const header = decodeRequestHeader(frame);
     const handler = this.#handlerFor(header);
@@ -147,7 +149,7 @@ export class Dispatcher {
 
   #respond(request: Request, header: RequestHeader, response: HandlerResult<Api>): ResponseOrPromise {
     if (response === null || response === 'close') return response;
-    return this.#options.clock.scheduler.run(this.#encode(request, header, response));
+    return this.clock.scheduler.run(this.#encode(request, header, response));
   }
 
   /** Encodes a response. A value that does not fit into its field is a bug in this broker, and the client gets UNKNOWN_SERVER_ERROR. */

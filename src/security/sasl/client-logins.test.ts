@@ -78,7 +78,8 @@ function connect(host = '10.0.0.1') {
       connection.isEnding = true;
     },
     destroy: () => {},
-    onClose: () => {},
+    onClose: () => () => {},
+    signal: new AbortController().signal,
     mute: () => {},
   };
   return connection satisfies ClientConnection;
