@@ -355,7 +355,8 @@ test('three brokers form a cluster, replicate and restart on real sockets and di
     for (let waited = 0; waited < 10_000 && !holds(); waited += 5) await sleep(platform.clock, 5);
     expect(holds()).toBe(true);
   };
-  const firstPort = 20_000 + platform.random.below(20_000);
+  // Below the ports of other tests and of outgoing connections.
+  const firstPort = 15_000 + platform.random.below(4000);
   const addresses = [1, 2, 3].map((id) => ({ host: '127.0.0.1', port: firstPort + id }));
   const startAll = () =>
     Promise.all(
