@@ -1,6 +1,6 @@
 import { AssertionError } from 'node:assert/strict';
 import { isInternalTopic } from '#metadata';
-import { type Clock, type Logger, type Task } from '#platform';
+import type { Clock, Logger, Task } from '#platform';
 import { asKafkaError, expectedEndOffsetOf, KafkaError, RecordBatch, type ResponseInput } from '#protocol';
 import { type ProduceRequest, produce } from '#protocol/apis/produce.ts';
 import type { AppendResult, LocalPartitions, Partition, TransactionVerification, ValidatedBatch } from '#replication';

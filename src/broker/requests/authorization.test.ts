@@ -158,7 +158,7 @@ describe('a fetch that waits for fetch.min.bytes and already holds records', () 
 });
 
 describe.each([
-  { waitsFor: 'its validation', records: buildBatch(Array(30_000).fill('x')) },
+  { waitsFor: 'its validation', records: buildBatch(Array(400).fill('x'.repeat(100_000)), { compression: 'zstd' }) },
   {
     waitsFor: 'the transaction coordinator',
     records: buildBatch(['x'], { producerId: 7n, producerEpoch: 0, baseSequence: 0, isTransactional: true }),
