@@ -1,16 +1,15 @@
+import { backoffs, resultWithin, waitUpTo } from '#platform';
 import type { Partition } from '#replication';
 import type { WaitingClient } from '../requests/caller.ts';
 import type { OpenSharePartition } from './open-share-partition.ts';
-
-const retryMs = 200;
 
 /** Waits until one of several partitions may have records for a share group. */
 export class SharePartitionChanges {
   readonly #client: WaitingClient;
   readonly #stops: (() => void)[] = [];
-  #hasChanged = false;
+  readonly #changed = Promise.withResolvers<void>();
+  readonly #change = () => this.#changed.resolve();
   #mustRetry = false;
-  #wake = () => {};
 
   constructor(client: WaitingClient) {
     this.#client = client;
@@ -27,12 +26,7 @@ export class SharePartitionChanges {
    */
   async openWithin(opening: Promise<OpenSharePartition>, until: number): Promise<OpenSharePartition | undefined> {
     const { clock } = this.#client;
-    let stop = () => {};
-    const timeout = new Promise<undefined>((resolve) => {
-      const timer = clock.after(Math.max(0, until - clock.monotonic()), () => resolve(undefined));
-      stop = () => timer.cancel();
-    });
-    const opened = await Promise.race([opening, timeout]).finally(() => stop());
+    const opened = await resultWithin(clock, Math.max(0, until - clock.monotonic()), opening);
     if (opened === undefined) opening.then(this.#change, this.#change);
     return opened;
   }
@@ -45,25 +39,12 @@ export class SharePartitionChanges {
   /** Resolves after a change, after the timeout, or when the client disconnects. */
   async wait(timeoutMs: number): Promise<void> {
     const { clock, connection } = this.#client;
-    if (!this.#hasChanged)
-      await new Promise<void>((resolve) => {
-        const timer = clock.after(this.#mustRetry ? Math.min(timeoutMs, retryMs) : timeoutMs, resolve);
-        const forget = connection?.onClose(resolve);
-        this.#stops.push(
-          () => timer.cancel(),
-          () => forget?.(),
-        );
-        this.#wake = resolve;
-      });
+    const waitMs = this.#mustRetry ? Math.min(timeoutMs, backoffs.request.maxMs) : timeoutMs;
+    await waitUpTo(clock, waitMs, this.#changed.promise, connection?.signal);
     this.close();
   }
 
   close(): void {
     for (const stop of this.#stops.splice(0)) stop();
   }
-
-  readonly #change = (): void => {
-    this.#hasChanged = true;
-    this.#wake();
-  };
 }
