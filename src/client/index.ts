@@ -61,7 +61,7 @@ export {
   sendToLeaders,
 } from './leaders.ts';
 export { iterateLines, LineSplitter } from './line-splitter.ts';
-export { earliestTimestamp, findOffsets, type Isolation, latestTimestamp } from './list-offsets.ts';
+export { earliestTimestamp, findOffsets, findOffsetsOrThrow, type Isolation, latestTimestamp } from './list-offsets.ts';
 export {
   type ClusterMetadata,
   type KnownBroker,

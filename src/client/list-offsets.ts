@@ -55,3 +55,38 @@ export function findOffsets(
     });
   });
 }
+
+/**
+ * Finds the start or end of partitions, or the first records from a timestamp on.
+ * @returns the offsets in the order of `partitions`
+ * @throws KafkaError the first error of a partition
+ */
+export async function findOffsetsOrThrow(
+  cluster: Cluster,
+  partitions: readonly TopicPartition[],
+  timestamp: bigint,
+  isolation?: Isolation,
+): Promise<FoundOffset[]> {
+  const requested = partitions.map(({ topic, partition }) => ({ topic, partition, timestamp }));
+  return (await findOffsets(cluster, requested, isolation)).map((result) => {
+    if ('error' in result) throw result.error;
+    return result.value;
+  });
+}
+
+/**
+ * Finds the first records from a time on. If all records of a partition are older, returns its end.
+ * @throws KafkaError the first error of a partition
+ */
+export async function findOffsetsAtTime(
+  cluster: Cluster,
+  partitions: readonly TopicPartition[],
+  timestampMs: bigint,
+  isolation?: Isolation,
+): Promise<FoundOffset[]> {
+  // Read the ends first. Otherwise, a record that arrives between the two requests would be skipped.
+  const ends = await findOffsetsOrThrow(cluster, partitions, latestTimestamp, isolation);
+  // ListOffsets has special meanings for negative timestamps.
+  const found = await findOffsetsOrThrow(cluster, partitions, timestampMs < 0n ? 0n : timestampMs, isolation);
+  return found.map((each, index) => (each.offset < 0n ? ends[index]! : each));
+}

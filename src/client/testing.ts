@@ -257,9 +257,10 @@ function missingPartition(groupId: string): object {
   return { errorCode: 'GROUP_ID_NOT_FOUND', groupId, groupState: 'Dead', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] };
 }
 
-function offsetForTime({ batches, highWatermark }: FakePartition, timestamp: bigint): bigint {
+function offsetForTime({ batches, start, highWatermark }: FakePartition, timestamp: bigint): bigint {
   for (const bytes of batches)
     for (const batch of batchesIn(bytes))
-      for (const record of batch.records()) if (record.timestamp >= timestamp && record.offset < highWatermark) return record.offset;
+      for (const record of batch.records())
+        if (record.timestamp >= timestamp && record.offset >= start && record.offset < highWatermark) return record.offset;
   return -1n;
 }

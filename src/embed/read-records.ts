@@ -1,17 +1,18 @@
 import {
   batchesOf,
-  earliestTimestamp,
   type FetchedPartition,
-  findOffsets,
+  findOffsetsOrThrow,
   type Isolation,
+  type KnownTopic,
   type LogPosition,
   latestTimestamp,
   nameOf,
-  type PartitionResult,
   readMetadata,
   readPartitions,
-  type TopicPartition,
+  resolvePosition,
+  scanTopic,
 } from '#client';
+import { type PositionSpec, pluralize } from '#notation';
 import { KafkaError } from '#protocol';
 import type { DirectCluster } from './direct-cluster.ts';
 import { untilMarkersWritten } from './ending-transactions.ts';
@@ -42,16 +43,22 @@ const partitionBytes = 1024 * 1024;
  */
 export async function readRecords(cluster: DirectCluster, topic: string, options: RecordsOptions): Promise<ReadRecord[]> {
   const { n, until, isolation = 'read_committed', from = 'start' } = options;
-  const partitions = await partitionsToRead(cluster, topic, options.partition);
+  const known = (await readMetadata(cluster, [topic])).topics.get(topic);
+  if (known === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic} does not exist`);
+  const partitions = partitionsToRead(known, options.partition);
   if (isolation === 'read_committed') await untilMarkersWritten(cluster, partitions, options);
-  const reading = new TopicRecordReader(cluster, isolation, await startPositions(cluster, partitions, from, isolation));
+  const requested = partitions.map(({ partition }) => ({ topic: known, partition }));
+  const scan = scanTopic({ cluster, topic: known, isolation, note: () => {} });
+  const starts = await resolvePosition({ cluster, isolation, scan }, requested, positionOf(from));
+  const positions = partitions.map((each, index) => ({ ...each, offset: starts[index]!.offset, leaderEpoch: -1 }));
+  const reading = new TopicRecordReader(cluster, isolation, positions);
   // Without `n` and `until`, return the records that exist at the time of the call.
-  const ends = n === undefined && until === undefined ? await endOffsets(cluster, reading.positions, isolation) : undefined;
+  const ends = n === undefined && until === undefined ? await findOffsetsOrThrow(cluster, partitions, latestTimestamp, isolation) : [];
   const isComplete = () => {
     if (until !== undefined) return until(reading.records);
-    return n === undefined ? reading.hasReached(ends!) : reading.records.length >= n;
+    return n === undefined ? positions.every(({ offset }, index) => offset >= ends[index]!.offset) : reading.records.length >= n;
   };
-  const description = n === undefined ? (until === undefined ? 'all records' : 'the records') : `${n} ${n === 1 ? 'record' : 'records'}`;
+  const description = n === undefined ? (until === undefined ? 'all records' : 'the records') : pluralize(n, 'record');
   return waitUntil(
     cluster.clock,
     `${description} of topic ${topic}`,
@@ -66,54 +73,24 @@ export async function readRecords(cluster: DirectCluster, topic: string, options
 }
 
 /** Returns all partitions of a topic, or only the requested one. @throws KafkaError UNKNOWN_TOPIC_OR_PARTITION */
-async function partitionsToRead(cluster: DirectCluster, topic: string, only: number | undefined): Promise<LogPosition[]> {
-  const found = (await readMetadata(cluster, [topic])).topics.get(topic);
-  if (found === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic} does not exist`);
-  const partitions = found.partitions.filter(({ partition }) => only === undefined || partition === only);
-  if (partitions.length > 0)
-    return partitions.map(({ partition }) => ({ topic, topicId: found.id, partition, offset: 0n, leaderEpoch: -1 }));
+function partitionsToRead({ name: topic, id: topicId, partitions }: KnownTopic, only: number | undefined) {
+  const selected = partitions.filter(({ partition }) => only === undefined || partition === only);
+  if (selected.length > 0) return selected.map(({ partition }) => ({ topic, topicId, partition }));
   throw new KafkaError(
     'UNKNOWN_TOPIC_OR_PARTITION',
-    `topic ${topic} has no partition ${only} (number of partitions: ${found.partitions.length})`,
+    `topic ${topic} has no partition ${only} (number of partitions: ${partitions.length})`,
   );
 }
 
-async function startPositions(
-  cluster: DirectCluster,
-  partitions: readonly LogPosition[],
-  from: NonNullable<RecordsOptions['from']>,
-  isolation: Isolation,
-): Promise<LogPosition[]> {
-  if (typeof from === 'bigint' || typeof from === 'number') return partitions.map((each) => ({ ...each, offset: BigInt(from) }));
-  const timestamp = from === 'start' ? earliestTimestamp : from === 'end' ? latestTimestamp : BigInt(from.getTime());
-  const requested = partitions.map((each) => ({ ...each, timestamp }));
-  const offsets = await offsetsOrThrow(findOffsets(cluster, requested, isolation));
-  // An offset of -1 means that all records are older than `from`. In that case, start at the log end offset.
-  const ends = offsets.some((offset) => offset < 0n) ? await endOffsets(cluster, partitions, isolation) : undefined;
-  return partitions.map((each, index) => ({ ...each, offset: offsets[index]! < 0n ? ends!.get(each.partition)! : offsets[index]! }));
-}
-
-async function endOffsets(
-  cluster: DirectCluster,
-  partitions: Iterable<TopicPartition>,
-  isolation: Isolation,
-): Promise<Map<number, bigint>> {
-  const requested = Array.from(partitions, ({ topic, partition }) => ({ topic, partition, timestamp: latestTimestamp }));
-  const offsets = await offsetsOrThrow(findOffsets(cluster, requested, isolation));
-  return new Map(requested.map(({ partition }, index) => [partition, offsets[index]!]));
-}
-
-async function offsetsOrThrow(responses: Promise<PartitionResult<{ readonly offset: bigint }>[]>): Promise<bigint[]> {
-  return (await responses).map((response) => {
-    if ('error' in response) throw response.error;
-    return response.value.offset;
-  });
+function positionOf(from: NonNullable<RecordsOptions['from']>): PositionSpec {
+  if (typeof from === 'string') return { at: from === 'start' ? 'beginning' : 'end' };
+  return typeof from === 'object' ? { at: 'time', timestamp: BigInt(from.getTime()) } : { at: 'offset', offset: BigInt(from) };
 }
 
 /** The records read so far from one topic, and the next offset of each partition. */
 class TopicRecordReader {
   readonly records: ReadRecord[] = [];
-  readonly positions: readonly LogPosition[];
+  readonly #positions: readonly LogPosition[];
   readonly #cluster: DirectCluster;
   readonly #isolation: Isolation;
   readonly #errors = new Map<LogPosition, string>();
@@ -121,18 +98,14 @@ class TopicRecordReader {
   constructor(cluster: DirectCluster, isolation: Isolation, positions: readonly LogPosition[]) {
     this.#cluster = cluster;
     this.#isolation = isolation;
-    this.positions = positions;
-  }
-
-  hasReached(ends: ReadonlyMap<number, bigint>): boolean {
-    return this.positions.every(({ partition, offset }) => offset >= (ends.get(partition) ?? 0n));
+    this.#positions = positions;
   }
 
   /** Fetches the records that exist now. */
   async readAvailable(): Promise<void> {
-    const settings = { isolation: this.#isolation, maxBytes: partitionBytes * this.positions.length, partitionBytes };
+    const settings = { isolation: this.#isolation, maxBytes: partitionBytes * this.#positions.length, partitionBytes };
     this.#errors.clear();
-    for (const [position, outcome] of await readPartitions(this.#cluster, this.positions, settings)) {
+    for (const [position, outcome] of await readPartitions(this.#cluster, this.#positions, settings)) {
       if (outcome.type === 'failure') this.#errors.set(position, outcome.error.message);
       else if (outcome.type === 'batches') this.#add(position, outcome.fetched);
       // A test may wait for an offset that does not exist yet.
@@ -145,7 +118,7 @@ class TopicRecordReader {
     const count = this.records.length;
     const last = this.records.at(-1);
     const values = last === undefined ? '' : `, last record ${formatRecord(last)}`;
-    const partitions = this.positions.map((position) => `${nameOf(position)} up to offset ${position.offset}`).join(', ');
+    const partitions = this.#positions.map((position) => `${nameOf(position)} up to offset ${position.offset}`).join(', ');
     const errors = Array.from(this.#errors, ([position, error]) => `; ${nameOf(position)}: ${error}`).join('');
     return `${count}${n === undefined ? '' : ` of ${n}`}${values} (${partitions})${errors}`;
   }

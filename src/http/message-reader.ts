@@ -1,7 +1,7 @@
 import {
   ClusterWithTimeouts,
   type FetchedPartition,
-  findOffsets,
+  findOffsetsOrThrow,
   isRetriableFailure,
   type KnownTopic,
   latestTimestamp,
@@ -62,9 +62,8 @@ async function readOnce(
     } else if (outcome.gap.reason === 'deleted')
       throw noMessageError(offset, outcome.gap.to, `The log starts at offset ${outcome.gap.to}. Earlier records were deleted.`);
     // A new leader may not know the latest high watermark yet. ListOffsets then returns OFFSET_NOT_AVAILABLE (KIP-207).
-    const end = (await findOffsets(cluster, [{ topic, partition, timestamp: latestTimestamp }], 'read_committed'))[0]!;
-    if ('error' in end) throw end.error;
-    if (offset < end.value.offset) return readTimeoutError(offset);
+    const [end] = await findOffsetsOrThrow(cluster, [{ topic, partition }], latestTimestamp, 'read_committed');
+    if (offset < end!.offset) return readTimeoutError(offset);
     // Without contact with the controller, this broker may have sent the request to a former leader, which lacks the latest records.
     return context.hasSession() ? 'past-the-end' : lostControllerError();
   } catch (error) {

@@ -1,4 +1,4 @@
-import { type Cluster, committedOffsets, findOffsets, GroupConsumer, type KnownTopic, latestTimestamp } from '#client';
+import { type Cluster, committedOffsets, findOffsetsOrThrow, GroupConsumer, type KnownTopic, latestTimestamp } from '#client';
 import { nodePlatform, silentLogger, sleep } from '#platform';
 import { asCliError } from '../admin/with-cluster.ts';
 import type { ExitCode } from '../exit-codes.ts';
@@ -56,20 +56,15 @@ export async function consumeAsMember(
 /** Reads the last stable offsets of the topic, and resolves when the group's committed offsets have reached them. */
 async function untilCommitted(cluster: Cluster, topic: KnownTopic, groupId: string, isStopped: () => boolean): Promise<void> {
   try {
-    const requested = topic.partitions.map(({ partition }) => ({ topic: topic.name, partition, timestamp: latestTimestamp }));
-    const ends = await findOffsets(cluster, requested, 'read_committed');
-    const targets = requested.flatMap(({ partition }, index) => {
-      const end = ends[index]!;
-      if ('error' in end) throw end.error;
-      return end.value.offset > 0n ? [{ partition, offset: end.value.offset }] : [];
-    });
+    const partitions = topic.partitions.map(({ partition }) => ({ topic: topic.name, partition }));
+    const ends = await findOffsetsOrThrow(cluster, partitions, latestTimestamp, 'read_committed');
     while (!isStopped()) {
       const committed = new Map(
         (await committedOffsets(cluster, groupId))
           .filter((each) => each.topic === topic.name)
           .map(({ partition, offset }) => [partition, offset]),
       );
-      if (targets.every(({ partition, offset }) => (committed.get(partition) ?? 0n) >= offset)) return;
+      if (ends.every(({ offset }, partition) => (committed.get(partition) ?? 0n) >= offset)) return;
       await sleep(cluster.clock, pollIntervalMs);
     }
   } catch (error) {

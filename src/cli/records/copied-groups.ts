@@ -2,7 +2,7 @@ import {
   type Cluster,
   commitAsNonMember,
   committedOffsets,
-  findOffsets,
+  findOffsetsOrThrow,
   type KnownTopic,
   latestTimestamp,
   type OffsetToCommit,
@@ -54,18 +54,11 @@ export class CopiedGroups {
   async rememberProgress(positions: ReadonlyMap<number, bigint>): Promise<void> {
     if (this.#groups.size === 0) return;
     const { cluster, topic } = this.#options.target;
-    const partitions = [...positions.keys()];
-    const ends = await findOffsets(
-      cluster,
-      partitions.map((partition) => ({ topic: topic.name, partition, timestamp: latestTimestamp })),
+    const partitions = Array.from(positions.keys(), (partition) => ({ topic: topic.name, partition }));
+    const ends = await findOffsetsOrThrow(cluster, partitions, latestTimestamp);
+    this.#ends = new Map(
+      partitions.map(({ partition }, index) => [partition, { source: positions.get(partition)!, target: ends[index]!.offset }]),
     );
-    const matches = new Map<number, Match>();
-    for (const [index, end] of ends.entries()) {
-      if ('error' in end) throw end.error;
-      const partition = partitions[index]!;
-      matches.set(partition, { source: positions.get(partition)!, target: end.value.offset });
-    }
-    this.#ends = matches;
   }
 
   /** Copies the offsets that have advanced. Stops copying the offsets of a group once it has members in the target cluster. */

@@ -5,7 +5,7 @@ import type { Cluster } from '../cluster.ts';
 import { batchesOf } from '../committed-records.ts';
 import { coordinatorOf, sendToCoordinator } from '../coordinator.ts';
 import { commitOffsets, committedOffsets } from '../groups/offsets.ts';
-import { earliestTimestamp, findOffsets } from '../list-offsets.ts';
+import { earliestTimestamp, findOffsetsOrThrow } from '../list-offsets.ts';
 import { nameOf, readMetadata, type TopicPartition } from '../metadata.ts';
 import { ProblemReporter } from '../problem-reporter.ts';
 import { FetchLoops } from '../reader/fetch-loops.ts';
@@ -238,15 +238,8 @@ export class GroupConsumer {
       }
       const committed = new Map((await committedOffsets(cluster, groupId, true)).map((each) => [nameOf(each), each.offset]));
       const targets = partitions.map((each) => ({ topic, ...each }));
-      const starts = await findOffsets(
-        cluster,
-        targets.map((target) => ({ ...target, timestamp: earliestTimestamp })),
-      );
-      return targets.map((target, index) => {
-        const start = starts[index]!;
-        if ('error' in start) throw start.error;
-        return new Position(target, committed.get(nameOf(target)) ?? start.value.offset);
-      });
+      const starts = await findOffsetsOrThrow(cluster, targets, earliestTimestamp);
+      return targets.map((target, index) => new Position(target, committed.get(nameOf(target)) ?? starts[index]!.offset));
     } catch (error) {
       if (!(error instanceof KafkaError || error instanceof NetworkError)) throw error;
       this.#problems.report(`Cannot read the committed offsets of group ${groupId} (${error.message})`);

@@ -26,6 +26,7 @@ test.each<{ target: ResetTarget; expected: number[]; reason: string }>([
   { target: { to: 'offset', offset: 99n }, expected: [10, 10], reason: 'the requested offset is after the log end' },
   { target: { to: 'time', timestamp: 7000n }, expected: [6, 6], reason: 'the record with this timestamp has offset 6' },
   { target: { to: 'time', timestamp: 6500n }, expected: [6, 6], reason: 'the first later record has offset 6' },
+  { target: { to: 'time', timestamp: -1n }, expected: [2, 0], reason: 'a time before 1970 is earlier than all records' },
   { target: { to: 'time', timestamp: 99_000n }, expected: [10, 10], reason: 'all records are older, so the log end offset is used' },
 ])('resetting two partitions to "$target.to" gives the offsets $expected: $reason', async ({ target, expected }) => {
   expect(await plan(target)).toEqual(expected);

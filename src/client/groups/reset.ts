@@ -1,6 +1,6 @@
 import { errorSentence, KafkaError } from '#protocol';
 import type { Cluster } from '../cluster.ts';
-import { earliestTimestamp, findOffsets, latestTimestamp } from '../list-offsets.ts';
+import { earliestTimestamp, findOffsetsAtTime, findOffsetsOrThrow, latestTimestamp } from '../list-offsets.ts';
 import { nameOf, readMetadata, type TopicPartition } from '../metadata.ts';
 import { alterShareOffsets, shareGroupOffsets } from '../share/share-offsets.ts';
 import { type DescribedGroup, describeGroup } from './describe-groups.ts';
@@ -73,9 +73,9 @@ export async function planReset(
     findOffsetsOrThrow(cluster, places, earliestTimestamp),
     findOffsetsOrThrow(cluster, places, latestTimestamp),
   ]);
-  const byTimestamp = target.to === 'time' ? await findOffsetsOrThrow(cluster, places, target.timestamp) : [];
+  const byTimestamp = target.to === 'time' ? await findOffsetsAtTime(cluster, places, target.timestamp) : [];
   return places.map((place, index) => {
-    const [start, end] = [starts[index]!, ends[index]!];
+    const [start, end] = [starts[index]!.offset, ends[index]!.offset];
     const currentOffset = committed.get(nameOf(place)) ?? null;
     const clamp = (offset: bigint) => (offset < start ? start : offset > end ? end : offset);
     return { ...place, currentOffset, newOffset: newOffset() };
@@ -98,7 +98,7 @@ export async function planReset(
             );
           return clamp(currentOffset + target.by);
         case 'time':
-          return byTimestamp[index]! < 0n ? end : byTimestamp[index]!;
+          return byTimestamp[index]!.offset;
         case 'given': {
           const given = target.offsets.find(({ topic, partition }) => topic === place.topic && partition === place.partition);
           return clamp(given!.offset);
@@ -160,19 +160,4 @@ async function requireEmptyGroup(cluster: Cluster, groupId: string): Promise<Des
 async function offsetsOfEmptyGroup(cluster: Cluster, groupId: string): Promise<readonly (TopicPartition & { readonly offset: bigint })[]> {
   const group = await requireEmptyGroup(cluster, groupId);
   return group?.type === 'share' ? shareGroupOffsets(cluster, groupId) : committedOffsets(cluster, groupId);
-}
-
-/**
- * Looks up the offsets of partitions for a timestamp.
- * @throws KafkaError the first error of a partition
- */
-async function findOffsetsOrThrow(cluster: Cluster, places: readonly TopicPartition[], timestamp: bigint): Promise<bigint[]> {
-  const results = await findOffsets(
-    cluster,
-    places.map((place) => ({ ...place, timestamp })),
-  );
-  return results.map((result) => {
-    if ('error' in result) throw result.error;
-    return result.value.offset;
-  });
 }

@@ -1,7 +1,7 @@
-import { KafkaError, type RecordInput } from '#protocol';
+import type { RecordInput } from '#protocol';
 import type { Cluster } from '../cluster.ts';
 import { committedOffsets, type OffsetToCommit } from '../groups/offsets.ts';
-import { findOffsets, latestTimestamp } from '../list-offsets.ts';
+import { findOffsetsOrThrow, latestTimestamp } from '../list-offsets.ts';
 import type { KnownTopic } from '../metadata.ts';
 import { Producer, type ProducerOptions } from './producer.ts';
 import { Transactions } from './transactions.ts';
@@ -146,10 +146,6 @@ export class ExactCopy {
 
 /** True if records were ever written to the topic, even if they were deleted later. */
 async function hasRecords(cluster: Cluster, { name, partitions }: KnownTopic): Promise<boolean> {
-  const requested = partitions.map(({ partition }) => ({ topic: name, partition, timestamp: latestTimestamp }));
-  const ends = await findOffsets(cluster, requested);
-  return ends.some((end) => {
-    if ('error' in end) throw new KafkaError(end.error.errorName, end.error.message, { cause: end.error });
-    return end.value.offset > 0n;
-  });
+  const requested = partitions.map(({ partition }) => ({ topic: name, partition }));
+  return (await findOffsetsOrThrow(cluster, requested, latestTimestamp)).some(({ offset }) => offset > 0n);
 }

@@ -3,7 +3,7 @@ import { batchesIn, errorSentence, KafkaError, type RecordBatch, zeroUuid } from
 import { type FetchResponse, fetch } from '#protocol/apis/fetch.ts';
 import type { Cluster } from '../cluster.ts';
 import { createPartitionError } from '../leaders.ts';
-import { earliestTimestamp, findOffsets, type Isolation, isolationLevelCode, latestTimestamp } from '../list-offsets.ts';
+import { earliestTimestamp, findOffsetsOrThrow, type Isolation, isolationLevelCode, latestTimestamp } from '../list-offsets.ts';
 import { type KnownPartition, nameOf, type TopicPartition } from '../metadata.ts';
 import { awaitLeaderResponse, createLeaderLink, toKafkaError } from '../producer/leader-link.ts';
 import { isRetriableFailure, TopicDeletedError } from '../retry.ts';
@@ -252,13 +252,9 @@ function interpret(
 
 /** Explains OFFSET_OUT_OF_RANGE by asking the leader for both ends of the log, and moves the position to the nearer one. */
 async function moveIntoRange(cluster: Cluster, position: LogPosition): Promise<ReadOutcome> {
-  const { topic, partition, offset } = position;
+  const { offset } = position;
   // A ListOffsets request can contain a partition only once.
-  const find = async (timestamp: bigint) => {
-    const found = (await findOffsets(cluster, [{ topic, partition, timestamp }]))[0]!;
-    if ('error' in found) throw found.error;
-    return found.value.offset;
-  };
+  const find = async (timestamp: bigint) => (await findOffsetsOrThrow(cluster, [position], timestamp))[0]!.offset;
   const [start, end] = await Promise.all([find(earliestTimestamp), find(latestTimestamp)]);
   position.leaderEpoch = -1;
   if (offset < start || offset > end) return { type: 'gap', gap: moveTo(position, offset < start ? start : end), logStartOffset: start };

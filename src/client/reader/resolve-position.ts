@@ -2,7 +2,15 @@ import type { PositionSpec } from '#notation';
 import type { Cluster } from '../cluster.ts';
 import { describeGroup } from '../groups/describe-groups.ts';
 import { committedOffsets } from '../groups/offsets.ts';
-import { earliestTimestamp, findOffsets, type Isolation, latestTimestamp } from '../list-offsets.ts';
+import {
+  earliestTimestamp,
+  type FoundOffset,
+  findOffsets,
+  findOffsetsAtTime,
+  findOffsetsOrThrow,
+  type Isolation,
+  latestTimestamp,
+} from '../list-offsets.ts';
 import { nameOf } from '../metadata.ts';
 import { isRetriableFailure } from '../retry.ts';
 import { findLastRecords } from './last-records.ts';
@@ -28,7 +36,9 @@ export async function resolvePosition(
   requested: readonly SelectedPartition[],
   spec: PositionSpec,
 ): Promise<PartitionPosition[]> {
-  const find = (timestamp: bigint) => findTimestamp(cluster, requested, timestamp, isolation);
+  const places = requested.map(({ topic, partition }) => ({ topic: topic.name, partition }));
+  const withPartitions = (found: FoundOffset[]) => found.map((each, index) => ({ partition: places[index]!.partition, ...each }));
+  const find = async (timestamp: bigint) => withPartitions(await findOffsetsOrThrow(cluster, places, timestamp, isolation));
   switch (spec.at) {
     case 'offset':
       return requested.map(({ partition }) => ({ partition, offset: spec.offset, leaderEpoch: -1 }));
@@ -38,13 +48,11 @@ export async function resolvePosition(
       return find(latestTimestamp);
     case 'group':
       return findCommittedPositions(cluster, requested, spec.group);
-    case 'time': {
-      // ListOffsets has special meanings for negative timestamps.
-      const [found, ends] = await Promise.all([find(spec.timestamp < 0n ? 0n : spec.timestamp), find(latestTimestamp)]);
-      // All records may be older than the timestamp.
-      return found.map((position, index) => (position.offset < 0n ? ends[index]! : position));
-    }
-    default: {
+    case 'time':
+      return withPartitions(await findOffsetsAtTime(cluster, places, spec.timestamp, isolation));
+    case 'after beginning':
+    case 'before end':
+    case 'newest': {
       const [starts, ends] = await Promise.all([find(earliestTimestamp), find(latestTimestamp)]);
       const bounded = requested.map((each, index) => ({ ...each, start: starts[index]!.offset, end: ends[index]!.offset }));
       let offsets: bigint[];
@@ -54,21 +62,6 @@ export async function resolvePosition(
       return ends.map((end, index) => (offsets[index] === end.offset ? end : { ...end, offset: offsets[index]!, leaderEpoch: -1 }));
     }
   }
-}
-
-/** @throws KafkaError if a partition is unavailable */
-async function findTimestamp(
-  cluster: Cluster,
-  requested: readonly SelectedPartition[],
-  timestamp: bigint,
-  isolation: Isolation,
-): Promise<PartitionPosition[]> {
-  const places = requested.map(({ topic, partition }) => ({ topic: topic.name, partition, timestamp }));
-  return (await findOffsets(cluster, places, isolation)).map((result, index) => {
-    if ('error' in result) throw result.error;
-    const { offset, leaderEpoch } = result.value;
-    return { partition: places[index]!.partition, offset, leaderEpoch };
-  });
 }
 
 /** Finds the first offsets. Partitions that are unavailable start at offset 0, so that the others can be read in the meantime. */
