@@ -3,5 +3,5 @@
  * during the run would make the simulation depend on the speed of this machine, and on earlier runs of this process.
  */
 export async function preloadHttpServer(): Promise<void> {
-  await import('../src/http/loaded-server.ts');
+  await import('../src/http/server/loaded-server.ts');
 }

@@ -4,8 +4,8 @@ import type { Address } from '#platform';
 import type { AclOperation, Resource } from '#protocol';
 import type { ActivityReports } from '#protocol/extensions/broker-report.ts';
 import type { CallerIdentity, MemoryBudget, Principal } from '#transport';
-import type { HttpAudit } from './audit-logins.ts';
-import type { HttpLogins } from './authentication.ts';
+import type { HttpAudit } from './security/audit-logins.ts';
+import type { HttpLogins } from './security/authentication.ts';
 
 /** What an HTTP server runs on: a broker, or a gateway in front of any Kafka cluster. */
 export interface HttpBackend {

@@ -13,10 +13,10 @@ import {
   type SaslClient,
   usesSasl,
 } from '#transport';
-import type { HttpAccess } from '../access.ts';
 import type { HttpBackend } from '../backend.ts';
-import { createHttpListener, type HttpListener } from '../listener.ts';
-import { defaultRetryTimeouts } from '../retry-timeouts.ts';
+import type { HttpAccess } from '../security/access.ts';
+import { createHttpListener, type HttpListener } from '../server/listener.ts';
+import { defaultRetryTimeouts } from '../server/retry-timeouts.ts';
 import { ClusterProbe } from './cluster-probe.ts';
 import { GatewayCluster } from './gateway-cluster.ts';
 import { isUnsupportedMechanism, type PasswordMechanism, passwordMechanisms, UserLogins } from './user-logins.ts';

@@ -1,6 +1,6 @@
 import type { PartitionPosition } from '#client';
 import { crc32c, VarintReader, writeVarint, writeVarlong } from '#protocol';
-import { HttpProblem } from '../problem.ts';
+import { HttpProblem } from '../errors/problem.ts';
 import type { TopicPositions } from './positions.ts';
 
 const formatVersion = 1;

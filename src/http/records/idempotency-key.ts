@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Principal } from '#transport';
-import type { RecordsIdentity } from '../message-producer.ts';
+import type { RecordsIdentity } from './message-producer.ts';
 
 /** First producer id for requests with an `Idempotency-Key`. Controllers assign producer ids from 0 upwards, so they never reach it. */
 const firstProducerId = 2n ** 62n;

@@ -1,7 +1,7 @@
 import { batchesOf, type Cluster, type FetchedBatches, type ReadBatch, type ReadSettings, readPartitions } from '#client';
 import type { Scheduler, Timer } from '#platform';
 import type { MemoryAccount } from '#transport';
-import { HttpProblem } from '../problem.ts';
+import { HttpProblem } from '../errors/problem.ts';
 import { BatchDecoder, hasLargeBatch } from './batch-decoder.ts';
 import type { RecordGap } from './positions.ts';
 import { ReadAhead } from './read-ahead.ts';

@@ -3,7 +3,7 @@ import { FakeCluster } from '#client/testing.ts';
 import { NodeClock, silentLogger } from '#platform';
 import { allApis } from '#protocol';
 import { MemoryBudget } from '#transport';
-import { createHttpListener, type HttpListener } from '../listener.ts';
+import { createHttpListener, type HttpListener } from '../server/listener.ts';
 import { FakeBackend } from '../testing.ts';
 
 let cluster: FakeCluster;

@@ -2,7 +2,7 @@ import { type Cluster, findOffsets, type KnownTopic, latestTimestamp, type Parti
 import type { ValueFormat } from '#notation';
 import type { LogRecord } from '#protocol';
 import type { MemoryAccount } from '#transport';
-import type { LiveCaller } from '../live-caller.ts';
+import type { LiveCaller } from '../security/live-caller.ts';
 import type { EndOffsets } from './end-offsets.ts';
 import { LogBatches, type PositionedBatch } from './log-batches.ts';
 import type { RecordGap, TopicPositions } from './positions.ts';

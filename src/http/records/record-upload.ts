@@ -4,12 +4,11 @@ import type { KnownTopic } from '#client';
 import { iterateLines, LineSplitter, type ParsedRecord, recordJson, type WriteSeries } from '#client';
 import { RecordJsonError } from '#notation';
 import type { Timer } from '#platform';
-import { memoryUsedUpError } from '../body-memory.ts';
-import { HttpProblem } from '../problem.ts';
+import { HttpProblem, toHttpProblem } from '../errors/problem.ts';
+import type { RouteContext } from '../route/context.ts';
+import { memoryUsedUpError } from '../server/body-memory.ts';
 import { measureJson } from '../server/json-size.ts';
-import { endStreamedBody, startStreamedBody } from '../streamed-bodies.ts';
-import { toHttpProblem } from '../thrown-problem.ts';
-import type { V1Context } from '../v1/context.ts';
+import { endStreamedBody, startStreamedBody } from '../server/streamed-bodies.ts';
 import { RecordWrites, resultOfProblem } from './record-writes.ts';
 import type { UploadResponse } from './upload-response.ts';
 import { hasSeveralObjects, locateProblem } from './write-problems.ts';
@@ -27,7 +26,7 @@ const copiesOfRecord = 3;
 
 export interface RecordUploadOptions {
   readonly topic: KnownTopic;
-  readonly context: V1Context;
+  readonly context: RouteContext;
 }
 
 /**

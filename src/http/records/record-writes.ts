@@ -1,10 +1,10 @@
 import type { KnownTopic } from '#client';
 import { estimateRecordSize, maxBatchBytes, maxBatchRecords, type ParsedRecord, partitionForRecordKey, type WriteSeries } from '#client';
 import type { RecordInput } from '#protocol';
-import type { LiveCaller } from '../live-caller.ts';
-import type { MessageProducer, PartitionRecords, RecordsIdentity } from '../message-producer.ts';
-import { findPartition } from '../partitions.ts';
-import { HttpProblem, hasUnknownOutcome } from '../problem.ts';
+import { HttpProblem, hasUnknownOutcome } from '../errors/problem.ts';
+import type { LiveCaller } from '../security/live-caller.ts';
+import { findPartition } from '../topics/partitions.ts';
+import type { MessageProducer, PartitionRecords, RecordsIdentity } from './message-producer.ts';
 import { explainWriteProblem } from './write-problems.ts';
 
 /** Number of results that {@link RecordWrites.results} formats at once. */

@@ -1,7 +1,7 @@
 import { type Cluster, nameOf, type ScanRecords } from '#client';
 import type { MemoryAccount } from '#transport';
-import type { LiveCaller } from '../live-caller.ts';
-import { HttpProblem } from '../problem.ts';
+import { HttpProblem } from '../errors/problem.ts';
+import type { LiveCaller } from '../security/live-caller.ts';
 import { RecordReader } from './record-reader.ts';
 import type { TopicTails } from './topic-tail.ts';
 

@@ -2,8 +2,8 @@ import { isUtf8 } from 'node:buffer';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { recordJson } from '#client';
 import type { LogRecord } from '#protocol';
-import { HttpProblem } from '../problem.ts';
-import type { V1Context } from '../v1/context.ts';
+import { HttpProblem } from '../errors/problem.ts';
+import type { RouteContext } from '../route/context.ts';
 import { RecordReader } from './record-reader.ts';
 import { assertEndIsCurrent, findPositions } from './serve-records.ts';
 
@@ -19,7 +19,7 @@ export interface RecordAddress {
 /** Returns the value of one record as it was written. The header `kafka-record` contains everything else as JSON. */
 export async function serveRecord(
   { topic, partition, offset }: RecordAddress,
-  context: V1Context,
+  context: RouteContext,
   request: FastifyRequest,
   reply: FastifyReply,
 ): Promise<unknown> {
@@ -44,7 +44,7 @@ export async function serveRecord(
 }
 
 /** @throws HttpProblem 404 if there is no record at this offset */
-async function readRecord(reader: RecordReader, offset: bigint, context: V1Context): Promise<LogRecord> {
+async function readRecord(reader: RecordReader, offset: bigint, context: RouteContext): Promise<LogRecord> {
   const retryMs = context.retryTimeouts.leaderMs;
   const retryUntil = context.clock.monotonic() + retryMs;
   for (;;) {

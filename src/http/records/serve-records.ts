@@ -3,11 +3,10 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import { findOffsets, latestTimestamp, partitionOf, readMetadata } from '#client';
 import { parsePosition, type ValueFormat } from '#notation';
 import { sleep } from '#platform';
-import { HttpProblem, httpProblemOfException } from '../problem.ts';
-import { jsonContentType } from '../problem-format.ts';
-import { authorize } from '../routes/context.ts';
-import { toHttpProblem } from '../thrown-problem.ts';
-import type { V1Context } from '../v1/context.ts';
+import { HttpProblem, httpProblemOfException, toHttpProblem } from '../errors/problem.ts';
+import { jsonContentType } from '../errors/problem-format.ts';
+import type { RouteContext } from '../route/context.ts';
+import { authorize } from '../route/context.ts';
 import { startSearchThread } from './batch-decoder.ts';
 import { CursorWriter, isCursor } from './cursor.ts';
 import { type EndOffsets, findEndOffsets } from './end-offsets.ts';
@@ -51,7 +50,7 @@ export interface RecordQuery extends FilterQuery {
 export async function serveRecords(
   topics: readonly string[],
   query: RecordQuery,
-  context: V1Context,
+  context: RouteContext,
   request: FastifyRequest,
   reply: FastifyReply,
 ): Promise<unknown> {
@@ -128,7 +127,7 @@ function selectFormat(accept = ''): StreamFormat | undefined {
 export async function findPositions(
   names: readonly string[],
   { from, offset, partition }: RecordQuery & { readonly from: string },
-  context: V1Context,
+  context: RouteContext,
   reply: FastifyReply,
 ): Promise<KnownPositions[]> {
   for (const topic of names) authorize(context, 'read', { topic });
@@ -162,7 +161,7 @@ export async function findPositions(
  * Checks that the offset of a client is not after the end of the partition. Otherwise, the reader would report that records were truncated.
  * @throws HttpProblem 404
  */
-async function assertOffsetExists({ name, known, partitions }: KnownPositions, context: V1Context): Promise<void> {
+async function assertOffsetExists({ name, known, partitions }: KnownPositions, context: RouteContext): Promise<void> {
   const { partition, offset } = partitions[0]!;
   // Without a leader, the end offset is unknown. Skip the check, because the reader waits for a leader anyway.
   if ((partitionOf(known, partition)?.leader ?? -1) < 0) return;
@@ -188,7 +187,7 @@ async function assertOffsetExists({ name, known, partitions }: KnownPositions, c
  * records.
  * @throws HttpProblem 503
  */
-export async function assertEndIsCurrent({ hasSession, clock }: V1Context, timeoutMs: number): Promise<void> {
+export async function assertEndIsCurrent({ hasSession, clock }: RouteContext, timeoutMs: number): Promise<void> {
   const deadline = clock.monotonic() + timeoutMs;
   while (!hasSession()) {
     if (clock.monotonic() >= deadline)
@@ -205,7 +204,7 @@ export async function assertEndIsCurrent({ hasSession, clock }: V1Context, timeo
 async function findEnds(
   topics: readonly KnownPositions[],
   { until, progress = false, partition }: RecordQuery,
-  context: V1Context,
+  context: RouteContext,
   reply: FastifyReply,
 ): Promise<EndOffsets | undefined> {
   if (until === undefined && !progress) return undefined;
@@ -239,7 +238,7 @@ interface StreamParts {
 async function sendStream(
   streamRequest: ConstructorParameters<typeof RecordStream>[1],
   { reader, format }: StreamParts,
-  context: V1Context,
+  context: RouteContext,
   request: FastifyRequest,
   reply: FastifyReply,
 ): Promise<void> {

@@ -1,6 +1,6 @@
 import { type KnownTopic, type PartitionPosition, resolvePosition } from '#client';
 import { type PositionSpec, parsePosition, positionSyntax } from '#notation';
-import { HttpProblem } from '../problem.ts';
+import { HttpProblem } from '../errors/problem.ts';
 import { type CursorTopic, checksumOf, decodeCursor, isCursor } from './cursor.ts';
 import type { TopicPositions } from './positions.ts';
 import { type SearchServices, scanRecords } from './scan-records.ts';

@@ -1,5 +1,5 @@
-import type { HttpProblem } from '../problem.ts';
-import { problemDetails } from '../v1/problem-details.ts';
+import type { HttpProblem } from '../errors/problem.ts';
+import { problemDetails } from '../errors/problem-format.ts';
 import { gapAsJson } from './gap-json.ts';
 import type { RecordGap } from './positions.ts';
 

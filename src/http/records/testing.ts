@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { FakeCluster } from '#client/testing.ts';
 import { NodeClock, silentLogger } from '#platform';
 import { allApis } from '#protocol';
-import { createHttpListener, type HttpListenerOptions } from '../listener.ts';
+import { createHttpListener, type HttpListenerOptions } from '../server/listener.ts';
 import { FakeBackend } from '../testing.ts';
 
 /** Starts an HTTP server in front of an in-memory Kafka cluster. */

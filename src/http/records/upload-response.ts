@@ -1,5 +1,5 @@
 import type { FastifyReply } from 'fastify';
-import type { HttpProblem } from '../problem.ts';
+import type { HttpProblem } from '../errors/problem.ts';
 import { mostImportantProblem } from './record-writes.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { durationExamples, parseDuration } from '#notation';
-import { HttpProblem } from '../problem.ts';
+import { HttpProblem } from '../errors/problem.ts';
 
 /** Parses the query parameter `wait` to milliseconds. A number without a unit is in seconds. @throws HttpProblem 400 */
 export function parseWait(wait: string | number): number {

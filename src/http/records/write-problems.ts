@@ -1,6 +1,6 @@
 import { RecordJsonError } from '#notation';
-import type { RecordsIdentity } from '../message-producer.ts';
-import { HttpProblem, hasUnknownOutcome } from '../problem.ts';
+import { HttpProblem, hasUnknownOutcome } from '../errors/problem.ts';
+import type { RecordsIdentity } from './message-producer.ts';
 
 /** Explains why a write with an `Idempotency-Key` or `If-Match` header has failed. Returns other problems unchanged. */
 export function explainWriteProblem(

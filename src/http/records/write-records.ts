@@ -4,13 +4,12 @@ import { findOffsets, latestTimestamp, type ParsedRecord, recordJson } from '#cl
 import { isJsonArray, RecordJsonError } from '#notation';
 import type { Scheduler } from '#platform';
 import { anonymous } from '#transport';
-import { afterEarlierRequests } from '../connection-order.ts';
-import { HttpProblem } from '../problem.ts';
-import { jsonContentType } from '../problem-format.ts';
-import { authorize, findExistingTopic } from '../routes/context.ts';
-import type { V1Context } from '../v1/context.ts';
-import { toJsonInteger } from '../v1/json.ts';
-import { problemDetails } from '../v1/problem-details.ts';
+import { HttpProblem } from '../errors/problem.ts';
+import { jsonContentType, problemDetails } from '../errors/problem-format.ts';
+import type { RouteContext } from '../route/context.ts';
+import { authorize, findExistingTopic } from '../route/context.ts';
+import { toJsonInteger } from '../route/json.ts';
+import { afterEarlierRequests } from '../server/connection-order.ts';
 import { identifyRequest } from './idempotency-key.ts';
 import { isNdjson, mediaTypeOf } from './media-type.ts';
 import { checkRawValue, rejectForm } from './raw-value.ts';
@@ -37,7 +36,7 @@ export interface WriteQuery {
 export async function writeRecords(
   name: string,
   query: WriteQuery,
-  context: V1Context,
+  context: RouteContext,
   request: FastifyRequest,
   reply: FastifyReply,
 ): Promise<unknown> {
@@ -52,7 +51,7 @@ export async function writeRecords(
 interface WriteRequest {
   readonly topic: KnownTopic;
   readonly query: WriteQuery;
-  readonly context: V1Context;
+  readonly context: RouteContext;
   readonly request: FastifyRequest;
   readonly reply: FastifyReply;
 }
@@ -197,7 +196,7 @@ function parseHeader(text: string): { key: string; value: string } {
 }
 
 /** Parses `If-Match: "7"`, the expected end offset. @throws HttpProblem 400; 501 if the cluster does not support it */
-function parseCondition(header: string | undefined, { broker }: V1Context): bigint | undefined {
+function parseCondition(header: string | undefined, { broker }: RouteContext): bigint | undefined {
   if (header === undefined) return undefined;
   const offset = /^"?([0-9]{1,18})"?$/.exec(header.trim())?.[1];
   if (offset === undefined)

@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import { afterEach, expect, test } from 'vitest';
 import { NodeClock, silentLogger } from '#platform';
-import { createHttpListener } from '../listener.ts';
+import { createHttpListener } from '../server/listener.ts';
 import { FakeBackend } from '../testing.ts';
 import { FakeSchemaRegistry } from './testing.ts';
 

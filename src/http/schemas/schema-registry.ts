@@ -1,5 +1,5 @@
-import type { SchemaRegistrySettings } from '../access.ts';
-import { HttpProblem } from '../problem.ts';
+import { HttpProblem } from '../errors/problem.ts';
+import type { SchemaRegistrySettings } from '../security/access.ts';
 
 const timeoutMs = 5_000;
 const maxResponseBytes = 1024 * 1024;

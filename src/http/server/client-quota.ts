@@ -1,6 +1,6 @@
 import { type Clock, sleep } from '#platform';
 import type { ClientQuotas, QuotaClient } from '../backend.ts';
-import { HttpProblem } from '../problem.ts';
+import { HttpProblem } from '../errors/problem.ts';
 
 const maxSleepMs = 1_000;
 

@@ -1,4 +1,4 @@
-import { HttpProblem, invalidRequestError } from '../problem.ts';
+import { HttpProblem, invalidRequestError } from '../errors/problem.ts';
 
 /** V8 hashes longer strings only by their length. An object with many such keys takes quadratic time. */
 const maxKeyLength = 16_383;

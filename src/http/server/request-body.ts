@@ -2,8 +2,8 @@ import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 import { ByteParts } from '#client';
 import type { Clock, Semaphore } from '#platform';
-import type { BodyMemory } from '../body-memory.ts';
-import { HttpProblem, invalidRequestError } from '../problem.ts';
+import { HttpProblem, invalidRequestError } from '../errors/problem.ts';
+import type { BodyMemory } from './body-memory.ts';
 import type { ClientQuota } from './client-quota.ts';
 import { type JsonLimits, measureJson } from './json-size.ts';
 

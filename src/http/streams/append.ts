@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { HttpProblem } from '../problem.ts';
+import { HttpProblem } from '../errors/problem.ts';
 import { mediaTypeOf } from './messages.ts';
 import { formatOffset } from './offset.ts';
 import type { ProducerState, StreamState } from './state.ts';

@@ -1,8 +1,8 @@
 import type { Cluster } from '#client';
 import { NetworkError, sleep } from '#platform';
 import { KafkaError } from '#protocol';
-import { HttpProblem } from '../problem.ts';
-import type { RetryTimeouts } from '../retry-timeouts.ts';
+import { HttpProblem } from '../errors/problem.ts';
+import type { RetryTimeouts } from '../server/retry-timeouts.ts';
 import { type AppendRequest, type AppendResult, decideAppend, tailAfter } from './append.ts';
 import { type CreateRequest, defaultContentType, type ForkRequest, findDifference } from './create.ts';
 import { isJson, mediaTypeOf } from './messages.ts';

@@ -1,5 +1,5 @@
-import type { HttpProblem } from '../problem.ts';
-import { problemDetails } from '../v1/problem-details.ts';
+import type { HttpProblem } from '../errors/problem.ts';
+import { problemDetails } from '../errors/problem-format.ts';
 import type { Position } from './offset.ts';
 import { formatOffset } from './offset.ts';
 

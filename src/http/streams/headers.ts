@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { HttpProblem } from '../problem.ts';
+import { HttpProblem } from '../errors/problem.ts';
 import type { RequestBody } from '../server/request-body.ts';
 import type { AppendRequest, ProducerRequest } from './append.ts';
 import type { CreateRequest, ForkRequest } from './create.ts';

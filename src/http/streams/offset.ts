@@ -1,4 +1,4 @@
-import { HttpProblem } from '../problem.ts';
+import { HttpProblem } from '../errors/problem.ts';
 
 /**
  * A position in a stream: the Kafka offset of the next message to read. In a fork, the offsets of its own topic are shifted, so that they

@@ -1,7 +1,7 @@
 import { type Clock, NetworkError } from '#platform';
 import { KafkaError } from '#protocol';
-import type { LiveCaller } from '../live-caller.ts';
-import { HttpProblem, httpProblemOfException } from '../problem.ts';
+import { HttpProblem, httpProblemOfException } from '../errors/problem.ts';
+import type { LiveCaller } from '../security/live-caller.ts';
 import type { ClientQuota } from '../server/client-quota.ts';
 import type { DurableStreams, OpenStream } from './durable-streams.ts';
 import { controlEvent, dataEvent, errorEvent, nextCursor } from './events.ts';

@@ -1,8 +1,8 @@
 import { isRetriableWrite, UnknownOutcomeError } from '#client';
 import { type Clock, NetworkError, SystemRandom, sleep } from '#platform';
 import { KafkaError, type RecordBatch } from '#protocol';
-import { HttpProblem } from '../problem.ts';
-import type { RetryTimeouts } from '../retry-timeouts.ts';
+import { HttpProblem } from '../errors/problem.ts';
+import type { RetryTimeouts } from '../server/retry-timeouts.ts';
 import type { Position } from './offset.ts';
 import type { AppendGroup, SharedStreams } from './shared-streams.ts';
 import { decodeStreamBatch, encodeStreamBatch, type InheritedMessages, type StreamBatch, type StreamState } from './state.ts';

@@ -18,7 +18,7 @@ import { createTopics } from '#protocol/apis/create-topics.ts';
 import { deleteTopics } from '#protocol/apis/delete-topics.ts';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
 import { produce } from '#protocol/apis/produce.ts';
-import { HttpProblem } from '../problem.ts';
+import { HttpProblem } from '../errors/problem.ts';
 
 /** Maximum size of a Fetch response. If the first batch is larger, it is still returned (KIP-74). */
 const fetchBytes = 1024 * 1024;

@@ -1,4 +1,4 @@
-import type { JsonSchema } from '#http/v1/schema.ts';
+import type { JsonSchema } from '#http/route/json-schema.ts';
 import type { SeededRandom } from '#platform';
 import { hostileTexts, longName, nameLengths, pick, repeated, special } from './hostile-values.ts';
 import { type HttpRoute, httpRoutes } from './http-routes.ts';

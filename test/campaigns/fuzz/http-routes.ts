@@ -1,5 +1,5 @@
-import { routes } from '#http/v1/routes.ts';
-import type { JsonSchema } from '#http/v1/schema.ts';
+import type { JsonSchema } from '#http/route/json-schema.ts';
+import { routes } from '#http/route-table.ts';
 
 /** The inputs of an HTTP route. */
 export interface HttpRoute {

@@ -1,7 +1,7 @@
 /** The access in access-table.ts is enough to use each API and HTTP route, and nothing in the table is superfluous. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { listHandlers, supportedVersionsOf } from '#broker/testing.ts';
-import { routes } from '#http/v1/routes.ts';
+import { routes } from '#http/route-table.ts';
 import {
   type AclOperation,
   type AclResourceType,

@@ -186,7 +186,7 @@ export const operations: readonly Operation[] = [
   },
 ];
 
-/** Routes that wait only for a leader. A test cannot delay a real one, so src/http/live-caller.test.ts tests them. */
+/** Routes that wait only for a leader. A test cannot delay a real one, so src/http/security/live-caller.test.ts tests them. */
 export const readsThatWaitForLeader: readonly string[] = ['GET /consume', 'readRecord'];
 
 /** Routes and Kafka APIs without records in their requests and responses. Some of them wait, such as JoinGroup. */

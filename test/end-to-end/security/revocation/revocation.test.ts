@@ -1,7 +1,7 @@
 /** A user who loses access during an operation writes and reads no further records. revocation.slow.test.ts has all combinations. */
 import { expect, onTestFinished, test } from 'vitest';
 import { listHandlers } from '#broker/testing.ts';
-import { routes } from '#http/v1/routes.ts';
+import { routes } from '#http/route-table.ts';
 import { operations, readsThatWaitForLeader, withoutRecords } from './operations.ts';
 import { RevocationCluster } from './revocation-cluster.ts';
 

@@ -1,0 +1,117 @@
+import Type, { type Static, type TObject } from 'typebox';
+import { alterSettings, type Cluster, describeBrokers, describeSettings, type Setting as SettingOf, type SettingsOwner } from '#client';
+import { HttpProblem } from '../errors/problem.ts';
+import { jsonRoute, type Route, type RouteTag } from '../route/route.ts';
+import { dryRun, nullable, type SettingChanges, settingChanges, text } from '../route/schemas.ts';
+
+const Setting = Type.Object(
+  {
+    name: Type.String(),
+    value: nullable(Type.String(), '`null` for secrets, and if there is no value'),
+    default: nullable(Type.String(), 'Value that applies after a reset'),
+    source: nullable(Type.String(), 'Where the value was set: `topic`, `group`, `broker`, `all brokers`, `file or flag`, or `default`'),
+    readOnly: Type.Boolean({ description: 'Whether a change needs a restart of the broker' }),
+    sensitive: Type.Boolean({ description: 'Whether the value is a secret' }),
+    documentation: nullable(Type.String()),
+  },
+  { title: 'Setting' },
+);
+
+/** A path for settings, and the topic, group or broker that has these settings. */
+interface SettingsPath {
+  /** Last part of the route ids: `TopicSettings` for `getTopicSettings` and `updateTopicSettings`. */
+  readonly id: string;
+  readonly path: `/${string}`;
+  readonly params?: TObject;
+  readonly tag: RouteTag;
+  readonly subject: string;
+  /** Settings that exist for this owner, with valid values. */
+  readonly example: Readonly<Record<string, string>>;
+  ownerOf(params: Readonly<Record<string, string>>): SettingsOwner;
+}
+
+const paths: readonly SettingsPath[] = [
+  {
+    id: 'TopicSettings',
+    path: '/v1/topics/{topic}/settings',
+    tag: 'Topics',
+    subject: 'a topic',
+    example: { 'retention.ms': '3600000' },
+    ownerOf: ({ topic }) => ({ kind: 'topic', name: topic! }),
+  },
+  {
+    id: 'GroupSettings',
+    path: '/v1/groups/{group}/settings',
+    tag: 'Groups',
+    subject: 'a group',
+    example: { 'consumer.session.timeout.ms': '50000' },
+    ownerOf: ({ group }) => ({ kind: 'group', name: group! }),
+  },
+  {
+    id: 'BrokerSettings',
+    path: '/v1/brokers/{broker}/settings',
+    params: Type.Object({ broker: text('identifier') }),
+    tag: 'Cluster',
+    subject: 'a broker',
+    example: { 'log.retention.ms': '3600000' },
+    ownerOf: ({ broker }) => ({ kind: 'broker', name: broker! }),
+  },
+  {
+    id: 'ClusterSettings',
+    path: '/v1/cluster/settings',
+    tag: 'Cluster',
+    subject: 'all brokers',
+    example: { 'log.retention.ms': '3600000' },
+    ownerOf: () => ({ kind: 'broker', name: '' }),
+  },
+];
+
+export const settingsRoutes: readonly Route[] = paths.flatMap(({ id, subject, example, ownerOf, ...place }) => [
+  jsonRoute({
+    id: `get${id}`,
+    method: 'GET',
+    ...place,
+    summary: `List the settings of ${subject}`,
+    query: Type.Object({ changed: Type.Optional(Type.Boolean({ description: 'Omit settings that have their default value' })) }),
+    response: Type.Object({ settings: Type.Array(Setting) }),
+    async handle({ params, query }, { cluster }) {
+      const owner = ownerOf(params as Record<string, string>);
+      await requireBroker(cluster, owner);
+      const settings = await describeSettings(cluster, owner);
+      return { settings: settings.filter(({ source }) => !query.changed || source !== 'default').map(settingToJson) };
+    },
+  }),
+  jsonRoute({
+    id: `update${id}`,
+    method: 'PATCH',
+    ...place,
+    summary: `Change settings of ${subject}`,
+    description: 'All settings in the request change, or none.',
+    query: Type.Object({ dryRun }),
+    body: settingChanges(example),
+    bodyName: 'settings',
+    async handle({ params, query, body }, { cluster }) {
+      const owner = ownerOf(params as Record<string, string>);
+      await requireBroker(cluster, owner);
+      await alterSettings(cluster, owner, settingsToText(body), { isDryRun: query.dryRun });
+      return undefined;
+    },
+  }),
+]);
+
+/** @throws HttpProblem 404 for a broker that does not exist */
+async function requireBroker(cluster: Cluster, { kind, name }: SettingsOwner): Promise<void> {
+  if (kind !== 'broker' || name === '') return;
+  const { brokers } = await describeBrokers(cluster);
+  if (brokers.every(({ brokerId }) => String(brokerId) !== name))
+    throw new HttpProblem(404, 'BROKER_ID_NOT_REGISTERED', `Broker ${JSON.stringify(name)} does not exist.`);
+}
+
+function settingToJson({ name, value, defaultValue, source, isReadOnly, isSensitive, documentation }: SettingOf): Static<typeof Setting> {
+  return { name, value, default: defaultValue, source, readOnly: isReadOnly, sensitive: isSensitive, documentation };
+}
+
+/** Converts the values of settings to text, as Kafka expects them. */
+export function settingsToText(settings: Static<typeof SettingChanges>): Record<string, string | null> {
+  return Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, value === null ? null : String(value)]));
+}

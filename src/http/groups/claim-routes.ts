@@ -1,0 +1,235 @@
+import Type from 'typebox';
+import {
+  type AcknowledgeType,
+  acknowledgeClaim,
+  type Claim,
+  type ClaimedRange,
+  claimRecords,
+  type KnownTopic,
+  prepareShareGroup,
+  readMetadata,
+  recordJson,
+} from '#client';
+import { SystemRandom } from '#platform';
+import { KafkaError } from '#protocol';
+import { HttpProblem, httpProblemOfException } from '../errors/problem.ts';
+import { jsonContentType } from '../errors/problem-format.ts';
+import { KafkaRecord } from '../records/read-routes.ts';
+import { parseWait } from '../records/wait-parameter.ts';
+import type { RouteContext } from '../route/context.ts';
+import { jsonRoute, type Route, rawRoute } from '../route/route.ts';
+import { oneOf, text } from '../route/schemas.ts';
+import { decodeClaim, encodeClaim } from './claim-token.ts';
+
+const defaultRecords = 100;
+const maxFetchBytes = 1024 * 1024;
+const maxWaitMs = 60_000;
+/** How long to assume that the offsets of a group still exist. */
+const preparedMs = 60_000;
+
+/** A claim that has expired. With it, the example commands return an error that says what to do. */
+const exampleClaim = 'WyJtIiwxLDEsW11d';
+const claimText = text('data', { description: 'Token that identifies the locked records in the next request' });
+const lockMs = Type.Integer({ description: 'How long the records are locked, in milliseconds' });
+
+const random = new SystemRandom();
+/** When the offsets of share groups were last created, by group and topics, for each server. */
+const prepared = new WeakMap<object, Map<string, number>>();
+
+export const claimRoutes: readonly Route[] = [
+  rawRoute({
+    id: 'claimRecords',
+    quota: 'fetched',
+    method: 'POST',
+    path: '/v1/groups/{group}/claims',
+    tag: 'Groups',
+    summary: 'Get records from a queue, and lock them',
+    description:
+      'Share groups (KIP-932) read topics like queues: each record goes to one worker, and returns to the queue if the worker does not accept ' +
+      'it in time. Workers need no connection between requests, and Kafka clients can be members of the same group. A new group starts at ' +
+      'the end of the topics, unless its setting `share.auto.offset.reset` is `earliest`. Partitions that are added later start at offset 0.',
+    query: Type.Object(
+      {
+        topic: Type.Array(text('topicName'), { minItems: 1, maxItems: 100 }),
+        limit: Type.Optional(
+          Type.Integer({ minimum: 1, maximum: 1_000, description: `Maximum number of records. Default: ${defaultRecords}.` }),
+        ),
+        wait: Type.Optional(
+          Type.Unsafe<string>({
+            anyOf: [text('identifier'), { type: 'integer', minimum: 0 }],
+            description: 'How long to wait for records, such as `30s`. A number is in seconds. At most one minute. Default: 0.',
+          }),
+        ),
+      },
+      { additionalProperties: false },
+    ),
+    responses: {
+      'application/json': Type.Object(
+        {
+          records: Type.Array(
+            Type.Object({
+              ...KafkaRecord.properties,
+              deliveryCount: Type.Integer({ description: 'Number of deliveries, including this one' }),
+            }),
+          ),
+          claim: Type.Union([claimText, Type.Null()], { description: '`null` if there are no records' }),
+          lockMs,
+        },
+        { title: 'ClaimedRecords' },
+      ),
+    },
+    async handle({ params, query: { topic: names, limit = defaultRecords, wait = 0 } }, context, request, reply) {
+      const { cluster } = context;
+      const groupId = (params as { group: string }).group;
+      const claimed = await asRepeatable(async () => {
+        const topics = await findTopics(names, context);
+        await prepareOnce(groupId, topics, context);
+        return claimRecords(cluster, {
+          groupId,
+          memberId: random.uuid(),
+          topics,
+          limits: { records: limit, bytes: maxFetchBytes },
+          waitMs: Math.min(parseWait(wait), maxWaitMs),
+          random,
+          isCancelled: () => request.raw.destroyed || context.closing.aborted,
+        });
+      });
+      reply.header('content-type', jsonContentType).header('cache-control', 'no-store');
+      if (claimed === undefined) return reply.send('{"records":[],"claim":null,"lockMs":0}');
+      context.caller.authorize('read', { group: groupId });
+      for (const topic of names) context.caller.authorize('read', { topic });
+      const records = claimed.records.map(
+        ({ topic, partition, record, deliveryCount }) =>
+          `${recordJson.recordAsJson(JSON.stringify(topic), partition, record).slice(0, -1)},"deliveryCount":${deliveryCount}}`,
+      );
+      const body = `{"records":[${records.join(',')}],"claim":"${encodeClaim(claimed.claim)}","lockMs":${claimed.lockMs}}`;
+      return reply.send(body);
+    },
+  }),
+  jsonRoute({
+    id: 'acknowledgeRecords',
+    method: 'POST',
+    path: '/v1/groups/{group}/claims/acknowledge',
+    tag: 'Groups',
+    summary: 'Acknowledge the records of a claim',
+    description:
+      '`accept` removes records from the queue, `release` returns them to it, and `reject` removes records that cannot be processed. Fails ' +
+      'with 409 if the claim has ended, because it has expired or was already acknowledged.',
+    body: Type.Object(
+      {
+        claim: claimText,
+        type: oneOf(['accept', 'release', 'reject'], 'What happens to the records'),
+        except: Type.Optional(
+          Type.Array(
+            Type.Object({
+              topic: text('topicName'),
+              partition: Type.Integer({ minimum: 0 }),
+              offset: Type.Integer({ minimum: 0 }),
+              type: oneOf(['accept', 'release', 'reject']),
+            }),
+            { maxItems: 1_000, description: 'Records with another outcome' },
+          ),
+        ),
+      },
+      { examples: [{ claim: exampleClaim, type: 'accept' }] },
+    ),
+    async handle({ params, body: { claim: token, type, except = [] } }, { cluster }) {
+      const claim = decodeClaim(token);
+      for (const each of except) checkIsClaimed(each, claim);
+      const others = new Map(except.map((each) => [nameOf(each, BigInt(each.offset)), each.type as AcknowledgeType]));
+      const typeOf = (range: ClaimedRange, offset: bigint) => others.get(nameOf(range, offset)) ?? type;
+      await withClaimErrors(() => acknowledgeClaim(cluster, params['group']!, claim, others.size === 0 ? type : typeOf));
+      return undefined;
+    },
+  }),
+  jsonRoute({
+    id: 'renewClaim',
+    method: 'POST',
+    path: '/v1/groups/{group}/claims/renew',
+    tag: 'Groups',
+    summary: 'Lock the records of a claim for longer',
+    description: 'For work that needs more time than `lockMs`. Use the new `claim` from then on.',
+    body: Type.Object({ claim: claimText }, { examples: [{ claim: exampleClaim }] }),
+    response: Type.Object({ claim: claimText, lockMs }),
+    async handle({ params, body }, { cluster }) {
+      const renewed = await asRepeatable(() =>
+        withClaimErrors(() => acknowledgeClaim(cluster, params['group']!, decodeClaim(body.claim), 'renew')),
+      );
+      return { claim: encodeClaim(renewed.claim), lockMs: renewed.lockMs };
+    },
+  }),
+];
+
+/** @throws HttpProblem 404 */
+async function findTopics(names: readonly string[], { cluster }: RouteContext): Promise<KnownTopic[]> {
+  const { topics } = await readMetadata(cluster, names);
+  for (const name of names) if (!topics.has(name)) throw new HttpProblem(404, 'UNKNOWN_TOPIC_OR_PARTITION', `Topic ${name} does not exist`);
+  return [...topics.values()];
+}
+
+/** Creates the offsets of a share group, unless this was done in the last minute. */
+async function prepareOnce(groupId: string, topics: readonly KnownTopic[], { cluster, clock }: RouteContext): Promise<void> {
+  let times = prepared.get(cluster);
+  if (times === undefined) prepared.set(cluster, (times = new Map()));
+  const now = clock.monotonic();
+  for (const [key, time] of times) {
+    if (now - time < preparedMs) break;
+    times.delete(key);
+  }
+  const key = JSON.stringify([groupId, topics.map(({ id, partitions }) => [id, partitions.length])]);
+  if (times.has(key)) return;
+  const names = topics.map(({ name }) => name);
+  await prepareShareGroup(cluster, groupId, random.uuid(), names);
+  times.set(key, now);
+}
+
+/**
+ * Checks that a claim contains a record in `except`. Otherwise, a typo would accept a record that the worker wants to reject.
+ * @throws HttpProblem 400
+ */
+function checkIsClaimed(record: { readonly topic: string; readonly partition: number; readonly offset: number }, { ranges }: Claim): void {
+  const { topic, partition, offset } = record;
+  const isClaimed = ranges.some(
+    (range) => range.topic === topic && range.partition === partition && range.firstOffset <= offset && range.lastOffset >= offset,
+  );
+  if (!isClaimed)
+    throw new HttpProblem(
+      400,
+      'INVALID_REQUEST',
+      `"except" contains offset ${offset} of ${topic}-${partition}, which does not belong to the claim.`,
+    );
+}
+
+/**
+ * Reports a lost response as a retriable 503 instead of an unknown outcome. Repeating a claim or a renewal is safe: records that a lost
+ * claim has locked return to the queue.
+ */
+async function asRepeatable<Result>(run: () => Promise<Result>): Promise<Result> {
+  try {
+    return await run();
+  } catch (error) {
+    throw httpProblemOfException(error, 'read', 'the cluster');
+  }
+}
+
+/** Explains the errors after which a claim is no longer valid. */
+async function withClaimErrors<Result>(run: () => Promise<Result>): Promise<Result> {
+  try {
+    return await run();
+  } catch (error) {
+    if (!(error instanceof KafkaError) || !endErrors.has(error.errorName)) throw error;
+    throw new HttpProblem(409, 'CLAIM_ENDED', 'The claim has ended. Its records were acknowledged, or returned to the queue.');
+  }
+}
+
+const endErrors: ReadonlySet<string> = new Set([
+  'SHARE_SESSION_NOT_FOUND',
+  'INVALID_SHARE_SESSION_EPOCH',
+  'INVALID_RECORD_STATE',
+  'NOT_LEADER_OR_FOLLOWER',
+  'UNKNOWN_TOPIC_ID',
+]);
+
+function nameOf({ topic, partition }: { readonly topic: string; readonly partition: number }, offset: bigint): string {
+  return `${partition}/${offset}/${topic}`;
+}

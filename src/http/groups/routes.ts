@@ -1,0 +1,175 @@
+import Type, { type Static } from 'typebox';
+import {
+  committedOffsets,
+  countGroupMembers,
+  countUnreadRecords,
+  deleteGroup,
+  describeGroupWithLag,
+  lagOfGroups,
+  listGroupStates,
+  overviewAsJson,
+} from '#client';
+import { matchRank, pageOf, pageParameters, pageProperties } from '../route/page.ts';
+import { jsonRoute, type Route } from '../route/route.ts';
+import { Int64, nullable, oneOf, text } from '../route/schemas.ts';
+
+const properties = {
+  group: Type.String(),
+  type: Type.String({ description: '`classic`, `consumer`, `share` or `streams`' }),
+  state: Type.String({ description: 'State of the group, such as `Stable` or `Empty`' }),
+  coordinator: Type.Integer({ description: 'Id of the broker that coordinates the group' }),
+};
+const lag = Type.Unsafe<bigint | number | string>({ ...Int64, description: 'Number of offsets that the group has not read yet' });
+const lagSeconds = nullable(Type.Number(), 'Age of the first record that the group has not read yet. `null` if unknown');
+
+/** A group without the details of its members and offsets. */
+export const ListedGroup = Type.Object(
+  {
+    ...properties,
+    protocol: nullable(Type.String()),
+    members: nullable(Type.Integer(), 'Number of members'),
+    lag: Type.Optional(nullable(lag, 'Only with `lag=true`')),
+    lagSeconds: Type.Optional(lagSeconds),
+  },
+  { title: 'ListedGroup' },
+);
+
+const Partitions = Type.Array(Type.Object({ topic: Type.String(), partition: Type.Integer() }));
+
+const Member = Type.Object(
+  {
+    member: Type.String({ description: 'Member id' }),
+    instance: nullable(Type.String(), '`group.instance.id` of a static member'),
+    client: Type.String({ description: 'Client id' }),
+    host: Type.String(),
+    epoch: nullable(Type.Integer(), 'Member epoch. `null` in classic groups'),
+    partitions: nullable(Partitions, 'The assignment, if it can be decoded'),
+    standby: Type.Optional(
+      Type.Unsafe<Static<typeof Partitions>>({ ...Partitions, description: 'Standby replicas, only in streams groups' }),
+    ),
+  },
+  { title: 'GroupMember' },
+);
+
+const GroupOffset = Type.Object(
+  {
+    topic: Type.String(),
+    partition: Type.Integer(),
+    currentOffset: nullable(
+      Int64,
+      'The committed offset, from which the group continues. For a share group, the start offset: all records before it are complete',
+    ),
+    logEndOffset: nullable(Int64),
+    lag: nullable(Int64),
+    lagSeconds,
+    metadata: nullable(Type.String()),
+    member: nullable(Type.String(), 'The member that reads the partition'),
+  },
+  { title: 'GroupOffset' },
+);
+
+const sortKeys = ['group', '-group', 'lag', '-lag', 'match'] as const;
+
+export const groupRoutes: readonly Route[] = [
+  jsonRoute({
+    id: 'listGroups',
+    method: 'GET',
+    path: '/v1/groups',
+    tag: 'Groups',
+    summary: 'List groups',
+    query: Type.Object({
+      search: Type.Optional(text('text', { description: 'Text that the group id contains (not case-sensitive)' })),
+      type: Type.Optional(oneOf(['classic', 'consumer', 'share', 'streams'])),
+      state: Type.Optional(text('identifier', { description: 'Only groups in this state, such as `Stable` or `Empty`' })),
+      sort: Type.Optional(
+        oneOf(sortKeys, 'Sort order (default: `group`). A minus sign reverses it. `match`: ids that start with `search` first'),
+      ),
+      lag: Type.Optional(Type.Boolean({ description: 'Add the lag of each group. This needs requests to all brokers' })),
+      ...pageParameters,
+    }),
+    response: Type.Object({ groups: Type.Array(ListedGroup), ...pageProperties }),
+    async handle({ query }, { clock, cluster }) {
+      const searched = query.search?.toLowerCase() ?? '';
+      const state = query.state?.toLowerCase();
+      const { sort = 'group' } = query;
+      const groups = (await listGroupStates(cluster)).filter(
+        (group) =>
+          group.groupId.toLowerCase().includes(searched) &&
+          (query.type ?? group.type) === group.type &&
+          (state === undefined || state === group.state.toLowerCase()),
+      );
+      const unread = sort.endsWith('lag') ? await countUnreadRecords(cluster, groups) : undefined;
+      const { page, total, next } = await pageOf(groups, {
+        clock,
+        path: '/v1/groups',
+        query,
+        nameOf: ({ groupId }) => groupId,
+        rankOf: ({ groupId }) => (sort === 'match' ? matchRank(groupId, searched) : Number(unread?.get(groupId) ?? 0)),
+        isDescending: sort.startsWith('-'),
+      });
+      const [members, lags] = await Promise.all([countGroupMembers(cluster, page), query.lag ? lagOfGroups(cluster, page) : undefined]);
+      const listed = page.map(({ groupId, type, state, coordinator, protocolType }) => ({
+        group: groupId,
+        type,
+        state,
+        coordinator,
+        protocol: protocolType || null,
+        members: members.get(groupId) ?? null,
+        ...(lags !== undefined && (lags.get(groupId) ?? { lag: null, lagSeconds: null })),
+      }));
+      return { groups: listed, total, next };
+    },
+  }),
+  jsonRoute({
+    id: 'getGroup',
+    method: 'GET',
+    path: '/v1/groups/{group}',
+    tag: 'Groups',
+    summary: 'Describe a group with its members, offsets and lag',
+    response: Type.Object({
+      ...properties,
+      assignor: nullable(Type.String()),
+      members: Type.Array(Member),
+      lag,
+      lagSeconds,
+      offsets: Type.Array(GroupOffset),
+    }),
+    async handle({ params }, { cluster }) {
+      const { members, ...overview } = overviewAsJson(await describeGroupWithLag(cluster, params['group']!));
+      return {
+        ...overview,
+        members: members.map(({ partitions, standby, ...member }) => ({
+          ...member,
+          partitions: partitions && [...partitions],
+          ...(standby && { standby: [...standby] }),
+        })),
+      };
+    },
+  }),
+  jsonRoute({
+    id: 'deleteGroup',
+    method: 'DELETE',
+    path: '/v1/groups/{group}',
+    tag: 'Groups',
+    summary: 'Delete a group with its committed offsets',
+    description: 'Fails with 409 while the group has members.',
+    async handle({ params }, { cluster }) {
+      await deleteGroup(cluster, params['group']!);
+      return undefined;
+    },
+  }),
+  jsonRoute({
+    id: 'getGroupOffsets',
+    method: 'GET',
+    path: '/v1/groups/{group}/offsets',
+    tag: 'Groups',
+    summary: 'List the committed offsets of a group',
+    response: Type.Object({
+      offsets: Type.Array(Type.Object({ topic: Type.String(), partition: Type.Integer(), offset: Int64, metadata: Type.String() })),
+    }),
+    async handle({ params }, { cluster }) {
+      const offsets = await committedOffsets(cluster, params['group']!);
+      return { offsets: offsets.map(({ topic, partition, offset, metadata }) => ({ topic, partition, offset, metadata })) };
+    },
+  }),
+];

@@ -1,0 +1,158 @@
+import type { KnownTopic } from '#client';
+import {
+  createLeaderLink,
+  estimateRecordSize,
+  PartitionWriter,
+  type ProducerIdentity,
+  SharedWriter,
+  UnknownOutcomeError,
+  type WriteSeries,
+} from '#client';
+import { type Clock, NetworkError, sleep } from '#platform';
+import { isRetriable, KafkaError, type RecordInput } from '#protocol';
+import { initProducerId } from '#protocol/apis/init-producer-id.ts';
+import { HttpProblem, httpProblemOfErrorCode } from '../errors/problem.ts';
+import { httpProblemOfPartition } from '../errors/unavailable.ts';
+import type { LiveCaller } from '../security/live-caller.ts';
+import type { RetryTimeouts } from '../server/retry-timeouts.ts';
+import type { ClusterView } from '../topics/partitions.ts';
+import { StickyPartitions } from './sticky-partitions.ts';
+
+/** Maximum total size of messages that wait to be written. If it is exceeded, produce requests get status 503. */
+const maxWaitingBytes = 64 * 1024 * 1024;
+const producerIdRetryIntervalMs = 50;
+const noProducerId: ProducerIdentity = { producerId: -1n, producerEpoch: -1 };
+
+/** Records to write to one partition. */
+export interface PartitionRecords {
+  /** The client for which the records are written. */
+  readonly caller: LiveCaller;
+  readonly topic: KnownTopic;
+  readonly partition: number;
+  readonly records: readonly RecordInput[];
+  /** Estimated size of the records. */
+  readonly bytes: number;
+  readonly series?: WriteSeries;
+  /** The records are written only if the partition ends at this offset. Otherwise, the error is OFFSET_OUT_OF_RANGE. */
+  readonly expectedEndOffset?: bigint | undefined;
+  /**
+   * Lets the leader detect a repeated request, so that its records are written only once. Without it, a repeated request writes the records
+   * again.
+   */
+  readonly identity?: RecordsIdentity | undefined;
+  /** True if the caller limits how many of its records wait to be written. Otherwise, the write fails while too many records wait. */
+  readonly isPaced?: boolean;
+}
+
+/** Producer id and first sequence number of the records in a request. With them, the leader detects a repeated request. */
+export interface RecordsIdentity {
+  readonly producerId: bigint;
+  readonly baseSequence: number;
+}
+
+/** Idempotent producer for the records of HTTP clients. They share batches, so it authorizes each client right before it sends one. */
+export class MessageProducer {
+  readonly #view: ClusterView;
+  readonly #clock: Clock;
+  readonly #retryTimeouts: RetryTimeouts;
+  readonly #writer: SharedWriter<KnownTopic>;
+  /** Partitions for records without a key. */
+  readonly keylessPartitions: StickyPartitions;
+  #waitingBytes = 0;
+
+  constructor({ cluster, broker, retryTimeouts }: ClusterView & { retryTimeouts: RetryTimeouts }) {
+    const { clock } = cluster;
+    this.#view = { cluster, broker };
+    this.#clock = clock;
+    this.#retryTimeouts = retryTimeouts;
+    this.keylessPartitions = new StickyPartitions(broker?.id ?? -1);
+    const newIdentity = (until: number) => this.allocateProducerId(until);
+    const newWriter = (topic: KnownTopic, partition: number) =>
+      new PartitionWriter({ link: createLeaderLink(cluster, topic, partition), retryTimeouts, newIdentity });
+    this.#writer = new SharedWriter({ clock, leaderMs: retryTimeouts.leaderMs, newWriter });
+  }
+
+  /** Writes one message; see {@link write}. */
+  produce(caller: LiveCaller, topic: KnownTopic, partition: number, message: string): Promise<bigint> {
+    const record = { value: Buffer.from(message, 'utf8'), timestamp: this.#clock.now() };
+    return this.write({ caller, topic, partition, records: [record], bytes: estimateRecordSize(record) });
+  }
+
+  /** True if {@link write} would reject more records, because too many wait to be written. */
+  isFull(bytes = 0): boolean {
+    return this.#waitingBytes + bytes > maxWaitingBytes;
+  }
+
+  /**
+   * Writes records with acks=all and returns the offset of the first one. The records have consecutive offsets.
+   * @throws HttpProblem 504 OUTCOME_UNKNOWN if the records may or may not have been written; another status if they were not written
+   */
+  async write(write: PartitionRecords): Promise<bigint> {
+    const { caller, topic, partition, records, bytes, series, expectedEndOffset } = write;
+    const authorize = () => caller.authorize('write', { topic: topic.name });
+    if (!write.isPaced && this.isFull(bytes))
+      throw new HttpProblem(503, 'THROTTLING_QUOTA_EXCEEDED', 'Too many messages are waiting to be written. Retry later.');
+    this.#waitingBytes += bytes;
+    try {
+      if (write.identity !== undefined) return await this.#writeOnce(write, write.identity, authorize);
+      return await this.#writer.write(topic, partition, records, { bytes, series, expectedEndOffset, authorize });
+    } catch (thrown) {
+      if (thrown instanceof UnknownOutcomeError) throw new HttpProblem(504, 'OUTCOME_UNKNOWN', thrown.message);
+      throw thrown instanceof KafkaError ? httpProblemOfPartition(this.#view, { topicId: topic.id, partition }, thrown, 'write') : thrown;
+    } finally {
+      this.#waitingBytes -= bytes;
+    }
+  }
+
+  /**
+   * Writes records with their own producer id. The leader detects a repeated request by the producer id and the sequence number, and returns
+   * the offset of the first request.
+   */
+  async #writeOnce(
+    { topic, partition, records, expectedEndOffset }: PartitionRecords,
+    identity: RecordsIdentity,
+    authorize: () => void,
+  ): Promise<bigint> {
+    const link = createLeaderLink(this.#view.cluster, topic, partition);
+    const writer = new PartitionWriter({ link, retryTimeouts: this.#retryTimeouts });
+    const { producerId, baseSequence: sequence } = identity;
+    const waitUntil = this.#clock.monotonic() + this.#retryTimeouts.leaderMs;
+    const written = await writer.writeWithProducerId(
+      { producerId, producerEpoch: 0, sequence },
+      records,
+      waitUntil,
+      expectedEndOffset,
+      authorize,
+    );
+    if (typeof written !== 'bigint') throw written;
+    return written;
+  }
+
+  /**
+   * Allocates a producer id from the block that the controller assigned to this broker.
+   * @throws HttpProblem 503 if there is no controller to assign a new block
+   */
+  async allocateProducerId(until: number): Promise<ProducerIdentity> {
+    const request = { transactionalId: null, transactionTimeoutMs: 60_000 };
+    for (;;) {
+      const { errorCode, producerId, producerEpoch } = await this.#view.cluster
+        .send('anyone', initProducerId, request)
+        .catch((error: unknown) => {
+          if (error instanceof NetworkError) return { ...noProducerId, errorCode: 'NETWORK_EXCEPTION' as const };
+          throw error;
+        });
+      if (errorCode === 'NONE') return { producerId, producerEpoch };
+      if (!isRetriable(errorCode)) throw httpProblemOfErrorCode(errorCode, 'read', null);
+      if (this.#clock.monotonic() + producerIdRetryIntervalMs > until) throw noProducerIdError();
+      await sleep(this.#clock, producerIdRetryIntervalMs);
+    }
+  }
+}
+
+function noProducerIdError(): HttpProblem {
+  return new HttpProblem(
+    503,
+    'COORDINATOR_LOAD_IN_PROGRESS',
+    'Cannot allocate a producer id, because the cluster has no controller: a majority of its voters must be up. Nothing was changed; retry later.',
+  );
+}

@@ -1,0 +1,185 @@
+import type { FastifyReply, FastifyRequest } from 'fastify';
+import Type from 'typebox';
+import type { HttpProblem } from '../errors/problem.ts';
+import { type Route, rawRoute } from '../route/route.ts';
+import { Int64, text } from '../route/schemas.ts';
+import { serveRecord } from './serve-record.ts';
+import { type RecordQuery, serveRecords } from './serve-records.ts';
+import { eventStream, problemAsEvents } from './stream-format.ts';
+
+const Bytes = Type.Union([Type.String(), Type.Null(), Type.Object({ base64: Type.String() })], {
+  title: 'Bytes',
+  description: 'A string if the bytes are UTF-8',
+});
+
+export const KafkaRecord = Type.Object(
+  {
+    topic: Type.String(),
+    partition: Type.Integer(),
+    offset: Int64,
+    timestamp: Int64,
+    key: Bytes,
+    value: Type.Unknown({
+      description: 'A JSON object or array, or a string. Other bytes are `{"base64":"..."}`. `null` is a tombstone.',
+    }),
+    headers: Type.Array(Type.Array(Bytes, { minItems: 2, maxItems: 2 }), { description: 'Pairs of name and value.' }),
+  },
+  { title: 'KafkaRecord' },
+);
+
+const Gap = Type.Object(
+  {
+    topic: Type.String(),
+    partition: Type.Integer(),
+    from: Int64,
+    to: Int64,
+    reason: Type.Union([Type.Literal('deleted'), Type.Literal('truncated'), Type.Literal('tooLarge')]),
+  },
+  { title: 'RecordGap' },
+);
+
+const Page = Type.Object(
+  {
+    records: Type.Array(KafkaRecord),
+    next: Type.String({ description: 'URL of the next page. It remains valid, and new records appear there.' }),
+    atEnd: Type.Boolean({ description: 'Whether there were no more records after this page.' }),
+    gaps: Type.Optional(Type.Array(Gap, { description: 'Offsets whose records no longer exist.' })),
+  },
+  { title: 'RecordPage' },
+);
+
+const offsetText = text('identifier', { pattern: '^[0-9]{1,18}$' });
+
+const query = {
+  from: Type.Optional(
+    text('text', {
+      description:
+        'Where to start: `earliest`, `latest`, `-10` for the last 10 records of each partition, `newest:10` for the newest 10 of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z` or `@1764057600000`, or a cursor. Default: `earliest` for a page, `latest` for a stream.',
+    }),
+  ),
+  partition: Type.Optional(
+    Type.Array(Type.Integer({ minimum: 0 }), { maxItems: 1_000, description: 'Partitions to read. Default: all, including new ones.' }),
+  ),
+  offset: Type.Optional(
+    Type.Unsafe<string>({
+      anyOf: [offsetText, { type: 'integer', minimum: 0 }],
+      description: 'Offset of the first record to return. Needs exactly one `partition`, and cannot be after its end.',
+    }),
+  ),
+  limit: Type.Optional(Type.Integer({ minimum: 1, maximum: 10_000, description: 'Maximum number of records. Default: 100 for a page.' })),
+  maxBytes: Type.Optional(
+    Type.Integer({ minimum: 1, maximum: 8 * 1024 * 1024, description: 'Approximate size limit of a page. Default: 1 MiB.' }),
+  ),
+  wait: Type.Optional(
+    text('text', {
+      description:
+        'How long to wait for new records, such as `30s`. A page is returned as soon as there is a record. A stream ends after this time without records: `wait=0s` reads all existing records.',
+    }),
+  ),
+  key: Type.Optional(text('text', { description: 'Returns only records with this key.' })),
+  header: Type.Optional(
+    Type.Array(text('text'), { maxItems: 20, description: 'Returns only records with this header, such as `type:paid`.' }),
+  ),
+  contains: Type.Optional(
+    Type.Array(text('text'), {
+      maxItems: 20,
+      description: 'Returns only records with this text in the key, the value or a header. Ignores the case of ASCII letters.',
+    }),
+  ),
+  where: Type.Optional(
+    Type.Array(text('text', { maxLength: 1_000 }), {
+      maxItems: 20,
+      description:
+        'Returns only records whose JSON value meets this condition, such as `$.customer.country=NZ`, `$.items[0].price>=5` or `$.items[*].name~tea`. Operators: `=`, `!=`, `<`, `<=`, `>`, `>=`, and `~` (contains the text).',
+    }),
+  ),
+  until: Type.Optional(
+    text('text', {
+      description:
+        'Where to stop: `latest` for the end of each partition at the start of the request, another position as in `from`, or a cursor. Default: never.',
+    }),
+  ),
+  progress: Type.Optional(
+    Type.Boolean({ description: 'Whether a stream reports its progress, at most twice a second, even while no record matches.' }),
+  ),
+  value: Type.Optional(
+    Type.Union([Type.Literal('json'), Type.Literal('text'), Type.Literal('base64')], {
+      description: 'Format of the values: `text` never embeds JSON, and `base64` is always `{"base64":"..."}`. Default: `json`.',
+    }),
+  ),
+};
+
+const responses = {
+  'application/json': Page,
+  'application/x-ndjson': Type.Object(
+    { ...KafkaRecord.properties, cursor: Type.String() },
+    {
+      title: 'RecordWithCursor',
+      description:
+        'One record per line. To continue after a lost connection, send the last `cursor` as `from`. Ignore empty lines. If the stream fails, its last line has only the key `problem`.',
+    },
+  ),
+  'text/event-stream': Type.String({
+    description:
+      'One event per record. Its `id` is the cursor, so that an EventSource resumes automatically after a lost connection. With `progress=true`, there are also events of the type `progress`, such as `{"scanned":3100000,"total":10000000,"bytes":412000000,"timestamp":1764057600000}`.',
+  }),
+};
+
+const description =
+  'The server keeps no state: the client decides where to read, and the response contains the next position in `next`, in each line, or in the id of each event. The header `Accept` selects a page, NDJSON or Server-Sent Events. Only committed records are returned. Records of a partition are in order.';
+
+/** Sends errors as events, because an EventSource gives up after an error status and hides the reason. */
+function sendErrorAsEvents(problem: HttpProblem, request: FastifyRequest, reply: FastifyReply): FastifyReply | undefined {
+  // Keep status 401, because browsers then ask for a password.
+  if (request.headers.accept?.includes('text/event-stream') !== true || problem.status === 401) return undefined;
+  return reply.code(200).header('content-type', eventStream.contentType).header('cache-control', 'no-store').send(problemAsEvents(problem));
+}
+
+export const readRecordRoutes: readonly Route[] = [
+  rawRoute({
+    id: 'readRecord',
+    method: 'GET',
+    path: '/v1/topics/{topic}/partitions/{partition}/records/{offset}',
+    tag: 'Records',
+    quota: 'fetched',
+    summary: 'Read the value of a single record',
+    description:
+      'Returns the value as it was written, with the type `application/json`, `text/plain` or `application/octet-stream`. For a tombstone, the status is 204. The header `kafka-record` contains the key, timestamp and headers as JSON. With `If-None-Match`, the status for an unchanged record is 304.',
+    params: Type.Object({
+      topic: text('topicName'),
+      partition: Type.Integer({ minimum: 0 }),
+      offset: offsetText,
+    }),
+    responses: { 'application/octet-stream': Type.String() },
+    handle: ({ params }, context, request, reply) => serveRecord(params, context, request, reply),
+  }),
+  rawRoute({
+    id: 'readRecords',
+    method: 'GET',
+    path: '/v1/topics/{topic}/records',
+    tag: 'Records',
+    quota: 'fetched',
+    summary: 'Read or follow the records of a topic',
+    description,
+    query: Type.Object(query, { additionalProperties: false }),
+    responses,
+    acceptsTickets: true,
+    sendError: sendErrorAsEvents,
+    handle: (input, context, request, reply) =>
+      serveRecords([(input.params as { topic: string }).topic], input.query as RecordQuery, context, request, reply),
+  }),
+  rawRoute({
+    id: 'readRecordsOfTopics',
+    method: 'GET',
+    path: '/v1/records',
+    tag: 'Records',
+    quota: 'fetched',
+    summary: 'Read or follow the records of several topics',
+    description,
+    query: Type.Object({ topic: Type.Array(text('topicName'), { minItems: 1, maxItems: 100 }), ...query }, { additionalProperties: false }),
+    responses,
+    acceptsTickets: true,
+    sendError: sendErrorAsEvents,
+    handle: (input, context, request, reply) => serveRecords(input.query.topic, input.query as RecordQuery, context, request, reply),
+  }),
+];

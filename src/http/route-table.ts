@@ -1,0 +1,68 @@
+import { activityRoutes } from './cluster/activity-routes.ts';
+import { faultRoutes } from './cluster/fault-routes.ts';
+import { healthRoutes } from './cluster/health-routes.ts';
+import { metricsRoute } from './cluster/metrics-route.ts';
+import { clusterRoutes } from './cluster/routes.ts';
+import { settingsRoutes } from './cluster/settings-routes.ts';
+import { consoleRoutes } from './console/routes.ts';
+import { entryPointRoutes } from './docs/entry-points.ts';
+import { documentationRoutes } from './docs/routes.ts';
+import { claimRoutes } from './groups/claim-routes.ts';
+import { groupOffsetRoutes } from './groups/offset-routes.ts';
+import { groupRoutes } from './groups/routes.ts';
+import { consumeRoute } from './original/consume.ts';
+import { createTopicRoute } from './original/create-topic.ts';
+import { metadataRoutes } from './original/metadata.ts';
+import { produceRoute } from './original/produce.ts';
+import { readRecordRoutes } from './records/read-routes.ts';
+import { writeRecordRoutes } from './records/write-routes.ts';
+import { type Api, originalApi } from './route/apis.ts';
+import type { Route } from './route/route.ts';
+import { schemaRoutes } from './schemas/routes.ts';
+import { aclRoutes } from './security/acl-routes.ts';
+import { quotaRoutes } from './security/quota-routes.ts';
+import { ticketRoutes } from './security/ticket-routes.ts';
+import { userRoutes } from './security/user-routes.ts';
+import { streamRoutes } from './streams/routes.ts';
+import { topicGroupRoutes } from './topics/group-routes.ts';
+import { partitionRoutes } from './topics/partition-routes.ts';
+import { topicRoutes } from './topics/routes.ts';
+
+/** All HTTP routes. The server, the OpenAPI document, the documentation and the TypeScript client come from this table. */
+export const routes: readonly Route[] = [
+  ...clusterRoutes,
+  ...activityRoutes,
+  ...faultRoutes,
+  ...topicRoutes,
+  ...partitionRoutes,
+  ...topicGroupRoutes,
+  ...settingsRoutes,
+  ...writeRecordRoutes,
+  ...readRecordRoutes,
+  ...schemaRoutes,
+  ...groupRoutes,
+  ...groupOffsetRoutes,
+  ...claimRoutes,
+  ...userRoutes,
+  ...aclRoutes,
+  ...quotaRoutes,
+  ...ticketRoutes,
+  ...streamRoutes,
+  ...entryPointRoutes,
+  createTopicRoute,
+  ...metadataRoutes,
+  produceRoute,
+  consumeRoute,
+  ...healthRoutes,
+  metricsRoute,
+  ...documentationRoutes(() => routes),
+  ...consoleRoutes,
+];
+
+const firstSegmentOf = (url: string) => url.split(/[/?#]/, 2)[1];
+const apisBySegment = new Map(routes.map(({ path, api }) => [firstSegmentOf(path), api]));
+
+/** Finds the conventions for a request without a route: those of the routes whose path starts with the same segment. */
+export function apiOfUrl(url: string): Api {
+  return apisBySegment.get(firstSegmentOf(url)) ?? originalApi;
+}

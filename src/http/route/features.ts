@@ -1,0 +1,21 @@
+import type { RouteContext } from './context.ts';
+
+/** Parts of the API that not every server has. Clients can read the list in `GET /v1`, for example to hide what does not work. */
+export const features = ['compareAndAppend', 'login', 'activity', 'faults', 'schemas'] as const;
+export type Feature = (typeof features)[number];
+
+export function featuresOf({
+  broker,
+  acceptsLogins,
+  controls,
+  schemas,
+}: Pick<RouteContext, 'broker' | 'acceptsLogins' | 'controls' | 'schemas'>): Feature[] {
+  const available: Readonly<Record<Feature, boolean>> = {
+    compareAndAppend: broker !== undefined,
+    login: acceptsLogins,
+    activity: broker !== undefined,
+    faults: controls !== undefined,
+    schemas: schemas !== undefined,
+  };
+  return features.filter((name) => available[name]);
+}

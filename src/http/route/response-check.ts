@@ -1,0 +1,32 @@
+import { Ajv, type ValidateFunction } from 'ajv';
+import type { FastifyInstance } from 'fastify';
+import type { TSchema } from 'typebox';
+import { ProblemDetails } from '../errors/problem-format.ts';
+import { closeObjects } from './json-schema.ts';
+import type { Route } from './route.ts';
+
+/**
+ * Checks every JSON response against the schema of its route. The documentation and the generated client depend on these schemas. A wrong
+ * response becomes status 500. Tests enable this check with the environment variable CHECK_HTTP_RESPONSES.
+ */
+export function checkResponses(application: FastifyInstance): void {
+  const ajv = new Ajv({ strict: false, formats: { 'date-time': true } });
+  const compiled = new Map<TSchema, ValidateFunction>();
+  application.addHook('onSend', ({ route }, reply, payload, done) => {
+    const [type = ''] = String(reply.getHeader('content-type') ?? '').split(';');
+    const schema =
+      type === 'application/problem+json' ? ProblemDetails : reply.statusCode >= 400 ? undefined : route && responseSchema(route, type);
+    if (!type.endsWith('json') || schema === undefined || (typeof payload !== 'string' && !Buffer.isBuffer(payload))) {
+      done();
+      return;
+    }
+    let validate = compiled.get(schema);
+    if (validate === undefined) compiled.set(schema, (validate = ajv.compile(closeObjects(schema))));
+    if (validate(JSON.parse(payload.toString()))) done();
+    else done(new Error(`the response of ${route?.id} does not match its schema: ${ajv.errorsText(validate.errors)} in ${payload}`));
+  });
+}
+
+function responseSchema(route: Route, type: string): TSchema | undefined {
+  return route.kind === 'json' ? route.response : route.responses[type];
+}

@@ -1,0 +1,155 @@
+import type { IncomingHttpHeaders } from 'node:http';
+import type { FastifyReply, FastifyRequest } from 'fastify';
+import Type, { type Static, type TObject, type TSchema } from 'typebox';
+import type { HttpProblem } from '../errors/problem.ts';
+import type { ByteRate } from '../server/client-quota.ts';
+import { type Api, v1Api } from './apis.ts';
+import type { RouteContext } from './context.ts';
+import type { Feature } from './features.ts';
+import { text } from './schemas.ts';
+
+/** Groups of routes in the documentation. */
+export type RouteTag = 'Cluster' | 'Topics' | 'Records' | 'Groups' | 'Security' | 'Streams';
+
+/** Description of a route, for the documentation, the generated client and the server. */
+interface RouteDescription {
+  /** Name of the method in the generated client, and `operationId` in the OpenAPI document. */
+  readonly id: string;
+  readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
+  /** Path with its parameters, such as `/v1/topics/{topic}`. */
+  readonly path: `/${string}`;
+  /** The error format and other conventions. Default: those of `/v1`. */
+  readonly api: Api;
+  /** Routes without a tag are not in the OpenAPI document and the generated client. */
+  readonly tag?: RouteTag;
+  /** One sentence without a full stop. */
+  readonly summary: string;
+  /** More sentences, in Markdown. */
+  readonly description?: string;
+  /** Set for a POST route that only reads, so that it also works in read-only mode. */
+  readonly changesNothing?: true;
+  /** By default, a request needs a login if its port requires one. */
+  needsLogin?(headers: IncomingHttpHeaders): boolean;
+  /** Whether `?ticket=` can replace the Authorization header. The route must only read the topics in its parameters `topic`. */
+  readonly acceptsTickets?: true;
+  /** The byte rate that applies in addition to request_percentage. `exempt` is for monitoring, which must always work. */
+  readonly quota?: ByteRate | 'exempt';
+  /** Other routes wait until the cluster has a controller. */
+  readonly worksWithoutController?: true;
+  /** Parameters in the path. Default: those of `{topic}`, `{group}` and `{user}`. */
+  readonly params: TObject;
+  /** Whether the last parameter in the path may contain slashes. */
+  readonly isPathOpen?: true;
+  /** Query parameters. Text is converted to numbers and booleans. */
+  readonly query?: TObject;
+  /** Request headers that the route reads, in lower case. */
+  readonly headers?: TObject;
+  /** Schema of the JSON body. */
+  readonly body?: TSchema;
+  /**
+   * Key for the body in the input of the generated client. Not needed if the body is an object, because the input then contains the keys of
+   * the body.
+   */
+  readonly bodyName?: string;
+  /** The route exists only on servers with this feature. */
+  readonly feature?: Feature;
+  /** Sends an error in a special way. Returns undefined to send it in the format of the API. */
+  sendError?(problem: HttpProblem, request: FastifyRequest, reply: FastifyReply): FastifyReply | undefined;
+}
+
+/** A checked request. */
+export interface RouteInput<Params, Query, Body> {
+  readonly params: Params;
+  readonly query: Query;
+  readonly body: Body;
+  readonly headers: IncomingHttpHeaders;
+}
+
+/** A route with a JSON request and a JSON response. */
+export interface JsonRoute extends RouteDescription {
+  readonly kind: 'json';
+  /** Schema of the response. Without it, the response has no body and the status 204. */
+  readonly response?: TSchema;
+  /** Status of a successful response (default 200, or 204 without a response body). */
+  readonly status?: 200 | 201 | 202;
+  /** Returns the path of the resource that the request has created, for the header Location. */
+  location?(response: unknown): string;
+  handle(
+    input: RouteInput<unknown, unknown, unknown>,
+    context: RouteContext,
+    request: FastifyRequest,
+    reply: FastifyReply,
+  ): Promise<unknown>;
+}
+
+/** A route that reads its body or writes its response as a stream, or that supports several content types. */
+export interface RawRoute extends RouteDescription {
+  readonly kind: 'raw';
+  /** Schema of the body by content type, for a route that reads `context.body` itself. The route must enforce it. */
+  readonly requests?: Readonly<Record<string, TSchema>>;
+  /** Schema of the successful response by content type. */
+  readonly responses: Readonly<Record<string, TSchema>>;
+  /** Whether a body with one JSON value per line may be endless. The route then counts its memory itself. */
+  readonly hasEndlessBody?: true;
+  /** The result is sent, unless the handler has called `reply.hijack()`. A string is JSON, unless the handler sets another type. */
+  handle(
+    input: RouteInput<unknown, unknown, unknown>,
+    context: RouteContext,
+    request: FastifyRequest,
+    reply: FastifyReply,
+  ): Promise<unknown>;
+}
+
+export type Route = JsonRoute | RawRoute;
+
+type Typed<T> = T extends TSchema ? Static<T> : undefined;
+type Parameters<T> = T extends TObject ? Static<T> : Readonly<Record<string, string>>;
+
+/** Defines a JSON route. The schemas determine the types of the handler. */
+export function jsonRoute<
+  Params extends TObject | undefined = undefined,
+  Query extends TObject | undefined = undefined,
+  Body extends TSchema | undefined = undefined,
+  Response extends TSchema | undefined = undefined,
+>(
+  route: Omit<JsonRoute, 'kind' | 'api' | 'params' | 'query' | 'body' | 'response' | 'location' | 'handle'> & {
+    readonly api?: Api;
+    readonly params?: Params;
+    readonly query?: Query;
+    readonly body?: Body;
+    readonly response?: Response;
+    location?(response: Typed<Response>): string;
+    handle(input: RouteInput<Parameters<Params>, Typed<Query>, Typed<Body>>, context: RouteContext): Promise<Typed<Response>>;
+  },
+): JsonRoute {
+  return { kind: 'json', ...defaultsOf(route.path), ...route } as unknown as JsonRoute;
+}
+
+/** Defines a raw route. The schemas determine the types of the handler. */
+export function rawRoute<
+  Params extends TObject | undefined = undefined,
+  Query extends TObject | undefined = undefined,
+  Body extends TSchema | undefined = undefined,
+>(
+  route: Omit<RawRoute, 'kind' | 'api' | 'params' | 'query' | 'body' | 'handle'> & {
+    readonly api?: Api;
+    readonly params?: Params;
+    readonly query?: Query;
+    readonly body?: Body;
+    handle(
+      input: RouteInput<Parameters<Params>, Typed<Query>, Typed<Body>>,
+      context: RouteContext,
+      request: FastifyRequest,
+      reply: FastifyReply,
+    ): Promise<unknown>;
+  },
+): RawRoute {
+  return { kind: 'raw', ...defaultsOf(route.path), ...route } as unknown as RawRoute;
+}
+
+const commonParams = { topic: text('topicName'), group: text('groupId'), user: text('principal') };
+
+function defaultsOf(path: string): Pick<Route, 'api' | 'params'> {
+  const params = Object.entries(commonParams).filter(([name]) => path.includes(`{${name}}`));
+  return { api: v1Api, params: Type.Object(Object.fromEntries(params)) };
+}

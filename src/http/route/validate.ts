@@ -1,0 +1,175 @@
+import { Ajv, type ErrorObject, type KeywordDefinition, type SchemaValidateFunction, type ValidateFunction } from 'ajv';
+import type { FastifyRequest } from 'fastify';
+import Type, { type TSchema } from 'typebox';
+import type { ErrorName } from '#protocol';
+import { httpProblemOfErrorCode } from '../errors/problem.ts';
+import { type Api, v1Api } from './apis.ts';
+import { closeObjects, type JsonSchema, mapSchemas } from './json-schema.ts';
+import type { Route } from './route.ts';
+
+const noParameters = Type.Object({});
+
+/** Checks a string with a kind. Ajv measures maxLength in characters, but Kafka's limits are in bytes. */
+const checkText: SchemaValidateFunction = (_kind, value: string, schema) =>
+  value.isWellFormed() && (schema?.['maxLength'] === undefined || Buffer.byteLength(value) <= schema['maxLength']);
+const keywords: KeywordDefinition[] = [{ keyword: 'x-kind', type: 'string', errors: false, validate: checkText }];
+
+/** The schemas are part of this program. Without validating them, the first request is much faster. */
+const options = { useDefaults: true, strict: false, verbose: true, meta: false, validateSchema: false, keywords } as const;
+
+/**
+ * Checks requests against the schemas of their route. Compiles each schema on its first use, so that the first request is fast. A list that
+ * is too long is rejected before its entries are checked.
+ */
+export class InputValidator {
+  /** Query parameters are text, so they are converted. Bodies are not: `"5"` is not a number. */
+  readonly #parameters = new Ajv({ ...options, coerceTypes: 'array' });
+  readonly #bodies = new Ajv(options);
+  readonly #compiled = new Map<TSchema, ValidateFunction>();
+
+  /** @throws HttpProblem 400 */
+  checkBody(schema: TSchema, body: unknown, { ignoresUnknownKeys }: Api = v1Api): unknown {
+    return this.#check(schema, body, 'body', ignoresUnknownKeys);
+  }
+
+  /** Checks the headers. Checks and converts the parameters in the path and the query. @throws HttpProblem 400 */
+  checkParameters(route: Route, request: FastifyRequest) {
+    const { api, params: paramsSchema, query = api.ignoresUnknownKeys ? undefined : noParameters, headers } = route;
+    const params = route.isPathOpen ? nameOpenParameter(route, request) : request.params;
+    if (headers !== undefined) this.#check(headers, { ...request.headers }, 'header', true);
+    return {
+      params: paramsSchema.required === undefined ? params : this.#check(paramsSchema, { ...(params as object) }, 'path', true),
+      query: query && this.#check(query, { ...(request.query as object) }, 'query', api.ignoresUnknownKeys),
+    };
+  }
+
+  #check(schema: TSchema, value: unknown, where: Where, ignoresUnknownKeys: boolean): unknown {
+    let validate = this.#compiled.get(schema);
+    if (validate === undefined) {
+      const ajv = where === 'body' ? this.#bodies : this.#parameters;
+      validate = ajv.compile(mapSchemas(ignoresUnknownKeys ? schema : closeObjects(schema), limitNumber));
+      this.#compiled.set(schema, validate);
+    }
+    if (validate(value)) return value;
+    const error = mostSpecificError(validate.errors!);
+    // The errors contain the value. Without this, the validator would keep the last invalid body of each route in memory.
+    validate.errors = null;
+    throw httpProblemOfErrorCode(errorCodeOf(error), 'read', describeInputError(error, where));
+  }
+}
+
+/** Rejects numbers that JavaScript has rounded, or converted to Infinity. */
+function limitNumber(schema: JsonSchema): JsonSchema {
+  const isNumber = schema.type === 'integer' || schema.type === 'number';
+  return isNumber ? { minimum: Number.MIN_SAFE_INTEGER, maximum: Number.MAX_SAFE_INTEGER, ...schema } : schema;
+}
+
+function errorCodeOf(error: ErrorObject): ErrorName {
+  if (!isTooLong(error)) return 'INVALID_REQUEST';
+  const { 'x-kind': kind, 'x-error': code } = error.parentSchema as JsonSchema;
+  return (code as ErrorName | undefined) ?? (kind === 'topicName' ? 'INVALID_TOPIC_EXCEPTION' : 'INVALID_REQUEST');
+}
+
+function isTooLong({ keyword, data }: ErrorObject): boolean {
+  return keyword === 'maxLength' || (keyword === 'x-kind' && (data as string).isWellFormed());
+}
+
+function isRounded({ keyword, schema }: ErrorObject): boolean {
+  return (keyword === 'minimum' || keyword === 'maximum') && Math.abs(schema as number) === Number.MAX_SAFE_INTEGER;
+}
+
+/** Restores the name of a path parameter that may contain slashes. Fastify calls such a parameter `*`. */
+function nameOpenParameter({ path }: Route, { params }: FastifyRequest): unknown {
+  const { '*': value, ...rest } = params as Record<string, string>;
+  return { ...rest, [path.slice(path.lastIndexOf('{') + 1, -1)]: value };
+}
+
+type Where = 'body' | 'path' | 'query' | 'header';
+
+/** Describes why an input is invalid: names the key or parameter, and what is allowed. */
+function describeInputError(error: ErrorObject, where: Where): string {
+  const { keyword, instancePath, params, parentSchema, schema, data, message, propertyName } = error;
+  const keys = instancePath.slice(1).split('/');
+  // A query parameter that can be repeated is an array. The user has written only its name.
+  const path = where === 'query' ? keys[0]! : keys.join('.');
+  const prefix = { body: '', header: 'header ', path: 'parameter ', query: 'parameter ' }[where];
+  const nameOf = (key: string) => `${prefix}"${truncate(path === '' ? key : `${path}.${key}`)}"`;
+  const value = path === '' ? `the ${where}` : `${prefix}"${truncate(path)}"`;
+  const subject = propertyName === undefined ? value : `a key of ${value}`;
+  if (isTooLong(error)) return toSentence(`${subject} is longer than ${(parentSchema as JsonSchema).maxLength} bytes`);
+  if (isRounded(error)) {
+    const limit = keyword === 'maximum' ? 'above 2^53 - 1, the largest' : 'below 1 - 2^53, the smallest';
+    return toSentence(`${subject} is ${limit} integer that JSON parsers represent exactly`);
+  }
+  switch (keyword) {
+    case 'required':
+      return toSentence(`${nameOf(String(params['missingProperty']))} is missing`);
+    case 'additionalProperties': {
+      const known = Object.keys((parentSchema as JsonSchema).properties ?? {});
+      const list = known.length === 0 ? 'none is supported here' : `supported: ${known.join(', ')}`;
+      const key = String(params['additionalProperty']);
+      // A user who just removes the unknown key would make a real change.
+      if (key === 'dryRun' && where === 'body' && path === '')
+        return '"dryRun" is not allowed in the body. Use ?dryRun=true if the route supports it. A request without it applies the change.';
+      return toSentence(`${nameOf(key)} is unknown; ${list}`);
+    }
+    case 'x-kind':
+      return toSentence(`${subject} is not valid Unicode: it contains half of a surrogate pair`);
+    case 'maxItems':
+    case 'maxProperties':
+      return toSentence(`${subject} has more than ${schema} entries`);
+    case 'type':
+    case 'enum':
+    case 'const':
+    case 'anyOf':
+    case 'pattern':
+      return toSentence(
+        `${subject} must be ${describeAllowed(parentSchema as JsonSchema)}, not ${keyword === 'type' && where === 'body' && typeof data === 'string' ? 'a string' : quote(data)}`,
+      );
+    case 'minimum':
+    case 'maximum':
+      return toSentence(`${subject} must be ${keyword === 'minimum' ? 'at least' : 'at most'} ${schema}, not ${quote(data)}`);
+    default:
+      return toSentence(`${subject} ${message}`);
+  }
+}
+
+/**
+ * Finds the most helpful error. If a value matches none of several alternatives, Ajv returns the errors of every alternative. An exceeded
+ * limit, or an error about a key inside the value, then explains most.
+ */
+function mostSpecificError(errors: readonly ErrorObject[]): ErrorObject {
+  const exceeded = errors.find((error) => isRounded(error) || error.keyword === 'maxLength' || error.keyword === 'x-kind');
+  if (exceeded !== undefined) return exceeded;
+  const last = errors.at(-1)!;
+  const inside = errors.filter(
+    ({ instancePath, keyword }) =>
+      instancePath.length > last.instancePath.length || keyword === 'additionalProperties' || keyword === 'required',
+  );
+  return inside.sort((a, b) => b.instancePath.length - a.instancePath.length)[0] ?? last;
+}
+
+/** Lists the allowed values or types of a schema, such as `"asc" or "desc"`. */
+function describeAllowed({ anyOf, enum: values, const: value, type, pattern, minimum }: JsonSchema): string {
+  if (anyOf !== undefined) return [...new Set(anyOf.map(describeAllowed))].join(' or ');
+  if (pattern?.startsWith('^[0-9]') || (type === 'integer' && minimum === 0)) return 'an integer of at least 0';
+  if (pattern?.startsWith('^-?[0-9]')) return 'an integer';
+  if (pattern !== undefined) return `text that matches ${pattern}`;
+  if (values !== undefined) return values.map((each) => JSON.stringify(each)).join(' or ');
+  if (value !== undefined) return JSON.stringify(value);
+  const types = typeof type === 'string' ? [type] : (type ?? ['other value']);
+  return types.map((name) => (name === 'null' ? 'null' : `${/^[aeiou]/.test(name) ? 'an' : 'a'} ${name}`)).join(' or ');
+}
+
+function quote(value: unknown): string {
+  if (typeof value === 'object' && value !== null) return Array.isArray(value) ? 'an array' : 'an object';
+  return JSON.stringify(typeof value === 'string' ? truncate(value) : value) ?? 'undefined';
+}
+
+function truncate(text: string): string {
+  return text.length > 60 ? `${text.slice(0, 60)}...` : text;
+}
+
+function toSentence(text: string): string {
+  return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+}

@@ -1,0 +1,111 @@
+import type { IncomingHttpHeaders } from 'node:http';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
+import type { Clock } from '#platform';
+import { KafkaError } from '#protocol';
+import type { ClientLogins } from '#security';
+import {
+  anonymous,
+  type ClientConnection,
+  certificateLogin,
+  connectionOf,
+  expiringLogin,
+  type LiveLogin,
+  permanentLogin,
+  usesSasl,
+} from '#transport';
+import { HttpProblem, httpProblemOfErrorCode } from '../errors/problem.ts';
+import { ticketExpiryOf } from './accept-tickets.ts';
+
+declare module 'fastify' {
+  interface FastifyRequest {
+    /** The login of the user who sent the request. */
+    login: LiveLogin;
+  }
+}
+
+const anonymousLogin = permanentLogin(anonymous);
+
+/** Verifies the users of HTTP requests. @throws KafkaError SASL_AUTHENTICATION_FAILED */
+export type HttpLogins = Pick<ClientLogins, 'verifyPassword' | 'verifyToken'>;
+
+/**
+ * Identifies the user of each HTTP request before its body is read. If Kafka clients must log in on a port, HTTP clients must log in too:
+ * with a password (Basic), an access token (Bearer) or a client certificate. Browsers may add a remembered password to the requests of any
+ * web page, so `CrossSiteGuard` must check the origin first.
+ */
+export function authenticateRequests(application: FastifyInstance, logins: HttpLogins | undefined, clock: Clock): void {
+  application.decorateRequest('login');
+  application.addHook('onRequest', (request, _reply, done) => {
+    request.login = anonymousLogin;
+    const connection = connectionOf(request.socket);
+    if (connection === undefined || request.route?.needsLogin?.(request.headers) === false) {
+      done();
+      return;
+    }
+    const ticketExpiresAt = ticketExpiryOf(request);
+    const identify = (login: LiveLogin): void => {
+      request.login = ticketExpiresAt === undefined ? login : expiringLogin(login, 'ticket', ticketExpiresAt, clock);
+      const reason = request.login.whyInvalid();
+      done(reason === undefined ? undefined : loginRequired(reason, request.headers));
+    };
+    try {
+      const login = findLogin(request.headers, connection, logins, ticketExpiresAt !== undefined);
+      if (login instanceof Promise) login.then(identify, (error: unknown) => done(toProblem(error, request.headers)));
+      else identify(login);
+    } catch (error) {
+      done(error as Error);
+    }
+  });
+}
+
+/** Whether the port of a request checks passwords and tokens. */
+export function acceptsLogins({ socket }: FastifyRequest): boolean {
+  const connection = connectionOf(socket);
+  return connection !== undefined && usesSasl(connection.listener);
+}
+
+/** @param isRenewal whether this login was accepted before, as a ticket proves, so that it need not wait behind guesses @throws HttpProblem 400, 401 */
+function findLogin(
+  headers: IncomingHttpHeaders,
+  connection: ClientConnection,
+  logins: HttpLogins | undefined,
+  isRenewal: boolean,
+): LiveLogin | Promise<LiveLogin> {
+  const { authorization } = headers;
+  const { listener, certificateUser, principal, restricted } = connection;
+  if (authorization === undefined && !restricted) return connection.login ?? permanentLogin(principal);
+  if (!usesSasl(listener)) {
+    // Reject the credentials instead of ignoring them. Otherwise, the user would believe that this port checks them.
+    throw new HttpProblem(400, 'ILLEGAL_SASL_STATE', 'This port does not check passwords or tokens. Remove the Authorization header.');
+  }
+  if (authorization === undefined) {
+    if (certificateUser !== undefined) return certificateLogin(certificateUser, connection.peerCertificate!);
+    throw loginRequired('This port requires a login. Send a user and a password (curl --user NAME).', headers);
+  }
+  const [, scheme = '', credentials = ''] = /^(\w+) +(\S+) *$/.exec(authorization) ?? [];
+  if (scheme.toLowerCase() === 'bearer') return logins!.verifyToken(credentials, connection);
+  const [, user, password] = /^([^:]+):(.*)$/s.exec(Buffer.from(credentials, 'base64').toString()) ?? [];
+  if (scheme.toLowerCase() !== 'basic' || user === undefined || password === undefined)
+    throw loginRequired(
+      'The Authorization header is invalid. Use Basic with a user and a password, or Bearer with an access token.',
+      headers,
+    );
+  return logins!.verifyPassword(user, password, connection, isRenewal);
+}
+
+function toProblem(error: unknown, headers: IncomingHttpHeaders): Error {
+  if (!(error instanceof KafkaError)) return error as Error;
+  return error.errorName === 'SASL_AUTHENTICATION_FAILED'
+    ? loginRequired(error.message, headers)
+    : httpProblemOfErrorCode(error.errorName, 'read', error.message);
+}
+
+/**
+ * The `Basic` challenge makes a browser show its own login dialog. Scripts in a page get only `Bearer`, because they handle the error
+ * themselves.
+ */
+function loginRequired(message: string, headers: IncomingHttpHeaders): HttpProblem {
+  const isScript = headers['sec-fetch-site'] !== undefined && headers['sec-fetch-mode'] !== 'navigate';
+  const challenge = isScript ? 'Bearer' : 'Basic realm="kafka-lite-cluster", charset="UTF-8", Bearer';
+  return new HttpProblem(401, 'SASL_AUTHENTICATION_FAILED', message, { headers: { 'www-authenticate': challenge } });
+}

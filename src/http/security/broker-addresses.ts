@@ -1,0 +1,56 @@
+import type { Address } from '#platform';
+import type { HttpBackend } from '../backend.ts';
+import type { ClusterView } from '../topics/partitions.ts';
+import { hostNameOf } from './host-names.ts';
+
+/** Maximum number of broker addresses in a response header. The web console needs only a few, and the size of headers is limited. */
+const maxBrokers = 50;
+
+/** A broker that serves the same HTTP API. */
+export interface BrokerAddress {
+  readonly id: number;
+  /** host:port */
+  readonly address: string;
+}
+
+/**
+ * Returns the addresses at which an HTTP client finds the brokers. Empty in a gateway.
+ * @param host the Host header of the client. Brokers with the same host as this one get its name, because it works for the client
+ * @param local the address of this broker that the client connected to
+ */
+export function brokerAddresses({ cluster, broker }: ClusterView, host: string, local: Address | undefined): BrokerAddress[] {
+  const own = broker?.addressOf(broker.id, local);
+  if (own === undefined) return [];
+  return cluster.metadata.brokers
+    .all()
+    .slice(0, maxBrokers)
+    .flatMap(({ id }) => {
+      const address = broker!.addressOf(id, local);
+      if (address === undefined) return [];
+      const name = address.host === own.host && host !== '' ? hostNameOf(host) : inUrl(address.host);
+      return [{ id, address: `${name}:${address.port}` }];
+    });
+}
+
+/**
+ * Whether a broker of the cluster has served the web page with this origin. The console continues with another broker if its own broker
+ * stops.
+ * @param host the Host header of the request
+ */
+export function isBrokerOrigin(backend: HttpBackend, origin: string, host: string): boolean {
+  const brokers = backend.brokers();
+  const own = brokers.find(({ id }) => id === backend.broker?.id)?.endpoints[0]?.host;
+  if (own === undefined || !URL.canParse(origin)) return false;
+  const { hostname, port, protocol } = new URL(origin);
+  const originPort = Number(port || (protocol === 'https:' ? 443 : 80));
+  return brokers
+    .flatMap(({ endpoints }) => endpoints)
+    .some((endpoint) => {
+      if (endpoint.port !== originPort) return false;
+      return hostname === inUrl(endpoint.host).toLowerCase() || (endpoint.host === own && hostname === hostNameOf(host));
+    });
+}
+
+function inUrl(host: string): string {
+  return host.includes(':') ? `[${host}]` : host;
+}

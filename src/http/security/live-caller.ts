@@ -1,0 +1,33 @@
+import type { AclOperation, Resource } from '#protocol';
+import { checkLogin, type LiveLogin } from '#transport';
+import type { ClientRights } from '../backend.ts';
+import { httpProblemOfException } from '../errors/problem.ts';
+
+/**
+ * The current rights of an HTTP client. A request can run for hours, and its access can be revoked at any time. So every reader and writer
+ * of records requires a caller, and asks it for each batch: right before the write, and after the last wait before the delivery.
+ */
+export interface LiveCaller {
+  /**
+   * Checks the login and the ACLs as they are now. In a gateway, it checks only the login, because the brokers check the ACLs.
+   * @throws HttpProblem 401 or 403
+   */
+  authorize(operation: AclOperation, resource: Resource): void;
+  /** Whether a list may show a resource. Always true in a gateway, because the brokers filter their responses. */
+  mayAsFilter(operation: AclOperation, resource: Resource): boolean;
+}
+
+/** @param rights undefined in a gateway */
+export function createLiveCaller(rights: ClientRights | undefined, login: LiveLogin | undefined): LiveCaller {
+  return {
+    authorize(operation, resource) {
+      try {
+        checkLogin(login);
+        rights?.authorize(operation, resource);
+      } catch (error) {
+        throw httpProblemOfException(error, 'read', 'this broker');
+      }
+    },
+    mayAsFilter: (operation, resource) => rights?.mayAsFilter(operation, resource) ?? true,
+  };
+}

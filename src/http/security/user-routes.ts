@@ -1,0 +1,78 @@
+import Type from 'typebox';
+import { findUsers, removeCredential, scramMechanisms, setPassword } from '#client';
+import { SystemRandom } from '#platform';
+import { HttpProblem } from '../errors/problem.ts';
+import { jsonRoute, type Route } from '../route/route.ts';
+import { oneOf, text } from '../route/schemas.ts';
+
+const minIterations = 4096;
+const mechanism = oneOf(scramMechanisms);
+
+export const userRoutes: readonly Route[] = [
+  jsonRoute({
+    id: 'listUsers',
+    method: 'GET',
+    path: '/v1/users',
+    tag: 'Security',
+    summary: 'List the users who can log in with a password that is stored in the cluster',
+    response: Type.Object({
+      users: Type.Array(
+        Type.Object({
+          user: Type.String(),
+          credentials: Type.Array(Type.Object({ mechanism: Type.String(), iterations: Type.Integer() })),
+        }),
+      ),
+    }),
+    async handle(_, { cluster }) {
+      const users = await findUsers(cluster, []);
+      return {
+        users: users.map(({ name, credentials }) => ({
+          user: name,
+          credentials: credentials.map((credential) => ({ mechanism: credential.mechanism, iterations: credential.iterations })),
+        })),
+      };
+    },
+  }),
+  jsonRoute({
+    id: 'setUser',
+    method: 'PUT',
+    path: '/v1/users/{user}',
+    tag: 'Security',
+    summary: 'Add a user, or change the password',
+    description:
+      'The cluster stores only keys that are derived from the password (SCRAM). Use HTTPS, because the request contains the password itself. ' +
+      'A changed password ends the connections that have logged in with the old one.',
+    body: Type.Object({
+      password: text('text', { minLength: 1 }),
+      mechanisms: Type.Optional(Type.Array(mechanism, { minItems: 1, maxItems: 10, description: 'Default: all' })),
+      iterations: Type.Optional(Type.Integer({ minimum: minIterations, maximum: 16_384, default: minIterations })),
+    }),
+    response: Type.Object({
+      user: Type.String(),
+      created: Type.Boolean({ description: 'Whether the user is new' }),
+      mechanisms: Type.Array(mechanism),
+    }),
+    async handle({ params, body }, { cluster }) {
+      const { password, mechanisms = scramMechanisms, iterations = minIterations } = body;
+      const user = params['user']!;
+      const existed = (await findUsers(cluster, [user])).length > 0;
+      await setPassword(cluster, { user, password, mechanisms: [...new Set(mechanisms)], iterations, random: new SystemRandom() });
+      return { user, created: !existed, mechanisms: [...new Set(mechanisms)] };
+    },
+  }),
+  jsonRoute({
+    id: 'deleteUser',
+    method: 'DELETE',
+    path: '/v1/users/{user}',
+    tag: 'Security',
+    summary: 'Remove a user',
+    description: 'The ACLs and quotas of the user remain, and apply again if a user with this name is added.',
+    async handle({ params }, { cluster }) {
+      const name = params['user']!;
+      const [user] = await findUsers(cluster, [name]);
+      if (user === undefined) throw new HttpProblem(404, 'RESOURCE_NOT_FOUND', `User ${JSON.stringify(name)} does not exist.`);
+      for (const { code } of user.credentials) await removeCredential(cluster, name, code);
+      return undefined;
+    },
+  }),
+];

@@ -1,0 +1,104 @@
+import { beforeEach, describe, expect, test } from 'vitest';
+import { NodeClock, silentLogger } from '#platform';
+import { FakeBackend } from '../testing.ts';
+import { createHttpListener, type HttpListener } from './listener.ts';
+
+let backend: FakeBackend;
+let listener: HttpListener;
+
+beforeEach(() => {
+  backend = new FakeBackend();
+  listener = createHttpListener({
+    backend,
+    clock: new NodeClock(),
+    log: silentLogger,
+    readyWaitMs: 10,
+    retryTimeouts: { leaderMs: 120, outcomeMs: 240 },
+  });
+});
+
+async function post(url: string, payload: string | Buffer | object, headers: Record<string, string> = {}) {
+  const body = typeof payload === 'object' && !Buffer.isBuffer(payload) ? JSON.stringify(payload) : payload;
+  return listener.inject({ method: 'POST', url, payload: body, headers });
+}
+
+describe('the HTTP API', () => {
+  test('POST /produce and other routes return 503 with the reason if the cluster does not become ready in time', async () => {
+    backend.ready = false;
+
+    const responses = await Promise.all([
+      post('/create-topic', { topic: 'test', partitions: 1 }),
+      post('/produce', { topic: 'test', partition: 0, message: 'x' }),
+      listener.inject('/consume?topic=test&partition=0&offset=0'),
+      listener.inject('/list-topics'),
+      listener.inject('/metadata'),
+      listener.inject('/readyz'),
+    ]);
+
+    expect(responses.map(({ statusCode }) => statusCode)).toEqual([503, 503, 503, 503, 503, 503]);
+    for (const response of responses) {
+      expect(response.json().error).toContain('no controller');
+      expect(response.headers['retry-after']).toBe('1');
+    }
+  });
+
+  test('an unknown path returns 404 with a list of all paths', async () => {
+    const response = await post('/internal-create-topic', {});
+
+    expect(response.statusCode).toBe(404);
+    expect(response.json().error).toContain('POST /create-topic');
+    expect(response.json().error).toContain('The API is in /v1, and /docs describes all routes.');
+  });
+
+  test('GET / leads browsers to the console, and lists the entry points for programs', async () => {
+    const page = await listener.inject({ url: '/', headers: { accept: 'text/html,application/xhtml+xml,*/*;q=0.8' } });
+    const json = await listener.inject({ url: '/', headers: { accept: '*/*' } });
+
+    expect([page.statusCode, page.headers.location]).toEqual([302, '/console/']);
+    expect([json.statusCode, json.json()]).toMatchObject([200, { api: '/v1', docs: '/docs' }]);
+  });
+
+  test.each([
+    { method: 'GET', url: '/produce', allow: 'POST' },
+    { method: 'DELETE', url: '/metadata', allow: 'GET, HEAD' },
+    { method: 'POST', url: '/consume?topic=a', allow: 'GET, HEAD' },
+  ] as const)('$method $url returns 405 with Allow: $allow', async ({ method, url, allow }) => {
+    const response = await listener.inject({ method, url });
+
+    expect([response.statusCode, response.headers['allow']]).toEqual([405, allow]);
+  });
+
+  test('a HEAD request to a GET route returns 200 without a body', async () => {
+    const response = await listener.inject({ method: 'HEAD', url: '/list-topics' });
+
+    expect([response.statusCode, response.body]).toEqual([200, '']);
+  });
+
+  test('invalid percent-encoding in the path returns 400', async () => {
+    expect((await listener.inject('/list%ZZtopics')).statusCode).toBe(400);
+  });
+
+  test('GET /healthz returns 200 before the cluster is ready', async () => {
+    backend.ready = false;
+
+    expect((await listener.inject('/healthz')).statusCode).toBe(200);
+  });
+
+  test('GET /readyz returns 200 and reports no problems for a healthy cluster', async () => {
+    expect((await listener.inject('/readyz')).body).toBe(
+      '{"status":"ready","broker":1,"clusterId":"fake-cluster","trouble":null,"brokersOutOfService":[],' +
+        '"partitionsWithoutLeader":0,"partitionsBelowMinIsr":0,"partitionsUnderReplicated":0,"votes":true,"partitionsNotInSync":0}',
+    );
+  });
+
+  test('GET /readyz returns 200 even if other brokers have problems, and describes these problems', async () => {
+    backend.missing = { ...backend.missing, trouble: '1 partition has no leader (wide-0)', partitionsWithoutLeader: 1 };
+
+    const response = await listener.inject('/readyz');
+
+    expect([response.statusCode, response.json()]).toMatchObject([
+      200,
+      { trouble: '1 partition has no leader (wide-0)', partitionsWithoutLeader: 1 },
+    ]);
+  });
+});

@@ -1,0 +1,107 @@
+import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
+import type { Logger } from '#platform';
+import { HttpProblem, httpProblemOfException, toHttpProblem } from '../errors/problem.ts';
+import { jsonContentType, sendProblem } from '../errors/problem-format.ts';
+import type { RouteContext } from '../route/context.ts';
+import { waitUntilReady } from '../route/context.ts';
+import { toJsonInTimeSlices } from '../route/json.ts';
+import { checkResponses } from '../route/response-check.ts';
+import type { Route } from '../route/route.ts';
+import { InputValidator } from '../route/validate.ts';
+import { apiOfUrl, routes } from '../route-table.ts';
+import { type ApplicationOptions, addRequestHooks } from './request-hooks.ts';
+
+/** Maximum length of a topic or group name in a path. Longer ones get status 414. */
+const maxParamLength = 1_000;
+
+/** Builds the Fastify application from the route table. @param contextOf creates the services for one request */
+export async function buildApplication(
+  contextOf: (request: FastifyRequest, route: Route) => RouteContext,
+  options: ApplicationOptions,
+): Promise<FastifyInstance> {
+  const { clock, log, controls } = options;
+  const served = routes.filter(({ feature }) => feature !== 'faults' || controls !== undefined);
+  const validator = new InputValidator();
+  const application = fastify({
+    // On a busy machine, loading may take longer than the default of 10 s.
+    pluginTimeout: 0,
+    routerOptions: { maxParamLength },
+    frameworkErrors: (error, { url }, reply) => sendProblem(reply as FastifyReply, toHttpProblem(error, log), apiOfUrl(url).problems),
+  });
+  // RequestBody reads the body later. JSON routes ignore the Content-Type, because curl -d sends application/x-www-form-urlencoded.
+  application.removeAllContentTypeParsers();
+  application.addContentTypeParser('*', (_request, _stream, done) => done(null));
+  addRequestHooks(application, options, apiOfUrl);
+  if (process.env['CHECK_HTTP_RESPONSES'] !== undefined) checkResponses(application);
+  application.setErrorHandler((error: Error, request, reply) => {
+    const problem = problemOf(error, request, log);
+    return request.route?.sendError?.(problem, request, reply) ?? sendProblem(reply, problem, request.api.problems);
+  });
+  application.setNotFoundHandler((request, reply) => sendProblem(reply, unknownRouteError(served, request), request.api.problems));
+  await clock.scheduler.map(served, (route) => {
+    application.route({
+      method: route.method,
+      url: toFastifyPath(route),
+      config: { route },
+      handler: (request, reply) => serve(route, contextOf(request, route), validator, request, reply),
+    });
+  });
+  await application.ready();
+  return application;
+}
+
+/** Serves a request that has passed the hooks: checks the quota and the input, waits for the cluster, and runs the route. */
+async function serve(route: Route, context: RouteContext, validator: InputValidator, request: FastifyRequest, reply: FastifyReply) {
+  const { quota, body, clock } = context;
+  try {
+    quota.check();
+    request.quota = quota;
+    const json = route.body && validator.checkBody(route.body, await body.json(), route.api);
+    const input = { ...validator.checkParameters(route, request), body: json, headers: request.headers };
+    if (!route.worksWithoutController) await waitUntilReady(context);
+    let result = await quota.measure(() => route.handle(input, context, request, reply));
+    if (route.kind === 'json') {
+      if (route.response === undefined) return reply.code(204).send();
+      if (route.location !== undefined) reply.header('location', route.location(result));
+      reply.code(route.status ?? 200);
+      result = await toJsonInTimeSlices(result, clock);
+    }
+    if (typeof result === 'string' && !reply.hasHeader('content-type')) reply.header('content-type', jsonContentType);
+    return result;
+  } catch (error) {
+    throw httpProblemOfException(error, route.method === 'GET' ? 'read' : 'write', 'the cluster');
+  } finally {
+    body.release();
+  }
+}
+
+/** Converts an error to an HTTP error. Names the types that the route supports if the Content-Type is not a media type. */
+function problemOf(error: Error & { code?: string }, { route, headers }: FastifyRequest, log: Logger): HttpProblem {
+  if (error.code !== 'FST_ERR_CTP_INVALID_MEDIA_TYPE') return toHttpProblem(error, log);
+  const contentType = JSON.stringify((headers['content-type'] ?? '').slice(0, 100));
+  const types = route?.kind === 'raw' && route.requests !== undefined ? Object.keys(route.requests) : ['application/json'];
+  const supported = types.map((type) => (type === '*/*' ? 'any other type, such as text/plain' : type)).join(', ');
+  return new HttpProblem(415, 'UNSUPPORTED_MEDIA_TYPE', `The Content-Type ${contentType} is not a media type. Supported: ${supported}.`);
+}
+
+function toFastifyPath({ path, isPathOpen }: Route): string {
+  return (isPathOpen ? path.replace(/\{\w+\}$/, '*') : path).replaceAll(/\{(\w+)\}/g, ':$1');
+}
+
+function unknownRouteError(served: readonly Route[], { method, url, api }: FastifyRequest): HttpProblem {
+  const path = url.split('?', 1)[0]!;
+  const methods = new Set<string>(served.filter((route) => matchesPath(route, path)).map((route) => route.method));
+  if (methods.has('GET')) methods.add('HEAD');
+  if (methods.size === 0) {
+    const known = served.filter((route) => route.api === api).map((route) => `${route.method} ${route.path}`);
+    return new HttpProblem(404, 'NOT_FOUND', api.describeUnknownPath(path, known));
+  }
+  const allow = [...methods].join(', ');
+  return new HttpProblem(405, 'METHOD_NOT_ALLOWED', `${path} supports ${allow}, but not ${method}.`, { headers: { allow } });
+}
+
+function matchesPath({ path, isPathOpen }: Route, requested: string): boolean {
+  const [pattern, parts] = [path.split('/'), requested.split('/')];
+  const isLongEnough = pattern.length === parts.length || (isPathOpen === true && pattern.length < parts.length);
+  return isLongEnough && pattern.every((part, index) => part === parts[index] || part.startsWith('{'));
+}

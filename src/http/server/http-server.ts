@@ -1,0 +1,61 @@
+import { createServer, type RequestListener, type Server } from 'node:http';
+import type { Socket } from 'node:net';
+import type { MemoryAccount } from '#transport';
+import { HttpProblem } from '../errors/problem.ts';
+import { type ProblemFormat, securityHeaders } from '../errors/problem-format.ts';
+import { apiOfUrl } from '../route-table.ts';
+import type { HttpLimits } from './http-limits.ts';
+import { PipelinedRequests } from './pipelined-requests.ts';
+import { hasStreamedBody } from './streamed-bodies.ts';
+
+/** Creates the HTTP server. It does not listen on a port. Pass each socket to it with `server.emit('connection', socket)`. */
+export function createHttpServer(handle: RequestListener, { limits, memory }: { limits: HttpLimits; memory: MemoryAccount }): Server {
+  const requests = new PipelinedRequests(handle, memory);
+  const server = createServer(
+    {
+      headersTimeout: limits.headersTimeoutMs,
+      requestTimeout: limits.requestTimeoutMs,
+      keepAliveTimeout: limits.keepAliveTimeoutMs,
+      connectionsCheckingInterval: limits.checkIntervalMs,
+      // Node's own response to a missing Host header has no body. The hooks of the routes reject such requests.
+      requireHostHeader: false,
+    },
+    requests.handle,
+  );
+  server.setTimeout(limits.sendTimeoutMs, (socket) => {
+    // A request may take longer than the timeout. Close only idle connections, and connections whose client does not read.
+    if (!requests.isBusy(socket) || socket.writableLength > 0) socket.destroy();
+  });
+  // Serve requests with an unknown Expect header. Node would respond with an empty 417.
+  server.on('checkExpectation', handle);
+  server.on('clientError', (error: MalformedRequest, socket) => {
+    if (error.code === 'ERR_HTTP_REQUEST_TIMEOUT' && hasStreamedBody(socket as Socket)) return;
+    const [, url = requests.lastUrl(socket as Socket)] = /^[A-Z]+ (\S+)/.exec(error.rawPacket?.toString('latin1', 0, 200) ?? '') ?? [];
+    rejectMalformedRequest(socket as Socket, error, apiOfUrl(url).problems);
+  });
+  return server;
+}
+
+type MalformedRequest = Error & { readonly code?: string; readonly rawPacket?: Buffer };
+
+/** Responds to a malformed or timed-out HTTP request. Then closes the connection, because the start of the next request cannot be found. */
+function rejectMalformedRequest(socket: Socket, error: MalformedRequest, { contentType, serialize }: ProblemFormat): void {
+  if (!socket.writable || error.code === 'ECONNRESET') {
+    socket.destroy();
+    return;
+  }
+  const [status, problem] = malformedRequestError(error.code);
+  const body = serialize(problem);
+  const headers = { 'content-type': contentType, 'content-length': Buffer.byteLength(body), connection: 'close', ...securityHeaders };
+  const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
+  socket.end(`HTTP/1.1 ${status}\r\n${lines.join('')}\r\n${body}`);
+  socket.destroySoon();
+}
+
+function malformedRequestError(code: string | undefined): [status: string, problem: HttpProblem] {
+  if (code === 'ERR_HTTP_REQUEST_TIMEOUT')
+    return ['408 Request Timeout', new HttpProblem(408, 'REQUEST_TIMED_OUT', 'The request took too long to arrive.')];
+  if (code === 'HPE_HEADER_OVERFLOW')
+    return ['431 Request Header Fields Too Large', new HttpProblem(431, 'INVALID_REQUEST', 'The headers are too large.')];
+  return ['400 Bad Request', new HttpProblem(400, 'INVALID_REQUEST', 'This is not a valid HTTP request.')];
+}

@@ -1,0 +1,139 @@
+import type { Server } from 'node:http';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { type Cluster, ClusterWithTimeouts } from '#client';
+import type { Metrics } from '#metrics';
+import { type Clock, type Logger, Semaphore } from '#platform';
+import { MemoryBudget } from '#transport';
+import type { BrokerInfo } from '../backend.ts';
+import { MessageProducer } from '../records/message-producer.ts';
+import { TopicTails } from '../records/topic-tail.ts';
+import type { RouteContext } from '../route/context.ts';
+import type { Route } from '../route/route.ts';
+import { SchemaRegistry } from '../schemas/schema-registry.ts';
+import { acceptsLogins } from '../security/authentication.ts';
+import { isBrokerOrigin } from '../security/broker-addresses.ts';
+import { CrossSiteGuard } from '../security/guard.ts';
+import { createLiveCaller } from '../security/live-caller.ts';
+import { callerOf } from '../security/request-caller.ts';
+import { Tickets } from '../security/tickets.ts';
+import { SharedStreams } from '../streams/shared-streams.ts';
+import { buildApplication } from './application.ts';
+import { BodyMemory } from './body-memory.ts';
+import { ClientQuota } from './client-quota.ts';
+import { HttpLatencies } from './http-latencies.ts';
+import { defaultHttpLimits } from './http-limits.ts';
+import { createHttpServer } from './http-server.ts';
+import type { HttpListenerOptions } from './listener.ts';
+import { RequestBody } from './request-body.ts';
+import type { ApplicationOptions } from './request-hooks.ts';
+import { defaultRetryTimeouts } from './retry-timeouts.ts';
+
+/** Memory budget of a process that runs no broker. */
+const defaultMemoryBytes = 256 * 1024 * 1024;
+
+/** The HTTP server of a listener, with its routes. */
+export interface LoadedServer {
+  readonly server: Server;
+  readonly application: FastifyInstance;
+}
+
+/** Creates the HTTP server of a listener. @param closing aborted when the listener closes */
+export async function loadServer(listenerOptions: HttpListenerOptions, closing: AbortSignal): Promise<LoadedServer> {
+  const { backend, clock, log, access = { hosts: [], origins: [] }, gate } = listenerOptions;
+  const { broker } = backend;
+  const times = new HttpLatencies();
+  const audit = listenerOptions.audit ?? broker?.audit;
+  const options: ApplicationOptions = {
+    limits: { ...defaultHttpLimits, ...listenerOptions.limits },
+    clock,
+    log,
+    times,
+    guard: new CrossSiteGuard(access, {
+      brokerHosts: () => backend.brokers().flatMap(({ endpoints }) => endpoints.map(({ host }) => host)),
+      isBrokerOrigin: (origin, host) => isBrokerOrigin(backend, origin, host),
+    }),
+    memory: (listenerOptions.memory ?? broker?.memory ?? new MemoryBudget(defaultMemoryBytes)).http,
+    gate,
+    logins: listenerOptions.logins ?? broker?.logins,
+    audit: audit && { log: audit, hasWrongLogins: listenerOptions.logins === undefined },
+    tickets: new Tickets({ clock, secret: () => access.ticketSecret ?? access.defaultTicketSecret?.() }),
+    isReadOnly: access.isReadOnly ?? false,
+    controls: listenerOptions.controls,
+    schemas: access.schemaRegistry && new SchemaRegistry(access.schemaRegistry),
+  };
+  const application = await buildApplication(createContextFactory(listenerOptions, options, closing), options);
+  const server = createHttpServer(application.routing, options);
+  // Node enforces headersTimeout and requestTimeout only after the 'listening' event. This server never listens, so emit the event here.
+  server.emit('listening');
+  return { server, application };
+}
+
+function createContextFactory(
+  { backend, clock, log, readyWaitMs = 5_000, ...options }: HttpListenerOptions,
+  { limits, times, memory, tickets, controls, schemas, isReadOnly }: ApplicationOptions,
+  closing: AbortSignal,
+): (request: FastifyRequest, route: Route) => RouteContext {
+  const retryTimeouts = { ...defaultRetryTimeouts, ...options.retryTimeouts };
+  const bodies = { maxBytes: limits.bodyBytes, memory: new BodyMemory({ memory, clock, limits }), parsing: new Semaphore(1), clock };
+  const { broker } = backend;
+  const metrics = createLazyMetrics(broker, { http: times, clock, log });
+  /** Services that many clients use together. Each of them requires the `LiveCaller` of a client to write or deliver its records. */
+  const shared = new WeakMap<Cluster, Pick<RouteContext, 'producer' | 'tails' | 'streams'>>();
+  const sharedServicesOf = (sharedCluster: Cluster) => {
+    let services = shared.get(sharedCluster);
+    if (services === undefined) {
+      const cluster = new ClusterWithTimeouts(sharedCluster, retryTimeouts.leaderMs);
+      const tails = new TopicTails({ cluster, memory, closing });
+      services = {
+        producer: new MessageProducer({ cluster, broker, retryTimeouts }),
+        tails,
+        streams: new SharedStreams(),
+      };
+      shared.set(sharedCluster, services);
+    }
+    return services;
+  };
+  return (request, route) => {
+    const client = callerOf(request.socket, request.login);
+    const quotaClient = { principal: request.login.principal, clientId: client.clientId, brokerId: undefined };
+    const quota =
+      route.quota === 'exempt'
+        ? new ClientQuota(undefined, quotaClient, undefined, clock)
+        : new ClientQuota(broker?.quotas, quotaClient, route.quota, clock);
+    const { cluster, sharedCluster, hasSession } = backend.accessOf(client);
+    const services = sharedServicesOf(sharedCluster);
+    return {
+      cluster: new ClusterWithTimeouts(cluster, retryTimeouts.leaderMs),
+      hasSession,
+      server: backend,
+      broker,
+      caller: createLiveCaller(broker?.rightsOf(client), client.login),
+      clock,
+      ...services,
+      retryTimeouts,
+      readyWaitMs,
+      closing,
+      isReadOnly,
+      metrics,
+      client,
+      quota,
+      body: new RequestBody(request.raw, { ...bodies, quota }),
+      memory,
+      log,
+      tickets,
+      acceptsLogins: acceptsLogins(request),
+      controls,
+      schemas,
+    };
+  };
+}
+
+/** Loads the metrics module on the first request for /metrics, so that the broker starts faster. */
+function createLazyMetrics(broker: BrokerInfo | undefined, options: { http: HttpLatencies; clock: Clock; log: Logger }) {
+  let metrics: Promise<Metrics> | undefined;
+  return async (): Promise<Metrics | undefined> => {
+    if (broker === undefined) return undefined;
+    metrics ??= import('#metrics').then(({ Metrics }) => new Metrics({ ...broker.metricsSource, ...options }));
+    return metrics;
+  };
+}

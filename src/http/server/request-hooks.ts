@@ -1,0 +1,123 @@
+import type { IncomingHttpHeaders } from 'node:http';
+import type { FastifyInstance } from 'fastify';
+import type { Clock, Logger } from '#platform';
+import type { MemoryAccount } from '#transport';
+import type { ClusterControls } from '../cluster-controls.ts';
+import { HttpProblem } from '../errors/problem.ts';
+import { securityHeaders } from '../errors/problem-format.ts';
+import type { Api } from '../route/apis.ts';
+import type { Route } from '../route/route.ts';
+import type { SchemaRegistry } from '../schemas/schema-registry.ts';
+import { acceptTickets } from '../security/accept-tickets.ts';
+import { auditLogins, type HttpAudit } from '../security/audit-logins.ts';
+import { authenticateRequests, type HttpLogins } from '../security/authentication.ts';
+import { type CrossSiteGuard, checkContentType } from '../security/guard.ts';
+import { rejectChanges } from '../security/read-only.ts';
+import type { Tickets } from '../security/tickets.ts';
+import { limitBodyMemory } from './body-memory.ts';
+import type { ClientQuota } from './client-quota.ts';
+import type { HttpLatencies } from './http-latencies.ts';
+import type { HttpLimits } from './http-limits.ts';
+import { checkEncoding } from './request-encoding.ts';
+
+export interface ApplicationOptions {
+  readonly limits: HttpLimits;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly times: HttpLatencies;
+  readonly guard: CrossSiteGuard;
+  readonly memory: MemoryAccount;
+  /** Each request waits for this promise before it runs. */
+  readonly gate?: (() => Promise<void>) | undefined;
+  readonly logins: HttpLogins | undefined;
+  readonly audit: HttpAudit | undefined;
+  readonly tickets: Tickets;
+  /** Whether requests that would change something are rejected. */
+  readonly isReadOnly: boolean;
+  readonly controls: ClusterControls | undefined;
+  readonly schemas: SchemaRegistry | undefined;
+}
+
+declare module 'fastify' {
+  interface FastifyContextConfig {
+    route?: Route;
+  }
+
+  interface FastifyRequest {
+    /** The row of the route table. Undefined for an unknown path or method. */
+    route: Route | undefined;
+    api: Api;
+    /** Set once the request has passed the quota check. */
+    quota: ClientQuota | undefined;
+  }
+}
+
+/**
+ * Adds what happens to each request before its route runs: checks for browsers, the login, the read-only mode and the memory budget. Also
+ * measures latencies, and counts responses in the quotas.
+ * @param apiOfUrl finds the conventions for a request without a route
+ */
+export function addRequestHooks(application: FastifyInstance, options: ApplicationOptions, apiOfUrl: (url: string) => Api): void {
+  const { clock, times, guard, gate, logins, tickets, isReadOnly } = options;
+  application.decorateRequest('route').decorateRequest('api').decorateRequest('quota');
+  application.addHook('onRequest', (request, _reply, done) => {
+    request.route = request.routeOptions.config.route;
+    request.api = request.route?.api ?? apiOfUrl(request.url);
+    done();
+  });
+  if (gate !== undefined) application.addHook('onRequest', gate);
+  application.addHook('onResponse', ({ method, route }, reply, done) => {
+    times.observe(method, route?.path ?? '', reply.statusCode, reply.elapsedTime);
+    done();
+  });
+  application.addHook('onRequest', (request, reply, done) => {
+    const { method = 'GET', headers, httpVersionMinor } = request.raw;
+    const { api } = request;
+    reply.headers(securityHeaders);
+    let foreignOrigin: string | undefined;
+    try {
+      if (headers.host === undefined && httpVersionMinor > 0) throw missingHostError();
+      foreignOrigin = guard.checkOrigin(method, headers);
+      // Without these headers, the browser would hide all later errors from the page.
+      if (foreignOrigin !== undefined) reply.headers(corsHeaders(foreignOrigin, api));
+      checkContentType(method, headers, api.browserBodies);
+      checkEncoding(request.raw);
+    } catch (refusal) {
+      done(refusal as Error);
+      return;
+    }
+    if (foreignOrigin !== undefined && method === 'OPTIONS' && headers['access-control-request-method'] !== undefined) {
+      reply.code(204).headers(preflightHeaders(headers, api)).send();
+      return;
+    }
+    done();
+  });
+  acceptTickets(application, tickets);
+  authenticateRequests(application, logins, clock);
+  if (options.audit !== undefined) auditLogins(application, options.audit);
+  if (isReadOnly) rejectChanges(application);
+  limitBodyMemory(application, options);
+  application.addHook('onSend', ({ quota }, reply, payload, done) => {
+    if (reply.statusCode === 200 && (typeof payload === 'string' || Buffer.isBuffer(payload))) quota?.countResponse(payload);
+    done();
+  });
+}
+
+function missingHostError(): HttpProblem {
+  return new HttpProblem(400, 'INVALID_REQUEST', 'The Host header is missing.');
+}
+
+/** CORS headers that allow web pages from this origin to read the response. */
+function corsHeaders(origin: string, { cors }: Api): Record<string, string> {
+  return { 'access-control-allow-origin': origin, 'access-control-expose-headers': cors.responseHeaders, vary: 'Origin' };
+}
+
+/** Headers of the response to a CORS preflight request. */
+function preflightHeaders(headers: IncomingHttpHeaders, { cors }: Api): Record<string, string> {
+  return {
+    'access-control-allow-methods': 'GET, HEAD, POST, PUT, PATCH, DELETE',
+    'access-control-allow-headers': cors.requestHeaders,
+    'access-control-max-age': '600',
+    ...(headers['access-control-request-private-network'] === 'true' && { 'access-control-allow-private-network': 'true' }),
+  };
+}

@@ -1,0 +1,96 @@
+import Type from 'typebox';
+import { deleteRecordsBefore, describeTopics, findTopic, readOffsetBounds, readPartitionSizes } from '#client';
+import { KafkaError } from '#protocol';
+import { HttpProblem } from '../errors/problem.ts';
+import { jsonRoute, type Route } from '../route/route.ts';
+import { Int64, nullable } from '../route/schemas.ts';
+
+const brokerIds = (description?: string) => Type.Array(Type.Integer(), description === undefined ? {} : { description });
+
+const Partition = Type.Object(
+  {
+    partition: Type.Integer(),
+    leader: nullable(Type.Integer(), 'Id of the broker that leads the partition'),
+    leaderEpoch: Type.Integer(),
+    replicas: brokerIds(),
+    isr: brokerIds('In-sync replicas'),
+    elr: nullable(brokerIds(), 'Eligible leader replicas (KIP-966). `null` if the cluster does not report them'),
+    offlineReplicas: brokerIds(),
+    earliestOffset: nullable(Int64, 'Offset of the first record. `null` while the partition has no leader'),
+    latestOffset: nullable(Int64, 'Offset of the next record'),
+    bytes: nullable(Int64, 'Size on disk of one replica. `null` without DESCRIBE on the cluster'),
+  },
+  { title: 'Partition' },
+);
+
+export const partitionRoutes: readonly Route[] = [
+  jsonRoute({
+    id: 'listPartitions',
+    method: 'GET',
+    path: '/v1/topics/{topic}/partitions',
+    tag: 'Topics',
+    summary: 'List the partitions of a topic with their leaders, replicas, offsets and sizes',
+    response: Type.Object({ partitions: Type.Array(Partition) }),
+    async handle({ params }, { cluster }) {
+      const topic = await findTopic(cluster, params['topic']!);
+      const [described, bounds, sizes] = await Promise.all([
+        describeTopics(cluster, [topic.name]),
+        readOffsetBounds(cluster, [topic]),
+        readPartitionSizes(cluster, [topic]),
+      ]);
+      return {
+        partitions: (described[0]?.partitions ?? []).map(({ partition, leader, leaderEpoch, replicas, isr, elr, offlineReplicas }) => ({
+          partition,
+          leader: leader < 0 ? null : leader,
+          leaderEpoch,
+          replicas: [...replicas],
+          isr: [...isr],
+          elr: elr === null ? null : [...elr],
+          offlineReplicas: [...offlineReplicas],
+          earliestOffset: bounds.get(topic.name)?.[partition]?.earliest ?? null,
+          latestOffset: bounds.get(topic.name)?.[partition]?.latest ?? null,
+          bytes: sizes?.get(topic.name)?.get(partition) ?? null,
+        })),
+      };
+    },
+  }),
+  jsonRoute({
+    id: 'deleteRecords',
+    method: 'DELETE',
+    path: '/v1/topics/{topic}/records',
+    tag: 'Topics',
+    summary: 'Delete the oldest records of a topic, by default all',
+    description: 'The topic and the offsets of its next records do not change. Consumers continue with the records that remain.',
+    query: Type.Object({
+      partition: Type.Optional(Type.Integer({ minimum: 0, description: 'Delete only records of this partition' })),
+      before: Type.Optional(Type.Integer({ minimum: 0, description: 'Keep records from this offset on. Needs `partition`' })),
+    }),
+    response: Type.Object({ partitions: Type.Array(Type.Object({ partition: Type.Integer(), earliestOffset: Int64 })) }),
+    async handle({ params, query: { partition, before } }, { cluster }) {
+      if (before !== undefined && partition === undefined)
+        throw new HttpProblem(400, 'INVALID_REQUEST', '"before" is an offset of one partition, so "partition" is needed too.');
+      const topic = await findTopic(cluster, params['topic']!);
+      if (partition !== undefined && partition >= topic.partitions)
+        throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic.name} has no partition ${partition}`);
+      // Read the end offsets only once. Records that arrive later are kept, even if a request is repeated.
+      const ends = (await readOffsetBounds(cluster, [topic])).get(topic.name)!;
+      const selected = ends
+        .map(({ latest }, index) => ({ topic: topic.name, partition: index, offset: latest }))
+        .filter((each) => partition === undefined || each.partition === partition)
+        .map((each) => ({ ...each, offset: before === undefined ? each.offset : BigInt(before) }));
+      const withoutLeader = selected.find(({ offset }) => offset === null);
+      if (withoutLeader !== undefined)
+        throw new HttpProblem(503, 'LEADER_NOT_AVAILABLE', `Partition ${topic.name}-${withoutLeader.partition} has no leader.`);
+      const results = await deleteRecordsBefore(
+        cluster,
+        selected.map((each) => ({ ...each, offset: each.offset! })),
+      );
+      return {
+        partitions: results.map((result, index) => {
+          if ('error' in result) throw result.error;
+          return { partition: selected[index]!.partition, earliestOffset: result.value };
+        }),
+      };
+    },
+  }),
+];
