@@ -83,6 +83,8 @@ export class ReplicaManager {
   readonly #dependencies = new Map<string, PartitionDependencies>();
   readonly #timers: Timer[];
   #image: MetadataImage | undefined;
+  /** Values of min.insync.replicas in the current image, by topic and partition. Every append and every commit needs one. */
+  readonly #minimums = new Map<string, number[]>();
   #appliedOffset = -1n;
   readonly #changes = new Semaphore(1);
   #onApplied: (offset: bigint) => void = () => {};
@@ -145,6 +147,7 @@ export class ReplicaManager {
   /** Queues a new metadata image. Images are applied in order. */
   apply(image: MetadataImage, delta: MetadataDelta): void {
     this.#image = image;
+    this.#minimums.clear();
     this.logs.noteAssignments(delta);
     for (const role of ['leader', 'follower'] as const) this.throttles[role].settings = this.#options.throttleOf(role, image);
     if (!this.#hasStarted && this.#options.isCurrentIncarnation?.(image) === false) return;
@@ -316,7 +319,7 @@ export class ReplicaManager {
   #createDependencies(topic: string): PartitionDependencies {
     const traffic = new TopicTraffic();
     this.partitions.traffic.set(topic, traffic);
-    const { nodeId, brokerEpoch, replicaLagTimeMaxMs, clock, logger, minInsyncReplicasOf, allowsUncleanLeaders } = this.#options;
+    const { nodeId, brokerEpoch, replicaLagTimeMaxMs, clock, logger, allowsUncleanLeaders } = this.#options;
     return {
       nodeId,
       brokerEpoch,
@@ -326,13 +329,20 @@ export class ReplicaManager {
       traffic,
       mayJoinIsr: (brokerId, epoch) => this.#mayJoinIsr(brokerId, epoch),
       isRegisteredEpoch: (brokerId, epoch) => this.#image?.brokers.get(brokerId)?.epoch === epoch,
-      minInsyncReplicas: (partition) => (this.#image === undefined ? 1 : minInsyncReplicasOf(topic, partition, this.#image)),
+      minInsyncReplicas: (partition) => this.#minInsyncReplicas(topic, partition),
       allowsUncleanLeaders: () => this.#image !== undefined && allowsUncleanLeaders(topic, this.#image),
       proposeIsr: (partition, proposal) => this.#isrChanges.propose(partition, proposal),
       leadershipChanged: (partition, leaderEpoch) => {
         for (const listener of this.#leadershipListeners) listener(partition, leaderEpoch);
       },
     };
+  }
+
+  #minInsyncReplicas(topic: string, partition: number): number {
+    if (this.#image === undefined) return 1;
+    let minimums = this.#minimums.get(topic);
+    if (minimums === undefined) this.#minimums.set(topic, (minimums = []));
+    return (minimums[partition] ??= this.#options.minInsyncReplicasOf(topic, partition, this.#image));
   }
 
   /**

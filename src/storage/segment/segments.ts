@@ -297,7 +297,7 @@ export class Segments {
       throw error instanceof DiskError ? this.#rollBackWrite(error) : error;
     }
     for (const batch of batches) active.addToIndexes(batch);
-    this.#logEndOffset = batches[batches.length - 1]!.lastOffset + 1n;
+    this.#logEndOffset = active.endOffset;
   }
 
   /** Starts a new active segment. @param snapshot returns the producer snapshot for the log end offset */
