@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { collectValues } from './admin/command-help.ts';
+import { collectValues } from './common/command-help.ts';
 
 /** Help texts of options that `broker` and `up` describe differently. */
 export interface BrokerOptionTexts {

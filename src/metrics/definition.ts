@@ -1,6 +1,4 @@
-import type { Telemetry } from '#broker';
-import type { Scheduler } from '#platform';
-import type { MetricSamples } from './metric-samples.ts';
+import type { ScrapeContext } from './metric-samples.ts';
 
 /**
  * Which broker reports a metric. Cluster metrics come only from the controller, partition metrics only from the partition leader, and group
@@ -35,21 +33,6 @@ export function defineHistogram(name: string, from: MetricSource, labels: LabelN
 /** Defines a summary of recent durations. Its series have the additional label `quantile`. */
 export function defineSummary(name: string, from: MetricSource, labels: LabelNames, help: string): MetricDefinition {
   return { name, type: 'summary', reportedBy: from, labels, help };
-}
-
-/** Context of one Prometheus scrape, passed to all collectors. */
-export interface ScrapeContext {
-  readonly telemetry: Telemetry;
-  readonly samples: MetricSamples;
-  /** True to report metrics for each partition, false to report them only for each topic. */
-  readonly includesPartitions: boolean;
-  /**
-   * Maximum number of series per metric. If there are more groups or partitions, only sums are reported. If there are more topics, topics
-   * without traffic are omitted.
-   */
-  readonly maxSeries: number;
-  /** Collectors pause after each item of a long loop. */
-  readonly scheduler: Pick<Scheduler, 'pause'>;
 }
 
 /** Collects a group of related metrics. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import type { DurationHistogram } from '#platform';
+import type { Telemetry } from '#broker';
+import type { DurationHistogram, Scheduler } from '#platform';
 import type { MetricDefinition } from './definition.ts';
 
 export type LabelValue = string | number;
@@ -85,4 +86,19 @@ function toLabelValues({ name, labels: names }: MetricDefinition, values: readon
   const labels: Record<string, LabelValue> = {};
   for (const [index, label] of names.entries()) labels[label] = values[index]!;
   return labels;
+}
+
+/** Context of one Prometheus scrape, passed to all collectors. */
+export interface ScrapeContext {
+  readonly telemetry: Telemetry;
+  readonly samples: MetricSamples;
+  /** True to report metrics for each partition, false to report them only for each topic. */
+  readonly includesPartitions: boolean;
+  /**
+   * Maximum number of series per metric. If there are more groups or partitions, only sums are reported. If there are more topics, topics
+   * without traffic are omitted.
+   */
+  readonly maxSeries: number;
+  /** Collectors pause after each item of a long loop. */
+  readonly scheduler: Pick<Scheduler, 'pause'>;
 }

@@ -31,10 +31,8 @@ export {
   isLoopback,
   type Listener,
   type Network,
-  NetworkError,
-  SecurityError,
-  securityErrorOf,
 } from './network.ts';
+export { NetworkError, SecurityError, securityErrorOf } from './network-errors.ts';
 export { BackgroundThread } from './node/background-thread.ts';
 export { NodeClock } from './node/clock.ts';
 export { inspectDirectoryLock } from './node/directory-lock.ts';
@@ -73,7 +71,6 @@ export type { DiskDelay, SimulatedDiskOptions } from './simulated/shared-disk-st
 export { SimulatedWorld, type SimulatedWorldOptions, simulatedPlatform } from './simulated/world.ts';
 export { SingleFlight } from './single-flight.ts';
 export { finishSteps, type MaybeSteps, type Steps, type Task, wait } from './steps.ts';
-export type { ClientAuth, ClientTls, PeerCertificate, ServerTls, TlsVersion } from './tls.ts';
-export { certificateClock } from './tls.ts';
+export { type ClientAuth, type ClientTls, certificateClock, type PeerCertificate, type ServerTls, type TlsVersion } from './tls.ts';
 export { TokenBucket } from './token-bucket.ts';
 export { programVersion } from './version.ts';

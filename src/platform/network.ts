@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import type { FileRange } from './disk.ts';
+import type { NetworkError } from './network-errors.ts';
 import type { TlsServer } from './node/tls-server.ts';
 import type { ClientTls, PeerCertificate } from './tls.ts';
 
@@ -124,24 +125,4 @@ export interface Connection {
   startTls(server: TlsServer, unread: Buffer): boolean;
   /** The verified certificate of the TLS client. It is known before the first decrypted bytes arrive. */
   readonly peerCertificate: PeerCertificate | undefined;
-}
-
-/** A failed network operation. `code` is the error code of the operating system, such as ECONNREFUSED, ECONNRESET or ETIMEDOUT. */
-export class NetworkError extends Error {
-  readonly code: string;
-
-  constructor(code: string, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.name = 'NetworkError';
-    this.code = code;
-  }
-}
-
-/** TLS or a login failed, because of the settings of the client or the broker. The message names them. A retry would fail again. */
-export class SecurityError extends NetworkError {}
-
-/** Returns the {@link SecurityError} that has caused an error, or undefined. */
-export function securityErrorOf(error: unknown): SecurityError | undefined {
-  for (let cause = error; cause instanceof Error; cause = cause.cause) if (cause instanceof SecurityError) return cause;
-  return undefined;
 }

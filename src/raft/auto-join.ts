@@ -1,9 +1,8 @@
 import type { Address } from '#platform';
 import type { RaftContext } from './context.ts';
 import { isSameAddress } from './formation.ts';
-import type { Leader } from './leader.ts';
 import type { RaftResponse, ReplicaKey, VoteMessage, Voter } from './types.ts';
-import type { VoterChanges } from './voter-changes.ts';
+import type { Leadership, VoterChanges } from './voter-changes.ts';
 import { isSameReplica, replicaKeyString } from './voters.ts';
 
 const addressSearchIntervalMs = 250;
@@ -22,12 +21,12 @@ const addressSearchRetryMs = 5000;
  */
 export class AutoJoin {
   readonly #context: RaftContext;
-  readonly #leader: Leader;
+  readonly #leader: Leadership;
   readonly #changes: VoterChanges;
   readonly #nextSearchPerReplica = new Map<string, number>();
   #nextSearchAt: number;
 
-  constructor(context: RaftContext, leader: Leader, changes: VoterChanges) {
+  constructor(context: RaftContext, leader: Leadership, changes: VoterChanges) {
     this.#context = context;
     this.#leader = leader;
     this.#changes = changes;

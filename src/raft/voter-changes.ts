@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { ErrorName } from '#protocol';
-import type { RaftContext } from './context.ts';
+import type { KnownLeader, RaftContext, RequestSender } from './context.ts';
 import { isSameAddress } from './formation.ts';
-import type { Leader } from './leader.ts';
+import type { ReplicaProgress } from './replica-progress.ts';
 import type { AddVoterMessage, RaftRequest, RemoveVoterMessage, ReplicaKey, UpdateVoterMessage, Voter } from './types.ts';
 import { findVoter, isSameReplica, sortById } from './voters.ts';
 
@@ -10,6 +10,15 @@ type Kind = 'addVoter' | 'removeVoter' | 'updateVoter';
 
 /** Timeout for committing the removal or update of a voter. If it expires, the leader responds with REQUEST_TIMED_OUT. */
 const changeTimeoutMs = 5000;
+
+/** The part of the leader state that changes of the voter set use. */
+export interface Leadership extends RequestSender {
+  readonly leader: KnownLeader;
+  readonly progress: ReplicaProgress;
+  readonly isEstablished: boolean;
+  handleAppend(): void;
+  lastFetchTimeOf(replica: ReplicaKey): number;
+}
 
 interface PendingVoterChange {
   readonly kind: Kind;
@@ -28,10 +37,10 @@ interface PendingVoterChange {
 /** Voter set changes on the leader. Each change must be committed before the next one starts (R12, KIP-853). */
 export class VoterChanges {
   readonly #context: RaftContext;
-  readonly #leader: Leader;
+  readonly #leader: Leadership;
   #pending: PendingVoterChange | undefined;
 
-  constructor(context: RaftContext, leader: Leader) {
+  constructor(context: RaftContext, leader: Leadership) {
     this.#context = context;
     this.#leader = leader;
   }

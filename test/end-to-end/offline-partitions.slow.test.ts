@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { withCluster } from '#cli/admin/with-cluster.ts';
+import { withCluster } from '#cli/common/with-cluster.ts';
 import { runInProcess } from '#cli/testing-in-process.ts';
 import { commitAsNonMember, describeTopics } from '#client';
 import { buildRecordBatch } from '#protocol';

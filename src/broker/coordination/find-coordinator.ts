@@ -1,16 +1,16 @@
 import type { Clock } from '#platform';
 import { asKafkaError, type Resource, type ResponseInput } from '#protocol';
 import { findCoordinator } from '#protocol/apis/find-coordinator.ts';
+import type { Caller } from '../requests/caller.ts';
 import type { Context } from '../requests/handler.ts';
 import { handler } from '../requests/handler.ts';
 import type { AdvertisedBrokers } from '../requests/leader-hints.ts';
-import type { TopicCreator } from '../topics/topic-creator.ts';
 import { type Coordinators, shareKeyType } from './coordinators.ts';
 
 export interface CoordinationDependencies extends Pick<AdvertisedBrokers, 'addressOf'> {
   readonly clock: Clock;
   readonly coordinators: Coordinators;
-  readonly topicCreator: TopicCreator;
+  readonly topicCreator: { waitForCoordinatorTopic(keyType: number, caller: Caller): Promise<void> | undefined };
 }
 
 type CoordinatorsResponse = ResponseInput<typeof findCoordinator>;

@@ -1,7 +1,7 @@
 import type { MetadataImage } from '#metadata';
 import type { Clock, Logger } from '#platform';
 import type { AuditLog } from '#security';
-import type { ShareGroups } from '../share/share-groups.ts';
+import type { Caller } from '../requests/caller.ts';
 import type { TopicCreator } from '../topics/topic-creator.ts';
 import type { GroupService } from './group-service.ts';
 
@@ -11,6 +11,7 @@ export interface GroupDependencies {
   readonly audit: AuditLog;
   readonly image: () => MetadataImage;
   readonly groups: GroupService;
-  readonly share: ShareGroups;
+  /** Deletes the states of a share group's partitions, before the group itself can be deleted. */
+  readonly share: { deleteStates(groupId: string, access: 'delete', startedAt: number, caller: Caller): Promise<void> };
   readonly topicCreator: TopicCreator;
 }

@@ -1,8 +1,8 @@
 import { addAcls, findAcls, removeAcls, toAclFilters } from '#client';
 import type { Acl } from '#security';
-import { formatTable } from '../admin/table.ts';
-import { withCluster } from '../admin/with-cluster.ts';
 import { CliError } from '../cli-error.ts';
+import { formatTable } from '../common/table.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
 import { type AclFilterFlags, type AclFlags, parseNewAcls, parseSelection } from './acl-flags.ts';

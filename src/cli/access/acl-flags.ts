@@ -13,8 +13,8 @@ import {
   rulesOfRole,
   toUserPrincipal,
 } from '#security';
-import type { AdminFlags } from '../admin/admin-flags.ts';
 import { CliError, UsageError } from '../cli-error.ts';
+import type { AdminFlags } from '../common/admin-flags.ts';
 import { exitCodes } from '../exit-codes.ts';
 
 export interface AclResourceFlags extends AdminFlags {

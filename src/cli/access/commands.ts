@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import type { AdminFlags } from '../admin/admin-flags.ts';
-import { addClusterOptions, collectValues, examplesHelp } from '../admin/command-help.ts';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { addClusterOptions, collectValues, examplesHelp } from '../common/command-help.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import { exitCodesHelp } from '../exit-codes.ts';
 import type { AclCheckFlags } from './acl-check.ts';

@@ -1,8 +1,8 @@
 import { alterQuotas, findQuotas, formatQuotaEntity, type QuotaEntity, quotaEntityToJson, quotasToJson } from '#client';
-import type { AdminFlags } from '../admin/admin-flags.ts';
-import { formatTable } from '../admin/table.ts';
-import { withCluster } from '../admin/with-cluster.ts';
 import { CliError, UsageError } from '../cli-error.ts';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { formatTable } from '../common/table.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
 import { noteUnknownUsers } from './unknown-users.ts';

@@ -1,9 +1,9 @@
 import { findUsers, scramMechanisms, setPassword } from '#client';
 import type { ScramMechanism } from '#metadata';
 import { DiskError, nodePlatform } from '#platform';
-import type { AdminFlags } from '../admin/admin-flags.ts';
-import { withCluster } from '../admin/with-cluster.ts';
 import { CliError, UsageError } from '../cli-error.ts';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printNotice } from '../print.ts';
 import { promptPassword } from '../prompt-password.ts';

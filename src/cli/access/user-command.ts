@@ -1,7 +1,7 @@
 import { findUsers, type User } from '#client';
-import type { AdminFlags } from '../admin/admin-flags.ts';
-import { formatTable } from '../admin/table.ts';
-import { withCluster } from '../admin/with-cluster.ts';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { formatTable } from '../common/table.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation } from '../print.ts';
 

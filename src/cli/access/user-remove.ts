@@ -13,10 +13,10 @@ import {
 } from '#client';
 import { KafkaError } from '#protocol';
 import type { Acl } from '#security';
-import type { AdminFlags } from '../admin/admin-flags.ts';
-import { notFoundMessage } from '../admin/did-you-mean.ts';
-import { withCluster } from '../admin/with-cluster.ts';
 import { CliError } from '../cli-error.ts';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { notFoundMessage } from '../common/did-you-mean.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation } from '../print.ts';
 import { formatAclGroup, groupAcls } from './acl-format.ts';

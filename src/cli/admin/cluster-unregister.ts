@@ -2,13 +2,13 @@ import { type Cluster, nameOf, readMetadata, readQuorum } from '#client';
 import { pluralize } from '#notation';
 import { unregisterBroker } from '#protocol/apis/unregister-broker.ts';
 import { CliError } from '../cli-error.ts';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { kafkaErrorAsCliError } from '../common/kafka-failure.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printNotice } from '../print.ts';
-import type { AdminFlags } from './admin-flags.ts';
-import { kafkaErrorAsCliError } from './kafka-failure.ts';
 import { moveReplicas, partitionsOn } from './move-replicas.ts';
 import { parseBrokerId, removeVoter } from './quorum-voters.ts';
-import { withCluster } from './with-cluster.ts';
 
 export interface ClusterUnregisterFlags extends AdminFlags {
   moveReplicas?: boolean;

@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { addClusterOptions, collectValues, examplesHelp } from '../common/command-help.ts';
 import { type ExitCode, exitCodesHelp } from '../exit-codes.ts';
 import { addTopicCopyCommand } from '../records/commands.ts';
 import type { TopicRecoverFlags } from '../recover/topic-recover.ts';
 import { addCertificateCommands } from '../security/commands.ts';
-import type { AdminFlags } from './admin-flags.ts';
 import type { ClusterUnregisterFlags } from './cluster-unregister.ts';
-import { addClusterOptions, collectValues, examplesHelp } from './command-help.ts';
 import { addConfigCommands } from './config-commands.ts';
 import { addGroupCommands } from './group-commands.ts';
 import type { QuorumRecoverFlags } from './quorum-recover.ts';

@@ -4,12 +4,12 @@ import { KafkaError } from '#protocol';
 import { describeConfigs } from '#protocol/apis/describe-configs.ts';
 import { parseInteger } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { requireTopic } from '../common/require-topic.ts';
+import { formatTable } from '../common/table.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
-import type { AdminFlags } from './admin-flags.ts';
-import { requireTopic } from './require-topic.ts';
-import { formatTable } from './table.ts';
-import { withCluster } from './with-cluster.ts';
 
 export interface ConfigFlags extends AdminFlags {
   all?: boolean;

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
+import { addClusterOptions, examplesHelp } from '../common/command-help.ts';
 import type { ExitCode } from '../exit-codes.ts';
-import { addClusterOptions, examplesHelp } from './command-help.ts';
 import type { ConfigFlags } from './config-command.ts';
 
 /** Adds the `config` commands. */

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { addClusterOptions, collectValues, examplesHelp } from '../common/command-help.ts';
 import type { ExitCode } from '../exit-codes.ts';
-import type { AdminFlags } from './admin-flags.ts';
-import { addClusterOptions, collectValues, examplesHelp } from './command-help.ts';
 import type { DeleteOffsetsFlags } from './group-delete-offsets.ts';
 import type { GroupDescribeFlags } from './group-describe.ts';
 import type { GroupResetFlags } from './group-reset.ts';

@@ -1,11 +1,11 @@
 import { deleteOffsets, exactJson, listPartitionsInScope, nameOf } from '#client';
 import { CliError } from '../cli-error.ts';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { kafkaErrorAsCliError } from '../common/kafka-failure.ts';
+import { forEachGroup, withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printNotice } from '../print.ts';
-import type { AdminFlags } from './admin-flags.ts';
-import { kafkaErrorAsCliError } from './kafka-failure.ts';
 import { type ResetScopeFlags, readResetScope } from './reset-flags.ts';
-import { forEachGroup, withCluster } from './with-cluster.ts';
 
 export type DeleteOffsetsFlags = AdminFlags & ResetScopeFlags;
 

@@ -1,8 +1,8 @@
 import { deleteGroup, exactJson } from '#client';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { forEachGroup, withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
-import type { AdminFlags } from './admin-flags.ts';
-import { forEachGroup, withCluster } from './with-cluster.ts';
 
 /**
  * `group delete`: deletes groups and their committed offsets. Prints one line per group. If several groups cannot be deleted, the first

@@ -10,11 +10,11 @@ import {
 } from '#client';
 import { pluralize } from '#notation';
 import { escapeControlCharacters } from '#platform/control-characters.ts';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { formatTable } from '../common/table.ts';
+import { forEachGroup, withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
-import type { AdminFlags } from './admin-flags.ts';
-import { formatTable } from './table.ts';
-import { forEachGroup, withCluster } from './with-cluster.ts';
 
 export interface GroupDescribeFlags extends AdminFlags {
   members?: boolean;

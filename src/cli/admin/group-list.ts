@@ -1,9 +1,9 @@
 import { exactJson, listAllGroups } from '#client';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { formatTable } from '../common/table.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
-import type { AdminFlags } from './admin-flags.ts';
-import { formatTable } from './table.ts';
-import { withCluster } from './with-cluster.ts';
 
 /** `group list`: lists all groups with their type, state and number of members. */
 export async function groupList(flags: AdminFlags): Promise<ExitCode> {

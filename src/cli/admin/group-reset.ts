@@ -9,13 +9,13 @@ import {
 } from '#client';
 import { DiskError, nodePlatform } from '#platform';
 import { CliError } from '../cli-error.ts';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { requireTopic } from '../common/require-topic.ts';
+import { formatTable } from '../common/table.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printNotice } from '../print.ts';
-import type { AdminFlags } from './admin-flags.ts';
-import { requireTopic } from './require-topic.ts';
 import { type ResetScopeFlags, type ResetTargetFlags, readResetScope, readResetTarget } from './reset-flags.ts';
-import { formatTable } from './table.ts';
-import { withCluster } from './with-cluster.ts';
 
 export interface GroupResetFlags extends AdminFlags, ResetScopeFlags, ResetTargetFlags {
   execute?: boolean;

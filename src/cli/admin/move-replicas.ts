@@ -2,7 +2,7 @@ import { type Cluster, type KnownPartition, type MetadataSnapshot, nameOf, readM
 import { sleep } from '#platform';
 import { alterPartitionReassignments } from '#protocol/apis/alter-partition-reassignments.ts';
 import { CliError } from '../cli-error.ts';
-import { kafkaErrorAsCliError } from './kafka-failure.ts';
+import { kafkaErrorAsCliError } from '../common/kafka-failure.ts';
 
 const pollIntervalMs = 500;
 

@@ -1,11 +1,11 @@
 import { type Quorum, readQuorum } from '#client';
 import { pluralize } from '#notation';
 import { zeroUuid } from '#protocol';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { formatTable } from '../common/table.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
-import type { AdminFlags } from './admin-flags.ts';
-import { formatTable } from './table.ts';
-import { withCluster } from './with-cluster.ts';
 
 type QuorumReplica = Quorum['currentVoters'][number];
 

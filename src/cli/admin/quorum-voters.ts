@@ -5,11 +5,11 @@ import { describeCluster } from '#protocol/apis/describe-cluster.ts';
 import { removeRaftVoter } from '#protocol/apis/remove-raft-voter.ts';
 import { parseInteger } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { kafkaErrorAsCliError } from '../common/kafka-failure.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
-import type { AdminFlags } from './admin-flags.ts';
-import { kafkaErrorAsCliError } from './kafka-failure.ts';
-import { withCluster } from './with-cluster.ts';
 
 /** Timeout of AddRaftVoter. It is long, because the controller responds only after the new voter has caught up with the metadata log. */
 const addVoterTimeoutMs = 25_000;

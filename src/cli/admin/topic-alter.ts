@@ -1,11 +1,11 @@
 import { createPartitions } from '#protocol/apis/create-partitions.ts';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { kafkaErrorAsCliError } from '../common/kafka-failure.ts';
+import { requireTopic } from '../common/require-topic.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
-import type { AdminFlags } from './admin-flags.ts';
 import { maxPartitionCount, parseCountFlag } from './count-flag.ts';
-import { kafkaErrorAsCliError } from './kafka-failure.ts';
-import { requireTopic } from './require-topic.ts';
-import { withCluster } from './with-cluster.ts';
 
 export interface TopicAlterFlags extends AdminFlags {
   partitions: string;

@@ -1,12 +1,12 @@
 import { pluralize } from '#notation';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { UsageError } from '../cli-error.ts';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { kafkaErrorAsCliError } from '../common/kafka-failure.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
-import type { AdminFlags } from './admin-flags.ts';
 import { maxPartitionCount, maxReplicationFactor, parseCountFlag } from './count-flag.ts';
-import { kafkaErrorAsCliError } from './kafka-failure.ts';
-import { withCluster } from './with-cluster.ts';
 
 export interface TopicCreateFlags extends AdminFlags {
   partitions?: string;

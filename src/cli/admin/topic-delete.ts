@@ -1,12 +1,12 @@
 import { listTopicNames } from '#client';
 import { deleteTopics } from '#protocol/apis/delete-topics.ts';
 import { CliError } from '../cli-error.ts';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { topicNotFoundMessage } from '../common/did-you-mean.ts';
+import { kafkaErrorAsCliError } from '../common/kafka-failure.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
-import type { AdminFlags } from './admin-flags.ts';
-import { topicNotFoundMessage } from './did-you-mean.ts';
-import { kafkaErrorAsCliError } from './kafka-failure.ts';
-import { withCluster } from './with-cluster.ts';
 
 const deleteTimeoutMs = 25_000;
 /** The last DeleteTopics version that identifies topics only by name. Later versions also accept topic ids. */

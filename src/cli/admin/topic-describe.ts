@@ -1,12 +1,12 @@
 import { type DescribedPartition, type DescribedTopic, describeTopics, listTopicNames } from '#client';
 import { pluralize } from '#notation';
 import { CliError } from '../cli-error.ts';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { topicNotFoundMessage } from '../common/did-you-mean.ts';
+import { formatIds, formatTable } from '../common/table.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printNotice } from '../print.ts';
-import type { AdminFlags } from './admin-flags.ts';
-import { topicNotFoundMessage } from './did-you-mean.ts';
-import { formatIds, formatTable } from './table.ts';
-import { withCluster } from './with-cluster.ts';
 
 /**
  * `topic describe`: shows the leader and replicas of each partition of the given topics, or of all topics.

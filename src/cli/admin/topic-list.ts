@@ -1,8 +1,8 @@
 import { listTopicNames } from '#client';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printNotice } from '../print.ts';
-import type { AdminFlags } from './admin-flags.ts';
-import { withCluster } from './with-cluster.ts';
 
 /** `topic list`: prints the name of each topic on its own line. */
 export async function topicList(flags: AdminFlags): Promise<ExitCode> {

@@ -1,6 +1,6 @@
 import { parseInteger } from '../addresses.ts';
-import { topicNotFoundMessage } from '../admin/did-you-mean.ts';
 import { CliError } from '../cli-error.ts';
+import { topicNotFoundMessage } from '../common/did-you-mean.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { ClusterClient, PartitionLeader } from './cluster-client.ts';
 import type { InteractiveSession } from './interactive-session.ts';

@@ -1,8 +1,8 @@
 import type { Address } from '#platform';
 import { formatAddress, parseAddress } from '../addresses.ts';
 import { CliError } from '../cli-error.ts';
+import { BrokerHttp, type BrokerResponse, NoResponseError } from '../common/broker-http.ts';
 import { exitCodes } from '../exit-codes.ts';
-import { BrokerHttp, type BrokerResponse, NoResponseError } from './broker-http.ts';
 
 /** A partition with the address (host:port) of its leader. */
 export interface PartitionLeader {

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { commandConfigHelp } from '../admin/command-help.ts';
+import { commandConfigHelp } from '../common/command-help.ts';
 import { type ExitCode, exitCodesHelp } from '../exit-codes.ts';
 import type { InteractiveFlags } from './interactive-flags.ts';
 

@@ -2,10 +2,10 @@ import { type Cluster, GroupConsumer, RemoteCluster, readMetadata } from '#clien
 import { nodePlatform, silentLogger } from '#platform';
 import type { LogRecord } from '#protocol';
 import { formatAddress } from '../addresses.ts';
-import { asCliError } from '../admin/with-cluster.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { readCredentials } from '../client-settings.ts';
 import { createCommandClient } from '../command-client.ts';
+import { asCliError } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { leaveGroup } from '../leave-group.ts';
 import { print } from '../print.ts';

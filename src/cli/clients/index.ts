@@ -1,9 +1,9 @@
 import { NodeClock, nodePlatform } from '#platform';
 import { describeLogin, loginHint, readCredentials } from '../client-settings.ts';
+import { BrokerHttp } from '../common/broker-http.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printNotice } from '../print.ts';
 import { keepProcessAlive, onStopSignals } from '../signals.ts';
-import { BrokerHttp } from './broker-http.ts';
 import { ClusterClient } from './cluster-client.ts';
 import { interactiveConsumer } from './consumer.ts';
 import { bootstrapServerOf, type InteractiveFlags } from './interactive-flags.ts';

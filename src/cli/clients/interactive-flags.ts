@@ -1,6 +1,6 @@
 import type { Address } from '#platform';
-import { bootstrapServersOf } from '../admin/admin-flags.ts';
 import type { ClientSettingsFlags } from '../client-settings.ts';
+import { bootstrapServersOf } from '../common/admin-flags.ts';
 
 /** Flags of the interactive clients. */
 export interface InteractiveFlags extends ClientSettingsFlags {

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { nodePlatform, resultWithin } from '#platform';
-import { type AdminFlags, hasBootstrapServers, usesLocalBroker } from '../admin/admin-flags.ts';
 import { readClientSettings } from '../client-settings.ts';
+import { type AdminFlags, hasBootstrapServers, usesLocalBroker } from '../common/admin-flags.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
 import { completionScript } from './scripts.ts';
@@ -47,7 +47,7 @@ async function fetchNames(kind: NameKind, words: readonly string[]): Promise<str
   if (!canConnect(flags)) return [];
   const [{ findUsers, listAllGroups, readMetadata }, { withCluster }] = await Promise.all([
     import('#client'),
-    import('../admin/with-cluster.ts'),
+    import('../common/with-cluster.ts'),
   ]);
   const clusterNames = withCluster(flags, async (cluster) => {
     if (kind === 'users') return (await findUsers(cluster, [])).map(({ name }) => name);

@@ -1,10 +1,10 @@
 import { dirname } from 'node:path';
 import { type Disk, nodePlatform, programVersion, securityErrorOf } from '#platform';
 import { loopbackHosts, parsePort } from '../addresses.ts';
-import { type AdminFlags, hasBootstrapServers } from '../admin/admin-flags.ts';
-import { withCluster } from '../admin/with-cluster.ts';
 import { CliError } from '../cli-error.ts';
 import { readCredentials } from '../client-settings.ts';
+import { type AdminFlags, hasBootstrapServers } from '../common/admin-flags.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printColoured, printExplanation } from '../print.ts';
 import { portProblem } from '../up/free-ports.ts';

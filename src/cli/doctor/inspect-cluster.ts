@@ -9,7 +9,7 @@ import { describeQuorum } from '#protocol/apis/describe-quorum.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
 import type { ClientCredentials } from '#security';
 import { formatAddress } from '../addresses.ts';
-import { BrokerHttp, NoResponseError } from '../clients/broker-http.ts';
+import { BrokerHttp, NoResponseError } from '../common/broker-http.ts';
 import type { CertificateExpiry } from './certificate-findings.ts';
 import { type ClockSkew, minimumSkewMs } from './clock-findings.ts';
 import type { BrokerReachability, ClusterStatus } from './cluster-findings.ts';

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { collectValues, commandConfigHelp } from '../admin/command-help.ts';
+import { collectValues, commandConfigHelp } from '../common/command-help.ts';
 import { type ExitCode, exitCodesHelp } from '../exit-codes.ts';
 import type { GatewayFlags } from './gateway-options.ts';
 

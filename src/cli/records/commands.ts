@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { addClusterOptions, collectValues, examplesHelp } from '../admin/command-help.ts';
+import { addClusterOptions, collectValues, examplesHelp } from '../common/command-help.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import type { ConsumeFlags } from './consume-flags.ts';
 import type { CopyFlags } from './copy-command.ts';

@@ -1,8 +1,8 @@
 import { type Cluster, type KnownTopic, type ReadBatch, type ReadRange, TopicReader } from '#client';
 import type { PositionSpec } from '#notation';
 import type { LogRecord } from '#protocol';
-import { requireTopic } from '../admin/require-topic.ts';
-import { withCluster } from '../admin/with-cluster.ts';
+import { requireTopic } from '../common/require-topic.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { printNotice } from '../print.ts';
 import { ByteSink, OutputClosedError } from './byte-sink.ts';

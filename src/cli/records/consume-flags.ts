@@ -1,8 +1,8 @@
 import type { Isolation } from '#client';
 import type { PositionSpec } from '#notation';
 import { parseInteger } from '../addresses.ts';
-import type { AdminFlags } from '../admin/admin-flags.ts';
 import { UsageError } from '../cli-error.ts';
+import type { AdminFlags } from '../common/admin-flags.ts';
 import { parsePositionFlag } from './offset-spec.ts';
 import { type OutputFormat, outputFormats, parseOutput } from './outputs.ts';
 

@@ -1,6 +1,6 @@
 import { type Cluster, committedOffsets, findOffsetsOrThrow, GroupConsumer, type KnownTopic, latestTimestamp } from '#client';
 import { nodePlatform, silentLogger, sleep } from '#platform';
-import { asCliError } from '../admin/with-cluster.ts';
+import { asCliError } from '../common/with-cluster.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import { leaveGroup } from '../leave-group.ts';
 import type { ByteSink } from './byte-sink.ts';

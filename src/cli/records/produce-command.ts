@@ -2,9 +2,9 @@ import { type Cluster, ExactCopy, type KnownTopic, newIdentity, type ParsedRecor
 import { formatBytes, pluralize } from '#notation';
 import { awaitLater, describeStandardInput, nodePlatform, resultWithin, silentLogger } from '#platform';
 import type { RecordInput } from '#protocol';
-import { requireTopic } from '../admin/require-topic.ts';
-import { withCluster } from '../admin/with-cluster.ts';
 import { CliError, UsageError } from '../cli-error.ts';
+import { requireTopic } from '../common/require-topic.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printNotice } from '../print.ts';
 import { createInputReader } from './inputs.ts';

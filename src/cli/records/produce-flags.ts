@@ -1,7 +1,7 @@
 import type { Codec } from '#protocol';
 import { parseInteger } from '../addresses.ts';
-import type { AdminFlags } from '../admin/admin-flags.ts';
 import { UsageError } from '../cli-error.ts';
+import type { AdminFlags } from '../common/admin-flags.ts';
 import { type InputFormat, inputFormats, type TextOptions } from './inputs.ts';
 import { parseTimeFlag } from './offset-spec.ts';
 

@@ -1,7 +1,7 @@
 /** Puts the plan for an offline partition into words. Ranges of offsets include both ends. */
 import { nameOf } from '#client';
 import { escapeControlCharacters } from '#platform/control-characters.ts';
-import { formatTable } from '../admin/table.ts';
+import { formatTable } from '../common/table.ts';
 import { isLive, lastEpochOf, type OfflinePartition, type OffsetRange, type Replica } from './offline-partition.ts';
 import type { Election, Evidence, Loss, LostTail, Plan } from './plan.ts';
 

@@ -3,11 +3,11 @@ import { type Cluster, type DescribedTopic, describeTopics, exactJson, nameOf } 
 import type { ErrorName } from '#protocol';
 import { electDesignatedLeaders, salvageReplica } from '#protocol/extensions/offline-partitions.ts';
 import { parseInteger } from '../addresses.ts';
-import type { AdminFlags } from '../admin/admin-flags.ts';
-import { kafkaErrorAsCliError } from '../admin/kafka-failure.ts';
-import { requireTopic } from '../admin/require-topic.ts';
-import { withCluster } from '../admin/with-cluster.ts';
 import { CliError, UsageError } from '../cli-error.ts';
+import type { AdminFlags } from '../common/admin-flags.ts';
+import { kafkaErrorAsCliError } from '../common/kafka-failure.ts';
+import { requireTopic } from '../common/require-topic.ts';
+import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printNotice } from '../print.ts';
 import { explainOutage, listSafeActions, planAsText } from './explain.ts';

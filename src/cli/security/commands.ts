@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { addClusterOptions } from '../admin/command-help.ts';
+import { addClusterOptions } from '../common/command-help.ts';
 import { type ExitCode, exitCodesHelp } from '../exit-codes.ts';
 import type { CertificatesFlags } from './create-certificates.ts';
 import type { JoinTokenFlags } from './print-join-token.ts';

@@ -1,6 +1,5 @@
 import type { StateSize } from '../runtime/index.ts';
 import type { DecisionBuilder } from './decision-builder.ts';
-import type { TopicToCommit } from './offset-commit.ts';
 import type { GroupRecord } from './records.ts';
 
 /** The group member, or other client, that sent an offset commit. */
@@ -45,4 +44,16 @@ export interface Group {
   checkFetch(memberId: string | null, memberEpoch: number): void;
   /** Creates the tombstones that delete the group from `__consumer_offsets`. Does not create the tombstones of its committed offsets. */
   tombstones(): GroupRecord[];
+}
+
+/** Offsets to commit for the partitions of one topic. */
+export interface TopicToCommit {
+  readonly name: string;
+  readonly topicId: string;
+  readonly partitions: readonly {
+    readonly partitionIndex: number;
+    readonly committedOffset: bigint;
+    readonly committedLeaderEpoch: number;
+    readonly committedMetadata: string | null;
+  }[];
 }

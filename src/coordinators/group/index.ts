@@ -3,8 +3,9 @@
 export type { InitializedTopic, UninitializedTopic } from '../share/group/share-group.ts';
 export type { Caller } from './classic/join-group.ts';
 export type { GroupConfig, ModernGroupConfig, StreamsGroupConfig } from './config.ts';
+export type { TopicToCommit } from './group.ts';
 export { GroupCoordinator, type GroupSnapshot } from './group-coordinator.ts';
-export type { CommittedTopic, TopicToCommit } from './offset-commit.ts';
+export type { CommittedTopic } from './offset-commit.ts';
 export type { FetchedTopic, TopicToFetch } from './offset-fetch.ts';
 export { type GroupRecord, groupRecordCodec } from './records.ts';
 export { statusCodes as streamsStatusCodes } from './streams/status.ts';

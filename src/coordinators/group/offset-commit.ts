@@ -2,18 +2,7 @@ import type { Steps } from '#platform';
 import type { ErrorName } from '#protocol';
 import type { OffsetCommitValueInput } from '#protocol/stored/offsets.ts';
 import type { DecisionBuilder } from './decision-builder.ts';
-
-/** Offsets to commit for the partitions of one topic. */
-export interface TopicToCommit {
-  readonly name: string;
-  readonly topicId: string;
-  readonly partitions: readonly {
-    readonly partitionIndex: number;
-    readonly committedOffset: bigint;
-    readonly committedLeaderEpoch: number;
-    readonly committedMetadata: string | null;
-  }[];
-}
+import type { TopicToCommit } from './group.ts';
 
 interface CommittedPartition {
   readonly partitionIndex: number;

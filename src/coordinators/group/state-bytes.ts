@@ -1,4 +1,4 @@
-import type { ShareMember } from '../share/group/share-group.ts';
+import type { ShareMember } from '../share/group/member.ts';
 import type { ClassicMember, MemberProtocol } from './classic/member.ts';
 import type { ConsumerMember } from './consumer/member.ts';
 import type { Assignment } from './modern/assignment.ts';

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ScrapeContext } from '../definition.ts';
-import { MetricSamples } from '../metric-samples.ts';
+import { MetricSamples, type ScrapeContext } from '../metric-samples.ts';
 import { clientMetricsCollector } from './client-metrics.ts';
 
 const latency = 'org.apache.kafka.producer.request.latency.avg';

@@ -1,5 +1,5 @@
-import { type Collector, defineCounter, defineGauge, type ScrapeContext } from '../definition.ts';
-import type { MetricFamily, Series } from '../metric-samples.ts';
+import { type Collector, defineCounter, defineGauge } from '../definition.ts';
+import type { MetricFamily, ScrapeContext, Series } from '../metric-samples.ts';
 
 const reportingClients = defineGauge(
   'kafkalite_client_metrics_clients',

@@ -3,8 +3,7 @@ import type { Cluster } from '#client';
 import { FakeCluster } from '#client/testing.ts';
 import { SimulatedWorld } from '#platform';
 import { zeroUuid } from '#protocol';
-import type { ScrapeContext } from '../definition.ts';
-import { MetricSamples } from '../metric-samples.ts';
+import { MetricSamples, type ScrapeContext } from '../metric-samples.ts';
 import { groupCollector } from './groups.ts';
 
 interface CommittedOffset {

@@ -1,4 +1,5 @@
-import { type Collector, defineCounter, defineGauge, defineHistogram, type ScrapeContext } from '../definition.ts';
+import { type Collector, defineCounter, defineGauge, defineHistogram } from '../definition.ts';
+import type { ScrapeContext } from '../metric-samples.ts';
 
 const partitionLabels = ['topic', 'partition'];
 

@@ -1,6 +1,7 @@
 import type { PartitionImage, TopicImage } from '#metadata';
 import type { Partition } from '#replication';
-import { type Collector, defineGauge, type ScrapeContext } from '../definition.ts';
+import { type Collector, defineGauge } from '../definition.ts';
+import type { ScrapeContext } from '../metric-samples.ts';
 
 const partitionLabels = ['topic', 'partition'];
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ScrapeContext } from '../definition.ts';
+import type { ScrapeContext } from '../metric-samples.ts';
 import { quotaCollector } from './quotas.ts';
 
 /** Collects the metrics of clients with these throttle times. The current time is 10,000 ms. */

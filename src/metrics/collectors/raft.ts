@@ -1,4 +1,5 @@
-import { type Collector, defineGauge, defineHistogram, type ScrapeContext } from '../definition.ts';
+import { type Collector, defineGauge, defineHistogram } from '../definition.ts';
+import type { ScrapeContext } from '../metric-samples.ts';
 import { RecentDurations, RecentRate } from '../recent.ts';
 
 const raftGauge = (name: string, help: string, labels: readonly string[] = []) =>

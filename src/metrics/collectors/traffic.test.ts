@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { TopicTraffic } from '#replication';
-import type { ScrapeContext } from '../definition.ts';
-import { MetricSamples } from '../metric-samples.ts';
+import { MetricSamples, type ScrapeContext } from '../metric-samples.ts';
 import { trafficCollector } from './traffic.ts';
 
 test.each([

@@ -1,4 +1,5 @@
-import { type Address, type Connection, NetworkError } from '../network.ts';
+import type { Address, Connection } from '../network.ts';
+import { NetworkError } from '../network-errors.ts';
 import { maxPendingWriteBytes } from '../write-buffer-limit.ts';
 
 /**

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import type { Clock, Timer } from '../clock.ts';
-import { type Address, type Connection, NetworkError } from '../network.ts';
+import type { Address, Connection } from '../network.ts';
+import { NetworkError } from '../network-errors.ts';
 import type { TlsServer } from '../node/tls-server.ts';
 import type { PeerCertificate } from '../tls.ts';
 import { maxPendingWriteBytes } from '../write-buffer-limit.ts';

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import type { Clock } from '../clock.ts';
-import { type Address, type Connection, type ConnectOptions, type Listener, type Network, NetworkError } from '../network.ts';
+import type { Address, Connection, ConnectOptions, Listener, Network } from '../network.ts';
+import { NetworkError } from '../network-errors.ts';
 import { type ConnectionOwner, ProcessConnection } from './process-connection.ts';
 
 export interface ProcessNetworkOptions {

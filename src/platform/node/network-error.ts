@@ -1,4 +1,4 @@
-import { NetworkError, SecurityError } from '../network.ts';
+import { NetworkError, SecurityError } from '../network-errors.ts';
 import { errorCode } from './disk-error.ts';
 import { explainTlsError } from './tls-error.ts';
 

@@ -1,8 +1,8 @@
 import { lookup } from 'node:dns/promises';
 import net from 'node:net';
-import type { Logger } from '../log.ts';
-import { silentLogger } from '../log.ts';
-import { type Address, type Connection, type ConnectOptions, type Listener, type Network, NetworkError } from '../network.ts';
+import { type Logger, silentLogger } from '../log.ts';
+import type { Address, Connection, ConnectOptions, Listener, Network } from '../network.ts';
+import { NetworkError } from '../network-errors.ts';
 import type { ClientTls } from '../tls.ts';
 import { NodeConnection } from './connection.ts';
 import { descriptorLimits } from './descriptor-limits.ts';

@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import type tls from 'node:tls';
-import { type Address, NetworkError } from '../network.ts';
+import type { Address } from '../network.ts';
+import { NetworkError } from '../network-errors.ts';
 import { lazyTls } from './lazy-tls.ts';
 import { toNetworkError } from './network-error.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { SecurityError } from '../network.ts';
+import { SecurityError } from '../network-errors.ts';
 import { toNetworkError } from './network-error.ts';
 
 test.each([

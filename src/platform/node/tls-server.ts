@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import type tls from 'node:tls';
-import { NetworkError } from '../network.ts';
+import { NetworkError } from '../network-errors.ts';
 import type { PeerCertificate, ServerTls } from '../tls.ts';
 import { errorCode } from './disk-error.ts';
 import { subjectOf } from './distinguished-name.ts';

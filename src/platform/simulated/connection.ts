@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import type { FileRange } from '../disk.ts';
-import { type Address, type Connection, NetworkError } from '../network.ts';
+import type { Address, Connection } from '../network.ts';
+import { NetworkError } from '../network-errors.ts';
 import { maxPendingWriteBytes } from '../write-buffer-limit.ts';
 import type { EventScheduler } from './event-scheduler.ts';
 import type { EventOwner } from './events.ts';

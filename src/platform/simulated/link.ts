@@ -1,5 +1,4 @@
 import type { SeededRandom } from './random.ts';
-import type { Stream } from './stream.ts';
 
 /** Delay, packet loss and resets in one direction between two hosts. */
 export interface LinkConditions {
@@ -43,7 +42,7 @@ export class Link {
   /** True during a network partition. All traffic is dropped, and neither end is notified. */
   cut = false;
   /** Streams that wait for the end of a network partition to send data or acknowledgements. */
-  readonly waiting = new Set<Stream>();
+  readonly waiting = new Set<{ retransmit(): void }>();
 
   constructor(from: string, to: string, conditions: LinkConditions) {
     this.from = from;

@@ -1,4 +1,5 @@
-import { type Address, type Connection, type Listener, type Network, NetworkError } from '../network.ts';
+import type { Address, Connection, Listener, Network } from '../network.ts';
+import { NetworkError } from '../network-errors.ts';
 import { type ConnectionOwner, SimulatedConnection } from './connection.ts';
 import type { EventScheduler } from './event-scheduler.ts';
 import { defaultConditions, Link, type LinkConditions, loopbackConditions } from './link.ts';

@@ -1,5 +1,4 @@
 import type { Clock, Timer } from '#platform';
-import type { BufferedFile } from './buffered-file.ts';
 
 /** A file with this many appended bytes in memory is written without delay. Larger writes would save almost no CPU time. */
 const chunkBytes = 256 * 1024;
@@ -25,16 +24,23 @@ export interface BackgroundWritesOptions {
   readonly failed: (error: unknown) => void;
 }
 
-/** Writes the appended bytes of all {@link BufferedFile}s in a data directory to the page cache, one file after another. */
+/** The part of `BufferedFile` that is used here. */
+interface PendingFile {
+  readonly unwrittenBytes: number;
+  writeNow(): void;
+  settle(): Promise<void>;
+}
+
+/** Writes the appended bytes of all `BufferedFile`s in a data directory to the page cache, one file after another. */
 export class BackgroundWrites {
   readonly #options: BackgroundWritesOptions;
   #bytes = 0;
   /** Files with few appended bytes, oldest first. They are written when {@link #timer} fires, or when too many bytes are in memory. */
-  readonly #waiting = new Set<BufferedFile>();
+  readonly #waiting = new Set<PendingFile>();
   /** Files that are written next. */
-  readonly #due = new Set<BufferedFile>();
+  readonly #due = new Set<PendingFile>();
   /** Files whose last write has failed. They are never written early, because retries without a pause would block the event loop. */
-  readonly #failed = new Set<BufferedFile>();
+  readonly #failed = new Set<PendingFile>();
   #timer: Timer | undefined;
   #running: Promise<void> | undefined;
   #isStopped = false;
@@ -49,7 +55,7 @@ export class BackgroundWrites {
   }
 
   /** Whether the bytes of a file can be written now. If another program has filled the disk, the last free space is left to metadata. */
-  hasSpaceFor({ unwrittenBytes }: BufferedFile): boolean {
+  hasSpaceFor({ unwrittenBytes }: PendingFile): boolean {
     return this.#options.hasSpaceFor(unwrittenBytes);
   }
 
@@ -59,7 +65,7 @@ export class BackgroundWrites {
   }
 
   /** Call this after an append to a file. */
-  added(file: BufferedFile, bytes: number): void {
+  added(file: PendingFile, bytes: number): void {
     this.#bytes += bytes;
     if (file.unwrittenBytes >= chunkBytes) {
       this.#waiting.delete(file);
@@ -73,7 +79,7 @@ export class BackgroundWrites {
   }
 
   /** Call this when appended bytes of a file were written or dropped. */
-  written(file: BufferedFile, bytes: number): void {
+  written(file: PendingFile, bytes: number): void {
     this.#bytes -= bytes;
     if (file.unwrittenBytes > 0) return;
     this.#waiting.delete(file);
@@ -126,7 +132,7 @@ export class BackgroundWrites {
   }
 
   /** Removes and returns the file to write next; undefined if all files can wait. */
-  #takeNext(): BufferedFile | undefined {
+  #takeNext(): PendingFile | undefined {
     if (this.#isStopped) return undefined;
     const files = this.#filesToWrite;
     const [file] = files;
@@ -134,7 +140,7 @@ export class BackgroundWrites {
     return file;
   }
 
-  get #filesToWrite(): Set<BufferedFile> {
+  get #filesToWrite(): Set<PendingFile> {
     return this.#due.size === 0 && this.#isNearlyFull ? this.#waiting : this.#due;
   }
 
@@ -142,7 +148,7 @@ export class BackgroundWrites {
     return this.#bytes > earlyWriteShare * this.#options.maxBytes;
   }
 
-  #retryLater(file: BufferedFile): void {
+  #retryLater(file: PendingFile): void {
     if (file.unwrittenBytes === 0) return;
     this.#waiting.delete(file);
     this.#failed.add(file);

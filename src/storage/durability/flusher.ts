@@ -1,7 +1,8 @@
 import { awaitLater, backoffMs, backoffs, type Clock, type DurationHistogram, Semaphore } from '#platform';
 import { KafkaError } from '#protocol';
 import { NoSpaceError } from '../format/errors.ts';
-import type { Journal, JournaledLog } from '../journal/journal.ts';
+import type { Journal } from '../journal/journal.ts';
+import type { JournaledLog } from '../journal/journal-file.ts';
 import { closedLogError, type Segments } from '../segment/segments.ts';
 import { Durability } from './durability.ts';
 

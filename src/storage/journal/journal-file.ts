@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Disk, DiskFile } from '#platform';
 import { blockBytes } from './frame.ts';
-import type { JournaledLog } from './journal.ts';
 
 /** Number of fsyncs of a journal file that can run at the same time. */
 export const maxParallelSyncs = 3;
@@ -91,4 +90,18 @@ export class JournalFile {
     this.#files.length = 0;
     this.#idle.length = 0;
   }
+}
+
+/** A log whose records are written to the journal. */
+export interface JournaledLog {
+  readonly topicId: string;
+  readonly partition: number;
+  /** All records below this offset are on disk in the log's own files. */
+  readonly syncedOffset: bigint;
+  /** Called when the journal contains all records below `offset` that were added to it. */
+  journaled(offset: bigint): void;
+  /** Called if the last records of the log could not be written to the journal, because the disk is full. */
+  notJournaled(): void;
+  /** Fsyncs the log's own files. */
+  syncFiles(): Promise<void>;
 }

@@ -2,7 +2,7 @@ import { awaitLater, backoffMs, backoffs, type Clock, type Disk, type DurationHi
 import type { KafkaError } from '#protocol';
 import type { NoSpaceError } from '../format/errors.ts';
 import { entriesOf, FrameBuilder } from './frame.ts';
-import { JournalFile, maxParallelSyncs, minGrowthBytes } from './journal-file.ts';
+import { type JournaledLog, JournalFile, maxParallelSyncs, minGrowthBytes } from './journal-file.ts';
 import { journalFileNames, removeJournal } from './read-journal.ts';
 
 /** Number of logs that are fsynced at the same time before a journal file is overwritten. More would delay the fsyncs of the journal. */
@@ -21,20 +21,6 @@ const minFileShare = 1 / 4;
  * file with many logs must last longer.
  */
 const fileSharePerLog = 1 / 256;
-
-/** A log whose records are written to the journal. */
-export interface JournaledLog {
-  readonly topicId: string;
-  readonly partition: number;
-  /** All records below this offset are on disk in the log's own files. */
-  readonly syncedOffset: bigint;
-  /** Called when the journal contains all records below `offset` that were added to it. */
-  journaled(offset: bigint): void;
-  /** Called if the last records of the log could not be written to the journal, because the disk is full. */
-  notJournaled(): void;
-  /** Fsyncs the log's own files. */
-  syncFiles(): Promise<void>;
-}
 
 export interface JournalOptions {
   readonly disk: Disk;

@@ -6,7 +6,7 @@ import { untilTypingPauses } from '../../typing.ts';
 import { Dialog } from '../dialog.tsx';
 import { SettingField } from './setting-field.tsx';
 import { parseValue } from './setting-values.ts';
-import type { Setting, SettingsListProps } from './settings-list.tsx';
+import type { Setting, SettingsListProps } from './types.ts';
 
 export interface SettingDialogProps extends Pick<SettingsListProps, 'change' | 'findConsequences' | 'onChanged'> {
   readonly setting: Setting;

@@ -1,26 +1,13 @@
+import type { Setting, SettingsListProps } from './types.ts';
 import './settings.css';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { api } from '../../api.ts';
 import { useParameter } from '../../router.tsx';
 import { useMayChange } from '../../server.ts';
 import { SearchField } from '../search-field.tsx';
 import { notify } from '../toasts.tsx';
 import { SettingDialog } from './setting-dialog.tsx';
 import { explainValue } from './setting-values.ts';
-
-export type Setting = Awaited<ReturnType<typeof api.getTopicSettings>>['settings'][number];
-
-export interface SettingsListProps {
-  readonly settings: readonly Setting[];
-  /** The `source` of settings that were changed for this topic, group or broker: `topic`, `group`, `broker` or `all brokers`. */
-  readonly owner: string;
-  /** Changes a setting. Null resets it to its default. */
-  change(name: string, value: string | null, options: { readonly dryRun: boolean }): Promise<unknown>;
-  /** Says what a change would delete. Undefined if it deletes nothing. */
-  findConsequences?(name: string, value: string): Promise<string | undefined>;
-  onChanged(): void;
-}
 
 /** The settings of a topic, group or broker: changed ones first, with their defaults and documentation. */
 export function SettingsList(props: SettingsListProps): JSX.Element {

@@ -5,10 +5,7 @@ import { useFeature } from '../../server.ts';
 import { BrokerTable } from './brokers/broker-table.tsx';
 import { findProblems } from './problems.ts';
 import { QuorumTable } from './quorum-table.tsx';
-
-export type Cluster = Awaited<ReturnType<typeof api.getCluster>>;
-export type BrokerFaults = Awaited<ReturnType<typeof api.listFaults>>['brokers'][number];
-export type LogDir = NonNullable<Awaited<ReturnType<typeof api.getBroker>>['logDirs']>[number];
+import type { Cluster, LogDir } from './types.ts';
 
 const intervalMs = 2_000;
 /** Refresh interval of the disk sizes. Reading the sizes of all replicas is expensive, and they change slowly. */

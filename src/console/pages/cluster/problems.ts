@@ -1,5 +1,5 @@
 import { formatCountOf } from '../../format.ts';
-import type { Cluster, LogDir } from './overview-view.tsx';
+import type { Cluster, LogDir } from './types.ts';
 
 const minFreeShare = 0.05;
 

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { DataTable } from '../../components/data-table.tsx';
 import { formatCount } from '../../format.ts';
-import type { Cluster } from './overview-view.tsx';
+import type { Cluster } from './types.ts';
 
 type Member = Cluster['quorum']['voters'][number] & { readonly isVoter: boolean };
 

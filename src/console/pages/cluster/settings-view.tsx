@@ -2,7 +2,8 @@ import type { JSX } from 'preact';
 import { api, useLoad } from '../../api.ts';
 import { ErrorNotice } from '../../components/error-notice.tsx';
 import { SelectField } from '../../components/field.tsx';
-import { type Setting, SettingsList } from '../../components/settings/settings-list.tsx';
+import { SettingsList } from '../../components/settings/settings-list.tsx';
+import type { Setting } from '../../components/settings/types.ts';
 import { useParameter } from '../../router.tsx';
 
 /** The settings of one broker, or those that apply to all brokers without a value of their own. */

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { formatCountOf } from '../../format.ts';
-import type { Group } from './group-page.tsx';
+import type { Group } from './types.ts';
 
 const maxListed = 10;
 

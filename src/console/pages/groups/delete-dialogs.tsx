@@ -4,7 +4,7 @@ import { Dialog } from '../../components/dialog.tsx';
 import { notify } from '../../components/toasts.tsx';
 import { formatCountOf } from '../../format.ts';
 import { ConnectedMembers } from './connected-members.tsx';
-import type { Group } from './group-page.tsx';
+import type { Group } from './types.ts';
 
 export function DeleteGroupDialog({ group, onDeleted, onClose }: { group: Group; onDeleted(): void; onClose(): void }): JSX.Element {
   const name = group.group;

@@ -15,14 +15,7 @@ import { LagHistory } from './lag-history.ts';
 import { MembersView } from './members-view.tsx';
 import { OffsetsView } from './offsets-view.tsx';
 import { SettingsView } from './settings-view.tsx';
-
-export type Group = Awaited<ReturnType<typeof api.getGroup>>;
-
-/** A change that the user has started: to the whole group, or to one topic. */
-export interface GroupChange {
-  readonly type: 'reset' | 'delete' | 'delete offsets';
-  readonly topic?: string;
-}
+import type { Group, GroupChange } from './types.ts';
 
 const refreshMs = 3_000;
 const ResetDialog = lazy(async () => (await import('./reset/reset-dialog.tsx')).ResetDialog);

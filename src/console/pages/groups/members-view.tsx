@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { DataTable } from '../../components/data-table.tsx';
 import { Link, pathOf } from '../../router.tsx';
-import type { Group } from './group-page.tsx';
+import type { Group } from './types.ts';
 
 type Member = Group['members'][number];
 

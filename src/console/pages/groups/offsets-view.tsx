@@ -6,8 +6,8 @@ import { Sparkline } from '../../components/sparkline.tsx';
 import { formatCount } from '../../format.ts';
 import { Link, pathOf, useParameter } from '../../router.tsx';
 import { formatLagTime } from './group-format.tsx';
-import type { Group, GroupChange } from './group-page.tsx';
 import type { LagHistory } from './lag-history.ts';
+import type { Group, GroupChange } from './types.ts';
 
 type Offset = Group['offsets'][number];
 

@@ -7,7 +7,7 @@ import { LongName } from '../../components/long-name.tsx';
 import { formatCount } from '../../format.ts';
 import { Link, pathOf } from '../../router.tsx';
 import { formatLagTime, StateBadge } from '../groups/group-format.tsx';
-import type { TopicViewProps } from './topic-page.tsx';
+import type { TopicViewProps } from './types.ts';
 
 type Group = Awaited<ReturnType<typeof api.listTopicGroups>>['groups'][number];
 

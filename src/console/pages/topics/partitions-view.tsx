@@ -8,7 +8,7 @@ import { rowsOf } from '../../components/lazy-table/use-lazy-rows.ts';
 import { formatCount, formatRate } from '../../format.ts';
 import { Rates } from '../../rates.ts';
 import { Link, pathOf } from '../../router.tsx';
-import type { TopicViewProps } from './topic-page.tsx';
+import type { TopicViewProps } from './types.ts';
 
 type Partition = Awaited<ReturnType<typeof api.listPartitions>>['partitions'][number];
 

@@ -1,6 +1,6 @@
 import { api } from '../../api.ts';
 import { explainValue } from '../../components/settings/setting-values.ts';
-import type { Setting } from '../../components/settings/settings-list.tsx';
+import type { Setting } from '../../components/settings/types.ts';
 import { formatCount, formatCountOf } from '../../format.ts';
 
 /** Says which records of a topic the brokers would delete because of a new setting. Undefined if none. */

@@ -3,7 +3,7 @@ import { api, useLoad } from '../../api.ts';
 import { ErrorNotice } from '../../components/error-notice.tsx';
 import { SettingsList } from '../../components/settings/settings-list.tsx';
 import { findConsequences } from './setting-consequences.ts';
-import type { TopicViewProps } from './topic-page.tsx';
+import type { TopicViewProps } from './types.ts';
 
 export function SettingsView({ topic, onChanged }: TopicViewProps): JSX.Element {
   const { data, error, reload } = useLoad((signal) => api.getTopicSettings({ topic }, { signal }), [topic]);

@@ -15,12 +15,6 @@ import { SettingsView } from './settings-view.tsx';
 import { TopicActions } from './topic-actions.tsx';
 import { TopicFacts } from './topic-facts.tsx';
 
-export interface TopicViewProps {
-  readonly topic: string;
-  /** Call this after a change to the topic, so that the facts above the view are loaded again. */
-  onChanged(): void;
-}
-
 const views = [
   { name: 'records', title: 'Records', View: RecordsView },
   { name: 'partitions', title: 'Partitions', View: PartitionsView },

@@ -4,15 +4,16 @@ import { KafkaError } from '#protocol';
 import type { GroupMetadataValueInput } from '#protocol/stored/classic-groups.ts';
 import { StateSize } from '../../runtime/index.ts';
 import type { DecisionBuilder } from '../decision-builder.ts';
-import type { Group, OffsetCommitter } from '../group.ts';
-import type { TopicToCommit } from '../offset-commit.ts';
+import type { Group, OffsetCommitter, TopicToCommit } from '../group.ts';
 import type { ClassicGroupRecord, GroupRecord } from '../records.ts';
 import { bytesOfClassicMember, bytesOfGroup } from '../state-bytes.ts';
 import { type ClassicMember, type MemberProtocol, protocolMetadataOf } from './member.ts';
 import { PendingMembers } from './pending-members.ts';
 import { ProtocolSupport } from './protocol-support.ts';
-import type { ClassicState } from './state.ts';
+import type { ClassicState, ClassicStateName } from './state.ts';
+import { completingRebalance } from './states/completing-rebalance.ts';
 import { empty } from './states/empty.ts';
+import { preparingRebalance } from './states/preparing-rebalance.ts';
 import { stable } from './states/stable.ts';
 import { consumerProtocolType, decodeSubscription } from './subscription.ts';
 import { checkGeneration } from './sync-group.ts';
@@ -20,6 +21,7 @@ import { checkGeneration } from './sync-group.ts';
 /** The record of a group has at most 1 MiB by default, and contains the subscriptions for one of the usual two protocols. */
 const maxDecodedBytes = 2 * 1024 * 1024;
 
+const states = { Empty: empty, PreparingRebalance: preparingRebalance, CompletingRebalance: completingRebalance, Stable: stable };
 const emptyBuffer = Buffer.alloc(0);
 
 /**
@@ -76,7 +78,7 @@ export class ClassicGroup implements Group {
     return this.#state === empty;
   }
 
-  get stateName(): string {
+  get stateName(): ClassicStateName {
     return this.#state.name;
   }
 
@@ -113,8 +115,8 @@ export class ClassicGroup implements Group {
     return [{ kind: 'classic-group', key: { group: this.groupId }, value: null }];
   }
 
-  transitionTo(state: ClassicState, builder: DecisionBuilder): void {
-    this.#state = state;
+  transitionTo(name: ClassicStateName, builder: DecisionBuilder): void {
+    this.#state = states[name];
     this.#stateTimestamp = builder.now.wall;
   }
 

@@ -4,8 +4,9 @@ import type { DecisionBuilder } from '../decision-builder.ts';
 import { bytesOfClassicMember } from '../state-bytes.ts';
 import type { ClassicGroup } from './classic-group.ts';
 import type { ClassicMember, MemberProtocol } from './member.ts';
+import { startPendingMemberTimeout } from './pending-members.ts';
 import { joinErrorResponse } from './responses.ts';
-import { cancelSessionTimeout, restartSessionTimeout, startPendingMemberTimeout } from './sessions.ts';
+import { cancelSessionTimeout, restartSessionTimeout } from './sessions.ts';
 
 /** Maximum number of characters of the client id or instance id in a member id. */
 const maxNameInMemberId = 10_000;

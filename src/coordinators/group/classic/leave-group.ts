@@ -1,7 +1,8 @@
 import { asKafkaError, type ErrorName, KafkaError } from '#protocol';
 import type { DecisionBuilder } from '../decision-builder.ts';
 import type { ClassicGroup } from './classic-group.ts';
-import { removeAndRebalance, removePendingMember } from './members.ts';
+import { removePendingMember } from './pending-members.ts';
+import { removeAndRebalance } from './sessions.ts';
 
 export interface LeavingMember {
   readonly memberId: string;

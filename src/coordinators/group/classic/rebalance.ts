@@ -2,12 +2,8 @@ import type { ErrorName } from '#protocol';
 import type { DecisionBuilder } from '../decision-builder.ts';
 import type { ClassicGroup } from './classic-group.ts';
 import type { ClassicMember } from './member.ts';
-import { removeAndRebalance, removeMember } from './members.ts';
 import { joinErrorResponse, joinResponse, syncErrorResponse } from './responses.ts';
-import { cancelSessionTimeout, restartSessionTimeout } from './sessions.ts';
-import { completingRebalance } from './states/completing-rebalance.ts';
-import { empty } from './states/empty.ts';
-import { preparingRebalance } from './states/preparing-rebalance.ts';
+import { cancelSessionTimeout, removeAndRebalance, removeMember, restartSessionTimeout } from './sessions.ts';
 
 const emptyBuffer = Buffer.alloc(0);
 /** Shortest time between two attempts to start a generation. Otherwise, a client could keep the coordinator busy with a timeout of 0. */
@@ -23,11 +19,11 @@ function rebalanceTimerName(group: ClassicGroup): string {
  * longest rebalance timeout of any member (G5).
  */
 export function prepareRebalance(group: ClassicGroup, builder: DecisionBuilder): void {
-  if (group.state === completingRebalance) failPendingSyncs(group, 'REBALANCE_IN_PROGRESS', builder);
+  if (group.stateName === 'CompletingRebalance') failPendingSyncs(group, 'REBALANCE_IN_PROGRESS', builder);
   group.membersWithoutSync.clear();
   const { initialRebalanceDelayMs } = builder.services.config;
   const isFirst = group.isEmpty;
-  group.transitionTo(preparingRebalance, builder);
+  group.transitionTo('PreparingRebalance', builder);
   if (isFirst && initialRebalanceDelayMs > 0) {
     group.hasNewMembers = false;
     group.isInitialDelayRunning = true;
@@ -59,7 +55,8 @@ function delayInitialRebalance(group: ClassicGroup, remainingMs: number, builder
 
 /** Completes the rebalance if all members of the group have joined. */
 export function completeRebalanceIfAllJoined(group: ClassicGroup, builder: DecisionBuilder): void {
-  if (group.state === preparingRebalance && !group.isInitialDelayRunning && group.hasEveryMemberJoined) startGeneration(group, builder);
+  if (group.stateName === 'PreparingRebalance' && !group.isInitialDelayRunning && group.hasEveryMemberJoined)
+    startGeneration(group, builder);
 }
 
 /**
@@ -78,11 +75,11 @@ function startGeneration(group: ClassicGroup, builder: DecisionBuilder): void {
   }
   group.startNextGeneration();
   if (group.members.size === 0) {
-    group.transitionTo(empty, builder);
+    group.transitionTo('Empty', builder);
     builder.records.push(group.toRecord(builder.now.wall, new Map()));
     return;
   }
-  group.transitionTo(completingRebalance, builder);
+  group.transitionTo('CompletingRebalance', builder);
   for (const member of group.members.values()) {
     builder.respondTo(member.pendingJoinId, joinResponse(group, member));
     member.pendingJoinId = undefined;
@@ -129,7 +126,7 @@ export function markMemberSynced(group: ClassicGroup, { memberId }: ClassicMembe
  * REBALANCE_IN_PROGRESS, so that the members rejoin.
  */
 export function discardClassicGroup(group: ClassicGroup, builder: DecisionBuilder): void {
-  const { state } = group;
+  const { stateName } = group;
   builder.services.timers.cancel(rebalanceTimerName(group));
   for (const member of group.members.values()) {
     builder.respondTo(member.pendingJoinId, joinErrorResponse('REBALANCE_IN_PROGRESS', member.memberId));
@@ -140,7 +137,7 @@ export function discardClassicGroup(group: ClassicGroup, builder: DecisionBuilde
   for (const memberId of [...group.members.keys(), ...group.pendingMemberIds]) cancelSessionTimeout(group, memberId, builder);
   builder.onAppendFailure((_error, later) => {
     for (const member of group.members.values()) restartSessionTimeout(group, member, later);
-    if (state === preparingRebalance || state === completingRebalance) prepareRebalance(group, later);
+    if (stateName === 'PreparingRebalance' || stateName === 'CompletingRebalance') prepareRebalance(group, later);
   });
 }
 

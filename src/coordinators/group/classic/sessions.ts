@@ -2,9 +2,9 @@ import { newMemberJoinTimeoutMs } from '../config.ts';
 import type { DecisionBuilder } from '../decision-builder.ts';
 import type { ClassicGroup } from './classic-group.ts';
 import type { ClassicMember } from './member.ts';
-import { removeAndRebalance, removePendingMember } from './members.ts';
+import { joinErrorResponse, syncErrorResponse } from './responses.ts';
 
-function sessionTimerName(group: ClassicGroup, memberId: string): string {
+export function sessionTimerName(group: ClassicGroup, memberId: string): string {
   return `session ${memberId} ${group.groupId}`;
 }
 
@@ -23,13 +23,20 @@ export function restartSessionTimeout(group: ClassicGroup, member: ClassicMember
   });
 }
 
-/** Expires a new member id if the client does not join the group with it within the session timeout (KIP-394). */
-export function startPendingMemberTimeout(group: ClassicGroup, memberId: string, sessionTimeoutMs: number, builder: DecisionBuilder): void {
-  builder.services.timers.set(sessionTimerName(group, memberId), builder.now.monotonic + sessionTimeoutMs, (later) => {
-    if (group.pendingMemberIds.has(memberId)) removePendingMember(group, memberId, later);
-  });
-}
-
 export function cancelSessionTimeout(group: ClassicGroup, memberId: string, builder: DecisionBuilder): void {
   builder.services.timers.cancel(sessionTimerName(group, memberId));
+}
+
+/** Removes a member that has left or whose session has expired, and starts a rebalance of the group. */
+export function removeAndRebalance(group: ClassicGroup, member: ClassicMember, builder: DecisionBuilder): void {
+  removeMember(group, member, builder);
+  group.state.memberRemoved(group, builder);
+}
+
+/** Removes a member from the group without starting a rebalance. Pending requests of the member fail with UNKNOWN_MEMBER_ID. */
+export function removeMember(group: ClassicGroup, member: ClassicMember, builder: DecisionBuilder): void {
+  builder.respondTo(member.pendingJoinId, joinErrorResponse('UNKNOWN_MEMBER_ID', ''));
+  builder.respondTo(member.pendingSyncId, syncErrorResponse('UNKNOWN_MEMBER_ID'));
+  cancelSessionTimeout(group, member.memberId, builder);
+  group.removeMember(member.memberId);
 }

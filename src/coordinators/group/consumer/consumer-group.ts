@@ -1,7 +1,7 @@
 import type { AclImage } from '#metadata';
 import type { ConsumerGroupMemberMetadataValueInput } from '#protocol/stored/consumer-groups.ts';
 import type { TopicsImage } from '../decision-builder.ts';
-import type { Group, OffsetCommitter } from '../group.ts';
+import type { Group, OffsetCommitter, TopicToCommit } from '../group.ts';
 import {
   type Assignment,
   type AssignmentEpochs,
@@ -15,7 +15,6 @@ import { checkCommitEpoch, checkFetchEpoch } from '../modern/commits.ts';
 import { MapFork } from '../modern/map-fork.ts';
 import { forkOf, ModernGroup } from '../modern/modern-group.ts';
 import type { MemberState } from '../modern/reconcile.ts';
-import type { TopicToCommit } from '../offset-commit.ts';
 import type { ConsumerGroupRecord, GroupRecord } from '../records.ts';
 import { bytesOfAssignment, bytesOfConsumerMember, bytesOfNames } from '../state-bytes.ts';
 import { type ConsumerMember, memberStateCodes } from './member.ts';

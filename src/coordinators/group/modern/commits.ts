@@ -1,6 +1,7 @@
 import { KafkaError } from '#protocol';
 import type { OffsetCommitter } from '../group.ts';
-import type { ModernGroup, ModernMember } from './modern-group.ts';
+import type { ModernGroup } from './modern-group.ts';
+import type { ModernMember } from './reconcile.ts';
 
 /** Errors for a wrong member epoch. Members with the classic protocol have a generation instead. */
 type EpochError = 'STALE_MEMBER_EPOCH' | 'ILLEGAL_GENERATION';

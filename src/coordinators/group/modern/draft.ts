@@ -5,7 +5,8 @@ import { hashTopics } from '../topics-hash.ts';
 import { type Assignment, isSameAssignment } from './assignment.ts';
 import { assignInBackground } from './background-assignment.ts';
 import { nextEpoch } from './epochs.ts';
-import type { ModernGroup, ModernMember } from './modern-group.ts';
+import type { ModernGroup } from './modern-group.ts';
+import type { ModernMember } from './reconcile.ts';
 
 /**
  * Minimum number of members in a large group. A smaller group gets a new target assignment after every change, because the computation is

@@ -1,5 +1,5 @@
 import { KafkaError } from '#protocol';
-import type { ModernMember } from './modern-group.ts';
+import type { ModernMember } from './reconcile.ts';
 
 const waitingIntervalMs = 500;
 

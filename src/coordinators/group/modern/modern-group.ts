@@ -5,14 +5,7 @@ import type { TopicsImage } from '../decision-builder.ts';
 import type { GroupRecord } from '../records.ts';
 import { bytesOfGroup } from '../state-bytes.ts';
 import { MapFork } from './map-fork.ts';
-
-/** Fields that the members of all modern groups have. */
-export interface ModernMember {
-  readonly memberId: string;
-  /** The group epoch that the member has reached. */
-  readonly memberEpoch: number;
-  readonly previousMemberEpoch: number;
-}
+import type { ModernMember } from './reconcile.ts';
 
 /** Kinds of records that store one member. */
 type MemberRecordKind = Extract<GroupRecord, { readonly key: { readonly memberId: string } }>['kind'];

@@ -11,7 +11,6 @@ import {
   updateAssignmentEpochs,
 } from './assignment.ts';
 import { nextEpoch } from './epochs.ts';
-import type { ModernMember } from './modern-group.ts';
 
 /**
  * Reconciliation state of a member.
@@ -113,4 +112,12 @@ export function hasAssignmentChanged(a: ReconcilableMember, b: ReconcilableMembe
     !isSameAssignment(a.assigned, b.assigned) ||
     !isSameAssignment(a.pendingRevocation, b.pendingRevocation)
   );
+}
+
+/** Fields that the members of all modern groups have. */
+export interface ModernMember {
+  readonly memberId: string;
+  /** The group epoch that the member has reached. */
+  readonly memberEpoch: number;
+  readonly previousMemberEpoch: number;
 }

@@ -1,8 +1,6 @@
 import { idKey } from '#platform';
 import type { StreamsGroupHeartbeatResponseInput } from '#protocol/apis/streams-group-heartbeat.ts';
 import type { TopicsImage } from '../decision-builder.ts';
-import { hashText } from '../topics-hash.ts';
-import type { StreamsMember } from './member.ts';
 import type { StreamsGroup } from './streams-group.ts';
 import { type TaskIds, toTaskLists } from './tasks.ts';
 
@@ -49,11 +47,4 @@ function sourcePartitions(group: StreamsGroup, topics: TopicsImage, tasks: reado
     }
   }
   return Array.from(byTopic, ([topic, partitions]) => ({ topic, partitions: [...partitions].sort((a, b) => a - b) }));
-}
-
-/** Hashes the endpoint and the tasks of a member. Returns 0 if it has no endpoint. */
-export function hashEndpoint({ memberId, metadata: { userEndpoint }, assigned }: StreamsMember): number {
-  return userEndpoint === null
-    ? 0
-    : Number(BigInt.asUintN(31, hashText(JSON.stringify([memberId, userEndpoint.host, userEndpoint.port, toTaskLists(assigned)]))));
 }

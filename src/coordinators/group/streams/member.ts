@@ -2,6 +2,8 @@ import type { StreamsGroupHeartbeatRequest } from '#protocol/apis/streams-group-
 import type { StreamsGroupMemberMetadataValue } from '#protocol/stored/streams-groups.ts';
 import { emptyAssignment, emptyAssignmentEpochs } from '../modern/assignment.ts';
 import type { ReconcilableMember } from '../modern/reconcile.ts';
+import { hashText } from '../topics-hash.ts';
+import { toTaskLists } from './tasks.ts';
 
 /** Codes that Kafka stores in the log for the reconciliation state of a member. */
 export const memberStateCodes = { stable: 1, unrevoked: 2, unreleased: 3 } as const;
@@ -41,4 +43,11 @@ export function createStreamsMember(memberId: string): StreamsMember {
       clientTags: [],
     },
   };
+}
+
+/** Hashes the endpoint and the tasks of a member. Returns 0 if it has no endpoint. */
+export function hashEndpoint({ memberId, metadata: { userEndpoint }, assigned }: StreamsMember): number {
+  return userEndpoint === null
+    ? 0
+    : Number(BigInt.asUintN(31, hashText(JSON.stringify([memberId, userEndpoint.host, userEndpoint.port, toTaskLists(assigned)]))));
 }

@@ -1,14 +1,12 @@
 import { IdMap } from '#platform';
 import type { TopicsImage } from '../decision-builder.ts';
-import type { Group, OffsetCommitter } from '../group.ts';
+import type { Group, OffsetCommitter, TopicToCommit } from '../group.ts';
 import type { Assignment } from '../modern/assignment.ts';
 import { checkCommitEpoch, checkFetchEpoch } from '../modern/commits.ts';
 import { ModernGroup } from '../modern/modern-group.ts';
-import type { TopicToCommit } from '../offset-commit.ts';
 import type { GroupRecord, StreamsGroupRecord } from '../records.ts';
 import { bytesOfAssignment, bytesOfStreamsMember, bytesOfTaskOffsets, bytesOfTopology } from '../state-bytes.ts';
-import { hashEndpoint } from './endpoints.ts';
-import { createStreamsMember, type StreamsMember, type TaskOffsets } from './member.ts';
+import { createStreamsMember, hashEndpoint, type StreamsMember, type TaskOffsets } from './member.ts';
 import { restoreAssignment } from './member-records.ts';
 import { TaskHolders } from './task-holders.ts';
 import { taskKey, toTasks } from './tasks.ts';

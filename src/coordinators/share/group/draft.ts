@@ -3,7 +3,8 @@ import { type Assignment, emptyAssignment, toTopicPartitions } from '../../group
 import { ModernGroupDraft } from '../../group/modern/draft.ts';
 import type { ShareGroupRecord } from '../../group/records.ts';
 import { assignSharePartitions } from './assign.ts';
-import type { DeletingTopic, InitializedTopic, ShareGroup, ShareMember, UninitializedTopic } from './share-group.ts';
+import type { ShareMember } from './member.ts';
+import type { DeletingTopic, InitializedTopic, ShareGroup, UninitializedTopic } from './share-group.ts';
 
 /** Collects the records that one request writes for a share group. */
 export class ShareGroupDraft extends ModernGroupDraft<ShareGroup, ShareGroupRecord> {

@@ -2,17 +2,10 @@ import { KafkaError } from '#protocol';
 import type { TopicsImage } from '../../group/decision-builder.ts';
 import type { Group } from '../../group/group.ts';
 import { type Assignment, emptyAssignment, toAssignment } from '../../group/modern/assignment.ts';
-import { ModernGroup, type ModernMember } from '../../group/modern/modern-group.ts';
+import { ModernGroup } from '../../group/modern/modern-group.ts';
 import type { GroupRecord, ShareGroupRecord } from '../../group/records.ts';
 import { bytesOfAssignment, bytesOfShareMember } from '../../group/state-bytes.ts';
-
-export interface ShareMember extends ModernMember {
-  readonly rackId: string | null;
-  readonly clientId: string;
-  readonly clientHost: string;
-  readonly subscribedTopicNames: readonly string[];
-  readonly assigned: Assignment;
-}
+import type { ShareMember } from './member.ts';
 
 /** The partitions of a topic for which the share coordinator stores a state. */
 export interface InitializedTopic {

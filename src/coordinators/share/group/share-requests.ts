@@ -11,14 +11,8 @@ import { bytesOfGroup, bytesOfNames, bytesOfShareMember } from '../../group/stat
 import type { DecisionContext } from '../../runtime/index.ts';
 import { type DescribedShareGroup, describeShareGroup } from './describe.ts';
 import { ShareGroupDraft } from './draft.ts';
-import {
-  createShareMember,
-  type DeletingTopic,
-  type InitializedTopic,
-  ShareGroup,
-  type ShareMember,
-  type UninitializedTopic,
-} from './share-group.ts';
+import type { ShareMember } from './member.ts';
+import { createShareMember, type DeletingTopic, type InitializedTopic, ShareGroup, type UninitializedTopic } from './share-group.ts';
 
 export interface ShareHeartbeatResult {
   readonly response: ShareGroupHeartbeatResponseInput;

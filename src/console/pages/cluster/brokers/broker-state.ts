@@ -1,5 +1,5 @@
 import { formatDuration } from '../../../format.ts';
-import type { BrokerFaults, Cluster } from '../overview-view.tsx';
+import type { BrokerFaults, Cluster } from '../types.ts';
 
 /** Whether a user has injected a fault into the broker. */
 export function hasFaults(faults: BrokerFaults | undefined): boolean {

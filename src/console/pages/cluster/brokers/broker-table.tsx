@@ -6,7 +6,7 @@ import { DataTable } from '../../../components/data-table.tsx';
 import { notify } from '../../../components/toasts.tsx';
 import { formatCount } from '../../../format.ts';
 import { useMayChange, useServer } from '../../../server.ts';
-import type { BrokerFaults, Cluster, LogDir } from '../overview-view.tsx';
+import type { BrokerFaults, Cluster, LogDir } from '../types.ts';
 import { hasFaults, stateOf } from './broker-state.ts';
 import { FaultDialog } from './fault-dialog.tsx';
 

@@ -5,7 +5,7 @@ import { Dialog } from '../../../components/dialog.tsx';
 import { TextField } from '../../../components/field.tsx';
 import { notify } from '../../../components/toasts.tsx';
 import { formatCountOf } from '../../../format.ts';
-import type { BrokerFaults, Cluster } from '../overview-view.tsx';
+import type { BrokerFaults, Cluster } from '../types.ts';
 import { losesController } from './lost-majority.ts';
 
 const failures = {

@@ -1,4 +1,4 @@
-import type { BrokerFaults, Cluster } from '../overview-view.tsx';
+import type { BrokerFaults, Cluster } from '../types.ts';
 
 /** Whether the metadata quorum loses its majority if this broker fails, too. */
 export function losesController(

@@ -7,7 +7,7 @@ import { SelectField, TextField } from '../../../components/field.tsx';
 import { notify } from '../../../components/toasts.tsx';
 import { formatCountOf } from '../../../format.ts';
 import { ConnectedMembers } from '../connected-members.tsx';
-import type { Group } from '../group-page.tsx';
+import type { Group } from '../types.ts';
 import { ResetPreview } from './reset-preview.tsx';
 import { parsePartitions, type ResetForm, targets, toReset } from './reset-target.ts';
 

@@ -1,5 +1,5 @@
 import type { api } from '../../../api.ts';
-import type { Group } from '../group-page.tsx';
+import type { Group } from '../types.ts';
 
 type ResetInput = Omit<Parameters<typeof api.resetGroupOffsets>[0], 'group' | 'dryRun'>;
 

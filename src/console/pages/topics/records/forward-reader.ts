@@ -1,7 +1,7 @@
 import type { KafkaHttp, KafkaRecord } from '#http/client/index.ts';
 import { RecordBuffer } from './record-buffer.ts';
 import { type RecordQuery, toApiFilter, toApiStart } from './record-query.ts';
-import type { RecordSource } from './record-search.ts';
+import type { RecordSource } from './record-source.ts';
 import { inSlices } from './time-slices.ts';
 
 const pageRecords = 100;

@@ -4,7 +4,7 @@ import type { KafkaRecord } from '#http/client/index.ts';
 import { useDecoder } from '../../../decode/use-decoder.ts';
 import { formatCountOf } from '../../../format.ts';
 import { useLocation } from '../../../router.tsx';
-import type { TopicViewProps } from '../topic-page.tsx';
+import type { TopicViewProps } from '../types.ts';
 import { LiveRecords } from './live-records.tsx';
 import { openQuery, QueryBar } from './query-bar.tsx';
 import { parseRecordAddress } from './record-address.ts';

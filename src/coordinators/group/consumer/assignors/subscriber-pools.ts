@@ -1,4 +1,4 @@
-import type { MemberLoad } from './uniform.ts';
+import type { AssignorMember } from './assignor.ts';
 
 /** Members with the same subscription, grouped by their number of partitions. */
 class Pool {
@@ -64,4 +64,10 @@ export class SubscriberPools {
     change();
     pool.add(member);
   }
+}
+
+/** A member and its partitions in the new assignment. */
+export interface MemberLoad {
+  readonly member: AssignorMember;
+  readonly partitions: [string, number][];
 }

@@ -1,13 +1,7 @@
 import { IdMap, type Steps } from '#platform';
 import { eachPartition } from '../../modern/assignment.ts';
-import { type Assignor, type AssignorMember, compareByInstanceAndMemberId } from './assignor.ts';
-import { SubscriberPools } from './subscriber-pools.ts';
-
-/** A member and its partitions in the new assignment. */
-export interface MemberLoad {
-  readonly member: AssignorMember;
-  readonly partitions: [string, number][];
-}
+import { type Assignor, compareByInstanceAndMemberId } from './assignor.ts';
+import { type MemberLoad, SubscriberPools } from './subscriber-pools.ts';
 
 /**
  * Maximum number of rounds in which partitions move to members with fewer partitions. One or two rounds are usually enough. More are needed

@@ -4,11 +4,11 @@ import { KafkaError } from '#protocol';
 import type { ClientCredentials } from '#security';
 import { CliError } from '../cli-error.ts';
 import { describeLogin, readCredentials, secureBrokerHint } from '../client-settings.ts';
-import { BrokerHttp } from '../clients/broker-http.ts';
 import { createCommandClient } from '../command-client.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { keepProcessAlive } from '../signals.ts';
 import { type AdminFlags, bootstrapServersOf, usesLocalBroker } from './admin-flags.ts';
+import { BrokerHttp } from './broker-http.ts';
 import { notFoundMessage } from './did-you-mean.ts';
 import { kafkaErrorAsCliError } from './kafka-failure.ts';
 

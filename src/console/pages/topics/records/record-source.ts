@@ -1,0 +1,16 @@
+import type { KafkaRecord } from '#http/client/index.ts';
+
+/** Finds the records of a query, page by page. */
+export interface RecordSource {
+  /** The records that were found, in the order in which they are shown. */
+  readonly records: readonly KafkaRecord[];
+  /** How many of the first records were removed to limit the memory of the page. */
+  readonly removed: number;
+  /** How many records were compared with the filter. */
+  readonly progress: { readonly scanned: number; readonly total: number };
+  /**
+   * Finds about 100 more records. After an error or an abort, the next call continues.
+   * @returns true if there are no more records
+   */
+  readMore(signal: AbortSignal, onChange: () => void): Promise<boolean>;
+}

@@ -1,0 +1,5 @@
+export interface TopicViewProps {
+  readonly topic: string;
+  /** Call this after a change to the topic, so that the facts above the view are loaded again. */
+  onChanged(): void;
+}
