@@ -43,8 +43,8 @@ export {
   sumLagsByGroup,
 } from './groups/overview.ts';
 export {
+  applyOffsetReset,
   commitAsNonMember,
-  executeReset as applyOffsetReset,
   listPartitionsInScope,
   type PlannedOffset,
   planReset,

@@ -1,5 +1,3 @@
-import type { ScrapeContext } from './metric-samples.ts';
-
 /**
  * Which broker reports a metric. Cluster metrics come only from the controller, partition metrics only from the partition leader, and group
  * metrics only from the group coordinator. Otherwise, a sum over all brokers would count the same value several times.
@@ -33,12 +31,4 @@ export function defineHistogram(name: string, from: MetricSource, labels: LabelN
 /** Defines a summary of recent durations. Its series have the additional label `quantile`. */
 export function defineSummary(name: string, from: MetricSource, labels: LabelNames, help: string): MetricDefinition {
   return { name, type: 'summary', reportedBy: from, labels, help };
-}
-
-/** Collects a group of related metrics. */
-export interface Collector {
-  /** Heading in the metrics documentation. Also the value of the label `collector` in the scrape metrics. */
-  readonly title: string;
-  readonly metrics: readonly MetricDefinition[];
-  collect(scrape: ScrapeContext): void | Promise<void>;
 }

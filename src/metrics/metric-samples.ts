@@ -102,3 +102,11 @@ export interface ScrapeContext {
   /** Collectors pause after each item of a long loop. */
   readonly scheduler: Pick<Scheduler, 'pause'>;
 }
+
+/** Collects a group of related metrics. */
+export interface Collector {
+  /** Heading in the metrics documentation. Also the value of the label `collector` in the scrape metrics. */
+  readonly title: string;
+  readonly metrics: readonly MetricDefinition[];
+  collect(scrape: ScrapeContext): void | Promise<void>;
+}

@@ -4,8 +4,8 @@ import type { Clock, Logger } from '#platform';
 import type { HttpLatencySource } from './collectors/http.ts';
 import { createCollectors } from './collectors/index.ts';
 import { readProcessMetrics } from './collectors/process.ts';
-import { type Collector, defineGauge, type MetricDefinition } from './definition.ts';
-import { type MetricFamily, MetricSamples } from './metric-samples.ts';
+import { defineGauge, type MetricDefinition } from './definition.ts';
+import { type Collector, type MetricFamily, MetricSamples } from './metric-samples.ts';
 import { contentTypes, formatMetrics, type MetricsFormat } from './render.ts';
 
 /** 'partition' requests series for each partition, even if the cluster has more than `maxSeries` partitions. */

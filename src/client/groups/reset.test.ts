@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import { FakeCluster } from '../testing.ts';
-import { executeReset, listPartitionsInScope, planReset, type ResetTarget } from './reset.ts';
+import { applyOffsetReset, listPartitionsInScope, planReset, type ResetTarget } from './reset.ts';
 
 let cluster: FakeCluster;
 beforeEach(() => {
@@ -52,7 +52,7 @@ test('an offset reset with a shift fails for a partition without a committed off
   });
 });
 
-test('planReset() changes no offsets, and executeReset() commits the planned offsets', async () => {
+test('planReset() changes no offsets, and applyOffsetReset() commits the planned offsets', async () => {
   const places = await all();
   const planned = await planReset(cluster, 'readers', places, {
     to: 'given',
@@ -63,7 +63,7 @@ test('planReset() changes no offsets, and executeReset() commits the planned off
   });
   expect(cluster.sent.some(({ api }) => api === 'OffsetCommit')).toBe(false);
 
-  await executeReset(cluster, 'readers', planned);
+  await applyOffsetReset(cluster, 'readers', planned);
 
   expect(cluster.offsets.get('readers')).toEqual(
     new Map([
@@ -82,7 +82,7 @@ test('resetting offsets fails if the group has members, even if they joined afte
   };
 
   await expect(plan({ to: 'earliest' })).rejects.toMatchObject(refusal);
-  await expect(executeReset(cluster, 'readers', planned)).rejects.toMatchObject(refusal);
+  await expect(applyOffsetReset(cluster, 'readers', planned)).rejects.toMatchObject(refusal);
   expect(cluster.offsets.get('readers')).toEqual(new Map([['orders-0', 5n]]));
 });
 

@@ -112,7 +112,7 @@ export async function planReset(
  * Commits the offsets that {@link planReset} has computed.
  * @throws KafkaError NON_EMPTY_GROUP if members have joined in the meantime; the first error of a partition; NetworkError
  */
-export async function executeReset(cluster: Cluster, groupId: string, plan: readonly PlannedOffset[]): Promise<void> {
+export async function applyOffsetReset(cluster: Cluster, groupId: string, plan: readonly PlannedOffset[]): Promise<void> {
   const offsets = plan.map(({ topic, partition, newOffset: offset }) => ({ topic, partition, offset }));
   const group = await requireEmptyGroup(cluster, groupId);
   await (group?.type === 'share' ? alterShareOffsets(cluster, groupId, offsets) : commitAsNonMember(cluster, groupId, offsets));

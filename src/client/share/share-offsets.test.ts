@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { describeGroupWithLag } from '../groups/overview.ts';
-import { executeReset, planReset } from '../groups/reset.ts';
+import { applyOffsetReset, planReset } from '../groups/reset.ts';
 import { FakeCluster } from '../testing.ts';
 
 const partition = { topic: 'orders', partition: 1 };
@@ -35,7 +35,7 @@ test('an offset reset moves the start offsets of a share group', async () => {
   const cluster = clusterWithShareGroup([]);
 
   const plan = await planReset(cluster, 'packers', [partition], { to: 'shift', by: -1n });
-  await executeReset(cluster, 'packers', plan);
+  await applyOffsetReset(cluster, 'packers', plan);
 
   expect(plan).toEqual([{ ...partition, currentOffset: 2n, newOffset: 1n }]);
   expect(cluster.sent.at(-1)).toMatchObject({

@@ -1,5 +1,5 @@
-import { type Collector, defineCounter, defineGauge } from '../definition.ts';
-import type { MetricFamily, ScrapeContext, Series } from '../metric-samples.ts';
+import { defineCounter, defineGauge } from '../definition.ts';
+import type { Collector, MetricFamily, ScrapeContext, Series } from '../metric-samples.ts';
 
 const reportingClients = defineGauge(
   'kafkalite_client_metrics_clients',

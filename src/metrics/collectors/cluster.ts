@@ -1,6 +1,6 @@
 import type { PartitionImage } from '#metadata';
-import { type Collector, defineCounter, defineGauge } from '../definition.ts';
-import type { ScrapeContext } from '../metric-samples.ts';
+import { defineCounter, defineGauge } from '../definition.ts';
+import type { Collector, ScrapeContext } from '../metric-samples.ts';
 
 const brokerCount = defineGauge('kafka_brokers', 'controller', [], 'Number of active (unfenced) brokers.');
 const brokerInfo = defineGauge(

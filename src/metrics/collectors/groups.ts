@@ -3,8 +3,8 @@ import { type Cluster, type Lag, lagOf, UnreadRecordCache } from '#client';
 import type { GroupSnapshot } from '#coordinators';
 import { IdMap, idKey, ignoreError, resultWithin } from '#platform';
 import { zeroUuid } from '#protocol';
-import { type Collector, defineGauge } from '../definition.ts';
-import type { ScrapeContext } from '../metric-samples.ts';
+import { defineGauge } from '../definition.ts';
+import type { Collector, ScrapeContext } from '../metric-samples.ts';
 
 const groupGauge = (name: string, labels: readonly string[], help: string) =>
   defineGauge(`kafka_consumergroup_${name}`, 'coordinator', labels, help);

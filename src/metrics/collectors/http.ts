@@ -1,6 +1,6 @@
 import type { DurationHistogram } from '#platform';
-import { type Collector, defineHistogram } from '../definition.ts';
-import type { ScrapeContext } from '../metric-samples.ts';
+import { defineHistogram } from '../definition.ts';
+import type { Collector, ScrapeContext } from '../metric-samples.ts';
 
 /** Durations of HTTP requests with the same method, route pattern and status. */
 export interface HttpLatency {

@@ -1,6 +1,5 @@
 import type { Cluster } from '#client';
-import type { Collector } from '../definition.ts';
-import type { MetricFamily } from '../metric-samples.ts';
+import type { Collector, MetricFamily } from '../metric-samples.ts';
 import { clientMetricsCollector } from './client-metrics.ts';
 import { clusterCollector } from './cluster.ts';
 import { groupCollector } from './groups.ts';

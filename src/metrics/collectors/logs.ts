@@ -1,5 +1,5 @@
-import { type Collector, defineCounter, defineGauge, defineHistogram } from '../definition.ts';
-import type { ScrapeContext } from '../metric-samples.ts';
+import { defineCounter, defineGauge, defineHistogram } from '../definition.ts';
+import type { Collector, ScrapeContext } from '../metric-samples.ts';
 
 const partitionLabels = ['topic', 'partition'];
 

@@ -1,7 +1,7 @@
 import type { PartitionImage, TopicImage } from '#metadata';
 import type { Partition } from '#replication';
-import { type Collector, defineGauge } from '../definition.ts';
-import type { ScrapeContext } from '../metric-samples.ts';
+import { defineGauge } from '../definition.ts';
+import type { Collector, ScrapeContext } from '../metric-samples.ts';
 
 const partitionLabels = ['topic', 'partition'];
 

@@ -1,7 +1,7 @@
 import { collectDefaultMetrics, Registry } from 'prom-client';
 import { EventLoopIdleness } from '#platform';
-import { type Collector, defineGauge, defineSummary, type MetricDefinition } from '../definition.ts';
-import type { MetricFamily, ScrapeContext, Series } from '../metric-samples.ts';
+import { defineGauge, defineSummary, type MetricDefinition } from '../definition.ts';
+import type { Collector, MetricFamily, ScrapeContext, Series } from '../metric-samples.ts';
 
 /**
  * Sampling interval of the event loop delay. The delays that prom-client measures include this interval, so the interval is subtracted from

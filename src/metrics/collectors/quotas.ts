@@ -1,5 +1,5 @@
-import { type Collector, defineCounter, defineGauge } from '../definition.ts';
-import type { ScrapeContext } from '../metric-samples.ts';
+import { defineCounter, defineGauge } from '../definition.ts';
+import type { Collector, ScrapeContext } from '../metric-samples.ts';
 
 const labels = ['quota', 'user', 'client_id'];
 const throttledNow = defineGauge(

@@ -1,5 +1,5 @@
-import { type Collector, defineGauge, defineHistogram } from '../definition.ts';
-import type { ScrapeContext } from '../metric-samples.ts';
+import { defineGauge, defineHistogram } from '../definition.ts';
+import type { Collector, ScrapeContext } from '../metric-samples.ts';
 import { RecentDurations, RecentRate } from '../recent.ts';
 
 const raftGauge = (name: string, help: string, labels: readonly string[] = []) =>

@@ -1,6 +1,6 @@
 import type { Partition } from '#replication';
-import { type Collector, defineCounter, defineGauge } from '../definition.ts';
-import type { ScrapeContext } from '../metric-samples.ts';
+import { defineCounter, defineGauge } from '../definition.ts';
+import type { Collector, ScrapeContext } from '../metric-samples.ts';
 
 const createReplicaManagerGauge = (name: string, help: string) => defineGauge(`kafka_server_replicamanager_${name}`, 'broker', [], help);
 

@@ -1,6 +1,6 @@
 import type { RequestLatency } from '#broker';
-import { type Collector, defineCounter, defineHistogram, defineSummary } from '../definition.ts';
-import type { ScrapeContext } from '../metric-samples.ts';
+import { defineCounter, defineHistogram, defineSummary } from '../definition.ts';
+import type { Collector, ScrapeContext } from '../metric-samples.ts';
 import { RecentDurations } from '../recent.ts';
 
 const requestDuration = defineHistogram(

@@ -1,6 +1,6 @@
 import type { TopicTraffic } from '#replication';
-import { type Collector, defineCounter } from '../definition.ts';
-import type { ScrapeContext } from '../metric-samples.ts';
+import { defineCounter } from '../definition.ts';
+import type { Collector, ScrapeContext } from '../metric-samples.ts';
 
 const createTopicCounter = (name: string, help: string) =>
   defineCounter(`kafka_server_brokertopicmetrics_${name}_total`, 'broker', ['topic'], help);

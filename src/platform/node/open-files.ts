@@ -49,11 +49,6 @@ export class OpenFiles {
     this.operations = new Semaphore(limit);
   }
 
-  /** Number of file descriptors in use. */
-  get descriptorCount(): number {
-    return this.#clock.length;
-  }
-
   /** Registers an open file. */
   add(file: ReopenableFile): void {
     this.#tree.add(file);

@@ -30,7 +30,6 @@ import {
   partitionDirectoryName,
 } from '../format/file-names.ts';
 import { defaultLogConfig, isCompacted, type LogConfig } from '../format/log-config.ts';
-import { type MetaProperties, readMetaProperties } from '../format/meta-properties.ts';
 import { removeRunMarker, writeRunMarker } from '../format/run-marker.ts';
 import { Journal } from '../journal/journal.ts';
 import { forgetKeptEntriesOf, type JournaledPartition } from '../journal/kept-entries.ts';
@@ -253,11 +252,6 @@ export class LogDirectory {
     let bytes = 0;
     for (const log of this.#usedLogs) for (const segment of log.segments.list) bytes += segment.indexMemoryBytes;
     return bytes;
-  }
-
-  /** Current content of `meta.properties`. */
-  get metaProperties(): MetaProperties | undefined {
-    return readMetaProperties(this.#host.disk, this.path);
   }
 
   /** Broker epoch that the last clean shutdown has stored; undefined if the last shutdown was unclean. */

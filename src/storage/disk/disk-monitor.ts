@@ -89,11 +89,6 @@ export class DiskMonitor {
     return this.#state === 'hung' || this.#isExhausted;
   }
 
-  /** Milliseconds since the oldest pending fsync started, 0 when none is pending. */
-  get oldestSyncMs(): number {
-    return this.#syncs.oldestMs;
-  }
-
   /** Describes the problem of the disk, for log messages; undefined while there is no problem. The text does not end with a period. */
   get problem(): string | undefined {
     const { path } = this.#options;

@@ -1,6 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { BackgroundWrites } from '../disk/background-writes.ts';
-import type { BufferedFile } from '../disk/buffered-file.ts';
 import type { LogDirectory } from '../index.ts';
 import { batchOf, contentOf, openDirectory, startWorld, topicId, waitForDisk } from '../testing.ts';
 import { contentAfterPowerFailure, delaySyncs, journaledLog, produce, producer } from './testing.ts';
@@ -313,7 +312,7 @@ test('recovery keeps only a part of a large journal in memory if writes to the l
   const { added } = BackgroundWrites.prototype;
   const spy = vi.spyOn(BackgroundWrites.prototype, 'added');
   onTestFinished(() => spy.mockRestore());
-  spy.mockImplementation(function (this: BackgroundWrites, file: BufferedFile, bytes: number) {
+  spy.mockImplementation(function (this: BackgroundWrites, file, bytes) {
     maxUnwrittenBytes = Math.max(maxUnwrittenBytes, file.unwrittenBytes);
     added.call(this, file, bytes);
   });
