@@ -212,7 +212,7 @@ export class Broker {
       hasBrokerSession: () => status.hasBrokerSession,
       allocateProducerIds: () => allocateProducerIdBlock(channel, { brokerId: nodeId, brokerEpoch: membership.brokerEpoch }),
       dispatcher: () => this.#dispatcher,
-      send: (api, request, to, sendOptions) => this.cluster.send(to, api, request, sendOptions),
+      client: () => this.cluster,
       onRebalance: (groupId, generation, members) => events.addRebalance(groupId, generation, members),
       onFatalError,
     });

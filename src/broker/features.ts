@@ -1,3 +1,4 @@
+import type { Cluster } from '#client';
 import type { StateMemory, TransactionService } from '#coordinators';
 import type { ControllerService, EffectiveConfigs, MetadataDelta, MetadataImage } from '#metadata';
 import type { Clock, Logger, Random } from '#platform';
@@ -33,7 +34,6 @@ import type { Handler } from './requests/handler.ts';
 import type { StartupSettings } from './settings.ts';
 import { createShareHandlers } from './share/handlers.ts';
 import { ShareGroups } from './share/share-groups.ts';
-import type { ShareStateClientOptions } from './share/share-state-client.ts';
 import { createTopicHandlers } from './topics/handlers.ts';
 import type { NewTopics } from './topics/new-topics.ts';
 import { TopicCreator } from './topics/topic-creator.ts';
@@ -46,7 +46,7 @@ import { TransactionVerifier } from './transactions/transaction-verifier.ts';
 const transactionRequestTimeoutMs = 10_000;
 
 /** The parts of a broker on which its features are built. */
-export interface FeatureOptions extends Pick<GroupServiceOptions, 'onRebalance' | 'onFatalError'>, Pick<ShareStateClientOptions, 'send'> {
+export interface FeatureOptions extends Pick<GroupServiceOptions, 'onRebalance' | 'onFatalError'> {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -74,6 +74,8 @@ export interface FeatureOptions extends Pick<GroupServiceOptions, 'onRebalance' 
   /** Requests a block of producer ids from the controller. */
   readonly allocateProducerIds: () => Promise<ProducerIdBlock>;
   readonly dispatcher: () => Dispatcher;
+  /** Sends requests with the rights of this broker. */
+  readonly client: () => Cluster;
 }
 
 /**
@@ -92,7 +94,8 @@ export class Features {
   readonly handlers: readonly Handler[];
 
   constructor(options: FeatureOptions) {
-    const { clock, random, log, configs, settings, cluster, replicaManager, quotas, audit, raft, hasBrokerSession, send } = options;
+    const { clock, random, log, configs, settings, cluster, replicaManager, quotas, audit, raft, hasBrokerSession, client } = options;
+    const send: Cluster['send'] = (...request) => client().send(...request);
     const { nodeId, image, addressOf } = cluster;
     const { partitions } = replicaManager;
     const { responses, decompression } = options.memory;
@@ -102,16 +105,16 @@ export class Features {
     const logger = log.child({ part: 'coordinators' });
     const coordinator = { ...common, logger, coordinators, memory: options.stateMemory, onFatalError: options.onFatalError };
     const groups = new GroupService({ ...coordinator, random: random.fork('groups'), onRebalance: options.onRebalance });
-    const share = new ShareGroups({ ...coordinator, groups, partitions, send, decompression, authorizer: options.authorizer });
+    const share = new ShareGroups({ ...coordinator, groups, partitions, client, send, decompression, authorizer: options.authorizer });
     const producerIds = new ProducerIdManager(options.allocateProducerIds);
     const transactions = startTransactionCoordinator({
       ...coordinator,
       producerIds,
-      sendMarkers: (brokerId, request) => send(writeTxnMarkers, request, brokerId, { timeoutMs: transactionRequestTimeoutMs }),
+      sendMarkers: (brokerId, request) => send(brokerId, writeTxnMarkers, request, { timeoutMs: transactionRequestTimeoutMs }),
     });
     const transactionVerifier = new TransactionVerifier({
       ...common,
-      send: (brokerId, request) => send(addPartitionsToTxn, request, brokerId, { timeoutMs: transactionRequestTimeoutMs }),
+      send: (brokerId, request) => send(brokerId, addPartitionsToTxn, request, { timeoutMs: transactionRequestTimeoutMs }),
     });
     const topicCreator = new TopicCreator({
       ...common,
@@ -120,7 +123,7 @@ export class Features {
       coordinators,
       hasBrokerSession,
       newTopics: options.newTopics,
-      sendToController: (request) => send(createTopics, request, 'controller', {}),
+      sendToController: (request) => send('controller', createTopics, request),
     });
     const batchValidator = new BatchValidator(clock, decompression);
     const fetchSessions = new FetchSessions({

@@ -270,7 +270,16 @@ export class TestBroker {
       hasBrokerSession: () => this.hasBrokerSession,
       allocateProducerIds: options.allocate ?? (async () => ({ first: (nextBlock += 1000n), length: 1000 })),
       dispatcher: () => this.dispatcher,
-      send: (api, request, to) => this.#sendAsBroker(api, request, to),
+      client: () => ({
+        clock: this.clock,
+        retryTimeoutMs: 5_000,
+        get metadata() {
+          return image();
+        },
+        hasLiveMetadata: true,
+        refresh: async () => {},
+        send: (to, api, request) => this.#sendAsBroker(api, request, to === 'anyone' ? nodeId : to),
+      }),
       onFatalError: (error) => {
         throw error;
       },

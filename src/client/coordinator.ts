@@ -1,7 +1,7 @@
-import { type Api, type ErrorName, errorSentence, KafkaError, type RequestInput, type ResponseOf } from '#protocol';
+import { type Api, type ErrorName, errorSentence, isRetriable, KafkaError, type RequestInput, type ResponseOf } from '#protocol';
 import { findCoordinator } from '#protocol/apis/find-coordinator.ts';
 import type { Cluster, SendOptions } from './cluster.ts';
-import { isRetriable, withRetry } from './retry.ts';
+import { withRetry } from './retry.ts';
 import { UnknownOutcomeError } from './unknown-outcome.ts';
 
 /** Values of the field `keyType` in FindCoordinator requests, by type of the key. */

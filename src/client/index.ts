@@ -55,6 +55,7 @@ export { findTopicGroups } from './groups/topic-groups.ts';
 export {
   createPartitionError,
   findLeader,
+  lookUpTopic,
   type PartitionRequest,
   type PartitionResult,
   refreshLeaders,
@@ -79,7 +80,6 @@ export {
   awaitLeaderResponse,
   createLeaderLink,
   isLeaderKnown,
-  isRetriableWrite,
   type LeaderLink,
   type LeaderTracker,
   toKafkaError,

@@ -1,10 +1,9 @@
-import { NetworkError, sleep } from '#platform';
+import { backoffMs, backoffs, NetworkError, sleep } from '#platform';
 import { asKafkaError, type ErrorName, KafkaError } from '#protocol';
 import type { Cluster } from './cluster.ts';
-import { type KnownPartition, type KnownTopic, nameOf, type TopicPartition } from './metadata.ts';
-import { isRetriable, mapConcurrently } from './retry.ts';
+import { type KnownPartition, type KnownTopic, nameOf, readMetadata, type TopicPartition } from './metadata.ts';
+import { isRetriableFailure, withRetry } from './retry.ts';
 
-const retryBackoffMs = 50;
 /** Maximum number of requests that are in flight at the same time. */
 const maxConcurrentRequests = 16;
 
@@ -44,6 +43,15 @@ function leaderIn(topic: KnownTopic | undefined, place: TopicPartition): KnownPa
   return found.leader < 0 ? new KafkaError('LEADER_NOT_AVAILABLE', `partition ${nameOf(place)} has no leader`) : found;
 }
 
+/** Looks up a topic. Retries while the broker does not know yet whether the topic exists, for example because it has just started. */
+export function lookUpTopic(cluster: Cluster, name: string): Promise<KnownTopic | undefined> {
+  return withRetry(cluster, 'read', async () => {
+    const topic = (await readMetadata(cluster, [name])).topics.get(name);
+    if (topic?.partitions.length === 0) throw new KafkaError('LEADER_NOT_AVAILABLE', `topic ${name} has no leader`);
+    return topic;
+  });
+}
+
 /** Refreshes the leaders of topics. After a failure, the known leaders stay. If they are outdated, the next request to them fails. */
 export async function refreshLeaders(cluster: Cluster, topics: readonly string[]): Promise<void> {
   if (!cluster.hasLiveMetadata) await cluster.refresh(topics).catch(() => {});
@@ -80,20 +88,25 @@ export async function sendToLeaders<T extends TopicPartition, R>(
       const pause = scheduler.pause();
       if (pause !== undefined) await pause;
     }
-    await mapConcurrently([...byLeader], maxConcurrentRequests, async ([leader, requested]) => {
-      const responses = await sendToLeader(leader, requested, send);
-      let next = 0;
-      await cluster.clock.scheduler.map(requested, ({ item }) => {
-        const missing = () => createPartitionError('UNKNOWN_SERVER_ERROR', item, `missing from the response of broker ${leader}`);
-        results.set(item, responses[next++] ?? missing());
-      });
-    });
+    await cluster.clock.scheduler.map(
+      [...byLeader],
+      async ([leader, requested]) => {
+        const responses = await sendToLeader(leader, requested, send);
+        let next = 0;
+        await cluster.clock.scheduler.map(requested, ({ item }) => {
+          const missing = () => createPartitionError('UNKNOWN_SERVER_ERROR', item, `missing from the response of broker ${leader}`);
+          results.set(item, responses[next++] ?? missing());
+        });
+      },
+      { parallel: maxConcurrentRequests },
+    );
     const failed = await cluster.clock.scheduler.map(pending, (item) =>
       shouldRetry(results.get(item)!, () => topics.get(item.topic)?.partitions[item.partition]),
     );
     pending = pending.filter((_, index) => failed[index]);
-    if (pending.length === 0 || cluster.clock.monotonic() + retryBackoffMs > deadline) break;
-    await sleep(cluster.clock, retryBackoffMs);
+    const delayMs = backoffMs(backoffs.request);
+    if (pending.length === 0 || cluster.clock.monotonic() + delayMs > deadline) break;
+    await sleep(cluster.clock, delayMs);
   }
   return cluster.clock.scheduler.map(items, (item) => results.get(item)!);
 }
@@ -121,7 +134,7 @@ async function sendToLeader<T extends TopicPartition, R>(
  * immediately, so that tools do not wait until the timeout.
  */
 function shouldRetry(result: PartitionResult<unknown>, findPartition: () => KnownPartition | undefined): boolean {
-  return 'error' in result && isRetriable(result.error.errorName) && findPartition() !== undefined;
+  return 'error' in result && isRetriableFailure(result.error) && findPartition() !== undefined;
 }
 
 export function createPartitionError(name: ErrorName, { topic, partition }: TopicPartition, reason: string): { error: KafkaError } {

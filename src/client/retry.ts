@@ -1,37 +1,7 @@
-import { NetworkError, sleep } from '#platform';
-import { type ErrorName, KafkaError } from '#protocol';
+import { backoffs, NetworkError, retry } from '#platform';
+import { isRetriable, KafkaError } from '#protocol';
 import type { Cluster } from './cluster.ts';
 import { UnknownOutcomeError } from './unknown-outcome.ts';
-
-const initialBackoffMs = 20;
-const maxBackoffMs = 250;
-
-/** Temporary errors, after which a request may succeed with updated metadata. */
-const retriableErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
-  'COORDINATOR_LOAD_IN_PROGRESS',
-  'COORDINATOR_NOT_AVAILABLE',
-  'NOT_COORDINATOR',
-  'UNSTABLE_OFFSET_COMMIT',
-  'CONCURRENT_TRANSACTIONS',
-  'LEADER_NOT_AVAILABLE',
-  'NOT_LEADER_OR_FOLLOWER',
-  'FENCED_LEADER_EPOCH',
-  'UNKNOWN_LEADER_EPOCH',
-  'OFFSET_NOT_AVAILABLE',
-  'REPLICA_NOT_AVAILABLE',
-  'BROKER_NOT_AVAILABLE',
-  'NOT_CONTROLLER',
-  'KAFKA_STORAGE_ERROR',
-  'NETWORK_EXCEPTION',
-  'REQUEST_TIMED_OUT',
-  'UNKNOWN_TOPIC_ID',
-  'UNKNOWN_TOPIC_OR_PARTITION',
-]);
-
-/** True if a request that failed with this error code may succeed when it is sent again. */
-export function isRetriable(name: ErrorName): boolean {
-  return retriableErrors.has(name);
-}
 
 /** The topic is gone for good, so a retry cannot help, although Kafka's error is a retriable one. */
 export class TopicDeletedError extends KafkaError {
@@ -40,10 +10,16 @@ export class TopicDeletedError extends KafkaError {
   }
 }
 
-/** True if a request that failed with this error may succeed when it is sent again. This includes all network errors. */
+/**
+ * The retry rule of the client: true if a request that failed with this error may succeed when it is sent again. These are all network
+ * errors, and the errors that Kafka marks as retriable.
+ */
 export function isRetriableFailure(error: unknown): error is NetworkError | KafkaError {
-  if (error instanceof TopicDeletedError) return false;
-  return error instanceof NetworkError || (error instanceof KafkaError && isRetriable(error.errorName));
+  if (!(error instanceof KafkaError)) return error instanceof NetworkError;
+  // A retry would send or read the same corrupt bytes.
+  if (error instanceof TopicDeletedError || error.errorName === 'CORRUPT_MESSAGE') return false;
+  // Cluster.send throws BROKER_NOT_AVAILABLE if it could not send the request.
+  return isRetriable(error.errorName) || error.errorName === 'BROKER_NOT_AVAILABLE';
 }
 
 /**
@@ -57,40 +33,28 @@ export function isRetriableFailure(error: unknown): error is NetworkError | Kafk
  * @throws UnknownOutcomeError if a write may have taken effect; KafkaError, or NetworkError ECONNREFUSED, if it did not
  */
 export async function withRetry<T>(
-  cluster: Cluster,
+  { clock, retryTimeoutMs: timeoutMs }: Pick<Cluster, 'clock' | 'retryTimeoutMs'>,
   effect: 'read' | 'write',
   attempt: (mayHaveTakenEffect: boolean) => Promise<T>,
 ): Promise<T> {
-  const deadline = cluster.clock.monotonic() + cluster.retryTimeoutMs;
   let unknownOutcome: UnknownOutcomeError | undefined;
-  for (let backoffMs = initialBackoffMs; ; backoffMs = Math.min(maxBackoffMs, backoffMs * 2)) {
-    try {
-      return await attempt(unknownOutcome !== undefined);
-    } catch (error) {
-      const isUnknown = error instanceof NetworkError && error.code !== 'ECONNREFUSED';
-      if (error instanceof UnknownOutcomeError) unknownOutcome ??= error;
-      else if (effect === 'write' && isUnknown) unknownOutcome ??= new UnknownOutcomeError(error);
-      if (!isRetriableFailure(error)) throw error instanceof KafkaError ? (unknownOutcome ?? error) : error;
-      if (cluster.clock.monotonic() + backoffMs > deadline)
-        throw unknownOutcome ?? (isUnknown ? new KafkaError('NETWORK_EXCEPTION', error.message, { cause: error }) : error);
-    }
-    await sleep(cluster.clock, backoffMs);
+  try {
+    return await retry(clock, { backoff: backoffs.request, timeoutMs, isRetriable: isRetriableFailure }, async () => {
+      try {
+        return await attempt(unknownOutcome !== undefined);
+      } catch (error) {
+        if (error instanceof UnknownOutcomeError) unknownOutcome ??= error;
+        else if (effect === 'write' && mayHaveArrived(error)) unknownOutcome ??= new UnknownOutcomeError(error);
+        throw error;
+      }
+    });
+  } catch (error) {
+    if (!(error instanceof KafkaError || error instanceof NetworkError)) throw error;
+    throw unknownOutcome ?? (mayHaveArrived(error) ? new KafkaError('NETWORK_EXCEPTION', error.message, { cause: error }) : error);
   }
 }
 
-/**
- * Calls `act` for each item, but runs at most `concurrency` calls at a time.
- * @returns the results in the order of the items
- */
-export async function mapConcurrently<T, R>(items: readonly T[], concurrency: number, act: (item: T) => Promise<R>): Promise<R[]> {
-  const outcomes: R[] = new Array(items.length);
-  let next = 0;
-  const worker = async () => {
-    while (next < items.length) {
-      const index = next++;
-      outcomes[index] = await act(items[index]!);
-    }
-  };
-  await Promise.all(Array.from({ length: Math.min(concurrency, items.length) }, worker));
-  return outcomes;
+/** True if a request failed after it was sent, so that the broker may have received it. */
+function mayHaveArrived(error: unknown): error is NetworkError {
+  return error instanceof NetworkError && error.code !== 'ECONNREFUSED';
 }

@@ -2,17 +2,14 @@ import {
   type Cluster,
   createLeaderLink,
   type KnownTopic,
+  lookUpTopic,
   newIdentity,
   PartitionWriter,
   partitionForRecordKey,
-  readMetadata,
   SharedWriter,
 } from '#client';
-import { sleep } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ProduceRecord } from './record.ts';
-
-const topicCheckMs = 20;
 
 /** The partition and offset of a written record. */
 export interface ProducedRecord {
@@ -47,7 +44,7 @@ export class RecordProducer {
    */
   async produce(topic: string, records: readonly ProduceRecord[]): Promise<ProducedRecord[]> {
     if (records.length === 0) return [];
-    const knownTopic = await this.#findTopic(topic);
+    const knownTopic = await lookUpTopic(this.#cluster, topic);
     if (knownTopic === undefined)
       throw new KafkaError(
         'UNKNOWN_TOPIC_OR_PARTITION',
@@ -67,18 +64,6 @@ export class RecordProducer {
     // Wait for the responses of all partitions before throwing an error, so that no record is written after produce() has failed.
     for (const outcome of await Promise.allSettled(writes)) if (outcome.status === 'rejected') throw outcome.reason;
     return produced;
-  }
-
-  /** Returns undefined if the topic does not exist. Waits while the broker does not know all topics yet, because it has just started. */
-  async #findTopic(name: string): Promise<KnownTopic | undefined> {
-    const { clock, retryTimeoutMs } = this.#cluster;
-    const deadline = clock.monotonic() + retryTimeoutMs;
-    for (;;) {
-      const topic = (await readMetadata(this.#cluster, [name])).topics.get(name);
-      if (topic?.partitions.length !== 0) return topic;
-      if (clock.monotonic() >= deadline) throw new KafkaError('LEADER_NOT_AVAILABLE', `topic ${name} has no leaders`);
-      await sleep(clock, topicCheckMs);
-    }
   }
 }
 

@@ -84,6 +84,20 @@ describe('dead-letter topics (KIP-1191)', () => {
     expect((await deadLetters()).map(([value]) => value)).toEqual(['one', 'three']);
   });
 
+  test('dead letters are split into batches that the topic accepts, and a value that is too large is left out', async () => {
+    const values = ['a'.repeat(400), 'b'.repeat(400), 'c'.repeat(900), 'd'];
+    broker.commitMetadata(
+      configRecord(groupType, 'workers', 'errors.deadletterqueue.copy.record.enable', 'true'),
+      configRecord(topicType, 'dlq.orders', 'max.message.bytes', '1000'),
+    );
+    await process(0, accept);
+    await broker.appendCommitted(buildBatch(values));
+
+    await process(2, reject);
+
+    expect((await deadLetters()).map(([value]) => value)).toEqual([values[0], values[1], null, 'd']);
+  });
+
   test.each([
     { reason: 'must start with dlq.', config: configRecord(groupType, 'workers', 'errors.deadletterqueue.topic.name', 'orders') },
     { reason: 'does not exist', config: configRecord(groupType, 'workers', 'errors.deadletterqueue.topic.name', 'dlq.none') },

@@ -1,12 +1,15 @@
+import type { Cluster } from '#client';
+import { createLeaderLink } from '#client/producer/leader-link.ts';
+import { PartitionWriter } from '#client/producer/partition-writer.ts';
+import { isRetriableFailure } from '#client/retry.ts';
 import type { DeadLetters, SharePartitionKey } from '#coordinators';
 import { type EffectiveConfigs, isInternalTopic, type MetadataImage, type TopicImage } from '#metadata';
-import { type Clock, type Logger, NetworkError, type Steps, sleep } from '#platform';
+import { Backoff, backoffs, type Clock, type Logger, type Steps, sleep } from '#platform';
 import {
   asKafkaError,
   batchesIn,
   buildRecordBatch,
   type DecompressionAccount,
-  isRetriable,
   isTooLargeError,
   KafkaError,
   type LogRecord,
@@ -16,16 +19,14 @@ import {
   withMemory,
 } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
-import { produce } from '#protocol/apis/produce.ts';
 import type { Authorizer } from '#security';
 import { findIndirectReader } from './dead-letter-access.ts';
-import type { ShareStateClientOptions } from './share-state-client.ts';
 
 const requestTimeoutMs = 10_000;
 /** Limit for the keys and values of one request, even if max.message.bytes is higher. */
 const maxContentBytes = 16 * 1024 * 1024;
-const minRetryMs = 100;
-const maxRetryMs = 10_000;
+/** How long a batch waits for a leader. After that, the settings and rights of the group are checked again. */
+const retryTimeoutMs = 1_000;
 const maxRecords = 500;
 
 export interface DeadLetterTopicsOptions {
@@ -35,7 +36,8 @@ export interface DeadLetterTopicsOptions {
   readonly configs: EffectiveConfigs;
   readonly image: () => MetadataImage;
   readonly authorizer: Authorizer;
-  readonly send: ShareStateClientOptions['send'];
+  /** The cluster, with the rights of this broker. */
+  readonly client: () => Cluster;
 }
 
 /** Records that a share group could not process, and the partition that contains them. */
@@ -73,55 +75,47 @@ export class DeadLetterTopics {
     const { clock, logger } = this.#options;
     const { groupId, partition } = source.key;
     let pending = source.letters.flatMap(offsetsOf);
-    for (let retryMs = minRetryMs; pending.length > 0 && source.isActive(); ) {
+    const backoff = new Backoff(backoffs.external);
+    while (pending.length > 0 && source.isActive()) {
       try {
         const written = await this.#writeBatch(source, pending.slice(0, maxRecords));
         pending = pending.slice(written);
-        retryMs = minRetryMs;
+        backoff.reset();
       } catch (thrown) {
         const error = asKafkaError(thrown);
         const details = { group: groupId, partition, records: pending.length, error: error.message };
-        if (!(thrown instanceof NetworkError) && !isRetriable(error.errorName)) {
+        // If the source is corrupt, the next leader may have an intact copy.
+        if (!isRetriableFailure(thrown) && error.errorName !== 'CORRUPT_MESSAGE') {
           logger.error(details, 'could not write records of a share group to its dead-letter topic, archiving them');
           return;
         }
-        if (retryMs === minRetryMs) logger.warn(details, 'could not write records of a share group to its dead-letter topic; will retry');
-        await sleep(clock, retryMs);
-        retryMs = Math.min(maxRetryMs, retryMs * 2);
+        if (backoff.failures === 0) logger.warn(details, 'could not write records of a share group to its dead-letter topic; will retry');
+        await sleep(clock, backoff.nextDelayMs());
       }
     }
   }
 
   /** @returns the number of records that were written @throws KafkaError, NetworkError */
   async #writeBatch(source: DeadLetterSource, letters: readonly DeadLetter[]): Promise<number> {
-    const { clock, configs, image, send } = this.#options;
+    const { clock, configs, image, client } = this.#options;
     const { groupId, topicId, partition } = source.key;
     const topic = await this.#findTopic(groupId);
-    const { partition: index, leader } = topic.partitions[partition % topic.partitions.length]!;
-    if (leader === -1) throw new KafkaError('LEADER_NOT_AVAILABLE', `${topic.name}-${index} has no leader`);
     const maxBytes = configs.topicNumber(image(), topic.name, 'max.message.bytes');
     const origin = { groupId, topic: image().topics.byId(topicId)?.name ?? topicId, partition };
     const mayCopy = this.#mayCopy(groupId, origin.topic, topic.name);
     const contents = mayCopy
       ? await readContents(source, letters, Math.min(maxBytes, maxContentBytes), this.#options)
       : { byOffset: new Map(), count: letters.length };
-    const encode = (count: number, hasContents: boolean) =>
-      buildRecordBatch({
-        records: letters
-          .slice(0, count)
-          .map((letter) => toRecord(letter, origin, hasContents ? contents.byOffset.get(letter.offset) : undefined)),
-        timestamp: clock.now(),
-      });
+    const toRecords = (count: number) =>
+      letters.slice(0, count).map((letter) => toRecord(letter, origin, contents.byOffset.get(letter.offset)));
+    const fits = (count: number) => buildRecordBatch({ records: toRecords(count), timestamp: clock.now() }).length <= maxBytes;
     let { count } = contents;
-    let records = encode(count, true);
-    while (records.length > maxBytes && count > 1) records = encode((count = count >> 1), true);
-    if (records.length > maxBytes) records = encode(1, false);
-    const topicData = [{ name: topic.name, topicId: topic.id, partitionData: [{ index, records }] }];
-    const request = { transactionalId: null, acks: -1, timeoutMs: requestTimeoutMs, topicData };
-    const { responses } = await send(produce, request, leader, { timeoutMs: requestTimeoutMs });
-    const result = responses[0]?.partitionResponses[0];
-    if (result?.errorCode !== 'NONE') throw new KafkaError(result?.errorCode ?? 'UNKNOWN_SERVER_ERROR', result?.errorMessage ?? undefined);
-    return count;
+    while (count > 0 && !fits(count)) count >>= 1;
+    const records = count > 0 ? toRecords(count) : [toRecord(letters[0]!, origin, undefined)];
+    // Without a producer id, a retry after an unknown outcome can write a dead letter twice. The next leader of the source could do so, too.
+    const link = createLeaderLink(client(), topic, partition % topic.partitions.length);
+    await new PartitionWriter({ link, retryTimeouts: { leaderMs: retryTimeoutMs, outcomeMs: requestTimeoutMs } }).write(records);
+    return records.length;
   }
 
   /** Whether dead letters get the keys and values of their records. */
@@ -139,7 +133,7 @@ export class DeadLetterTopics {
 
   /** Finds the dead-letter topic of a group, and creates it if that is allowed. @throws KafkaError INVALID_CONFIG */
   async #findTopic(groupId: string): Promise<TopicImage> {
-    const { configs, image, send } = this.#options;
+    const { configs, image, client } = this.#options;
     const name = configs.group(image(), groupId, 'errors.deadletterqueue.topic.name');
     const refuse = (problem: string) =>
       new KafkaError('INVALID_CONFIG', `errors.deadletterqueue.topic.name=${name} of group ${groupId}: ${problem}`);
@@ -160,7 +154,12 @@ export class DeadLetterTopics {
       { name: 'message.timestamp.type', value: 'CreateTime' },
     ];
     const topics = [{ name, numPartitions: -1, replicationFactor: -1, assignments: [], configs: settings }];
-    const response = await send(createTopics, { topics, timeoutMs: requestTimeoutMs }, 'controller', { timeoutMs: requestTimeoutMs });
+    const response = await client().send(
+      'controller',
+      createTopics,
+      { topics, timeoutMs: requestTimeoutMs },
+      { timeoutMs: requestTimeoutMs },
+    );
     const { errorCode = 'UNKNOWN_SERVER_ERROR', errorMessage } = response.topics[0] ?? {};
     if (errorCode !== 'NONE' && errorCode !== 'TOPIC_ALREADY_EXISTS') throw new KafkaError(errorCode, errorMessage ?? undefined);
     const created = image().topics.byName(name);

@@ -11,7 +11,7 @@ import { nextTimeoutMs, ShareStateClient, type ShareStateClientOptions } from '.
 
 export type ShareGroupsOptions = ShareCoordinatorOptions &
   Pick<ShareStateClientOptions, 'send'> &
-  Pick<DeadLetterTopicsOptions, 'authorizer' | 'decompression'> & { readonly groups: GroupService };
+  Pick<DeadLetterTopicsOptions, 'authorizer' | 'client' | 'decompression'> & { readonly groups: GroupService };
 
 /** Serves the partitions and the stored state of share groups on this broker. The group coordinator manages their members. */
 export class ShareGroups {
@@ -74,7 +74,7 @@ export class ShareGroups {
     const leader = topic?.partitions[partition]?.leader ?? -1;
     if (topic === undefined || leader === -1) return undefined;
     const topics = [{ name: topic.name, partitions: [{ partitionIndex: partition, timestamp: -1n }] }];
-    const response = await send(listOffsets, { replicaId: -1, topics }, leader, { timeoutMs: nextTimeoutMs(clock, startedAt) });
+    const response = await send(leader, listOffsets, { replicaId: -1, topics }, { timeoutMs: nextTimeoutMs(clock, startedAt) });
     const found = response.topics[0]?.partitions[0];
     return found?.errorCode === 'NONE' ? found.offset : undefined;
   }

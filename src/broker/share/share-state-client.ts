@@ -1,3 +1,4 @@
+import type { Cluster } from '#client';
 import { fromStored, partitionForKey, type SharePartitionKey, type StoredShareState, toStored } from '#coordinators';
 import type { MetadataImage } from '#metadata';
 import { backoffs, type Clock, NetworkError, retry } from '#platform';
@@ -26,12 +27,7 @@ export interface ShareStateClientOptions {
   readonly clock: Clock;
   readonly image: () => MetadataImage;
   /** Sends a request to a broker, which may be this broker, or to the controller. */
-  readonly send: <A extends Api>(
-    api: A,
-    request: RequestInput<A>,
-    to: number | 'controller',
-    options: { timeoutMs?: number },
-  ) => Promise<ResponseOf<A>>;
+  readonly send: Cluster['send'];
 }
 
 /** Start offset, complete records and epochs of a share partition. */
@@ -124,7 +120,7 @@ export class ShareStateClient {
     return retry(clock, options, async () => {
       try {
         const timeoutMs = nextTimeoutMs(clock, startedAt);
-        const response = (await send(api, request, this.#coordinatorOf(key), { timeoutMs })) as unknown as {
+        const response = (await send(this.#coordinatorOf(key), api, request, { timeoutMs })) as unknown as {
           readonly results: readonly { readonly partitions: readonly PartitionResult[] }[];
         };
         const result = response.results[0]?.partitions[0];

@@ -3,7 +3,6 @@ import { errorSentence, KafkaError } from '#protocol';
 import { type DescribeLogDirsResponse, describeLogDirs } from '#protocol/apis/describe-log-dirs.ts';
 import type { Cluster } from '../cluster.ts';
 import { readMetadata } from '../metadata.ts';
-import { mapConcurrently } from '../retry.ts';
 
 export type LogDirectory = DescribeLogDirsResponse['results'][number];
 
@@ -52,20 +51,24 @@ export async function readPartitionSizes(cluster: Cluster, topics: readonly Topi
   const { brokers } = await readMetadata(cluster, []);
   const sizes = new Map<string, Map<number, bigint>>(topics.map(({ name }) => [name, new Map()]));
   let isDenied = false;
-  await mapConcurrently([...brokers.keys()], maxConcurrentBrokers, async (broker) => {
-    const wanted = topics.filter((topic) => partitionsToRequest(topic, broker).length > 0);
-    try {
-      // A response for thousands of topics would block the event loop.
-      for (let start = 0; start < wanted.length && !isDenied; start += topicsPerRequest) {
-        const batch = wanted.slice(start, start + topicsPerRequest);
-        for (const directory of await describeLogDirectories(cluster, broker, batch)) addSizes(sizes, directory);
-        await cluster.clock.nextTurn();
+  await cluster.clock.scheduler.map(
+    [...brokers.keys()],
+    async (broker) => {
+      const wanted = topics.filter((topic) => partitionsToRequest(topic, broker).length > 0);
+      try {
+        // A response for thousands of topics would block the event loop.
+        for (let start = 0; start < wanted.length && !isDenied; start += topicsPerRequest) {
+          const batch = wanted.slice(start, start + topicsPerRequest);
+          for (const directory of await describeLogDirectories(cluster, broker, batch)) addSizes(sizes, directory);
+          await cluster.clock.nextTurn();
+        }
+      } catch (error) {
+        if (!(error instanceof KafkaError || error instanceof NetworkError)) throw error;
+        if (error instanceof KafkaError && error.errorName === 'CLUSTER_AUTHORIZATION_FAILED') isDenied = true;
       }
-    } catch (error) {
-      if (!(error instanceof KafkaError || error instanceof NetworkError)) throw error;
-      if (error instanceof KafkaError && error.errorName === 'CLUSTER_AUTHORIZATION_FAILED') isDenied = true;
-    }
-  });
+    },
+    { parallel: maxConcurrentBrokers },
+  );
   return isDenied ? undefined : sizes;
 }
 

@@ -1,4 +1,4 @@
-import { NetworkError, securityErrorOf, sleep, type Timer } from '#platform';
+import { backoffMs, backoffs, NetworkError, securityErrorOf, sleep, type Timer } from '#platform';
 import { KafkaError, type LogRecord } from '#protocol';
 import { consumerGroupHeartbeat } from '#protocol/apis/consumer-group-heartbeat.ts';
 import type { Cluster } from '../cluster.ts';
@@ -11,14 +11,13 @@ import { ProblemReporter } from '../problem-reporter.ts';
 import { FetchLoops } from '../reader/fetch-loops.ts';
 import { describeGap, type ReadOutcome } from '../reader/partition-reader.ts';
 import { consumerSettings } from '../reader/topic-reader.ts';
-import { TopicDeletedError } from '../retry.ts';
+import { isRetriableFailure, TopicDeletedError } from '../retry.ts';
 import { type IdPartition, keyOf, Membership } from './membership.ts';
 import { Position } from './position.ts';
 
 const rebalanceTimeoutMs = 60_000;
 const heartbeatTimeoutMs = 5_000;
 const commitIntervalMs = 500;
-const retryBackoffMs = 100;
 /**
  * How long a topic may be missing from the metadata before it is considered deleted. A broker that has just started may not know all topics
  * yet.
@@ -169,9 +168,7 @@ export class GroupConsumer {
       if (result === 'fenced') await this.#handleFencing();
       if (result === 'assigned' && !this.#stopping.signal.aborted) this.#reconcile();
     } catch (error) {
-      const isRetriable = error instanceof NetworkError || (error instanceof KafkaError && error.errorName.startsWith('COORDINATOR'));
-      if (securityErrorOf(error) !== undefined) throw error;
-      if (!isRetriable && !(error instanceof KafkaError && error.errorName === 'BROKER_NOT_AVAILABLE')) throw error;
+      if (!isRetriableFailure(error) || securityErrorOf(error) !== undefined) throw error;
       this.#problems.report(`The coordinator of group ${groupId} does not respond (${error.message})`);
       this.#coordinator = undefined;
       this.#membership.scheduleRetry(clock.monotonic());
@@ -206,7 +203,7 @@ export class GroupConsumer {
     if (toStart.length === 0 || this.#stopping.signal.aborted) return;
     const positions = await this.findStartPositions(toStart);
     if (incarnation !== this.#incarnation || this.#stopping.signal.aborted) return;
-    if (positions === undefined) return void (await sleep(this.#options.cluster.clock, retryBackoffMs));
+    if (positions === undefined) return void (await sleep(this.#options.cluster.clock, backoffMs(backoffs.request)));
     for (const position of positions) this.#positions.set(keyOf(position), position);
     this.#membership.markStarted(toStart);
     this.#readers.add(positions);
@@ -279,7 +276,7 @@ export class GroupConsumer {
     while (this.#membership.epoch > 0) {
       await this.commitProgress(positions);
       if (clock.monotonic() > deadline || !positions.some(({ hasUncommitted }) => hasUncommitted)) return;
-      await sleep(clock, retryBackoffMs);
+      await sleep(clock, backoffMs(backoffs.request));
     }
   }
 

@@ -103,9 +103,9 @@ test('a heartbeat that gets no response is retried with backoff and with all fie
   joinWithPartitions(0);
 
   member.scheduleRetry(1000);
-  expect(member.nextHeartbeatAt).toBe(1100);
+  expect(member.nextHeartbeatAt).toBe(1050);
   member.handleResponse(response({ errorCode: 'NOT_COORDINATOR' }), 2000);
-  expect(member.nextHeartbeatAt).toBe(2200);
+  expect(member.nextHeartbeatAt).toBe(2100);
   for (let i = 0; i < 9; i++) member.scheduleRetry(3000);
   expect(member.nextHeartbeatAt).toBe(4000);
 

@@ -1,5 +1,7 @@
+import { Backoff, backoffs } from '#platform';
 import { type ErrorName, KafkaError } from '#protocol';
 import type { ConsumerGroupHeartbeatRequestInput, ConsumerGroupHeartbeatResponse } from '#protocol/apis/consumer-group-heartbeat.ts';
+import { isRetriableFailure } from '../retry.ts';
 
 /** A partition of a topic, identified by topic id, as in consumer group heartbeats. */
 export interface IdPartition {
@@ -17,20 +19,9 @@ export interface MembershipOptions {
 
 const joinEpoch = 0;
 const leaveEpoch = -1;
-const initialBackoffMs = 100;
-const maxBackoffMs = 1_000;
 
 /** Errors after which the member has lost all its partitions and must rejoin, because the coordinator has removed or fenced it. */
 const rejoinErrors: ReadonlySet<ErrorName> = new Set<ErrorName>(['UNKNOWN_MEMBER_ID', 'FENCED_MEMBER_EPOCH', 'GROUP_ID_NOT_FOUND']);
-/** Errors after which the heartbeat is retried, because the coordinator is unavailable or has moved. */
-const retriableErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
-  'COORDINATOR_LOAD_IN_PROGRESS',
-  'COORDINATOR_NOT_AVAILABLE',
-  'NOT_COORDINATOR',
-  'REQUEST_TIMED_OUT',
-  'NETWORK_EXCEPTION',
-  'BROKER_NOT_AVAILABLE',
-]);
 
 /**
  * Result of a heartbeat. `assigned`: it has a new assignment. `fenced`: it lost all partitions and rejoins. `retry`: the coordinator is
@@ -46,7 +37,7 @@ export class Membership {
   readonly #options: MembershipOptions;
   #epoch = joinEpoch;
   #nextHeartbeatAt = Number.NEGATIVE_INFINITY;
-  #backoffMs = initialBackoffMs;
+  readonly #backoff = new Backoff(backoffs.connection);
   /** True if the next heartbeat must contain all fields, for example the first heartbeat, or a retry after a lost response. */
   #sendAllFields = true;
   /** Partitions that the last heartbeat reported as owned. */
@@ -138,7 +129,7 @@ export class Membership {
     if (errorCode === 'NONE') {
       this.#epoch = memberEpoch;
       this.#sendAllFields = false;
-      this.#backoffMs = initialBackoffMs;
+      this.#backoff.reset();
       // If the owned partitions have changed while the heartbeat was in flight, the next heartbeat is due immediately.
       this.#nextHeartbeatAt =
         excludePartitions(this.#owned, this.#reported).length + excludePartitions(this.#reported, this.#owned).length > 0
@@ -158,7 +149,8 @@ export class Membership {
       this.#nextHeartbeatAt = now;
       return 'fenced';
     }
-    if (!retriableErrors.has(errorCode)) throw new KafkaError(errorCode, errorMessage ?? '');
+    const error = new KafkaError(errorCode, errorMessage ?? '');
+    if (!isRetriableFailure(error)) throw error;
     this.scheduleRetry(now);
     return 'retry';
   }
@@ -166,8 +158,7 @@ export class Membership {
   /** Schedules the retry of a heartbeat that got no response. The coordinator may or may not have received the heartbeat. */
   scheduleRetry(now: number): void {
     this.#sendAllFields = true;
-    this.#nextHeartbeatAt = now + this.#backoffMs;
-    this.#backoffMs = Math.min(maxBackoffMs, this.#backoffMs * 2);
+    this.#nextHeartbeatAt = now + this.#backoff.nextDelayMs();
   }
 }
 

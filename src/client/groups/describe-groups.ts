@@ -1,4 +1,4 @@
-import { decodeMessageAt, type ErrorName, errorSentence, InputMeter, KafkaError, type RequestInput } from '#protocol';
+import { decodeMessageAt, type ErrorName, errorSentence, InputMeter, isRetriable, KafkaError, type RequestInput } from '#protocol';
 import { type ConsumerGroupDescribeResponse, consumerGroupDescribe } from '#protocol/apis/consumer-group-describe.ts';
 import { type DescribeGroupsResponse, describeGroups } from '#protocol/apis/describe-groups.ts';
 import { type ShareGroupDescribeResponse, shareGroupDescribe } from '#protocol/apis/share-group-describe.ts';
@@ -7,7 +7,6 @@ import { consumerProtocolAssignment } from '#protocol/stored/consumer-protocol.t
 import type { Cluster } from '../cluster.ts';
 import { sendToCoordinator } from '../coordinator.ts';
 import type { TopicPartition } from '../metadata.ts';
-import { isRetriable } from '../retry.ts';
 
 export interface GroupMember {
   readonly memberId: string;

@@ -2,7 +2,7 @@ import { errorSentence, KafkaError } from '#protocol';
 import { listGroups } from '#protocol/apis/list-groups.ts';
 import type { Cluster } from '../cluster.ts';
 import { readMetadata } from '../metadata.ts';
-import { isRetriableFailure, mapConcurrently, withRetry } from '../retry.ts';
+import { isRetriableFailure, withRetry } from '../retry.ts';
 import { describeGroupsOf } from './describe-groups.ts';
 
 /** A group without its members. */
@@ -43,11 +43,14 @@ export function listGroupStates(cluster: Cluster): Promise<GroupState[]> {
 /** Like {@link listGroupStates}, but omits the groups of brokers that cannot list them at the moment, and does not retry. */
 export async function listReachableGroups(cluster: Cluster): Promise<GroupState[]> {
   const { brokers } = await readMetadata(cluster, []);
-  const groups = await mapConcurrently([...brokers.keys()], maxConcurrentBrokers, (broker) =>
-    listGroupsOfBroker(cluster, broker).catch((error: unknown) => {
-      if (isRetriableFailure(error)) return [];
-      throw error;
-    }),
+  const groups = await cluster.clock.scheduler.map(
+    [...brokers.keys()],
+    (broker) =>
+      listGroupsOfBroker(cluster, broker).catch((error: unknown) => {
+        if (isRetriableFailure(error)) return [];
+        throw error;
+      }),
+    { parallel: maxConcurrentBrokers },
   );
   return groups.flat();
 }
@@ -55,14 +58,18 @@ export async function listReachableGroups(cluster: Cluster): Promise<GroupState[
 /** Counts the members of some groups. Groups that were deleted, or have moved to another broker, are omitted. */
 export async function countGroupMembers(cluster: Cluster, groups: readonly GroupState[]): Promise<Map<string, number>> {
   const byCoordinator = [...Map.groupBy(groups, ({ coordinator }) => coordinator)];
-  const counts = await mapConcurrently(byCoordinator, maxConcurrentBrokers, async ([broker, listed]) => {
-    try {
-      return [...(await countMembers(cluster, broker, listed))];
-    } catch (error) {
-      if (isRetriableFailure(error)) return [];
-      throw error;
-    }
-  });
+  const counts = await cluster.clock.scheduler.map(
+    byCoordinator,
+    async ([broker, listed]) => {
+      try {
+        return [...(await countMembers(cluster, broker, listed))];
+      } catch (error) {
+        if (isRetriableFailure(error)) return [];
+        throw error;
+      }
+    },
+    { parallel: maxConcurrentBrokers },
+  );
   return new Map(counts.flat());
 }
 
@@ -72,7 +79,7 @@ async function listFromAllBrokers<Group extends GroupState>(
 ): Promise<Group[]> {
   const groups = await withRetry(cluster, 'read', async () => {
     const { brokers } = await readMetadata(cluster, []);
-    return (await mapConcurrently([...brokers.keys()], maxConcurrentBrokers, list)).flat();
+    return (await cluster.clock.scheduler.map([...brokers.keys()], list, { parallel: maxConcurrentBrokers })).flat();
   });
   // While a group's coordinator moves to another broker, both brokers may list the group.
   return [...new Map(groups.map((group) => [group.groupId, group])).values()].sort((a, b) => (a.groupId < b.groupId ? -1 : 1));

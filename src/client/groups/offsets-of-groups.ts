@@ -1,9 +1,9 @@
-import { errorSentence, KafkaError } from '#protocol';
+import { errorSentence, isRetriable, KafkaError } from '#protocol';
 import { type OffsetFetchResponse, offsetFetch } from '#protocol/apis/offset-fetch.ts';
 import type { Cluster } from '../cluster.ts';
 import { findOffsets, latestTimestamp } from '../list-offsets.ts';
 import { nameOf, type TopicPartition } from '../metadata.ts';
-import { isRetriable, isRetriableFailure, mapConcurrently } from '../retry.ts';
+import { isRetriableFailure } from '../retry.ts';
 import { startOffsetsOf } from '../share/share-offsets.ts';
 import type { GroupState } from './list-groups.ts';
 import { readTopicNames } from './offsets.ts';
@@ -42,18 +42,22 @@ async function startOffsetsOfGroups(
   groups: readonly GroupState[],
 ): Promise<(readonly [groupId: string, offsets: readonly CommittedGroupOffset[]])[]> {
   const byCoordinator = [...Map.groupBy(groups, ({ coordinator }) => coordinator)];
-  const found = await mapConcurrently(byCoordinator, maxConcurrentRequests, async ([coordinator, all]) => {
-    try {
-      return await startOffsetsOf(
-        cluster,
-        coordinator,
-        all.map(({ groupId }) => groupId),
-      );
-    } catch (error) {
-      if (isRetriableFailure(error)) return [];
-      throw error;
-    }
-  });
+  const found = await cluster.clock.scheduler.map(
+    byCoordinator,
+    async ([coordinator, all]) => {
+      try {
+        return await startOffsetsOf(
+          cluster,
+          coordinator,
+          all.map(({ groupId }) => groupId),
+        );
+      } catch (error) {
+        if (isRetriableFailure(error)) return [];
+        throw error;
+      }
+    },
+    { parallel: maxConcurrentRequests },
+  );
   return found.flat().map(({ groupId, offsets }) => [groupId, offsets.map((offset) => ({ groupId, ...offset }))]);
 }
 
@@ -67,14 +71,18 @@ async function committedOffsetsOf(
       groupIds: all.slice(index * groupsPerRequest, (index + 1) * groupsPerRequest).map(({ groupId }) => groupId),
     })),
   );
-  const responses = await mapConcurrently(batches, maxConcurrentRequests, async ({ coordinator, groupIds }) => {
-    try {
-      return await fetchOffsets(cluster, coordinator, groupIds);
-    } catch (error) {
-      if (isRetriableFailure(error)) return [];
-      throw error;
-    }
-  });
+  const responses = await cluster.clock.scheduler.map(
+    batches,
+    async ({ coordinator, groupIds }) => {
+      try {
+        return await fetchOffsets(cluster, coordinator, groupIds);
+      } catch (error) {
+        if (isRetriableFailure(error)) return [];
+        throw error;
+      }
+    },
+    { parallel: maxConcurrentRequests },
+  );
   const found = responses.flat();
   const names = await readTopicNames(
     cluster,

@@ -1,4 +1,4 @@
-import { type ErrorName, errorSentence, KafkaError } from '#protocol';
+import { type ErrorName, errorSentence, isRetriable, KafkaError } from '#protocol';
 import { metadata } from '#protocol/apis/metadata.ts';
 import { offsetCommit } from '#protocol/apis/offset-commit.ts';
 import { offsetDelete } from '#protocol/apis/offset-delete.ts';
@@ -6,7 +6,6 @@ import { offsetFetch } from '#protocol/apis/offset-fetch.ts';
 import type { Cluster } from '../cluster.ts';
 import { sendToCoordinator } from '../coordinator.ts';
 import { readMetadata, type TopicPartition } from '../metadata.ts';
-import { isRetriable } from '../retry.ts';
 import { errorOfRetriedRequest } from '../unknown-outcome.ts';
 
 /** Committed offset of a group in one partition: the offset of the next record to consume. */

@@ -1,9 +1,9 @@
-import { type ErrorName, errorSentence, KafkaError } from '#protocol';
+import { type ErrorName, errorSentence, isRetriable, KafkaError } from '#protocol';
 import { describeShareGroupOffsets } from '#protocol/apis/describe-share-group-offsets.ts';
 import { offsetFetch } from '#protocol/apis/offset-fetch.ts';
 import type { Cluster } from '../cluster.ts';
 import type { TopicPartition } from '../metadata.ts';
-import { isRetriable, mapConcurrently, withRetry } from '../retry.ts';
+import { withRetry } from '../retry.ts';
 import { describeGroupsOf } from './describe-groups.ts';
 import { type GroupState, listGroupStates } from './list-groups.ts';
 
@@ -34,23 +34,27 @@ export async function findTopicGroups(
         groups: groups.slice(index * groupsPerRequest, (index + 1) * groupsPerRequest),
       })),
     );
-    const found = await mapConcurrently(batches, maxConcurrentRequests, async ({ coordinator, groups }) => {
-      const [offsets, described] = await Promise.all([
-        readOffsets(cluster, coordinator, groups, topic),
-        describeGroupsOf(
-          cluster,
-          coordinator,
-          groups.filter(({ state }) => state !== 'Empty'),
-        ),
-      ]);
-      const members = new Map(described.map((group) => [group.groupId, group.members]));
-      return groups.flatMap((group): TopicGroup[] => {
-        const committed = offsets.get(group.groupId) ?? [];
-        const current = members.get(group.groupId) ?? [];
-        const isAssigned = current.some(({ partitions }) => partitions?.some((each) => each.topic === topic.name));
-        return committed.length > 0 || isAssigned ? [{ ...group, members: current.length, offsets: committed }] : [];
-      });
-    });
+    const found = await cluster.clock.scheduler.map(
+      batches,
+      async ({ coordinator, groups }) => {
+        const [offsets, described] = await Promise.all([
+          readOffsets(cluster, coordinator, groups, topic),
+          describeGroupsOf(
+            cluster,
+            coordinator,
+            groups.filter(({ state }) => state !== 'Empty'),
+          ),
+        ]);
+        const members = new Map(described.map((group) => [group.groupId, group.members]));
+        return groups.flatMap((group): TopicGroup[] => {
+          const committed = offsets.get(group.groupId) ?? [];
+          const current = members.get(group.groupId) ?? [];
+          const isAssigned = current.some(({ partitions }) => partitions?.some((each) => each.topic === topic.name));
+          return committed.length > 0 || isAssigned ? [{ ...group, members: current.length, offsets: committed }] : [];
+        });
+      },
+      { parallel: maxConcurrentRequests },
+    );
     return found.flat().sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
   });
 }

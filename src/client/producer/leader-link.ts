@@ -1,14 +1,11 @@
-import { type Clock, NetworkError, sleep } from '#platform';
-import { isRetriable, KafkaError } from '#protocol';
+import { backoffMs, backoffs, type Clock, NetworkError, sleep } from '#platform';
+import { KafkaError } from '#protocol';
 import { produce } from '#protocol/apis/produce.ts';
 import type { Cluster } from '../cluster.ts';
 import { findLeader, refreshLeaders } from '../leaders.ts';
 import { type KnownTopic, nameOf } from '../metadata.ts';
 import type { ProducedPartition } from './write-outcome.ts';
 
-/** Backoff before a Produce request is retried. The retry starts earlier if a new leader is elected. */
-const retryBackoffMs = 50;
-const leaderPollMs = 20;
 /** Interval at which a pending request checks for a new leader. It is longer outside a broker, where each check is a Metadata request. */
 const liveLeaderCheckIntervalMs = 100;
 const remoteLeaderCheckIntervalMs = 1_000;
@@ -119,9 +116,9 @@ function noResponseError({ leader }: LeaderAndEpoch, reason: string): NetworkErr
  * @returns false if the next attempt would start after `deadline`
  */
 export async function waitBeforeRetry(link: LeaderTracker, seen: LeaderAndEpoch | KafkaError, deadline: number): Promise<boolean> {
-  const retryAt = link.clock.monotonic() + retryBackoffMs;
+  const retryAt = link.clock.monotonic() + backoffMs(backoffs.request);
   if (retryAt > deadline) return false;
-  while (link.clock.monotonic() < retryAt && !hasNewLeader(link, seen)) await sleep(link.clock, leaderPollMs);
+  while (link.clock.monotonic() < retryAt && !hasNewLeader(link, seen)) await sleep(link.clock, backoffs.failover.maxMs);
   await link.refresh();
   return true;
 }
@@ -151,9 +148,4 @@ export function toKafkaError(thrown: unknown, where: string): KafkaError {
   if (!(thrown instanceof NetworkError)) throw thrown;
   const name = thrown.code === 'ECONNREFUSED' ? 'BROKER_NOT_AVAILABLE' : 'NETWORK_EXCEPTION';
   return new KafkaError(name, `${where}: ${thrown.message}`, { cause: thrown });
-}
-
-/** True if a failed Produce request may succeed when it is sent again, perhaps to another leader. */
-export function isRetriableWrite({ errorName }: KafkaError): boolean {
-  return isRetriable(errorName) || errorName === 'BROKER_NOT_AVAILABLE';
 }

@@ -9,12 +9,12 @@ import {
   type KafkaError,
   type RecordInput,
 } from '#protocol';
+import { isRetriableFailure } from '../retry.ts';
 import { UnknownOutcomeError } from '../unknown-outcome.ts';
 import {
   additionalResponseTimeoutMs,
   awaitLeaderResponse,
   isLeaderKnown,
-  isRetriableWrite,
   type LeaderAndEpoch,
   type LeaderLink,
   waitBeforeRetry,
@@ -165,7 +165,7 @@ export class PartitionWriter {
       const { error } = attempt;
       if (attempt.outcome === 'unknown') unknownError ??= error;
       // Without a sequence number, the leader cannot detect duplicates, so a retry could write the records twice.
-      const isOver = !isRetriableWrite(error) || (unknownError !== undefined && identity === undefined);
+      const isOver = !isRetriableFailure(error) || (unknownError !== undefined && identity === undefined);
       if (!isOver && (await waitBeforeRetry(link, seen, unknownError === undefined ? waitUntil : outcomeDeadline))) continue;
       if (unknownError !== undefined) throw new UnknownOutcomeError(unknownError, 'records');
       if (newIdentity !== undefined && producerErrors.has(error.errorName)) return error;

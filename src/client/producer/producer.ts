@@ -115,8 +115,8 @@ export class Producer {
 }
 
 /** Allocates a producer id for an idempotent producer without transactions. */
-export function newIdentity(cluster: Cluster): Promise<ProducerIdentity> {
-  return withRetry(cluster, 'read', async () => {
+export function newIdentity(cluster: Cluster, retryTimeoutMs = cluster.retryTimeoutMs): Promise<ProducerIdentity> {
+  return withRetry({ clock: cluster.clock, retryTimeoutMs }, 'read', async () => {
     const request = { transactionalId: null, transactionTimeoutMs: 60_000 };
     const { errorCode, producerId, producerEpoch } = await cluster.send('anyone', initProducerId, request);
     if (errorCode !== 'NONE') throw new KafkaError(errorCode, `cannot get a producer id: ${errorSentence(errorCode)}`);

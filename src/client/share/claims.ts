@@ -1,4 +1,4 @@
-import { type Random, sleep } from '#platform';
+import { backoffMs, type Random, sleep } from '#platform';
 import { batchesIn, errorSentence, KafkaError, type LogRecord } from '#protocol';
 import { shareAcknowledge } from '#protocol/apis/share-acknowledge.ts';
 import type { ShareFetchResponse } from '#protocol/apis/share-fetch.ts';
@@ -8,8 +8,8 @@ import { type KnownTopic, partitionOf, readMetadata } from '../metadata.ts';
 import { isRetriableFailure } from '../retry.ts';
 import { type ShareFetchLimits, ShareSession } from './share-session.ts';
 
-const minPauseMs = 50;
-const maxPauseMs = 500;
+/** Pauses between the polls of an empty queue, and after errors. */
+const pauses = { initialMs: 50, maxMs: 500 };
 const maxLostRenewals = 5;
 /** Maximum size of a delivered batch after decompression. Larger batches would need too much memory. */
 const maxBatchBytes = 16 * 1024 * 1024;
@@ -79,7 +79,8 @@ export async function claimRecords(cluster: Cluster, options: ClaimOptions): Pro
   let { topics } = options;
   let sessions = openSessions(cluster, options, topics);
   try {
-    for (let pauseMs = minPauseMs; ; pauseMs = Math.min(maxPauseMs, pauseMs * 2)) {
+    for (let attempts = 0; ; attempts++) {
+      const pauseMs = backoffMs(pauses, attempts);
       let failure: unknown;
       try {
         const found = await claimFrom(sessions, topics, options.limits);
@@ -89,7 +90,7 @@ export async function claimRecords(cluster: Cluster, options: ClaimOptions): Pro
           return found;
         }
       } catch (error) {
-        if (!isRetriableFailure(error) && !isSessionLost(error)) throw error;
+        if (!isRetriableFailure(error)) throw error;
         failure = error;
       }
       const passedMs = clock.monotonic() - startedAt;
@@ -170,10 +171,6 @@ function typesOf(range: ClaimedRange, typeOf: (range: ClaimedRange, offset: bigi
   const types: number[] = [];
   for (let offset = range.firstOffset; offset <= range.lastOffset; offset++) types.push(acknowledgeTypes[typeOf(range, offset)]);
   return types;
-}
-
-function isSessionLost(error: unknown): boolean {
-  return error instanceof KafkaError && error.errorName === 'SHARE_SESSION_NOT_FOUND';
 }
 
 /**

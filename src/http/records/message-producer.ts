@@ -1,17 +1,18 @@
-import type { KnownTopic } from '#client';
 import {
   createLeaderLink,
   estimateRecordSize,
+  isRetriableFailure,
+  type KnownTopic,
+  newIdentity,
   PartitionWriter,
   type ProducerIdentity,
   SharedWriter,
   UnknownOutcomeError,
   type WriteSeries,
 } from '#client';
-import { type Clock, NetworkError, sleep } from '#platform';
-import { isRetriable, KafkaError, type RecordInput } from '#protocol';
-import { initProducerId } from '#protocol/apis/init-producer-id.ts';
-import { HttpProblem, httpProblemOfErrorCode } from '../errors/problem.ts';
+import type { Clock } from '#platform';
+import { KafkaError, type RecordInput } from '#protocol';
+import { HttpProblem, httpProblemOfException } from '../errors/problem.ts';
 import { httpProblemOfPartition } from '../errors/unavailable.ts';
 import type { LiveCaller } from '../security/live-caller.ts';
 import type { RetryTimeouts } from '../server/retry-timeouts.ts';
@@ -20,8 +21,6 @@ import { StickyPartitions } from './sticky-partitions.ts';
 
 /** Maximum total size of messages that wait to be written. If it is exceeded, produce requests get status 503. */
 const maxWaitingBytes = 64 * 1024 * 1024;
-const producerIdRetryIntervalMs = 50;
-const noProducerId: ProducerIdentity = { producerId: -1n, producerEpoch: -1 };
 
 /** Records to write to one partition. */
 export interface PartitionRecords {
@@ -66,9 +65,12 @@ export class MessageProducer {
     this.#clock = clock;
     this.#retryTimeouts = retryTimeouts;
     this.keylessPartitions = new StickyPartitions(broker?.id ?? -1);
-    const newIdentity = (until: number) => this.allocateProducerId(until);
     const newWriter = (topic: KnownTopic, partition: number) =>
-      new PartitionWriter({ link: createLeaderLink(cluster, topic, partition), retryTimeouts, newIdentity });
+      new PartitionWriter({
+        link: createLeaderLink(cluster, topic, partition),
+        retryTimeouts,
+        newIdentity: (until) => this.#allocateProducerId(until),
+      });
     this.#writer = new SharedWriter({ clock, leaderMs: retryTimeouts.leaderMs, newWriter });
   }
 
@@ -132,19 +134,11 @@ export class MessageProducer {
    * Allocates a producer id from the block that the controller assigned to this broker.
    * @throws HttpProblem 503 if there is no controller to assign a new block
    */
-  async allocateProducerId(until: number): Promise<ProducerIdentity> {
-    const request = { transactionalId: null, transactionTimeoutMs: 60_000 };
-    for (;;) {
-      const { errorCode, producerId, producerEpoch } = await this.#view.cluster
-        .send('anyone', initProducerId, request)
-        .catch((error: unknown) => {
-          if (error instanceof NetworkError) return { ...noProducerId, errorCode: 'NETWORK_EXCEPTION' as const };
-          throw error;
-        });
-      if (errorCode === 'NONE') return { producerId, producerEpoch };
-      if (!isRetriable(errorCode)) throw httpProblemOfErrorCode(errorCode, 'read', null);
-      if (this.#clock.monotonic() + producerIdRetryIntervalMs > until) throw noProducerIdError();
-      await sleep(this.#clock, producerIdRetryIntervalMs);
+  async #allocateProducerId(until: number): Promise<ProducerIdentity> {
+    try {
+      return await newIdentity(this.#view.cluster, until - this.#clock.monotonic());
+    } catch (error) {
+      throw isRetriableFailure(error) ? noProducerIdError() : httpProblemOfException(error, 'read', 'the cluster');
     }
   }
 }

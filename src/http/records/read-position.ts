@@ -1,8 +1,7 @@
 import { type LogPosition, nameOf, type PartitionPosition } from '#client';
+import { backoffMs, backoffs } from '#platform';
 import type { EndOffsets } from './end-offsets.ts';
 
-const minBackoffMs = 50;
-const maxBackoffMs = 1_000;
 const maxOffset = 2n ** 63n - 1n;
 
 /** Position of a reader in one partition, and where it gets the next records. */
@@ -20,7 +19,8 @@ export interface ReadPosition extends LogPosition {
   source: 'log' | 'end' | 'tail';
   /** The last error, if the partition is unavailable. */
   failure: Error | undefined;
-  backoffMs: number;
+  /** Number of errors in a row. */
+  failures: number;
   /** Monotonic time of the next fetch after an error. */
   retryAt: number;
 }
@@ -46,7 +46,7 @@ export function createPosition(
     isPreferred: partition === preferredPartition,
     source: 'log',
     failure: undefined,
-    backoffMs: minBackoffMs,
+    failures: 0,
     retryAt: 0,
   };
 }
@@ -60,12 +60,11 @@ export function findPosition(positions: readonly ReadPosition[], partition: numb
 /** Fetches the partition again later. The time doubles with each error. */
 export function postpone(position: ReadPosition, error: Error, now: number): void {
   position.failure = error;
-  position.retryAt = now + position.backoffMs;
-  position.backoffMs = Math.min(position.backoffMs * 2, maxBackoffMs);
+  position.retryAt = now + backoffMs(backoffs.connection, position.failures++);
 }
 
 export function markAsAvailable(position: ReadPosition, now: number): void {
   position.failure = undefined;
-  position.backoffMs = minBackoffMs;
+  position.failures = 0;
   position.retryAt = now;
 }

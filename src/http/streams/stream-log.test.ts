@@ -26,7 +26,7 @@ class FakeTopic {
   async append(records: readonly RecordInput[]): Promise<number> {
     const outcome = this.outcomes.shift() ?? 'written';
     const offset = outcome === 'lost request' ? -1 : this.write(records);
-    if (outcome !== 'written') throw new NetworkError('ECONNRESET', 'the connection was lost');
+    if (outcome !== 'written') throw new UnknownOutcomeError(new NetworkError('ECONNRESET', 'the connection was lost'), 'records');
     return offset;
   }
 

@@ -1,5 +1,5 @@
-import { isRetriableWrite, UnknownOutcomeError } from '#client';
-import { type Clock, NetworkError, SystemRandom, sleep } from '#platform';
+import { UnknownOutcomeError } from '#client';
+import { backoffMs, backoffs, type Clock, SystemRandom, sleep } from '#platform';
 import { KafkaError, type RecordBatch } from '#protocol';
 import { HttpProblem } from '../errors/problem.ts';
 import type { RetryTimeouts } from '../server/retry-timeouts.ts';
@@ -8,7 +8,6 @@ import type { AppendGroup, SharedStreams } from './shared-streams.ts';
 import { decodeStreamBatch, encodeStreamBatch, type InheritedMessages, type StreamBatch, type StreamState } from './state.ts';
 import type { StreamTopic } from './stream-topic.ts';
 
-const retryBackoffMs = 20;
 const [minWaitMs, maxWaitMs] = [100, 5_000];
 /** Maximum pause of a server after it appended first, so that other servers can append. */
 const maxYieldMs = 50;
@@ -111,14 +110,15 @@ export class StreamLog {
     const writer = `${shared.id}.${appendCount++}`;
     const deadline = clock.monotonic() + retryTimeouts.outcomeMs;
     let attempt: { readonly at: number; readonly outcomes: readonly Outcome[] } | undefined;
-    let failure: Error | undefined;
+    /** Set while an attempt may or may not be in the stream. */
+    let failure: UnknownOutcomeError | undefined;
     let hasYielded = false;
     /** Converts errors of a read after a failed attempt, because they do not show whether the attempt has succeeded. */
     const readAfterAttempt = async <T>(reading: Promise<T>): Promise<T> => {
       try {
         return await reading;
       } catch (error) {
-        throw failure === undefined || error instanceof HttpProblem ? error : new UnknownOutcomeError(failure, 'records');
+        throw failure === undefined || error instanceof HttpProblem ? error : failure;
       }
     };
     for (;;) {
@@ -139,14 +139,16 @@ export class StreamLog {
       attempt = { at: tail.end, outcomes };
       try {
         const records = encodeStreamBatch({ at: tail.end, writer, writtenAt: clock.now(), ...append });
-        if ((await this.topic.append(records)) === tail.end) return outcomes;
+        const outcomeMs = deadline - clock.monotonic();
+        if ((await this.topic.append(records, { leaderMs: Math.min(outcomeMs, retryTimeouts.leaderMs), outcomeMs })) === tail.end)
+          return outcomes;
       } catch (thrown) {
-        if (!mayRetry(thrown)) throw failure === undefined ? thrown : new UnknownOutcomeError(failure, 'records');
+        if (!(thrown instanceof UnknownOutcomeError)) throw failure ?? thrown;
         failure ??= thrown;
-        await sleep(clock, retryBackoffMs);
+        await sleep(clock, backoffMs(backoffs.failover));
       }
       if (clock.monotonic() < deadline) continue;
-      throw failure === undefined ? tooManyWritersError() : new UnknownOutcomeError(failure, 'records');
+      throw failure ?? tooManyWritersError();
     }
   }
 
@@ -262,10 +264,6 @@ async function* readBatches(topic: StreamTopic, from: number, until: number, ski
 
 function deletedMessagesError(): HttpProblem {
   return new HttpProblem(410, 'OFFSET_OUT_OF_RANGE', 'The messages at this offset were deleted. Use offset=-1 to read the remaining ones');
-}
-
-function mayRetry(thrown: unknown): thrown is Error {
-  return thrown instanceof NetworkError || (thrown instanceof KafkaError && isRetriableWrite(thrown));
 }
 
 function tooManyWritersError(): HttpProblem {

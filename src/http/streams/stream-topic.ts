@@ -1,29 +1,28 @@
 import {
   alterSettings,
   type Cluster,
+  createLeaderLink,
   describeSettings,
   earliestTimestamp,
   type KnownPartition,
   type KnownTopic,
   latestTimestamp,
+  lookUpTopic,
+  PartitionWriter,
   type ReadSettings,
-  readMetadata,
   readPartition,
   storedBatchesOf,
   withRetry,
 } from '#client';
-import { sleep } from '#platform';
-import { buildRecordBatch, type ErrorName, errorSentence, KafkaError, type RecordBatch, type RecordInput } from '#protocol';
+import { type ErrorName, errorSentence, KafkaError, type RecordBatch, type RecordInput } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { deleteTopics } from '#protocol/apis/delete-topics.ts';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
-import { produce } from '#protocol/apis/produce.ts';
 import { HttpProblem } from '../errors/problem.ts';
+import type { RetryTimeouts } from '../server/retry-timeouts.ts';
 
 /** Maximum size of a Fetch response. If the first batch is larger, it is still returned (KIP-74). */
 const fetchBytes = 1024 * 1024;
-const responseGraceMs = 5_000;
-const metadataPollMs = 20;
 
 /** Configs of the topic. They disable retention, because a stream is kept until it is deleted or expires. */
 const configs = [
@@ -39,27 +38,21 @@ const configs = [
  */
 const deletionMark = { name: 'delete.retention.ms', value: '410' };
 
-/** The topic of a stream, with one partition. Sends Kafka requests to the leader, and retries reads after the leader has moved. */
+/** The topic of a stream, with one partition. Sends Kafka requests to the leader, and retries them after the leader has moved. */
 export class StreamTopic {
   readonly name: string;
   readonly id: string;
   readonly #cluster: Cluster;
-  #leader: KnownPartition | undefined;
 
-  constructor(cluster: Cluster, { name, id, partitions }: KnownTopic) {
+  constructor(cluster: Cluster, { name, id }: KnownTopic) {
     this.name = name;
     this.id = id;
     this.#cluster = cluster;
-    this.#leader = partitions[0];
   }
 
-  static find(cluster: Cluster, name: string): Promise<StreamTopic | undefined> {
-    return withRetry(cluster, 'read', async () => {
-      const topic = (await readMetadata(cluster, [name])).topics.get(name);
-      // A broker that does not know yet whether the topic exists returns no partitions.
-      if (topic?.partitions.length === 0) throw new KafkaError('LEADER_NOT_AVAILABLE', `topic ${name} has no leader`);
-      return topic && new StreamTopic(cluster, topic);
-    });
+  static async find(cluster: Cluster, name: string): Promise<StreamTopic | undefined> {
+    const topic = await lookUpTopic(cluster, name);
+    return topic && new StreamTopic(cluster, topic);
   }
 
   /** Creates the topic, and waits until the brokers know it. Does nothing if the topic exists. */
@@ -69,14 +62,11 @@ export class StreamTopic {
     const { errorCode, errorMessage } = response.topics[0]!;
     if (errorCode !== 'NONE' && errorCode !== 'TOPIC_ALREADY_EXISTS')
       throw new KafkaError(errorCode, errorMessage || `could not create topic ${name}: ${errorSentence(errorCode)}`);
-    const deadline = cluster.clock.monotonic() + cluster.retryTimeoutMs;
-    for (;;) {
+    return withRetry(cluster, 'read', async () => {
       const created = await StreamTopic.find(cluster, name);
-      if (created !== undefined) return created;
-      if (cluster.clock.monotonic() > deadline)
-        throw new KafkaError('LEADER_NOT_AVAILABLE', `topic ${name} was created, but has no leader yet`);
-      await sleep(cluster.clock, metadataPollMs);
-    }
+      if (created === undefined) throw new KafkaError('LEADER_NOT_AVAILABLE', `topic ${name} was created, but has no leader yet`);
+      return created;
+    });
   }
 
   /** Deletes this topic, but never a newer topic with the same name. */
@@ -140,47 +130,25 @@ export class StreamTopic {
   }
 
   /**
-   * Appends one batch, without retries.
+   * Appends one batch. It needs no producer id, because a batch belongs to the stream only at the offset for which it was written.
    * @returns the offset of the first record
-   * @throws KafkaError or NetworkError; the batch may have been appended anyway
+   * @throws UnknownOutcomeError if the batch may be in the log; any other error if it is not
    */
-  async append(records: readonly RecordInput[]): Promise<number> {
-    try {
-      const { leader } = await this.#currentLeader();
-      const partitionData = [{ index: 0, records: buildRecordBatch({ records }) }];
-      const timeoutMs = this.#cluster.retryTimeoutMs;
-      const topicData = [{ name: this.name, topicId: this.id, partitionData }];
-      const request = { transactionalId: null, acks: -1, timeoutMs, topicData };
-      const response = await this.#cluster.send(leader, produce, request, { timeoutMs: timeoutMs + responseGraceMs });
-      const { errorCode, errorMessage, baseOffset } = response.responses[0]!.partitionResponses[0]!;
-      if (errorCode !== 'NONE') throw errorMessage ? new KafkaError(errorCode, errorMessage) : this.#error(errorCode);
-      return Number(baseOffset);
-    } catch (error) {
-      this.#leader = undefined;
-      throw error;
-    }
+  async append(records: readonly RecordInput[], retryTimeouts: RetryTimeouts): Promise<number> {
+    return Number(await new PartitionWriter({ link: createLeaderLink(this.#cluster, this, 0), retryTimeouts }).write(records));
   }
 
+  /** Sends a request to the leader. Each retry looks up the leader again. */
   #send<T>(send: (partition: KnownPartition) => Promise<T>): Promise<T> {
-    return withRetry(this.#cluster, 'read', async () => {
-      try {
-        return await send(await this.#currentLeader());
-      } catch (error) {
-        this.#leader = undefined;
-        throw error;
-      }
+    const cluster = this.#cluster;
+    let attempts = 0;
+    return withRetry(cluster, 'read', async () => {
+      if (attempts++ > 0 || cluster.metadata.topics.byId(this.id) === undefined) await cluster.refresh([this.name]);
+      const partition = cluster.metadata.topics.byId(this.id)?.partitions[0];
+      if (partition === undefined) throw new HttpProblem(404, 'UNKNOWN_TOPIC_OR_PARTITION', 'The stream was deleted during the request');
+      if (partition.leader < 0) throw new KafkaError('LEADER_NOT_AVAILABLE', `topic ${this.name} has no leader`);
+      return send(partition);
     });
-  }
-
-  async #currentLeader(): Promise<KnownPartition> {
-    if (this.#leader === undefined || this.#leader.leader < 0) {
-      const topic = (await readMetadata(this.#cluster, [this.name])).topics.get(this.name);
-      if (topic?.id !== this.id) throw new HttpProblem(404, 'UNKNOWN_TOPIC_OR_PARTITION', 'The stream was deleted during the request');
-      this.#leader = topic.partitions[0];
-    }
-    if (this.#leader === undefined || this.#leader.leader < 0)
-      throw new KafkaError('LEADER_NOT_AVAILABLE', `topic ${this.name} has no leader`);
-    return this.#leader;
   }
 
   #error(errorCode: ErrorName): KafkaError {

@@ -4,7 +4,7 @@
  * in the table. `--kafka` runs the same steps against Apache Kafka, which shows whether the client or our broker is wrong.
  */
 import { parseArgs } from 'node:util';
-import { mapConcurrently } from '#client/retry.ts';
+import { NodeClock } from '#platform';
 import { KafkaProcesses } from '../../../support/kafka-processes.ts';
 import { LoadClients } from '../../../support/load/clients.ts';
 import { startClusterUnderTest } from '../cluster-under-test.ts';
@@ -51,8 +51,11 @@ async function attempt<T>(candidate: Candidate, step: string, act: () => Promise
 }
 
 async function runSteps(steps: Steps, programs: ReadonlyMap<Candidate, Program>): Promise<void> {
+  const { scheduler } = new NodeClock();
+  const forEachProgram = (run: (candidate: Candidate, program: Program) => Promise<void>) =>
+    scheduler.forEach(programs, (entry) => run(...entry), { parallel: concurrentPrograms });
   const groupLines: string[] = [];
-  await mapConcurrently([...programs], concurrentPrograms, async ([candidate, program]) => {
+  await forEachProgram(async (candidate, program) => {
     const { client, version } = candidate;
     const topic = await attempt(candidate, 'produce', () => steps.produce(program));
     if (topic === undefined) return;
@@ -63,7 +66,7 @@ async function runSteps(steps: Steps, programs: ReadonlyMap<Candidate, Program>)
       await attempt(candidate, `share (${acknowledgeWith})`, () => steps.share(program, acknowledgeWith));
   });
   const expected = await steps.prepareGroups(groupLines);
-  await mapConcurrently([...programs], concurrentPrograms, async ([candidate, program]) => {
+  await forEachProgram(async (candidate, program) => {
     const { client, version } = candidate;
     if (!isIn(version, client.cannotListGroups))
       await attempt(candidate, 'list groups', () => steps.groups(program, expected, !isIn(version, client.omitsShareGroups)));
@@ -78,10 +81,12 @@ console.log(`Installing ${candidates.length} client versions. The first time tak
 const programs = new Map<Candidate, Program>();
 // Each package manager installs one version at a time, because the versions share its cache.
 const byRegistry = Map.groupBy(candidates, ({ client }) => client.source.registry);
-await mapConcurrently([...byRegistry.values()], byRegistry.size, async (ofRegistry) => {
-  for (const candidate of ofRegistry)
-    await attempt(candidate, 'install', async () => programs.set(candidate, await install(candidate.client, candidate.version)));
-});
+await Promise.all(
+  Array.from(byRegistry.values(), async (ofRegistry) => {
+    for (const candidate of ofRegistry)
+      await attempt(candidate, 'install', async () => programs.set(candidate, await install(candidate.client, candidate.version)));
+  }),
+);
 console.log(`Installed ${programs.size} after ${Math.round(performance.now() / 1000)} s.`);
 
 {

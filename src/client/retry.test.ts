@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import { NetworkError, NodeClock } from '#platform';
+import { KafkaError } from '#protocol';
+import { isRetriableFailure, TopicDeletedError, withRetry } from './retry.ts';
+import { UnknownOutcomeError } from './unknown-outcome.ts';
+
+const refused = new NetworkError('ECONNREFUSED', 'the connection was refused');
+const reset = new NetworkError('ECONNRESET', 'the connection was lost');
+const notFound = new KafkaError('GROUP_ID_NOT_FOUND');
+
+/** Retries a request that fails with these errors, one after another. @returns the error that the caller gets */
+function errorAfter(effect: 'read' | 'write', errors: Error[], retryTimeoutMs = 10_000): Promise<unknown> {
+  return withRetry({ clock: new NodeClock(), retryTimeoutMs }, effect, () => Promise.reject(errors.shift())).catch((error) => error);
+}
+
+test.each([
+  { error: reset, expected: true },
+  { error: new KafkaError('NOT_ENOUGH_REPLICAS'), expected: true },
+  { error: new KafkaError('BROKER_NOT_AVAILABLE'), expected: true },
+  { error: new KafkaError('CORRUPT_MESSAGE'), expected: false },
+  { error: new TopicDeletedError('topic orders was deleted'), expected: false },
+  { error: notFound, expected: false },
+  { error: new TypeError('a bug'), expected: false },
+])('the error $error.message is retriable: $expected', ({ error, expected }) => {
+  expect(isRetriableFailure(error)).toBe(expected);
+});
+
+test('after a write without a response, the error of a later attempt is an unknown outcome', async () => {
+  expect(await errorAfter('write', [reset, notFound])).toBeInstanceOf(UnknownOutcomeError);
+});
+
+test('after a refused connection, or after a read, the caller gets the error of the last attempt', async () => {
+  expect(await errorAfter('write', [refused, notFound])).toBe(notFound);
+  expect(await errorAfter('read', [reset, notFound])).toBe(notFound);
+});
+
+test('a read that loses its connection until the timeout fails with NETWORK_EXCEPTION', async () => {
+  expect(await errorAfter('read', [reset], 0)).toMatchObject({ errorName: 'NETWORK_EXCEPTION' });
+});
