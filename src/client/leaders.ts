@@ -1,4 +1,4 @@
-import { backoffMs, backoffs, NetworkError, sleep } from '#platform';
+import { backoffMs, backoffs, ignoreError, NetworkError, sleep } from '#platform';
 import { asKafkaError, type ErrorName, KafkaError } from '#protocol';
 import type { Cluster } from './cluster.ts';
 import { type KnownPartition, type KnownTopic, nameOf, readMetadata, type TopicPartition } from './metadata.ts';
@@ -54,7 +54,7 @@ export function lookUpTopic(cluster: Cluster, name: string): Promise<KnownTopic 
 
 /** Refreshes the leaders of topics. After a failure, the known leaders stay. If they are outdated, the next request to them fails. */
 export async function refreshLeaders(cluster: Cluster, topics: readonly string[]): Promise<void> {
-  if (!cluster.hasLiveMetadata) await cluster.refresh(topics).catch(() => {});
+  if (!cluster.hasLiveMetadata) await cluster.refresh(topics).catch(ignoreError);
 }
 
 /**

@@ -1,4 +1,4 @@
-import { backoffMs, backoffs, NetworkError, securityErrorOf, sleep, type Timer } from '#platform';
+import { backoffMs, backoffs, ignoreError, NetworkError, securityErrorOf, sleep, type Timer } from '#platform';
 import { KafkaError, type LogRecord } from '#protocol';
 import { consumerGroupHeartbeat } from '#protocol/apis/consumer-group-heartbeat.ts';
 import type { Cluster } from '../cluster.ts';
@@ -107,7 +107,7 @@ export class GroupConsumer {
     this.#wakeUp?.();
     const positions = [...this.#positions.values()];
     await Promise.all(positions.map((position) => position.stop()));
-    await this.#heartbeatLoop.catch(() => {});
+    await this.#heartbeatLoop.catch(ignoreError);
     await this.commitWithRetry(positions);
     if (!this.#hasSentHeartbeat) return;
     const { cluster, groupId } = this.#options;

@@ -1,3 +1,4 @@
+import { ignoreError } from '#platform';
 import type { LogRecord } from '#protocol';
 import type { TopicPartition } from '../metadata.ts';
 import type { LogPosition } from '../reader/partition-reader.ts';
@@ -41,6 +42,6 @@ export class Position implements LogPosition {
   /** Stops processing records of this partition. Resolves when the current record is processed. */
   async stop(): Promise<void> {
     this.isStopped = true;
-    await this.#delivery.catch(() => {});
+    await this.#delivery.catch(ignoreError);
   }
 }

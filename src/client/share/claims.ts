@@ -1,4 +1,4 @@
-import { backoffMs, type Random, sleep } from '#platform';
+import { backoffMs, ignoreError, type Random, sleep } from '#platform';
 import { batchesIn, errorSentence, KafkaError, type LogRecord } from '#protocol';
 import { shareAcknowledge } from '#protocol/apis/share-acknowledge.ts';
 import type { ShareFetchResponse } from '#protocol/apis/share-fetch.ts';
@@ -160,7 +160,7 @@ export async function acknowledgeClaim(
 /** Whether another broker leads the partitions of a claim. The locks have then ended. */
 async function hasMoved(cluster: Cluster, { leader, ranges }: Claim): Promise<boolean> {
   const names = new Set(ranges.map(({ topic }) => topic));
-  const found = await readMetadata(cluster, names).catch(() => undefined);
+  const found = await readMetadata(cluster, names).catch(ignoreError);
   return ranges.some(({ topic, partition }) => {
     const current = partitionOf(found?.topics.get(topic), partition)?.leader ?? -1;
     return current !== -1 && current !== leader;

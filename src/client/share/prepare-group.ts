@@ -1,11 +1,10 @@
-import { sleep } from '#platform';
+import { Backoff, backoffs, sleep } from '#platform';
 import { errorSentence, KafkaError } from '#protocol';
 import { shareGroupHeartbeat } from '#protocol/apis/share-group-heartbeat.ts';
 import type { Cluster } from '../cluster.ts';
 import { sendToCoordinator } from '../coordinator.ts';
 
 const maxWaitMs = 5_000;
-const pauseMs = 100;
 const leaveEpoch = -1;
 
 /**
@@ -26,9 +25,10 @@ export async function prepareShareGroup(cluster: Cluster, groupId: string, membe
     return response;
   };
   const deadline = cluster.clock.monotonic() + maxWaitMs;
+  const backoff = new Backoff(backoffs.request);
   let member = await heartbeat(0);
   while (!member.assignment?.topicPartitions.length && cluster.clock.monotonic() < deadline) {
-    await sleep(cluster.clock, pauseMs);
+    await sleep(cluster.clock, backoff.nextDelayMs());
     member = await heartbeat(member.memberEpoch);
   }
   await heartbeat(leaveEpoch);

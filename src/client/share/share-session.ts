@@ -1,3 +1,4 @@
+import { ignoreError } from '#platform';
 import { errorSentence, KafkaError } from '#protocol';
 import { type ShareFetchResponse, shareFetch } from '#protocol/apis/share-fetch.ts';
 import type { Cluster } from '../cluster.ts';
@@ -62,6 +63,6 @@ export class ShareSession {
     if (this.epoch === 0) return;
     const request = { ...this.#member, shareSessionEpoch: -1, maxWaitMs: 0, minBytes: 1, maxRecords: 0, batchSize: 0 };
     // After an error, the locks time out.
-    await this.#cluster.send(this.leader, shareFetch, { ...request, topics: [], forgottenTopicsData: [] }).catch(() => {});
+    await this.#cluster.send(this.leader, shareFetch, { ...request, topics: [], forgottenTopicsData: [] }).catch(ignoreError);
   }
 }

@@ -1,7 +1,6 @@
-import { type Clock, type Logger, sleep, type Timer } from '#platform';
+import { backoffs, type Clock, InFlight, type Logger, resultWithin, sleep, type Timer } from '#platform';
 
 const checkIntervalMs = 5_000;
-const retryIntervalMs = 100;
 
 export interface ClusterProbeOptions {
   readonly clock: Clock;
@@ -14,8 +13,8 @@ export interface ClusterProbeOptions {
 export class ClusterProbe {
   readonly #options: ClusterProbeOptions;
   readonly #timer: Timer;
+  readonly #checks = new InFlight<void>();
   #failure: string | undefined = 'The gateway is connecting to the cluster.';
-  #checking: Promise<void> | undefined;
   #wasLogged = false;
 
   constructor(options: ClusterProbeOptions) {
@@ -34,16 +33,15 @@ export class ClusterProbe {
     while (this.#failure !== undefined) {
       const leftMs = deadline - clock.monotonic();
       if (leftMs <= 0) return false;
-      await Promise.race([this.check(), sleep(clock, leftMs)]);
-      if (this.#failure !== undefined) await sleep(clock, Math.min(retryIntervalMs, leftMs));
+      await resultWithin(clock, leftMs, this.check());
+      if (this.#failure !== undefined) await sleep(clock, Math.min(backoffs.request.maxMs, leftMs));
     }
     return true;
   }
 
   /** Checks the cluster now. Never rejects. */
   check(): Promise<void> {
-    this.#checking ??= this.#check().finally(() => (this.#checking = undefined));
-    return this.#checking;
+    return this.#checks.join(() => this.#check());
   }
 
   close(): void {

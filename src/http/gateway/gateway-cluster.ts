@@ -1,12 +1,11 @@
-import { type Recipient, RemoteCluster, type RemoteClusterOptions, type SendOptions } from '#client';
-import { NetworkError, securityErrorOf, sleep } from '#platform';
+import { type Recipient, RemoteCluster, type RemoteClusterOptions, refreshLeaders, type SendOptions } from '#client';
+import { backoffs, NetworkError, securityErrorOf, sleep } from '#platform';
 import { type Api, type ErrorName, KafkaError, type RequestInput, type ResponseOf } from '#protocol';
 import { type MetadataRequestInput, type MetadataResponse, metadata } from '#protocol/apis/metadata.ts';
 import { findTopicChanges, untilKnownToBrokers } from './topic-changes.ts';
 
 /** How long a client waits for a topic that is created automatically. */
 const newTopicTimeoutMs = 2_000;
-const newTopicPollMs = 20;
 const newTopicErrors: ReadonlySet<ErrorName> = new Set<ErrorName>(['LEADER_NOT_AVAILABLE', 'UNKNOWN_TOPIC_OR_PARTITION']);
 
 export interface GatewayClusterOptions extends RemoteClusterOptions {
@@ -56,7 +55,7 @@ export class GatewayCluster extends RemoteCluster {
     const deadline = clock.monotonic() + newTopicTimeoutMs;
     let latest = response;
     while (latest.topics.some(({ errorCode }) => newTopicErrors.has(errorCode)) && clock.monotonic() < deadline) {
-      await sleep(clock, newTopicPollMs);
+      await sleep(clock, backoffs.failover.maxMs);
       latest = await this.send('anyone', metadata, { topics, allowAutoTopicCreation: false });
     }
     return latest;
@@ -91,10 +90,10 @@ export class GatewayCluster extends RemoteCluster {
   async #awaitTopicChanges(api: Api, request: unknown, response: unknown): Promise<void> {
     const changes = findTopicChanges(api, request, response);
     if (changes.size === 0) return;
-    await this.refresh([...changes.keys()]).catch(() => {});
+    await refreshLeaders(this, [...changes.keys()]);
     const brokers = this.metadata.brokers.all().map(({ id }) => id);
     await untilKnownToBrokers(this, brokers, changes);
-    await this.refresh([...changes.keys()]).catch(() => {});
+    await refreshLeaders(this, [...changes.keys()]);
   }
 }
 

@@ -1,12 +1,11 @@
 import type { Cluster } from '#client';
-import { NetworkError, sleep } from '#platform';
+import { backoffs, NetworkError, sleep } from '#platform';
 import { type Api, KafkaError } from '#protocol';
 import { type CreatePartitionsRequest, type CreatePartitionsResponse, createPartitions } from '#protocol/apis/create-partitions.ts';
 import { type CreateTopicsRequest, type CreateTopicsResponse, createTopics } from '#protocol/apis/create-topics.ts';
 import { type DeleteTopicsResponse, deleteTopics } from '#protocol/apis/delete-topics.ts';
 import { type MetadataResponse, metadata } from '#protocol/apis/metadata.ts';
 
-const pollIntervalMs = 20;
 const maxWaitMs = 10_000;
 
 type TopicRow = MetadataResponse['topics'][number];
@@ -51,7 +50,7 @@ export async function untilKnownToBrokers(cluster: Cluster, brokers: readonly nu
       for (;;) {
         const leftMs = deadline - clock.monotonic();
         if (leftMs <= 0 || (await isKnownTo(broker, leftMs))) return;
-        await sleep(clock, pollIntervalMs);
+        await sleep(clock, backoffs.failover.maxMs);
       }
     }),
   );

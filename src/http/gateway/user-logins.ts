@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { RemoteCluster } from '#client';
-import { type Address, type Clock, NetworkError, type Random, securityErrorOf, type Timer } from '#platform';
+import { type Address, type Clock, NetworkError, type Random, resultWithin, securityErrorOf, type Timer } from '#platform';
 import { KafkaError } from '#protocol';
 import { type ClientLogins, LoginLimiter, LoginSlots, networkOf, oauthClient, plainClient, scramClient } from '#security';
 import type { CallerIdentity } from '#transport';
@@ -163,13 +163,7 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
   async #confirm(session: Session): Promise<void> {
     const { clock } = this.#options;
     if (clock.monotonic() - session.verifiedAt >= verificationIntervalMs && this.#whyInvalid(session) === undefined)
-      session.verification = new Promise<void>((resolve) => {
-        const timer = clock.after(maxVerificationWaitMs, resolve);
-        void this.#verifyAgain(session).then(() => {
-          timer.cancel();
-          resolve();
-        });
-      });
+      session.verification = resultWithin(clock, maxVerificationWaitMs, this.#verifyAgain(session));
     await session.verification;
     const reason = this.#whyInvalid(session);
     if (reason !== undefined) throw new KafkaError('SASL_AUTHENTICATION_FAILED', reason);

@@ -24,8 +24,6 @@ import { decodeClaim, encodeClaim } from './claim-token.ts';
 const defaultRecords = 100;
 const maxFetchBytes = 1024 * 1024;
 const maxWaitMs = 60_000;
-/** How long to assume that the offsets of a group still exist. */
-const preparedMs = 60_000;
 
 /** A claim that has expired. With it, the example commands return an error that says what to do. */
 const exampleClaim = 'WyJtIiwxLDEsW11d';
@@ -33,8 +31,6 @@ const claimText = text('data', { description: 'Token that identifies the locked 
 const lockMs = Type.Integer({ description: 'How long the records are locked, in milliseconds' });
 
 const random = new SystemRandom();
-/** When the offsets of share groups were last created, by group and topics, for each server. */
-const prepared = new WeakMap<object, Map<string, number>>();
 
 export const claimRoutes: readonly Route[] = [
   rawRoute({
@@ -83,7 +79,8 @@ export const claimRoutes: readonly Route[] = [
       const groupId = (params as { group: string }).group;
       const claimed = await asRepeatable(async () => {
         const topics = await findTopics(names, context);
-        await prepareOnce(groupId, topics, context);
+        const topicNames = topics.map(({ name }) => name);
+        await prepareShareGroup(cluster, groupId, random.uuid(), topicNames);
         return claimRecords(cluster, {
           groupId,
           memberId: random.uuid(),
@@ -165,22 +162,6 @@ async function findTopics(names: readonly string[], { cluster }: RouteContext): 
   const { topics } = await readMetadata(cluster, names);
   for (const name of names) if (!topics.has(name)) throw new HttpProblem(404, 'UNKNOWN_TOPIC_OR_PARTITION', `Topic ${name} does not exist`);
   return [...topics.values()];
-}
-
-/** Creates the offsets of a share group, unless this was done in the last minute. */
-async function prepareOnce(groupId: string, topics: readonly KnownTopic[], { cluster, clock }: RouteContext): Promise<void> {
-  let times = prepared.get(cluster);
-  if (times === undefined) prepared.set(cluster, (times = new Map()));
-  const now = clock.monotonic();
-  for (const [key, time] of times) {
-    if (now - time < preparedMs) break;
-    times.delete(key);
-  }
-  const key = JSON.stringify([groupId, topics.map(({ id, partitions }) => [id, partitions.length])]);
-  if (times.has(key)) return;
-  const names = topics.map(({ name }) => name);
-  await prepareShareGroup(cluster, groupId, random.uuid(), names);
-  times.set(key, now);
 }
 
 /**

@@ -1,6 +1,6 @@
 import Type from 'typebox';
 import { refreshLeaders } from '#client';
-import { sleep } from '#platform';
+import { backoffMs, backoffs, ignoreError, sleep } from '#platform';
 import { type CreateTopicsResponse, createTopics } from '#protocol/apis/create-topics.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
 import { HttpProblem, hasUnknownOutcome, httpProblemOfErrorCode, httpProblemOfException, unknownOutcomeError } from '../errors/problem.ts';
@@ -11,7 +11,6 @@ import { text } from '../route/schemas.ts';
 
 /** Maximum time to wait until all live brokers know the new topic. */
 const createTimeoutMs = 30_000;
-const retryIntervalMs = 50;
 
 export const createTopicRoute = jsonRoute({
   id: 'createTopicWithPartitions',
@@ -73,7 +72,7 @@ async function createTopicWithRetries(
       if (unknownOutcome === undefined) deadline = clock.monotonic() + retryTimeouts.leaderMs;
       unknownOutcome = lost;
       if (clock.monotonic() >= deadline) throw unknownOutcome;
-      await sleep(clock, retryIntervalMs);
+      await sleep(clock, backoffMs(backoffs.request));
       continue;
     }
     if (result === undefined)
@@ -86,7 +85,7 @@ async function createTopicWithRetries(
       if (await isKnownToAllBrokers(context, name, numPartitions)) return { ...result, errorCode: 'NONE' };
       throw createdDuringFailoverError(name);
     }
-    await sleep(clock, retryIntervalMs);
+    await sleep(clock, backoffMs(backoffs.request));
   }
 }
 
@@ -102,11 +101,11 @@ async function isKnownToAllBrokers({ cluster, clock, retryTimeouts }: RouteConte
       const broker = cluster.metadata.brokers.get(brokerId);
       if (broker === undefined || broker.fenced) return true;
       const left = deadline - clock.monotonic();
-      const response = await cluster.send(brokerId, metadata, request, { timeoutMs: Math.max(left, 1) }).catch(() => undefined);
+      const response = await cluster.send(brokerId, metadata, request, { timeoutMs: Math.max(left, 1) }).catch(ignoreError);
       const topic = response?.topics[0];
       if (topic?.errorCode === 'NONE') return topic.partitions.length === numPartitions;
-      if (left <= retryIntervalMs) return false;
-      await sleep(clock, retryIntervalMs);
+      if (left <= backoffMs(backoffs.request)) return false;
+      await sleep(clock, backoffMs(backoffs.request));
     }
   };
   const results = await Promise.all(cluster.metadata.brokers.all().map(({ id }) => isKnownTo(id)));

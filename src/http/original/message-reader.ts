@@ -9,7 +9,7 @@ import {
   storedBatchesOf,
   TopicDeletedError,
 } from '#client';
-import { sleep } from '#platform';
+import { backoffMs, backoffs, sleep } from '#platform';
 import { KafkaError, type RecordBatch } from '#protocol';
 import { HttpProblem } from '../errors/problem.ts';
 import { httpProblemOfPartition } from '../errors/unavailable.ts';
@@ -19,7 +19,6 @@ import { notReadyError, type RouteContext } from '../route/context.ts';
 /** A limit of one byte fetches exactly one batch, because Kafka always returns the first batch whole. */
 const oneBatch = { maxBytes: 1, partitionBytes: 1 };
 const requestTimeoutMs = 10_000;
-const retryIntervalMs = 50;
 
 /** Result of reading one offset: a message (null for a tombstone), or `past-the-end` if no record has this offset yet. */
 export type ReadResult = { message: string | null } | 'past-the-end';
@@ -39,9 +38,9 @@ export async function readMessage(context: MessageContext, topic: KnownTopic, pa
   for (;;) {
     const result = await readOnce({ ...context, cluster }, topic, partition, offset);
     if (!(result instanceof HttpProblem)) return result;
-    if (clock.monotonic() + retryIntervalMs > deadline) throw result;
+    if (clock.monotonic() + backoffMs(backoffs.request) > deadline) throw result;
     if (!(await server.whenReady(deadline - clock.monotonic()))) throw notReadyError(server.readiness().why);
-    await sleep(clock, retryIntervalMs);
+    await sleep(clock, backoffMs(backoffs.request));
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Cluster } from '#client';
-import { NetworkError, sleep } from '#platform';
+import { backoffMs, backoffs, NetworkError, sleep } from '#platform';
 import { KafkaError } from '#protocol';
 import { HttpProblem } from '../errors/problem.ts';
 import type { RetryTimeouts } from '../server/retry-timeouts.ts';
@@ -13,7 +13,6 @@ import { StreamLog, type Tail } from './stream-log.ts';
 import { StreamTopic } from './stream-topic.ts';
 import { topicOfStream } from './topic-name.ts';
 
-const retryBackoffMs = 50;
 /** Approximate size of a record without its message. */
 const recordOverheadBytes = 32;
 /** How long a request to create a stream waits while another request may be deleting the previous one. */
@@ -126,7 +125,7 @@ export class DurableStreams {
         }
       }
       if (clock.monotonic() > deadline) throw new HttpProblem(503, 'CONCURRENT_CHANGES', 'The stream is being deleted. Retry later');
-      await sleep(clock, retryBackoffMs);
+      await sleep(clock, backoffMs(backoffs.request));
     }
   }
 
