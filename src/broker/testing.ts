@@ -12,8 +12,7 @@ import {
   MetadataLoader,
 } from '#metadata';
 import { topicRecords } from '#metadata/testing.ts';
-import type { Clock } from '#platform';
-import { type Address, type Logger, type PeerCertificate, type Platform, SimulatedWorld, silentLogger } from '#platform';
+import { type Address, type Clock, type Logger, type PeerCertificate, type Platform, SimulatedWorld, silentLogger } from '#platform';
 import {
   type Api,
   batchesIn,

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { formatAddress, parseAddress, parsePeers, parsePort } from './addresses.ts';
+import { formatAddress } from '#platform';
+import { parseAddress, parsePeers, parsePort } from './addresses.ts';
 
 const own = { hosts: ['localhost', '127.0.0.1', '::1'], ports: [8080] };
 

@@ -9,11 +9,6 @@ export const loopbackHosts: readonly string[] = ['127.0.0.1', '::1'];
 /** Loopback host names and addresses. They are interchangeable: `localhost:8080` and `127.0.0.1:8080` are the same broker. */
 const loopbackNames: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1']);
 
-/** Formats host:port, with an IPv6 host in brackets. */
-export function formatAddress({ host, port }: Address): string {
-  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
-}
-
 /** Parses host:port. An IPv6 host needs brackets. @throws UsageError naming the flag */
 export function parseAddress(flag: string, text: string): Address {
   const match = /^(?:\[([0-9a-fA-F:.%]+)\]|([^\s:/[\]]+)):([0-9]+)$/.exec(text);

@@ -1,6 +1,6 @@
 import type { MoreListener } from '#broker';
-import { type Address, type Disk, isLoopback, type LogLevel, logLevels } from '#platform';
-import { formatAddress, parseInteger, parsePeers } from './addresses.ts';
+import { type Address, type Disk, formatAddress, isLoopback, type LogLevel, logLevels } from '#platform';
+import { parseInteger, parsePeers } from './addresses.ts';
 import { CliError, UsageError } from './cli-error.ts';
 import { checkBrokerDirectory } from './data-directories.ts';
 import { exitCodes } from './exit-codes.ts';

@@ -1,4 +1,5 @@
 import type { MoreListener } from '#broker';
+import { splitList } from '#notation';
 import { type Address, explainInvalidHost, isLoopback } from '#platform';
 import { loopbackHosts, parsePort } from './addresses.ts';
 import { CliError, UsageError } from './cli-error.ts';
@@ -130,13 +131,6 @@ function parseListeners(setting: string, settings: Settings): ListenerEntry[] {
     else throw new UsageError(setting, text, `${name} is listed twice with different ports`);
   }
   return listed;
-}
-
-function splitList(text: string | undefined): string[] {
-  return (text ?? '')
-    .split(',')
-    .map((part) => part.trim())
-    .filter((part) => part !== '');
 }
 
 /** Parses a host with an optional port. An IPv6 host needs brackets if a port follows. @throws UsageError */

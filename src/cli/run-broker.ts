@@ -4,6 +4,7 @@ import { createHttpListener } from '#http';
 import {
   createLeveledLogger,
   DiskError,
+  formatAddress,
   type Logger,
   memoryDisk,
   NetworkError,
@@ -16,7 +17,6 @@ import {
 import { KafkaError } from '#protocol';
 import { ClusterMismatchError } from '#raft';
 import { LogDirectoryError } from '#storage';
-import { formatAddress } from './addresses.ts';
 import { connectOnLoopback, warnIfUnknown } from './advertised-host.ts';
 import type { BrokerSettings } from './broker-options.ts';
 import { CliError } from './cli-error.ts';

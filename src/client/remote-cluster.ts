@@ -1,4 +1,4 @@
-import { type Address, type Clock, NetworkError, type SecurityError, securityErrorOf } from '#platform';
+import { type Address, type Clock, formatAddress, NetworkError, type SecurityError, securityErrorOf } from '#platform';
 import { type Api, KafkaError, type RequestInput, type ResponseOf } from '#protocol';
 import type { BrokerClient } from '#transport';
 import { CachingCluster } from './caching-cluster.ts';
@@ -90,8 +90,4 @@ export function unreachableMessage(address: Address, { message }: NetworkError):
     .replace(/^no connection attempts to \S+ for \d+ ms after a failure \((.*)\)$/, '$1')
     .replace(/^(?:connecting|\w+ v\d+) to \S+: /, '');
   return `${formatAddress(address)} does not respond: ${reason}`;
-}
-
-function formatAddress({ host, port }: Address): string {
-  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }

@@ -2,6 +2,7 @@
 export { formatBytes, pluralize } from './amounts.ts';
 export { durationExamples, parseDuration } from './duration.ts';
 export { endOfString, splitArray as splitJsonArray } from './json-source.ts';
+export { formatBrokerIds, splitList } from './lists.ts';
 export { type PositionSpec, parsePosition, positionSyntax } from './position.ts';
 export { parseProperties } from './properties.ts';
 export { isJsonArray, type JsonRecord, RecordJson, RecordJsonError, type ValueFormat } from './record-json.ts';

@@ -167,3 +167,13 @@ export class DiskError extends Error {
     return this.code === 'EMFILE' || this.code === 'ENFILE';
   }
 }
+
+/** Returns the result of a disk operation, or undefined if its file is missing. */
+export function ifExists<Result>(operation: () => Result): Result | undefined {
+  try {
+    return operation();
+  } catch (error) {
+    if (error instanceof DiskError && error.code === 'ENOENT') return undefined;
+    throw error;
+  }
+}

@@ -10,7 +10,7 @@ export { Backoff, type BackoffPolicy, backoffMs, backoffs, retry } from './backo
 export { BoundedMap } from './bounded-map.ts';
 export { type Clock, resultWithin, sleep, type Timer, waitUpTo } from './clock.ts';
 export { escapeControlCharacters, escapeTerminalSequences } from './control-characters.ts';
-export { type Disk, DiskError, type DiskFile, type DiskLock, type FileRange, type PlatformFile } from './disk.ts';
+export { type Disk, DiskError, type DiskFile, type DiskLock, type FileRange, ifExists, type PlatformFile } from './disk.ts';
 export { type BucketCounts, bucketBoundsMs, DurationHistogram, durationQuantile } from './duration-histogram.ts';
 export { ClusterClock } from './embedded/cluster-clock.ts';
 export { LocalNetwork } from './embedded/local-network.ts';
@@ -28,7 +28,9 @@ export {
   type ConnectOptions,
   explainInvalidAddress,
   explainInvalidHost,
+  formatAddress,
   isLoopback,
+  isSameAddress,
   type Listener,
   type Network,
 } from './network.ts';

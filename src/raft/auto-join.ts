@@ -1,6 +1,5 @@
-import type { Address } from '#platform';
+import { type Address, isSameAddress } from '#platform';
 import type { RaftContext } from './context.ts';
-import { isSameAddress } from './formation.ts';
 import type { RaftResponse, ReplicaKey, VoteMessage, Voter } from './types.ts';
 import type { Leadership, VoterChanges } from './voter-changes.ts';
 import { isSameReplica, replicaKeyString } from './voters.ts';

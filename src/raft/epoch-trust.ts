@@ -1,7 +1,6 @@
-import { type Address, TokenBucket } from '#platform';
+import { type Address, isSameAddress, TokenBucket } from '#platform';
 import type { ErrorName } from '#protocol';
 import type { RaftContext } from './context.ts';
-import { isSameAddress } from './formation.ts';
 import type { ElectionRequest, RaftResponse, ResponseBase } from './types.ts';
 import { VoteRequestCheck } from './vote-request-check.ts';
 import { findVoter, isSameReplica } from './voters.ts';

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
-import type { Address } from '#platform';
+import { type Address, isSameAddress } from '#platform';
 import type { RaftContext, RaftState } from './context.ts';
-import { isSameAddress } from './formation.ts';
 import { SnapshotFetch } from './snapshot-fetch.ts';
 import type { BatchInfo, RaftFetchResponse, RaftRequest, RaftResponse, ReplicaKey, ResponseBase, SnapshotId, Voter } from './types.ts';
 import { findVoter, isSameReplica } from './voters.ts';

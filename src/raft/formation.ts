@@ -1,4 +1,4 @@
-import { type Address, backoffMs } from '#platform';
+import { type Address, backoffMs, isSameAddress } from '#platform';
 import { clusterIdOf } from './cluster-id.ts';
 import type { RaftContext, RequestSender } from './context.ts';
 import type { DiscoveryResponse, FormationState, RaftRequest, RaftResponse, ReplicaKey, Voter } from './types.ts';
@@ -279,11 +279,6 @@ export class ClusterFormation implements RequestSender {
     this.#persisted = formation;
     this.#context.emit({ type: 'persistFormation', formation });
   }
-}
-
-/** Compares host and port literally, without resolving names. */
-export function isSameAddress(a: Address, b: Address): boolean {
-  return a.host === b.host && a.port === b.port;
 }
 
 function isFirstOccurrence(address: Address, index: number, all: readonly Address[]): boolean {

@@ -1,5 +1,4 @@
-import type { Address } from '#platform';
-import { isSameAddress } from './formation.ts';
+import { type Address, isSameAddress } from '#platform';
 import type { RaftRequest, RaftResponse, Voter } from './types.ts';
 import { findVoter, replicaKeyString } from './voters.ts';
 

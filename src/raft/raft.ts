@@ -3,6 +3,7 @@ import {
   type Clock,
   type Disk,
   DurationHistogram,
+  isSameAddress,
   type Logger,
   NetworkError,
   type Platform,
@@ -24,7 +25,6 @@ import { type Log, type LogDirectory, NoSpaceError } from '#storage';
 import type { BrokerClient } from '#transport';
 import { ClusterMismatchError } from './cluster-mismatch-error.ts';
 import { CommitFeed, type RaftListener } from './commit-feed.ts';
-import { isSameAddress } from './formation.ts';
 import { writeFormation } from './formation-file.ts';
 import { isFullDisk, retryWhileDiskFull } from './full-disk.ts';
 import { PartitionLogView } from './log-view.ts';

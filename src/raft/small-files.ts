@@ -1,4 +1,4 @@
-import { type Disk, DiskError } from '#platform';
+import { type Disk, ifExists } from '#platform';
 import { crc32c } from '#protocol';
 
 /** Creates the error for a state file with invalid content. */
@@ -13,13 +13,8 @@ export function malformedFileError(path: string, why: string): Error {
  * @throws Error naming the file if it does not contain a JSON object
  */
 export function readJson(disk: Disk, path: string): Record<string, unknown> | undefined {
-  let text: string;
-  try {
-    text = disk.readFile(path).toString('utf8');
-  } catch (error) {
-    if (error instanceof DiskError && error.code === 'ENOENT') return undefined;
-    throw error;
-  }
+  const text = ifExists(() => disk.readFile(path).toString('utf8'));
+  if (text === undefined) return undefined;
   try {
     const value: unknown = JSON.parse(text);
     if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Record<string, unknown>;

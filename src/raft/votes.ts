@@ -1,6 +1,5 @@
-import type { Address } from '#platform';
+import { type Address, isSameAddress } from '#platform';
 import type { RaftContext } from './context.ts';
-import { isSameAddress } from './formation.ts';
 import type { RaftVoteResponse, ReplicaKey, Voter } from './types.ts';
 import { findVoter, isSameReplica, replicaKeyString } from './voters.ts';
 

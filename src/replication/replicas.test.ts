@@ -3,8 +3,11 @@ import { lostDirectory } from '#metadata';
 import { partitionChangeRecord, removeTopicRecord, replicatedTopicRecords, unfencedBrokerRecord } from '#metadata/testing.ts';
 import { withDefaults } from '#protocol';
 import type { AlterPartitionRequestInput } from '#protocol/apis/alter-partition.ts';
-import type { AssignReplicasToDirsRequestInput } from '#protocol/apis/assign-replicas-to-dirs.ts';
-import { type AssignReplicasToDirsResponse, assignReplicasToDirs } from '#protocol/apis/assign-replicas-to-dirs.ts';
+import {
+  type AssignReplicasToDirsRequestInput,
+  type AssignReplicasToDirsResponse,
+  assignReplicasToDirs,
+} from '#protocol/apis/assign-replicas-to-dirs.ts';
 import type { FetchRequestInput } from '#protocol/apis/fetch.ts';
 import type { ReplicaManager, ReplicaManagerOptions } from './replica-manager.ts';
 import { batchOf, directoryOf, Host, nodeId, ObservedPromise, ordersId, TestMetadataLog } from './testing.ts';

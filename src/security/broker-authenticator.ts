@@ -1,4 +1,4 @@
-import { type Address, BoundedMap, InFlight, ignoreError, LogLimiter, type PeerCertificate } from '#platform';
+import { type Address, BoundedMap, InFlight, ignoreError, isSameAddress, LogLimiter, type PeerCertificate } from '#platform';
 import { brokerMechanism, KafkaError } from '#protocol';
 import { brokerPrincipal, type ClientConnection, type Principal, usesSasl, usesTls } from '#transport';
 import {
@@ -304,8 +304,4 @@ class UnreachableError extends KafkaError {
 
 function refusal(reason: string): KafkaError {
   return new KafkaError('SASL_AUTHENTICATION_FAILED', reason);
-}
-
-function isSameAddress(a: Address, b: Address): boolean {
-  return a.host === b.host && a.port === b.port;
 }

@@ -1,7 +1,17 @@
 /** Fake clock, connection and network for tests. */
 
-import type { Address, Clock, Connection, Listener, Logger, Network, PeerCertificate, Timer } from '#platform';
-import { NetworkError, Scheduler } from '#platform';
+import {
+  type Address,
+  type Clock,
+  type Connection,
+  type Listener,
+  type Logger,
+  type Network,
+  NetworkError,
+  type PeerCertificate,
+  Scheduler,
+  type Timer,
+} from '#platform';
 
 /** A clock that advances only when a test calls {@link advance}. */
 export class FakeClock implements Clock {

@@ -2,8 +2,7 @@ import { brokerLoggerCode, configSourceCodes, configTypeCodes, type DescribedCon
 import { levelsOf } from '#platform';
 import { asKafkaError, KafkaError, type ResponseInput } from '#protocol';
 import { type DescribeConfigsRequest, describeConfigs } from '#protocol/apis/describe-configs.ts';
-import type { Context } from '../requests/handler.ts';
-import { handler } from '../requests/handler.ts';
+import { type Context, handler } from '../requests/handler.ts';
 import { configAccessResource } from './config-access.ts';
 import type { AdminDependencies } from './dependencies.ts';
 import { listLoggers } from './log-levels.ts';

@@ -13,7 +13,6 @@ export const handleDescribeUserScramCredentials = handler(
     versions: '0',
     access: 'describe cluster',
     afterCatchUp: true,
-    failed: (_, error) => ({ throttleTimeMs: 0, errorCode: error.errorName, errorMessage: error.message, results: [] }),
   },
   ({ users }, _context, { image }: AdminDependencies): ResponseInput<typeof describeUserScramCredentials> => {
     const names = users === null || users.length === 0 ? image().scramCredentials.users() : users.map(({ name }) => name);

@@ -13,7 +13,6 @@ export const handleListConfigResources = handler(
     versions: '0-1',
     access: 'describe-configs cluster',
     afterCatchUp: true,
-    failed: (_, error) => ({ throttleTimeMs: 0, errorCode: error.errorName, configResources: [] }),
   },
   (request, { apiVersion }, dependencies: AdminDependencies): ResponseInput<typeof listConfigResources> => {
     const all = [topic, broker, brokerLoggerCode, clientMetrics, group];

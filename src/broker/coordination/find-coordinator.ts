@@ -2,8 +2,7 @@ import type { Clock } from '#platform';
 import { asKafkaError, type Resource, type ResponseInput } from '#protocol';
 import { findCoordinator } from '#protocol/apis/find-coordinator.ts';
 import type { Caller } from '../requests/caller.ts';
-import type { Context } from '../requests/handler.ts';
-import { handler } from '../requests/handler.ts';
+import { type Context, handler } from '../requests/handler.ts';
 import type { AdvertisedBrokers } from '../requests/leader-hints.ts';
 import { type Coordinators, shareKeyType } from './coordinators.ts';
 

@@ -1,6 +1,5 @@
 import { bindHandlers, type Handler } from '../requests/handler.ts';
-import type { CoordinationDependencies } from './find-coordinator.ts';
-import { handleFindCoordinator } from './find-coordinator.ts';
+import { type CoordinationDependencies, handleFindCoordinator } from './find-coordinator.ts';
 
 /** Handlers that all coordinators share. */
 export function createCoordinationHandlers(dependencies: CoordinationDependencies): Handler[] {

@@ -2,8 +2,7 @@ import type { Scheduler } from '#platform';
 import { asKafkaError, KafkaError, type ResponseInput } from '#protocol';
 import { type ListOffsetsRequest, listOffsets } from '#protocol/apis/list-offsets.ts';
 import type { Partition } from '#replication';
-import type { Context } from '../requests/handler.ts';
-import { handler } from '../requests/handler.ts';
+import { type Context, handler } from '../requests/handler.ts';
 import type { FetchDependencies } from './dependencies.ts';
 
 type RequestedPartition = ListOffsetsRequest['topics'][number]['partitions'][number];

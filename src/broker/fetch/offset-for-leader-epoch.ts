@@ -1,8 +1,7 @@
 import { asKafkaError, type ResponseInput } from '#protocol';
 import { type OffsetForLeaderEpochRequest, offsetForLeaderEpoch } from '#protocol/apis/offset-for-leader-epoch.ts';
 import { endOffsetForEpoch } from '#replication';
-import type { Context } from '../requests/handler.ts';
-import { handler } from '../requests/handler.ts';
+import { type Context, handler } from '../requests/handler.ts';
 import { findCompactionGapEnd } from './compaction-gap.ts';
 import type { FetchDependencies } from './dependencies.ts';
 

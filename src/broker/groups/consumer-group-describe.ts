@@ -1,12 +1,8 @@
-import { asKafkaError, KafkaError } from '#protocol';
-import { type ConsumerGroupDescribeResponseInput, consumerGroupDescribe } from '#protocol/apis/consumer-group-describe.ts';
-import { authorizedGroupOperations, operationsNotRequested } from '../requests/authorized-operations.ts';
-import type { Context } from '../requests/handler.ts';
+import { consumerGroupDescribe } from '#protocol/apis/consumer-group-describe.ts';
 import { handler } from '../requests/handler.ts';
 import type { GroupDependencies } from './dependencies.ts';
+import { checkMayDescribeTopics, describeEachGroup, failedGroup } from './describe-each-group.ts';
 import { checkGroupFeature } from './group-features.ts';
-
-type DescribedGroup = ConsumerGroupDescribeResponseInput['groups'][number];
 
 /** ConsumerGroupDescribe: returns the state and members of consumer groups (KIP-848). */
 export const handleConsumerGroupDescribe = handler(
@@ -15,43 +11,20 @@ export const handleConsumerGroupDescribe = handler(
     versions: '0-1',
     access: 'per resource',
     afterCatchUp: true,
-    failed: (request, error) => ({ throttleTimeMs: 0, groups: request.groupIds.map((groupId) => groupErrorResponse(groupId, error)) }),
+    failed: (request, error) => ({ throttleTimeMs: 0, groups: request.groupIds.map((groupId) => failedGroup(groupId, error)) }),
   },
-  async (request, context, dependencies: GroupDependencies) => {
-    checkGroupFeature('consumer', dependencies.image());
-    const groups = await dependencies.clock.scheduler.map(request.groupIds, (groupId) => describeGroup(groupId, context, dependencies));
-    const operationsOf = ({ groupId, errorCode }: DescribedGroup) =>
-      request.includeAuthorizedOperations && errorCode !== 'GROUP_AUTHORIZATION_FAILED'
-        ? authorizedGroupOperations(groupId, context.caller)
-        : operationsNotRequested;
-    return { throttleTimeMs: 0, groups: groups.map((group) => ({ ...group, authorizedOperations: operationsOf(group) })) };
+  (request, { caller }, { clock, groups, image }: GroupDependencies) => {
+    checkGroupFeature('consumer', image());
+    const describe = async (groupId: string) => {
+      const found = await groups.run('describe', groupId, caller, (coordinator) => coordinator.describeConsumerGroup(groupId));
+      const assigned = found.members.flatMap(({ assignment, targetAssignment }) => [
+        ...assignment.topicPartitions,
+        ...targetAssignment.topicPartitions,
+      ]);
+      const topics = assigned.map(({ topicName }) => topicName);
+      checkMayDescribeTopics(topics, caller);
+      return found;
+    };
+    return describeEachGroup(request, caller, clock, describe, failedGroup);
   },
 );
-
-async function describeGroup(groupId: string, { caller }: Context, dependencies: GroupDependencies): Promise<DescribedGroup> {
-  try {
-    const found = await dependencies.groups.run('describe', groupId, caller, (groups) => groups.describeConsumerGroup(groupId));
-    const assigned = found.members.flatMap(({ assignment, targetAssignment }) => [
-      ...assignment.topicPartitions,
-      ...targetAssignment.topicPartitions,
-    ]);
-    if (assigned.some(({ topicName }) => !caller.may('describe', { topic: topicName })))
-      throw new KafkaError('TOPIC_AUTHORIZATION_FAILED', 'the group reads topics that the client is not authorized to describe');
-    return { errorCode: 'NONE', errorMessage: null, groupId, ...found };
-  } catch (error) {
-    return groupErrorResponse(groupId, asKafkaError(error));
-  }
-}
-
-function groupErrorResponse(groupId: string, { errorName, message }: KafkaError): DescribedGroup {
-  return {
-    errorCode: errorName,
-    errorMessage: message,
-    groupId,
-    groupState: '',
-    groupEpoch: 0,
-    assignmentEpoch: 0,
-    assignorName: '',
-    members: [],
-  };
-}

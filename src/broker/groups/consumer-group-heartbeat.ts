@@ -11,15 +11,6 @@ export const handleConsumerGroupHeartbeat = handler(
     versions: '0-1',
     access: 'per resource',
     afterCatchUp: true,
-    failed: (_, error) => ({
-      throttleTimeMs: 0,
-      errorCode: error.errorName,
-      errorMessage: error.message,
-      memberId: null,
-      memberEpoch: 0,
-      heartbeatIntervalMs: 0,
-      assignment: null,
-    }),
   },
   async (request, context, dependencies: GroupDependencies) => {
     const { image } = dependencies;

@@ -9,7 +9,6 @@ export const handleListGroups = handler(
     versions: '0-5',
     access: 'per resource',
     afterCatchUp: true,
-    failed: (_, error) => ({ throttleTimeMs: 0, errorCode: error.errorName, groups: [] }),
   },
   async ({ statesFilter, typesFilter }, { caller }, dependencies: GroupDependencies) => {
     const found = (await dependencies.groups.runtime.requestAll((groups) => groups.listGroups())).flat();

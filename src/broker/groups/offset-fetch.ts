@@ -1,8 +1,7 @@
 import type { FetchedTopic, TopicToFetch } from '#coordinators';
 import { asKafkaError, type ErrorName, zeroUuid } from '#protocol';
 import { type OffsetFetchRequest, type OffsetFetchResponseInput, offsetFetch } from '#protocol/apis/offset-fetch.ts';
-import type { Context } from '../requests/handler.ts';
-import { handler } from '../requests/handler.ts';
+import { type Context, handler } from '../requests/handler.ts';
 import type { GroupDependencies } from './dependencies.ts';
 
 type RequestedGroup = OffsetFetchRequest['groups'][number];

@@ -2,8 +2,7 @@ import { type StreamsHeartbeatResult, streamsStatusCodes } from '#coordinators';
 import { isInternalTopic, isValidTopicName } from '#metadata';
 import { KafkaError } from '#protocol';
 import { type StreamsGroupHeartbeatRequest, streamsGroupHeartbeat } from '#protocol/apis/streams-group-heartbeat.ts';
-import type { Context } from '../requests/handler.ts';
-import { handler } from '../requests/handler.ts';
+import { type Context, handler } from '../requests/handler.ts';
 import type { GroupDependencies } from './dependencies.ts';
 import { checkGroupFeature } from './group-features.ts';
 import { groupClientOf } from './join-group.ts';
@@ -15,17 +14,6 @@ export const handleStreamsGroupHeartbeat = handler(
     versions: '0-1',
     access: 'per resource',
     afterCatchUp: true,
-    failed: (_, error) => ({
-      throttleTimeMs: 0,
-      errorCode: error.errorName,
-      errorMessage: error.message,
-      memberId: '',
-      memberEpoch: 0,
-      heartbeatIntervalMs: 0,
-      taskOffsetIntervalMs: 0,
-      status: [],
-      endpointInformationEpoch: 0,
-    }),
   },
   async (request, context, dependencies: GroupDependencies) => {
     const { image, topicCreator } = dependencies;

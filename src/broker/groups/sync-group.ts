@@ -12,7 +12,6 @@ export const handleSyncGroup = handler(
   {
     versions: '0-5',
     access: 'per resource',
-    failed: (_, error) => ({ throttleTimeMs: 0, errorCode: error.errorName, assignment: Buffer.alloc(0) }),
   },
   (request, { apiVersion, caller }, dependencies: GroupDependencies) => {
     if (apiVersion >= firstVersionWithProtocol && (request.protocolType === null || request.protocolName === null))

@@ -3,8 +3,7 @@ import { alterCertificates, describeCertificates, issueCertificate } from '#prot
 import type { ClusterCertificates } from '#security';
 import { usesTls } from '#transport';
 import { auditedClient } from '../requests/audited-changes.ts';
-import type { Context } from '../requests/handler.ts';
-import { handler } from '../requests/handler.ts';
+import { type Context, handler } from '../requests/handler.ts';
 import type { LoginDependencies } from './dependencies.ts';
 
 /** DescribeCertificates: the state of this broker in a rotation of the CA. */

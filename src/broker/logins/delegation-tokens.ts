@@ -3,8 +3,7 @@ import { describeDelegationToken } from '#protocol/apis/describe-delegation-toke
 import { expireDelegationToken } from '#protocol/apis/expire-delegation-token.ts';
 import { renewDelegationToken } from '#protocol/apis/renew-delegation-token.ts';
 import { isAnonymous, type Principal } from '#transport';
-import type { Context } from '../requests/handler.ts';
-import { handler } from '../requests/handler.ts';
+import { type Context, handler } from '../requests/handler.ts';
 
 /**
  * Kafka rejects delegation token requests of clients without a login. For other clients, delegation tokens are disabled, as in Kafka without

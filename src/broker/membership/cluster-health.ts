@@ -1,4 +1,5 @@
 import { areAllDirectoriesCordoned, type MetadataImage, type PartitionImage, replicationFactorOf } from '#metadata';
+import { formatBrokerIds } from '#notation';
 
 /** Partitions that have the same problem: their number, and the names of the first few. */
 interface AffectedPartitions {
@@ -92,8 +93,4 @@ function describeFencedBrokers(ids: readonly number[]): string {
 
 function describeFullDisks(ids: readonly number[]): string {
   return `${formatBrokerIds(ids)} ${ids.length === 1 ? 'rejects new records because its disk is' : 'reject new records because their disks are'} full`;
-}
-
-function formatBrokerIds(ids: readonly number[]): string {
-  return ids.length === 1 ? `broker ${ids[0]}` : `brokers ${ids.slice(0, -1).join(', ')} and ${ids.at(-1)}`;
 }

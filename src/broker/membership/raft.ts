@@ -7,8 +7,7 @@ import { fetchSnapshot } from '#protocol/apis/fetch-snapshot.ts';
 import { removeRaftVoter } from '#protocol/apis/remove-raft-voter.ts';
 import { updateRaftVoter } from '#protocol/apis/update-raft-voter.ts';
 import { vote } from '#protocol/apis/vote.ts';
-import type { Context } from '../requests/handler.ts';
-import { handler } from '../requests/handler.ts';
+import { type Context, handler } from '../requests/handler.ts';
 import type { MembershipDependencies } from './dependencies.ts';
 
 /** Handlers of the Raft APIs: elections and snapshots of the metadata log, and changes to its voters. */

@@ -1,6 +1,5 @@
 import { bindHandlers, type Handler } from '../requests/handler.ts';
-import type { ProduceDependencies } from './produce.ts';
-import { handleProduce } from './produce.ts';
+import { handleProduce, type ProduceDependencies } from './produce.ts';
 
 /** Handlers that append records. */
 export function createProduceHandlers(dependencies: ProduceDependencies): Handler[] {

@@ -1,5 +1,4 @@
-import type { Clock } from '#platform';
-import { waitUpTo } from '#platform';
+import { type Clock, waitUpTo } from '#platform';
 import type { ClientConnection } from '#transport';
 
 /**

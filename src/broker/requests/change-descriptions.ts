@@ -1,6 +1,5 @@
 import { hash } from 'node:crypto';
-import type { MetadataImage } from '#metadata';
-import { brokerLoggerCode, toConfigResource } from '#metadata';
+import { brokerLoggerCode, type MetadataImage, toConfigResource } from '#metadata';
 import {
   type Api,
   aclOperationCodes,

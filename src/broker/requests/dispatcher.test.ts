@@ -33,8 +33,7 @@ import { Caller } from './caller.ts';
 import { CatchUpGate } from './catch-up-gate.ts';
 import type { ControllerChannel } from './controller-channel.ts';
 import { forwardToController, readClientFromEnvelope } from './controller-requests.ts';
-import type { Context } from './handler.ts';
-import { type Handler, handler } from './handler.ts';
+import { type Context, type Handler, handler } from './handler.ts';
 
 const createOrdersRequest = {
   topics: [{ name: 'orders', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }],

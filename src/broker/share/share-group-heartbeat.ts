@@ -5,8 +5,7 @@ import { shareGroupHeartbeat } from '#protocol/apis/share-group-heartbeat.ts';
 import { shareKeyType } from '../coordination/coordinators.ts';
 import { checkGroupFeature } from '../groups/group-features.ts';
 import { groupClientOf } from '../groups/join-group.ts';
-import type { Context } from '../requests/handler.ts';
-import { handler } from '../requests/handler.ts';
+import { type Context, handler } from '../requests/handler.ts';
 import type { ShareDependencies } from './dependencies.ts';
 
 /** Maximum time that a heartbeat waits for share coordinators. Without a limit, the session of the member could time out. */
@@ -19,15 +18,6 @@ export const handleShareGroupHeartbeat = handler(
     versions: '1',
     access: 'per resource',
     afterCatchUp: true,
-    failed: (_, error) => ({
-      throttleTimeMs: 0,
-      errorCode: error.errorName,
-      errorMessage: error.message,
-      memberId: null,
-      memberEpoch: 0,
-      heartbeatIntervalMs: 0,
-      assignment: null,
-    }),
   },
   async (request, context, dependencies: ShareDependencies) => {
     const { image } = dependencies;

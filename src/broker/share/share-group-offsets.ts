@@ -6,8 +6,7 @@ import { type DescribeShareGroupOffsetsResponseInput, describeShareGroupOffsets 
 import { shareKeyType } from '../coordination/coordinators.ts';
 import { checkGroupFeature } from '../groups/group-features.ts';
 import type { Caller } from '../requests/caller.ts';
-import type { Context } from '../requests/handler.ts';
-import { handler } from '../requests/handler.ts';
+import { type Context, handler } from '../requests/handler.ts';
 import type { ShareDependencies } from './dependencies.ts';
 
 type DescribedGroup = DescribeShareGroupOffsetsResponseInput['groups'][number];
@@ -43,7 +42,6 @@ export const shareGroupOffsetHandlers = [
       versions: '0',
       access: 'per resource',
       afterCatchUp: true,
-      failed: (_, { errorName, message }) => ({ throttleTimeMs: 0, errorCode: errorName, errorMessage: message, responses: [] }),
     },
     async ({ groupId, topics }, context, { clock, groups, image, share, topicCreator }: ShareDependencies) => {
       checkGroupFeature('share', image());
@@ -97,7 +95,6 @@ export const shareGroupOffsetHandlers = [
       versions: '0',
       access: 'per resource',
       afterCatchUp: true,
-      failed: (_, { errorName, message }) => ({ throttleTimeMs: 0, errorCode: errorName, errorMessage: message, responses: [] }),
     },
     async ({ groupId, topics }, context, dependencies: ShareDependencies) => {
       const { caller } = context;

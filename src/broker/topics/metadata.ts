@@ -3,8 +3,7 @@ import { KafkaError, type ResponseInput, zeroUuid } from '#protocol';
 import { type MetadataRequest, metadata } from '#protocol/apis/metadata.ts';
 import { advertisedControllerId } from '../membership/advertised-controller.ts';
 import { authorizedClusterOperations, authorizedTopicOperations, operationsNotRequested } from '../requests/authorized-operations.ts';
-import type { Context } from '../requests/handler.ts';
-import { handler } from '../requests/handler.ts';
+import { type Context, handler } from '../requests/handler.ts';
 import type { TopicDependencies } from './dependencies.ts';
 import { mayCreateTopic } from './topic-creator.ts';
 

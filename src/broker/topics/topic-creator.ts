@@ -1,7 +1,6 @@
 import type { TopicToCreate } from '#coordinators';
 import type { EffectiveConfigs, MetadataImage } from '#metadata';
-import type { Clock, Logger } from '#platform';
-import { waitUpTo } from '#platform';
+import { type Clock, type Logger, waitUpTo } from '#platform';
 import { asKafkaError, type ErrorName, type RequestInput, type ResponseOf } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import type { AuditLog } from '#security';

@@ -1,7 +1,6 @@
 import { asKafkaError, type ErrorName, type ResponseInput } from '#protocol';
 import { type AddPartitionsToTxnRequest, addPartitionsToTxn } from '#protocol/apis/add-partitions-to-txn.ts';
-import type { Context } from '../requests/handler.ts';
-import { handler } from '../requests/handler.ts';
+import { type Context, handler } from '../requests/handler.ts';
 import { anyBroker } from '../requests/sender.ts';
 import type { TransactionDependencies } from './dependencies.ts';
 

@@ -1,7 +1,6 @@
 import { KafkaError, type ResponseInput } from '#protocol';
 import { type InitProducerIdRequest, initProducerId } from '#protocol/apis/init-producer-id.ts';
-import type { Context } from '../requests/handler.ts';
-import { handler } from '../requests/handler.ts';
+import { type Context, handler } from '../requests/handler.ts';
 import type { TransactionDependencies } from './dependencies.ts';
 import { convertFencedError } from './transactions.ts';
 

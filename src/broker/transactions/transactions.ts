@@ -6,8 +6,7 @@ import { describeTransactions } from '#protocol/apis/describe-transactions.ts';
 import { endTxn } from '#protocol/apis/end-txn.ts';
 import { type ListTransactionsRequest, listTransactions } from '#protocol/apis/list-transactions.ts';
 import { offsetsTopic } from '../coordination/internal-topics.ts';
-import type { Context } from '../requests/handler.ts';
-import { handler } from '../requests/handler.ts';
+import { type Context, handler } from '../requests/handler.ts';
 import type { TransactionDependencies } from './dependencies.ts';
 
 type DescribedTransaction = ResponseInput<typeof describeTransactions>['transactionStates'][number];
@@ -46,7 +45,7 @@ export const handleAddOffsetsToTxn = handler(
  */
 export const handleEndTxn = handler(
   endTxn,
-  { versions: '0-5', access: 'per resource', failed: (_, { errorName }) => ({ throttleTimeMs: 0, errorCode: errorName, ...noProducerId }) },
+  { versions: '0-5', access: 'per resource' },
   async (
     { transactionalId, producerId, producerEpoch, committed },
     context,
@@ -84,7 +83,6 @@ export const handleListTransactions = handler(
     versions: '0-2',
     access: 'per resource',
     afterCatchUp: true,
-    failed: (_, { errorName }) => ({ throttleTimeMs: 0, errorCode: errorName, unknownStateFilters: [], transactionStates: [] }),
   },
   async (request, { caller }, { clock, transactions }: TransactionDependencies): Promise<ResponseInput<typeof listTransactions>> => {
     const unknownStateFilters = request.stateFilters.filter((state) => !transactionStatuses.some((known) => known === state));

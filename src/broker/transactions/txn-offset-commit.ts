@@ -4,8 +4,7 @@ import { type TxnOffsetCommitRequest, txnOffsetCommit } from '#protocol/apis/txn
 import type { TransactionVerification } from '#replication';
 import { offsetsTopic } from '../coordination/internal-topics.ts';
 import { commitExistingPartitions, topicErrorResponse } from '../groups/offset-commit.ts';
-import type { Context } from '../requests/handler.ts';
-import { handler } from '../requests/handler.ts';
+import { type Context, handler } from '../requests/handler.ts';
 import type { TransactionDependencies } from './dependencies.ts';
 
 /**

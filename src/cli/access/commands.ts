@@ -1,8 +1,7 @@
 import type { Command } from 'commander';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { addClusterOptions, collectValues, examplesHelp } from '../common/command-help.ts';
-import type { ExitCode } from '../exit-codes.ts';
-import { exitCodesHelp } from '../exit-codes.ts';
+import { type ExitCode, exitCodesHelp } from '../exit-codes.ts';
 import type { AclCheckFlags } from './acl-check.ts';
 import type { AclFilterFlags, AclFlags } from './acl-flags.ts';
 import type { QuotaFlags } from './quota-command.ts';

@@ -1,5 +1,5 @@
-import type { Address } from '#platform';
-import { formatAddress, parseAddress } from '../addresses.ts';
+import { type Address, formatAddress } from '#platform';
+import { parseAddress } from '../addresses.ts';
 import { CliError } from '../cli-error.ts';
 import { BrokerHttp, type BrokerResponse, NoResponseError } from '../common/broker-http.ts';
 import { exitCodes } from '../exit-codes.ts';

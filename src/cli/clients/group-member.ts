@@ -1,7 +1,6 @@
 import { type Cluster, GroupConsumer, RemoteCluster, readMetadata } from '#client';
-import { nodePlatform, silentLogger } from '#platform';
+import { formatAddress, nodePlatform, silentLogger } from '#platform';
 import type { LogRecord } from '#protocol';
-import { formatAddress } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { readCredentials } from '../client-settings.ts';
 import { createCommandClient } from '../command-client.ts';

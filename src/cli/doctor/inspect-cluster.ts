@@ -1,5 +1,5 @@
 import { type Cluster, metadataTopic, nameOf } from '#client';
-import { type Address, NetworkError, programVersion, securityErrorOf, sleep } from '#platform';
+import { type Address, formatAddress, NetworkError, programVersion, securityErrorOf, sleep } from '#platform';
 import { KafkaError, type RequestInput, type ResponseOf } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { describeCluster } from '#protocol/apis/describe-cluster.ts';
@@ -8,7 +8,6 @@ import { describeLogDirs } from '#protocol/apis/describe-log-dirs.ts';
 import { describeQuorum } from '#protocol/apis/describe-quorum.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
 import type { ClientCredentials } from '#security';
-import { formatAddress } from '../addresses.ts';
 import { BrokerHttp, NoResponseError } from '../common/broker-http.ts';
 import type { CertificateExpiry } from './certificate-findings.ts';
 import { type ClockSkew, minimumSkewMs } from './clock-findings.ts';

@@ -1,7 +1,7 @@
 import { type HttpAccess, readHttpAccess } from '#http';
 import { type GatewayConnection, passwordMechanisms } from '#http/gateway/index.ts';
-import { type Address, type Disk, isLoopback } from '#platform';
-import { formatAddress, loopbackHosts, parsePort } from '../addresses.ts';
+import { type Address, type Disk, formatAddress, isLoopback } from '#platform';
+import { loopbackHosts, parsePort } from '../addresses.ts';
 import { UsageError } from '../cli-error.ts';
 import { type ClientSettings, readClientSettings, readCredentialsIn } from '../client-settings.ts';
 import { type AdminFlags, readBootstrapServers } from '../common/admin-flags.ts';

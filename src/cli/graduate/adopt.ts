@@ -1,9 +1,7 @@
 import { brokerConfigs, type EndpointImage, listenerConfigDefinition } from '#metadata';
 import { parseProperties } from '#notation';
-import type { Address, Disk } from '#platform';
-import { isLoopback } from '#platform';
+import { type Address, type Disk, formatAddress, isLoopback } from '#platform';
 import type { SecurityFiles } from '#security';
-import { formatAddress } from '../addresses.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation, printNotice } from '../print.ts';
 import { quoteForShell } from '../quote-for-shell.ts';

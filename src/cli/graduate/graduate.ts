@@ -9,10 +9,10 @@ import {
   shareVersionFeature,
   streamsVersionFeature,
 } from '#metadata';
-import { type Disk, nodePlatform } from '#platform';
+import { type Disk, formatAddress, nodePlatform } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { formatProperties } from '#security';
-import { formatAddress, parsePort } from '../addresses.ts';
+import { parsePort } from '../addresses.ts';
 import { defaultDataDirectory } from '../broker-options.ts';
 import { CliError } from '../cli-error.ts';
 import { readCredentials } from '../client-settings.ts';

@@ -1,7 +1,7 @@
 import type { BrokerImage, EndpointImage } from '#metadata';
-import { type Address, isLoopback } from '#platform';
+import { type Address, formatAddress, isLoopback } from '#platform';
 import { brokerDistinguishedName, type SecurityFiles } from '#security';
-import { formatAddress, loopbackHosts } from '../addresses.ts';
+import { loopbackHosts } from '../addresses.ts';
 import { wildcardAddresses } from '../listeners.ts';
 
 /** The security protocols of Kafka, in the order of their codes. */

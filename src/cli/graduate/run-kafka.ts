@@ -1,10 +1,19 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { type Clock, type Disk, DiskError, ignoreError, NetworkError, nodePlatform, securityErrorOf, sleep } from '#platform';
+import {
+  type Clock,
+  type Disk,
+  DiskError,
+  formatAddress,
+  ignoreError,
+  NetworkError,
+  nodePlatform,
+  securityErrorOf,
+  sleep,
+} from '#platform';
 import { metadata } from '#protocol/apis/metadata.ts';
 import type { ClientCredentials } from '#security';
 import type { BrokerClient } from '#transport';
-import { formatAddress } from '../addresses.ts';
 import { CliError } from '../cli-error.ts';
 import { createCommandClient } from '../command-client.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';

@@ -1,8 +1,7 @@
 import { parseProperties } from '#notation';
-import type { Clock, Disk, Platform } from '#platform';
+import { type Clock, type Disk, formatAddress, type Platform } from '#platform';
 import { SecurityFiles } from '#security';
 import { readMetaProperties } from '#storage';
-import { formatAddress } from '../addresses.ts';
 import { type BrokerFlags, type BrokerSettings, defaultDataDirectory, readBrokerFlags } from '../broker-options.ts';
 import { CliError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';

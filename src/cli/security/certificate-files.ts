@@ -1,10 +1,9 @@
 import { X509Certificate } from 'node:crypto';
 import type { Broker } from '#broker';
-import { NetworkError, type Platform, readServerCertificates, sleep } from '#platform';
+import { formatAddress, NetworkError, type Platform, readServerCertificates, sleep } from '#platform';
 import { KafkaError } from '#protocol';
 import { issueCertificate } from '#protocol/extensions/certificates.ts';
 import { type CertificateRequest, ClusterCertificates, type IssuedCertificate, type SecurityFiles } from '#security';
-import { formatAddress } from '../addresses.ts';
 import type { BrokerSettings } from '../broker-options.ts';
 import type { HostEnvironment } from '../host-environment.ts';
 import { printNotices } from '../print.ts';

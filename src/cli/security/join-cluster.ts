@@ -1,7 +1,7 @@
-import { type Address, type Disk, isLoopback, type Platform } from '#platform';
+import { type Address, type Disk, formatAddress, isLoopback, type Platform } from '#platform';
 import { createKey, parseJoinToken, requestToJoin, SecurityFiles } from '#security';
 import { readMetaProperties } from '#storage';
-import { formatAddress, loopbackHosts, parseAddress } from '../addresses.ts';
+import { loopbackHosts, parseAddress } from '../addresses.ts';
 import { defaultDataDirectory } from '../broker-options.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';

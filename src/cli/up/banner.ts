@@ -1,4 +1,4 @@
-import { formatAddress } from '../addresses.ts';
+import { formatAddress } from '#platform';
 import type { ClusterPlan } from './up-options.ts';
 
 /** The text that `up` prints when all brokers are ready. */

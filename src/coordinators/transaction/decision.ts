@@ -1,7 +1,6 @@
 import type { ErrorName } from '#protocol';
 import type { Decision } from '../runtime/index.ts';
-import type { ProducerIdAndEpoch, TopicPartitions, Transaction, TransactionRecord } from './transaction.ts';
-import { isCompleting } from './transaction.ts';
+import { isCompleting, type ProducerIdAndEpoch, type TopicPartitions, type Transaction, type TransactionRecord } from './transaction.ts';
 
 /** The commit or abort marker of one transaction, and the partitions to write it to. */
 export interface MarkersToWrite extends ProducerIdAndEpoch {

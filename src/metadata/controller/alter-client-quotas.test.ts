@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import type { QuotaEntity } from '../image/client-quotas.ts';
-import { quotaEntityParts } from '../image/client-quotas.ts';
+import { type QuotaEntity, quotaEntityParts } from '../image/client-quotas.ts';
 import { alterClientQuotas } from './alter-client-quotas.ts';
 import { TestCluster } from './testing.ts';
 

@@ -1,7 +1,6 @@
 import type { Steps } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
-import type { PartitionImage, TopicImage } from '../image/image.ts';
-import { replicationFactorOf } from '../image/image.ts';
+import { type PartitionImage, replicationFactorOf, type TopicImage } from '../image/image.ts';
 import { isReassigning } from './alter-partition-reassignments.ts';
 import { applyToView } from './fencing.ts';
 import { changePartition, type MetadataView, partitionChange } from './partition-change.ts';

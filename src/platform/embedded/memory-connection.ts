@@ -1,3 +1,4 @@
+import { ConnectionEvents } from '../connection-events.ts';
 import type { Address, Connection } from '../network.ts';
 import { NetworkError } from '../network-errors.ts';
 import { maxPendingWriteBytes } from '../write-buffer-limit.ts';
@@ -25,7 +26,7 @@ export function connectInMemory(
 }
 
 /** One end of a connection in memory. */
-class MemoryConnection implements Connection {
+class MemoryConnection extends ConnectionEvents implements Connection {
   readonly local: Address;
   readonly remote: Address;
   readonly peerCertificate = undefined;
@@ -39,13 +40,10 @@ class MemoryConnection implements Connection {
   #hasEnded = false;
   #hasPeerEnded = false;
   #mustDrain = false;
-  #onConnect: (() => void) | undefined;
   #onData: ((bytes: Buffer) => void) | undefined;
-  #onEnd: (() => void) | undefined;
-  #onDrain: (() => void) | undefined;
-  #onClose: ((error?: NetworkError) => void) | undefined;
 
   constructor(local: Address, remote: Address) {
+    super();
     this.local = local;
     this.remote = remote;
   }
@@ -54,25 +52,9 @@ class MemoryConnection implements Connection {
     return this.isClosed ? 0 : this.peer.#receivedBytes;
   }
 
-  onConnect(handler: () => void): void {
-    this.#onConnect = handler;
-  }
-
   onData(handler: (bytes: Buffer) => void): void {
     this.#onData = handler;
     this.#schedule();
-  }
-
-  onEnd(handler: () => void): void {
-    this.#onEnd = handler;
-  }
-
-  onDrain(handler: () => void): void {
-    this.#onDrain = handler;
-  }
-
-  onClose(handler: (error?: NetworkError) => void): void {
-    this.#onClose = handler;
   }
 
   write(buffers: readonly Uint8Array[]): boolean {
@@ -123,7 +105,7 @@ class MemoryConnection implements Connection {
   }
 
   handleConnected(): void {
-    if (!this.isClosed) this.#onConnect?.();
+    if (!this.isClosed) this.connectHandler?.();
   }
 
   /** Closes this end with an error. */
@@ -164,15 +146,15 @@ class MemoryConnection implements Connection {
 
   #handleEnd(): void {
     this.#hasPeerEnded = true;
-    if (this.#onEnd === undefined) this.end();
-    else this.#onEnd();
+    if (this.endHandler === undefined) this.end();
+    else this.endHandler();
     this.#closeIfBothEnded();
   }
 
   #handleDrained(): void {
     if (!this.#mustDrain || this.isClosed) return;
     this.#mustDrain = false;
-    this.#onDrain?.();
+    this.drainHandler?.();
   }
 
   #closeIfBothEnded(): void {
@@ -183,6 +165,6 @@ class MemoryConnection implements Connection {
     this.isClosed = true;
     this.#received = [];
     this.#receivedBytes = 0;
-    setImmediate(() => this.#onClose?.(error));
+    setImmediate(() => this.closeHandler?.(error));
   }
 }

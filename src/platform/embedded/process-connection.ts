@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Clock, Timer } from '../clock.ts';
+import { ConnectionEvents } from '../connection-events.ts';
 import type { Address, Connection } from '../network.ts';
 import { NetworkError } from '../network-errors.ts';
 import type { TlsServer } from '../node/tls-server.ts';
@@ -25,7 +26,7 @@ interface PendingEvent {
  * A connection of a {@link ProcessNetwork}. `setCut(true)` simulates a network partition: data, FINs and resets are held back in both
  * directions until `setCut(false)`.
  */
-export class ProcessConnection implements Connection {
+export class ProcessConnection extends ConnectionEvents implements Connection {
   readonly remote: Address;
   readonly #owner: ConnectionOwner;
   readonly #dial: (() => Connection) | undefined;
@@ -43,11 +44,7 @@ export class ProcessConnection implements Connection {
   readonly #pendingEvents: PendingEvent[] = [];
   #timer: Timer | undefined;
   #connectTimer: Timer | undefined;
-  #onConnect: (() => void) | undefined;
   #onData: ((bytes: Buffer) => void) | undefined;
-  #onEnd: (() => void) | undefined;
-  #onDrain: (() => void) | undefined;
-  #onClose: ((error?: NetworkError) => void) | undefined;
 
   /** @param inner an accepted connection; for an outgoing connection, the server's address and a function that connects to it */
   constructor(
@@ -55,6 +52,7 @@ export class ProcessConnection implements Connection {
     inner: Connection | { readonly to: Address; dial(): Connection; readonly timeoutMs?: number | undefined },
     isCut: boolean,
   ) {
+    super();
     this.#owner = owner;
     this.#isCut = isCut;
     if (!('dial' in inner)) {
@@ -83,25 +81,9 @@ export class ProcessConnection implements Connection {
     return this.#isClosed || this.#destroyedDuringCut ? 0 : this.#heldWriteBytes + (this.#inner?.pendingBytes ?? 0);
   }
 
-  onConnect(handler: () => void): void {
-    this.#onConnect = handler;
-  }
-
   onData(handler: (bytes: Buffer) => void): void {
     this.#onData = handler;
     this.#read();
-  }
-
-  onEnd(handler: () => void): void {
-    this.#onEnd = handler;
-  }
-
-  onDrain(handler: () => void): void {
-    this.#onDrain = handler;
-  }
-
-  onClose(handler: (error?: NetworkError) => void): void {
-    this.#onClose = handler;
   }
 
   write(buffers: readonly Uint8Array[]): boolean {
@@ -184,7 +166,7 @@ export class ProcessConnection implements Connection {
 
   /** Closes the connection without calling any handler, as the operating system does for a killed process. */
   kill(): void {
-    this.#onConnect = this.#onData = this.#onEnd = this.#onDrain = this.#onClose = undefined;
+    this.connectHandler = this.#onData = this.endHandler = this.drainHandler = this.closeHandler = undefined;
     this.#inner?.destroy();
     this.#markClosed();
   }
@@ -192,10 +174,10 @@ export class ProcessConnection implements Connection {
   #attach(inner: Connection): void {
     this.#inner = inner;
     this.#connectTimer?.cancel();
-    inner.onConnect(() => this.#receive(undefined, () => this.#onConnect?.()));
+    inner.onConnect(() => this.#receive(undefined, () => this.connectHandler?.()));
     inner.onEnd(() =>
       this.#receive(undefined, () => {
-        if (this.#onEnd !== undefined) this.#onEnd();
+        if (this.endHandler !== undefined) this.endHandler();
         else this.end();
       }),
     );
@@ -212,7 +194,7 @@ export class ProcessConnection implements Connection {
   }
 
   #notifyDrained(): void {
-    if (!this.#isCut && !this.#isClosed) this.#onDrain?.();
+    if (!this.#isCut && !this.#isClosed) this.drainHandler?.();
   }
 
   #receive(bytes: Buffer | undefined, happen: () => void): void {
@@ -253,8 +235,8 @@ export class ProcessConnection implements Connection {
   }
 
   #notifyClosed(error?: NetworkError): void {
-    const tell = this.#onClose;
-    this.#onClose = undefined;
+    const tell = this.closeHandler;
+    this.closeHandler = undefined;
     tell?.(error);
   }
 

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { ConnectionEvents } from '../connection-events.ts';
 import type { FileRange } from '../disk.ts';
 import type { Address, Connection } from '../network.ts';
 import { NetworkError } from '../network-errors.ts';
@@ -10,7 +11,7 @@ import type { TlsServer } from './tls-server.ts';
 import { descriptorOf } from './tricks/libc.ts';
 
 /** A connection that uses a Node socket. The socket must have been created with `allowHalfOpen`. */
-export class NodeConnection implements Connection {
+export class NodeConnection extends ConnectionEvents implements Connection {
   readonly remote: Address;
   peerCertificate: PeerCertificate | undefined;
   /** After {@link startTls}, the TLS socket. */
@@ -18,10 +19,6 @@ export class NodeConnection implements Connection {
   /** Direction and address of the connection, for error messages. */
   readonly #peer: string;
   #data: ((bytes: Buffer) => void) | undefined;
-  #connect: (() => void) | undefined;
-  #end: (() => void) | undefined;
-  #drain: (() => void) | undefined;
-  #close: ((error?: NetworkError) => void) | undefined;
   #error: NetworkError | undefined;
   #drainPending = false;
   /** True after the connection was ended, destroyed or detached. Further writes are ignored. */
@@ -33,6 +30,7 @@ export class NodeConnection implements Connection {
   #largeWrites: LargeWrites | undefined;
 
   constructor(socket: Socket, dialled?: { address: Address; timeoutMs: number | undefined; usesTls: boolean }) {
+    super();
     this.#socket = socket;
     this.remote = dialled?.address ?? { host: withoutIpv4Prefix(socket.remoteAddress), port: socket.remotePort ?? 0 };
     this.#peer = `${dialled ? 'connecting to' : 'connection from'} ${this.remote.host}:${this.remote.port}`;
@@ -62,10 +60,6 @@ export class NodeConnection implements Connection {
     return !('encrypted' in this.#socket);
   }
 
-  onConnect(handler: () => void): void {
-    this.#connect = handler;
-  }
-
   onData(handler: (bytes: Buffer) => void): void {
     const first = this.#data === undefined;
     this.#data = handler;
@@ -73,18 +67,6 @@ export class NodeConnection implements Connection {
     if (this.#paused) this.#socket.pause();
     // Before the data handler was set, resume() could not resume a paused socket. Resume the socket now.
     else if (first && this.#socket.isPaused()) this.#socket.resume();
-  }
-
-  onEnd(handler: () => void): void {
-    this.#end = handler;
-  }
-
-  onDrain(handler: () => void): void {
-    this.#drain = handler;
-  }
-
-  onClose(handler: (error?: NetworkError) => void): void {
-    this.#close = handler;
   }
 
   write(parts: readonly (Uint8Array | FileRange)[]): boolean {
@@ -211,7 +193,7 @@ export class NodeConnection implements Connection {
 
   readonly #onConnect = (): void => {
     clearTimeout(this.#connectTimeout);
-    if (!this.#destroyed) this.#connect?.();
+    if (!this.#destroyed) this.connectHandler?.();
   };
 
   readonly #onData = (bytes: Buffer): void => {
@@ -221,14 +203,14 @@ export class NodeConnection implements Connection {
 
   readonly #onEnd = (): void => {
     if (this.#destroyed) return;
-    if (this.#end) this.#end();
+    if (this.endHandler) this.endHandler();
     else this.end();
   };
 
   readonly #onDrain = (): void => {
     if (!this.#drainPending || this.#destroyed || this.#largeWrites?.isActive) return;
     this.#drainPending = false;
-    this.#drain?.();
+    this.drainHandler?.();
   };
 
   readonly #onError = (error: Error): void => {
@@ -241,7 +223,7 @@ export class NodeConnection implements Connection {
     this.#finished = true;
     this.#destroyed = true;
     this.#largeWrites?.clear();
-    this.#close?.(closedLocally ? undefined : this.#error);
+    this.closeHandler?.(closedLocally ? undefined : this.#error);
   };
 }
 

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { ConnectionEvents } from '../connection-events.ts';
 import type { FileRange } from '../disk.ts';
 import type { Address, Connection } from '../network.ts';
 import { NetworkError } from '../network-errors.ts';
@@ -24,7 +25,7 @@ export interface ConnectionOwner {
 }
 
 /** One end of a simulated TCP connection. */
-export class SimulatedConnection implements Connection {
+export class SimulatedConnection extends ConnectionEvents implements Connection {
   readonly remote: Address;
   readonly local: Address;
   readonly peerCertificate = undefined;
@@ -45,13 +46,10 @@ export class SimulatedConnection implements Connection {
   #paused = false;
   #inbox: { kind: 'data' | 'end'; bytes: Buffer }[] = [];
   #inboxScheduled = false;
-  #connectHandler: (() => void) | undefined;
   #dataHandler: ((bytes: Buffer) => void) | undefined;
-  #endHandler: (() => void) | undefined;
-  #drainHandler: (() => void) | undefined;
-  #closeHandler: ((error?: NetworkError) => void) | undefined;
 
   constructor(scheduler: EventScheduler, holder: ConnectionOwner, addresses: { remote: Address; local: Address }) {
+    super();
     this.#scheduler = scheduler;
     this.#holder = holder;
     this.remote = addresses.remote;
@@ -76,25 +74,9 @@ export class SimulatedConnection implements Connection {
     return this.#bufferedBytes + (this.#outgoing?.queuedBytes ?? 0);
   }
 
-  onConnect(handler: () => void): void {
-    this.#connectHandler = handler;
-  }
-
   onData(handler: (bytes: Buffer) => void): void {
     this.#dataHandler = handler;
     this.#scheduleInbox();
-  }
-
-  onEnd(handler: () => void): void {
-    this.#endHandler = handler;
-  }
-
-  onDrain(handler: () => void): void {
-    this.#drainHandler = handler;
-  }
-
-  onClose(handler: (error?: NetworkError) => void): void {
-    this.#closeHandler = handler;
   }
 
   write(parts: readonly (Uint8Array | FileRange)[]): boolean {
@@ -171,7 +153,7 @@ export class SimulatedConnection implements Connection {
 
   /** Marks the client's end of the connection as established. Calls the `onConnect` handler, and then sends the buffered bytes. */
   openAsClient(outgoing: Stream, incoming: Stream): void {
-    if (this.#state === 'connecting') this.#connectHandler?.();
+    if (this.#state === 'connecting') this.connectHandler?.();
     // The client may have destroyed the connection, for example in its onConnect handler.
     if (this.#state === 'connecting') this.open(outgoing, incoming);
     else outgoing.discardQueued('reset');
@@ -183,7 +165,7 @@ export class SimulatedConnection implements Connection {
     if (this.#drainPending && this.pendingBytes === 0) {
       this.#drainPending = false;
       this.#schedule('drain', () => {
-        if (!this.isClosed) this.#drainHandler?.();
+        if (!this.isClosed) this.drainHandler?.();
       });
     }
     this.#closeWhenBothEnded();
@@ -244,7 +226,7 @@ export class SimulatedConnection implements Connection {
       return;
     }
     this.#endReceived = true;
-    if (this.#endHandler) this.#endHandler();
+    if (this.endHandler) this.endHandler();
     else this.end();
     this.#closeWhenBothEnded();
   }
@@ -271,7 +253,7 @@ export class SimulatedConnection implements Connection {
     this.#buffered = [];
     this.#bufferedBytes = 0;
     this.#holder.connections.delete(this);
-    this.#schedule('close', () => this.#closeHandler?.(error));
+    this.#schedule('close', () => this.closeHandler?.(error));
   }
 
   #schedule(kind: string, callback: () => void): void {

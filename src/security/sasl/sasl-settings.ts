@@ -1,3 +1,4 @@
+import { splitList } from '#notation';
 import { KafkaError } from '#protocol';
 import { parseJaasConfig } from './jaas-config.ts';
 
@@ -98,11 +99,4 @@ function parseKeysUrl(listener: string, text: string, allowed: string | undefine
 
 function invalidSetting(listener: string, message: string): KafkaError {
   return new KafkaError('INVALID_CONFIG', `listener ${listener}: ${message}`);
-}
-
-function splitList(text: string | undefined): string[] {
-  return (text ?? '')
-    .split(',')
-    .map((part) => part.trim())
-    .filter((part) => part !== '');
 }

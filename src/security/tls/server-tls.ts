@@ -1,3 +1,4 @@
+import { splitList } from '#notation';
 import { type ClientAuth, type Disk, isKnownCipher, type Logger, type ServerTls } from '#platform';
 import { KafkaError } from '#protocol';
 import { readKeyStores, type SettingReader } from './key-stores.ts';
@@ -19,7 +20,7 @@ export async function readServerTls(
   if (ca === undefined && (clientAuth === 'requested' || clientAuth === 'required'))
     throw new KafkaError('INVALID_CONFIG', `ssl.client.auth=${clientAuth}: ssl.truststore.location is missing`);
   const readSupported = (name: string, isSupported: (value: string) => boolean): string[] => {
-    const values = listOf(read(name));
+    const values = splitList(read(name));
     const ignored = values.filter((value) => !isSupported(value));
     if (ignored.length === 0) return values;
     if (ignored.length === values.length) throw new KafkaError('INVALID_CONFIG', `${name}=${values.join()}: none of these is supported`);
@@ -43,13 +44,6 @@ export async function readServerTls(
     maxVersion: allowsNewest ? 'TLSv1.3' : 'TLSv1.2',
     ...(ciphers.length > 0 && { ciphers: ciphers.map(toOpenSslName).join(':') }),
   };
-}
-
-function listOf(text: string | null | undefined): string[] {
-  return (text ?? '')
-    .split(',')
-    .map((part) => part.trim())
-    .filter((part) => part !== '');
 }
 
 /** Ciphers of TLS 1.3 have the same names in Java and OpenSSL, without a key exchange. */

@@ -1,4 +1,4 @@
-import { type Disk, DiskError } from '#platform';
+import { type Disk, ifExists } from '#platform';
 
 /**
  * An entry of one of Kafka's checkpoint files. A checkpoint file is a text file with a version, the number of entries, and one entry per
@@ -91,13 +91,8 @@ function writeCheckpoint(disk: Disk, path: string, lines: readonly string[]): Pr
 }
 
 function readCheckpoint<Entry>(disk: Disk, path: string, parse: (line: string) => Entry | undefined): Entry[] | undefined {
-  let text: string;
-  try {
-    text = disk.readFile(path).toString('utf8');
-  } catch (error) {
-    if (error instanceof DiskError && error.code === 'ENOENT') return undefined;
-    throw error;
-  }
+  const text = ifExists(() => disk.readFile(path).toString('utf8'));
+  if (text === undefined) return undefined;
   const [version, count, ...rest] = text.split('\n');
   const lines = rest.filter((line) => line !== '');
   if (version !== '0' || count !== String(lines.length) || !text.endsWith('\n')) return undefined;

@@ -1,5 +1,5 @@
 import { parseProperties } from '#notation';
-import { type Disk, DiskError } from '#platform';
+import { type Disk, ifExists } from '#platform';
 import { LogDirectoryError } from './errors.ts';
 
 /** Content of `meta.properties`, which says to which cluster and broker a data directory belongs. */
@@ -20,13 +20,8 @@ const metaPropertiesFileName = 'meta.properties';
  */
 export function readMetaProperties(disk: Disk, directory: string): MetaProperties | undefined {
   const path = `${directory}/${metaPropertiesFileName}`;
-  let text: string;
-  try {
-    text = disk.readFile(path).toString('utf8');
-  } catch (error) {
-    if (error instanceof DiskError && error.code === 'ENOENT') return undefined;
-    throw error;
-  }
+  const text = ifExists(() => disk.readFile(path).toString('utf8'));
+  if (text === undefined) return undefined;
   const properties = parseProperties(text);
   const version = properties.get('version');
   if (version !== '1')

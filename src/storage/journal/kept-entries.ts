@@ -1,7 +1,7 @@
-import { type Disk, DiskError } from '#platform';
+import { type Disk, DiskError, ifExists } from '#platform';
 import { LogDirectoryError } from '../format/errors.ts';
 import { entriesOf, FrameBuilder, type JournalEntry } from './frame.ts';
-import { openIfExists, readFrames } from './read-journal.ts';
+import { readFrames } from './read-journal.ts';
 
 const fileName = 'journal.kept';
 const firstSequence = 1;
@@ -32,7 +32,7 @@ export function hasKeptEntries(disk: Disk, directory: string): boolean {
 
 /** Reads the entries that {@link keepEntriesOf} has written. */
 export async function* readKeptEntries(disk: Disk, directory: string): AsyncGenerator<JournalEntry> {
-  const file = openIfExists(disk, `${directory}/${fileName}`);
+  const file = ifExists(() => disk.open(`${directory}/${fileName}`, 'read'));
   if (!file) return;
   try {
     for await (const frame of readFrames(file, firstSequence)) yield* entriesOf(frame);

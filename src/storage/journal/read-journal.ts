@@ -1,4 +1,4 @@
-import { type Disk, DiskError, type DiskFile, freeMemory } from '#platform';
+import { type Disk, type DiskFile, freeMemory, ifExists } from '#platform';
 import { entriesOf, frameHeaderBytes, isIntactFrame, type JournalEntry, readFrameHeader, roundUpToBlocks } from './frame.ts';
 
 export const journalFileNames = ['journal.0', 'journal.1'] as const;
@@ -60,7 +60,7 @@ export function openJournalFiles(disk: Disk, directory: string): OpenJournalFile
   const files: OpenJournalFile[] = [];
   for (const name of journalFileNames) {
     const path = `${directory}/${name}`;
-    const file = openIfExists(disk, path);
+    const file = ifExists(() => disk.open(path, 'read'));
     if (file) files.push({ path, file, firstSequence: readFrameHeader(file.readNow(0, frameHeaderBytes))?.sequence ?? 0 });
   }
   return files.sort((a, b) => a.firstSequence - b.firstSequence);
@@ -96,13 +96,4 @@ function replaceWindow(previous: Buffer, file: DiskFile, position: number, lengt
   // A smaller buffer may be in Node's shared pool.
   if (previous.length >= readBytes) freeMemory(previous);
   return file.read(position, length);
-}
-
-export function openIfExists(disk: Disk, path: string): DiskFile | undefined {
-  try {
-    return disk.open(path, 'read');
-  } catch (error) {
-    if (error instanceof DiskError && error.code === 'ENOENT') return undefined;
-    throw error;
-  }
 }

@@ -1,5 +1,4 @@
-import type { Clock } from '#platform';
-import { DiskError } from '#platform';
+import { type Clock, DiskError } from '#platform';
 import { type DecompressionAccount, KafkaError, RecordBatch, recordBatchHeaderSize, withMemory } from '#protocol';
 import {
   baseOffsetAt,

@@ -1,6 +1,5 @@
 import type { Disk } from '#platform';
-import type { PartitionOffset } from '../format/checkpoint-files.ts';
-import { recoveryPointFile } from '../format/checkpoint-files.ts';
+import { type PartitionOffset, recoveryPointFile } from '../format/checkpoint-files.ts';
 import { readCleanShutdownMarker, removeCleanShutdownMarker } from '../format/clean-shutdown.ts';
 import { parsePartitionDirectoryName, partitionDirectoryName } from '../format/file-names.ts';
 import { outdatedBrokerEpoch, type RunMarker, readRunMarker, writeRunMarker } from '../format/run-marker.ts';

@@ -121,7 +121,8 @@ export const groupCases: readonly ComparisonCase[] = [
     topics: [{ name: 'records', partitions: [{ partitionIndex: 0 }] }],
   }),
 
-  send('describe groups', describeGroups, 6, { groups: ['readers', 'simple', 'missing'] }),
+  send('describe groups', describeGroups, 6, { groups: ['readers', 'simple', 'missing'], includeAuthorizedOperations: true }),
+  send('describe a missing group in an old version', describeGroups, 5, { groups: ['missing'], includeAuthorizedOperations: true }),
   send('list groups', listGroups, 5, { statesFilter: [], typesFilter: [] }),
   send('list groups of a state and a type', listGroups, 5, { statesFilter: ['STABLE'], typesFilter: ['Classic'] }),
   send('delete a group with members, an unknown one and one without members', deleteGroups, 2, {
@@ -135,7 +136,7 @@ export const groupCases: readonly ComparisonCase[] = [
   join('a consumer group with an invalid subscription', { groupId: 'modern' }),
   send('describe consumer groups', consumerGroupDescribe, 1, {
     groupIds: ['modern', 'simple', 'missing', ''],
-    includeAuthorizedOperations: false,
+    includeAuthorizedOperations: true,
   }),
   consumerGroupHeartbeatRequest('in a newer epoch', { memberEpoch: 9 }),
   consumerGroupHeartbeatRequest('of an unknown member', { memberId: 'somebody', memberEpoch: 1 }),

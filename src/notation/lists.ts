@@ -1,0 +1,12 @@
+/** Splits a comma-separated setting. Trims each element, and omits empty ones. */
+export function splitList(text: string | null | undefined): string[] {
+  return (text ?? '')
+    .split(',')
+    .map((part) => part.trim())
+    .filter((part) => part !== '');
+}
+
+/** Lists broker ids in words: "broker 1", "brokers 1 and 2", "brokers 1, 2 and 3". */
+export function formatBrokerIds(ids: readonly number[]): string {
+  return ids.length === 1 ? `broker ${ids[0]}` : `brokers ${ids.slice(0, -1).join(', ')} and ${ids.at(-1)}`;
+}
