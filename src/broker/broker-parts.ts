@@ -13,7 +13,6 @@ import {
   MemoryBudget,
   type TlsChoices,
 } from '#transport';
-import { ClientProblems } from './activity/client-problems.ts';
 import type { BrokerOptions } from './broker-options.ts';
 import type { BrokerConfig, Endpoint } from './config.ts';
 import { describeListeners } from './listeners/describe-listeners.ts';
@@ -25,6 +24,7 @@ import { createBrokerCredentials } from './membership/create-broker-credentials.
 import { Identity } from './membership/identity.ts';
 import type { MemoryLimits } from './memory-limits.ts';
 import { ClientQuotas } from './quotas/client-quotas.ts';
+import { ClientProblems } from './requests/client-problems.ts';
 import { readStartupSettings, type StartupSettings } from './settings.ts';
 
 /** The parts of a broker that are created before the broker itself. */

@@ -43,7 +43,6 @@ import {
   type RequestCounts,
   type ResponseOrPromise,
 } from '#transport';
-import { ClientProblems } from './activity/client-problems.ts';
 import type { ReportSource } from './activity/handlers.ts';
 import { CoordinatorPartition } from './coordination/coordinator-partition.ts';
 import { offsetsTopic } from './coordination/internal-topics.ts';
@@ -55,6 +54,7 @@ import { ClientQuotas } from './quotas/client-quotas.ts';
 import { createReplicaManager } from './replicas/create-replica-manager.ts';
 import { Caller } from './requests/caller.ts';
 import { CatchUpGate } from './requests/catch-up-gate.ts';
+import { ClientProblems } from './requests/client-problems.ts';
 import { Dispatcher, type DispatcherOptions } from './requests/dispatcher.ts';
 import type { Handler } from './requests/handler.ts';
 import { readStartupSettings } from './settings.ts';

@@ -2,10 +2,10 @@ import type { Clock } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ActivityReports, ClientQuery } from '#protocol/extensions/broker-report.ts';
 import type { KafkaServer } from '#transport';
+import type { ClientProblems } from '../requests/client-problems.ts';
 import type { Telemetry } from '../telemetry.ts';
 import { readBrokerMetrics } from './broker-metrics.ts';
 import { listClients } from './client-list.ts';
-import type { ClientProblems } from './client-problems.ts';
 import type { EventLog } from './event-log.ts';
 
 export interface BrokerActivityOptions {

@@ -3,7 +3,7 @@ import { apiByKey } from '#protocol';
 import type { ClientList, ClientQuery, ListedClient } from '#protocol/extensions/broker-report.ts';
 import { brokerIdOf, type ClientConnection } from '#transport';
 import type { ClientMetrics } from '../client-metrics/client-metrics.ts';
-import { type ClientDescription, type ClientProblems, describeClient } from './client-problems.ts';
+import { type ClientDescription, type ClientProblems, describeClient } from '../requests/client-problems.ts';
 
 /** Maximum number of series in a list of clients. */
 const maxListedMetrics = 5_000;

@@ -3,8 +3,8 @@ import type { Logger, Platform } from '#platform';
 import { KafkaError } from '#protocol';
 import { type AuditLog, type BrokerAuthenticator, type BrokerLogin, ClientLogins, ListenerLogins, readSaslSettings } from '#security';
 import { type ListenerSecurity, usesSasl } from '#transport';
-import type { ClientProblems } from '../activity/client-problems.ts';
 import type { CatchUpGate } from '../requests/catch-up-gate.ts';
+import type { ClientProblems } from '../requests/client-problems.ts';
 
 interface Services {
   /** The logins of this broker, by listener name. */

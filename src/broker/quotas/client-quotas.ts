@@ -4,15 +4,19 @@ import type { Api } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
-import type { Caller } from '../requests/caller.ts';
+import type { Principal } from '#transport';
 import { ConnectionRates } from './connection-rates.ts';
 import { ControllerMutations } from './controller-mutations.ts';
 import { HostQuotas, type HostQuotasOptions } from './host-quotas.ts';
 import { Quota, type QuotaUse } from './quota.ts';
 import { WindowedRate } from './windowed-rate.ts';
 
-/** The part of a {@link Caller} that selects its quotas. */
-export type QuotaClient = Pick<Caller, 'principal' | 'clientId' | 'brokerId'>;
+/** The part of a `Caller` that selects its quotas. */
+export interface QuotaClient {
+  readonly principal: Principal;
+  readonly clientId: string | null;
+  readonly brokerId: number | undefined;
+}
 
 /**
  * Requests that brokers also send before they have authenticated. Until then they are ANONYMOUS, like clients, and must not be muted because

@@ -16,10 +16,10 @@ import {
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import type { Authorizer, ClientLogins } from '#security';
 import { type ClientConnection, type RawResponse, RequestCounts, type ResponseOrPromise } from '#transport';
-import type { ClientProblems } from '../activity/client-problems.ts';
-import { findErrors } from '../activity/find-errors.ts';
 import { unsupportedApiVersions } from './api-versions.ts';
 import { Caller, hasValidLogin } from './caller.ts';
+import type { ClientProblems } from './client-problems.ts';
+import { findErrors } from './find-errors.ts';
 import type { Handler, HandlerResult } from './handler.ts';
 import { andThen, errorResponseTo, type Request, type Serve } from './request.ts';
 import { RequestLatencies } from './request-latencies.ts';
