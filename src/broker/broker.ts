@@ -243,7 +243,14 @@ export class Broker {
     const memoryLimitBytes = configs.brokerNumber(emptyImage, 'memory.max.bytes') || platform.memoryBytes;
     const activity: BrokerActivity = new BrokerActivity({ clock, telemetry, servers, memoryLimitBytes, problems, events });
     this.telemetry = telemetry;
-    this.cluster = new LocalCluster({ ...cluster, dispatcher: this.#dispatcher, client, channel, isController });
+    this.cluster = new LocalCluster({
+      ...cluster,
+      dispatcher: this.#dispatcher,
+      client,
+      channel,
+      isController,
+      decompression: parts.memory.decompression,
+    });
     this.#http = options.http?.(
       createHttpBackend({ cluster: this.cluster, advertised: cluster, authorizer, status, telemetry, activity, client }),
     );

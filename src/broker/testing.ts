@@ -276,6 +276,7 @@ export class TestBroker {
           return image();
         },
         hasLiveMetadata: true,
+        decompression: this.memory.decompression,
         refresh: async () => {},
         send: (to, api, request) => this.#sendAsBroker(api, request, to === 'anyone' ? nodeId : to),
       }),

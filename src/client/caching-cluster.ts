@@ -1,5 +1,5 @@
 import { type Clock, SingleFlight } from '#platform';
-import type { Api, RequestInput, ResponseOf } from '#protocol';
+import type { Api, DecompressionAccount, RequestInput, ResponseOf } from '#protocol';
 import { type MetadataRequestInput, type MetadataResponse, metadata } from '#protocol/apis/metadata.ts';
 import type { Cluster, Recipient, SendOptions } from './cluster.ts';
 import { requestMetadata } from './metadata.ts';
@@ -9,14 +9,16 @@ import { MetadataCache } from './metadata-cache.ts';
 export abstract class CachingCluster implements Cluster {
   readonly clock: Clock;
   readonly retryTimeoutMs: number;
+  readonly decompression: DecompressionAccount | undefined;
   readonly metadata: MetadataCache;
   readonly hasLiveMetadata = false;
   /** Running refreshes, by their topics. */
   readonly #refreshes = new Map<string, { readonly flight: SingleFlight; callers: number }>();
 
-  constructor(clock: Clock, retryTimeoutMs: number) {
+  constructor(clock: Clock, retryTimeoutMs: number, decompression?: DecompressionAccount) {
     this.clock = clock;
     this.retryTimeoutMs = retryTimeoutMs;
+    this.decompression = decompression;
     this.metadata = new MetadataCache(clock);
   }
 

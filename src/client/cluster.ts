@@ -1,5 +1,5 @@
 import type { Clock } from '#platform';
-import type { Api, RequestInput, ResponseOf } from '#protocol';
+import type { Api, DecompressionAccount, RequestInput, ResponseOf } from '#protocol';
 import type { ClusterMetadata } from './metadata.ts';
 
 export interface SendOptions {
@@ -26,6 +26,8 @@ export interface Cluster {
   readonly clock: Clock;
   /** How long requests are retried after temporary errors, for example during a leader election. */
   readonly retryTimeoutMs: number;
+  /** Memory for decoding records. Set in a server, which must limit what its clients can make it decode. */
+  readonly decompression: DecompressionAccount | undefined;
   /** The known topics and brokers. In a broker, it also contains topics that the client may not describe. */
   readonly metadata: ClusterMetadata;
   /** True in a broker, which gets all changes of {@link metadata} without a {@link refresh}. */
@@ -51,6 +53,7 @@ export class ClusterWithTimeouts implements Cluster {
   readonly clock: Clock;
   readonly retryTimeoutMs: number;
   readonly hasLiveMetadata: boolean;
+  readonly decompression: DecompressionAccount | undefined;
   readonly #cluster: Cluster;
   readonly #timeoutMs: number;
 
@@ -59,6 +62,7 @@ export class ClusterWithTimeouts implements Cluster {
     this.clock = cluster.clock;
     this.retryTimeoutMs = retryTimeoutMs;
     this.hasLiveMetadata = cluster.hasLiveMetadata;
+    this.decompression = cluster.decompression;
     this.#cluster = cluster;
     this.#timeoutMs = timeoutMs;
   }

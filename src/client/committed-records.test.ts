@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
-import { batchesIn, buildEndTransactionMarker, buildRecordBatch } from '#protocol';
-import { committedRecords } from './committed-records.ts';
+import { NodeClock } from '#platform';
+import { buildEndTransactionMarker, buildRecordBatch } from '#protocol';
+import { MemoryBudget } from '#transport';
+import { type DecodeOptions, decodeBatches } from './committed-records.ts';
 
 const producer = { producerId: 7n, producerEpoch: 0 };
 const record = (text: string) => ({ value: Buffer.from(text) });
@@ -9,14 +11,16 @@ const inTransaction = (baseOffset: bigint, ...texts: string[]) =>
 const marker = (type: 'COMMIT' | 'ABORT', baseOffset: bigint) =>
   buildEndTransactionMarker({ ...producer, type, coordinatorEpoch: 0, timestamp: 0, baseOffset });
 
-function read(bytes: Buffer, aborted: { producerId: bigint; firstOffset: bigint }[], from = 0n) {
-  return [...committedRecords(batchesIn(bytes), aborted, from)].map(({ records, nextOffset }) => ({
+const server = { clock: new NodeClock(), decompression: new MemoryBudget(0).decompression };
+
+async function read(bytes: Buffer, aborted: { producerId: bigint; firstOffset: bigint }[], from = 0n, options?: DecodeOptions) {
+  return (await decodeBatches(server, { records: bytes, abortedTransactions: aborted }, from, options)).map(({ records, nextOffset }) => ({
     texts: records.map(({ value }) => value!.toString()),
     nextOffset,
   }));
 }
 
-test('a read_committed reader skips the records of an aborted transaction (T2)', () => {
+test('a read_committed reader skips the records of an aborted transaction (T2)', async () => {
   const bytes = Buffer.concat([
     inTransaction(0n, 'aborted', 'too'),
     marker('ABORT', 2n),
@@ -25,7 +29,7 @@ test('a read_committed reader skips the records of an aborted transaction (T2)',
     buildRecordBatch({ baseOffset: 5n, records: [record('plain')] }),
   ]);
 
-  expect(read(bytes, [{ producerId: 7n, firstOffset: 0n }])).toEqual([
+  expect(await read(bytes, [{ producerId: 7n, firstOffset: 0n }])).toEqual([
     { texts: [], nextOffset: 2n },
     { texts: [], nextOffset: 3n },
     { texts: ['committed'], nextOffset: 4n },
@@ -34,30 +38,60 @@ test('a read_committed reader skips the records of an aborted transaction (T2)',
   ]);
 });
 
-test('a read_committed reader returns a committed transaction between two aborted transactions of the same producer (T2)', () => {
+test('a read_committed reader returns a committed transaction between two aborted transactions of the same producer (T2)', async () => {
   const bytes = Buffer.concat([inTransaction(0n, 'a'), marker('COMMIT', 1n), inTransaction(2n, 'b'), marker('ABORT', 3n)]);
 
-  expect(read(bytes, [{ producerId: 7n, firstOffset: 2n }]).flatMap(({ texts }) => texts)).toEqual(['a']);
+  expect((await read(bytes, [{ producerId: 7n, firstOffset: 2n }])).flatMap(({ texts }) => texts)).toEqual(['a']);
   expect(
-    read(bytes, [
-      { producerId: 7n, firstOffset: 2n },
-      { producerId: 9n, firstOffset: 0n },
-    ]).flatMap(({ texts }) => texts),
+    (
+      await read(bytes, [
+        { producerId: 7n, firstOffset: 2n },
+        { producerId: 9n, firstOffset: 0n },
+      ])
+    ).flatMap(({ texts }) => texts),
   ).toEqual(['a']);
 });
 
-test('a reader skips the records of a fetched batch that are before the fetch offset', () => {
+test('a reader skips the records of a fetched batch that are before the fetch offset', async () => {
   const bytes = buildRecordBatch({ baseOffset: 4n, records: [record('four'), record('five'), record('six')] });
 
-  expect(read(bytes, [], 5n)).toEqual([{ texts: ['five', 'six'], nextOffset: 7n }]);
+  expect(await read(bytes, [], 5n)).toEqual([{ texts: ['five', 'six'], nextOffset: 7n }]);
 });
 
-test('a batch with a huge number of records is returned in parts', () => {
+test('a batch with a huge number of records is returned in parts', async () => {
   const records = Array.from({ length: 25_000 }, (_, index) => record(String(index)));
   const bytes = buildRecordBatch({ baseOffset: 100n, records, compression: 'zstd' });
 
-  const parts = read(bytes, [], 102n);
+  const texts: string[] = [];
+  let parts = 0;
+  for (let offset = 102n; offset < 25_100n; parts++) {
+    const [part] = await read(bytes, [], offset, { maxBytes: 3_000_000 });
+    texts.push(...part!.texts);
+    offset = part!.nextOffset;
+  }
 
-  expect(parts.map(({ nextOffset }) => nextOffset)).toEqual([10_102n, 20_102n, 25_100n]);
-  expect(parts.flatMap(({ texts }) => texts)).toEqual(records.slice(2).map((each) => each.value.toString()));
+  expect(parts).toBe(3);
+  expect(texts).toEqual(records.slice(2).map((each) => each.value.toString()));
+  expect(server.decompression.usedBytes).toBe(0);
+});
+
+test('a reader decodes only the wanted records, and stops at its end offset', async () => {
+  const batchAt = (baseOffset: bigint) => buildRecordBatch({ baseOffset, records: ['a', 'b', 'c'].map(record), compression: 'lz4' });
+  const wanted = [{ firstOffset: 1n, lastOffset: 1n }];
+
+  expect(await read(Buffer.concat([0n, 3n, 6n].map(batchAt)), [], 0n, { wanted, end: 5n })).toEqual([
+    { texts: ['b'], nextOffset: 3n },
+    { texts: [], nextOffset: 5n },
+  ]);
+});
+
+test.each([
+  { what: 'a value of 17 MiB', record: { value: Buffer.alloc(17 * 1024 * 1024) } },
+  { what: '200,000 empty headers', record: { value: null, headers: Array(200_000).fill({ key: '', value: null }) } },
+])('a batch with $what is too large for a server, but not for the command line', async ({ record }) => {
+  const fetched = { records: buildRecordBatch({ records: [record], compression: 'zstd' }) };
+
+  expect(await decodeBatches(server, fetched, 0n)).toMatchObject([{ records: [], nextOffset: 1n, isTooLarge: true }]);
+  expect((await decodeBatches({ ...server, decompression: undefined }, fetched, 0n))[0]!.records).toHaveLength(1);
+  expect(server.decompression.usedBytes).toBe(0);
 });

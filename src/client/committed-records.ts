@@ -1,79 +1,150 @@
+import type { Steps } from '#platform';
 import {
   type AbortedTransaction,
   batchesIn,
   committedBatches,
-  KafkaError,
+  isTooLargeError,
   type LogRecord,
+  type MemoryLease,
   type RecordBatch,
-  type RecordContent,
+  withMemory,
 } from '#protocol';
-import type { FetchedPartition } from './reader/partition-reader.ts';
+import type { Cluster } from './cluster.ts';
 
 /** The records of one batch, or of a part of it, that a read_committed consumer may read. */
 export interface ReadBatch {
   /** Empty if the batch is a transaction marker or belongs to an aborted transaction. */
   readonly records: readonly LogRecord[];
+  /** Estimated memory of the records. */
+  readonly bytes: number;
   /** The offset at which a consumer continues after these records. */
   readonly nextOffset: bigint;
   /** Leader epoch in which the batch was appended. */
   readonly leaderEpoch: number;
   /** Highest timestamp of the records; -1 for none. */
   readonly maxTimestamp: bigint;
-  /** Set if the batch exceeds the size limit of the reader after decompression. It then has no records here. */
+  /** Set if a server cannot decode the rest of the batch within its limits. The batch then has no records here. */
   readonly isTooLarge?: boolean;
 }
 
-/** Maximum number of records that are decoded at once. A compressed batch of a few KiB can contain more than a million records. */
-const maxRecordsPerPart = 10_000;
+/** The batches of one partition in a Fetch response. */
+export interface StoredBatches {
+  readonly records: Buffer | null;
+  readonly abortedTransactions?: readonly AbortedTransaction[] | null;
+}
+
+export interface OffsetSpan {
+  readonly firstOffset: bigint;
+  readonly lastOffset: bigint;
+}
+
+export interface DecodeOptions {
+  /** Decoding stops when the records need this much memory. Default: 16 MiB */
+  readonly maxBytes?: number | undefined;
+  readonly maxRecords?: number | undefined;
+  /** Decoding stops at this offset. */
+  readonly end?: bigint | undefined;
+  /** Ascending offsets of the records to decode. The others are skipped. Default: all */
+  readonly wanted?: readonly OffsetSpan[] | undefined;
+}
+
+const defaultMaxBytes = 16 * 1024 * 1024;
+/** A server decompresses at most this much of a batch for a client, because each request starts at the beginning of the batch. */
+export const maxDecompressedBytes = 16 * 1024 * 1024;
 
 /** The fields of a {@link ReadBatch} that come from the header of the batch. */
-export function positionAfter(batch: RecordBatch): Omit<ReadBatch, 'records'> {
+function positionAfter(batch: RecordBatch): Omit<ReadBatch, 'records' | 'bytes'> {
   return { nextOffset: batch.lastOffset + 1n, leaderEpoch: batch.partitionLeaderEpoch, maxTimestamp: batch.maxTimestamp };
 }
 
 /**
- * Decodes the batches of a fetched partition and returns their committed records.
- * @param offset the offset at which the fetch started
- * @param maxBytes see {@link committedRecords}
+ * Decodes the records that a read_committed consumer may read. Skips transaction markers, records of aborted transactions, and records before
+ * `offset`. A few KiB can contain millions of records, so the result may end before the fetched batches, even within a batch. Continue at its
+ * last `nextOffset`.
+ * @throws KafkaError INVALID_RECORD for malformed records
  */
-export function batchesOf({ records, abortedTransactions }: FetchedPartition, offset: bigint, maxBytes?: number): Iterable<ReadBatch> {
-  return committedRecords(batchesIn(records ?? Buffer.alloc(0)), abortedTransactions ?? [], offset, maxBytes);
+export async function decodeBatches(
+  { clock, decompression }: Pick<Cluster, 'clock' | 'decompression'>,
+  fetched: StoredBatches,
+  offset: bigint,
+  options: DecodeOptions = {},
+): Promise<ReadBatch[]> {
+  const maxBatchBytes = decompression && maxDecompressedBytes;
+  return clock.scheduler.run(
+    withMemory(decompression, (memory) => new Decoding(offset, options, memory, maxBatchBytes).decodeAll(fetched)),
+  );
 }
 
-/**
- * Returns only the records that a read_committed consumer may read. Skips transaction markers, records of aborted transactions, and records
- * before the fetch offset.
- * @param aborted the field `abortedTransactions` of the Fetch response
- * @param maxBytes size limit of a compressed batch after decompression. Without it, a batch that is too large for this process is an error
- */
-export function* committedRecords(
-  batches: Iterable<RecordBatch>,
-  aborted: readonly AbortedTransaction[],
-  fetchOffset: bigint,
-  maxBytes?: number,
-): Generator<ReadBatch, void, undefined> {
-  for (const { batch, isReadable } of committedBatches(batches, aborted)) {
-    const end = positionAfter(batch);
-    const content = isReadable ? decompress(batch, maxBytes) : undefined;
-    let records: LogRecord[] = [];
-    for (const record of content === undefined ? [] : batch.records(content, fetchOffset)) {
-      if (records.length === maxRecordsPerPart) {
-        yield { ...end, records, nextOffset: record.offset };
-        records = [];
-      }
-      records.push(record);
-    }
-    yield { ...end, records, ...(isReadable && content === undefined && { isTooLarge: true }) };
+/** One attempt of {@link decodeBatches}. */
+class Decoding {
+  readonly #options: DecodeOptions;
+  readonly #memory: MemoryLease;
+  readonly #maxBatchBytes: number | undefined;
+  readonly #offset: bigint;
+  #spanIndex = 0;
+  #bytes = 0;
+  #count = 0;
+
+  constructor(offset: bigint, options: DecodeOptions, memory: MemoryLease, maxBatchBytes: number | undefined) {
+    this.#offset = offset;
+    this.#options = options;
+    this.#memory = memory;
+    this.#maxBatchBytes = maxBatchBytes;
   }
-}
 
-/** Returns undefined if the batch is larger than `maxBytes` after decompression. */
-function decompress(batch: RecordBatch, maxBytes: number | undefined): RecordContent | undefined {
-  if (maxBytes === undefined || batch.compression === 'none') return batch.content();
-  try {
-    return batch.content(maxBytes);
-  } catch (error) {
-    if (error instanceof KafkaError && error.errorName === 'MESSAGE_TOO_LARGE') return undefined;
-    throw error;
+  *decodeAll({ records, abortedTransactions }: StoredBatches): Steps<ReadBatch[]> {
+    const batches: ReadBatch[] = [];
+    const { end } = this.#options;
+    if (records === null) return batches;
+    for (const { batch, isReadable } of committedBatches(batchesIn(records), abortedTransactions ?? [])) {
+      if (batch.lastOffset < this.#offset) continue;
+      const empty = { ...positionAfter(batch), records: [], bytes: 0 };
+      try {
+        const read = isReadable && this.#wantsAny(batch.baseOffset, batch.lastOffset) ? yield* this.#decode(batch) : empty;
+        batches.push(end !== undefined && read.nextOffset > end ? { ...read, nextOffset: end } : read);
+      } catch (error) {
+        if (!isTooLargeError(error)) throw error;
+        return [...batches, { ...empty, isTooLarge: true }];
+      }
+      if (this.#stopsAt(batches.at(-1)!.nextOffset)) break;
+      yield;
+    }
+    return batches;
+  }
+
+  *#decode(batch: RecordBatch): Steps<ReadBatch> {
+    const reader = batch.read(this.#memory, this.#maxBatchBytes);
+    const records: LogRecord[] = [];
+    let { nextOffset } = positionAfter(batch);
+    while (yield* reader.next()) {
+      const { offset, decodedBytes } = reader;
+      if (this.#stopsAt(offset)) {
+        nextOffset = offset;
+        break;
+      }
+      if (offset < this.#offset || !this.#wantsAny(offset, offset)) continue;
+      records.push(yield* reader.decode());
+      this.#count++;
+      this.#bytes += reader.decodedBytes - decodedBytes;
+      this.#memory.add(reader.decodedBytes - decodedBytes);
+    }
+    reader.content.close();
+    // The records of an uncompressed batch are views of it.
+    const bytes = reader.decodedBytes + (batch.compression === 'none' && records.length > 0 ? batch.sizeInBytes : 0);
+    return { ...positionAfter(batch), records, bytes, nextOffset };
+  }
+
+  #stopsAt(offset: bigint): boolean {
+    const { maxBytes = defaultMaxBytes, maxRecords, end } = this.#options;
+    return this.#bytes >= maxBytes || this.#count === maxRecords || (end !== undefined && offset >= end);
+  }
+
+  /** Whether a record in this range is wanted. Call it with ascending offsets. */
+  #wantsAny(firstOffset: bigint, lastOffset: bigint): boolean {
+    const { wanted, end } = this.#options;
+    if (end !== undefined && firstOffset >= end) return false;
+    if (wanted === undefined) return true;
+    while (this.#spanIndex < wanted.length && wanted[this.#spanIndex]!.lastOffset < firstOffset) this.#spanIndex++;
+    return this.#spanIndex < wanted.length && wanted[this.#spanIndex]!.firstOffset <= lastOffset;
   }
 }

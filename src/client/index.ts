@@ -24,7 +24,7 @@ export { alterSettings, describeSettings, type Setting, type SettingsOwner, sett
 export { ByteParts } from './byte-parts.ts';
 export { CachingCluster } from './caching-cluster.ts';
 export { type Cluster, ClusterWithTimeouts, type Recipient, type SendOptions } from './cluster.ts';
-export { batchesOf, positionAfter, type ReadBatch } from './committed-records.ts';
+export { type DecodeOptions, decodeBatches, maxDecompressedBytes, type OffsetSpan, type ReadBatch } from './committed-records.ts';
 export { GroupConsumer } from './consumer/group-consumer.ts';
 export { exactJson } from './exact-json.ts';
 export { deleteGroup } from './groups/delete-group.ts';
@@ -115,6 +115,7 @@ export {
   acknowledgeClaim,
   type Claim,
   type ClaimedRange,
+  type ClaimedRecord,
   claimRecords,
 } from './share/claims.ts';
 export { prepareShareGroup } from './share/prepare-group.ts';

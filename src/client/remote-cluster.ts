@@ -1,5 +1,5 @@
 import { type Address, type Clock, formatAddress, NetworkError, type SecurityError, securityErrorOf } from '#platform';
-import { type Api, KafkaError, type RequestInput, type ResponseOf } from '#protocol';
+import { type Api, type DecompressionAccount, KafkaError, type RequestInput, type ResponseOf } from '#protocol';
 import type { BrokerClient } from '#transport';
 import { CachingCluster } from './caching-cluster.ts';
 import type { Recipient, SendOptions } from './cluster.ts';
@@ -10,6 +10,7 @@ export interface RemoteClusterOptions {
   /** Addresses of the bootstrap brokers, from which the client gets the addresses of all brokers in the cluster. */
   readonly bootstrap: readonly Address[];
   readonly retryTimeoutMs: number;
+  readonly decompression?: DecompressionAccount;
 }
 
 /** Timeout of a request that any broker can serve. After a timeout, the client tries the next broker. */
@@ -24,8 +25,8 @@ export class RemoteCluster extends CachingCluster {
   /** Brokers that did not respond to their last request. The client tries all other brokers first. */
   readonly #unresponsive = new Set<string>();
 
-  constructor({ client, clock, bootstrap, retryTimeoutMs }: RemoteClusterOptions) {
-    super(clock, retryTimeoutMs);
+  constructor({ client, clock, bootstrap, retryTimeoutMs, decompression }: RemoteClusterOptions) {
+    super(clock, retryTimeoutMs, decompression);
     this.#client = client;
     this.#bootstrap = bootstrap;
   }

@@ -1,5 +1,5 @@
 import {
-  batchesOf,
+  decodeBatches,
   type FetchedPartition,
   findOffsetsOrThrow,
   type Isolation,
@@ -107,7 +107,7 @@ class TopicRecordReader {
     this.#errors.clear();
     for (const [position, outcome] of await readPartitions(this.#cluster, this.#positions, settings)) {
       if (outcome.type === 'failure') this.#errors.set(position, outcome.error.message);
-      else if (outcome.type === 'batches') this.#add(position, outcome.fetched);
+      else if (outcome.type === 'batches') await this.#add(position, outcome.fetched);
       // A test may wait for an offset that does not exist yet.
       else if (outcome.gap.reason === 'truncated') position.offset = outcome.gap.to;
     }
@@ -123,8 +123,8 @@ class TopicRecordReader {
     return `${count}${n === undefined ? '' : ` of ${n}`}${values} (${partitions})${errors}`;
   }
 
-  #add(position: LogPosition, fetched: FetchedPartition): void {
-    for (const { records, nextOffset } of batchesOf(fetched, position.offset)) {
+  async #add(position: LogPosition, fetched: FetchedPartition): Promise<void> {
+    for (const { records, nextOffset } of await decodeBatches(this.#cluster, fetched, position.offset)) {
       for (const record of records) this.records.push(readRecord(position.topic, position.partition, record));
       position.offset = nextOffset;
     }

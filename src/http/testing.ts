@@ -1,4 +1,5 @@
 /** Test support: a fake broker, so that tests of the HTTP API need no real one. Not part of the program. */
+
 import { type Cluster, type ClusterMetadata, type KnownPartition, type KnownTopic, type Recipient, readMetadata } from '#client';
 import { type Clock, NodeClock } from '#platform';
 import { type Api, batchesIn, type ErrorName, expectedEndOffsetOf, RecordBatch, type RequestInput, type ResponseOf } from '#protocol';
@@ -7,6 +8,7 @@ import type { FetchRequest } from '#protocol/apis/fetch.ts';
 import type { ListOffsetsRequest } from '#protocol/apis/list-offsets.ts';
 import type { MetadataRequest } from '#protocol/apis/metadata.ts';
 import type { ProduceRequest } from '#protocol/apis/produce.ts';
+import { MemoryBudget } from '#transport';
 import type { BrokerInfo, ClusterAccess, HttpBackend } from './backend.ts';
 
 /** A Kafka request that an HTTP route sent to the fake backend. */
@@ -64,6 +66,8 @@ export class FakeBackend implements HttpBackend, Cluster {
   allocatedProducerIds = 0;
   readonly #topics = new Map<string, KnownTopic>();
   readonly #logs = new Map<string, FakeLog>();
+
+  readonly decompression = new MemoryBudget(0).decompression;
 
   get hasLiveMetadata(): boolean {
     return this.remote === undefined;

@@ -4,6 +4,7 @@
  */
 
 const quote = 0x22;
+const comma = 0x2c;
 const backslash = 0x5c;
 const openBracket = 0x5b;
 const closeBracket = 0x5d;
@@ -48,6 +49,21 @@ export function endOfString(text: string, at: number): number {
 function endOfLiteral(text: string, at: number): number {
   while (at < text.length && !' \n\r\t,]}'.includes(text[at]!)) at++;
   return at;
+}
+
+/** `JSON.parse` needs 0.1 s and 35 MB for this many values. A record of 1 MiB cannot have more. */
+const maxParsedValues = 2 ** 19;
+
+/** Whether a text has too many values for `JSON.parse`, which cannot pause. A compressed record of 2 KB can have millions. */
+export function hasTooManyValues(text: string): boolean {
+  if (text.length <= 2 * maxParsedValues) return false;
+  let count = 0;
+  for (let at = 0; at < text.length && count <= maxParsedValues; at++) {
+    const char = text.charCodeAt(at);
+    if (char === quote) at = endOfString(text, at) - 1;
+    else if (char === comma || char === openBrace || char === openBracket) count++;
+  }
+  return count > maxParsedValues;
 }
 
 /** Whether objects and arrays in a valid JSON text are nested more than `maxDepth` levels deep. */

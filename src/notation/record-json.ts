@@ -1,4 +1,4 @@
-import { isNestedDeeper, MemberSources, skipSpace, splitArray } from './json-source.ts';
+import { hasTooManyValues, isNestedDeeper, MemberSources, skipSpace, splitArray } from './json-source.ts';
 
 /**
  * Maximum nesting depth of an embedded JSON value. Deeper values are formatted as text, because many JSON parsers would reject the whole
@@ -91,7 +91,7 @@ export class RecordJson<Bytes extends Uint8Array> {
     const first = value[0];
     if (first === undefined || (first !== 0x7b && first !== 0x5b && first > 0x20)) return undefined;
     const text = this.#codec.decodeText(value);
-    if (text === undefined || !'{['.includes(text[skipSpace(text, 0)] ?? ' ')) return undefined;
+    if (text === undefined || !'{['.includes(text[skipSpace(text, 0)] ?? ' ') || hasTooManyValues(text)) return undefined;
     try {
       // `{"base64":...}` would be decoded when the record is written again.
       if (isBase64Form(JSON.parse(text))) return this.#base64AsJson(value);

@@ -62,7 +62,6 @@ export { RecordBatchBuilder } from './records/record-batch-builder.ts';
 export { filterBatch, recompressBatch } from './records/rewrite.ts';
 export { addToSequence } from './records/sequence.ts';
 export { VarintReader, writeVarint, writeVarlong } from './records/varint.ts';
-export type { RecordContent } from './records/whole-records.ts';
 export {
   type Api,
   type DecodedOf,

@@ -33,6 +33,7 @@ async function startCluster(options: { isController?: boolean; failure?: Network
     },
   };
   const cluster = new LocalCluster({
+    decompression: broker.memory.decompression,
     nodeId: 1,
     image: () => broker.image,
     dispatcher: broker.dispatcher,

@@ -2,7 +2,7 @@ import type { Cluster, Recipient, SendOptions } from '#client';
 import { requestMetadata } from '#client/metadata.ts';
 import type { MetadataImage } from '#metadata';
 import { type Address, type Clock, NetworkError } from '#platform';
-import { type Api, asKafkaError, KafkaError, type RequestInput, type ResponseOf, withDefaults } from '#protocol';
+import { type Api, asKafkaError, type DecompressionAccount, KafkaError, type RequestInput, type ResponseOf, withDefaults } from '#protocol';
 import { fetch } from '#protocol/apis/fetch.ts';
 import { shareFetch } from '#protocol/apis/share-fetch.ts';
 import { openAuthorizer } from '#security';
@@ -19,6 +19,7 @@ export interface LocalClusterOptions {
   readonly dispatcher: Dispatcher;
   readonly client: BrokerClient;
   readonly channel: ControllerChannel;
+  readonly decompression: DecompressionAccount;
   readonly isController: () => boolean;
   readonly addressOf: (brokerId: number) => Address | undefined;
 }
@@ -32,6 +33,7 @@ export class LocalCluster implements Cluster {
   readonly clock: Clock;
   readonly retryTimeoutMs: number;
   readonly hasLiveMetadata = true;
+  readonly decompression: DecompressionAccount;
   readonly #options: LocalClusterOptions;
   readonly #login: LiveLogin | undefined;
   readonly #caller: Caller;
@@ -42,6 +44,7 @@ export class LocalCluster implements Cluster {
     this.nodeId = nodeId;
     this.clock = dispatcher.clock;
     this.retryTimeoutMs = options.client.requestTimeoutMs;
+    this.decompression = options.decompression;
     this.#options = options;
     this.#login = client?.login;
     this.#caller = new Caller(client ?? { clientId: `broker-${nodeId}`, principal: brokerPrincipal(nodeId) }, dispatcher.authorizer);

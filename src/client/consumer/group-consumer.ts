@@ -2,7 +2,7 @@ import { backoffMs, backoffs, ignoreError, NetworkError, securityErrorOf, sleep,
 import { KafkaError, type LogRecord } from '#protocol';
 import { consumerGroupHeartbeat } from '#protocol/apis/consumer-group-heartbeat.ts';
 import type { Cluster } from '../cluster.ts';
-import { batchesOf } from '../committed-records.ts';
+import { decodeBatches } from '../committed-records.ts';
 import { coordinatorOf, sendToCoordinator } from '../coordinator.ts';
 import { commitOffsets, committedOffsets } from '../groups/offsets.ts';
 import { earliestTimestamp, findOffsetsOrThrow } from '../list-offsets.ts';
@@ -136,7 +136,7 @@ export class GroupConsumer {
     }
     for (const [position, outcome] of outcomes) {
       if (outcome.type !== 'batches') continue;
-      for (const batch of batchesOf(outcome.fetched, position.offset)) {
+      for (const batch of await decodeBatches(this.#options.cluster, outcome.fetched, position.offset)) {
         for (const record of batch.records) await position.deliver(record, batch.leaderEpoch, () => deliver(position, record));
         if (position.isStopped) break;
         position.offset = batch.nextOffset;

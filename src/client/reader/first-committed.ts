@@ -1,6 +1,6 @@
 import type { LogRecord } from '#protocol';
 import type { Cluster } from '../cluster.ts';
-import { batchesOf } from '../committed-records.ts';
+import { decodeBatches } from '../committed-records.ts';
 import { createPartitionError, type PartitionResult, sendToLeaders } from '../leaders.ts';
 import { nameOf, type TopicPartition } from '../metadata.ts';
 import { type LogPosition, type ReadOutcome, readPartitions } from './partition-reader.ts';
@@ -48,7 +48,7 @@ async function findFirstInRange(
       return createPartitionError('OFFSET_OUT_OF_RANGE', search, `offset ${outcome.gap.to} is after the end of the log`);
     }
     const { offset } = search;
-    for (const { records, nextOffset } of batchesOf(outcome.fetched, offset)) {
+    for (const { records, nextOffset } of await decodeBatches(cluster, outcome.fetched, offset, { maxRecords: 1 })) {
       if (records.length > 0) return { value: records[0]! };
       search.offset = nextOffset;
     }

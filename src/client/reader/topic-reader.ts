@@ -1,5 +1,5 @@
 import type { Cluster } from '../cluster.ts';
-import { batchesOf, type ReadBatch } from '../committed-records.ts';
+import { decodeBatches, type ReadBatch } from '../committed-records.ts';
 import type { Isolation } from '../list-offsets.ts';
 import type { KnownTopic } from '../metadata.ts';
 import { ProblemReporter } from '../problem-reporter.ts';
@@ -125,10 +125,15 @@ export class TopicReader {
 
   async #deliver(undelivered: readonly Undelivered[]): Promise<void> {
     for (const { partition, from, until, fetched } of undelivered) {
-      for (const batch of batchesOf(fetched, from)) {
-        if (this.#stopping.signal.aborted) return;
-        await this.#options.deliver(partition, truncateBatch(until, batch));
-        if (until !== undefined && batch.nextOffset >= until) break;
+      // The next fetch has started after these batches, so all parts must be decoded.
+      for (let offset = from; until === undefined || offset < until; ) {
+        const batches = await decodeBatches(this.#options.cluster, fetched, offset, { end: until });
+        if (batches.length === 0) break;
+        for (const batch of batches) {
+          if (this.#stopping.signal.aborted) return;
+          await this.#options.deliver(partition, batch);
+          offset = batch.nextOffset;
+        }
       }
     }
   }
@@ -136,9 +141,4 @@ export class TopicReader {
 
 function isUnfinished({ offset, until }: RangePosition): boolean {
   return until === undefined || offset < until;
-}
-
-function truncateBatch(until: bigint | undefined, batch: ReadBatch): ReadBatch {
-  if (until === undefined || batch.nextOffset <= until) return batch;
-  return { ...batch, nextOffset: until, records: batch.records.filter(({ offset }) => offset < until) };
 }

@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
-import { KafkaError } from '#protocol';
+import { SystemRandom } from '#platform';
+import { buildRecordBatch, KafkaError } from '#protocol';
 import type { ShareAcknowledgeRequest } from '#protocol/apis/share-acknowledge.ts';
+import { readMetadata } from '../metadata.ts';
 import { FakeCluster } from '../testing.ts';
-import { acknowledgeClaim, type Claim } from './claims.ts';
+import { acknowledgeClaim, type Claim, claimRecords } from './claims.ts';
 import { prepareShareGroup } from './prepare-group.ts';
 
 const range = { topic: 'orders', topicId: 'b3JkZXJzLW9mLXRoZS1zaA', partition: 1, firstOffset: 3n, lastOffset: 4n };
@@ -44,6 +46,26 @@ test.each([
   };
 
   await expect(acknowledgeClaim(cluster, 'packers', claim, 'accept')).rejects.toMatchObject({ errorName: error });
+});
+
+test('a claim contains only the locked records that fit into its memory, so that a worker cannot accept the others', async () => {
+  const cluster = clusterWithOrders();
+  const topics = [...(await readMetadata(cluster, ['orders'])).topics.values()];
+  const records = buildRecordBatch({ records: Array(5).fill({ value: Buffer.alloc(3_000_000) }), compression: 'zstd' });
+  const partition = {
+    partitionIndex: 0,
+    errorCode: 'NONE',
+    records,
+    acquiredRecords: [{ firstOffset: 1n, lastOffset: 4n, deliveryCount: 1 }],
+  };
+  cluster.intercept = ({ api }) =>
+    api.startsWith('Share') ? { errorCode: 'NONE', responses: [{ topicId: topics[0]!.id, partitions: [partition] }] } : undefined;
+  const options = { groupId: 'packers', memberId: 'worker', topics, limits: { records: 4, bytes: 1_000_000 }, waitMs: 0 };
+
+  const claimed = await claimRecords(cluster, { ...options, random: new SystemRandom(), isCancelled: () => false });
+
+  expect(claimed!.records.map(({ record }) => record.offset)).toEqual([1n, 2n, 3n]);
+  expect(claimed!.claim.ranges).toMatchObject([{ firstOffset: 1n, lastOffset: 3n }]);
 });
 
 test('preparing a share group succeeds if the member has already left, because the first response was lost', async () => {

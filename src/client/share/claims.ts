@@ -1,9 +1,9 @@
 import { backoffMs, ignoreError, type Random, sleep } from '#platform';
-import { batchesIn, errorSentence, KafkaError, type LogRecord } from '#protocol';
+import { errorSentence, KafkaError, type LogRecord } from '#protocol';
 import { shareAcknowledge } from '#protocol/apis/share-acknowledge.ts';
 import type { ShareFetchResponse } from '#protocol/apis/share-fetch.ts';
 import type { Cluster } from '../cluster.ts';
-import { committedRecords } from '../committed-records.ts';
+import { decodeBatches } from '../committed-records.ts';
 import { type KnownTopic, partitionOf, readMetadata } from '../metadata.ts';
 import { isRetriableFailure } from '../retry.ts';
 import { type ShareFetchLimits, ShareSession } from './share-session.ts';
@@ -11,8 +11,8 @@ import { type ShareFetchLimits, ShareSession } from './share-session.ts';
 /** Pauses between the polls of an empty queue, and after errors. */
 const pauses = { initialMs: 50, maxMs: 500 };
 const maxLostRenewals = 5;
-/** Maximum size of a delivered batch after decompression. Larger batches would need too much memory. */
-const maxBatchBytes = 16 * 1024 * 1024;
+/** A claim ends when its decoded records need this much memory. Further locked records return to the queue when the claim ends. */
+const maxClaimBytes = 8 * 1024 * 1024;
 
 /** Acknowledgement types of share groups, with Kafka's codes: the actions of a member for a record that it has locked. */
 export const acknowledgeTypes = { accept: 1, release: 2, reject: 3, renew: 4 } as const;
@@ -63,6 +63,8 @@ export interface ClaimOptions {
 export interface ClaimedRecords {
   readonly claim: Claim;
   readonly records: readonly ClaimedRecord[];
+  /** Estimated memory of the records. */
+  readonly bytes: number;
   readonly lockMs: number;
 }
 
@@ -83,7 +85,7 @@ export async function claimRecords(cluster: Cluster, options: ClaimOptions): Pro
       const pauseMs = backoffMs(pauses, attempts);
       let failure: unknown;
       try {
-        const found = await claimFrom(sessions, topics, options.limits);
+        const found = await claimFrom(cluster, sessions, topics, options.limits);
         if (found !== undefined) {
           if (isCancelled()) return undefined;
           sessions = sessions.filter(({ leader }) => leader !== found.claim.leader);
@@ -194,6 +196,7 @@ async function endAll(sessions: readonly ShareSession[]): Promise<void> {
 }
 
 async function claimFrom(
+  cluster: Cluster,
   sessions: readonly ShareSession[],
   topics: readonly KnownTopic[],
   limits: ShareFetchLimits,
@@ -203,19 +206,29 @@ async function claimFrom(
     const response = await session.fetch(limits);
     const ranges: ClaimedRange[] = [];
     const records: ClaimedRecord[] = [];
+    let bytes = 0;
     for (const { topicId, partitions } of response.responses) {
       const topic = topics.find(({ id }) => id === topicId)?.name ?? '';
       for (const partition of partitions) {
         if (partition.errorCode !== 'NONE') failure = new KafkaError(partition.errorCode, partition.errorMessage ?? undefined);
-        const source = { topic, topicId, partition: partition.partitionIndex };
-        for (const { firstOffset, lastOffset } of partition.acquiredRecords) ranges.push({ ...source, firstOffset, lastOffset });
-        for (const found of acquiredRecords(partition)) records.push({ topic, partition: source.partition, ...found });
+        const wanted = partition.acquiredRecords;
+        if (wanted.length === 0 || bytes >= maxClaimBytes) continue;
+        const acquired = await decodeAcquired(cluster, partition, maxClaimBytes - bytes);
+        if (acquired.isTooLarge)
+          failure = new KafkaError('MESSAGE_TOO_LARGE', 'a batch of records is too large for HTTP, read it with a Kafka client');
+        bytes += acquired.bytes;
+        const source = { topic, partition: partition.partitionIndex };
+        for (const found of acquired.records) records.push({ ...source, ...found });
+        for (const { firstOffset, lastOffset } of wanted)
+          if (firstOffset < acquired.end)
+            ranges.push({ ...source, topicId, firstOffset, lastOffset: lastOffset < acquired.end ? lastOffset : acquired.end - 1n });
       }
     }
     if (ranges.length > 0)
       return {
         claim: { memberId: session.memberId, leader: session.leader, epoch: session.epoch, ranges },
         records,
+        bytes,
         lockMs: response.acquisitionLockTimeoutMs,
       };
   }
@@ -225,18 +238,20 @@ async function claimFrom(
 
 type FetchedPartition = ShareFetchResponse['responses'][number]['partitions'][number];
 
-/** Returns the records that the response has locked. Its batches can also contain others. @throws KafkaError MESSAGE_TOO_LARGE */
-function* acquiredRecords({ records, acquiredRecords: acquired }: FetchedPartition): Generator<Omit<ClaimedRecord, 'topic' | 'partition'>> {
-  const last = acquired.at(-1);
-  if (last === undefined || records === null) return;
+/** Returns the records that the response has locked, before the offset `end`. Its batches can also contain others. */
+async function decodeAcquired(cluster: Cluster, fetched: FetchedPartition, maxBytes: number) {
+  const wanted = fetched.acquiredRecords;
+  const [from, until] = [wanted[0]!.firstOffset, wanted.at(-1)!.lastOffset + 1n];
+  const batches = await decodeBatches(cluster, fetched, from, { wanted, end: until, maxBytes });
+  const isTooLarge = batches.at(-1)?.isTooLarge === true;
+  if (isTooLarge) batches.pop();
+  const bytes = batches.reduce((sum, batch) => sum + batch.bytes, 0);
   let index = 0;
-  for (const part of committedRecords(batchesIn(records), [], acquired[0]!.firstOffset, maxBatchBytes)) {
-    if (part.isTooLarge) throw new KafkaError('MESSAGE_TOO_LARGE', 'a batch of records is too large for HTTP, read it with a Kafka client');
-    for (const record of part.records) {
-      while (index < acquired.length && record.offset > acquired[index]!.lastOffset) index++;
-      const range = acquired[index];
-      if (range === undefined) return;
-      if (record.offset >= range.firstOffset) yield { record, deliveryCount: range.deliveryCount };
-    }
-  }
+  const records = batches
+    .flatMap((batch) => batch.records)
+    .map((record) => {
+      while (record.offset > wanted[index]!.lastOffset) index++;
+      return { record, deliveryCount: wanted[index]!.deliveryCount };
+    });
+  return { records, bytes, isTooLarge, end: isTooLarge || bytes >= maxBytes ? (batches.at(-1)?.nextOffset ?? from) : until };
 }

@@ -10,6 +10,7 @@ import {
   KafkaServer,
   type ListenerSecurity,
   type ListenerTls,
+  MemoryBudget,
   type SaslClient,
   usesSasl,
 } from '#transport';
@@ -32,6 +33,8 @@ export interface GatewayConnection {
   /** The SASL mechanism for users with a password. Default: the first one that the cluster supports. */
   readonly mechanism?: PasswordMechanism | undefined;
 }
+
+const memoryBytes = 256 * 1024 * 1024;
 
 export interface GatewayOptions {
   readonly platform: Pick<Platform, 'clock' | 'random' | 'network' | 'log' | 'auditOutput'>;
@@ -57,6 +60,7 @@ export class Gateway {
   readonly #logins: UserLogins | undefined;
   readonly #audit: AuditLog;
   readonly #http: HttpListener;
+  readonly #memory = new MemoryBudget(memoryBytes);
   #server!: KafkaServer;
 
   /** Opens the port. Does not wait for the cluster. @throws NetworkError EADDRINUSE, EACCES, EADDRNOTAVAIL */
@@ -94,12 +98,21 @@ export class Gateway {
           random,
           bootstrap: cluster.bootstrap,
           retryTimeoutMs: defaultRetryTimeouts.leaderMs,
+          decompression: this.#memory.decompression,
           mechanism: cluster.mechanism,
           createClient: (sasl) => this.#createClient(sasl),
         })
       : undefined;
     this.#audit = new AuditLog({ clock, output: auditOutputOf(platform) });
-    this.#http = createHttpListener({ backend: this.#createBackend(), clock, log, access, audit: this.#audit, logins: this.#logins });
+    this.#http = createHttpListener({
+      backend: this.#createBackend(),
+      clock,
+      log,
+      access,
+      audit: this.#audit,
+      logins: this.#logins,
+      memory: this.#memory,
+    });
   }
 
   get port(): number {
@@ -159,7 +172,13 @@ export class Gateway {
 
   #connectionOf(client: BrokerClient): RemoteClusterOptions {
     const { platform, cluster } = this.#options;
-    return { client, clock: platform.clock, bootstrap: cluster.bootstrap, retryTimeoutMs: defaultRetryTimeouts.leaderMs };
+    return {
+      client,
+      clock: platform.clock,
+      bootstrap: cluster.bootstrap,
+      retryTimeoutMs: defaultRetryTimeouts.leaderMs,
+      decompression: this.#memory.decompression,
+    };
   }
 
   #createBackend(): HttpBackend {

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import { NodeClock, SecurityError, SystemRandom } from '#platform';
 import { type Api, KafkaError, withDefaults } from '#protocol';
-import type { BrokerClient, ClientConnection } from '#transport';
+import { type BrokerClient, type ClientConnection, MemoryBudget } from '#transport';
 import { UserLogins } from './user-logins.ts';
 
 let isPasswordValid: (attempt: number) => boolean;
@@ -22,6 +22,7 @@ beforeEach(() => {
   clock.monotonic = () => monotonic() + elapsedMs;
   clock.now = () => Date.now() + elapsedMs;
   logins = new UserLogins({
+    decompression: new MemoryBudget(0).decompression,
     clock,
     random: new SystemRandom(),
     bootstrap: [{ host: 'localhost', port: 9092 }],

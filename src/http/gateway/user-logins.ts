@@ -3,8 +3,16 @@ import { RemoteCluster } from '#client';
 import { type Address, type Clock, NetworkError, type Random, resultWithin, securityErrorOf, type Timer } from '#platform';
 import { KafkaError } from '#protocol';
 import { type ClientLogins, LoginLimiter, LoginSlots, networkOf, oauthClient, plainClient, scramClient } from '#security';
-import type { CallerIdentity } from '#transport';
-import { type BrokerClient, type ClientConnection, isAnonymous, type LiveLogin, type Principal, type SaslClient } from '#transport';
+import {
+  type BrokerClient,
+  type CallerIdentity,
+  type ClientConnection,
+  isAnonymous,
+  type LiveLogin,
+  type MemoryAccount,
+  type Principal,
+  type SaslClient,
+} from '#transport';
 import { findRejectedLogin, GatewayCluster } from './gateway-cluster.ts';
 
 /** Maximum number of logins with open connections. Each login has its own connections to the brokers. */
@@ -34,6 +42,7 @@ export interface UserLoginsOptions {
   readonly random: Random;
   readonly bootstrap: readonly Address[];
   readonly retryTimeoutMs: number;
+  readonly decompression: MemoryAccount;
   /** `sasl.mechanism`; undefined to use the first of {@link passwordMechanisms} that the cluster supports. */
   readonly mechanism: PasswordMechanism | undefined;
   /** Creates a client with its own connections, which logs in with these credentials. */
@@ -184,9 +193,9 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
 
   /** Logs in. @throws KafkaError, NetworkError */
   async #open(sasl: SaslClient, expiresAt = Number.POSITIVE_INFINITY): Promise<Session> {
-    const { clock, bootstrap, retryTimeoutMs } = this.#options;
+    const { clock, bootstrap, retryTimeoutMs, decompression } = this.#options;
     const client = this.#options.createClient(sasl);
-    const connection = { client, clock, bootstrap, retryTimeoutMs };
+    const connection = { client, clock, bootstrap, retryTimeoutMs, decompression };
     const cluster = new GatewayCluster({
       ...connection,
       confirmLogin: () => this.#confirm(session),

@@ -4,16 +4,18 @@ import {
   acknowledgeClaim,
   type Claim,
   type ClaimedRange,
+  type ClaimedRecord,
   claimRecords,
   type KnownTopic,
   prepareShareGroup,
   readMetadata,
   recordJson,
 } from '#client';
-import { SystemRandom } from '#platform';
+import { ignoreError, SystemRandom } from '#platform';
 import { KafkaError } from '#protocol';
 import { HttpProblem, httpProblemOfException } from '../errors/problem.ts';
 import { jsonContentType } from '../errors/problem-format.ts';
+import { memoryUsedUpError } from '../records/log-batches.ts';
 import { KafkaRecord } from '../records/read-routes.ts';
 import { parseWait } from '../records/wait-parameter.ts';
 import type { RouteContext } from '../route/context.ts';
@@ -93,14 +95,18 @@ export const claimRoutes: readonly Route[] = [
       });
       reply.header('content-type', jsonContentType).header('cache-control', 'no-store');
       if (claimed === undefined) return reply.send('{"records":[],"claim":null,"lockMs":0}');
-      context.caller.authorize('read', { group: groupId });
-      for (const topic of names) context.caller.authorize('read', { topic });
-      const records = claimed.records.map(
-        ({ topic, partition, record, deliveryCount }) =>
-          `${recordJson.recordAsJson(JSON.stringify(topic), partition, record).slice(0, -1)},"deliveryCount":${deliveryCount}}`,
-      );
-      const body = `{"records":[${records.join(',')}],"claim":"${encodeClaim(claimed.claim)}","lockMs":${claimed.lockMs}}`;
-      return reply.send(body);
+      if (!context.memory.tryReserve(claimed.bytes)) {
+        await acknowledgeClaim(cluster, groupId, claimed.claim, 'release').catch(ignoreError);
+        throw memoryUsedUpError();
+      }
+      try {
+        const records = await context.clock.scheduler.map(claimed.records, claimedAsJson);
+        context.caller.authorize('read', { group: groupId });
+        for (const topic of names) context.caller.authorize('read', { topic });
+        return reply.send(`{"records":[${records.join(',')}],"claim":"${encodeClaim(claimed.claim)}","lockMs":${claimed.lockMs}}`);
+      } finally {
+        context.memory.release(claimed.bytes);
+      }
     },
   }),
   jsonRoute({
@@ -156,6 +162,10 @@ export const claimRoutes: readonly Route[] = [
     },
   }),
 ];
+
+function claimedAsJson({ topic, partition, record, deliveryCount }: ClaimedRecord): string {
+  return `${recordJson.recordAsJson(JSON.stringify(topic), partition, record).slice(0, -1)},"deliveryCount":${deliveryCount}}`;
+}
 
 /** @throws HttpProblem 404 */
 async function findTopics(names: readonly string[], { cluster }: RouteContext): Promise<KnownTopic[]> {

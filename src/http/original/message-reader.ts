@@ -1,5 +1,7 @@
 import {
+  type Cluster,
   ClusterWithTimeouts,
+  decodeBatches,
   type FetchedPartition,
   findOffsetsOrThrow,
   isRetriableFailure,
@@ -13,7 +15,6 @@ import { backoffMs, backoffs, sleep } from '#platform';
 import { KafkaError, type RecordBatch } from '#protocol';
 import { HttpProblem } from '../errors/problem.ts';
 import { httpProblemOfPartition } from '../errors/unavailable.ts';
-import { maxDecompressedBytes } from '../records/search-batches.ts';
 import { notReadyError, type RouteContext } from '../route/context.ts';
 
 /** A limit of one byte fetches exactly one batch, because Kafka always returns the first batch whole. */
@@ -57,7 +58,7 @@ async function readOnce(
     caller.authorize('read', { topic });
     if (outcome.type === 'batches') {
       const batch = storedBatchesOf(outcome.fetched).find(({ lastOffset }) => lastOffset >= offset);
-      if (batch !== undefined) return extractMessage(batch, offset, outcome.fetched);
+      if (batch !== undefined) return await extractMessage(cluster, batch, offset, outcome.fetched);
     } else if (outcome.gap.reason === 'deleted')
       throw noMessageError(offset, outcome.gap.to, `The log starts at offset ${outcome.gap.to}. Earlier records were deleted.`);
     // A new leader may not know the latest high watermark yet. ListOffsets then returns OFFSET_NOT_AVAILABLE (KIP-207).
@@ -74,12 +75,14 @@ async function readOnce(
   }
 }
 
-function extractMessage(batch: RecordBatch, offset: bigint, fetched: FetchedPartition): ReadResult {
+async function extractMessage(cluster: Cluster, batch: RecordBatch, offset: bigint, fetched: FetchedPartition): Promise<ReadResult> {
   const afterBatch = batch.lastOffset + 1n;
   if (batch.isControl) throw noMessageError(offset, afterBatch, `Offset ${offset} is a transaction marker, not a message.`);
   if (isAborted(batch, fetched))
     throw noMessageError(offset, afterBatch, `The message at offset ${offset} belongs to an aborted transaction.`);
-  for (const record of batch.records(batch.content(maxDecompressedBytes))) {
+  const [read] = await decodeBatches(cluster, { records: batch.buffer }, offset, { maxRecords: 1 });
+  if (read!.isTooLarge) throw new KafkaError('MESSAGE_TOO_LARGE', 'the batch is too large for HTTP, read it with a Kafka client');
+  for (const record of read!.records) {
     if (record.offset === offset) return { message: record.value === null ? null : record.value.toString('utf8') };
     if (record.offset > offset) throw noMessageError(offset, record.offset, `The message at offset ${offset} was removed by compaction.`);
   }

@@ -1,4 +1,5 @@
 import { exactJson } from '#client/exact-json.ts';
+import { hasTooManyValues } from '#notation';
 import { KafkaError } from '#protocol/records/index.ts';
 import { TextPattern } from './text-pattern.ts';
 
@@ -55,15 +56,17 @@ function parseNumber(text: string): number | bigint | undefined {
   return /^-?\d+$/.test(text) && !Number.isSafeInteger(Number(text)) ? BigInt(text) : Number(text);
 }
 
-/** Creates a function that checks whether a value is JSON and meets all conditions. */
+/** Creates a function that checks whether a value is JSON and meets all conditions. It throws MESSAGE_TOO_LARGE for too many values. */
 export function createJsonFilter(conditions: readonly JsonCondition[]): (value: Buffer | null) => boolean {
   const hasLargeIntegers = conditions.some(({ number }) => typeof number === 'bigint');
   const revive = hasLargeIntegers ? keepLargeIntegers : undefined;
   const checks = conditions.map((condition) => createCheck(condition, hasLargeIntegers ? exactJson : JSON.stringify));
   return (value) => {
     if (value === null || !mayBeJson(value)) return false;
+    const text = value.toString();
+    if (hasTooManyValues(text)) throw new KafkaError('MESSAGE_TOO_LARGE', 'the record has too many JSON values to search');
     try {
-      const json: unknown = JSON.parse(value.toString(), revive);
+      const json: unknown = JSON.parse(text, revive);
       return checks.every((isMet) => isMet(json));
     } catch {
       // The value is not JSON, or it is nested too deeply.

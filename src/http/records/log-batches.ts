@@ -1,13 +1,11 @@
-import { batchesOf, type Cluster, type FetchedBatches, type ReadBatch, type ReadSettings, readPartitions } from '#client';
-import type { Scheduler, Timer } from '#platform';
+import { type Cluster, decodeBatches, type FetchedBatches, type ReadBatch, type ReadSettings, readPartitions } from '#client';
+import type { Timer } from '#platform';
 import type { MemoryAccount } from '#transport';
 import { HttpProblem } from '../errors/problem.ts';
-import { BatchDecoder, hasLargeBatch } from './batch-decoder.ts';
 import type { RecordGap } from './positions.ts';
 import { ReadAhead } from './read-ahead.ts';
 import { markAsAvailable, postpone, type ReadPosition } from './read-position.ts';
-import type { RecordFilter } from './record-filter.ts';
-import { maxDecompressedBytes } from './search-batches.ts';
+import { findInBatches, type Search } from './search.ts';
 import { TopicBatch } from './topic-batch.ts';
 
 /** Size limit of a fetch, for all partitions together. */
@@ -15,15 +13,15 @@ const defaultFetchBytes = 512 * 1024;
 /** A search keeps only the matching records, so it can fetch more at once. */
 const searchFetchBytes = 1024 * 1024;
 const fetchTimeoutMs = 3_000;
+/** Decoding stops when the records of a fetch need this much memory, for all partitions together. */
+const maxDecodedBytes = 8 * 1024 * 1024;
 /** Maximum time that a fetch waits while the memory for HTTP is used up. */
 const maxMemoryWaitMs = 5_000;
 
 export interface LogBatchesOptions {
   readonly cluster: Cluster;
   readonly memory: MemoryAccount;
-  readonly scheduler: Scheduler;
-  /** Omits most records that do not match. */
-  readonly filter: RecordFilter | undefined;
+  readonly search: Search | undefined;
   readonly fetchBytes: number | undefined;
   /** Number of records that the reader needs. */
   readonly limit: number | undefined;
@@ -47,10 +45,13 @@ interface UnreadBatches {
 /** The batches that a reader has fetched from the log, within the memory budget. */
 export class LogBatches {
   readonly #options: LogBatchesOptions;
-  readonly #decoder: BatchDecoder;
   #fetched: UnreadBatches[] = [];
   #heldBytes = 0;
   #readBytes = 0;
+  /** Memory that the next fetch reserves. It exceeds the size of a fetch if there was no room for the decoded records. */
+  #neededBytes = 0;
+  /** Monotonic time until which a search is above its quota. */
+  throttledUntil = 0;
   readonly #settings: ReadSettings;
   readonly #ahead: ReadAhead;
   /** Whether the last fetch had no matching records, so that the next batches are probably needed, too. */
@@ -58,11 +59,10 @@ export class LogBatches {
 
   constructor(options: LogBatchesOptions) {
     this.#options = options;
-    const { cluster, memory, filter, limit, scheduler } = options;
-    const maxBytes = options.fetchBytes ?? (filter === undefined ? defaultFetchBytes : searchFetchBytes);
+    const { cluster, memory, search } = options;
+    const maxBytes = options.fetchBytes ?? (search === undefined ? defaultFetchBytes : searchFetchBytes);
     this.#settings = { maxBytes, timeoutMs: fetchTimeoutMs };
     this.#ahead = new ReadAhead(cluster, memory, this.#settings);
-    this.#decoder = new BatchDecoder({ filter, limit, scheduler });
   }
 
   get isEmpty(): boolean {
@@ -76,20 +76,21 @@ export class LogBatches {
 
   /** Fetches the next batches of these partitions. Returns the ranges of offsets whose records no longer exist. */
   async fetch(positions: readonly ReadPosition[]): Promise<{ position: ReadPosition; gap: RecordGap }[]> {
-    const { cluster, memory, scheduler, filter } = this.#options;
-    const fetchBytes = this.#settings.maxBytes;
+    const { cluster, memory, search } = this.#options;
     const prefetched = await this.#ahead.take(positions);
-    if (prefetched === undefined && !(await this.#reserve(fetchBytes))) {
+    const reservedBytes = Math.max(this.#settings.maxBytes, prefetched === undefined ? this.#neededBytes : 0);
+    if (prefetched === undefined && !(await this.#reserve(reservedBytes))) {
       for (const position of positions) postpone(position, memoryUsedUpError(), cluster.clock.monotonic());
       return [];
     }
     // The client may have disconnected while the request waited for memory.
     if (this.#options.isCancelled()) {
-      memory.release(fetchBytes);
+      memory.release(reservedBytes);
       return [];
     }
     const gaps: { position: ReadPosition; gap: RecordGap }[] = [];
-    let heldBytes = 0;
+    const room = { reservedBytes, usedBytes: 0 };
+    this.#neededBytes = 0;
     try {
       const outcomes = prefetched ?? (await readPartitions(cluster, positions, this.#settings));
       const now = cluster.clock.monotonic();
@@ -104,14 +105,15 @@ export class LogBatches {
         else fetched.push([position, outcome]);
       }
       if (this.#isSearching) this.#ahead.start(fetched);
-      for (const bytes of await Promise.all(fetched.map(([position, outcome]) => this.#add(position, outcome)))) heldBytes += bytes;
+      for (const [position, outcome] of fetched) {
+        await this.#add(position, outcome, maxDecodedBytes / fetched.length, room);
+        if (this.throttledUntil > cluster.clock.monotonic() || this.#options.isCancelled()) break;
+      }
     } finally {
-      if (this.isEmpty) heldBytes = 0;
-      this.#heldBytes = heldBytes;
-      this.#isSearching = filter !== undefined && heldBytes === 0;
-      memory.release(fetchBytes - heldBytes);
+      this.#heldBytes = this.isEmpty ? 0 : room.usedBytes;
+      this.#isSearching = search !== undefined && this.#heldBytes + this.#neededBytes === 0;
+      memory.release(room.reservedBytes - this.#heldBytes);
     }
-    await scheduler.pause();
     return gaps;
   }
 
@@ -121,7 +123,7 @@ export class LogBatches {
     for (const each of this.#fetched) if (oldest === undefined || timestampOf(each) < timestampOf(oldest)) oldest = each;
     if (oldest === undefined) return undefined;
     const { position, next } = oldest;
-    if (!decodeNext(oldest, next!.nextOffset)) {
+    if (!advance(oldest, next!.nextOffset)) {
       this.#fetched.splice(this.#fetched.indexOf(oldest), 1);
       if (this.isEmpty) this.#releaseMemory();
     }
@@ -134,16 +136,31 @@ export class LogBatches {
     this.#releaseMemory();
   }
 
-  /** Adds the fetched batches of a partition. Returns the memory that they need. */
-  async #add(position: ReadPosition, { fetched, isAtEnd }: FetchedBatches): Promise<number> {
-    const bytes = fetched.records?.length ?? 0;
-    this.#readBytes += bytes;
-    const isLongWork = this.#options.filter !== undefined || hasLargeBatch(fetched);
-    const decoded = isLongWork ? await this.#decoder.decode(fetched, position.offset, position.end) : undefined;
-    const batches = (decoded?.batches ?? batchesOf(fetched, position.offset, maxDecompressedBytes))[Symbol.iterator]();
-    const added: UnreadBatches = { position, batches, isAtEnd, next: undefined };
-    if (decodeNext(added, position.offset)) this.#fetched.push(added);
-    return decoded?.bytes ?? bytes;
+  /** Decodes and adds the fetched batches of a partition. If there is no memory for their records, they are fetched again later. */
+  async #add(
+    position: ReadPosition,
+    { fetched, isAtEnd }: FetchedBatches,
+    maxBytes: number,
+    room: { reservedBytes: number; usedBytes: number },
+  ): Promise<void> {
+    const { cluster, memory, search, limit } = this.#options;
+    const options = { maxBytes, maxRecords: limit, end: position.end };
+    const { batches, throttleMs } =
+      search === undefined
+        ? { batches: await decodeBatches(cluster, fetched, position.offset, options), throttleMs: 0 }
+        : await findInBatches(cluster, fetched, position.offset, options, search);
+    if (throttleMs > 0) this.throttledUntil = cluster.clock.monotonic() + throttleMs;
+    this.#readBytes += fetched.records?.length ?? 0;
+    const bytes = batches.reduce((sum, batch) => sum + batch.bytes, 0);
+    const missingBytes = room.usedBytes + bytes - room.reservedBytes;
+    if (missingBytes > 0 && !memory.tryReserve(missingBytes)) {
+      this.#neededBytes = Math.max(this.#neededBytes, bytes);
+      return;
+    }
+    room.reservedBytes += Math.max(0, missingBytes);
+    room.usedBytes += bytes;
+    const added: UnreadBatches = { position, batches: batches.values(), isAtEnd, next: undefined };
+    if (advance(added, position.offset)) this.#fetched.push(added);
   }
 
   /** Reserves memory for a fetch. Returns false if not enough memory becomes free within 5 s. */
@@ -168,8 +185,8 @@ export class LogBatches {
   }
 }
 
-/** Decodes the next fetched batch of a partition. Returns false if there is none. */
-function decodeNext(fetched: UnreadBatches, offset: bigint): boolean {
+/** Moves to the next fetched batch of a partition. Returns false if there is none. */
+function advance(fetched: UnreadBatches, offset: bigint): boolean {
   const { position, batches } = fetched;
   const next = batches.next();
   if (next.done) {
@@ -184,6 +201,6 @@ function timestampOf({ next }: UnreadBatches): bigint {
   return next!.records[0]?.timestamp ?? -1n;
 }
 
-function memoryUsedUpError(): HttpProblem {
+export function memoryUsedUpError(): HttpProblem {
   return new HttpProblem(503, 'OVERLOADED', "The broker's memory for HTTP requests is used up. Retry later.");
 }

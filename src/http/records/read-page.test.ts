@@ -334,6 +334,25 @@ describe('GET /v1/topics/{topic}/records', () => {
     expect(bytes).toBeGreaterThan(100);
   });
 
+  test('a search without matches counts the decompressed bytes and its time, and stops when the client is above its quota', async () => {
+    for (let count = 0; count < 3; count++)
+      cluster.append('orders', 0, { records: [{ value: Buffer.alloc(10_000_000), timestamp: 1n }], compression: 'zstd' });
+    const used = { bytes: 0, busyMs: 0 };
+    const quotas = {
+      isActive: true,
+      countBusyTime: (ms: number) => (used.busyMs += ms),
+      throttleMs: () => (used.bytes > 1_000_000 ? 60_000 : 0),
+      countBytes: (_: string, count: number) => (used.bytes += count),
+    };
+    Object.assign(backend.broker!, { quotas });
+
+    const page = await get('/v1/topics/orders/records?contains=needle');
+
+    expect(page).toMatchObject({ status: 200, records: [], atEnd: false });
+    expect(Math.round(used.bytes / 10_000_000)).toBe(1);
+    expect(used.busyMs).toBeGreaterThan(0);
+  });
+
   test('a request for records returns 400 if the cursor belongs to another topic', async () => {
     cluster.addTopic('payments', 1);
     const { next } = await get('/v1/topics/payments/records');

@@ -2,7 +2,6 @@ import type { ValueFormat } from '#notation';
 import type { Clock, Scheduler } from '#platform';
 import type { MemoryAccount } from '#transport';
 import type { RecordGap } from './positions.ts';
-import type { RecordFilter } from './record-filter.ts';
 import type { RecordReader } from './record-reader.ts';
 
 /** Maximum time to search for records that match a filter. The client continues the search with the next page. */
@@ -17,7 +16,7 @@ export interface PageRequest {
   /** How long to wait for a partition without a leader if there are no other records. */
   readonly retryMs: number;
   readonly values: ValueFormat;
-  readonly filter: RecordFilter | undefined;
+  readonly isSearch: boolean;
 }
 
 export interface PageServices {
@@ -56,34 +55,35 @@ async function readRecords(
   { clock, scheduler, memory }: PageServices,
   used: { bytes: number },
 ): Promise<RecordPage> {
-  const { limit, maxBytes, waitMs, retryMs, values, filter } = request;
+  const { limit, maxBytes, waitMs, retryMs, values, isSearch } = request;
   const startedAt = clock.monotonic();
   const records: string[] = [];
   const gaps: RecordGap[] = [];
   for (;;) {
+    // Pause directly before a record is formatted, because a large one can use up the whole tick.
+    const pause = scheduler.pause();
+    if (pause !== undefined) await pause;
     const item = reader.take();
     if (item === undefined) {
       const hasResult = records.length > 0 || gaps.length > 0;
       if (await reader.load(hasResult ? 0 : startedAt + waitMs, hasResult ? 0 : startedAt + retryMs)) {
-        if (filter === undefined || clock.monotonic() < startedAt + Math.max(waitMs, maxSearchMs)) continue;
+        if (!isSearch || clock.monotonic() < startedAt + Math.max(waitMs, maxSearchMs)) continue;
         return { records, gaps, isAtEnd: false };
       }
       if (reader.isFinished) return { records, gaps, isAtEnd: true };
       const { failure } = reader;
       if (failure !== undefined && !hasResult) throw failure;
-      if (failure !== undefined || reader.isInterrupted) return { records, gaps, isAtEnd: false };
+      if (failure !== undefined || reader.isInterrupted || reader.isThrottled) return { records, gaps, isAtEnd: false };
       if (await reader.confirmEnd()) return { records, gaps, isAtEnd: true };
       continue;
     }
     if ('gap' in item) gaps.push(item.gap);
-    else if (filter === undefined || filter.matches(item.record)) {
+    else {
       const json = item.toJson(values);
       records.push(json);
       used.bytes += json.length;
       memory.add(json.length);
       if (records.length >= limit || used.bytes >= maxBytes || memory.isFull) return { records, gaps, isAtEnd: false };
     }
-    const pause = scheduler.pause();
-    if (pause !== undefined) await pause;
   }
 }

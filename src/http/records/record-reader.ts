@@ -7,8 +7,11 @@ import type { EndOffsets } from './end-offsets.ts';
 import { LogBatches, type PositionedBatch } from './log-batches.ts';
 import type { RecordGap, TopicPositions } from './positions.ts';
 import { createPosition, findPosition, postpone, type ReadPosition } from './read-position.ts';
-import type { RecordFilter } from './record-filter.ts';
+import type { Search } from './search.ts';
 import type { TopicTail, TopicTails } from './topic-tail.ts';
+
+/** Maximum memory of the batches in a tail that a search compares without a pause. Further batches are fetched again for the search thread. */
+const maxComparedBytes = 256 * 1024;
 
 interface ReadTopic extends TopicPositions {
   readonly known: KnownTopic;
@@ -31,8 +34,8 @@ export interface RecordReaderOptions {
   readonly includesNewPartitions: boolean;
   /** Where to stop. Default: never. */
   readonly ends?: EndOffsets;
-  /** Omits most records that do not match. The caller must still compare the others. */
-  readonly filter?: RecordFilter | undefined;
+  /** Omits the records that do not match. */
+  readonly search?: Search | undefined;
   readonly fetchBytes?: number;
   /** Number of records that the caller needs. The reader may still return more. */
   readonly limit?: number | undefined;
@@ -57,15 +60,18 @@ export class RecordReader {
   readonly #log: LogBatches;
   readonly #gaps: ReadItem[] = [];
   #timestamp = -1n;
-  /** The batch that is being read, and the index of its next record. */
-  #current: (PositionedBatch & { index: number }) | undefined;
+  /** The batch that is being read, the index of its next record, and which records match. Default: all. */
+  #current: (PositionedBatch & { index: number; matches: readonly boolean[] | undefined }) | undefined;
+  /** Memory of the batches that this thread has compared since the last {@link load}. */
+  #comparedBytes = 0;
   #isInterrupted = false;
   #isEndConfirmed = false;
   #wake: (() => void) | undefined;
 
   constructor(options: RecordReaderOptions) {
     this.#options = options;
-    const { ends, filter: { key } = {} } = options;
+    const { ends, search } = options;
+    const key = search?.filter.key;
     this.#topics = options.topics.map(({ name, id, known, partitions }) => ({
       name,
       id,
@@ -80,9 +86,9 @@ export class RecordReader {
       revision: -1,
     }));
     this.topics = this.#topics;
-    const { cluster, memory, tails, filter, fetchBytes, limit } = options;
+    const { cluster, memory, fetchBytes, limit } = options;
     const isCancelled = () => this.#isInterrupted;
-    this.#log = new LogBatches({ cluster, memory, scheduler: tails.scheduler, filter, fetchBytes, limit, isCancelled });
+    this.#log = new LogBatches({ cluster, memory, search, fetchBytes, limit, isCancelled });
   }
 
   /** Returns the next record or gap that is in memory, and moves the position past it. @throws HttpProblem 401, 403 */
@@ -91,10 +97,11 @@ export class RecordReader {
       const current = this.#current;
       if (current === undefined) {
         if (this.#gaps.length > 0) return this.#gaps.shift();
-        const next = this.#log.next() ?? this.#nextFromTails();
+        const fetched = this.#log.next();
+        const next = fetched ?? this.#nextFromTails();
         if (next === undefined) return undefined;
         this.#options.caller.authorize('read', { topic: next.position.topic });
-        this.#current = { ...next, index: 0 };
+        this.#current = { ...next, index: 0, matches: fetched === undefined ? this.#compare(next.batch.records) : undefined };
         continue;
       }
       const { position, batch } = current;
@@ -110,6 +117,7 @@ export class RecordReader {
       } else if (record.offset >= position.offset && record.offset < position.end) {
         position.offset = record.offset + 1n;
         position.leaderEpoch = batch.leaderEpoch;
+        if (current.matches?.[index] === false) continue;
         return { position, record, toJson: (values) => batch.recordAsJson(index, values) };
       }
     }
@@ -123,6 +131,7 @@ export class RecordReader {
    * @throws KafkaError if a topic was deleted, or after another fatal error; HttpProblem 401, 403
    */
   async load(until: number, retryUntil = until): Promise<boolean> {
+    this.#comparedBytes = 0;
     const isLoaded = await this.#load(until, retryUntil);
     this.authorize();
     return isLoaded;
@@ -141,7 +150,8 @@ export class RecordReader {
       if (this.#hasNewBatches()) return true;
       const now = clock.monotonic();
       const behind = this.#partitionsToFetch();
-      const due = behind.filter(({ retryAt }) => retryAt <= now);
+      const dueAt = ({ retryAt }: ReadPosition) => Math.max(retryAt, this.#log.throttledUntil);
+      const due = behind.filter((position) => dueAt(position) <= now);
       if (due.length > 0) {
         if (await this.#fetch(due)) return true;
         continue;
@@ -149,7 +159,7 @@ export class RecordReader {
       const deadline = behind.length > 0 ? Math.max(until, retryUntil) : until;
       if (now >= deadline) return false;
       if (now < until && (!this.#joinTails() || this.#hasNewBatches())) continue;
-      await this.#wait(Math.min(deadline, ...behind.map(({ retryAt }) => retryAt)));
+      await this.#wait(Math.min(deadline, ...behind.map(dueAt)));
     }
   }
 
@@ -180,6 +190,11 @@ export class RecordReader {
   get failure(): Error | undefined {
     for (const { partitions } of this.#topics) for (const { failure } of partitions) if (failure !== undefined) return failure;
     return undefined;
+  }
+
+  /** Whether a search has records to fetch, but must wait because its client is above a quota. */
+  get isThrottled(): boolean {
+    return this.#log.throttledUntil > this.#options.cluster.clock.monotonic() && this.#partitionsToFetch().length > 0;
   }
 
   /** Whether the reader stops at end offsets. */
@@ -283,10 +298,30 @@ export class RecordReader {
         // leader then returns the offset at which the logs diverge.
         const isTruncated = batch.from < position.offset && position.leaderEpoch >= 0 && batch.leaderEpoch > position.leaderEpoch;
         if (isTruncated || batch.from > position.offset) position.source = 'log';
-        else if (batch.nextOffset > position.offset) return { position, batch };
+        else if (batch.nextOffset <= position.offset) continue;
+        // A search reads from the log what is too much for this thread, or for its quota.
+        else if (this.#options.search !== undefined && !this.#mayCompare(batch.bytes)) position.source = 'log';
+        else return { position, batch };
       }
     }
     return undefined;
+  }
+
+  #mayCompare(bytes: number): boolean {
+    this.#comparedBytes += bytes;
+    return this.#comparedBytes <= maxComparedBytes && this.#log.throttledUntil <= this.#options.cluster.clock.monotonic();
+  }
+
+  /** Compares the records of a tail with the filter. */
+  #compare(records: readonly LogRecord[]): boolean[] | undefined {
+    const { search, cluster } = this.#options;
+    if (search === undefined) return undefined;
+    const startedAt = cluster.clock.monotonic();
+    const matches = records.map((record) => search.filter.matches(record));
+    const now = cluster.clock.monotonic();
+    const bytes = records.reduce((sum, { key, value }) => sum + (key?.length ?? 0) + (value?.length ?? 0), 0);
+    this.#log.throttledUntil = now + search.quota.countSearch(bytes, now - startedAt);
+    return matches;
   }
 
   /** Finds partitions that the tail no longer reads from the current position, and new partitions of the topic. */

@@ -1,7 +1,6 @@
 import type { ValueFormat } from '#notation';
 import type { Clock, Scheduler } from '#platform';
 import { CursorWriter } from './cursor.ts';
-import type { RecordFilter } from './record-filter.ts';
 import type { RecordReader } from './record-reader.ts';
 import type { SearchProgress } from './search-progress.ts';
 import type { StreamFormat } from './stream-format.ts';
@@ -9,8 +8,6 @@ import type { StreamOutput } from './stream-output.ts';
 
 /** Length of the text that is written at once. */
 const chunkLength = 32 * 1024;
-/** Maximum number of records that are compared with a filter without a pause. */
-const maxRecordsPerStep = 1_000;
 const keepAliveIntervalMs = 15_000;
 /** Maximum duration of a stream. The client must then send a new request. */
 const maxStreamMs = 60 * 60_000;
@@ -21,7 +18,6 @@ export interface StreamRequest {
   /** The stream ends after this time without records. */
   readonly waitMs: number;
   readonly values: ValueFormat;
-  readonly filter: RecordFilter | undefined;
   readonly progress: SearchProgress | undefined;
 }
 
@@ -67,6 +63,7 @@ export class RecordStream {
     let checkedAt = clock.monotonic();
     await this.#write(format.start(this.#cursors.current()));
     for (;;) {
+      await scheduler.pause();
       // Keep no records in variables here. Otherwise, the reader could not free their memory while the client does not read.
       await this.#write(this.#formatRecords());
       const now = clock.monotonic();
@@ -80,11 +77,10 @@ export class RecordStream {
         checkedAt = now;
         if (now >= this.#lastRecordAt + keepAliveIntervalMs) await this.#write(format.keepAlive(this.#cursors.current()));
       }
-      await scheduler.pause();
       const [idleUntil, checkAt] = [this.#lastRecordAt + waitMs, checkedAt + keepAliveIntervalMs];
       if (await reader.load(Math.min(idleUntil, checkAt), checkAt)) continue;
       if (clock.monotonic() < idleUntil || reader.failure !== undefined || reader.isInterrupted) continue;
-      if (reader.isFinished) continue;
+      if (reader.isFinished || reader.isThrottled) continue;
       if (await reader.confirmEnd()) return this.#services.knowsLatestRecords() ? 'complete' : 'interrupted';
     }
   }
@@ -98,14 +94,14 @@ export class RecordStream {
   /** Formats the records that are in memory, up to the length of a chunk. */
   #formatRecords(): string {
     const { reader, format, clock } = this.#services;
-    const { limit, values, filter } = this.#request;
+    const { limit, values } = this.#request;
     let text = '';
-    for (let step = 0; step < maxRecordsPerStep && text.length < chunkLength && this.#count < limit; step++) {
+    while (text.length < chunkLength && this.#count < limit) {
       const item = reader.take();
       if (item === undefined) break;
       const { position } = item;
       if ('gap' in item) text += format.gap(item.gap, this.#cursors.after(position));
-      else if (filter === undefined || filter.matches(item.record)) {
+      else {
         text += format.record(item.toJson(values), this.#cursors.after(position));
         this.#count++;
       }

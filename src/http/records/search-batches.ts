@@ -1,111 +1,97 @@
+import type { OffsetSpan, ReadBatch } from '#client';
+import { finishSteps, type Steps } from '#platform/steps.ts';
 import {
   type AbortedTransaction,
   batchesIn,
   committedBatches,
-  KafkaError,
+  isTooLargeError,
+  MemoryLease,
   type RecordBatch,
-  type RecordContent,
+  type RecordReader,
 } from '#protocol/records/index.ts';
 import { createRecordFilter, type FilterQuery, type RecordFilter } from './record-filter.ts';
-
-/**
- * Size limit of a compressed batch after decompression. A batch of a few KiB can contain more than 100 MiB, so a few requests for it would
- * use up the memory of the broker.
- */
-export const maxDecompressedBytes = 16 * 1024 * 1024;
-/** A search stops when the batches with matching records need this much memory. The others are searched again later. */
-const maxFoundBytes = 4 * 1024 * 1024;
 
 /** Fetched batches in which to find records. Another thread can receive it as a message. */
 export interface BatchSearch {
   readonly batches: Uint8Array;
   readonly aborted: readonly AbortedTransaction[];
-  /** Undefined to find all records. */
-  readonly filter: FilterQuery | undefined;
+  readonly filter: FilterQuery;
   /** Offset of the first record to find. */
   readonly offset: bigint;
-  /** The search stops before the batches from this offset on. Default: at the end of the batches. */
-  readonly end: bigint | undefined;
+  /** The search stops before the batches from this offset on. */
+  readonly end: bigint;
   /** The search stops after this number of matching records. */
   readonly limit: number;
+  /** Size limit of a batch after decompression. The search also stops after this many bytes, so that the searches of others get a turn. */
+  readonly maxBytes: number;
 }
 
-/** A batch with matching records, or one that the reader must know for another reason. */
-export interface FoundBatch {
-  /** Position of the batch in {@link BatchSearch.batches}. */
-  readonly position: number;
-  /** Records after decompression. Undefined if the batch is not compressed, or has no matching records. */
-  readonly content: Uint8Array | undefined;
-  /** A position in each matching record. Undefined if all records match. */
-  readonly matches: readonly number[] | undefined;
-  readonly isTooLarge: boolean;
+export interface SearchResult {
+  readonly matches: OffsetSpan[];
+  /** The records before this offset were searched. */
+  end: bigint;
+  /** The batch or record at `end`, if it is too large to search. */
+  tooLarge?: ReadBatch;
+  /** Size of the searched batches after decompression. */
+  bytes: number;
 }
 
 /**
- * Finds the committed records that match a filter. Looks for the text that the filter requires in the bytes of a whole batch, and decodes
- * only the records that contain it.
- * @returns the batches with matching records. The last one shows how far the search got, so it may have none
+ * Finds the committed records that match a filter. Runs without a pause, and holds one decompressed batch at a time.
  * @throws KafkaError INVALID_RECORD for malformed records
  */
-export function searchBatches({ batches, aborted, filter: query, offset, end, limit }: BatchSearch): FoundBatch[] {
-  const filter = query && createRecordFilter(query);
-  const found: FoundBatch[] = [];
-  let bytes = 0;
-  let count = 0;
-  for (const { batch, isReadable } of committedBatches(batchesIn(asBuffer(batches)), aborted)) {
-    const isSearched = isReadable && (end === undefined || batch.baseOffset < end);
-    const content = isSearched ? decompress(batch) : undefined;
-    const isTooLarge = isSearched && content === undefined;
-    const matches = content === undefined ? [] : filter && findMatches(batch, content, filter, offset, limit - count);
-    const matchCount = matches?.length ?? batch.recordCount;
-    // Of consecutive batches without matches, only the last one is needed, for the next offset. Also keep the one before a gap, because the
-    // gap starts after it.
-    const previous = found.at(-1);
-    if (previous?.matches?.length === 0 && !previous.isTooLarge && !isTooLarge) found.pop();
-    const isCompressed = matchCount > 0 && batch.compression !== 'none';
-    // Copy the records, because their memory may belong to a larger buffer, which cannot be passed to another thread.
-    found.push({ position: batch.position, content: isCompressed ? new Uint8Array(content!.bytes) : undefined, matches, isTooLarge });
-    if (isCompressed) bytes += content!.bytes.length;
-    count += matchCount;
-    if (count >= limit || bytes >= maxFoundBytes || (end !== undefined && batch.lastOffset + 1n >= end)) break;
+export function searchBatches(search: BatchSearch): SearchResult {
+  const { batches, aborted, end, limit, maxBytes } = search;
+  const filter = createRecordFilter(search.filter)!;
+  const result: SearchResult = { matches: [], end: search.offset, bytes: 0 };
+  for (const { batch, isReadable } of committedBatches(
+    batchesIn(Buffer.from(batches.buffer, batches.byteOffset, batches.length)),
+    aborted,
+  )) {
+    if (isReadable && batch.baseOffset < end) searchBatch(batch, filter, search, result);
+    if (result.tooLarge !== undefined || result.matches.length === limit) break;
+    result.end = batch.lastOffset + 1n;
+    if (result.bytes >= maxBytes || result.end >= end) break;
   }
-  return found;
+  return result;
 }
 
-/** Returns undefined if the batch is too large after decompression. */
-function decompress(batch: RecordBatch): RecordContent | undefined {
+function searchBatch(batch: RecordBatch, filter: RecordFilter, search: BatchSearch, result: SearchResult): void {
+  const memory = new MemoryLease(undefined);
+  const reader = batch.read(memory, search.maxBytes);
   try {
-    return batch.compression === 'none' ? batch.content() : batch.content(maxDecompressedBytes);
+    finishSteps(findMatches(reader, filter, search, result));
   } catch (error) {
-    if (error instanceof KafkaError && error.errorName === 'MESSAGE_TOO_LARGE') return undefined;
-    throw error;
+    if (!isTooLargeError(error)) throw error;
+    const isRecord = reader.count > 0;
+    if (isRecord) result.end = reader.offset;
+    const nextOffset = (isRecord ? reader.offset : batch.lastOffset) + 1n;
+    const { partitionLeaderEpoch: leaderEpoch, maxTimestamp } = batch;
+    result.tooLarge = { records: [], bytes: 0, nextOffset, leaderEpoch, maxTimestamp, isTooLarge: true };
+  } finally {
+    result.bytes += Math.max(reader.content.outputBytes, batch.sizeInBytes);
+    memory.end();
   }
 }
 
-/** Returns a position in each matching record from `offset` on, for up to `limit` records. */
-function findMatches(batch: RecordBatch, content: RecordContent, filter: RecordFilter, offset: bigint, limit: number): number[] {
-  const find = createFinder(filter, content);
-  const matches: number[] = [];
-  let position = 0;
-  const next = (from: number) => {
-    let at = find(from);
-    while (at === undefined) at = find(from);
-    position = at;
-    return at;
-  };
-  for (const record of batch.select(content, next, offset)) {
-    if (record !== undefined && filter.matches(record) && matches.push(position) === limit) break;
+/** Looks for the text that the filter requires in the bytes of the whole batch, and decodes only the records that contain it. */
+function* findMatches(reader: RecordReader, filter: RecordFilter, { offset, limit }: BatchSearch, result: SearchResult): Steps<void> {
+  const bytes = yield* reader.content.readAll();
+  const start = reader.content.at;
+  const find = createFinder(filter, bytes);
+  for (let found = find(0); found < bytes.length && (yield* reader.next()); ) {
+    if (reader.end - start <= found) continue;
+    if (reader.offset >= offset && filter.matches(yield* reader.decode())) {
+      result.end = reader.offset + 1n;
+      if (result.matches.push({ firstOffset: reader.offset, lastOffset: reader.offset }) === limit) return;
+    }
+    found = find(reader.end - start);
   }
-  return matches;
 }
 
-/** Returns a function that finds the next record that may match. */
-function createFinder({ requiredText }: RecordFilter, { bytes, from }: RecordContent): (from: number) => number | undefined {
+/** Returns a function that finds a position in the next record that may match. */
+function createFinder({ requiredText }: RecordFilter, bytes: Buffer): (from: number) => number {
   // JSON can contain each letter of the text as an escape sequence, but this is rare.
-  if (requiredText === undefined || (requiredText.isInJson && bytes.indexOf('\\u00', from) >= 0)) return (position) => position;
-  return requiredText.pattern.finderIn(bytes);
-}
-
-function asBuffer({ buffer, byteOffset, byteLength }: Uint8Array): Buffer {
-  return Buffer.from(buffer, byteOffset, byteLength);
+  if (requiredText === undefined || (requiredText.isInJson && bytes.includes('\\u00'))) return (position) => position;
+  return (from) => requiredText.pattern.indexIn(bytes, from);
 }

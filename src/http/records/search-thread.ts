@@ -2,10 +2,10 @@
 import { getPriority, setPriority } from 'node:os';
 import { parentPort } from 'node:worker_threads';
 import { KafkaError } from '#protocol/records/index.ts';
-import { type BatchSearch, type FoundBatch, searchBatches } from './search-batches.ts';
+import { type BatchSearch, type SearchResult, searchBatches } from './search-batches.ts';
 
-/** The found batches, or the message of an INVALID_RECORD error. A message to another thread cannot contain a KafkaError. */
-export type SearchOutcome = { readonly found: readonly FoundBatch[] } | { readonly invalidRecord: string };
+/** The result or the message of an INVALID_RECORD error, and the CPU time. A message to another thread cannot contain a KafkaError. */
+export type SearchOutcome = (SearchResult | { readonly invalidRecord: string }) & { readonly busyMs: number };
 
 /** Increase of this thread's nice value, so that requests get the CPU first during a long search. */
 const niceness = 5;
@@ -16,14 +16,15 @@ let messagesBeforeLowPriority = 200;
 parentPort!.on('message', (search: BatchSearch) => {
   // On Linux, this changes only the current thread. On other systems, it would change the whole process.
   if (--messagesBeforeLowPriority === 0 && process.platform === 'linux') setPriority(Math.min(getPriority() + niceness, maxNiceness));
+  const before = process.threadCpuUsage();
   const outcome = run(search);
-  const transferred = 'found' in outcome ? outcome.found.flatMap(({ content }) => (content === undefined ? [] : [content.buffer])) : [];
-  parentPort!.postMessage(outcome, transferred as ArrayBuffer[]);
+  const { user, system } = process.threadCpuUsage(before);
+  parentPort!.postMessage({ ...outcome, busyMs: (user + system) / 1000 } satisfies SearchOutcome);
 });
 
-function run(search: BatchSearch): SearchOutcome {
+function run(search: BatchSearch): SearchResult | { invalidRecord: string } {
   try {
-    return { found: searchBatches(search) };
+    return searchBatches(search);
   } catch (error) {
     if (error instanceof KafkaError) return { invalidRecord: error.message };
     throw error;

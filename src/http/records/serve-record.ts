@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { recordJson } from '#client';
+import { hasTooManyValues } from '#notation';
 import type { LogRecord } from '#protocol';
 import { HttpProblem } from '../errors/problem.ts';
 import type { RouteContext } from '../route/context.ts';
@@ -33,6 +34,7 @@ export async function serveRecord(
     const etag = `"${topics[0]!.id}-${partition}-${offset}-${leaderEpoch}"`;
     reply.header('etag', etag).header('cache-control', 'private, no-cache');
     if (request.headers['if-none-match'] === etag) return reply.code(304).send();
+    await context.clock.scheduler.pause();
     const { value } = record;
     const metadata = recordJson.recordAsJson(JSON.stringify(topic), partition, { ...record, value: null });
     if (metadata.length <= maxMetadataLength) reply.header('kafka-record', escapeNonAscii(metadata));
@@ -82,7 +84,7 @@ function noRecordError(offset: bigint, reason: string, nextOffset?: bigint): Htt
 function contentTypeOf(value: Buffer): string {
   if (!isUtf8(value)) return 'application/octet-stream';
   const text = value.toString('utf8');
-  if (/^\s*[{[]/.test(text)) {
+  if (/^\s*[{[]/.test(text) && !hasTooManyValues(text)) {
     try {
       JSON.parse(text);
       return 'application/json; charset=utf-8';

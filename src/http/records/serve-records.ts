@@ -7,7 +7,6 @@ import { HttpProblem, httpProblemOfException, toHttpProblem } from '../errors/pr
 import { jsonContentType } from '../errors/problem-format.ts';
 import type { RouteContext } from '../route/context.ts';
 import { authorize } from '../route/context.ts';
-import { startSearchThread } from './batch-decoder.ts';
 import { CursorWriter, isCursor } from './cursor.ts';
 import { type EndOffsets, findEndOffsets } from './end-offsets.ts';
 import { gapAsJson } from './gap-json.ts';
@@ -15,6 +14,7 @@ import { createRecordFilter, type FilterQuery } from './record-filter.ts';
 import { type RecordPage, readPage } from './record-page.ts';
 import { RecordReader } from './record-reader.ts';
 import { RecordStream } from './record-stream.ts';
+import { startSearchThread } from './search.ts';
 import { SearchProgress } from './search-progress.ts';
 import { findStartPositions, type KnownPositions } from './start-positions.ts';
 import { eventStream, finalEventId, jsonLines, type StreamFormat } from './stream-format.ts';
@@ -75,7 +75,7 @@ export async function serveRecords(
     tails,
     memory,
     topics: positions,
-    filter,
+    search: filter && { filter, quota: context.quota },
     limit: query.limit ?? (format === undefined ? defaultPageRecords : undefined),
     includesNewPartitions: query.partition === undefined && query.until === undefined,
     ...(query.until !== undefined && { ends: ends! }),
@@ -92,7 +92,6 @@ export async function serveRecords(
         limit: limit ?? Number.POSITIVE_INFINITY,
         waitMs: waitMs ?? Number.POSITIVE_INFINITY,
         values,
-        filter,
         progress,
       };
       await sendStream(streamRequest, { reader, format }, context, request, reply);
@@ -105,7 +104,7 @@ export async function serveRecords(
       waitMs: Math.min(waitMs ?? 0, maxPageWaitMs),
       retryMs,
       values,
-      filter,
+      isSearch: filter !== undefined,
     };
     const page = await readPage(reader, pageRequest, { clock: context.clock, scheduler: tails.scheduler, memory });
     if (page.isAtEnd && page.records.length === 0) await assertEndIsCurrent(context, retryMs);

@@ -6,7 +6,7 @@ const chunkBytes = 64 * 1024;
 /** The next match is often near the previous one, so that it is not worth preparing a whole chunk. */
 const bytesAfterMatch = 1024;
 
-/** The part of the text that is being searched, in lower case. It is shared, because a search does not pause within a chunk. */
+/** The part of the text that is being searched, in lower case. It is shared, because a search does not pause. */
 const chunk = Buffer.from(new ArrayBuffer(chunkBytes));
 const words = new Int32Array(chunk.buffer);
 
@@ -28,33 +28,19 @@ export class TextPattern {
   }
 
   isIn(bytes: Buffer): boolean {
-    const find = this.finderIn(bytes);
-    let found = find(0);
-    while (found === undefined) found = find(0);
-    return found < Number.POSITIVE_INFINITY;
+    return this.indexIn(bytes, 0) < Number.POSITIVE_INFINITY;
   }
 
-  /**
-   * Returns a function that finds the next match from a position on. The function searches at most 64 KiB at once, so that the caller can
-   * pause. It returns undefined if it has to be called again, and Infinity if there is no match.
-   */
-  finderIn(bytes: Buffer): (from: number) => number | undefined {
-    let at = 0;
-    let length = chunkBytes;
-    return (from) => {
-      if (from > at) {
-        at = from;
-        length = bytesAfterMatch;
-      }
-      if (at + this.#bytes.length > bytes.length) return Number.POSITIVE_INFINITY;
+  /** Returns the position of the next match from a position on; Infinity if there is none. */
+  indexIn(bytes: Buffer, from: number): number {
+    for (let at = from, length = from > 0 ? bytesAfterMatch : chunkBytes; at + this.#bytes.length <= bytes.length; length = chunkBytes) {
       const copied = copyInLowerCase(bytes, at, length);
       const found = chunk.subarray(0, copied).indexOf(this.#bytes);
       if (found >= 0) return at + found;
       // A match can start in this chunk and end in the next one.
       at += copied - this.#bytes.length + 1;
-      length = chunkBytes;
-      return undefined;
-    };
+    }
+    return Number.POSITIVE_INFINITY;
   }
 }
 

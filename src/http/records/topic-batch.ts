@@ -8,6 +8,7 @@ export class TopicBatch {
   /** Offset at which the batch was fetched. The records before it are omitted. */
   readonly from: bigint;
   readonly records: readonly LogRecord[];
+  readonly bytes: number;
   readonly nextOffset: bigint;
   readonly leaderEpoch: number;
   readonly maxTimestamp: bigint;
@@ -21,6 +22,7 @@ export class TopicBatch {
     this.partition = partition;
     this.from = from;
     this.records = records;
+    this.bytes = batch.bytes;
     this.nextOffset = nextOffset;
     this.leaderEpoch = leaderEpoch;
     this.maxTimestamp = maxTimestamp;

@@ -1,6 +1,6 @@
 import {
-  batchesOf,
   type Cluster,
+  decodeBatches,
   type FetchedPartition,
   FetchLoops,
   type KnownTopic,
@@ -11,17 +11,17 @@ import {
 } from '#client';
 import type { Scheduler, Timer } from '#platform';
 import type { MemoryAccount } from '#transport';
-import { BatchDecoder, hasLargeBatch } from './batch-decoder.ts';
-import { maxDecompressedBytes } from './search-batches.ts';
 import { TopicBatch } from './topic-batch.ts';
 
 const fetchSettings = { maxWaitMs: 500, maxBytes: 1024 * 1024, partitionBytes: 256 * 1024, timeoutMs: 2_000 };
 /** How often a tail looks for new partitions. */
 const metadataIntervalMs = 1_000;
 /** Maximum size of the batches that a tail keeps for slower readers. */
-const maxKeptBytes = 2 * 1024 * 1024;
-/** Estimated memory of a batch, as a multiple of its size in the log. Includes its records and their JSON text. */
-const copiesInMemory = 3;
+const maxKeptBytes = 4 * 1024 * 1024;
+/** Estimated memory of a batch, as a multiple of the memory of its records. Includes their JSON text. */
+const copiesInMemory = 2;
+/** Estimated memory of a batch without records. */
+const emptyBatchBytes = 100;
 /** Time for which a tail without readers is kept. Clients with long polls leave and join it often. */
 const lingerMs = 5_000;
 
@@ -82,7 +82,6 @@ export class TopicTail {
   readonly #stopping = new AbortController();
   readonly #waiting = new Set<() => void>();
   readonly #metadataTimer: Timer;
-  readonly #decoder: BatchDecoder;
   #topic: KnownTopic;
   #readers = 0;
   #lingering: Timer | undefined;
@@ -94,7 +93,6 @@ export class TopicTail {
   constructor(options: TopicTailOptions) {
     this.#options = options;
     this.#topic = options.topic;
-    this.#decoder = new BatchDecoder({ scheduler: options.scheduler });
     this.#loops = new FetchLoops({
       cluster: options.cluster,
       settings: { ...fetchSettings, channel: `tail-${options.topic.name}`, signal: this.#stopping.signal },
@@ -196,16 +194,12 @@ export class TopicTail {
   /** Adds fetched batches for all readers. */
   async #append(followed: FollowedPartition, fetched: FetchedPartition): Promise<void> {
     const { offset } = followed;
-    let bytes = (fetched.records?.length ?? 0) * copiesInMemory;
-    const batches = hasLargeBatch(fetched)
-      ? (await this.#decoder.decode(fetched, offset)).batches
-      : batchesOf(fetched, offset, maxDecompressedBytes);
-    for (const batch of batches) {
+    for (const batch of await decodeBatches(this.#options.cluster, fetched, offset, { maxBytes: maxKeptBytes / 4 })) {
       if (this.#stopping.signal.aborted) return;
+      const bytes = Math.max(batch.bytes, emptyBatchBytes) * copiesInMemory;
       this.#batches.push({ batch: new TopicBatch(JSON.stringify(this.#topic.name), followed.partition, followed.offset, batch), bytes });
       this.#keptBytes += bytes;
       this.#options.memory.add(bytes);
-      bytes = 0;
       followed.offset = batch.nextOffset;
       followed.leaderEpoch = batch.leaderEpoch;
       const pause = this.#options.scheduler.pause();

@@ -56,6 +56,13 @@ export class ClientQuota {
     this.#active?.countBusyTime(busyMs, this.#client);
   }
 
+  /** Counts the decompressed bytes that a search has read, and its CPU time. Returns {@link throttleTimeMs}. */
+  countSearch(bytes: number, busyMs: number): number {
+    this.countResponse(bytes);
+    this.countBusyTime(busyMs);
+    return this.throttleTimeMs;
+  }
+
   /** Runs synchronous work, and counts its time. */
   measure<Result>(work: () => Result): Result {
     if (this.#active === undefined) return work();

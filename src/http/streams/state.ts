@@ -1,5 +1,5 @@
-import { KafkaError, type LogRecord, type RecordBatch, type RecordInput } from '#protocol';
-import { maxDecompressedBytes } from '../records/search-batches.ts';
+import { type Cluster, decodeBatches } from '#client';
+import type { LogRecord, RecordBatch, RecordInput } from '#protocol';
 import type { Position } from './offset.ts';
 import { parseStoredState } from './stored-state.ts';
 
@@ -95,8 +95,10 @@ export function encodeStreamBatch(options: {
  * Decodes a batch. Returns undefined if it is not part of the stream, because another server appended first, another Kafka client wrote
  * it, or its state is invalid.
  */
-export function decodeStreamBatch(batch: RecordBatch): StreamBatch | undefined {
-  const records = batch.isControl ? [] : recordsOf(batch);
+export async function decodeStreamBatch(cluster: Cluster, batch: RecordBatch): Promise<StreamBatch | undefined> {
+  const [read] = await decodeBatches(cluster, { records: batch.buffer }, batch.baseOffset, { maxBytes: Number.POSITIVE_INFINITY });
+  // A batch that is too large has no records here. A server never writes such a batch.
+  const { records } = read!;
   const [first] = records;
   const text = first && textOfHeader(first, stateHeader);
   if (text === undefined || textOfHeader(first!, offsetHeader) !== String(first!.offset)) return undefined;
@@ -106,16 +108,6 @@ export function decodeStreamBatch(batch: RecordBatch): StreamBatch | undefined {
   const { writer, ...state } = stored;
   const messages = records.flatMap(({ offset, value }) => (value === null ? [] : [{ offset: Number(offset), value }]));
   return { offset, end, writtenAt: Number(first!.timestamp), writer, state, messages };
-}
-
-/** Returns no records if they are too large after decompression. A server never writes such a batch. */
-function recordsOf(batch: RecordBatch): LogRecord[] {
-  try {
-    return [...batch.records(batch.content(maxDecompressedBytes))];
-  } catch (error) {
-    if (error instanceof KafkaError && error.errorName === 'MESSAGE_TOO_LARGE') return [];
-    throw error;
-  }
 }
 
 function textOfHeader({ headers }: LogRecord, key: string): string | undefined {

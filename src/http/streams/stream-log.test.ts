@@ -10,6 +10,7 @@ import type { StreamTopic } from './stream-topic.ts';
 class FakeTopic {
   readonly id = 'topic-id';
   readonly name = 'stream-test';
+  readonly cluster = { clock: new NodeClock() };
   readonly batches: RecordBatch[] = [];
   outcomes: ('written' | 'lost request' | 'lost response')[] = [];
   end = 0;

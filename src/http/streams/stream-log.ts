@@ -78,7 +78,7 @@ export class StreamLog {
   /** Returns the batch at an offset, or undefined if the batch there is not part of the stream. */
   async batchAt(offset: number): Promise<StreamBatch | undefined> {
     const [batch] = await this.topic.read(offset);
-    return batch && decodeStreamBatch(batch);
+    return batch && decodeStreamBatch(this.topic.cluster, batch);
   }
 
   /** The expiry in the first batch, which later writers cannot forge. There is none if that batch was deleted. */
@@ -256,7 +256,7 @@ async function* readBatches(topic: StreamTopic, from: number, until: number, ski
     for (const batch of batches) {
       if (offset >= until) return;
       offset = Number(batch.lastOffset) + 1;
-      const decoded = decodeStreamBatch(batch);
+      const decoded = await decodeStreamBatch(topic.cluster, batch);
       if (decoded !== undefined) yield decoded;
     }
   }

@@ -42,12 +42,12 @@ const deletionMark = { name: 'delete.retention.ms', value: '410' };
 export class StreamTopic {
   readonly name: string;
   readonly id: string;
-  readonly #cluster: Cluster;
+  readonly cluster: Cluster;
 
   constructor(cluster: Cluster, { name, id }: KnownTopic) {
     this.name = name;
     this.id = id;
-    this.#cluster = cluster;
+    this.cluster = cluster;
   }
 
   static async find(cluster: Cluster, name: string): Promise<StreamTopic | undefined> {
@@ -71,8 +71,8 @@ export class StreamTopic {
 
   /** Deletes this topic, but never a newer topic with the same name. */
   async delete(): Promise<void> {
-    const request = { topics: [{ topicId: this.id }], topicNames: [], timeoutMs: this.#cluster.retryTimeoutMs };
-    const { responses } = await this.#cluster.send('controller', deleteTopics, request);
+    const request = { topics: [{ topicId: this.id }], topicNames: [], timeoutMs: this.cluster.retryTimeoutMs };
+    const { responses } = await this.cluster.send('controller', deleteTopics, request);
     const { errorCode, errorMessage } = responses[0]!;
     if (errorCode !== 'NONE' && errorCode !== 'UNKNOWN_TOPIC_ID' && errorCode !== 'UNKNOWN_TOPIC_OR_PARTITION')
       throw new KafkaError(errorCode, errorMessage || `could not delete topic ${this.name}: ${errorSentence(errorCode)}`);
@@ -80,12 +80,12 @@ export class StreamTopic {
 
   /** Records that a client wants this topic deleted as soon as no fork needs it. @throws KafkaError TOPIC_AUTHORIZATION_FAILED */
   markForDeletion(): Promise<void> {
-    return alterSettings(this.#cluster, { kind: 'topic', name: this.name }, { [deletionMark.name]: deletionMark.value });
+    return alterSettings(this.cluster, { kind: 'topic', name: this.name }, { [deletionMark.name]: deletionMark.value });
   }
 
   /** @throws KafkaError TOPIC_AUTHORIZATION_FAILED */
   async isMarkedForDeletion(): Promise<boolean> {
-    const settings = await describeSettings(this.#cluster, { kind: 'topic', name: this.name });
+    const settings = await describeSettings(this.cluster, { kind: 'topic', name: this.name });
     return settings.some(({ name, value }) => name === deletionMark.name && value === deletionMark.value);
   }
 
@@ -97,7 +97,7 @@ export class StreamTopic {
     const timestamp = typeof at === 'number' ? BigInt(Math.floor(at)) : at === 'start' ? earliestTimestamp : latestTimestamp;
     return this.#send(async ({ leader, leaderEpoch }) => {
       const topics = [{ name: this.name, partitions: [{ partitionIndex: 0, currentLeaderEpoch: leaderEpoch, timestamp }] }];
-      const response = await this.#cluster.send(leader, listOffsets, { replicaId: -1, isolationLevel: 0, topics });
+      const response = await this.cluster.send(leader, listOffsets, { replicaId: -1, isolationLevel: 0, topics });
       const { errorCode, offset } = response.topics[0]!.partitions[0]!;
       if (errorCode !== 'NONE') throw this.#error(errorCode);
       return Number(offset);
@@ -109,7 +109,7 @@ export class StreamTopic {
    * @throws KafkaError OFFSET_OUT_OF_RANGE if the offset was deleted
    */
   read(offset: number): Promise<RecordBatch[]> {
-    return withRetry(this.#cluster, 'read', async () => {
+    return withRetry(this.cluster, 'read', async () => {
       const batches = await this.#fetch(offset, {});
       // A new leader returns no records until it knows the high watermark.
       if (batches.length === 0) throw this.#error('OFFSET_NOT_AVAILABLE');
@@ -119,12 +119,12 @@ export class StreamTopic {
 
   /** Waits until there is a record at `offset`, which is the end of the log, or until `maxWaitMs` have passed. */
   async waitFor(offset: number, maxWaitMs: number): Promise<void> {
-    await withRetry(this.#cluster, 'read', () => this.#fetch(offset, { maxWaitMs, channel: `follow-${this.name}` }));
+    await withRetry(this.cluster, 'read', () => this.#fetch(offset, { maxWaitMs, channel: `follow-${this.name}` }));
   }
 
   async #fetch(offset: number, wait: Pick<ReadSettings, 'maxWaitMs' | 'channel'>): Promise<RecordBatch[]> {
     const position = { topic: this.name, topicId: this.id, partition: 0, offset: BigInt(offset), leaderEpoch: -1 };
-    const outcome = await readPartition(this.#cluster, position, { isolation: 'read_uncommitted', maxBytes: fetchBytes, ...wait });
+    const outcome = await readPartition(this.cluster, position, { isolation: 'read_uncommitted', maxBytes: fetchBytes, ...wait });
     if (outcome.type === 'gap') throw this.#error('OFFSET_OUT_OF_RANGE');
     return storedBatchesOf(outcome.fetched);
   }
@@ -135,12 +135,12 @@ export class StreamTopic {
    * @throws UnknownOutcomeError if the batch may be in the log; any other error if it is not
    */
   async append(records: readonly RecordInput[], retryTimeouts: RetryTimeouts): Promise<number> {
-    return Number(await new PartitionWriter({ link: createLeaderLink(this.#cluster, this, 0), retryTimeouts }).write(records));
+    return Number(await new PartitionWriter({ link: createLeaderLink(this.cluster, this, 0), retryTimeouts }).write(records));
   }
 
   /** Sends a request to the leader. Each retry looks up the leader again. */
   #send<T>(send: (partition: KnownPartition) => Promise<T>): Promise<T> {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     let attempts = 0;
     return withRetry(cluster, 'read', async () => {
       if (attempts++ > 0 || cluster.metadata.topics.byId(this.id) === undefined) await cluster.refresh([this.name]);

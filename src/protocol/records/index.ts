@@ -6,4 +6,3 @@ export { type AbortedTransaction, committedBatches } from './aborted-batches.ts'
 export { batchesIn } from './batches.ts';
 export type { LogRecord, RecordReader } from './read-records.ts';
 export type { RecordBatch } from './record-batch.ts';
-export type { RecordContent } from './whole-records.ts';

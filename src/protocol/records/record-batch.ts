@@ -17,7 +17,6 @@ import {
 } from './layout.ts';
 import { type LogRecord, RecordReader } from './read-records.ts';
 import { addToSequence } from './sequence.ts';
-import { type RecordContent, readRecords, selectRecords } from './whole-records.ts';
 
 /**
  * A view of a record batch (magic 2) in a buffer. The buffer may end after the header, so that a log can be scanned without reading its
@@ -266,8 +265,7 @@ export class RecordBatch {
    * logs of the metadata and the coordinators.
    * @throws the errors of {@link RecordReader}
    */
-  *records(content?: RecordContent, fromOffset = 0n): Generator<LogRecord, void, undefined> {
-    if (content !== undefined) return yield* readRecords(content, this.#headerFields(), fromOffset);
+  *records(): Generator<LogRecord, void, undefined> {
     const memory = new MemoryLease(undefined);
     try {
       const reader = this.read(memory);
@@ -275,27 +273,6 @@ export class RecordBatch {
     } finally {
       memory.end();
     }
-  }
-
-  /** Decompresses all records at once. */
-  content(maxBytes = 128 * 1024 * 1024): RecordContent {
-    const memory = new MemoryLease(undefined);
-    try {
-      const bytes = finishSteps(this.decompress(memory, maxBytes).readAll());
-      return { bytes: this.compression === 'none' ? bytes : Buffer.from(bytes), from: 0 };
-    } finally {
-      memory.end();
-    }
-  }
-
-  select(content: RecordContent, find: (from: number) => number | undefined, fromOffset = 0n) {
-    return selectRecords(content, this.#headerFields(), find, fromOffset);
-  }
-
-  #headerFields() {
-    const { baseOffset, baseTimestamp, recordCount, lastOffsetDelta } = this;
-    const logAppendTime = this.timestampType === 'LogAppendTime' ? this.maxTimestamp : undefined;
-    return { baseOffset, baseTimestamp, recordCount, lastOffsetDelta, logAppendTime };
   }
 
   /** Returns a copy of the batch with the same header and records, in which the records are compressed with a different codec. */

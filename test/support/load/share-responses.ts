@@ -19,6 +19,7 @@ export function onShareErrors(cluster: Cluster, onError: (result: ShareResult, b
   return {
     clock: cluster.clock,
     retryTimeoutMs: cluster.retryTimeoutMs,
+    decompression: cluster.decompression,
     metadata: cluster.metadata,
     hasLiveMetadata: cluster.hasLiveMetadata,
     refresh: (names) => cluster.refresh(names),

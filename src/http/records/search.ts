@@ -1,0 +1,50 @@
+import { type Cluster, type DecodeOptions, decodeBatches, type FetchedPartition, maxDecompressedBytes, type ReadBatch } from '#client';
+import { BackgroundThread } from '#platform';
+import { KafkaError } from '#protocol';
+import type { ClientQuota } from '../server/client-quota.ts';
+import type { RecordFilter } from './record-filter.ts';
+import type { BatchSearch } from './search-batches.ts';
+import { searchProgram } from './search-program.ts';
+import type { SearchOutcome } from './search-thread.ts';
+
+/** Maximum number of matches that the thread returns at once. */
+const maxMatches = 20_000;
+
+/** Searches batches for all HTTP clients of this process, one fetch at a time. */
+const thread = new BackgroundThread<BatchSearch, SearchOutcome>(searchProgram);
+
+/** Starts the thread in advance, so that a search does not wait for it. Call this before the first records are fetched. */
+export function startSearchThread(): void {
+  thread.start();
+}
+
+/** The filter of a client, and the quota that pays for it. */
+export interface Search {
+  readonly filter: RecordFilter;
+  readonly quota: Pick<ClientQuota, 'countSearch'>;
+}
+
+/**
+ * Like `decodeBatches`, but returns only the matching records. A background thread finds their offsets, and this thread decodes them.
+ * @returns the batches, and the time for which the search must pause
+ */
+export async function findInBatches(
+  cluster: Cluster,
+  fetched: FetchedPartition,
+  offset: bigint,
+  options: DecodeOptions & { readonly end: bigint },
+  search: Search,
+): Promise<{ batches: ReadBatch[]; throttleMs: number }> {
+  if (fetched.records === null || fetched.records.length === 0) return { batches: [], throttleMs: 0 };
+  // The fetched batches may belong to the cache of this broker, so the thread gets a copy.
+  const copy = new Uint8Array(fetched.records);
+  const limits = { end: options.end, limit: Math.min(options.maxRecords ?? maxMatches, maxMatches), maxBytes: maxDecompressedBytes };
+  const task = { batches: copy, aborted: fetched.abortedTransactions ?? [], filter: search.filter.query, offset, ...limits };
+  const found = await thread.run(task, [copy.buffer]);
+  const throttleMs = search.quota.countSearch('bytes' in found ? found.bytes : 0, found.busyMs);
+  if ('invalidRecord' in found) throw new KafkaError('INVALID_RECORD', found.invalidRecord);
+  const { matches: wanted, end, tooLarge } = found;
+  const batches = end > offset ? await decodeBatches(cluster, fetched, offset, { ...options, wanted, end }) : [];
+  if (tooLarge !== undefined && end < options.end && (batches.at(-1)?.nextOffset ?? offset) === end) batches.push(tooLarge);
+  return { batches, throttleMs };
+}
