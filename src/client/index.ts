@@ -53,13 +53,8 @@ export {
 } from './groups/reset.ts';
 export { findTopicGroups } from './groups/topic-groups.ts';
 export {
-  createPartitionError,
-  findLeader,
   lookUpTopic,
-  type PartitionRequest,
-  type PartitionResult,
   refreshLeaders,
-  sendToLeaders,
 } from './leaders.ts';
 export { iterateLines, LineSplitter } from './line-splitter.ts';
 export { earliestTimestamp, findOffsets, findOffsetsOrThrow, type Isolation, latestTimestamp } from './list-offsets.ts';
@@ -76,15 +71,7 @@ export {
 } from './metadata.ts';
 export { partitionForRecordKey } from './partitioner.ts';
 export { CopyRejected, ExactCopy } from './producer/exact-copy.ts';
-export {
-  awaitLeaderResponse,
-  createLeaderLink,
-  isLeaderKnown,
-  type LeaderLink,
-  type LeaderTracker,
-  toKafkaError,
-  waitBeforeRetry,
-} from './producer/leader-link.ts';
+export { createLeaderLink } from './producer/leader-link.ts';
 export { PartitionWriter, type ProducerIdentity } from './producer/partition-writer.ts';
 export { Partitioner } from './producer/partitioner.ts';
 export { newIdentity, Producer } from './producer/producer.ts';
