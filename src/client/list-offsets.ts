@@ -3,6 +3,7 @@ import { listOffsets } from '#protocol/apis/list-offsets.ts';
 import type { Cluster } from './cluster.ts';
 import { createPartitionError, type PartitionResult, sendToLeaders } from './leaders.ts';
 import type { TopicPartition } from './metadata.ts';
+import { awaitLeaderResponse, createLeaderLink } from './producer/leader-link.ts';
 
 /** ListOffsets timestamps that stand for the log end offset and the log start offset. */
 export const latestTimestamp = -1n;
@@ -41,7 +42,11 @@ export function findOffsets(
       partitions.push({ partitionIndex: item.partition, currentLeaderEpoch: current.leaderEpoch, timestamp: item.timestamp });
     });
     const topics = Array.from(byTopic, ([name, partitions]) => ({ name, partitions }));
-    const response = await cluster.send(leader, listOffsets, { replicaId: -1, isolationLevel: isolationLevelCode(isolation), topics });
+    const pending = cluster.send(leader, listOffsets, { replicaId: -1, isolationLevel: isolationLevelCode(isolation), topics });
+    // A leader that hangs loses all its partitions, so it is enough to watch one of them. The request has its own timeout.
+    const { topic, current } = requests[0]!;
+    const link = createLeaderLink(cluster, topic, current.partition);
+    const response = await awaitLeaderResponse(link, current, pending, Number.POSITIVE_INFINITY);
     const byName = new Map(
       response.topics.map(({ name, partitions }) => [name, new Map(partitions.map((partition) => [partition.partitionIndex, partition]))]),
     );

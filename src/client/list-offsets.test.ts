@@ -1,0 +1,22 @@
+import { expect, test } from 'vitest';
+import { listOffsets } from '#protocol/apis/list-offsets.ts';
+import type { Cluster } from './cluster.ts';
+import { findOffsetsOrThrow, latestTimestamp } from './list-offsets.ts';
+import { FakeCluster } from './testing.ts';
+
+test('a lookup of offsets asks the new leader soon after its election if the old leader hangs', async () => {
+  const fake = new FakeCluster();
+  const [partition] = fake.addTopic('orders', 1);
+  fake.append('orders', 0, { records: [{ value: 'a' }], timestamp: 0 });
+  const send: Cluster['send'] = fake.send.bind(fake);
+  const sendOrHang: Cluster['send'] = (to, api, ...rest) => {
+    if (to !== 1 || api.key !== listOffsets.key) return send(to, api, ...rest);
+    partition!.leader = 2;
+    return new Promise(() => {});
+  };
+  const cluster = Object.assign(fake, { send: sendOrHang, retryTimeoutMs: 10_000 });
+
+  const [end] = await findOffsetsOrThrow(cluster, [{ topic: 'orders', partition: 0 }], latestTimestamp);
+
+  expect(end!.offset).toBe(1n);
+});
