@@ -16,6 +16,7 @@ export {
 export { findUsers, removeCredential, scramMechanisms, setPassword, type User } from './access/users.ts';
 export { describeBrokers } from './admin/brokers.ts';
 export { addPartitions, createTopic, deleteRecordsBefore, deleteTopic } from './admin/change-topics.ts';
+export { sendToController } from './admin/controller.ts';
 export { type DescribedPartition, type DescribedTopic, describeTopics, listTopicNames } from './admin/describe-topics.ts';
 export { findTopic, findTopics, type ListedTopic, type OffsetBounds, readOffsetBounds } from './admin/list-topics.ts';
 export { describeLogDirectories, type LogDirectory, type PartitionSizes, readPartitionSizes } from './admin/log-dirs.ts';

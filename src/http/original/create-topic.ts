@@ -1,9 +1,10 @@
 import Type from 'typebox';
-import { refreshLeaders } from '#client';
-import { backoffMs, backoffs, ignoreError, sleep } from '#platform';
+import { refreshLeaders, sendToController, UnknownOutcomeError } from '#client';
+import { backoffs, ignoreError, retry } from '#platform';
+import { KafkaError } from '#protocol';
 import { type CreateTopicsResponse, createTopics } from '#protocol/apis/create-topics.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
-import { HttpProblem, hasUnknownOutcome, httpProblemOfErrorCode, httpProblemOfException, unknownOutcomeError } from '../errors/problem.ts';
+import { HttpProblem, httpProblemOfErrorCode, httpProblemOfException, unknownOutcomeError } from '../errors/problem.ts';
 import { originalApi } from '../route/apis.ts';
 import type { RouteContext } from '../route/context.ts';
 import { jsonRoute } from '../route/route.ts';
@@ -25,7 +26,9 @@ export const createTopicRoute = jsonRoute({
     if (partitions <= 0) throw new HttpProblem(400, 'INVALID_PARTITIONS', `"partitions" must be 1 or more, not ${partitions}.`);
     if (partitions > 0x7fffffff)
       throw new HttpProblem(400, 'INVALID_PARTITIONS', `"partitions" must be less than 2^31, not ${partitions}.`);
-    const result = await createTopicWithRetries(context, topic, partitions);
+    const result = await createTopicWithRetries(context, topic, partitions).catch((error: unknown) => {
+      throw httpProblemOfException(error, 'write', 'the controller');
+    });
     if (result.errorCode === 'NONE') return { status: 'created' };
     if (result.errorCode === 'TOPIC_ALREADY_EXISTS') {
       throw new HttpProblem(409, 'TOPIC_ALREADY_EXISTS', `Topic ${JSON.stringify(topic)} already exists. It was not changed.`);
@@ -44,7 +47,7 @@ async function createTopicWithRetries(
   name: string,
   numPartitions: number,
 ): Promise<CreateTopicsResponse['topics'][number]> {
-  const { cluster, clock, retryTimeouts } = context;
+  const { cluster } = context;
   const request = {
     topics: [{ name, numPartitions, replicationFactor: -1, assignments: [], configs: [] }],
     timeoutMs: createTimeoutMs,
@@ -52,41 +55,23 @@ async function createTopicWithRetries(
   };
   await refreshLeaders(cluster, [name]);
   const existedBefore = cluster.metadata.topics.byName(name) !== undefined;
-  let deadline = clock.monotonic() + retryTimeouts.leaderMs;
-  let unknownOutcome: HttpProblem | undefined;
-  for (;;) {
-    let result: CreateTopicsResponse['topics'][number] | undefined;
-    let lost: HttpProblem | undefined;
-    try {
-      const options = { timeoutMs: createTimeoutMs + 5_000, findTimeoutMs: Math.max(0, deadline - clock.monotonic()) };
-      const response = await cluster.send('controller', createTopics, request, options);
-      result = response.topics[0];
-    } catch (thrown) {
-      const problem = httpProblemOfException(thrown, 'write', 'the controller');
-      if (!(problem instanceof HttpProblem) || !hasUnknownOutcome(problem)) throw unknownOutcome ?? problem;
-      lost = problem;
-    }
-    // REQUEST_TIMED_OUT: the controller lost leadership before all brokers knew the topic.
-    if (result?.errorCode === 'REQUEST_TIMED_OUT') lost = httpProblemOfErrorCode(result.errorCode, 'write', result.errorMessage);
-    if (lost !== undefined) {
-      if (unknownOutcome === undefined) deadline = clock.monotonic() + retryTimeouts.leaderMs;
-      unknownOutcome = lost;
-      if (clock.monotonic() >= deadline) throw unknownOutcome;
-      await sleep(clock, backoffMs(backoffs.request));
-      continue;
-    }
-    if (result === undefined)
-      throw new HttpProblem(500, 'UNKNOWN_SERVER_ERROR', 'The response of the controller does not contain the topic.');
-    if (result.errorCode === 'NONE') return result;
-    if (result.errorCode !== 'NOT_CONTROLLER' || clock.monotonic() >= deadline) {
-      if (unknownOutcome === undefined) return result;
-      if (result.errorCode !== 'TOPIC_ALREADY_EXISTS') throw unknownOutcome;
-      if (existedBefore) return result;
-      if (await isKnownToAllBrokers(context, name, numPartitions)) return { ...result, errorCode: 'NONE' };
-      throw createdDuringFailoverError(name);
-    }
-    await sleep(clock, backoffMs(backoffs.request));
-  }
+  const options = { timeoutMs: createTimeoutMs + 5_000, findTimeoutMs: cluster.retryTimeoutMs };
+  const send = () => sendToController(cluster, createTopics, request, ({ topics }) => topics[0], options);
+  const { response, mayHaveTakenEffect } = await send().catch(async (error: unknown) => {
+    if (!(error instanceof UnknownOutcomeError)) throw error;
+    // A controller that hangs can use up the retry timeout before its successor is elected.
+    const repeated = await send().catch(ignoreError);
+    if (repeated === undefined) throw error;
+    return { ...repeated, mayHaveTakenEffect: true };
+  });
+  const [result] = response.topics;
+  if (result === undefined)
+    throw new HttpProblem(500, 'UNKNOWN_SERVER_ERROR', 'The response of the controller does not contain the topic.');
+  if (result.errorCode === 'NONE' || !mayHaveTakenEffect) return result;
+  if (result.errorCode !== 'TOPIC_ALREADY_EXISTS') throw unknownOutcomeError('The controller failed during the request');
+  if (existedBefore) return result;
+  if (await isKnownToAllBrokers(context, name, numPartitions)) return { ...result, errorCode: 'NONE' };
+  throw createdDuringFailoverError(name);
 }
 
 /**
@@ -95,19 +80,15 @@ async function createTopicWithRetries(
  */
 async function isKnownToAllBrokers({ cluster, clock, retryTimeouts }: RouteContext, name: string, numPartitions: number): Promise<boolean> {
   const request = { topics: [{ name }], allowAutoTopicCreation: false };
-  const deadline = clock.monotonic() + retryTimeouts.outcomeMs;
-  const isKnownTo = async (brokerId: number): Promise<boolean> => {
-    for (;;) {
+  const timeoutMs = retryTimeouts.outcomeMs;
+  const isKnownTo = (brokerId: number) =>
+    retry(clock, { backoff: backoffs.request, timeoutMs }, async () => {
       const broker = cluster.metadata.brokers.get(brokerId);
       if (broker === undefined || broker.fenced) return true;
-      const left = deadline - clock.monotonic();
-      const response = await cluster.send(brokerId, metadata, request, { timeoutMs: Math.max(left, 1) }).catch(ignoreError);
-      const topic = response?.topics[0];
-      if (topic?.errorCode === 'NONE') return topic.partitions.length === numPartitions;
-      if (left <= backoffMs(backoffs.request)) return false;
-      await sleep(clock, backoffMs(backoffs.request));
-    }
-  };
+      const topic = (await cluster.send(brokerId, metadata, request, { timeoutMs })).topics[0]!;
+      if (topic.errorCode !== 'NONE') throw new KafkaError(topic.errorCode);
+      return topic.partitions.length === numPartitions;
+    }).catch(ignoreError);
   const results = await Promise.all(cluster.metadata.brokers.all().map(({ id }) => isKnownTo(id)));
   return results.every(Boolean);
 }

@@ -105,6 +105,16 @@ describe('POST /create-topic', () => {
     expect(backend.sent).toHaveLength(2);
   });
 
+  test('POST /create-topic retries with the new controller if the old controller hangs for the whole retry timeout', async () => {
+    backend.intercept = async () => {
+      backend.intercept = undefined;
+      await sleep(backend.clock, 150);
+      throw new NetworkError('ECONNRESET', 'reset');
+    };
+
+    expect((await post('/create-topic', { topic: 'test', partitions: 1 })).body).toBe('{"status":"created"}');
+  });
+
   test('POST /create-topic retries with the new controller if the old controller loses leadership during the request', async () => {
     backend.intercept = ({ api }) => {
       if (api !== 'CreateTopics') return undefined;

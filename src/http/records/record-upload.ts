@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import type { KnownTopic } from '#client';
 import { iterateLines, LineSplitter, type ParsedRecord, recordJson, type WriteSeries } from '#client';
 import { RecordJsonError } from '#notation';
-import type { Timer } from '#platform';
+import { ignoreError, type Timer } from '#platform';
 import { HttpProblem, toHttpProblem } from '../errors/problem.ts';
 import type { RouteContext } from '../route/context.ts';
 import { memoryUsedUpError } from '../server/body-memory.ts';
@@ -147,7 +147,7 @@ export class RecordUpload {
     memory.add(bytes);
     this.#waitingBytes += lines.length;
     const written = writes.send();
-    written.catch(() => {}); // reported below, after the results of earlier lines
+    written.catch(ignoreError); // reported below, after the results of earlier lines
     this.#results = this.#sendResults(this.#results, written, writes).finally(() => {
       memory.release(bytes);
       this.#waitingBytes -= lines.length;
@@ -167,7 +167,7 @@ export class RecordUpload {
     await earlier;
     await written;
     const { problem, count, failedCount } = writes;
-    if (count > 0) await this.#response.send(writes.results('\n'), failedCount === count ? problem : undefined);
+    if (count > 0) await this.#response.send(writes.results(), failedCount === count ? problem : undefined);
     if (problem !== undefined) this.#stop();
   }
 

@@ -7,9 +7,6 @@ import { findPartition } from '../topics/partitions.ts';
 import type { MessageProducer, PartitionRecords, RecordsIdentity } from './message-producer.ts';
 import { explainWriteProblem } from './write-problems.ts';
 
-/** Number of results that {@link RecordWrites.results} formats at once. */
-const resultsPerStep = 1_000;
-
 /** Maximum number of records in a JSON array. A stream of records has no limit. */
 export const maxRecordsPerArray = 100_000;
 export const maxHeadersPerRecord = 10_000;
@@ -141,15 +138,9 @@ export class RecordWrites {
     return baseOffset + BigInt(records.length);
   }
 
-  /** Formats one result per record, in their order. Yields regularly, so that the caller can pause. */
-  *results(separator: string): Generator<string, void, undefined> {
-    for (let from = 0; from < this.#order.length; from += resultsPerStep) {
-      const to = Math.min(from + resultsPerStep, this.#order.length);
-      let text = from === 0 ? '' : separator;
-      for (let index = from; index < to; index++)
-        text += index === from ? this.#order[index]!.nextResult() : separator + this.#order[index]!.nextResult();
-      yield text;
-    }
+  /** Formats one result per record, in their order. */
+  *results(): Generator<string, void, undefined> {
+    for (const write of this.#order) yield write.nextResult();
   }
 
   /** False for requests with an `Idempotency-Key` or `If-Match` header. Their records for a partition must be in a single batch. */

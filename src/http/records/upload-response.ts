@@ -60,17 +60,15 @@ export class UploadResponse {
 
   async #write(results: Iterable<string>): Promise<void> {
     const response = this.#reply.raw;
-    for (const text of results) {
-      if (response.closed || response.write(`${text}\n`)) continue;
-      await new Promise<void>((resolve) => {
-        const done = () => {
-          response.off('drain', done);
-          response.off('close', done);
-          resolve();
-        };
-        response.on('drain', done);
-        response.on('close', done);
-      });
-    }
+    if (response.closed || response.write(`${Array.from(results).join('\n')}\n`)) return;
+    await new Promise<void>((resolve) => {
+      const done = () => {
+        response.off('drain', done);
+        response.off('close', done);
+        resolve();
+      };
+      response.on('drain', done);
+      response.on('close', done);
+    });
   }
 }

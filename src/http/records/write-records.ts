@@ -119,13 +119,7 @@ function invalidJsonError(error: SyntaxError, text: string): HttpProblem {
 }
 
 async function formatResults(writes: RecordWrites, scheduler: Scheduler): Promise<string> {
-  let results = '';
-  for (const text of writes.results(',')) {
-    results += text;
-    const pause = scheduler.pause();
-    if (pause !== undefined) await pause;
-  }
-  return results;
+  return (await scheduler.map(writes.results(), (result) => result)).join();
 }
 
 interface FailedRequest extends Pick<WriteRequest, 'topic' | 'context' | 'reply'> {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { SimulatedWorld } from '#platform';
-import { toJson, toJsonInTimeSlices } from './json.ts';
+import { toJson, toJsonInSteps } from './json.ts';
 
 const offsets = Array.from({ length: 20_000 }, (_, partition) => ({
   partition,
@@ -15,10 +15,10 @@ test.each([
   { response: {} },
   { response: offsets },
   { response: null },
-])('toJsonInTimeSlices returns the same text as toJson', async ({ response }) => {
+])('toJsonInSteps returns the same text as toJson', async ({ response }) => {
   const world = new SimulatedWorld({ seed: 1 });
 
-  const json = await world.finish(toJsonInTimeSlices(response, world.node('broker').platform.clock));
+  const json = await world.finish(Promise.resolve(world.node('broker').platform.clock.scheduler.run(toJsonInSteps(response))));
 
   expect(json).toBe(toJson(response));
 });
@@ -29,7 +29,7 @@ test('a long list is serialized in several turns of the event loop', async () =>
   let serialized = 0;
   const items = Array.from({ length: 200_000 }, () => ({ toJSON: () => ++serialized }));
 
-  const json = toJsonInTimeSlices({ items }, clock);
+  const json = Promise.resolve(clock.scheduler.run(toJsonInSteps({ items })));
   const early = serialized;
   await world.finish(json);
 

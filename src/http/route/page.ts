@@ -4,8 +4,6 @@ import { HttpProblem } from '../errors/problem.ts';
 import { nullable, text } from './schemas.ts';
 
 const defaultLimit = 100;
-/** Number of entries that are processed in one turn of the event loop. */
-const entriesPerTurn = 500;
 
 /** Query parameters of routes that return long lists page by page. */
 export const pageParameters = {
@@ -60,8 +58,8 @@ export async function pageOf<Item>(
   /** The first entries after the previous page, sorted: those to skip, those of this page, and the first one of the next page. */
   const first: (Position & { readonly item: Item })[] = [];
   let total = 0;
-  for (const [index, item] of items.entries()) {
-    if (index % entriesPerTurn === entriesPerTurn - 1) await clock.nextTurn();
+  for (const item of items) {
+    await clock.scheduler.pause();
     if (!matches(item)) continue;
     total++;
     const entry = { rank: rankOf(item), name: nameOf(item), item };

@@ -4,7 +4,7 @@ import { HttpProblem, httpProblemOfException, toHttpProblem } from '../errors/pr
 import { jsonContentType, sendProblem } from '../errors/problem-format.ts';
 import type { RouteContext } from '../route/context.ts';
 import { waitUntilReady } from '../route/context.ts';
-import { toJsonInTimeSlices } from '../route/json.ts';
+import { toJsonInSteps } from '../route/json.ts';
 import { checkResponses } from '../route/response-check.ts';
 import type { Route } from '../route/route.ts';
 import { InputValidator } from '../route/validate.ts';
@@ -64,7 +64,7 @@ async function serve(route: Route, context: RouteContext, validator: InputValida
       if (route.response === undefined) return reply.code(204).send();
       if (route.location !== undefined) reply.header('location', route.location(result));
       reply.code(route.status ?? 200);
-      result = await toJsonInTimeSlices(result, clock);
+      result = await clock.scheduler.run(toJsonInSteps(result));
     }
     if (typeof result === 'string' && !reply.hasHeader('content-type')) reply.header('content-type', jsonContentType);
     return result;
