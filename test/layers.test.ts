@@ -87,7 +87,8 @@ const reservedModules: { pattern: RegExp; folders: string[] }[] = [
   { pattern: /^(node:)?child_process$/, folders: ['cli'] },
   // The interactive clients of the CLI use HTTP.
   { pattern: /^(node:)?https?$/, folders: ['http', 'cli'] },
-  { pattern: /^(node:http2|http2|fastify|@fastify\/.*)$/, folders: ['http'] },
+  // There is one HTTP application, so that its limits apply to all routes.
+  { pattern: /^(node:http2|http2|fastify|@fastify\/.*)$/, folders: ['http/server/application.ts', 'http/server/listener.ts'] },
 ];
 
 describe('import rules between the folders of src/', () => {
@@ -186,7 +187,7 @@ describe('check of the import rules', () => {
     ['broker/a.ts', `import { spawn } from 'node:child_process';`, "only cli may import 'node:child_process'"],
     ['broker/a.ts', `import { x } from '#metrics';`, 'broker may not import metrics'],
     ['broker/a.ts', `import { Registry } from 'prom-client';`, "only metrics may import 'prom-client'"],
-    ['broker/a.ts', `import Fastify from 'fastify';`, "only http may import 'fastify'"],
+    ['http/a.ts', `import Fastify from 'fastify';`, "only http/server/application.ts and http/server/listener.ts may import 'fastify'"],
     ['raft/a.ts', 'const now = Date.now();', 'only platform may use Date.now'],
     ['raft/a.ts', 'const now = Date\n  .now;', 'only platform may use Date.now'],
     ['raft/a.ts', 'const now = new Date();', 'only platform may use new Date() without an argument'],
@@ -225,7 +226,10 @@ describe('check of the import rules', () => {
     ['broker/a.ts', `import { x } from '#security';\nimport { y } from '#coordinators';`],
     ['main.ts', `import { run } from '#cli';`],
     ['index.ts', `export { startCluster } from '#embed';`],
-    ['http/a.ts', `import Fastify from 'fastify';\nimport http from 'node:http';\nimport type { Socket } from 'node:net';`],
+    [
+      'http/server/application.ts',
+      `import Fastify from 'fastify';\nimport http from 'node:http';\nimport type { Socket } from 'node:net';`,
+    ],
     ['cli/a.ts', `import { spawn } from 'node:child_process';`],
     ['platform/node/a.ts', `import fs from 'node:fs'; Date.now(); setTimeout(f, 1); Math.random();`],
     ['raft/a.test.ts', `import fs from 'node:fs'; setTimeout(f, 1);`],
@@ -257,7 +261,7 @@ function violationsIn(path: string, source: string): string[] {
         (mayShareTests && testHelperPattern.test(specifier) ? undefined : describePrivateModule(specifier))
       );
     if (specifier.startsWith('.')) return describeForbiddenPath(specifier, path, folder);
-    return isTest || isType ? undefined : describeReservedModule(specifier, name);
+    return isTest || isType ? undefined : describeReservedModule(specifier, path);
   });
   if (!isTest) {
     for (const { what, pattern, folders, allowedInTestHelpers } of reservedApis) {
@@ -295,9 +299,11 @@ function describeForbiddenPath(specifier: string, path: string, folder: string |
   return `'${specifier}' leaves the folder: use '#${target[0]}'`;
 }
 
-function describeReservedModule(specifier: string, name: string): string | undefined {
+function describeReservedModule(specifier: string, path: string): string | undefined {
   const rule = reservedModules.find(({ pattern }) => pattern.test(specifier));
-  return rule && !rule.folders.includes(name) ? `only ${rule.folders.join(' and ')} may import '${specifier}'` : undefined;
+  return rule && !rule.folders.some((each) => each === path || path.startsWith(`${each}/`))
+    ? `only ${rule.folders.join(' and ')} may import '${specifier}'`
+    : undefined;
 }
 
 /** Finds all imports in scanned code: import, export from, import(), require(). */
