@@ -291,6 +291,6 @@ export class FakeBackend implements HttpBackend, Cluster {
   }
 }
 
-function toMetadataPartition({ partition, leader, leaderEpoch, replicas }: KnownPartition) {
-  return { partitionIndex: partition, leaderId: leader, leaderEpoch, replicaNodes: replicas };
+function toMetadataPartition({ partition, leader, leaderEpoch, replicas, isr }: KnownPartition) {
+  return { partitionIndex: partition, leaderId: leader, leaderEpoch, replicaNodes: replicas, isrNodes: isr };
 }

@@ -1,4 +1,4 @@
-import { beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test, vi } from 'vitest';
 import { FakeCluster } from '../testing.ts';
 import { applyOffsetReset, listPartitionsInScope, planReset, type ResetTarget } from './reset.ts';
 
@@ -99,4 +99,14 @@ test('an offset reset for a topic or partition that does not exist fails, and th
     errorName: 'UNKNOWN_TOPIC_OR_PARTITION',
     message: 'topic orders has no partition 2, only 0 to 1',
   });
+});
+
+test('a topic that the scope repeats is expanded only once', async () => {
+  cluster.addTopic('large', 1_000);
+  const pause = vi.spyOn(cluster.clock.scheduler, 'pause');
+  const scope = Array.from({ length: 1_000 }, () => ({ topic: 'large', partitions: 'all' as const }));
+
+  const places = await listPartitionsInScope(cluster, 'readers', scope);
+
+  expect([places.length, pause.mock.calls.length]).toEqual([1_000, 1]);
 });

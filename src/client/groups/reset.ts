@@ -40,7 +40,12 @@ export async function listPartitionsInScope(cluster: Cluster, groupId: string, s
     scope.map(({ topic }) => topic),
   );
   const places = new Map<string, TopicPartition>();
+  const wholeTopics = new Set<string>();
   for (const { topic, partitions } of scope) {
+    // A short list that repeats a large topic must not cause millions of steps.
+    if (partitions === 'all' && wholeTopics.has(topic)) continue;
+    if (partitions === 'all') wholeTopics.add(topic);
+    await cluster.clock.scheduler.pause();
     const known = topics.get(topic);
     if (known === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic} does not exist`);
     for (const partition of partitions === 'all' ? known.partitions.map((each) => each.partition) : partitions) {
@@ -74,6 +79,7 @@ export async function planReset(
     findOffsetsOrThrow(cluster, places, latestTimestamp),
   ]);
   const byTimestamp = target.to === 'time' ? await findOffsetsAtTime(cluster, places, target.timestamp) : [];
+  const given = new Map(target.to === 'given' ? target.offsets.map((each) => [nameOf(each), each.offset]) : []);
   return places.map((place, index) => {
     const [start, end] = [starts[index]!.offset, ends[index]!.offset];
     const currentOffset = committed.get(nameOf(place)) ?? null;
@@ -99,10 +105,8 @@ export async function planReset(
           return clamp(currentOffset + target.by);
         case 'time':
           return byTimestamp[index]!.offset;
-        case 'given': {
-          const given = target.offsets.find(({ topic, partition }) => topic === place.topic && partition === place.partition);
-          return clamp(given!.offset);
-        }
+        case 'given':
+          return clamp(given.get(nameOf(place))!);
       }
     }
   });

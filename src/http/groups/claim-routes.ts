@@ -21,7 +21,7 @@ import { parseWait } from '../records/wait-parameter.ts';
 import type { RouteContext } from '../route/context.ts';
 import { jsonRoute, type Route, rawRoute } from '../route/route.ts';
 import { oneOf, text } from '../route/schemas.ts';
-import { decodeClaim, encodeClaim } from './claim-token.ts';
+import { decodeClaim, encodeClaim, maxClaimLength } from './claim-token.ts';
 
 const defaultRecords = 100;
 const maxFetchBytes = 1024 * 1024;
@@ -29,7 +29,7 @@ const maxWaitMs = 60_000;
 
 /** A claim that has expired. With it, the example commands return an error that says what to do. */
 const exampleClaim = 'WyJtIiwxLDEsW11d';
-const claimText = text('data', { description: 'Token that identifies the locked records in the next request' });
+const claimText = text('data', { maxLength: maxClaimLength, description: 'Token that identifies the locked records in the next request' });
 const lockMs = Type.Integer({ description: 'How long the records are locked, in milliseconds' });
 
 const random = new SystemRandom();
@@ -138,7 +138,7 @@ export const claimRoutes: readonly Route[] = [
     ),
     async handle({ params, body: { claim: token, type, except = [] } }, { cluster }) {
       const claim = decodeClaim(token);
-      for (const each of except) checkIsClaimed(each, claim);
+      checkAreClaimed(except, claim);
       const others = new Map(except.map((each) => [nameOf(each, BigInt(each.offset)), each.type as AcknowledgeType]));
       const typeOf = (range: ClaimedRange, offset: bigint) => others.get(nameOf(range, offset)) ?? type;
       await withClaimErrors(() => acknowledgeClaim(cluster, params['group']!, claim, others.size === 0 ? type : typeOf));
@@ -175,19 +175,19 @@ async function findTopics(names: readonly string[], { cluster }: RouteContext): 
 }
 
 /**
- * Checks that a claim contains a record in `except`. Otherwise, a typo would accept a record that the worker wants to reject.
+ * Checks that a claim contains the records in `except`. Otherwise, a typo would accept a record that the worker wants to reject.
  * @throws HttpProblem 400
  */
-function checkIsClaimed(record: { readonly topic: string; readonly partition: number; readonly offset: number }, { ranges }: Claim): void {
-  const { topic, partition, offset } = record;
-  const isClaimed = ranges.some(
-    (range) => range.topic === topic && range.partition === partition && range.firstOffset <= offset && range.lastOffset >= offset,
-  );
-  if (!isClaimed)
+function checkAreClaimed(records: readonly { topic: string; partition: number; offset: number }[], { ranges }: Claim): void {
+  if (records.length === 0) return;
+  const claimed = new Set<string>();
+  for (const range of ranges) for (let offset = range.firstOffset; offset <= range.lastOffset; offset++) claimed.add(nameOf(range, offset));
+  const other = records.find((record) => !claimed.has(nameOf(record, BigInt(record.offset))));
+  if (other !== undefined)
     throw new HttpProblem(
       400,
       'INVALID_REQUEST',
-      `"except" contains offset ${offset} of ${topic}-${partition}, which does not belong to the claim.`,
+      `"except" contains offset ${other.offset} of ${other.topic}-${other.partition}, which does not belong to the claim.`,
     );
 }
 

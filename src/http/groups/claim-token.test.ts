@@ -27,6 +27,8 @@ test.each([
   `["member",1,1,[["orders","${topicId}",[[0,"-5",1]]]]]`,
   `["member",1,1,[["orders","${topicId}",[[0,"0",0]]]]]`,
   `["member",1,1,[["orders","${topicId}",[[0,"0",1000000000]]]]]`,
+  `["member",1,1,[["${'t'.repeat(250)}","${topicId}",[[0,"0",1]]]]]`,
+  `["${'m'.repeat(250)}",1,1,[]]`,
   '["member",1,1,[["orders","x",[[0,"0",1]]]]]',
   `["member",1,1,[["orders",["${topicId}"],[[0,"0",1]]]]]`,
 ])('the forged claim %s is rejected', (content) => {

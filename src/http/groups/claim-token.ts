@@ -1,8 +1,11 @@
 import type { Claim, ClaimedRange } from '#client';
+import { maxBytesOfKind } from '#protocol';
 import { HttpProblem } from '../errors/problem.ts';
 
 /** Maximum number of records in a claim token. Without this limit, a client could forge a token that locks any number of records. */
 const maxRecords = 10_000;
+/** Enough for a range per record. It limits the time for parsing a forged token. */
+export const maxClaimLength = 512 * 1024;
 
 type Ranges = readonly (readonly [partition: number, firstOffset: string, count: number])[];
 type Content = readonly [memberId: string, leader: number, epoch: number, topics: readonly (readonly [name: string, id: string, Ranges])[]];
@@ -42,13 +45,13 @@ export function decodeClaim(token: string): Claim {
 function isValid({ memberId, leader, epoch, ranges }: Claim): boolean {
   const records = ranges.reduce((sum, { firstOffset, lastOffset }) => sum + Number(lastOffset - firstOffset) + 1, 0);
   return (
-    typeof memberId === 'string' &&
+    isName(memberId) &&
     [leader, epoch, ...ranges.map(({ partition }) => partition)].every(
       (number) => Number.isInteger(number) && number >= 0 && number < 2 ** 31,
     ) &&
     ranges.every(
       ({ topic, topicId, firstOffset, lastOffset }) =>
-        typeof topic === 'string' &&
+        isName(topic) &&
         typeof topicId === 'string' &&
         /^[\w-]{22}$/.test(topicId) &&
         firstOffset >= 0n &&
@@ -57,4 +60,9 @@ function isValid({ memberId, leader, epoch, ranges }: Claim): boolean {
     ) &&
     records <= maxRecords
   );
+}
+
+/** Names are repeated for each record, so they must be short. */
+function isName(name: unknown): boolean {
+  return typeof name === 'string' && name.length <= maxBytesOfKind.topicName;
 }
