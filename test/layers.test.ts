@@ -29,7 +29,7 @@ const rootFiles = new Map([
  * it loads anything else.
  */
 const importedByFile =
-  /^#(protocol\/(apis|extensions|stored)\/[a-z0-9-]+|protocol\/records\/index|client\/(exact-json|metadata|retry|producer\/(leader-link|partition-writer))|platform\/(steps|control-characters|node\/tricks\/(code-directory|heap-flags))|http\/cluster-controls|http\/gateway\/index)\.ts$/;
+  /^#(protocol\/(apis|extensions|stored)\/[a-z0-9-]+|protocol\/records\/index|client\/(exact-json|read-metadata|retry|leader-link|producer\/partition-writer)|platform\/(steps|control-characters|node\/tricks\/(code-directory|heap-flags))|http\/cluster-controls|http\/gateway\/index)\.ts$/;
 
 /** Test helpers that tests of other folders may import. */
 const testHelperPattern = /\/testing\.ts$/;
@@ -118,7 +118,7 @@ describe('import rules between the folders of src/', () => {
 
     const users = paths.filter((path) => !exempt.test(path) && importsProduce.test(readFileSync(join(root, path), 'utf8')));
 
-    expect(users).toEqual(['client/producer/leader-link.ts']);
+    expect(users).toEqual(['client/leader-link.ts']);
   });
 });
 

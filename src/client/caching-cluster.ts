@@ -2,8 +2,8 @@ import { type Clock, SingleFlight } from '#platform';
 import type { Api, DecompressionAccount, RequestInput, ResponseOf } from '#protocol';
 import { type MetadataRequestInput, type MetadataResponse, metadata } from '#protocol/apis/metadata.ts';
 import type { Cluster, Recipient, SendOptions } from './cluster.ts';
-import { requestMetadata } from './metadata.ts';
 import { MetadataCache } from './metadata-cache.ts';
+import { requestMetadata } from './read-metadata.ts';
 
 /** Base class of the clusters outside a broker. They learn topics and brokers from each Metadata response that they get. */
 export abstract class CachingCluster implements Cluster {

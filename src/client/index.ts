@@ -27,6 +27,7 @@ export { CachingCluster } from './caching-cluster.ts';
 export { type Cluster, ClusterWithTimeouts, type Recipient, type SendOptions } from './cluster.ts';
 export { type DecodeOptions, decodeBatches, maxDecompressedBytes, type OffsetSpan, type ReadBatch } from './committed-records.ts';
 export { GroupConsumer } from './consumer/group-consumer.ts';
+export { resolvePosition } from './consumer/resolve-position.ts';
 export { exactJson } from './exact-json.ts';
 export { deleteGroup } from './groups/delete-group.ts';
 export { type DescribedGroup, describeGroup } from './groups/describe-groups.ts';
@@ -53,6 +54,7 @@ export {
   type ResetTarget,
 } from './groups/reset.ts';
 export { findTopicGroups } from './groups/topic-groups.ts';
+export { createLeaderLink } from './leader-link.ts';
 export {
   lookUpTopic,
   refreshLeaders,
@@ -67,17 +69,16 @@ export {
   type MetadataSnapshot,
   nameOf,
   partitionOf,
-  readMetadata,
   type TopicPartition,
 } from './metadata.ts';
 export { partitionForRecordKey } from './partitioner.ts';
 export { CopyRejected, ExactCopy } from './producer/exact-copy.ts';
-export { createLeaderLink } from './producer/leader-link.ts';
 export { PartitionWriter, type ProducerIdentity } from './producer/partition-writer.ts';
 export { Partitioner } from './producer/partitioner.ts';
 export { newIdentity, Producer } from './producer/producer.ts';
 export { estimateRecordSize } from './producer/record-size.ts';
 export { maxBatchBytes, maxBatchRecords, SharedWriter, type WriteSeries } from './producer/shared-writer.ts';
+export { readMetadata } from './read-metadata.ts';
 export { FetchLoops } from './reader/fetch-loops.ts';
 export {
   type FetchedBatches,
@@ -92,7 +93,6 @@ export {
   readPartitions,
   storedBatchesOf,
 } from './reader/partition-reader.ts';
-export { resolvePosition } from './reader/resolve-position.ts';
 export { type ScanRecords, scanTopic } from './reader/scan.ts';
 export { type ReadRange, TopicReader } from './reader/topic-reader.ts';
 export { type ParsedRecord, recordJson } from './record-json.ts';

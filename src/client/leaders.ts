@@ -1,7 +1,8 @@
 import { backoffMs, backoffs, ignoreError, NetworkError, sleep } from '#platform';
 import { asKafkaError, type ErrorName, KafkaError } from '#protocol';
 import type { Cluster } from './cluster.ts';
-import { type KnownPartition, type KnownTopic, nameOf, readMetadata, type TopicPartition } from './metadata.ts';
+import { type KnownPartition, type KnownTopic, nameOf, type TopicPartition } from './metadata.ts';
+import { readMetadata } from './read-metadata.ts';
 import { isRetriableFailure, withRetry } from './retry.ts';
 
 /** Maximum number of requests that are in flight at the same time. */

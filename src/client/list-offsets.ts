@@ -1,9 +1,9 @@
 import { errorSentence } from '#protocol';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
 import type { Cluster } from './cluster.ts';
+import { awaitLeaderResponse, createLeaderLink } from './leader-link.ts';
 import { createPartitionError, type PartitionResult, sendToLeaders } from './leaders.ts';
 import type { TopicPartition } from './metadata.ts';
-import { awaitLeaderResponse, createLeaderLink } from './producer/leader-link.ts';
 
 /** ListOffsets timestamps that stand for the log end offset and the log start offset. */
 export const latestTimestamp = -1n;

@@ -1,8 +1,7 @@
 import { hash } from 'node:crypto';
 import type { Address } from '#platform';
-import { type ErrorName, errorSentence, KafkaError, zeroUuid } from '#protocol';
-import { type MetadataResponse, metadata } from '#protocol/apis/metadata.ts';
-import type { Cluster } from './cluster.ts';
+import { zeroUuid } from '#protocol';
+import type { MetadataResponse } from '#protocol/apis/metadata.ts';
 
 export interface TopicPartition {
   readonly topic: string;
@@ -55,39 +54,6 @@ export interface MetadataSnapshot {
 }
 
 type TopicRow = MetadataResponse['topics'][number];
-
-/** Errors for a topic that the broker does not know. The topic may still exist if it was created recently. */
-const unknownTopicErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
-  'UNKNOWN_TOPIC_OR_PARTITION',
-  'UNKNOWN_TOPIC_ID',
-  'INVALID_TOPIC_EXCEPTION',
-]);
-
-/**
- * Requests the brokers and topics of the cluster from any broker, with the rights of the client. Topics that the broker does not know are
- * omitted. A topic has no partitions if the broker does not know yet whether it exists.
- * @param names topics to request; null for all topics
- * @throws KafkaError if a topic has another error; NetworkError if no broker responds
- */
-export async function readMetadata(cluster: Cluster, names: Iterable<string> | null): Promise<MetadataSnapshot> {
-  const { brokers, topics } = await requestMetadata(cluster, names);
-  const known = await cluster.clock.scheduler.map(topics, (row) => ({ ...toKnownTopic(row), isInternal: row.isInternal }));
-  return {
-    brokers: new Map(brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }])),
-    topics: new Map(known.map((topic) => [topic.name, topic])),
-  };
-}
-
-/** Like {@link readMetadata}, but returns the response. */
-export async function requestMetadata(cluster: Cluster, names: Iterable<string> | null): Promise<MetadataResponse> {
-  const requested = names === null ? null : [...new Set(names)].map((name) => ({ name }));
-  const response = await cluster.send('anyone', metadata, { topics: requested, allowAutoTopicCreation: false });
-  const topics = response.topics.filter(({ name, errorCode }) => name !== null && !unknownTopicErrors.has(errorCode));
-  for (const { name, errorCode } of topics)
-    if (errorCode !== 'NONE' && errorCode !== 'LEADER_NOT_AVAILABLE')
-      throw new KafkaError(errorCode, `no metadata for topic ${name}: ${errorSentence(errorCode)}`);
-  return { ...response, topics };
-}
 
 /** Converts a topic of a Metadata response. Brokers may omit partitions that they do not know yet; these get no leader. */
 export function toKnownTopic(row: TopicRow): KnownTopic {

@@ -1,6 +1,6 @@
 import type { Cluster, KnownBroker } from '#client';
 import type { MetricsSource } from '#metrics';
-import type { Address } from '#platform';
+import { type Address, formatAddress } from '#platform';
 import type { AclOperation, Resource } from '#protocol';
 import type { ActivityReports } from '#protocol/extensions/broker-report.ts';
 import type { CallerIdentity, MemoryBudget, Principal } from '#transport';
@@ -109,4 +109,20 @@ export interface ReplicaStatus {
   readonly replaced: readonly number[];
   /** Brokers whose log is corrupt. */
   readonly corrupt: readonly number[];
+}
+
+/** The metadata of a cluster, and what a broker knows in addition. */
+export interface ClusterView {
+  readonly cluster: Cluster;
+  /** Undefined in a gateway. */
+  readonly broker: BrokerInfo | undefined;
+}
+
+/**
+ * host:port at which clients reach a broker. Empty if the broker never registered.
+ * @param local the address of this broker to which the HTTP client connected
+ */
+export function brokerAddress({ cluster, broker }: ClusterView, brokerId: number, local?: Address): string {
+  const address = broker === undefined ? cluster.metadata.brokers.get(brokerId)?.endpoints[0] : broker.addressOf(brokerId, local);
+  return address === undefined ? '' : formatAddress(address);
 }

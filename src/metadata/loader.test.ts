@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { finishSteps, SimulatedWorld, silentLogger, simulatedPlatform } from '#platform';
-import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
-import { decodeRecord, encodeRecord } from './image/records.ts';
+import { decodeMetadataRecord, type MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { encodeRecord } from './image/records.ts';
 import { type CommittedBatch, MetadataLoader, snapshotRecords } from './loader.ts';
 import { createUuid } from './testing.ts';
 
@@ -26,7 +26,7 @@ function createLoader(options: { snapshotEveryBytes?: number; snapshotEveryMs?: 
   const result = new MetadataLoader({ clock, log: silentLogger, ...options });
   result.setSnapshotWriter({
     createSnapshot: (offset, epoch, timestamp, records) => {
-      snapshots.push({ offset, epoch, timestamp, records: [...records].map(decodeRecord) });
+      snapshots.push({ offset, epoch, timestamp, records: [...records].map(decodeMetadataRecord) });
       return Promise.resolve();
     },
   });

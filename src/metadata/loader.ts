@@ -1,12 +1,12 @@
 import assert, { AssertionError } from 'node:assert/strict';
 import { type Clock, finishSteps, type Logger, type Steps } from '#platform';
 import { ProtocolError } from '#protocol';
-import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { decodeMetadataRecord, type MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { MetadataDelta } from './image/delta.ts';
 import { emptyImage, type MetadataImage } from './image/image.ts';
 import { ImageBuilder, type LogPosition, loadSnapshotImage } from './image/image-builder.ts';
 import { metadataVersionFeature, supportedMetadataVersions } from './image/metadata-versions.ts';
-import { decodeRecord, encodeRecord, imageToRecords, metadataVersionOf } from './image/records.ts';
+import { encodeRecord, imageToRecords, metadataVersionOf } from './image/records.ts';
 
 /** A committed batch of the metadata log. */
 export interface CommittedBatch {
@@ -175,7 +175,7 @@ export class MetadataLoader {
    */
   #decode({ offset, value }: { readonly offset: bigint; readonly value: Buffer }): LoadedRecord | undefined {
     try {
-      return { offset, record: decodeRecord(value) };
+      return { offset, record: decodeMetadataRecord(value) };
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
       this.#log.error({ offset: String(offset), error: error.message }, 'skipping a malformed record of the metadata log');

@@ -2,7 +2,7 @@
 export { formatBytes, pluralize } from './amounts.ts';
 export { durationExamples, parseDuration } from './duration.ts';
 export { endOfString, hasTooManyValues, splitArray as splitJsonArray } from './json-source.ts';
-export { formatBrokerIds, splitList } from './lists.ts';
+export { ascending, formatBrokerIds, splitList } from './lists.ts';
 export { type PositionSpec, parsePosition, positionSyntax } from './position.ts';
 export { parseProperties } from './properties.ts';
 export { isJsonArray, type JsonRecord, RecordJson, RecordJsonError, type ValueFormat } from './record-json.ts';

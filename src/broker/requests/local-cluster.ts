@@ -1,5 +1,5 @@
 import type { Cluster, Recipient, SendOptions } from '#client';
-import { requestMetadata } from '#client/metadata.ts';
+import { requestMetadata } from '#client/read-metadata.ts';
 import type { MetadataImage } from '#metadata';
 import { type Address, type Clock, NetworkError } from '#platform';
 import { type Api, asKafkaError, type DecompressionAccount, KafkaError, type RequestInput, type ResponseOf, withDefaults } from '#protocol';

@@ -1,5 +1,5 @@
 import type { Cluster } from '#client';
-import { createLeaderLink } from '#client/producer/leader-link.ts';
+import { createLeaderLink } from '#client/leader-link.ts';
 import { PartitionWriter } from '#client/producer/partition-writer.ts';
 import { isRetriableFailure } from '#client/retry.ts';
 import type { DeadLetters, SharePartitionKey } from '#coordinators';

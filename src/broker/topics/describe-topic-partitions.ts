@@ -1,4 +1,5 @@
 import { findOfflineReplicas, isInternalTopic, isValidTopicName, type TopicImage } from '#metadata';
+import { ascending } from '#notation';
 import { KafkaError, type ResponseInput, zeroUuid } from '#protocol';
 import { type DescribeTopicPartitionsRequest, describeTopicPartitions } from '#protocol/apis/describe-topic-partitions.ts';
 import { authorizedTopicOperations, operationsNotRequested } from '../requests/authorized-operations.ts';
@@ -78,11 +79,7 @@ async function requestedTopicNames(
   const mayDescribe = (topic: string) => (all ? caller.mayAsFilter('describe', { topic }) : caller.may('describe', { topic }));
   const isAllowed = await clock.scheduler.map(names, mayDescribe);
   const allowed = names.filter((name, index) => isAllowed[index] && name >= from);
-  return { names: allowed.sort(compareTopicNames), denied: all ? [] : names.filter((_, index) => !isAllowed[index]) };
-}
-
-function compareTopicNames(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
+  return { names: allowed.sort(ascending), denied: all ? [] : names.filter((_, index) => !isAllowed[index]) };
 }
 
 /** Response for a topic that the caller may not describe. It is the same whether the topic exists or not. */

@@ -1,3 +1,4 @@
+import { ascending } from '#notation';
 import { type ErrorName, KafkaError } from '#protocol';
 import { type DescribeTopicPartitionsResponse, describeTopicPartitions } from '#protocol/apis/describe-topic-partitions.ts';
 import { type MetadataResponse, metadata } from '#protocol/apis/metadata.ts';
@@ -29,7 +30,7 @@ const partitionsPerPage = 2000;
 /** Lists the names of all topics, sorted. */
 export async function listTopicNames(cluster: Cluster): Promise<string[]> {
   const { topics } = await cluster.send('anyone', metadata, { topics: null, allowAutoTopicCreation: false });
-  return topics.map(({ name }) => name ?? '').sort(compareNames);
+  return topics.map(({ name }) => name ?? '').sort(ascending);
 }
 
 /**
@@ -112,11 +113,5 @@ function topicExists(name: string, errorCode: ErrorName): boolean {
 
 function sortTopics(topics: DescribedTopic[]): DescribedTopic[] {
   const byIndex = (a: DescribedPartition, b: DescribedPartition) => a.partition - b.partition;
-  return topics
-    .map((topic) => ({ ...topic, partitions: [...topic.partitions].sort(byIndex) }))
-    .sort((a, b) => compareNames(a.name, b.name));
-}
-
-function compareNames(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
+  return topics.map((topic) => ({ ...topic, partitions: [...topic.partitions].sort(byIndex) })).sort((a, b) => ascending(a.name, b.name));
 }

@@ -2,7 +2,7 @@ import { NetworkError } from '#platform';
 import { errorSentence, KafkaError } from '#protocol';
 import { type DescribeLogDirsResponse, describeLogDirs } from '#protocol/apis/describe-log-dirs.ts';
 import type { Cluster } from '../cluster.ts';
-import { readMetadata } from '../metadata.ts';
+import { readMetadata } from '../read-metadata.ts';
 
 export type LogDirectory = DescribeLogDirsResponse['results'][number];
 

@@ -1,7 +1,7 @@
 import { errorSentence, KafkaError } from '#protocol';
 import { listGroups } from '#protocol/apis/list-groups.ts';
 import type { Cluster } from '../cluster.ts';
-import { readMetadata } from '../metadata.ts';
+import { readMetadata } from '../read-metadata.ts';
 import { isRetriableFailure, withRetry } from '../retry.ts';
 import { describeGroupsOf } from './describe-groups.ts';
 

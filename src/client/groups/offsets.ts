@@ -5,7 +5,8 @@ import { offsetDelete } from '#protocol/apis/offset-delete.ts';
 import { offsetFetch } from '#protocol/apis/offset-fetch.ts';
 import type { Cluster } from '../cluster.ts';
 import { sendToCoordinator } from '../coordinator.ts';
-import { readMetadata, type TopicPartition } from '../metadata.ts';
+import type { TopicPartition } from '../metadata.ts';
+import { readMetadata } from '../read-metadata.ts';
 import { errorOfRetriedRequest } from '../unknown-outcome.ts';
 
 /** Committed offset of a group in one partition: the offset of the next record to consume. */

@@ -1,7 +1,8 @@
 import { errorSentence, KafkaError } from '#protocol';
 import type { Cluster } from '../cluster.ts';
 import { earliestTimestamp, findOffsetsAtTime, findOffsetsOrThrow, latestTimestamp } from '../list-offsets.ts';
-import { nameOf, readMetadata, type TopicPartition } from '../metadata.ts';
+import { nameOf, type TopicPartition } from '../metadata.ts';
+import { readMetadata } from '../read-metadata.ts';
 import { alterShareOffsets, shareGroupOffsets } from '../share/share-offsets.ts';
 import { type DescribedGroup, describeGroup } from './describe-groups.ts';
 import { nonEmptyGroupError } from './non-empty-group.ts';

@@ -9,8 +9,6 @@ import {
   type KafkaError,
   type RecordInput,
 } from '#protocol';
-import { isRetriableFailure } from '../retry.ts';
-import { UnknownOutcomeError } from '../unknown-outcome.ts';
 import {
   additionalResponseTimeoutMs,
   awaitLeaderResponse,
@@ -18,7 +16,9 @@ import {
   type LeaderAndEpoch,
   type LeaderLink,
   waitBeforeRetry,
-} from './leader-link.ts';
+} from '../leader-link.ts';
+import { isRetriableFailure } from '../retry.ts';
+import { UnknownOutcomeError } from '../unknown-outcome.ts';
 import { outcomeOfFailure, outcomeOfResponse, type WriteOutcome } from './write-outcome.ts';
 
 /** Errors with which a leader rejects the producer id or sequence number, not the records. */

@@ -2,7 +2,8 @@ import { beforeEach, expect, test } from 'vitest';
 import { NetworkError } from '#platform';
 import { batchesIn } from '#protocol';
 import type { ProduceRequest } from '#protocol/apis/produce.ts';
-import { type KnownTopic, readMetadata } from '../metadata.ts';
+import type { KnownTopic } from '../metadata.ts';
+import { readMetadata } from '../read-metadata.ts';
 import { FakeCluster } from '../testing.ts';
 import { Producer, type ProducerOptions } from './producer.ts';
 

@@ -1,9 +1,9 @@
 import { type Codec, errorSentence, KafkaError, type RecordInput } from '#protocol';
 import { initProducerId } from '#protocol/apis/init-producer-id.ts';
 import type { Cluster } from '../cluster.ts';
+import { createLeaderLink } from '../leader-link.ts';
 import type { KnownTopic } from '../metadata.ts';
 import { withRetry } from '../retry.ts';
-import { createLeaderLink } from './leader-link.ts';
 import { PartitionSender } from './partition-sender.ts';
 import { PartitionWriter, type ProducerIdentity } from './partition-writer.ts';
 import { estimateRecordSize } from './record-size.ts';

@@ -1,9 +1,5 @@
 import { type ErrorName, errorSentence, KafkaError } from '#protocol';
-import type { ProduceResponse } from '#protocol/apis/produce.ts';
-import { toKafkaError } from './leader-link.ts';
-
-/** The part of a Produce response for one partition. */
-export type ProducedPartition = ProduceResponse['responses'][number]['partitionResponses'][number];
+import { type ProducedPartition, toKafkaError } from '../leader-link.ts';
 
 /**
  * Result of one attempt to write a batch with a Produce request.

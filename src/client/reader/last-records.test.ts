@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { buildEndTransactionMarker } from '#protocol';
-import { readMetadata } from '../metadata.ts';
+import { readMetadata } from '../read-metadata.ts';
 import { FakeCluster } from '../testing.ts';
 import { findLastRecords } from './last-records.ts';
 import { scanTopic } from './scan.ts';

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { NetworkError, sleep } from '#platform';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
-import { readMetadata } from '../metadata.ts';
+import { readMetadata } from '../read-metadata.ts';
 import { isRetriableFailure } from '../retry.ts';
 import { FakeCluster } from '../testing.ts';
 import { FetchLoops } from './fetch-loops.ts';

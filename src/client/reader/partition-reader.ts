@@ -2,10 +2,10 @@ import { securityErrorOf, waitUpTo } from '#platform';
 import { batchesIn, errorSentence, KafkaError, type RecordBatch, zeroUuid } from '#protocol';
 import { type FetchResponse, fetch } from '#protocol/apis/fetch.ts';
 import type { Cluster } from '../cluster.ts';
+import { awaitLeaderResponse, createLeaderLink, toKafkaError } from '../leader-link.ts';
 import { createPartitionError } from '../leaders.ts';
 import { earliestTimestamp, findOffsetsOrThrow, type Isolation, isolationLevelCode, latestTimestamp } from '../list-offsets.ts';
 import { type KnownPartition, nameOf, type TopicPartition } from '../metadata.ts';
-import { awaitLeaderResponse, createLeaderLink, toKafkaError } from '../producer/leader-link.ts';
 import { isRetriableFailure, TopicDeletedError } from '../retry.ts';
 
 const defaultTimeoutMs = 5_000;

@@ -1,7 +1,8 @@
 import { beforeEach, expect, test } from 'vitest';
 import { NetworkError, SecurityError } from '#platform';
 import type { ErrorName } from '#protocol';
-import { type KnownTopic, readMetadata } from '../metadata.ts';
+import type { KnownTopic } from '../metadata.ts';
+import { readMetadata } from '../read-metadata.ts';
 import { FakeCluster } from '../testing.ts';
 import { type ReadRange, TopicReader } from './topic-reader.ts';
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { SystemRandom } from '#platform';
 import { buildRecordBatch, KafkaError } from '#protocol';
 import type { ShareAcknowledgeRequest } from '#protocol/apis/share-acknowledge.ts';
-import { readMetadata } from '../metadata.ts';
+import { readMetadata } from '../read-metadata.ts';
 import { FakeCluster } from '../testing.ts';
 import { acknowledgeClaim, type Claim, claimRecords } from './claims.ts';
 import { prepareShareGroup } from './prepare-group.ts';

@@ -4,7 +4,8 @@ import { shareAcknowledge } from '#protocol/apis/share-acknowledge.ts';
 import type { ShareFetchResponse } from '#protocol/apis/share-fetch.ts';
 import type { Cluster } from '../cluster.ts';
 import { decodeBatches } from '../committed-records.ts';
-import { type KnownTopic, partitionOf, readMetadata } from '../metadata.ts';
+import { type KnownTopic, partitionOf } from '../metadata.ts';
+import { readMetadata } from '../read-metadata.ts';
 import { isRetriableFailure } from '../retry.ts';
 import { type ShareFetchLimits, ShareSession } from './share-session.ts';
 

@@ -1,7 +1,7 @@
 import type { FastifyReply } from 'fastify';
 import Type from 'typebox';
 import { isRetriable } from '#protocol';
-import { toJson } from '../route/json.ts';
+import { toJson } from '../json.ts';
 import { describeError, isKafkaError } from './descriptions.ts';
 import type { HttpProblem } from './problem.ts';
 

@@ -1,7 +1,8 @@
 import type { KnownPartition, KnownTopic } from '#client';
+import { formatBrokerIds } from '#notation';
 import { NetworkError } from '#platform';
 import type { KafkaError } from '#protocol';
-import { brokerAddress, type ClusterView } from '../topics/partitions.ts';
+import { brokerAddress, type ClusterView } from '../backend.ts';
 import { HttpProblem, httpProblemOfErrorCode, type RequestEffect } from './problem.ts';
 
 const retryAdvice = 'Nothing was changed; retry later.';
@@ -83,10 +84,4 @@ function describeSingleReplica(down: number, replaced: number, corrupt: number):
   if (down > 0) return 'is down';
   if (corrupt > 0) return 'has a corrupt log';
   return replaced > 0 ? 'restarted without the data directory that contains it' : 'is up';
-}
-
-/** Lists broker ids in words: "broker 1", "brokers 1 and 2", "brokers 1, 2 and 3". */
-function formatBrokerIds(brokerIds: readonly number[]): string {
-  if (brokerIds.length === 1) return `broker ${brokerIds[0]}`;
-  return `brokers ${brokerIds.slice(0, -1).join(', ')} and ${brokerIds.at(-1)}`;
 }

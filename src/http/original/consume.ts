@@ -2,9 +2,9 @@ import Type from 'typebox';
 import { invalidRequestError } from '../errors/problem.ts';
 import { originalApi } from '../route/apis.ts';
 import { authorize, findExistingTopic } from '../route/context.ts';
+import { findPartition } from '../route/partitions.ts';
 import { rawRoute } from '../route/route.ts';
 import { nullable, text } from '../route/schemas.ts';
-import { findPartition } from '../topics/partitions.ts';
 import { readMessage } from './message-reader.ts';
 
 export const consumeRoute = rawRoute({

@@ -2,8 +2,8 @@ import Type from 'typebox';
 import type { Address } from '#platform';
 import { originalApi } from '../route/apis.ts';
 import { type RouteContext, refreshTopics } from '../route/context.ts';
+import { leaderAddress, userTopics } from '../route/partitions.ts';
 import { jsonRoute, type Route, rawRoute } from '../route/route.ts';
-import { leaderAddress, userTopics } from '../topics/partitions.ts';
 
 const Leaders = Type.Array(Type.Object({ partition: Type.Integer(), broker: Type.String() }));
 

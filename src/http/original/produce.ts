@@ -1,9 +1,9 @@
 import Type from 'typebox';
 import { originalApi } from '../route/apis.ts';
 import { authorize, findExistingTopic } from '../route/context.ts';
+import { findPartition } from '../route/partitions.ts';
 import { rawRoute } from '../route/route.ts';
 import { text } from '../route/schemas.ts';
-import { findPartition } from '../topics/partitions.ts';
 
 export const produceRoute = rawRoute({
   id: 'produce',

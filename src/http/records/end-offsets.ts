@@ -1,9 +1,7 @@
 import { type KnownTopic, nameOf } from '#client';
+import type { EndOffsets } from './read-position.ts';
 import type { SearchServices } from './scan-records.ts';
 import { findStartPositions } from './start-positions.ts';
-
-/** The first offset of each partition that is not read. The keys are the names of the partitions, such as `orders-0`. */
-export type EndOffsets = ReadonlyMap<string, bigint>;
 
 /**
  * Finds where a reader stops.

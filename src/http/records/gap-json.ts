@@ -1,4 +1,4 @@
-import { toJson } from '../route/json.ts';
+import { toJson } from '../json.ts';
 import type { RecordGap } from './positions.ts';
 
 export function gapAsJson({ topic, partition, from, to, reason }: RecordGap): string {

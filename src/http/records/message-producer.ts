@@ -12,11 +12,11 @@ import {
 } from '#client';
 import type { Clock } from '#platform';
 import { KafkaError, type RecordInput } from '#protocol';
+import type { ClusterView } from '../backend.ts';
 import { HttpProblem, httpProblemOfException } from '../errors/problem.ts';
 import { httpProblemOfPartition } from '../errors/unavailable.ts';
 import type { LiveCaller } from '../security/live-caller.ts';
 import type { RetryTimeouts } from '../server/retry-timeouts.ts';
-import type { ClusterView } from '../topics/partitions.ts';
 import { StickyPartitions } from './sticky-partitions.ts';
 
 /** Maximum total size of messages that wait to be written. If it is exceeded, produce requests get status 503. */

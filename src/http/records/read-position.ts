@@ -1,6 +1,5 @@
 import { type LogPosition, nameOf, type PartitionPosition } from '#client';
 import { backoffMs, backoffs } from '#platform';
-import type { EndOffsets } from './end-offsets.ts';
 
 const maxOffset = 2n ** 63n - 1n;
 
@@ -68,3 +67,6 @@ export function markAsAvailable(position: ReadPosition, now: number): void {
   position.failures = 0;
   position.retryAt = now;
 }
+
+/** The first offset of each partition that is not read. The keys are the names of the partitions, such as `orders-0`. */
+export type EndOffsets = ReadonlyMap<string, bigint>;

@@ -3,10 +3,9 @@ import type { ValueFormat } from '#notation';
 import type { LogRecord } from '#protocol';
 import type { MemoryAccount } from '#transport';
 import type { LiveCaller } from '../security/live-caller.ts';
-import type { EndOffsets } from './end-offsets.ts';
 import { LogBatches, type PositionedBatch } from './log-batches.ts';
 import type { RecordGap, TopicPositions } from './positions.ts';
-import { createPosition, findPosition, postpone, type ReadPosition } from './read-position.ts';
+import { createPosition, type EndOffsets, findPosition, postpone, type ReadPosition } from './read-position.ts';
 import type { Search } from './search.ts';
 import type { TopicTail, TopicTails } from './topic-tail.ts';
 

@@ -5,10 +5,10 @@ import { iterateLines, LineSplitter, type ParsedRecord, recordJson, type WriteSe
 import { RecordJsonError } from '#notation';
 import { ignoreError, type Timer } from '#platform';
 import { HttpProblem, toHttpProblem } from '../errors/problem.ts';
+import { memoryUsedUpError } from '../request/body-memory.ts';
+import { measureJson } from '../request/json-size.ts';
+import { endStreamedBody, startStreamedBody } from '../request/streamed-bodies.ts';
 import type { RouteContext } from '../route/context.ts';
-import { memoryUsedUpError } from '../server/body-memory.ts';
-import { measureJson } from '../server/json-size.ts';
-import { endStreamedBody, startStreamedBody } from '../server/streamed-bodies.ts';
 import { RecordWrites, resultOfProblem } from './record-writes.ts';
 import type { UploadResponse } from './upload-response.ts';
 import { hasSeveralObjects, locateProblem } from './write-problems.ts';

@@ -2,8 +2,8 @@ import type { KnownTopic } from '#client';
 import { estimateRecordSize, maxBatchBytes, maxBatchRecords, type ParsedRecord, partitionForRecordKey, type WriteSeries } from '#client';
 import type { RecordInput } from '#protocol';
 import { HttpProblem, hasUnknownOutcome } from '../errors/problem.ts';
+import { findPartition } from '../route/partitions.ts';
 import type { LiveCaller } from '../security/live-caller.ts';
-import { findPartition } from '../topics/partitions.ts';
 import type { MessageProducer, PartitionRecords, RecordsIdentity } from './message-producer.ts';
 import { explainWriteProblem } from './write-problems.ts';
 

@@ -1,5 +1,5 @@
 import { nameOf } from '#client';
-import type { EndOffsets } from './end-offsets.ts';
+import type { EndOffsets } from './read-position.ts';
 import type { RecordReader } from './record-reader.ts';
 
 const intervalMs = 500;

@@ -5,7 +5,8 @@ import type { AddressInfo } from 'node:net';
 import { FakeCluster } from '#client/testing.ts';
 import { NodeClock, silentLogger } from '#platform';
 import { allApis } from '#protocol';
-import { createHttpListener, type HttpListenerOptions } from '../server/listener.ts';
+import { createHttpListener } from '../server/listener.ts';
+import type { HttpListenerOptions } from '../server/listener-options.ts';
 import { FakeBackend } from '../testing.ts';
 
 /** Starts an HTTP server in front of an in-memory Kafka cluster. */

@@ -9,14 +9,14 @@ import type { ClusterControls } from '../cluster-controls.ts';
 import { HttpProblem, httpProblemOfErrorCode, httpProblemOfException } from '../errors/problem.ts';
 import type { MessageProducer } from '../records/message-producer.ts';
 import type { TopicTails } from '../records/topic-tail.ts';
+import type { RequestBody } from '../request/request-body.ts';
 import type { SchemaRegistry } from '../schemas/schema-registry.ts';
 import type { LiveCaller } from '../security/live-caller.ts';
 import type { Tickets } from '../security/tickets.ts';
 import type { ClientQuota } from '../server/client-quota.ts';
-import type { RequestBody } from '../server/request-body.ts';
 import type { RetryTimeouts } from '../server/retry-timeouts.ts';
 import type { SharedStreams } from '../streams/shared-streams.ts';
-import { findTopic } from '../topics/partitions.ts';
+import { findTopic } from './partitions.ts';
 
 /** Services for one request. A route that uses only these also works in the gateway, in front of any Kafka cluster. */
 export interface RouteContext {

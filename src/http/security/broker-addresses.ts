@@ -1,6 +1,5 @@
 import type { Address } from '#platform';
-import type { HttpBackend } from '../backend.ts';
-import type { ClusterView } from '../topics/partitions.ts';
+import type { ClusterView, HttpBackend } from '../backend.ts';
 import { hostNameOf } from './host-names.ts';
 
 /** Maximum number of broker addresses in a response header. The web console needs only a few, and the size of headers is limited. */

@@ -2,9 +2,9 @@ import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest }
 import type { Logger } from '#platform';
 import { HttpProblem, httpProblemOfException, toHttpProblem } from '../errors/problem.ts';
 import { jsonContentType, sendProblem } from '../errors/problem-format.ts';
+import { toJsonInSteps } from '../json.ts';
 import type { RouteContext } from '../route/context.ts';
 import { waitUntilReady } from '../route/context.ts';
-import { toJsonInSteps } from '../route/json.ts';
 import { checkResponses } from '../route/response-check.ts';
 import type { Route } from '../route/route.ts';
 import { InputValidator } from '../route/validate.ts';

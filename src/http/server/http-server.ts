@@ -3,10 +3,10 @@ import type { Socket } from 'node:net';
 import type { MemoryAccount } from '#transport';
 import { HttpProblem } from '../errors/problem.ts';
 import { type ProblemFormat, securityHeaders } from '../errors/problem-format.ts';
+import { hasStreamedBody } from '../request/streamed-bodies.ts';
 import { apiOfUrl } from '../route-table.ts';
 import type { HttpLimits } from './http-limits.ts';
 import { PipelinedRequests } from './pipelined-requests.ts';
-import { hasStreamedBody } from './streamed-bodies.ts';
 
 /** Creates the HTTP server. It does not listen on a port. Pass each socket to it with `server.emit('connection', socket)`. */
 export function createHttpServer(handle: RequestListener, { limits, memory }: { limits: HttpLimits; memory: MemoryAccount }): Server {

@@ -5,7 +5,8 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { NodeClock, silentLogger } from '#platform';
 import { MemoryBudget } from '#transport';
 import { FakeBackend } from '../testing.ts';
-import { createHttpListener, type HttpListener, type HttpListenerOptions } from './listener.ts';
+import { createHttpListener, type HttpListener } from './listener.ts';
+import type { HttpListenerOptions } from './listener-options.ts';
 
 const startedServers: { server: Server; listener: HttpListener }[] = [];
 

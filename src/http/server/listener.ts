@@ -2,16 +2,8 @@ import { setMaxListeners } from 'node:events';
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { InjectOptions, LightMyRequestResponse } from 'fastify';
-import type { Clock, Logger } from '#platform';
-import type { MemoryBudget } from '#transport';
-import type { HttpBackend } from '../backend.ts';
-import type { ClusterControls } from '../cluster-controls.ts';
-import type { HttpAccess } from '../security/access.ts';
-import type { HttpAudit } from '../security/audit-logins.ts';
-import type { HttpLogins } from '../security/authentication.ts';
-import type { HttpLimits } from './http-limits.ts';
+import type { HttpListenerOptions } from './listener-options.ts';
 import type { LoadedServer } from './loaded-server.ts';
-import type { RetryTimeouts } from './retry-timeouts.ts';
 
 /**
  * HTTP server of a broker. It opens no port: the broker detects HTTP connections on its Kafka port and passes their sockets to this server.
@@ -23,28 +15,6 @@ export interface HttpListener {
   close(options?: { graceMs?: number }): Promise<void>;
   /** Runs an HTTP request without a socket. */
   inject(request: InjectOptions | string): Promise<LightMyRequestResponse>;
-}
-
-export interface HttpListenerOptions {
-  backend: HttpBackend;
-  clock: Clock;
-  log: Logger;
-  limits?: Partial<HttpLimits>;
-  /** Maximum time that a request waits until the cluster is ready (default 5,000). */
-  readyWaitMs?: number;
-  retryTimeouts?: Partial<RetryTimeouts>;
-  /** Each request waits for this promise before it runs. Used to simulate an unreachable broker. */
-  gate?: () => Promise<void>;
-  /** Memory for request and response bodies. Default: the memory budget of the broker. */
-  memory?: MemoryBudget;
-  /** Verifies the logins of clients. Default: the users of the broker. */
-  logins?: HttpLogins | undefined;
-  /** Receives the logins of clients. Default: the audit log of the broker. */
-  audit?: HttpAudit['log'];
-  /** Host names and browser origins that requests may use, in addition to the defaults. */
-  access?: HttpAccess;
-  /** Lets users stop and isolate brokers. By default, the HTTP API has no routes for this. */
-  controls?: ClusterControls | undefined;
 }
 
 /** The largest parts of the server. A single import would compile and run all of them without a pause. */

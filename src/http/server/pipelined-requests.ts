@@ -1,8 +1,8 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { MemoryAccount } from '#transport';
-import { rememberOrder } from './connection-order.ts';
-import { onResponseEnd } from './response-end.ts';
+import { rememberOrder } from '../request/connection-order.ts';
+import { onResponseEnd } from '../request/response-end.ts';
 
 /** Maximum number of requests of a connection that are handled at the same time, as for Kafka connections. */
 const maxRequestsInProgress = 5;

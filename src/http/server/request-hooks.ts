@@ -5,6 +5,7 @@ import type { MemoryAccount } from '#transport';
 import type { ClusterControls } from '../cluster-controls.ts';
 import { HttpProblem } from '../errors/problem.ts';
 import { securityHeaders } from '../errors/problem-format.ts';
+import { limitBodyMemory } from '../request/body-memory.ts';
 import type { Api } from '../route/apis.ts';
 import type { Route } from '../route/route.ts';
 import type { SchemaRegistry } from '../schemas/schema-registry.ts';
@@ -14,7 +15,6 @@ import { authenticateRequests, type HttpLogins } from '../security/authenticatio
 import { type CrossSiteGuard, checkContentType } from '../security/guard.ts';
 import { rejectChanges } from '../security/read-only.ts';
 import type { Tickets } from '../security/tickets.ts';
-import { limitBodyMemory } from './body-memory.ts';
 import type { ClientQuota } from './client-quota.ts';
 import type { HttpLatencies } from './http-latencies.ts';
 import type { HttpLimits } from './http-limits.ts';

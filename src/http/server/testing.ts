@@ -2,10 +2,10 @@ import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import { NodeClock, Semaphore } from '#platform';
 import { anonymous, type MemoryAccount, MemoryBudget } from '#transport';
-import { BodyMemory } from './body-memory.ts';
+import { BodyMemory } from '../request/body-memory.ts';
+import { RequestBody } from '../request/request-body.ts';
 import { ClientQuota } from './client-quota.ts';
 import { defaultHttpLimits } from './http-limits.ts';
-import { RequestBody } from './request-body.ts';
 
 const clock = new NodeClock();
 

@@ -2,9 +2,9 @@ import { createHash } from 'node:crypto';
 import { HttpProblem } from '../errors/problem.ts';
 import { mediaTypeOf } from './messages.ts';
 import { formatOffset } from './offset.ts';
-import type { ProducerState, StreamState } from './state.ts';
 import { maxProducers } from './stored-state.ts';
 import type { Decision } from './stream-log.ts';
+import type { ProducerState, StreamState } from './stream-state.ts';
 
 /** The headers Producer-Id, Producer-Epoch and Producer-Seq. */
 export interface ProducerRequest {

@@ -1,6 +1,6 @@
 import { mediaTypeOf } from './messages.ts';
 import type { Position } from './offset.ts';
-import type { StreamState } from './state.ts';
+import type { StreamState } from './stream-state.ts';
 
 export const defaultContentType = 'application/octet-stream';
 

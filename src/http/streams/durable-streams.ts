@@ -7,9 +7,9 @@ import { type AppendRequest, type AppendResult, decideAppend, tailAfter } from '
 import { type CreateRequest, defaultContentType, type ForkRequest, findDifference } from './create.ts';
 import { isJson, mediaTypeOf } from './messages.ts';
 import type { SharedStreams } from './shared-streams.ts';
-import type { InheritedMessages, RegisteredFork, StreamState } from './state.ts';
 import { maxSources } from './stored-state.ts';
 import { StreamLog, type Tail } from './stream-log.ts';
+import type { InheritedMessages, RegisteredFork, StreamState } from './stream-state.ts';
 import { StreamTopic } from './stream-topic.ts';
 import { topicOfStream } from './topic-name.ts';
 

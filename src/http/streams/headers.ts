@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { HttpProblem } from '../errors/problem.ts';
-import type { RequestBody } from '../server/request-body.ts';
+import type { RequestBody } from '../request/request-body.ts';
 import type { AppendRequest, ProducerRequest } from './append.ts';
 import type { CreateRequest, ForkRequest } from './create.ts';
 import { readMessages } from './messages.ts';

@@ -1,5 +1,5 @@
 import { splitJsonArray } from '#notation';
-import { maxDepth, type RequestBody } from '../server/request-body.ts';
+import { maxDepth, type RequestBody } from '../request/request-body.ts';
 
 /** Maximum number of messages in a request. All of them are written in one batch. */
 const maxMessages = 10_000;

@@ -3,16 +3,16 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import Type, { type Static } from 'typebox';
 import { HttpProblem } from '../errors/problem.ts';
 import { assertEndIsCurrent } from '../records/serve-records.ts';
+import { afterEarlierRequests } from '../request/connection-order.ts';
 import type { RouteContext } from '../route/context.ts';
 import { type Route, rawRoute } from '../route/route.ts';
 import { text } from '../route/schemas.ts';
-import { afterEarlierRequests } from '../server/connection-order.ts';
 import { DurableStreams } from './durable-streams.ts';
 import { nextCursor } from './events.ts';
 import { parseCreateRequest, readAppendRequest } from './headers.ts';
 import { formatOffset, type Position, parseOffset } from './offset.ts';
 import { isBinary, type Page, StreamReader } from './read.ts';
-import type { StreamState } from './state.ts';
+import type { StreamState } from './stream-state.ts';
 
 const params = Type.Object({ name: text('identifier', { description: 'Name of the stream. May contain slashes.', examples: ['chat'] }) });
 const path = '/v1/stream/{name}';

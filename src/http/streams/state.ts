@@ -1,58 +1,7 @@
 import { type Cluster, decodeBatches } from '#client';
 import type { LogRecord, RecordBatch, RecordInput } from '#protocol';
-import type { Position } from './offset.ts';
 import { parseStoredState } from './stored-state.ts';
-
-/** Messages that a fork inherits, in the topic of another stream. */
-export interface InheritedMessages {
-  readonly topic: string;
-  readonly topicId: string;
-  /** Position in the fork that corresponds to offset 0 of this topic. */
-  readonly base: Position;
-  /** End of the inherited messages, exclusive. */
-  readonly until: Position;
-}
-
-/** A fork that was registered in the log of its source. */
-export interface RegisteredFork {
-  readonly topic: string;
-  readonly topicId: string;
-  /** Offset of the batch that contains the fork registered before this one. */
-  readonly previous?: number | undefined;
-}
-
-/** The last accepted request of a producer: hash of its Producer-Id, Producer-Epoch and Producer-Seq. */
-export type ProducerState = readonly [key: string, epoch: number, sequence: number];
-
-/**
- * State of a stream between requests. Each append writes the new state together with its messages, so the last batch of the topic contains
- * the current state. Servers keep no state.
- *
- * Every client with WRITE on the topic can forge a state. So a state is never enough reason to delete anything, and the topics that it names
- * are accessed only with the rights of the current client.
- */
-export interface StreamState {
-  readonly contentType: string;
-  /** Position after the last message. */
-  readonly tail: Position;
-  readonly isClosed?: true | undefined;
-  /** Idle time in seconds after which the stream expires. */
-  readonly ttl?: number | undefined;
-  /** Time at which the stream expires, in milliseconds since 1970. */
-  readonly expiresAt?: number | undefined;
-  /** The last Stream-Seq. */
-  readonly sequence?: string | undefined;
-  /** Producers, the most recent last. */
-  readonly producers?: readonly ProducerState[] | undefined;
-  /** The fork request that created this stream. */
-  readonly forkedFrom?: { readonly stream: string; readonly offset: Position; readonly subOffset: number } | undefined;
-  /** Position in the stream that corresponds to offset 0 of its topic. Above 0 only in forks. */
-  readonly base?: Position | undefined;
-  readonly inherited?: readonly InheritedMessages[] | undefined;
-  readonly lastFork?: RegisteredFork | undefined;
-  /** `deleted`: forks still use the messages. `gone`: the topic is about to be deleted. */
-  readonly removal?: 'deleted' | 'gone' | undefined;
-}
+import type { StreamState } from './stream-state.ts';
 
 /** A batch in the topic of a stream. */
 export interface StreamBatch {

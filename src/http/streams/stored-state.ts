@@ -1,6 +1,6 @@
 import { Ajv, type ValidateFunction } from 'ajv';
 import Type from 'typebox';
-import type { StreamState } from './state.ts';
+import type { StreamState } from './stream-state.ts';
 import { streamTopicPattern } from './topic-name.ts';
 
 /** Maximum number of streams from which a fork inherits messages. Each append to the fork also stores the list of these streams. */

@@ -5,7 +5,8 @@ import { HttpProblem } from '../errors/problem.ts';
 import type { RetryTimeouts } from '../server/retry-timeouts.ts';
 import type { Position } from './offset.ts';
 import type { AppendGroup, SharedStreams } from './shared-streams.ts';
-import { decodeStreamBatch, encodeStreamBatch, type InheritedMessages, type StreamBatch, type StreamState } from './state.ts';
+import { decodeStreamBatch, encodeStreamBatch, type StreamBatch } from './state.ts';
+import type { InheritedMessages, StreamState } from './stream-state.ts';
 import type { StreamTopic } from './stream-topic.ts';
 
 const [minWaitMs, maxWaitMs] = [100, 5_000];

@@ -1,9 +1,10 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { finishSteps, type MaybeSteps } from '#platform';
+import { decodeMetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { emptyImage } from '../image/image.ts';
 import { applyRecords } from '../image/image-builder.ts';
-import { decodeRecord, encodeRecord, imageToRecords } from '../image/records.ts';
+import { encodeRecord, imageToRecords } from '../image/records.ts';
 import { allocateProducerIds } from './allocate-producer-ids.ts';
 import { incrementalAlterConfigs } from './alter-configs.ts';
 import { createPartitions } from './create-partitions.ts';
@@ -189,7 +190,7 @@ test('after random requests, the cluster metadata is valid and can be restored f
         expect(cluster.image.nextProducerId, 'producer ids are never given twice (I5)').toBe(before.nextProducerId + given);
       }
 
-      const log = cluster.records.map((record) => decodeRecord(encodeRecord(record, 30)));
+      const log = cluster.records.map((record) => decodeMetadataRecord(encodeRecord(record, 30)));
       const folded = applyRecords(log, { offset: cluster.image.offset, leaderEpoch: cluster.image.leaderEpoch }, emptyImage);
       expect([...imageToRecords(folded)]).toEqual([...imageToRecords(cluster.image)]);
     }),

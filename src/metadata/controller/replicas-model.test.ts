@@ -1,9 +1,10 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { finishSteps, type MaybeSteps } from '#platform';
+import { decodeMetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { PartitionImage, TopicImage } from '../image/image.ts';
 import { applyRecords } from '../image/image-builder.ts';
-import { decodeRecord, encodeRecord, imageToRecords } from '../image/records.ts';
+import { encodeRecord, imageToRecords } from '../image/records.ts';
 import { createUuid } from '../testing.ts';
 import { alterPartition } from './alter-partition.ts';
 import { deleteTopics } from './delete-topics.ts';
@@ -400,7 +401,7 @@ test('after random failures of brokers and disks, no clean election loses an ack
       }
       restartAndCheckReassignments(cluster);
 
-      const log = cluster.records.map((record) => decodeRecord(encodeRecord(record, 30)));
+      const log = cluster.records.map((record) => decodeMetadataRecord(encodeRecord(record, 30)));
       expect([...imageToRecords(applyRecords(log))], 'the log adds up to what the controller believes (R7)').toEqual([
         ...imageToRecords(cluster.image),
       ]);

@@ -1,3 +1,4 @@
+import { ascending } from '#notation';
 import { IdMap, type Steps } from '#platform';
 import type { BrokerImage, ConfigResource, MetadataImage, PartitionImage, TopicImage } from './image.ts';
 
@@ -91,7 +92,7 @@ export function* compareImages(before: ComparedParts, after: ComparedParts, touc
     brokers: findChangedBrokers(before, after, touched.brokerIds),
     configs: [...touched.configs.values()]
       .filter(({ resource, name }) => !isSameMap(before.configs.of(resource, name), after.configs.of(resource, name)))
-      .sort((a, b) => compareText(configKey(a.resource, a.name), configKey(b.resource, b.name))),
+      .sort((a, b) => ascending(configKey(a.resource, a.name), configKey(b.resource, b.name))),
     featuresChanged: !isSameMap(before.features, after.features),
   };
 }
@@ -100,7 +101,7 @@ function findTopicVersions(before: ComparedParts, after: ComparedParts, ids: Rea
   return [...ids]
     .map((id) => ({ id, old: before.topics.byId(id), topic: after.topics.byId(id) }))
     .map((pair) => ({ ...pair, name: (pair.topic ?? pair.old)?.name ?? '' }))
-    .sort((a, b) => compareText(a.name, b.name) || compareText(a.id, b.id));
+    .sort((a, b) => ascending(a.name, b.name) || ascending(a.id, b.id));
 }
 
 function findChangedBrokers(before: ComparedParts, after: ComparedParts, ids: ReadonlySet<number>): BrokerChange[] {
@@ -115,10 +116,6 @@ function findChangedBrokers(before: ComparedParts, after: ComparedParts, ids: Re
 
 function bigintToString(_key: string, value: unknown): unknown {
   return typeof value === 'bigint' ? String(value) : value;
-}
-
-function compareText(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }
 
 function isSamePartition(a: PartitionImage, b: PartitionImage): boolean {

@@ -2,11 +2,12 @@ import { inspect } from 'node:util';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { finishSteps } from '#platform';
+import { decodeMetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { createUuid, randomHistories } from '../testing.ts';
 import { emptyImage, type MetadataImage } from './image.ts';
 import { applyRecords, ImageBuilder, loadSnapshotImage } from './image-builder.ts';
 import { recordVersion } from './metadata-versions.ts';
-import { decodeRecord, encodeRecord, imageToRecords } from './records.ts';
+import { encodeRecord, imageToRecords } from './records.ts';
 
 const position = { offset: 9n, leaderEpoch: 1, timestamp: 5 };
 
@@ -40,7 +41,7 @@ test('a metadata image that is converted to records and back stays the same', ()
 test('a metadata record stays the same after encoding and decoding', () => {
   fc.assert(
     fc.property(randomHistories, (history) => {
-      for (const record of history) expect(decodeRecord(encodeRecord(record, 30))).toEqual(record);
+      for (const record of history) expect(decodeMetadataRecord(encodeRecord(record, 30))).toEqual(record);
     }),
   );
 });

@@ -1,3 +1,4 @@
+import { ascending } from '#notation';
 import { idKey } from '#platform';
 
 const minBucketCount = 8;
@@ -12,10 +13,6 @@ function hashOf(key: string | number): number {
   for (let index = Math.max(0, text.length - maxHashedLength); index < text.length; index++)
     hash = Math.imul(hash ^ text.charCodeAt(index), 0x01000193);
   return (hash ^ (hash >>> 15)) >>> 0;
-}
-
-function compareKeys<K extends string | number>(a: K, b: K): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }
 
 /**
@@ -96,7 +93,7 @@ export class PersistentMap<K extends string | number, V> {
 
   /** All keys in ascending order: numbers by value, strings by UTF-16 code unit. */
   keys(): readonly K[] {
-    this.#sortedKeys ??= this.#buckets.flatMap((bucket) => [...bucket.keys()]).sort(compareKeys);
+    this.#sortedKeys ??= this.#buckets.flatMap((bucket) => [...bucket.keys()]).sort(ascending);
     return this.#sortedKeys;
   }
 

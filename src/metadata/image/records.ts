@@ -1,6 +1,6 @@
 import type { Message } from '#protocol';
 import { metadataRecords } from '#protocol/stored/metadata-log.ts';
-import { decodeMetadataRecord, encodeMetadataRecord, type MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { encodeMetadataRecord, type MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { aclRecord } from './acls.ts';
 import { clientQuotaRecords } from './client-quotas.ts';
 import {
@@ -111,9 +111,4 @@ export function metadataVersionOf(image: MetadataImage): number {
 export function encodeRecord(record: MetadataRecord, level: number): Buffer {
   const message: Message = metadataRecords[record.name];
   return encodeMetadataRecord({ record: message, version: recordVersion(record.name, level), value: record.value as never });
-}
-
-/** Decodes a metadata record of any version. @throws ProtocolError if the record is malformed */
-export function decodeRecord(value: Buffer): MetadataRecord {
-  return decodeMetadataRecord(value);
 }

@@ -1,10 +1,9 @@
 import { backoffMs, backoffs, type Clock, NetworkError, sleep } from '#platform';
 import { KafkaError } from '#protocol';
-import { produce } from '#protocol/apis/produce.ts';
-import type { Cluster } from '../cluster.ts';
-import { findLeader, refreshLeaders } from '../leaders.ts';
-import { type KnownTopic, nameOf } from '../metadata.ts';
-import type { ProducedPartition } from './write-outcome.ts';
+import { type ProduceResponse, produce } from '#protocol/apis/produce.ts';
+import type { Cluster } from './cluster.ts';
+import { findLeader, refreshLeaders } from './leaders.ts';
+import { type KnownTopic, nameOf } from './metadata.ts';
 
 /** Interval at which a pending request checks for a new leader. It is longer outside a broker, where each check is a Metadata request. */
 const liveLeaderCheckIntervalMs = 100;
@@ -149,3 +148,6 @@ export function toKafkaError(thrown: unknown, where: string): KafkaError {
   const name = thrown.code === 'ECONNREFUSED' ? 'BROKER_NOT_AVAILABLE' : 'NETWORK_EXCEPTION';
   return new KafkaError(name, `${where}: ${thrown.message}`, { cause: thrown });
 }
+
+/** The part of a Produce response for one partition. */
+export type ProducedPartition = ProduceResponse['responses'][number]['partitionResponses'][number];

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { readMetadata } from '../metadata.ts';
-import { FakeCluster } from '../testing.ts';
 import { createLeaderLink } from './leader-link.ts';
+import { readMetadata } from './read-metadata.ts';
+import { FakeCluster } from './testing.ts';
 
 const unknownTopicId = 'AAAAAAAAAAAAAAAAAAAAAA';
 

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MemoryBudget } from '#transport';
 import { HttpProblem } from '../errors/problem.ts';
-import { bodyMemoryOf, bodyOf } from './testing.ts';
+import { bodyMemoryOf, bodyOf } from '../server/testing.ts';
 
 const nested = (depth: number) => `${'{"a":'.repeat(depth)}1${'}'.repeat(depth)}`;
 const arrayOf = (element: string, count: number) => `[${Array(count).fill(element)}]`;

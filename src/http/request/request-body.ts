@@ -3,8 +3,8 @@ import type { IncomingMessage } from 'node:http';
 import { ByteParts } from '#client';
 import type { Clock, Semaphore } from '#platform';
 import { HttpProblem, invalidRequestError } from '../errors/problem.ts';
+import type { ClientQuota } from '../server/client-quota.ts';
 import type { BodyMemory } from './body-memory.ts';
-import type { ClientQuota } from './client-quota.ts';
 import { type JsonLimits, measureJson } from './json-size.ts';
 
 /** Maximum nesting depth of a body that is parsed as a whole. */

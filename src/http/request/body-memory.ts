@@ -3,8 +3,8 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { type Clock, Semaphore } from '#platform';
 import type { MemoryAccount } from '#transport';
 import { HttpProblem } from '../errors/problem.ts';
-import { isNdjson } from '../records/media-type.ts';
-import type { HttpLimits } from './http-limits.ts';
+import type { HttpLimits } from '../server/http-limits.ts';
+import { isNdjson } from './media-type.ts';
 import { onResponseEnd } from './response-end.ts';
 
 /** Minimum memory of a request that counts towards the memory budget. Smaller requests are not counted, to keep them fast. */

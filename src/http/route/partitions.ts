@@ -1,16 +1,14 @@
-import type { ClusterMetadata, KnownPartition, KnownTopic } from '#client';
+import type { Cluster, ClusterMetadata, KnownPartition, KnownTopic } from '#client';
 import type { Address } from '#platform';
+import { brokerAddress, type ClusterView } from '../backend.ts';
 import { HttpProblem } from '../errors/problem.ts';
-import type { RouteContext } from '../route/context.ts';
-
-/** The metadata of a cluster, and what a broker knows in addition. */
-export type ClusterView = Pick<RouteContext, 'cluster' | 'broker'>;
+import type { LiveCaller } from '../security/live-caller.ts';
 
 /** Internal topics of the cluster, which /list-topics and /metadata omit. */
 const internalTopics: ReadonlySet<string> = new Set(['__consumer_offsets', '__transaction_state', '__share_group_state']);
 
 /** All topics that the HTTP client may describe, except internal ones, sorted by name. */
-export function userTopics({ cluster, caller }: Pick<RouteContext, 'cluster' | 'caller'>): readonly KnownTopic[] {
+export function userTopics({ cluster, caller }: { readonly cluster: Cluster; readonly caller: LiveCaller }): readonly KnownTopic[] {
   return cluster.metadata.topics.all().filter(({ name }) => !internalTopics.has(name) && caller.mayAsFilter('describe', { topic: name }));
 }
 
@@ -32,16 +30,6 @@ export function findPartition(topic: KnownTopic, partition: number): KnownPartit
 /** host:port of the partition's leader, or of its first replica if it has no leader. */
 export function leaderAddress(view: ClusterView, partition: KnownPartition, local: Address | undefined): string {
   return brokerAddress(view, partition.leader >= 0 ? partition.leader : (partition.replicas[0] ?? -1), local);
-}
-
-/**
- * host:port at which clients reach a broker. Empty if the broker never registered.
- * @param local the address of this broker to which the HTTP client connected
- */
-export function brokerAddress({ cluster, broker }: ClusterView, brokerId: number, local?: Address): string {
-  const address = broker === undefined ? cluster.metadata.brokers.get(brokerId)?.endpoints[0] : broker.addressOf(brokerId, local);
-  if (address === undefined) return '';
-  return `${address.host.includes(':') ? `[${address.host}]` : address.host}:${address.port}`;
 }
 
 function quote(name: string): string {

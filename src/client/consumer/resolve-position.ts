@@ -12,11 +12,11 @@ import {
   latestTimestamp,
 } from '../list-offsets.ts';
 import { nameOf } from '../metadata.ts';
+import { findLastRecords } from '../reader/last-records.ts';
+import { findNewestRecords } from '../reader/newest-records.ts';
+import type { PartitionPosition } from '../reader/partition-reader.ts';
+import type { ScanRecords, SelectedPartition } from '../reader/scan.ts';
 import { isRetriableFailure } from '../retry.ts';
-import { findLastRecords } from './last-records.ts';
-import { findNewestRecords } from './newest-records.ts';
-import type { PartitionPosition } from './partition-reader.ts';
-import type { ScanRecords, SelectedPartition } from './scan.ts';
 
 export interface PositionSearch {
   readonly cluster: Cluster;
