@@ -37,6 +37,15 @@ const testHelperPattern = /\/testing\.ts$/;
 /** The simulator cannot see the requests of these files. docs/architecture.md names their targets. */
 const filesThatFetch = ['http/client/requests.ts', 'http/schemas/schema-registry.ts', 'platform/node/fetch-text.ts'];
 
+/** These files wait for other events of the tick, or between two modules that cannot pause. All other code yields through `clock.scheduler`. */
+const filesThatWaitForTick = [
+  'platform',
+  'broker/fetch/fetch.ts',
+  'replication/replica-fetcher.ts',
+  'storage/read/read-ahead.ts',
+  'http/server/listener.ts',
+];
+
 /** APIs that only some folders or files may use. The patterns are applied to code without comments and strings. */
 const reservedApis: { what: string; pattern: RegExp; folders: string[]; allowedInTestHelpers?: true }[] = [
   // Only these files may write to the terminal, because they escape control characters. An unescaped name could rewrite the screen.
@@ -74,6 +83,24 @@ const reservedApis: { what: string; pattern: RegExp; folders: string[]; allowedI
     pattern: /\bsetFlagsFromString\b|\._handle\b|\bprocess\s*\.\s*binding\b/,
     // protocol/ cannot import platform/.
     folders: ['platform/node/tricks/', 'protocol/compression/zlib.ts'],
+  },
+  // Long work yields after each item, and the scheduler decides when it pauses.
+  { what: 'nextTurn', pattern: /\.\s*nextTurn\b/, folders: filesThatWaitForTick },
+  { what: 'new Scheduler', pattern: /\bnew\s+Scheduler\b/, folders: ['platform'], allowedInTestHelpers: true },
+  { what: 'a size per step or tick', pattern: /\wPer(Step|Slice|Turn|Tick)\b/, folders: ['platform'] },
+  // Use `backoffs`, `Semaphore`, `resultWithin` and `ignoreError` instead. The client for browsers cannot.
+  {
+    what: 'a backoff constant',
+    pattern: /\bconst\s+\w*([bB]ackoff|[rR]etry(Interval|Delay))Ms\s*=\s*\d/,
+    folders: ['platform', 'http/client/'],
+  },
+  { what: 'a queue of waiting promises', pattern: /\bnew\s+Promise\b[^;{]*\.push\(resolve\)/, folders: ['platform'] },
+  { what: 'a race with sleep', pattern: /\bPromise\.race\([^;]*\bsleep\(/, folders: ['platform'] },
+  {
+    what: 'a catch that ignores failed assertions',
+    pattern: /\.catch\(\(\) => (\{\s*\}|undefined)\)/,
+    folders: ['platform', 'http/client/'],
+    allowedInTestHelpers: true,
   },
   { what: 'performance.now', pattern: /\bperformance\s*\.\s*now\b/, folders: ['platform'] },
   { what: 'process.hrtime', pattern: /\bprocess\s*\.\s*hrtime\b/, folders: ['platform'] },
@@ -204,6 +231,13 @@ describe('check of the import rules', () => {
       'socket._handle.fd;',
       'only platform/node/tricks/ and protocol/compression/zlib.ts may use an internal of Node or V8',
     ],
+    ['raft/a.ts', 'await clock.nextTurn();', `only ${filesThatWaitForTick.join(' and ')} may use nextTurn`],
+    ['raft/a.ts', 'const own = new Scheduler(clock);', 'only platform may use new Scheduler'],
+    ['raft/a.ts', 'const recordsPerStep = 100;', 'only platform may use a size per step or tick'],
+    ['raft/a.ts', 'const retryBackoffMs = 50;', 'only platform and http/client/ may use a backoff constant'],
+    ['raft/a.ts', 'await new Promise<void>((resolve) => waiting.push(resolve));', 'only platform may use a queue of waiting promises'],
+    ['raft/a.ts', 'await Promise.race([work, sleep(clock, 5)]);', 'only platform may use a race with sleep'],
+    ['raft/a.ts', 'work.catch(() => {});', 'only platform and http/client/ may use a catch that ignores failed assertions'],
     ['raft/a.ts', 'process.hrtime.bigint();', 'only platform may use process.hrtime'],
     ['raft/a.ts', `import { randomBytes } from 'node:crypto';`, 'only platform may use randomness'],
     ['raft/a.ts', `\`\${\`\${Date.now()}\`}\``, 'only platform may use Date.now'],

@@ -1,4 +1,5 @@
 import { expect } from 'vitest';
+import { ignoreError } from '#platform';
 import { type Api, decodeRequestHeader, encodeResponse, type ResponseInput } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { heartbeat } from '#protocol/apis/heartbeat.ts';
@@ -64,7 +65,7 @@ export async function acceptAndNegotiate(network: FakeNetwork, versions: Support
 /** Opens a connection by sending a heartbeat request, and by default responds to the request. */
 export async function connectFakeBroker(client: BrokerClient, network: FakeNetwork, options = { respondsOnce: true }): Promise<FakeBroker> {
   const response = client.send(brokerAddress, heartbeat, heartbeatRequest);
-  response.catch(() => {});
+  response.catch(ignoreError);
   const peer = await acceptAndNegotiate(network);
   const request = await peer.next();
   if (!options.respondsOnce) return peer;

@@ -60,7 +60,7 @@ export async function readPartitionSizes(cluster: Cluster, topics: readonly Topi
         for (let start = 0; start < wanted.length && !isDenied; start += topicsPerRequest) {
           const batch = wanted.slice(start, start + topicsPerRequest);
           for (const directory of await describeLogDirectories(cluster, broker, batch)) addSizes(sizes, directory);
-          await cluster.clock.nextTurn();
+          await cluster.clock.scheduler.pause();
         }
       } catch (error) {
         if (!(error instanceof KafkaError || error instanceof NetworkError)) throw error;

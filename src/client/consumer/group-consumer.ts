@@ -1,4 +1,4 @@
-import { backoffMs, backoffs, ignoreError, NetworkError, securityErrorOf, sleep, type Timer } from '#platform';
+import { backoffMs, backoffs, ignoreError, NetworkError, Semaphore, securityErrorOf, sleep, type Timer } from '#platform';
 import { KafkaError, type LogRecord } from '#protocol';
 import { consumerGroupHeartbeat } from '#protocol/apis/consumer-group-heartbeat.ts';
 import type { Cluster } from '../cluster.ts';
@@ -60,7 +60,7 @@ export class GroupConsumer {
   #heartbeatLoop: Promise<void> = Promise.resolve();
   /** True after the first heartbeat was sent. The member may then be in the group, so {@link stop} must leave the group. */
   #hasSentHeartbeat = false;
-  #commits: Promise<void> = Promise.resolve();
+  readonly #commits = new Semaphore(1);
   #commitTimer: Timer | undefined;
   #topicCheck: Timer | undefined;
   #fail: (error: unknown) => void = () => {};
@@ -263,8 +263,7 @@ export class GroupConsumer {
    * replaces a newer one.
    */
   commitProgress(positions: readonly Position[]): Promise<void> {
-    this.#commits = this.#commits.then(() => this.sendCommit(positions.filter(({ hasUncommitted }) => hasUncommitted)));
-    return this.#commits;
+    return this.#commits.run(() => this.sendCommit(positions.filter(({ hasUncommitted }) => hasUncommitted)));
   }
 
   /**

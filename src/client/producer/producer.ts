@@ -37,7 +37,7 @@ export class Producer {
   #bufferedBytes = 0;
   #written = 0;
   #failure: { error: unknown } | undefined;
-  #spaceWaiters: (() => void)[] = [];
+  #space: PromiseWithResolvers<void> | undefined;
 
   constructor(options: ProducerOptions) {
     const { cluster, topic, acks = -1, compression = 'none', batchBytes = defaultBatchBytes, identity, transactionalId } = options;
@@ -86,7 +86,7 @@ export class Producer {
   /** Waits while the unsent records exceed buffer.memory. Returns undefined if there is no need to wait. */
   waitForSpace(): Promise<void> | undefined {
     if (this.#bufferedBytes < maxBufferedBytes || this.#failure !== undefined) return undefined;
-    return new Promise((resolve) => this.#spaceWaiters.push(resolve));
+    return (this.#space ??= Promise.withResolvers()).promise;
   }
 
   /**
@@ -110,7 +110,8 @@ export class Producer {
   }
 
   #wake(): void {
-    for (const resolve of this.#spaceWaiters.splice(0)) resolve();
+    this.#space?.resolve();
+    this.#space = undefined;
   }
 }
 

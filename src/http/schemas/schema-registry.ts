@@ -1,3 +1,4 @@
+import { Semaphore } from '#platform';
 import { HttpProblem } from '../errors/problem.ts';
 import type { SchemaRegistrySettings } from '../security/access.ts';
 
@@ -32,9 +33,7 @@ export class SchemaRegistry {
   readonly #settings: SchemaRegistrySettings;
   /** By id. The schema of an id never changes. */
   readonly #cache = new Map<number, { readonly schema: Promise<RegisteredSchema>; length: number }>();
-
-  #running = 0;
-  readonly #waiting: (() => void)[] = [];
+  readonly #requests = new Semaphore(maxParallelRequests);
 
   constructor(settings: SchemaRegistrySettings) {
     this.#settings = settings;
@@ -94,17 +93,9 @@ export class SchemaRegistry {
   }
 
   async #request(path: string): Promise<SchemaResponse | undefined> {
-    if (this.#waiting.length === maxWaitingRequests)
+    if (this.#requests.waitingCount === maxWaitingRequests)
       throw new HttpProblem(503, 'OVERLOADED', 'Too many requests are waiting for the schema registry. Retry later.');
-    if (this.#running === maxParallelRequests) await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    else this.#running++;
-    try {
-      return await this.#send(path);
-    } finally {
-      const next = this.#waiting.shift();
-      if (next === undefined) this.#running--;
-      else next();
-    }
+    return this.#requests.run(() => this.#send(path));
   }
 
   /** Returns undefined for status 404. */
