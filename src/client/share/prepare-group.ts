@@ -4,15 +4,22 @@ import { shareGroupHeartbeat } from '#protocol/apis/share-group-heartbeat.ts';
 import type { Cluster } from '../cluster.ts';
 import { sendToCoordinator } from '../coordinator.ts';
 
-const maxWaitMs = 5_000;
+const minWaitMs = 5_000;
 const leaveEpoch = -1;
 
 /**
  * Makes sure that a share group has an offset for all partitions of the topics. The group coordinator creates them when a member joins, so
  * this function joins the group, and leaves it immediately.
+ * @param waitMs how long to wait for the offsets, but at least 5 s. For its first share group, Apache Kafka must create an internal topic
  * @throws KafkaError, NetworkError
  */
-export async function prepareShareGroup(cluster: Cluster, groupId: string, memberId: string, topics: readonly string[]): Promise<void> {
+export async function prepareShareGroup(
+  cluster: Cluster,
+  groupId: string,
+  memberId: string,
+  topics: readonly string[],
+  waitMs = 0,
+): Promise<void> {
   const heartbeat = async (memberEpoch: number) => {
     const subscribedTopicNames = memberEpoch === 0 ? topics : null;
     const request = { groupId, memberId, memberEpoch, subscribedTopicNames };
@@ -24,7 +31,7 @@ export async function prepareShareGroup(cluster: Cluster, groupId: string, membe
       throw new KafkaError(errorCode, errorMessage || `share group ${groupId}: ${errorSentence(errorCode)}`);
     return response;
   };
-  const deadline = cluster.clock.monotonic() + maxWaitMs;
+  const deadline = cluster.clock.monotonic() + Math.max(minWaitMs, waitMs);
   const backoff = new Backoff(backoffs.request);
   let member = await heartbeat(0);
   while (!member.assignment?.topicPartitions.length && cluster.clock.monotonic() < deadline) {

@@ -77,18 +77,19 @@ export const claimRoutes: readonly Route[] = [
       ),
     },
     async handle({ params, query: { topic: names, limit = defaultRecords, wait = 0 } }, context, request, reply) {
-      const { cluster } = context;
+      const { cluster, clock } = context;
       const groupId = (params as { group: string }).group;
       const claimed = await asRepeatable(async () => {
         const topics = await findTopics(names, context);
+        const deadline = clock.monotonic() + Math.min(parseWait(wait), maxWaitMs);
         const topicNames = topics.map(({ name }) => name);
-        await prepareShareGroup(cluster, groupId, random.uuid(), topicNames);
+        await prepareShareGroup(cluster, groupId, random.uuid(), topicNames, deadline - clock.monotonic());
         return claimRecords(cluster, {
           groupId,
           memberId: random.uuid(),
           topics,
           limits: { records: limit, bytes: maxFetchBytes },
-          waitMs: Math.min(parseWait(wait), maxWaitMs),
+          waitMs: Math.max(0, deadline - clock.monotonic()),
           random,
           isCancelled: () => request.raw.destroyed || context.closing.aborted,
         });
