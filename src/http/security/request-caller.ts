@@ -13,7 +13,7 @@ export function callerOf(socket: Partial<Socket>, login: LiveLogin): CallerIdent
 }
 
 /** The broker's address that the HTTP client connected to. Undefined for requests from `inject()`, which have no socket. */
-export function localAddressOf({ localAddress, localPort }: Partial<Socket>): Address | undefined {
+function localAddressOf({ localAddress, localPort }: Partial<Socket>): Address | undefined {
   if (!localAddress || localPort === undefined) return undefined;
   return { host: withoutIpv6Prefix(localAddress), port: localPort };
 }

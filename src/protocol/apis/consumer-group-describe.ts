@@ -1,16 +1,4 @@
-import {
-  array,
-  bool,
-  defineApi,
-  errorCode,
-  int8,
-  int32,
-  type ResponseInput,
-  type ResponseOf,
-  string,
-  struct,
-  uuid,
-} from '../schema/index.ts';
+import { array, bool, defineApi, errorCode, int8, int32, type ResponseOf, string, struct, uuid } from '../schema/index.ts';
 
 const topicPartitions = { topicId: uuid(), topicName: string(), partitions: array(int32()) };
 
@@ -53,4 +41,3 @@ export const consumerGroupDescribe = defineApi({
 });
 
 export type ConsumerGroupDescribeResponse = ResponseOf<typeof consumerGroupDescribe>;
-export type ConsumerGroupDescribeResponseInput = ResponseInput<typeof consumerGroupDescribe>;
