@@ -66,6 +66,17 @@ export function hasTooManyValues(text: string): boolean {
   return count > maxParsedValues;
 }
 
+/** A record of 1 MiB cannot have more control characters. */
+const maxEscapes = 2 ** 20;
+
+/** Whether a text has too many control characters for a JSON string, in which most of them need six bytes. */
+export function hasTooManyEscapes(text: string): boolean {
+  if (text.length <= maxEscapes) return false;
+  let count = 0;
+  for (let at = 0; at < text.length && count <= maxEscapes; at++) if (text.charCodeAt(at) < 0x20) count++;
+  return count > maxEscapes;
+}
+
 /** Whether objects and arrays in a valid JSON text are nested more than `maxDepth` levels deep. */
 export function isNestedDeeper(text: string, maxDepth: number): boolean {
   // Most texts have so few brackets that they cannot be nested that deep.

@@ -1,4 +1,4 @@
-import { hasTooManyValues, isNestedDeeper, MemberSources, skipSpace, splitArray } from './json-source.ts';
+import { hasTooManyEscapes, hasTooManyValues, isNestedDeeper, MemberSources, skipSpace, splitArray } from './json-source.ts';
 
 /**
  * Maximum nesting depth of an embedded JSON value. Deeper values are formatted as text, because many JSON parsers would reject the whole
@@ -104,7 +104,7 @@ export class RecordJson<Bytes extends Uint8Array> {
   bytesAsJson(bytes: Bytes | null): string {
     if (bytes === null) return 'null';
     const text = this.#codec.decodeText(bytes);
-    return text === undefined ? this.#base64AsJson(bytes) : JSON.stringify(text);
+    return text === undefined || hasTooManyEscapes(text) ? this.#base64AsJson(bytes) : JSON.stringify(text);
   }
 
   #base64AsJson(bytes: Bytes): string {

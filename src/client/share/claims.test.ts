@@ -51,7 +51,7 @@ test.each([
 test('a claim contains only the locked records that fit into its memory, so that a worker cannot accept the others', async () => {
   const cluster = clusterWithOrders();
   const topics = [...(await readMetadata(cluster, ['orders'])).topics.values()];
-  const records = buildRecordBatch({ records: Array(5).fill({ value: Buffer.alloc(3_000_000) }), compression: 'zstd' });
+  const records = buildRecordBatch({ records: Array(5).fill({ value: Buffer.alloc(1_500_000) }), compression: 'zstd' });
   const partition = {
     partitionIndex: 0,
     errorCode: 'NONE',

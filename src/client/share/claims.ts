@@ -13,7 +13,7 @@ import { type ShareFetchLimits, ShareSession } from './share-session.ts';
 const pauses = { initialMs: 50, maxMs: 500 };
 const maxLostRenewals = 5;
 /** A claim ends when its decoded records need this much memory. Further locked records return to the queue when the claim ends. */
-const maxClaimBytes = 8 * 1024 * 1024;
+const maxClaimBytes = 4 * 1024 * 1024;
 
 /** Acknowledgement types of share groups, with Kafka's codes: the actions of a member for a record that it has locked. */
 export const acknowledgeTypes = { accept: 1, release: 2, reject: 3, renew: 4 } as const;

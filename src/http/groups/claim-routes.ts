@@ -15,12 +15,12 @@ import { ignoreError, SystemRandom } from '#platform';
 import { KafkaError } from '#protocol';
 import { HttpProblem, httpProblemOfException } from '../errors/problem.ts';
 import { jsonContentType } from '../errors/problem-format.ts';
-import { memoryUsedUpError } from '../records/log-batches.ts';
 import { KafkaRecord } from '../records/read-routes.ts';
 import { parseWait } from '../records/wait-parameter.ts';
 import type { RouteContext } from '../route/context.ts';
 import { jsonRoute, type Route, rawRoute } from '../route/route.ts';
 import { oneOf, text } from '../route/schemas.ts';
+import { memoryUsedUpError } from '../server/body-memory.ts';
 import { decodeClaim, encodeClaim, maxClaimLength } from './claim-token.ts';
 
 const defaultRecords = 100;
@@ -98,7 +98,7 @@ export const claimRoutes: readonly Route[] = [
       if (claimed === undefined) return reply.send('{"records":[],"claim":null,"lockMs":0}');
       if (!context.memory.tryReserve(claimed.bytes)) {
         await acknowledgeClaim(cluster, groupId, claimed.claim, 'release').catch(ignoreError);
-        throw memoryUsedUpError();
+        throw memoryUsedUpError('Retry later.');
       }
       try {
         const records = await context.clock.scheduler.map(claimed.records, claimedAsJson);

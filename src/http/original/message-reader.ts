@@ -11,6 +11,7 @@ import {
   storedBatchesOf,
   TopicDeletedError,
 } from '#client';
+import { hasTooManyEscapes } from '#notation';
 import { backoffMs, backoffs, sleep } from '#platform';
 import { KafkaError, type RecordBatch } from '#protocol';
 import { HttpProblem } from '../errors/problem.ts';
@@ -81,12 +82,19 @@ async function extractMessage(cluster: Cluster, batch: RecordBatch, offset: bigi
   if (isAborted(batch, fetched))
     throw noMessageError(offset, afterBatch, `The message at offset ${offset} belongs to an aborted transaction.`);
   const [read] = await decodeBatches(cluster, { records: batch.buffer }, offset, { maxRecords: 1 });
-  if (read!.isTooLarge) throw new KafkaError('MESSAGE_TOO_LARGE', 'the batch is too large for HTTP, read it with a Kafka client');
+  if (read!.isTooLarge) throw tooLargeError();
+  await cluster.clock.scheduler.pause();
   for (const record of read!.records) {
-    if (record.offset === offset) return { message: record.value === null ? null : record.value.toString('utf8') };
     if (record.offset > offset) throw noMessageError(offset, record.offset, `The message at offset ${offset} was removed by compaction.`);
+    const message = record.value?.toString('utf8') ?? null;
+    if (hasTooManyEscapes(message ?? '')) throw tooLargeError();
+    return { message };
   }
   throw noMessageError(offset, afterBatch, `The message at offset ${offset} was removed by compaction.`);
+}
+
+function tooLargeError(): HttpProblem {
+  return new HttpProblem(413, 'MESSAGE_TOO_LARGE', 'The message or its batch is too large for HTTP. Read it with a Kafka client.');
 }
 
 /**

@@ -1,7 +1,7 @@
 import { type Cluster, decodeBatches, type FetchedBatches, type ReadBatch, type ReadSettings, readPartitions } from '#client';
 import type { Timer } from '#platform';
 import type { MemoryAccount } from '#transport';
-import { HttpProblem } from '../errors/problem.ts';
+import { memoryUsedUpError } from '../server/body-memory.ts';
 import type { RecordGap } from './positions.ts';
 import { ReadAhead } from './read-ahead.ts';
 import { markAsAvailable, postpone, type ReadPosition } from './read-position.ts';
@@ -80,7 +80,7 @@ export class LogBatches {
     const prefetched = await this.#ahead.take(positions);
     const reservedBytes = Math.max(this.#settings.maxBytes, prefetched === undefined ? this.#neededBytes : 0);
     if (prefetched === undefined && !(await this.#reserve(reservedBytes))) {
-      for (const position of positions) postpone(position, memoryUsedUpError(), cluster.clock.monotonic());
+      for (const position of positions) postpone(position, memoryUsedUpError('Retry later.'), cluster.clock.monotonic());
       return [];
     }
     // The client may have disconnected while the request waited for memory.
@@ -199,8 +199,4 @@ function advance(fetched: UnreadBatches, offset: bigint): boolean {
 
 function timestampOf({ next }: UnreadBatches): bigint {
   return next!.records[0]?.timestamp ?? -1n;
-}
-
-export function memoryUsedUpError(): HttpProblem {
-  return new HttpProblem(503, 'OVERLOADED', "The broker's memory for HTTP requests is used up. Retry later.");
 }

@@ -77,6 +77,17 @@ export class Decompressor implements MemoryMeter {
     return this.bytes.subarray(this.at);
   }
 
+  /** Returns unread bytes that stay valid. Hands over the buffer of large data, because a copy would double its memory. */
+  keep(count: number): Buffer {
+    const bytes = this.bytes.subarray(this.at, this.at + count);
+    if (this.#output === undefined) return bytes;
+    if (bytes.buffer !== this.#joined.buffer || count < this.#joined.length * 0.75) return Buffer.from(bytes);
+    this.#usedBytes -= this.#joined.length;
+    this.#memory.free(this.#joined.length);
+    this.#joined = noBytes;
+    return bytes;
+  }
+
   /** Charges memory until {@link close}. */
   add(bytes: number): void {
     this.#usedBytes += bytes;
@@ -107,7 +118,7 @@ export class Decompressor implements MemoryMeter {
     const size = keptBytes + chunk.length;
     const previous = this.#joined;
     if (size > previous.length) {
-      const capacity = Math.max(size, Math.min(2 * size, count + chunkBytes));
+      const capacity = Math.max(size, Math.min(8 * size, count + chunkBytes));
       this.add(capacity - previous.length);
       this.#joined = Buffer.allocUnsafeSlow(capacity);
       previous.copy(this.#joined, 0, 0, keptBytes);

@@ -128,7 +128,7 @@ export class RecordReader {
   /** Estimated memory of all records that {@link decode} has returned. */
   decodedBytes = 0;
   readonly #batch: BatchHeader;
-  readonly #maxBytes: number;
+  readonly #maxHeaderBytes: number;
   readonly #varints = new VarintReader(noBytes, 0, 0, malformedRecord);
   #timestampDelta: number | bigint = 0;
   /** Sizes of the key and the value; -1 for null. */
@@ -139,13 +139,13 @@ export class RecordReader {
   #end = 0;
   #isInRecord = false;
 
-  /** @param maxBytes limit for the memory of a decoded record */
-  constructor(content: Decompressor, batch: BatchHeader, maxBytes: number) {
+  /** @param maxHeaderBytes limit for the memory of a decoded record's headers */
+  constructor(content: Decompressor, batch: BatchHeader, maxHeaderBytes: number) {
     this.content = content;
     const { compression, baseOffset, lastOffsetDelta, recordCount, baseTimestamp, maxTimestamp, timestampType } = batch;
     if (recordCount < 0) throw new KafkaError('INVALID_RECORD', `the record batch has the invalid record count ${recordCount}`);
     this.#batch = { compression, baseOffset, lastOffsetDelta, recordCount, baseTimestamp, maxTimestamp, timestampType };
-    this.#maxBytes = maxBytes;
+    this.#maxHeaderBytes = maxHeaderBytes;
   }
 
   get offset(): bigint {
@@ -180,27 +180,25 @@ export class RecordReader {
     return true;
   }
 
-  /** Decodes the current record. It stays valid, because its bytes are copied unless the batch is uncompressed. */
+  /** Decodes the current record. It stays valid, even after the batch is closed. */
   *decode(): Steps<LogRecord> {
     const { content } = this;
     if (content.available < this.#unread) yield* this.#hold();
     const start = this.#position;
-    const isCompressed = this.#batch.compression !== 'none';
-    const body = this.#view();
-    const bytes = isCompressed ? Buffer.from(body) : body;
+    const bytes = content.keep(this.#unread);
     const slice = (position: number, size: number) => (size < 0 ? null : bytes.subarray(position - start, position - start + size));
     let headers: RecordHeader[] | undefined;
-    let decodedBytes = recordObjectBytes + (isCompressed ? bytes.length : 0);
+    let headerBytes = 0;
     yield* this.#readBody((keyStart, keySize, valueStart, valueSize) => {
-      decodedBytes += headerObjectBytes;
-      if (decodedBytes > this.#maxBytes)
-        throw new KafkaError('MESSAGE_TOO_LARGE', `a record and its headers need more than ${this.#maxBytes} bytes of memory`);
+      headerBytes += headerObjectBytes + keySize + valueSize;
+      if (headerBytes > this.#maxHeaderBytes)
+        throw new KafkaError('MESSAGE_TOO_LARGE', `the headers of a record need more than ${this.#maxHeaderBytes} bytes of memory`);
       (headers ??= []).push({
         key: bytes.toString('utf8', keyStart - start, keyStart - start + keySize),
         value: slice(valueStart, valueSize),
       });
     });
-    this.decodedBytes += decodedBytes;
+    this.decodedBytes += recordObjectBytes + headerBytes + (this.#batch.compression === 'none' ? 0 : bytes.length);
     const { offset, timestamp } = this;
     return {
       offset,
@@ -214,7 +212,8 @@ export class RecordReader {
   /** Returns the current record without copying it, and without decoding its headers. It is valid until {@link next}. */
   *peek(): Steps<RawRecord> {
     if (this.content.available < this.#unread) yield* this.#hold();
-    const body = this.#view();
+    const { bytes, at } = this.content;
+    const body = bytes.subarray(at, at + this.#unread);
     yield* this.#readBody();
     return { key: this.hasKey ? body.subarray(0, this.#keySize) : null, hasValue: this.#valueSize >= 0, body };
   }
@@ -255,11 +254,6 @@ export class RecordReader {
   *#hold(): Steps<void> {
     yield* this.content.fill(this.#unread);
     if (this.content.available < this.#unread) throw this.#truncated();
-  }
-
-  #view(): Buffer {
-    const { bytes, at } = this.content;
-    return bytes.subarray(at, at + this.#unread);
   }
 
   /** Skips the key, the value and the headers. Decompresses more only if the record is not held. */

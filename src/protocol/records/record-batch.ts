@@ -254,10 +254,10 @@ export class RecordBatch {
 
   /**
    * Starts to read the records, like {@link decompress}.
-   * @param maxBytes size limit after decompression, and limit for the memory of a decoded record
+   * @param maxBytes size limit after decompression, and the headers of a decoded record may need an eighth of it
    */
   read(memory: MemoryLease, maxBytes = Number.POSITIVE_INFINITY): RecordReader {
-    return new RecordReader(this.decompress(memory, maxBytes), this, maxBytes);
+    return new RecordReader(this.decompress(memory, maxBytes), this, maxBytes / 8);
   }
 
   /**
