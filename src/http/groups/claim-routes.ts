@@ -17,10 +17,10 @@ import { HttpProblem, httpProblemOfException } from '../errors/problem.ts';
 import { jsonContentType } from '../errors/problem-format.ts';
 import { KafkaRecord } from '../records/read-routes.ts';
 import { parseWait } from '../records/wait-parameter.ts';
+import { memoryUsedUpError } from '../request/body-memory.ts';
 import type { RouteContext } from '../route/context.ts';
 import { jsonRoute, type Route, rawRoute } from '../route/route.ts';
 import { oneOf, text } from '../route/schemas.ts';
-import { memoryUsedUpError } from '../server/body-memory.ts';
 import { decodeClaim, encodeClaim, maxClaimLength } from './claim-token.ts';
 
 const defaultRecords = 100;

@@ -1,7 +1,7 @@
 import { type Cluster, decodeBatches, type FetchedBatches, type ReadBatch, type ReadSettings, readPartitions } from '#client';
 import type { Timer } from '#platform';
 import type { MemoryAccount } from '#transport';
-import { memoryUsedUpError } from '../server/body-memory.ts';
+import { memoryUsedUpError } from '../request/body-memory.ts';
 import type { RecordGap } from './positions.ts';
 import { ReadAhead } from './read-ahead.ts';
 import { markAsAvailable, postpone, type ReadPosition } from './read-position.ts';

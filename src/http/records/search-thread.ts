@@ -1,6 +1,7 @@
 /** The program of the thread that searches record batches. Responds to each {@link BatchSearch} with a {@link SearchOutcome}. */
 import { getPriority, setPriority } from 'node:os';
 import { parentPort } from 'node:worker_threads';
+import { collectGarbage } from '#platform/node/tricks/heap-flags.ts';
 import { KafkaError } from '#protocol/records/index.ts';
 import { type BatchSearch, type SearchResult, searchBatches } from './search-batches.ts';
 
@@ -10,6 +11,8 @@ export type SearchOutcome = (SearchResult | { readonly invalidRecord: string }) 
 /** Increase of this thread's nice value, so that requests get the CPU first during a long search. */
 const niceness = 5;
 const maxNiceness = 19;
+/** After searching more than this, the thread collects its garbage. V8 would keep about 100 MB of large buffers. */
+const maxGarbageBytes = 8 * 1024 * 1024;
 /** Number of messages that this thread handles at normal priority, so that the first matches appear soon. */
 let messagesBeforeLowPriority = 200;
 
@@ -20,6 +23,7 @@ parentPort!.on('message', (search: BatchSearch) => {
   const outcome = run(search);
   const { user, system } = process.threadCpuUsage(before);
   parentPort!.postMessage({ ...outcome, busyMs: (user + system) / 1000 } satisfies SearchOutcome);
+  if ('bytes' in outcome && outcome.bytes > maxGarbageBytes) collectGarbage();
 });
 
 function run(search: BatchSearch): SearchResult | { invalidRecord: string } {
