@@ -83,7 +83,7 @@ describe('the metrics page', () => {
 
     expect(response.status).toBe(400);
     expect(await response.json()).toMatchObject({
-      error: 'The parameter "detail" must be omitted or "partition", not "everything".',
+      error: 'Parameter "detail" must be "partition", not "everything".',
     });
   });
 

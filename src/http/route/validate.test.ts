@@ -21,14 +21,14 @@ describe('checking a request', () => {
   const validator = new InputValidator();
 
   test.each([
-    [{}, '"name" is missing.'],
+    [{}, '"name" is missing; it must be a string.'],
     [{ name: 5 }, '"name" must be a string, not 5.'],
     [{ name: 'a', partitions: 0 }, '"partitions" must be at least 1, not 0.'],
     [{ name: 'a', partitions: '3' }, '"partitions" must be an integer, not a string.'],
     [{ name: 'a', partition: 3 }, '"partition" is unknown; supported: name, partitions, order, replicas, value, configs.'],
     [{ name: 'a', dryRun: true }, '"dryRun" is not allowed in the body. Use ?dryRun=true'],
     [{ name: 'a', order: 'up' }, '"order" must be "asc" or "desc", not "up".'],
-    [{ name: 'a', replicas: [{ broker: 1 }, { id: 2 }] }, '"replicas.1.broker" is missing.'],
+    [{ name: 'a', replicas: [{ broker: 1 }, { id: 2 }] }, '"replicas.1.broker" is missing; it must be an integer.'],
     [{ name: 'a', value: 5 }, '"value" must be a string or null or an object, not 5.'],
     [{ name: 'a', value: { base64: 5 } }, '"value.base64" must be a string, not 5.'],
     [[], 'The body must be an object, not an array.'],

@@ -102,8 +102,10 @@ function describeInputError(error: ErrorObject, where: Where): string {
     return toSentence(`${subject} is ${limit} integer that JSON parsers represent exactly`);
   }
   switch (keyword) {
-    case 'required':
-      return toSentence(`${nameOf(String(params['missingProperty']))} is missing`);
+    case 'required': {
+      const key = String(params['missingProperty']);
+      return toSentence(`${nameOf(key)} is missing; it must be ${describeAllowed((parentSchema as JsonSchema).properties?.[key] ?? {})}`);
+    }
     case 'additionalProperties': {
       const known = Object.keys((parentSchema as JsonSchema).properties ?? {});
       const list = known.length === 0 ? 'none is supported here' : `supported: ${known.join(', ')}`;

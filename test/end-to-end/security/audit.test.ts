@@ -196,7 +196,7 @@ test('each audited API writes a line for a typical request', async () => {
 
   const lines = parseLines(open.disks[0]!.readFile('/audit.log').toString());
   const logged = new Set(lines.map(({ api }) => api));
-  expect(handlers.map(({ api }) => api.name).filter((name) => !logged.has(name))).toEqual([]);
+  expect(audited.map(({ api }) => api.name).filter((name) => !logged.has(name))).toEqual([]);
   expect(logged).toContain('BrokerRegistration');
   expect(JSON.stringify(lines)).not.toContain('undefined');
 });
