@@ -5,6 +5,7 @@
 
 const quote = 0x22;
 const comma = 0x2c;
+const colon = 0x3a;
 const backslash = 0x5c;
 const openBracket = 0x5b;
 const closeBracket = 0x5d;
@@ -51,8 +52,10 @@ function endOfLiteral(text: string, at: number): number {
   return at;
 }
 
-/** `JSON.parse` needs 0.1 s and 35 MB for this many values. A record of 1 MiB cannot have more. */
+/** `JSON.parse` needs 0.1 s and 35 MB for this many values. Texts of up to 1 MiB are always parsed. */
 const maxParsedValues = 2 ** 19;
+/** A new key of an object takes as long to parse as this many values. */
+const valuesPerKey = 3;
 
 /** Whether a text has too many values for `JSON.parse`, which cannot pause. A compressed record of 2 KB can have millions. */
 export function hasTooManyValues(text: string): boolean {
@@ -62,6 +65,7 @@ export function hasTooManyValues(text: string): boolean {
     const char = text.charCodeAt(at);
     if (char === quote) at = endOfString(text, at) - 1;
     else if (char === comma || char === openBrace || char === openBracket) count++;
+    else if (char === colon) count += valuesPerKey;
   }
   return count > maxParsedValues;
 }

@@ -92,6 +92,7 @@ export class RecordJson<Bytes extends Uint8Array> {
     if (first === undefined || (first !== 0x7b && first !== 0x5b && first > 0x20)) return undefined;
     const text = this.#codec.decodeText(value);
     if (text === undefined || !'{['.includes(text[skipSpace(text, 0)] ?? ' ') || hasTooManyValues(text)) return undefined;
+    if (hasTooManyEscapes(text)) return this.#base64AsJson(value);
     try {
       // `{"base64":...}` would be decoded when the record is written again.
       if (isBase64Form(JSON.parse(text))) return this.#base64AsJson(value);

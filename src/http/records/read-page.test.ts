@@ -39,12 +39,15 @@ interface Page {
 }
 
 test('a value with millions of control characters is returned as base64, because escapes would need six times its size', async () => {
-  const values = [Buffer.alloc(1_000), Buffer.alloc(1_200_000)];
+  const values = [Buffer.alloc(1_000), Buffer.alloc(1_200_000), Buffer.from(`[${'\n'.repeat(1_200_000)}]`)];
   cluster.append('orders', 0, { records: values.map((value) => ({ value, timestamp: 1n })), compression: 'zstd' });
 
-  const { records } = await get('/v1/topics/orders/records');
+  const { records } = await get('/v1/topics/orders/records?maxBytes=4000000');
 
-  expect(records.map(({ value }) => value)).toEqual([values[0]!.toString(), { base64: values[1]!.toString('base64') }]);
+  expect(records.map(({ value }) => value)).toEqual([
+    values[0]!.toString(),
+    ...values.slice(1).map((value) => ({ base64: value.toString('base64') })),
+  ]);
 });
 
 test('a small batch that contains too many records is reported as a gap', async () => {
