@@ -217,12 +217,7 @@ describe('Produce errors', () => {
     const response = await broker.send(produce, 9, { acks: -1, timeoutMs: 1, topicData: [{ name: 'orders', partitionData }] });
 
     const results = response.responses[0]!.partitionResponses;
-    expect(
-      results
-        .map(({ recordErrors }) => recordErrors.length)
-        .toSorted((a, b) => b - a)
-        .slice(0, 3),
-    ).toEqual([900, 100, 0]);
+    expect(results.map(({ recordErrors }) => recordErrors.length).slice(0, 3)).toEqual([900, 100, 0]);
     expect(results.every(({ errorCode }) => errorCode === 'INVALID_TIMESTAMP')).toBe(true);
   });
 
