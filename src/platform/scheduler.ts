@@ -22,6 +22,7 @@ export class Scheduler {
   readonly #clock: Ticks;
   readonly #newWork = new Queue();
   readonly #longWork = new Queue();
+  readonly #idleCallbacks = new Set<() => void>();
   /** Monotonic time at which the budget ends. Undefined until the first work of a tick. */
   #endsAt: number | undefined;
   #lastReadAt = 0;
@@ -51,6 +52,20 @@ export class Scheduler {
     if (this.#hasTime()) return true;
     this.#newWork.push(resume);
     return false;
+  }
+
+  /** Resolves when `work` ends, or earlier if a tick ends without paused work. Then `work` does not wait for the scheduler. */
+  untilIdle(work: Promise<unknown>): Promise<void> {
+    // Start a tick, if none is running.
+    this.#hasTime();
+    return new Promise((resolve) => {
+      const end = () => {
+        this.#idleCallbacks.delete(end);
+        resolve();
+      };
+      this.#idleCallbacks.add(end);
+      work.then(end, end);
+    });
   }
 
   /**
@@ -113,8 +128,10 @@ export class Scheduler {
   }
 
   readonly #endTick = (): void => {
-    if (this.#newWork.isEmpty && this.#longWork.isEmpty) this.#endsAt = undefined;
-    else void this.#resumeWaitingWork();
+    if (this.#newWork.isEmpty && this.#longWork.isEmpty) {
+      this.#endsAt = undefined;
+      for (const callback of this.#idleCallbacks) callback();
+    } else void this.#resumeWaitingWork();
   };
 
   async #resumeWaitingWork(): Promise<void> {

@@ -21,6 +21,7 @@ import { Caller, hasValidLogin } from './caller.ts';
 import type { ClientProblems } from './client-problems.ts';
 import { findErrors } from './find-errors.ts';
 import type { Handler, HandlerResult } from './handler.ts';
+import { LargeResponses } from './large-responses.ts';
 import { andThen, errorResponseTo, type Request, type Serve } from './request.ts';
 import { RequestLatencies } from './request-latencies.ts';
 import { createPipeline, type StageDependencies } from './stages.ts';
@@ -41,6 +42,7 @@ export class Dispatcher {
   readonly #options: DispatcherOptions;
   readonly #byKey: ReadonlyMap<number, Handler>;
   readonly #serve: Serve;
+  readonly #largeResponses: LargeResponses;
 
   constructor(options: DispatcherOptions) {
     this.handlers = options.handlers;
@@ -49,6 +51,8 @@ export class Dispatcher {
     this.#options = options;
     this.#byKey = new Map(options.handlers.map((handler) => [handler.api.key, handler]));
     this.#serve = createPipeline(options);
+    const apis = options.handlers.map(({ api }) => api);
+    this.#largeResponses = new LargeResponses(apis, options.clock.scheduler);
   }
 
   /** Handles a request frame without its length prefix. Malformed frames and unsupported versions close the connection, as in Kafka. */
@@ -81,7 +85,9 @@ export class Dispatcher {
     if (handler === undefined || handler.access === 'broker' || handler.access === 'anyone')
       throw new ProtocolError(`API ${header.apiKey} version ${header.apiVersion} cannot be forwarded`);
     const request = this.#decode('envelope', handler, frame, header, new Caller({ ...client, clientId: header.clientId }, this.authorizer));
-    const response = await this.#respond(request, header, await this.#serve(request));
+    const response = await this.#largeResponses.run(handler.api, request.context.caller, async () =>
+      this.#respond(request, header, await this.#serve(request)),
+    );
     // Only clients that are connected to this broker get file ranges.
     return response === null || response === 'close' ? null : Buffer.concat(response as readonly Uint8Array[]).subarray(4);
   }
@@ -114,8 +120,7 @@ export class Dispatcher {
   }
 
   #dispatch(frame: Buffer, connection: ClientConnection): ResponseOrPromise {
-    const { clock } = this;
-    const startedAt = clock.monotonic();
+    const startedAt = this.clock.monotonic();
     const header = decodeRequestHeader(frame);
     const handler = this.#handlerFor(header);
     if (handler === undefined) return this.#rejectUnsupported(header, connection);
@@ -123,9 +128,14 @@ export class Dispatcher {
     if (connection.reserveDecoded?.(request.meter!.decodedBytes) === false) return null;
     if (!connection.restricted) connection.trusted = true;
     (connection.requests ??= new RequestCounts(header.clientId, startedAt)).add(header.apiKey, header.apiVersion, startedAt);
+    return this.#largeResponses.run(handler.api, request.context.caller, () => this.#serveAndRespond(request, header, startedAt));
+  }
+
+  #serveAndRespond(request: Request, header: RequestHeader, startedAt: number): ResponseOrPromise {
+    const { clock } = this;
     const outcome = this.#serve(request);
     const handledAt = clock.monotonic();
-    const times = this.times.of(handler.api, header.apiVersion, request.body);
+    const times = this.times.of(request.handler.api, header.apiVersion, request.body);
     times.local.observe(handledAt - startedAt);
     return andThen(outcome, (response) => {
       const now = clock.monotonic();

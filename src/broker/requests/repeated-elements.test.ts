@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { Api } from '#protocol';
 import { describeGroups } from '#protocol/apis/describe-groups.ts';
+import { metadata } from '#protocol/apis/metadata.ts';
 import { offsetFetch } from '#protocol/apis/offset-fetch.ts';
-import { TestBroker } from '../testing.ts';
+import { ordersId, TestBroker } from '../testing.ts';
 
 type Fields = Api['request']['fields'];
 
@@ -77,6 +78,14 @@ test('every list in a request drops repeated elements, except for the allowed li
   const exceptions = Object.values(allowed).flat();
 
   expect(paths.filter((path) => !exceptions.some((exception) => path === exception || path.startsWith(`${exception}.`)))).toEqual([]);
+});
+
+test('Metadata returns a topic only once if its id is repeated with different names', async () => {
+  const broker = await TestBroker.start();
+
+  const { topics } = await broker.send(metadata, 12, { topics: ['a', 'b', 'c'].map((name) => ({ name, topicId: ordersId })) });
+
+  expect(topics).toHaveLength(1);
 });
 
 describe('Requests that contain the same group 1,000 times', () => {

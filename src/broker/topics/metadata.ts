@@ -84,7 +84,10 @@ async function findTopics(request: MetadataRequest, context: Context, dependenci
     const visible = topics.all().filter(({ name }) => caller.mayAsFilter('describe', { topic: name }));
     return clock.scheduler.map(visible, (topic) => describeTopic(topic, dependencies));
   }
-  return clock.scheduler.map(request.topics!, (requested) => {
+  // The decoder keeps an id that is repeated with different names.
+  const seenIds = new Set<string>();
+  const distinct = request.topics!.filter(({ topicId }) => topicId === zeroUuid || (!seenIds.has(topicId) && seenIds.add(topicId)));
+  return clock.scheduler.map(distinct, (requested) => {
     const byId = requested.topicId !== zeroUuid;
     if (apiVersion < 12 && (byId || requested.name === null))
       throw new KafkaError('INVALID_REQUEST', `Metadata version ${apiVersion} does not support topic ids, request topics by name`);

@@ -1,0 +1,42 @@
+import { expect, test } from 'vitest';
+import { NodeClock, type Steps } from '#platform';
+import { metadata } from '#protocol/apis/metadata.ts';
+import type { Caller } from './caller.ts';
+import { LargeResponses } from './large-responses.ts';
+
+const { scheduler } = Object.assign(new NodeClock(), { monotonic: () => 0 });
+const newClient = (signal = new AbortController().signal) => ({ connection: { signal } }) as Caller;
+const waitForever = () => new Promise<never>(() => {});
+
+test('a hundred requests with long responses hold only two of them at a time', async () => {
+  const responses = new LargeResponses([metadata], scheduler);
+  let [held, mostHeld] = [0, 0];
+  function* build(): Steps<void> {
+    mostHeld = Math.max(mostHeld, ++held);
+    for (let step = 0; step < 200; step++) yield;
+    held--;
+  }
+
+  await Promise.all(Array.from({ length: 100 }, () => responses.run(metadata, newClient(), () => scheduler.run(build()))));
+
+  expect(mostHeld).toBe(2);
+});
+
+test('requests that wait for something other than the scheduler do not block later ones', async () => {
+  const responses = new LargeResponses([metadata], scheduler);
+
+  for (let count = 0; count < 10; count++) void responses.run(metadata, newClient(), waitForever);
+
+  expect(await responses.run(metadata, newClient(), () => 'topics')).toBe('topics');
+});
+
+test('a request is dropped if its client disconnects before its turn', async () => {
+  const responses = new LargeResponses([metadata], scheduler);
+  const connection = new AbortController();
+  for (let count = 0; count < 2; count++) void responses.run(metadata, newClient(), waitForever);
+
+  const response = responses.run(metadata, newClient(connection.signal), () => 'topics');
+  connection.abort();
+
+  expect(await response).toBe('close');
+});
