@@ -8,7 +8,10 @@ export const datetimeExamples = '2026-11-25T08:30:00.000, in UTC unless a time z
 export function parseDatetime(text: string): number | undefined {
   if (/^\d{4}-\d\d-\d\d$/.test(text)) return parseDatetime(`${text}T00:00`);
   const [, moment, zone] = /^(\d{4}-\d\d-\d\dT\d\d:\d\d(?::\d\d(?:\.\d{1,3})?)?)(Z|[+-]\d\d(?::?\d\d)?)?$/.exec(text) ?? [];
-  const time = moment === undefined ? Number.NaN : Date.parse(moment + normalizeTimeZone(zone));
+  if (moment === undefined) return undefined;
+  // Date.parse accepts February 31, and turns it into a day in March.
+  if (new Date(moment.slice(0, 10)).getUTCDate() !== Number(moment.slice(8, 10))) return undefined;
+  const time = Date.parse(moment + normalizeTimeZone(zone));
   return Number.isNaN(time) ? undefined : time;
 }
 
