@@ -809,7 +809,7 @@ export interface KafkaHttp {
    */
   readRecords(input: {
     topic: string;
-    /** Where to start: `earliest`, `latest`, `-10` for the last 10 records of each partition, `newest:10` for the newest 10 of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z` or `@1764057600000`, or a cursor. Default: `earliest` for a page, `latest` for a stream. */
+    /** Where to start: `earliest`, `latest`, `-10` for the last 10 records of each partition, `newest:10` for the newest 10 of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z` or `@1764057600000`, an offset in a single partition, or a cursor. Default: `earliest` for a page, `latest` for a stream. */
     from?: string;
     /** Partitions to read. Default: all, including new ones. */
     partition?: number | number[];
@@ -843,7 +843,7 @@ export interface KafkaHttp {
    */
   readRecordsPage(input: {
     topic: string;
-    /** Where to start: `earliest`, `latest`, `-10` for the last 10 records of each partition, `newest:10` for the newest 10 of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z` or `@1764057600000`, or a cursor. Default: `earliest` for a page, `latest` for a stream. */
+    /** Where to start: `earliest`, `latest`, `-10` for the last 10 records of each partition, `newest:10` for the newest 10 of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z` or `@1764057600000`, an offset in a single partition, or a cursor. Default: `earliest` for a page, `latest` for a stream. */
     from?: string;
     /** Partitions to read. Default: all, including new ones. */
     partition?: number | number[];
@@ -879,7 +879,7 @@ export interface KafkaHttp {
    */
   readRecordsOfTopics(input: {
     topic: string | string[];
-    /** Where to start: `earliest`, `latest`, `-10` for the last 10 records of each partition, `newest:10` for the newest 10 of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z` or `@1764057600000`, or a cursor. Default: `earliest` for a page, `latest` for a stream. */
+    /** Where to start: `earliest`, `latest`, `-10` for the last 10 records of each partition, `newest:10` for the newest 10 of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z` or `@1764057600000`, an offset in a single partition, or a cursor. Default: `earliest` for a page, `latest` for a stream. */
     from?: string;
     /** Partitions to read. Default: all, including new ones. */
     partition?: number | number[];
@@ -913,7 +913,7 @@ export interface KafkaHttp {
    */
   readRecordsOfTopicsPage(input: {
     topic: string | string[];
-    /** Where to start: `earliest`, `latest`, `-10` for the last 10 records of each partition, `newest:10` for the newest 10 of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z` or `@1764057600000`, or a cursor. Default: `earliest` for a page, `latest` for a stream. */
+    /** Where to start: `earliest`, `latest`, `-10` for the last 10 records of each partition, `newest:10` for the newest 10 of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z` or `@1764057600000`, an offset in a single partition, or a cursor. Default: `earliest` for a page, `latest` for a stream. */
     from?: string;
     /** Partitions to read. Default: all, including new ones. */
     partition?: number | number[];
@@ -1036,7 +1036,7 @@ export interface KafkaHttp {
     shiftBy?: number;
     /** The first record from this time on, such as `2026-11-25T08:30:00.000` */
     toDatetime?: string;
-    /** How far to go back in time, such as `PT1H` for one hour */
+    /** How far to go back in time, such as `90s`, `1h30m` or `PT1H` */
     byDuration?: string;
     /** An offset for each partition */
     offsets?: OffsetToCommit[];

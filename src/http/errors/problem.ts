@@ -1,6 +1,6 @@
 import { outcomeUnknownAdvice, UnknownOutcomeError } from '#client';
 import { type Logger, NetworkError } from '#platform';
-import { asSentence, type ErrorName, errorSentence, isRetriable, KafkaError } from '#protocol';
+import { asSentence, type ErrorName, errorSentence, isRetriable, KafkaError, truncateText } from '#protocol';
 
 /** HTTP error response, with a status, a stable error code for programs and a message for people. */
 export class HttpProblem extends Error {
@@ -112,6 +112,11 @@ export function httpProblemOfException(thrown: unknown, effect: RequestEffect, t
 
 export function invalidRequestError(message: string): HttpProblem {
   return new HttpProblem(400, 'INVALID_REQUEST', message);
+}
+
+/** Quotes the start of a client's text for an error message. */
+export function quote(text: string): string {
+  return JSON.stringify(truncateText(text, 60));
 }
 
 /** Creates the 504 error for a write that may or may not have taken effect. */

@@ -13,9 +13,9 @@ import {
   type ResetScope,
   type ResetTarget,
 } from '#client';
-import { durationExamples, parseDatetime, parseDuration } from '#notation';
+import { datetimeExamples, durationExamples, parseDatetime, parseDuration } from '#notation';
 import { KafkaError } from '#protocol';
-import { HttpProblem, httpProblemOfErrorCode, invalidRequestError } from '../errors/problem.ts';
+import { HttpProblem, httpProblemOfErrorCode, invalidRequestError, quote } from '../errors/problem.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { dryRun, Int64, maxListItems, nullable, oneOf, text } from '../route/schemas.ts';
 
@@ -36,7 +36,7 @@ const Reset = Type.Object(
     toOffset: Type.Optional(Type.Integer({ description: 'This offset' })),
     shiftBy: Type.Optional(Type.Integer({ description: 'The committed offset plus this number' })),
     toDatetime: Type.Optional(text('text', { description: 'The first record from this time on, such as `2026-11-25T08:30:00.000`' })),
-    byDuration: Type.Optional(text('text', { description: 'How far to go back in time, such as `PT1H` for one hour' })),
+    byDuration: Type.Optional(text('text', { description: 'How far to go back in time, such as `90s`, `1h30m` or `PT1H`' })),
     offsets: Type.Optional(Type.Array(Offset, { minItems: 1, maxItems: maxListItems, description: 'An offset for each partition' })),
     topics: Type.Optional(
       Type.Array(
@@ -141,14 +141,13 @@ function targetOfReset(reset: Static<typeof Reset>, now: number): ResetTarget {
   if (offsets !== undefined) return { to: 'given', offsets: toOffsetsToCommit(offsets) };
   if (byDuration !== undefined) {
     const durationMs = parseDuration(byDuration);
-    if (durationMs === undefined) throw invalidRequestError(`"byDuration" must be a duration such as ${durationExamples}.`);
+    if (durationMs === undefined)
+      throw invalidRequestError(`"byDuration" must be a duration, not ${quote(byDuration)}. Use for example ${durationExamples}.`);
     return { to: 'time', timestamp: BigInt(now - durationMs) };
   }
   const time = parseDatetime(toDatetime!);
   if (time === undefined)
-    throw invalidRequestError(
-      '"toDatetime" must be a date and time, such as "2026-11-25T08:30:00.000". The default time zone is UTC; append an offset such as +01:00 for another.',
-    );
+    throw invalidRequestError(`"toDatetime" must be a date and time, not ${quote(toDatetime!)}. Use for example ${datetimeExamples}.`);
   return { to: 'time', timestamp: BigInt(time) };
 }
 

@@ -86,7 +86,10 @@ describe('HTTP routes for consumer groups', () => {
 
     expect(await send('GET', `/v1/groups/${encodeURIComponent('a/b c?')}`)).toMatchObject({ status: 200, body: { group: 'a/b c?' } });
     expect(await send('GET', `/v1/groups/${'x'.repeat(1_000)}`)).toMatchObject({ status: 404, body: { code: 'GROUP_ID_NOT_FOUND' } });
-    expect((await send('GET', `/v1/groups/${'x'.repeat(1_001)}`)).status).toBe(414);
+    expect(await send('GET', `/v1/groups/${'x'.repeat(1_001)}`)).toMatchObject({
+      status: 414,
+      body: { detail: 'A name in the path is longer than 1000 characters.' },
+    });
     expect(await send('GET', '/v1/groups/%zz')).toMatchObject({ status: 400, body: { code: 'INVALID_REQUEST' } });
   });
 
@@ -334,8 +337,8 @@ describe('POST /v1/groups/{group}/offsets/reset', () => {
     [{ to: 'latest', topics: [7] }, '"topics.0" must be a string or an object'],
     [{ to: 'latest', topics: [{ topic: 'orders' }] }, '"topics.0.partitions" is missing'],
     [{ to: 'latest', topics: ['orders'], dryRun: 'no' }, '"dryRun" is not allowed in the body'],
-    [{ topics: ['orders'], toDatetime: 'yesterday' }, '"toDatetime" must be a date and time'],
-    [{ topics: ['orders'], byDuration: 'long' }, '"byDuration" must be a duration'],
+    [{ topics: ['orders'], toDatetime: 'yesterday' }, '"toDatetime" must be a date and time, not "yesterday"'],
+    [{ topics: ['orders'], byDuration: 'long' }, '"byDuration" must be a duration, not "long"'],
     [{ topics: ['orders'], offsets: [{ topic: 'orders', partition: 0, offset: 1 }] }, 'remove "topics" and "allTopics"'],
     [{ topics: ['orders'], shiftBy: 1 }, 'orders-1 cannot be shifted'],
   ])('POST /v1/groups/{group}/offsets/reset returns 400 for the body %j', async (body, error) => {

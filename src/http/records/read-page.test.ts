@@ -377,13 +377,19 @@ describe('GET /v1/topics/{topic}/records', () => {
   test.each([
     { url: '/v1/topics/missing/records', status: 404, detail: 'Topic "missing" does not exist.' },
     { url: '/v1/topics/orders/records?partition=7', status: 404, detail: 'Topic "orders" has partitions 0 to 1, but no partition 7.' },
-    { url: '/v1/topics/orders/records?from=yesterday', status: 400, detail: /"from" must be a cursor, earliest, latest/ },
+    {
+      url: '/v1/topics/orders/records?from=yesterday',
+      status: 400,
+      detail: /"from" must be a position or a cursor, not "yesterday". Use earliest, latest/,
+    },
+    { url: '/v1/topics/orders/records?from=+2', status: 400, detail: /not " 2". In a URL, write \+ as %2B/ },
+    { url: '/v1/topics/orders/records?until=2026-11-25T08:30+01:00', status: 400, detail: /In a URL, write \+ as %2B/ },
     { url: '/v1/topics/orders/records?from=140', status: 400, detail: /needs a single partition.* from=@140 for a time/ },
     { url: '/v1/topics/orders/records?from=1764057600000&partition=0', status: 404, detail: /1764057600000/ },
-    { url: '/v1/topics/orders/records?from=-1001', status: 400, detail: /at most 1000 records/ },
+    { url: '/v1/topics/orders/records?from=-1001', status: 400, detail: /at most 1000 records, not 1001/ },
     { url: '/v1/topics/orders/records?from=latest&partition=0&offset=0', status: 400, detail: /either "from" or "offset"/ },
     { url: '/v1/topics/orders/records?from=group:missing', status: 404, detail: /missing/ },
-    { url: '/v1/topics/orders/records?wait=long', status: 400, detail: /"wait" must be a duration/ },
+    { url: '/v1/topics/orders/records?wait=long', status: 400, detail: /"wait" must be a duration, not "long". Use for example 500ms/ },
     { url: '/v1/topics/orders/records?offset=1', status: 400, detail: /An offset needs a single partition/ },
     { url: '/v1/topics/orders/records?form=earliest', status: 400, detail: /form/ },
   ])('$url returns status $status', async ({ url, status, detail }) => {

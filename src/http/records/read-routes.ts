@@ -54,7 +54,7 @@ const query = {
   from: Type.Optional(
     text('text', {
       description:
-        'Where to start: `earliest`, `latest`, `-10` for the last 10 records of each partition, `newest:10` for the newest 10 of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z` or `@1764057600000`, or a cursor. Default: `earliest` for a page, `latest` for a stream.',
+        'Where to start: `earliest`, `latest`, `-10` for the last 10 records of each partition, `newest:10` for the newest 10 of all partitions together, `group:billing` for what this group has not read yet, a time such as `2026-11-25T08:30:00Z` or `@1764057600000`, an offset in a single partition, or a cursor. Default: `earliest` for a page, `latest` for a stream.',
     }),
   ),
   partition: Type.Optional(

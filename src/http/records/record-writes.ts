@@ -96,7 +96,9 @@ export class RecordWrites {
   /** @throws HttpProblem 404 if the record has a partition that does not exist; 413 if it has too many headers */
   add(record: ParsedRecord): void {
     if ((record.headers?.length ?? 0) > maxHeadersPerRecord)
-      throw new HttpProblem(413, 'MESSAGE_TOO_LARGE', `A record may have at most ${maxHeadersPerRecord} headers.`);
+      throw new HttpProblem(413, 'MESSAGE_TOO_LARGE', `A record may have at most ${maxHeadersPerRecord} headers.`, {
+        details: { hint: 'Send fewer headers, or put the data into the value.' },
+      });
     const bytes = estimateRecordSize(record);
     const partition = this.#partitionOf(record, bytes);
     let write = this.#latest.get(partition);

@@ -150,7 +150,7 @@ test('a page with until ends there, and its next page has the records that were 
 });
 
 test.each([
-  ['until=soon', '"until" must be a cursor, earliest, latest'],
+  ['until=soon', '"until" must be a position or a cursor, not "soon"'],
   ['where=a', '"where" must be a path, an operator'],
   [Array(21).fill('contains=a').join('&'), 'has more than 20 entries'],
   [`contains=${'a'.repeat(251)}`, 'at most 250 bytes'],

@@ -1,6 +1,6 @@
 import { type KnownTopic, type PartitionPosition, resolvePosition } from '#client';
 import { type PositionSpec, parsePosition, positionSyntax } from '#notation';
-import { HttpProblem } from '../errors/problem.ts';
+import { HttpProblem, invalidRequestError, quote } from '../errors/problem.ts';
 import { type CursorTopic, checksumOf, decodeCursor, isCursor } from './cursor.ts';
 import type { TopicPositions } from './positions.ts';
 import { type SearchServices, scanRecords } from './scan-records.ts';
@@ -92,14 +92,22 @@ function findInCursor(cursor: readonly CursorTopic[], { id, name }: KnownTopic):
 
 /** @throws HttpProblem 400 */
 function readPosition({ from, offset, parameter = 'from' }: StartRequest, partitionCount: number): PositionSpec {
-  const invalid = (message: string) => new HttpProblem(400, 'INVALID_REQUEST', message);
   const spec: PositionSpec | undefined = offset === undefined ? parsePosition(from) : { at: 'offset', offset };
-  if (spec === undefined) throw invalid(`"${parameter}" must be a cursor, ${positionSyntax}.`);
+  if (spec === undefined) {
+    // An unescaped plus sign in a query arrives as a space.
+    const fix = parsePosition(from.replace(' ', '+')) === undefined ? `Use ${positionSyntax}` : 'In a URL, write + as %2B';
+    throw invalidRequestError(`"${parameter}" must be a position or a cursor, not ${quote(from)}. ${fix}.`);
+  }
   if (spec.at === 'offset' && partitionCount !== 1)
-    throw invalid(`An offset needs a single partition. Add partition=0, or use ${parameter}=@${spec.offset} for a time in milliseconds.`);
+    throw invalidRequestError(
+      `An offset needs a single partition. Add partition=0, or use ${parameter}=@${spec.offset} for a time in milliseconds.`,
+    );
   if (spec.at === 'newest' || spec.at === 'before end') {
     const maxCount = Math.min(maxRecordsBack, spec.at === 'newest' ? maxRecordsBack : Math.floor(maxTotalRecordsBack / partitionCount));
-    if (spec.count > maxCount) throw invalid(`"${parameter}" can go back at most ${maxCount} records. Use a time to go back further.`);
+    if (spec.count > maxCount)
+      throw invalidRequestError(
+        `"${parameter}" can go back at most ${maxCount} records, not ${spec.count}. Use a time to go back further.`,
+      );
   }
   return spec;
 }

@@ -157,6 +157,13 @@ describe('POST /v1/topics/{topic}/records', () => {
       status: 404,
       message: 'Topic "nope" does not exist.',
     },
+    {
+      what: 'too many headers',
+      body: JSON.stringify({ value: 1, headers: Array(10_001).fill(['a', 'b']) }),
+      status: 413,
+      message: 'at most 10000 headers',
+      hint: 'fewer headers',
+    },
     { what: 'a large body', body: 'x'.repeat(4 * 1024 * 1024 + 1), status: 413, message: 'larger than', hint: 'NDJSON' },
     { what: 'an invalid header parameter', body: 'x', type: 'text/plain', url: `${url}?header=a`, status: 400, message: 'name:value' },
   ])('$what returns status $status, and nothing is written', async ({

@@ -1,7 +1,7 @@
 import type { Cluster, ClusterMetadata, KnownPartition, KnownTopic } from '#client';
 import type { Address } from '#platform';
 import { brokerAddress, type ClusterView } from '../backend.ts';
-import { HttpProblem } from '../errors/problem.ts';
+import { HttpProblem, quote } from '../errors/problem.ts';
 import type { LiveCaller } from '../security/live-caller.ts';
 
 /** Internal topics of the cluster, which /list-topics and /metadata omit. */
@@ -30,8 +30,4 @@ export function findPartition(topic: KnownTopic, partition: number): KnownPartit
 /** host:port of the partition's leader, or of its first replica if it has no leader. */
 export function leaderAddress(view: ClusterView, partition: KnownPartition, local: Address | undefined): string {
   return brokerAddress(view, partition.leader >= 0 ? partition.leader : (partition.replicas[0] ?? -1), local);
-}
-
-function quote(name: string): string {
-  return JSON.stringify(name.length > 60 ? `${name.slice(0, 60)}...` : name);
 }

@@ -26,7 +26,7 @@ export async function buildApplication(
     // On a busy machine, loading may take longer than the default of 10 s.
     pluginTimeout: 0,
     routerOptions: { maxParamLength },
-    frameworkErrors: (error, { url }, reply) => sendProblem(reply as FastifyReply, toHttpProblem(error, log), apiOfUrl(url).problems),
+    frameworkErrors: (error, { url }, reply) => sendProblem(reply as FastifyReply, problemOfUrl(error, log), apiOfUrl(url).problems),
   });
   // RequestBody reads the body later. JSON routes ignore the Content-Type, because curl -d sends application/x-www-form-urlencoded.
   application.removeAllContentTypeParsers();
@@ -82,6 +82,12 @@ function problemOf(error: Error & { code?: string }, { route, headers }: Fastify
   const types = route?.kind === 'raw' && route.requests !== undefined ? Object.keys(route.requests) : ['application/json'];
   const supported = types.map((type) => (type === '*/*' ? 'any other type, such as text/plain' : type)).join(', ');
   return new HttpProblem(415, 'UNSUPPORTED_MEDIA_TYPE', `The Content-Type ${contentType} is not a media type. Supported: ${supported}.`);
+}
+
+/** Converts an error of Fastify about the URL. Its own message for a long name repeats the whole path, and omits the limit. */
+function problemOfUrl(error: Error & { code?: string }, log: Logger): HttpProblem {
+  if (error.code !== 'FST_ERR_MAX_PARAM_LENGTH') return toHttpProblem(error, log);
+  return new HttpProblem(414, 'INVALID_REQUEST', `A name in the path is longer than ${maxParamLength} characters.`);
 }
 
 function toFastifyPath({ path, isPathOpen }: Route): string {
