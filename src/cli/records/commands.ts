@@ -12,6 +12,17 @@ export function addRecordCommands(program: Command, done: (code: ExitCode) => vo
   addTailCommand(program, done);
 }
 
+const positionHelp = `
+Positions for --offset and --until:
+  beginning, end  the first record, or the current end
+  17              this offset in each partition; a number is never a time
+  +10             10 offsets after the first record of each partition
+  -10             the last 10 records of each partition
+  newest:10       the newest 10 records of all partitions together
+  group:NAME      the committed offsets of this group
+  @TIME           @2026-11-25T08:30:00 (UTC by default), or milliseconds since 1970
+`;
+
 const formatHelp = `
 Placeholders for --format (-f), as in kcat and rpk:
   %k %v       key, value; %k{hex} and %v{base64} encode binary data
@@ -45,7 +56,7 @@ function addConsumeCommand(program: Command, done: (code: ExitCode) => void): vo
   const consume = addOutputOptions(
     addClusterOptions(program.command('consume [topic]').description('print the existing and new records of a topic')),
   )
-    .option('--offset <position>', 'where to start: beginning, end, an offset, +N, -N, newest:N, group:NAME or @TIME (default: beginning)')
+    .option('--offset <position>', 'where to start, see below (default: beginning)')
     .option('-o <value>', 'short for --output or --offset, depending on the value (repeatable)', collectValues)
     .option('-e, --exit', 'exit at the current end of the topic')
     .option('--until <position>', 'exit at this position, in the same format as --offset')
@@ -53,7 +64,7 @@ function addConsumeCommand(program: Command, done: (code: ExitCode) => void): vo
   consume
     .addHelpText(
       'after',
-      `${formatHelp}${examplesHelp('consume orders -e', "consume orders -o -10 -e -f '%p %o %k=%v\\n'", 'consume orders --offset=@2026-11-25T08:30:00 --until=@2026-11-25T09:00:00 -o ndjson', 'consume orders --group=readers -c 100')}`,
+      `${positionHelp}${formatHelp}${examplesHelp('consume orders -e', "consume orders -o -10 -e -f '%p %o %k=%v\\n'", 'consume orders --offset=@2026-11-25T08:30:00 --until=@2026-11-25T09:00:00 -o ndjson', 'consume orders --group=readers -c 100')}`,
     )
     .action(async (topic: string | undefined, flags: ConsumeFlags) =>
       done(await (await import('./consume-command.ts')).runConsume(topic, flags, { at: 'beginning' })),
