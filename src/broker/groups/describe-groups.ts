@@ -23,14 +23,16 @@ export const handleDescribeGroups = handler(
       caller,
       clock,
       (groupId) => groups.run('describe', groupId, caller, (coordinator) => coordinator.describeGroup(groupId)),
-      (groupId, error) => groupErrorResponse(groupId, error, apiVersion),
+      (groupId, error): DescribedGroup => {
+        const group = groupErrorResponse(groupId, error, apiVersion);
+        // In versions below 6, a missing group has the state Dead instead of an error.
+        return group.groupState === 'Dead' && apiVersion < 6 ? { ...group, errorCode: 'NONE' } : group;
+      },
     ),
 );
 
 function groupErrorResponse(groupId: string, { errorName, message }: KafkaError, apiVersion: number): DescribedGroup {
   const errorMessage = apiVersion >= 6 ? message : null;
   const groupState = errorName === 'GROUP_ID_NOT_FOUND' ? 'Dead' : '';
-  // In versions below 6, a missing group has the state Dead instead of an error.
-  const errorCode = groupState === 'Dead' && apiVersion < 6 ? 'NONE' : errorName;
-  return { errorCode, errorMessage, groupId, groupState, protocolType: '', protocolData: '', members: [] };
+  return { errorCode: errorName, errorMessage, groupId, groupState, protocolType: '', protocolData: '', members: [] };
 }
