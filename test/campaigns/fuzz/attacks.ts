@@ -5,6 +5,7 @@ import { generateHugeHttpRequest, generateValidHttpRequest, type HttpContent } f
 import { type HttpRoute, httpRoutes } from './http-routes.ts';
 import { codecs, generateHugeList, generateLongNames } from './kafka-requests.ts';
 import { bombShapes, type CommonRequest, type KafkaRequest, type Value } from './request.ts';
+import { tourRoutes } from './route-tour.ts';
 import { fuzzGroups, wideTopic } from './users.ts';
 
 /** One request of an attack. It can override the sender and the delivery. */
@@ -30,6 +31,7 @@ export const attacks: readonly { readonly share: number; readonly attack: Attack
   { share: 8, attack: fillStream },
   { share: 4, attack: joinWithLargeTopology },
   { share: 2, attack: staySilent },
+  { share: 4, attack: tourAsOneUser },
 ];
 
 function namesTopic({ path, query }: HttpRoute): boolean {
@@ -155,6 +157,11 @@ function staySilent(random: SeededRandom): Step[] {
         body: special({ $: 'text', of: ' ', count: 1e6 }),
       };
   return [{ ...request, user: 'stranger', delivery: 'silent' }];
+}
+
+function tourAsOneUser(random: SeededRandom, number: number): Step[] {
+  const user = pick(random, ['admin', 'limited'] as const);
+  return tourRoutes(random, String(number), true).map((step) => ({ ...step, user }));
 }
 
 function int64(value: number): Value {

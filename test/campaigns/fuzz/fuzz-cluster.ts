@@ -6,13 +6,12 @@ import { freePorts } from '../../support/ports.ts';
 import { BackgroundLoad } from './background-load.ts';
 import { BrokerWatch } from './broker-watch.ts';
 import type { LongTick } from './event-loop-monitor.ts';
-import { generateValidHttpRequest } from './http-requests.ts';
-import { httpRoutes } from './http-routes.ts';
 import { KnownValues } from './known-values.ts';
 import { limitBytes, MemoryCgroup } from './memory-limit.ts';
 import { type FuzzRequest, nameOf } from './request.ts';
 import { isHeavy, RequestHistory } from './request-history.ts';
 import { resetCluster } from './reset-cluster.ts';
+import { tourRoutes } from './route-tour.ts';
 import { type Outcome, RequestSender } from './send-request.ts';
 import { listenerEnvironment } from './users.ts';
 
@@ -206,21 +205,18 @@ export class FuzzCluster {
   }
 
   /**
-   * Sends a valid request for each route that only reads, to each broker. The brokers then load their code, and Node strips its types.
+   * Sends a valid request for each route to each broker. The brokers then load their code, and Node strips its types.
    * Ignores errors and long ticks until then.
    */
   async #warmUp(): Promise<void> {
     await this.#findWhatDoesNotWork();
     await this.#reset();
     const random = new SeededRandom(0);
-    const requests = httpRoutes
-      .filter(({ method }) => method === 'GET')
-      .map((route) => generateValidHttpRequest(random, route, { topic: probeTopic, group: probeTopic }));
     const common = { number: 0, user: 'admin', delivery: 'whole', changes: [] } as const;
     const findCoordinator = { api: 'FindCoordinator', version: 4, body: { keyType: 1, coordinatorKeys: [probeTopic] } };
     await Promise.all(
       this.#cluster.ids.map(async (broker) => {
-        for (const request of [findCoordinator, ...requests])
+        for (const request of [findCoordinator, ...tourRoutes(random, `warm-${broker}`, false)])
           await this.#sender.send({ ...common, broker, ...request }, this.#cluster.port(broker));
       }),
     );

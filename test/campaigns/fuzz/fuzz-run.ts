@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { saveFailure, signatureOf } from './failures.ts';
 import { type Failure, FuzzCluster, maxTickMs } from './fuzz-cluster.ts';
 import { generateRequests } from './generate-request.ts';
-import { httpRoutes } from './http-routes.ts';
+import { httpRoutes, nameOfRoute } from './http-routes.ts';
 import { limitMegabytes } from './memory-limit.ts';
 import { describeRequest, type FuzzRequest, nameOf } from './request.ts';
 import type { Outcome } from './send-request.ts';
@@ -11,7 +11,7 @@ import { shrinkRequests } from './shrink-requests.ts';
 const requestsPerCheck = 200;
 const progressIntervalMs = 10_000;
 const maxDescriptionLength = 600;
-const routeNames = httpRoutes.map(({ method, path }) => `${method} ${path}`);
+const routeNames = httpRoutes.map(nameOfRoute);
 
 export interface FuzzOptions {
   readonly seed: number;
@@ -39,8 +39,12 @@ interface ReportedFailure {
 export class FuzzRun {
   readonly #options: FuzzOptions;
   readonly #outcomes = new Map<string, Map<string, number>>();
+  /** The routes that each user has called with success. */
+  readonly #succeeded = { admin: new Set<string>(), limited: new Set<string>() };
   readonly #failures = new Map<string, ReportedFailure>();
   #cluster: FuzzCluster | undefined;
+  /** The time of the run counts from when its first cluster is ready. */
+  #endsAt: number | undefined;
   #sentCount = 0;
   #acknowledged = 0;
   #highestMegabytes = 0;
@@ -62,10 +66,9 @@ export class FuzzRun {
   }
 
   async run(): Promise<void> {
-    const { minutes, from, shrinkMinutes } = this.#options;
-    const endsAt = performance.now() + minutes * 60_000;
+    const { from, shrinkMinutes } = this.#options;
     try {
-      for (let next = from; performance.now() < endsAt && !this.#isAborted; ) next = await this.#useOneCluster(next, endsAt);
+      for (let next = from; this.#hasTime(); ) next = await this.#useOneCluster(next);
     } catch (error) {
       // Ctrl-C in a terminal also stops the brokers.
       if (!this.#isAborted) throw error;
@@ -79,15 +82,16 @@ export class FuzzRun {
    * @param next the number of the first request
    * @returns the number of the next request
    */
-  async #useOneCluster(next: number, endsAt: number): Promise<number> {
-    const { seed, only, print } = this.#options;
+  async #useOneCluster(next: number): Promise<number> {
+    const { seed, minutes, only, print } = this.#options;
     const cluster = await this.#startCluster((request, outcome) => this.#countOutcome(request, outcome));
+    this.#endsAt ??= performance.now() + minutes * 60_000;
     this.#hasCgroups = cluster.hasCgroups;
     print(`Each broker is limited to ${this.#describeLimit()}`);
     const sent: FuzzRequest[] = [];
     let isBroken = false;
     let printedAt = performance.now();
-    while (!isBroken && performance.now() < endsAt && !this.#isAborted) {
+    while (!isBroken && this.#hasTime()) {
       const attacks = Array.from({ length: requestsPerCheck }, () => generateRequests(seed, next++));
       const requests = attacks.filter((steps) => steps.some((request) => only?.test(describeRequest(request)) ?? true)).flat();
       if (requests.length === 0) continue;
@@ -114,6 +118,10 @@ export class FuzzRun {
     return next;
   }
 
+  #hasTime(): boolean {
+    return !this.#isAborted && performance.now() < (this.#endsAt ?? Number.POSITIVE_INFINITY);
+  }
+
   async #startCluster(count?: (request: FuzzRequest, outcome: Outcome) => void): Promise<FuzzCluster> {
     this.#cluster = await FuzzCluster.start({ ...this.#options, ...(count && { count }) });
     if (this.#isAborted) this.#cluster.abort();
@@ -126,6 +134,7 @@ export class FuzzRun {
     const outcomes = this.#outcomes.get(row) ?? new Map<string, number>();
     this.#outcomes.set(row, outcomes);
     outcomes.set(name, (outcomes.get(name) ?? 0) + 1);
+    if (name.startsWith('2') && (request.user === 'admin' || request.user === 'limited')) this.#succeeded[request.user].add(row);
   }
 
   #report(failure: Failure, sent: readonly FuzzRequest[]): void {
@@ -175,15 +184,15 @@ export class FuzzRun {
         const commonest = counts.slice(0, 6).map(([outcome, count]) => `${outcome} (${count})`);
         return `${String(total).padStart(6)} ${name.padEnd(42)} ${commonest.join(', ')}`;
       });
-    const neverSucceeded = routeNames.filter(
-      (name) => ![...(this.#outcomes.get(name)?.keys() ?? [])].some((status) => status.startsWith('2')),
+    const neverSucceeded = Object.entries(this.#succeeded).map(
+      ([user, routes]) => `Routes that never returned 2xx to ${user}: ${routeNames.filter((name) => !routes.has(name)).join(', ') || 'none'}`,
     );
     const { cpuMs, culprit } = this.#worstTick;
     return [
       ...rows,
       '',
       `${this.#sentCount} requests; ${this.#acknowledged} records acknowledged to the background load`,
-      `Routes that never returned 2xx: ${neverSucceeded.join(', ') || 'none'}`,
+      ...neverSucceeded,
       `Worst tick: ${cpuMs === 0 ? 'below 50' : cpuMs} ms of CPU time, limit ${maxTickMs} ms${culprit ? `; ${describeRequest(culprit).slice(0, 200)}` : ''}`,
       `Peak resident memory of a broker: ${Math.round(this.#highestMegabytes)} MiB, limit ${this.#describeLimit()}`,
     ].join('\n');

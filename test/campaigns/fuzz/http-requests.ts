@@ -34,6 +34,9 @@ const validValues: Readonly<Record<string, readonly Value[]>> = {
   broker: [1, 2, 3],
   partition: [0],
   partitions: [3, 6],
+  replicas: [1, 3],
+  settings: [{ 'retention.ms': 100_000 }, { 'cleanup.policy': 'compact' }],
+  iterations: [4_096, 16_384],
   offset: [0],
   user: ['user-1'],
   principal: ['User:user-1'],
@@ -87,9 +90,9 @@ const malformedBodies: readonly Value[] = [
   special({ $: 'text', of: 'x', count: 5_000_000 }),
 ];
 
-/** Returns a request for a random route. It follows the route's schemas, except for a few hostile values. */
-export function generateHttpRequest(random: SeededRandom): HttpContent {
-  const { request, sites } = realisticRequest(random, pick(random, httpRoutes), pickNames(random));
+/** Returns a request that follows the schemas of a route, except for a few hostile values. */
+export function generateHttpRequest(random: SeededRandom, route = pick(random, httpRoutes), names = pickNames(random)): HttpContent {
+  const { request, sites } = realisticRequest(random, route, names);
   for (let left = pick(random, mutationCounts); left > 0 && sites.length > 0; left--) {
     const site = pick(random, sites);
     if (random.chance(0.3)) makeHuge(random, site);
@@ -118,13 +121,20 @@ export function generateValidHttpRequest(random: SeededRandom, route: HttpRoute,
   return realisticRequest(random, route, names).request;
 }
 
+/** Returns a request with only the required values, and the first content type of the route. */
+export function generateMinimalHttpRequest(random: SeededRandom, route: HttpRoute, names: Names): HttpContent {
+  const bodies = route.bodies && Object.fromEntries(Object.entries(route.bodies).slice(0, 1));
+  return realisticRequest(random, { ...route, bodies, accepts: [] }, names, 0).request;
+}
+
 function pickNames(random: SeededRandom): Names {
   return { topic: random.chance(0.1) ? wideTopic.name : pick(random, fuzzTopics), group: pick(random, fuzzGroups) };
 }
 
-function realisticRequest(random: SeededRandom, route: HttpRoute, names: Names): { request: HttpContent; sites: Site[] } {
+/** @param optionalChance probability of each optional value */
+function realisticRequest(random: SeededRandom, route: HttpRoute, names: Names, optionalChance = 0.4): { request: HttpContent; sites: Site[] } {
   const { method, path, bodies, accepts = [] } = route;
-  const generator = new ValueGenerator(random, names);
+  const generator = new ValueGenerator(random, names, optionalChance);
   const required = [...path.matchAll(/\{(\w+)\}/g)].map(([, name]) => name!);
   const properties = { ...Object.fromEntries(required.map((name) => [name, { type: 'string' }])), ...route.params?.properties };
   const [params, query, headers] = [{ properties, required }, route.query, route.headers].map((schema) => generator.fields(schema));
@@ -132,7 +142,7 @@ function realisticRequest(random: SeededRandom, route: HttpRoute, names: Names):
   if (accepts.length > 0) request.headers['accept'] = pick(random, accepts);
   if (bodies === undefined) return { request, sites: generator.sites };
   const [type, schema] = pick(random, Object.entries(bodies));
-  request.headers['content-type'] = type !== '*/*' ? type : random.chance(0.8) ? 'application/json' : 'text/plain';
+  request.headers['content-type'] = type !== '*/*' ? type : random.chance(optionalChance / 2) ? 'text/plain' : 'application/json';
   const isLines = type === 'application/x-ndjson';
   generator.fill({
     schema: isLines ? { type: 'array', items: schema } : schema,
@@ -148,9 +158,11 @@ function realisticRequest(random: SeededRandom, route: HttpRoute, names: Names):
 class ValueGenerator {
   readonly #random: SeededRandom;
   readonly #names: Readonly<Record<string, string>>;
+  readonly #optionalChance: number;
   readonly sites: Site[] = [];
 
-  constructor(random: SeededRandom, { topic, group }: Names) {
+  constructor(random: SeededRandom, { topic, group }: Names, optionalChance: number) {
+    this.#optionalChance = optionalChance;
     this.#random = random;
     this.#names = { topic, topics: topic, name: topic, resourceName: topic, group };
   }
@@ -159,7 +171,7 @@ class ValueGenerator {
   fields(schema: JsonSchema = {}, maxBytes = maxHeadBytes, list?: Site): Fields {
     const { properties = {}, required = [] } = this.#choose(schema);
     const holder: Fields = {};
-    const optionalChance = Math.min(0.4, 2 / Object.keys(properties).length);
+    const optionalChance = Math.min(this.#optionalChance, 2 / Object.keys(properties).length);
     for (const [key, property] of Object.entries(properties))
       if (required.includes(key) || this.#random.chance(optionalChance)) this.fill({ schema: property, holder, key, maxBytes, list });
     return holder;
@@ -191,7 +203,7 @@ class ValueGenerator {
     if (schema.type === 'boolean') return this.#random.chance(0.5);
     const values = name in this.#names ? [this.#names[name]!] : (validValues[name] ?? (schema.examples as Value[] | undefined));
     if (values !== undefined) return structuredClone(pick(this.#random, values));
-    if (schema.type === 'integer' || schema.type === 'number') return pick(this.#random, [schema.minimum ?? 0, maximumOf(schema) ?? 1]);
+    if (schema.type === 'integer' || schema.type === 'number') return pick(this.#random, [schema.minimum ?? 0, schema.maximum ?? 1]);
     return schema.type === 'string' ? 'text' : { a: 'b' };
   }
 }
@@ -239,10 +251,6 @@ function repeatElement({ holder, key }: Site, countOf: (element: Value) => numbe
   const element = [holder[key]!].flat()[0] ?? null;
   // An earlier mutation may have repeated it already.
   if (!JSON.stringify(element).includes('"count"')) holder[key] = repeated(element, countOf(element), isNumbered);
-}
-
-function maximumOf(schema: JsonSchema): number | undefined {
-  return (schema as { maximum?: number }).maximum;
 }
 
 function known(field: string, otherwise: Value): Value {

@@ -34,5 +34,9 @@ export const httpRoutes: readonly HttpRoute[] = routes
     const { method, path, params, query, headers, body } = route;
     const bodies = body === undefined ? (route.kind === 'raw' ? route.requests : undefined) : { 'application/json': body };
     const accepts = route.kind === 'raw' ? Object.keys(route.responses) : undefined;
-    return { method, path, params, query, headers, bodies, accepts, ...undeclaredInputs[`${method} ${path}`] };
+    return { method, path, params, query, headers, bodies, accepts, ...undeclaredInputs[nameOfRoute(route)] };
   });
+
+export function nameOfRoute({ method, path }: Pick<HttpRoute, 'method' | 'path'>): string {
+  return `${method} ${path}`;
+}
