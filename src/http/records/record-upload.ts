@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import type { KnownTopic } from '#client';
 import { iterateLines, LineSplitter, type ParsedRecord, recordJson, type WriteSeries } from '#client';
 import { RecordJsonError } from '#notation';
-import { ignoreError, type Timer } from '#platform';
+import { finishSteps, ignoreError, type Timer } from '#platform';
 import { HttpProblem, toHttpProblem } from '../errors/problem.ts';
 import { memoryUsedUpError } from '../request/body-memory.ts';
 import { measureJson } from '../request/json-size.ts';
@@ -177,7 +177,7 @@ export class RecordUpload {
     try {
       for (const line of isUtf8(lines) ? lines.toString('utf8').split('\n') : decodeLines(lines)) {
         if (line !== '' && line !== '\r') {
-          parsedBytes += measureJson(line, {}).parsedBytes;
+          parsedBytes += finishSteps(measureJson(line, {})).parsedBytes;
           writes.add(parseLine(line));
         }
         this.#lineNumber++;

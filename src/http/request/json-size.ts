@@ -1,9 +1,12 @@
+import type { Steps } from '#platform';
 import { HttpProblem, invalidRequestError } from '../errors/problem.ts';
 
 /** V8 hashes longer strings only by their length. An object with many such keys takes quadratic time. */
 const maxKeyLength = 16_383;
 /** Maximum memory of what one call of JSON.parse creates, without the text of strings. This also limits the time of the call. */
 const maxParsedBytes = 12 * 1024 * 1024;
+/** A step for each character would take longer than the work. */
+const sliceLength = 16_384;
 
 /** Approximate memory of a parsed object or array, of a key, and of an entry in an object or array. */
 const [containerBytes, keyBytes, entryBytes] = [64, 96, 24];
@@ -31,16 +34,22 @@ export interface JsonSize {
  * Checks that a JSON text from a client is safe to parse, and estimates its memory. The text need not be valid JSON.
  * @throws HttpProblem 400 if it is nested too deep or has a very long key; 413 if it has too many values
  */
-export function measureJson(text: string, { maxDepth = Number.POSITIVE_INFINITY, maxElements, isParsedInParts }: JsonLimits): JsonSize {
+export function* measureJson(text: string, { maxDepth = Number.POSITIVE_INFINITY, maxElements, isParsedInParts }: JsonLimits): Steps<JsonSize> {
   let [parsedBytes, elementCount, depth, stringLength] = [0, 1, 0, 0];
   let byteLimit = maxParsedBytes;
   let isArray = false;
+  let isInString = false;
+  let isEscaped = false;
   for (let at = 0; at < text.length; at++) {
+    if (at % sliceLength === sliceLength - 1) yield;
     const char = text.charCodeAt(at);
-    if (char === quote) {
-      const start = ++at;
-      for (; at < text.length && text.charCodeAt(at) !== quote; at++) if (text.charCodeAt(at) === backslash) at++;
-      stringLength = at - start;
+    if (isInString) {
+      isInString = isEscaped || char !== quote;
+      isEscaped = !isEscaped && char === backslash;
+      if (isInString) stringLength++;
+    } else if (char === quote) {
+      isInString = true;
+      stringLength = 0;
     } else if (char === colon) {
       if (stringLength > maxKeyLength) throw invalidRequestError(`A key in the JSON is longer than ${maxKeyLength} characters.`);
       parsedBytes += keyBytes;

@@ -1,11 +1,11 @@
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 import { ByteParts } from '#client';
-import type { Clock, Semaphore } from '#platform';
+import type { Clock, Semaphore, Steps } from '#platform';
 import { HttpProblem, invalidRequestError } from '../errors/problem.ts';
 import type { ClientQuota } from '../server/client-quota.ts';
 import type { BodyMemory } from './body-memory.ts';
-import { type JsonLimits, measureJson } from './json-size.ts';
+import { type JsonLimits, type JsonSize, measureJson } from './json-size.ts';
 
 /** Maximum nesting depth of a body that is parsed as a whole. */
 export const maxDepth = 32;
@@ -64,24 +64,14 @@ export class RequestBody {
   async jsonText(limits: JsonLimits, bytesPerElement = 0): Promise<JsonText> {
     const bytes = await this.bytes();
     if (bytes.length === 0) throw invalidRequestError('The body is empty. It must be JSON.');
-    const { text, parsedBytes, elementCount } = await this.#runInOrder(() => {
-      if (!isUtf8(bytes)) throw invalidRequestError('The body is not UTF-8.');
-      const text = bytes.toString('utf8');
-      return { text, ...measureJson(text, limits) };
-    });
+    const { text, parsedBytes, elementCount } = await this.#runInOrder(decodeJson(bytes, limits));
     this.#releases.push(await this.#options.memory.reserveParsed(parsedBytes + elementCount * bytesPerElement));
     return { text, elementCount };
   }
 
   /** @throws HttpProblem 400 */
   parse({ text }: JsonText): Promise<unknown> {
-    return this.#runInOrder(() => {
-      try {
-        return JSON.parse(text);
-      } catch (error) {
-        throw invalidRequestError(`The body is not JSON: ${(error as Error).message}.`);
-      }
-    });
+    return this.#runInOrder(parseJson(text));
   }
 
   /** Releases the memory of the parsed body. */
@@ -89,12 +79,9 @@ export class RequestBody {
     for (const release of this.#releases.splice(0)) release();
   }
 
-  #runInOrder<Result>(work: () => Result): Promise<Result> {
+  #runInOrder<Result>(steps: Steps<Result>): Promise<Result> {
     const { parsing, clock, quota } = this.#options;
-    return parsing.run(async () => {
-      await clock.scheduler.pause();
-      return quota.measure(work);
-    });
+    return parsing.run(async () => clock.scheduler.run(quota.measureSteps(steps)));
   }
 
   #read(hint: string): Promise<Buffer> {
@@ -120,5 +107,19 @@ export class RequestBody {
       if (size > maxBytes || stream.closed) end();
       else stream.on('data', receive).on('end', end).on('close', end);
     });
+  }
+}
+
+function* decodeJson(bytes: Buffer, limits: JsonLimits): Steps<JsonSize & { text: string }> {
+  if (!isUtf8(bytes)) throw invalidRequestError('The body is not UTF-8.');
+  const text = bytes.toString('utf8');
+  return { text, ...(yield* measureJson(text, limits)) };
+}
+
+function* parseJson(text: string): Steps<unknown> {
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw invalidRequestError(`The body is not JSON: ${(error as Error).message}.`);
   }
 }

@@ -1,4 +1,4 @@
-import { type Clock, sleep } from '#platform';
+import { type Clock, type Steps, sleep } from '#platform';
 import type { ClientQuotas, QuotaClient } from '../backend.ts';
 import { HttpProblem } from '../errors/problem.ts';
 
@@ -71,6 +71,15 @@ export class ClientQuota {
       return work();
     } finally {
       this.countBusyTime(this.#clock.monotonic() - startedAt);
+    }
+  }
+
+  /** Passes on steps, and counts their time without the pauses. */
+  *measureSteps<Result>(steps: Steps<Result>): Steps<Result> {
+    for (;;) {
+      const { done, value } = this.measure(() => steps.next());
+      if (done) return value;
+      yield;
     }
   }
 

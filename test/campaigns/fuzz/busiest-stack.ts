@@ -1,6 +1,6 @@
 import type { Profiler } from 'node:inspector';
 
-const maxFunctions = 30;
+const maxFunctions = 20;
 
 /** Returns the functions with the most samples in the last milliseconds of a profile. Their shares include the functions that they call. */
 export function findBusiestStack({ nodes, samples = [], timeDeltas = [] }: Profiler.Profile, ms: number): string[] {

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '#platform';
+import { buildConsole } from '../../../packaging/build-console.ts';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { freePorts } from '../../support/ports.ts';
@@ -94,6 +95,8 @@ export class FuzzCluster {
   }
 
   static async start(options: FuzzClusterOptions): Promise<FuzzCluster> {
+    // Otherwise, the brokers would run the bundler within their memory limit. They do so only when they run from the sources.
+    await buildConsole();
     const loginPorts = await freePorts(brokerCount);
     const cgroups = new Map(loginPorts.map((port, index) => [index + 1, MemoryCgroup.create(`fuzz-${process.pid}-${port}`)]));
     const cluster: BrokerProcesses = await BrokerProcesses.prepare(brokerCount, {
