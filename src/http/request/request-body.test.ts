@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { MemoryBudget } from '#transport';
 import { HttpProblem } from '../errors/problem.ts';
 import { bodyMemoryOf, bodyOf } from '../server/testing.ts';
+import { measureJson } from './json-size.ts';
 
 const nested = (depth: number) => `${'{"a":'.repeat(depth)}1${'}'.repeat(depth)}`;
 const arrayOf = (element: string, count: number) => `[${Array(count).fill(element)}]`;
@@ -43,6 +44,13 @@ test.each([
   { what: '1 MB of objects', body: arrayOf('{}', 300_000), status: 413, message: 'too many values' },
 ])('a JSON body with $what is rejected with status $status', async ({ body, status, message }) => {
   await expect(bodyOf(body).json()).rejects.toMatchObject({ status, message: expect.stringContaining(message) });
+});
+
+test.each([
+  { what: 'white space', text: '\n'.repeat(4_000_000) },
+  { what: 'one string', text: JSON.stringify('\\'.repeat(2_000_000)) },
+])('measuring 4 MB of $what takes many steps', ({ text }) => {
+  expect([...measureJson(text, {})].length).toBeGreaterThan(100);
 });
 
 test('in an array that is parsed in parts, the limit of values applies to each element', async () => {

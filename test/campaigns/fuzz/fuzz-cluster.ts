@@ -13,6 +13,7 @@ import { type FuzzRequest, nameOf } from './request.ts';
 import { isHeavy, RequestHistory } from './request-history.ts';
 import { resetCluster } from './reset-cluster.ts';
 import { tourRoutes } from './route-tour.ts';
+import { startSchemaRegistry } from './schema-registry.ts';
 import { type Outcome, RequestSender } from './send-request.ts';
 import { listenerEnvironment } from './users.ts';
 
@@ -97,10 +98,11 @@ export class FuzzCluster {
   static async start(options: FuzzClusterOptions): Promise<FuzzCluster> {
     // Otherwise, the brokers would run the bundler within their memory limit. They do so only when they run from the sources.
     await buildConsole();
+    const allSettings = { ...settings, 'schema.registry.url': await startSchemaRegistry() };
     const loginPorts = await freePorts(brokerCount);
     const cgroups = new Map(loginPorts.map((port, index) => [index + 1, MemoryCgroup.create(`fuzz-${process.pid}-${port}`)]));
     const cluster: BrokerProcesses = await BrokerProcesses.prepare(brokerCount, {
-      args: Object.entries(settings).map(([name, value]) => `--config=${name}=${value}`),
+      args: Object.entries(allSettings).map(([name, value]) => `--config=${name}=${value}`),
       logsToFiles: true,
       launch: (id) => ({
         nodeArgs: ['--import', monitor],
