@@ -34,7 +34,10 @@ export interface JsonSize {
  * Checks that a JSON text from a client is safe to parse, and estimates its memory. The text need not be valid JSON.
  * @throws HttpProblem 400 if it is nested too deep or has a very long key; 413 if it has too many values
  */
-export function* measureJson(text: string, { maxDepth = Number.POSITIVE_INFINITY, maxElements, isParsedInParts }: JsonLimits): Steps<JsonSize> {
+export function* measureJson(
+  text: string,
+  { maxDepth = Number.POSITIVE_INFINITY, maxElements, isParsedInParts }: JsonLimits,
+): Steps<JsonSize> {
   let [parsedBytes, elementCount, depth, stringLength] = [0, 1, 0, 0];
   let byteLimit = maxParsedBytes;
   let isArray = false;

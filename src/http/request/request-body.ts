@@ -117,6 +117,8 @@ function* decodeJson(bytes: Buffer, limits: JsonLimits): Steps<JsonSize & { text
 }
 
 function* parseJson(text: string): Steps<unknown> {
+  // JSON.parse cannot pause, so it starts only while the tick has time left.
+  yield;
   try {
     return JSON.parse(text);
   } catch (error) {

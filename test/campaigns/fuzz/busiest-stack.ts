@@ -1,4 +1,5 @@
 import type { Profiler } from 'node:inspector';
+import { basename } from 'node:path';
 
 const maxFunctions = 20;
 
@@ -12,7 +13,7 @@ export function findBusiestStack({ nodes, samples = [], timeDeltas = [] }: Profi
     const frames = new Set<string>();
     for (let node = byId.get(samples[index]!); node !== undefined && parents.has(node.id); node = parents.get(node.id)) {
       const { functionName, url, lineNumber } = node.callFrame;
-      if (!url.startsWith('node:')) frames.add(`${functionName} ${url.replace(/^.*\/(?=src\/|node_modules\/)/, '')}:${lineNumber + 1}`);
+      if (!url.startsWith('node:')) frames.add(`${functionName} ${basename(url)}:${lineNumber + 1}`);
     }
     for (const frame of frames) hits.set(frame, (hits.get(frame) ?? 0) + 1);
     total++;

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '#platform';
-import { buildConsole } from '../../../packaging/build-console.ts';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { freePorts } from '../../support/ports.ts';
 import { BackgroundLoad } from './background-load.ts';
+import type { BrokerProgram } from './broker-program.ts';
 import { BrokerWatch } from './broker-watch.ts';
 import type { LongTick } from './event-loop-monitor.ts';
 import { KnownValues } from './known-values.ts';
@@ -30,6 +30,7 @@ export interface Failure {
 }
 
 export interface FuzzClusterOptions {
+  readonly program: BrokerProgram;
   readonly seed: number;
   /** True to find the busiest functions of long ticks. The profiler needs memory. */
   readonly isProfiled: boolean;
@@ -62,7 +63,6 @@ const loadPartitions = 3;
 /** Timeout for the cluster to recover after requests. They may cause elections, for example by moving partitions. */
 const recoveryTimeoutMs = 40_000;
 const probeTimeoutMs = 10_000;
-const monitor = new URL('./event-loop-monitor.ts', import.meta.url).href;
 
 /** A cluster of three brokers with a background load, which receives hostile requests. */
 export class FuzzCluster {
@@ -96,16 +96,15 @@ export class FuzzCluster {
   }
 
   static async start(options: FuzzClusterOptions): Promise<FuzzCluster> {
-    // Otherwise, the brokers would run the bundler within their memory limit. They do so only when they run from the sources.
-    await buildConsole();
     const allSettings = { ...settings, 'schema.registry.url': await startSchemaRegistry() };
     const loginPorts = await freePorts(brokerCount);
     const cgroups = new Map(loginPorts.map((port, index) => [index + 1, MemoryCgroup.create(`fuzz-${process.pid}-${port}`)]));
     const cluster: BrokerProcesses = await BrokerProcesses.prepare(brokerCount, {
       args: Object.entries(allSettings).map(([name, value]) => `--config=${name}=${value}`),
+      program: options.program.mainFile,
       logsToFiles: true,
       launch: (id) => ({
-        nodeArgs: ['--import', monitor],
+        nodeArgs: ['--import', options.program.monitor],
         env: { ...listenerEnvironment(cluster.port(id), loginPorts[id - 1]!), FUZZ_PROFILE: String(options.isProfiled) },
         wrapper: cgroups.get(id)?.wrapper ?? [],
       }),
@@ -210,7 +209,7 @@ export class FuzzCluster {
   }
 
   /**
-   * Sends a valid request for each route to each broker. The brokers then load their code, and Node strips its types.
+   * Sends a valid request for each route to each broker. The brokers then load their code, and compile their validators.
    * Ignores errors and long ticks until then.
    */
   async #warmUp(): Promise<void> {

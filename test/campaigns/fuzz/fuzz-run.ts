@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import type { BrokerProgram } from './broker-program.ts';
 import { saveFailure, signatureOf } from './failures.ts';
 import { type Failure, FuzzCluster, maxTickMs } from './fuzz-cluster.ts';
 import { generateRequests } from './generate-request.ts';
@@ -14,6 +15,7 @@ const maxDescriptionLength = 600;
 const routeNames = httpRoutes.map(nameOfRoute);
 
 export interface FuzzOptions {
+  readonly program: BrokerProgram;
   readonly seed: number;
   /** Number of the first request. */
   readonly from: number;
@@ -185,7 +187,8 @@ export class FuzzRun {
         return `${String(total).padStart(6)} ${name.padEnd(42)} ${commonest.join(', ')}`;
       });
     const neverSucceeded = Object.entries(this.#succeeded).map(
-      ([user, routes]) => `Routes that never returned 2xx to ${user}: ${routeNames.filter((name) => !routes.has(name)).join(', ') || 'none'}`,
+      ([user, routes]) =>
+        `Routes that never returned 2xx to ${user}: ${routeNames.filter((name) => !routes.has(name)).join(', ') || 'none'}`,
     );
     const { cpuMs, culprit } = this.#worstTick;
     return [

@@ -132,7 +132,12 @@ function pickNames(random: SeededRandom): Names {
 }
 
 /** @param optionalChance probability of each optional value */
-function realisticRequest(random: SeededRandom, route: HttpRoute, names: Names, optionalChance = 0.4): { request: HttpContent; sites: Site[] } {
+function realisticRequest(
+  random: SeededRandom,
+  route: HttpRoute,
+  names: Names,
+  optionalChance = 0.4,
+): { request: HttpContent; sites: Site[] } {
   const { method, path, bodies, accepts = [] } = route;
   const generator = new ValueGenerator(random, names, optionalChance);
   const required = [...path.matchAll(/\{(\w+)\}/g)].map(([, name]) => name!);

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { buildBrokerProgram } from './broker-program.ts';
 import { loadFailure } from './failures.ts';
 import { FuzzCluster } from './fuzz-cluster.ts';
 import { FuzzRun } from './fuzz-run.ts';
@@ -47,6 +48,7 @@ async function fuzz(): Promise<number> {
   const directory = mkdtempSync(join(tmpdir(), 'fuzz-'));
   const only = values.only === undefined ? undefined : new RegExp(values.only);
   const run = new FuzzRun({
+    program: await buildBrokerProgram(),
     seed,
     from,
     only,
@@ -72,6 +74,7 @@ async function replay(path: string): Promise<number> {
   const saved = loadFailure(path);
   console.log(`${saved.requests.length} requests that caused: ${saved.what}`);
   const cluster = await FuzzCluster.start({
+    program: await buildBrokerProgram(),
     seed: saved.seed,
     isProfiled: values.profile,
     count: (request, { name }) => console.log(`${name}: ${describeRequest(request).slice(0, 300)}`),
