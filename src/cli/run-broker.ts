@@ -12,6 +12,7 @@ import {
   type Platform,
   pinoLogger,
   releaseIdleMemory,
+  returnLargeBuffers,
   stderrAuditOutput,
 } from '#platform';
 import { KafkaError } from '#protocol';
@@ -54,6 +55,7 @@ export async function runBroker(settings: BrokerSettings, { asJson = false, cert
   // The broker's timers do not keep the process alive. Without this call, Node could exit in the middle of a shutdown.
   const releaseProcess = keepProcessAlive();
   releaseIdleMemory();
+  returnLargeBuffers();
   const unhandled = Promise.withResolvers<never>();
   const onRejection = createRejectionListener(logger, unhandled.reject);
   process.on('unhandledRejection', onRejection);

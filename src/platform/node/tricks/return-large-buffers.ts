@@ -1,0 +1,24 @@
+import { getHeapStatistics } from 'node:v8';
+import { requireKoffi } from './libc.ts';
+
+/** Parameters of glibc's `mallopt`. */
+const [trimThreshold, mmapThreshold] = [-1, -3];
+/** Requests and batches of the default size stay below this. Mapping new pages for each of them would cost CPU time. */
+const largeBufferBytes = 2 * 1024 * 1024;
+/** A process with this much memory keeps the default, which is faster. */
+const largeHeapBytes = 2 ** 30;
+
+/**
+ * Makes glibc return the memory of large buffers to the operating system when they are freed. By default, it keeps freed buffers of up to
+ * 32 MB for each thread. After a few large requests, these can take 200 MB. Does nothing with other C libraries, or without koffi.
+ */
+export function returnLargeBuffers(): void {
+  if (getHeapStatistics().heap_size_limit >= largeHeapBytes) return;
+  try {
+    const mallopt = requireKoffi()?.load(null).func('mallopt', 'int', ['int', 'int']);
+    mallopt?.(mmapThreshold, largeBufferBytes);
+    mallopt?.(trimThreshold, 4 * largeBufferBytes);
+  } catch {
+    // The optional package is not installed, or the C library has no mallopt.
+  }
+}
