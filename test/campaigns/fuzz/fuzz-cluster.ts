@@ -8,8 +8,8 @@ import type { BrokerProgram } from './broker-program.ts';
 import { BrokerWatch } from './broker-watch.ts';
 import type { LongTick } from './event-loop-monitor.ts';
 import { KnownValues } from './known-values.ts';
-import { limitBytes, MemoryCgroup } from './memory-limit.ts';
-import { type FuzzRequest, nameOf } from './request.ts';
+import { limitBytes, limitMegabytes, MemoryCgroup } from './memory-limit.ts';
+import { describeRequest, type FuzzRequest, nameOf } from './request.ts';
 import { isHeavy, RequestHistory } from './request-history.ts';
 import { resetCluster } from './reset-cluster.ts';
 import { tourRoutes } from './route-tour.ts';
@@ -34,6 +34,8 @@ export interface FuzzClusterOptions {
   readonly seed: number;
   /** True to find the busiest functions of long ticks. The profiler needs memory. */
   readonly isProfiled: boolean;
+  /** Gets the long ticks below the limit if `isProfiled`, and the requests that have raised the peak memory. */
+  print(line: string): void;
   /** Called with the outcome of each request. */
   count?(request: FuzzRequest, outcome: Outcome): void;
 }
@@ -233,22 +235,32 @@ export class FuzzCluster {
 
   #check(): Failure[] {
     if (this.#isBroken) return [];
+    const megabytesBefore = this.highestMegabytes;
     const found = this.#watch
       .check()
       .flatMap(({ broker, problems, longTicks }) => [
         ...longTicks.flatMap((tick) => this.#checkTick(broker, tick)),
         ...problems.map((problem) => ({ ...problem, ...this.#history.findSuspects(Date.now() - 100, Date.now()) })),
       ]);
+    if (this.highestMegabytes > Math.max(megabytesBefore, 0.8 * limitMegabytes))
+      this.#printWarning(`Peak of ${Math.round(this.highestMegabytes)} MiB`, this.#history.findSuspects(Date.now(), Date.now()).culprit);
     this.#isBroken ||= found.some(({ isFatal }) => isFatal);
     // The fuzzer need not wait for the responses of a broken cluster.
     if (this.#isBroken) for (const id of this.#cluster.ids) void this.#cluster.kill(id);
     return found;
   }
 
+  #printWarning(what: string, culprit: FuzzRequest | undefined, stack: readonly string[] = []): void {
+    this.#options.print([`${what}: ${culprit ? describeRequest(culprit).slice(0, 400) : 'background work'}`, ...stack].join('\n    '));
+  }
+
   #checkTick(broker: number, { cpuMs, startedAt, endedAt, stack }: LongTick): Failure[] {
     const { suspects, culprit } = this.#history.findSuspects(startedAt, endedAt);
     if (cpuMs > this.worstTick.cpuMs) this.worstTick = { cpuMs, culprit };
-    if (cpuMs <= maxTickMs) return [];
+    if (cpuMs <= maxTickMs) {
+      if (stack !== undefined) this.#printWarning(`Tick of ${cpuMs} ms`, culprit, stack);
+      return [];
+    }
     const what = `${culprit === undefined ? 'background work' : nameOf(culprit)} blocked the event loop of broker ${broker} for ${cpuMs} ms`;
     return [{ what, isFatal: cpuMs >= fatalTickMs, suspects, culprit, stack }];
   }

@@ -77,6 +77,7 @@ async function replay(path: string): Promise<number> {
     program: await buildBrokerProgram(),
     seed: saved.seed,
     isProfiled: values.profile,
+    print: (line) => console.log(line),
     count: (request, { name }) => console.log(`${name}: ${describeRequest(request).slice(0, 300)}`),
   });
   onInterrupt(() => cluster.abort());
