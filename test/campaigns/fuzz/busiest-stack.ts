@@ -1,7 +1,7 @@
 import type { Profiler } from 'node:inspector';
 import { basename } from 'node:path';
 
-const maxFunctions = 20;
+const maxFunctions = 14;
 
 /** Returns the functions with the most samples in the last milliseconds of a profile. Their shares include the functions that they call. */
 export function findBusiestStack({ nodes, samples = [], timeDeltas = [] }: Profiler.Profile, ms: number): string[] {
@@ -18,6 +18,8 @@ export function findBusiestStack({ nodes, samples = [], timeDeltas = [] }: Profi
     for (const frame of frames) hits.set(frame, (hits.get(frame) ?? 0) + 1);
     total++;
   }
-  const busiest = [...hits].sort((a, b) => b[1] - a[1]).slice(0, maxFunctions);
+  const sorted = [...hits].sort((a, b) => b[1] - a[1]);
+  // A chain of callers has the same share. Keep its two innermost functions.
+  const busiest = sorted.filter(([, count], index) => count !== sorted[index - 2]?.[1]).slice(0, maxFunctions);
   return busiest.map(([frame, count]) => `${Math.round((100 * count) / total)}% ${frame}`);
 }
