@@ -4,6 +4,7 @@ import {
   batchesIn,
   committedBatches,
   isTooLargeError,
+  KafkaError,
   type LogRecord,
   type MemoryLease,
   type RecordBatch,
@@ -123,7 +124,11 @@ class Decoding {
         break;
       }
       if (offset < this.#offset || !this.#wantsAny(offset, offset)) continue;
-      records.push(yield* reader.decode());
+      const record = yield* reader.decode();
+      // The limit of decompression does not apply to uncompressed batches.
+      if ((record.key?.length ?? 0) + (record.value?.length ?? 0) > (this.#maxBatchBytes ?? Number.POSITIVE_INFINITY))
+        throw new KafkaError('MESSAGE_TOO_LARGE', `a record has more than ${this.#maxBatchBytes} bytes`);
+      records.push(record);
       this.#count++;
       this.#bytes += reader.decodedBytes - decodedBytes;
       this.#memory.add(reader.decodedBytes - decodedBytes);

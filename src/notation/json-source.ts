@@ -1,84 +1,86 @@
 /**
  * Finds the source text of values in a JSON text. `JSON.parse` does not preserve this text: it rounds large numbers, and changes the order
  * of some keys. The functions do not validate the text, so also call `JSON.parse`.
+ *
+ * Regular expressions do the scanning. A loop over the characters of 4 MB takes up to 0.5 s while V8 has not optimized it.
  */
 
 const quote = 0x22;
-const comma = 0x2c;
-const colon = 0x3a;
-const backslash = 0x5c;
 const openBracket = 0x5b;
-const closeBracket = 0x5d;
 const openBrace = 0x7b;
-const closeBrace = 0x7d;
+
+const space = /[ \n\r\t]*/y;
+const literal = /[^ \n\r\t,\]}]*/y;
+const untilQuoteOrBracket = /[^"{}[\]]*/y;
+/** The number of escapes is limited, because each one needs stack space. */
+const partOfString = /[^"\\]*(?:\\.?[^"\\]*){0,1000}/sy;
+
+/** Returns the position after the match of a sticky pattern, or `at` if there is none. */
+export function skipMatch(pattern: RegExp, text: string, at: number): number {
+  pattern.lastIndex = at;
+  return pattern.test(text) ? pattern.lastIndex : at;
+}
 
 /** Returns the position of the next character that is not white space. */
 export function skipSpace(text: string, at: number): number {
-  for (;;) {
-    const char = text.charCodeAt(at);
-    if (char !== 0x20 && char !== 0x0a && char !== 0x0d && char !== 0x09) return at;
-    at++;
-  }
+  return text.charCodeAt(at) > 0x20 ? at : skipMatch(space, text, at);
 }
 
 /** Returns the position after the value that starts at `at`. */
 function endOfValue(text: string, at: number): number {
   const first = text.charCodeAt(at);
   if (first === quote) return endOfString(text, at);
-  if (first !== openBrace && first !== openBracket) return endOfLiteral(text, at);
+  if (first !== openBrace && first !== openBracket) return skipMatch(literal, text, at);
   let depth = 0;
-  for (; at < text.length; at++) {
+  for (; at < text.length; at = skipMatch(untilQuoteOrBracket, text, at + 1)) {
     const char = text.charCodeAt(at);
     if (char === quote) at = endOfString(text, at) - 1;
     else if (char === openBrace || char === openBracket) depth++;
-    else if ((char === closeBrace || char === closeBracket) && --depth === 0) return at + 1;
+    else if (--depth === 0) return at + 1;
   }
   return text.length;
 }
 
 /** Returns the position after the string that starts at `at`. */
 export function endOfString(text: string, at: number): number {
-  for (at++; at < text.length; at++) {
-    const char = text.charCodeAt(at);
-    if (char === backslash) at++;
-    else if (char === quote) return at + 1;
+  for (at++; at < text.length; ) {
+    at = skipMatch(partOfString, text, at);
+    if (text.charCodeAt(at) === quote) return at + 1;
   }
   return text.length;
 }
 
-/** Returns the position after a number, `true`, `false` or `null`. */
-function endOfLiteral(text: string, at: number): number {
-  while (at < text.length && !' \n\r\t,]}'.includes(text[at]!)) at++;
-  return at;
+/** Returns a function that checks whether a text has at least `count` of some characters. @param count a multiple of 1,024 */
+function createCounter(characters: string, count: number): (text: string) => boolean {
+  const group = new RegExp(`(?:[^${characters}]*[${characters}]){1024}`, 'y');
+  return (text) => {
+    group.lastIndex = 0;
+    for (let found = 0; found < count; found += 1024) if (!group.test(text)) return false;
+    return true;
+  };
 }
 
 /** `JSON.parse` needs 0.1 s and 35 MB for this many values. Texts of up to 1 MiB are always parsed. */
 const maxParsedValues = 2 ** 19;
-/** A new key of an object takes as long to parse as this many values. */
-const valuesPerKey = 3;
+const hasManySeparators = createCounter(',{[', maxParsedValues);
+/** A new key of an object takes four times as long to parse as another value. */
+const hasManyKeys = createCounter(':', maxParsedValues / 4);
 
-/** Whether a text has too many values for `JSON.parse`, which cannot pause. A compressed record of 2 KB can have millions. */
+/**
+ * Whether a text has too many values for `JSON.parse`, which cannot pause. A compressed record of 2 KB can have millions. Punctuation in
+ * strings counts, too.
+ */
 export function hasTooManyValues(text: string): boolean {
-  if (text.length <= 2 * maxParsedValues) return false;
-  let count = 0;
-  for (let at = 0; at < text.length && count <= maxParsedValues; at++) {
-    const char = text.charCodeAt(at);
-    if (char === quote) at = endOfString(text, at) - 1;
-    else if (char === comma || char === openBrace || char === openBracket) count++;
-    else if (char === colon) count += valuesPerKey;
-  }
-  return count > maxParsedValues;
+  return text.length > 2 * maxParsedValues && (hasManySeparators(text) || hasManyKeys(text));
 }
 
 /** A record of 1 MiB cannot have more control characters. */
 const maxEscapes = 2 ** 20;
+const hasManyControlCharacters = createCounter('\\0-\\x1f', maxEscapes);
 
 /** Whether a text has too many control characters for a JSON string, in which most of them need six bytes. */
 export function hasTooManyEscapes(text: string): boolean {
-  if (text.length <= maxEscapes) return false;
-  let count = 0;
-  for (let at = 0; at < text.length && count <= maxEscapes; at++) if (text.charCodeAt(at) < 0x20) count++;
-  return count > maxEscapes;
+  return text.length > maxEscapes && hasManyControlCharacters(text);
 }
 
 /** Whether objects and arrays in a valid JSON text are nested more than `maxDepth` levels deep. */
@@ -86,12 +88,12 @@ export function isNestedDeeper(text: string, maxDepth: number): boolean {
   // Most texts have so few brackets that they cannot be nested that deep.
   if (text.length <= maxDepth * 2 || countUpTo(text, '{', maxDepth) + countUpTo(text, '[', maxDepth) <= maxDepth) return false;
   let depth = 0;
-  for (let at = 0; at < text.length; at++) {
+  for (let at = skipMatch(untilQuoteOrBracket, text, 0); at < text.length; at = skipMatch(untilQuoteOrBracket, text, at + 1)) {
     const char = text.charCodeAt(at);
     if (char === quote) at = endOfString(text, at) - 1;
     else if (char === openBrace || char === openBracket) {
       if (++depth > maxDepth) return true;
-    } else if (char === closeBrace || char === closeBracket) depth--;
+    } else depth--;
   }
   return false;
 }

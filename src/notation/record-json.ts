@@ -82,17 +82,14 @@ export class RecordJson<Bytes extends Uint8Array> {
   valueAsJson(value: Bytes | null, format: ValueFormat): string {
     if (value === null) return 'null';
     if (format === 'base64') return this.#base64AsJson(value);
-    return (format === 'json' ? this.#embedJson(value) : undefined) ?? this.bytesAsJson(value);
+    const text = this.#codec.decodeText(value);
+    if (text === undefined || hasTooManyEscapes(text)) return this.#base64AsJson(value);
+    return (format === 'json' ? this.#embedJson(value, text) : undefined) ?? JSON.stringify(text);
   }
 
-  /** Returns the JSON text of an object or array, on one line. Returns undefined for all other bytes. */
-  #embedJson(value: Bytes): string | undefined {
-    // Check the first byte before the value is converted to text, because the conversion is slower.
-    const first = value[0];
-    if (first === undefined || (first !== 0x7b && first !== 0x5b && first > 0x20)) return undefined;
-    const text = this.#codec.decodeText(value);
-    if (text === undefined || !'{['.includes(text[skipSpace(text, 0)] ?? ' ') || hasTooManyValues(text)) return undefined;
-    if (hasTooManyEscapes(text)) return this.#base64AsJson(value);
+  /** Returns the JSON text of an object or array, on one line. Returns undefined for all other text. */
+  #embedJson(value: Bytes, text: string): string | undefined {
+    if (!'{['.includes(text[skipSpace(text, 0)] ?? ' ') || hasTooManyValues(text)) return undefined;
     try {
       // `{"base64":...}` would be decoded when the record is written again.
       if (isBase64Form(JSON.parse(text))) return this.#base64AsJson(value);
@@ -103,9 +100,7 @@ export class RecordJson<Bytes extends Uint8Array> {
   }
 
   bytesAsJson(bytes: Bytes | null): string {
-    if (bytes === null) return 'null';
-    const text = this.#codec.decodeText(bytes);
-    return text === undefined || hasTooManyEscapes(text) ? this.#base64AsJson(bytes) : JSON.stringify(text);
+    return this.valueAsJson(bytes, 'text');
   }
 
   #base64AsJson(bytes: Bytes): string {

@@ -92,7 +92,8 @@ export function limitBodyMemory(application: FastifyInstance, { memory, clock, l
     } else {
       memory.add(bytes);
       onResponseEnd(reply.raw, () => memory.release(bytes));
-      done();
+      // Encoding a large response takes about as long as building it.
+      if (clock.scheduler.admit(() => done())) done();
     }
   });
 }

@@ -1,3 +1,4 @@
+import { endOfString, skipMatch } from '#notation';
 import type { Steps } from '#platform';
 import { HttpProblem, invalidRequestError } from '../errors/problem.ts';
 
@@ -5,14 +6,11 @@ import { HttpProblem, invalidRequestError } from '../errors/problem.ts';
 const maxKeyLength = 16_383;
 /** Maximum memory of what one call of JSON.parse creates, without the text of strings. This also limits the time of the call. */
 const maxParsedBytes = 12 * 1024 * 1024;
-/** A step for each character would take longer than the work. */
-const sliceLength = 16_384;
-
 /** Approximate memory of a parsed object or array, of a key, and of an entry in an object or array. */
 const [containerBytes, keyBytes, entryBytes] = [64, 96, 24];
 
-const [quote, backslash, comma, colon] = [0x22, 0x5c, 0x2c, 0x3a];
-const [openBracket, closeBracket, openBrace, closeBrace] = [0x5b, 0x5d, 0x7b, 0x7d];
+const [quote, comma, colon, openBracket, openBrace] = [0x22, 0x2c, 0x3a, 0x5b, 0x7b];
+const untilPunctuation = /[^",:{}[\]]*/y;
 
 export interface JsonLimits {
   /** Maximum nesting depth. */
@@ -41,18 +39,16 @@ export function* measureJson(
   let [parsedBytes, elementCount, depth, stringLength] = [0, 1, 0, 0];
   let byteLimit = maxParsedBytes;
   let isArray = false;
-  let isInString = false;
-  let isEscaped = false;
-  for (let at = 0; at < text.length; at++) {
-    if (at % sliceLength === sliceLength - 1) yield;
+  let previous = 0;
+  for (let at = skipMatch(untilPunctuation, text, 0); at < text.length; at = skipMatch(untilPunctuation, text, at + 1)) {
     const char = text.charCodeAt(at);
-    if (isInString) {
-      isInString = isEscaped || char !== quote;
-      isEscaped = !isEscaped && char === backslash;
-      if (isInString) stringLength++;
-    } else if (char === quote) {
-      isInString = true;
-      stringLength = 0;
+    // Millions of these characters would take long to scan, because they count as no memory.
+    if (depth < 0 || (char === quote && previous === quote)) throw invalidRequestError(`The text is not JSON: see position ${at}.`);
+    previous = char;
+    if (char === quote) {
+      const start = at + 1;
+      at = endOfString(text, at) - 1;
+      stringLength = at - start;
     } else if (char === colon) {
       if (stringLength > maxKeyLength) throw invalidRequestError(`A key in the JSON is longer than ${maxKeyLength} characters.`);
       parsedBytes += keyBytes;
@@ -61,12 +57,13 @@ export function* measureJson(
       if (depth === 1 && isArray) {
         if (++elementCount > (maxElements ?? elementCount)) throw tooLargeError(`The array has more than ${maxElements} elements.`);
         if (isParsedInParts) byteLimit = parsedBytes + maxParsedBytes;
+        yield;
       }
     } else if (char === openBrace || char === openBracket) {
       if (depth === 0) isArray = char === openBracket;
       if (++depth > maxDepth) throw invalidRequestError(`The body is nested more than ${maxDepth} levels deep.`);
       parsedBytes += containerBytes;
-    } else if (char === closeBrace || char === closeBracket) depth--;
+    } else depth--;
     if (parsedBytes > byteLimit) throw tooLargeError('The JSON has too many values.');
   }
   return { parsedBytes, elementCount };

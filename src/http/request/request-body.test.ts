@@ -1,5 +1,6 @@
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { finishSteps } from '#platform';
 import { MemoryBudget } from '#transport';
 import { HttpProblem } from '../errors/problem.ts';
 import { bodyMemoryOf, bodyOf } from '../server/testing.ts';
@@ -46,11 +47,23 @@ test.each([
   await expect(bodyOf(body).json()).rejects.toMatchObject({ status, message: expect.stringContaining(message) });
 });
 
-test.each([
-  { what: 'white space', text: '\n'.repeat(4_000_000) },
-  { what: 'one string', text: JSON.stringify('\\'.repeat(2_000_000)) },
-])('measuring 4 MB of $what takes many steps', ({ text }) => {
-  expect([...measureJson(text, {})].length).toBeGreaterThan(100);
+test('measuring an array takes a step for each element', () => {
+  expect([...measureJson(arrayOf('{"a":[1,2]}', 1_000), {})]).toHaveLength(999);
+});
+
+test.each(['\n', '1', '"\\'])('measuring 4 MB of %j does not look at each character', (filling) => {
+  const text = `[${filling.repeat(4_000_000 / filling.length)}`;
+  const charCodeAt = vi.spyOn(String.prototype, 'charCodeAt');
+
+  finishSteps(measureJson(text, {}));
+  const callCount = charCodeAt.mock.calls.length;
+  charCodeAt.mockRestore();
+
+  expect(callCount).toBeLessThan(10_000);
+});
+
+test.each(['[]]]]', '["" ""]'])('measuring stops at the misplaced characters of %s', (text) => {
+  expect(() => finishSteps(measureJson(text, {}))).toThrow('not JSON');
 });
 
 test('in an array that is parsed in parts, the limit of values applies to each element', async () => {

@@ -12,7 +12,7 @@ const tinyRecordBytes = 12;
 /** Bytes before and after the blocks of a codec's output. The other codecs allow several frames in a row. */
 const framing: Partial<Record<Codec, readonly [number, number]>> = { snappy: [16, 0], lz4: [7, 4] };
 /** The text that fills a record. Two zero bytes are a header with an empty name and an empty value. */
-const fillings = { value: 'v', key: 'k', 'JSON list': '{},', 'deep JSON': '[', headers: '\0\0' };
+const fillings = { value: 'v', key: 'k', 'JSON list': '{},', 'deep JSON': '[', 'line breaks': '\n', quotes: '"', headers: '\0\0' };
 
 const tinyBatches = new Map<string, Buffer>();
 

@@ -136,7 +136,7 @@ export class FuzzRun {
     const outcomes = this.#outcomes.get(row) ?? new Map<string, number>();
     this.#outcomes.set(row, outcomes);
     outcomes.set(name, (outcomes.get(name) ?? 0) + 1);
-    if (name.startsWith('2') && (request.user === 'admin' || request.user === 'limited')) this.#succeeded[request.user].add(row);
+    if (/^[23]/.test(name) && (request.user === 'admin' || request.user === 'limited')) this.#succeeded[request.user].add(row);
   }
 
   #report(failure: Failure, sent: readonly FuzzRequest[]): void {
@@ -188,7 +188,7 @@ export class FuzzRun {
       });
     const neverSucceeded = Object.entries(this.#succeeded).map(
       ([user, routes]) =>
-        `Routes that never returned 2xx to ${user}: ${routeNames.filter((name) => !routes.has(name)).join(', ') || 'none'}`,
+        `Routes that never returned 2xx or 3xx to ${user}: ${routeNames.filter((name) => !routes.has(name)).join(', ') || 'none'}`,
     );
     const { cpuMs, culprit } = this.#worstTick;
     return [

@@ -49,7 +49,7 @@ export interface BombValue {
   readonly maxBytes: number;
 }
 
-export const bombShapes = ['value', 'key', 'JSON list', 'deep JSON', 'headers', 'tiny records'] as const;
+export const bombShapes = ['value', 'key', 'JSON list', 'deep JSON', 'line breaks', 'quotes', 'headers', 'tiny records'] as const;
 export type BombShape = (typeof bombShapes)[number];
 
 /** The sender of a request. See `users.ts` for their rights. A stranger does not log in. */

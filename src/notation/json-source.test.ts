@@ -1,0 +1,25 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { endOfString, hasTooManyEscapes, hasTooManyValues, splitArray } from './json-source.ts';
+
+test('splitArray finds each element of an array, with any white space', () => {
+  fc.assert(
+    fc.property(fc.array(fc.jsonValue(), { minLength: 1 }), fc.constantFrom('', ' ', '\r\n\t'), (elements, space) => {
+      const text = JSON.stringify(elements, null, space);
+
+      expect(Array.from(splitArray(text, 0), (element) => JSON.parse(element))).toEqual(JSON.parse(text));
+    }),
+  );
+});
+
+test('endOfString skips millions of escapes, and stops at the end of an incomplete string', () => {
+  const quoted = JSON.stringify('"\\'.repeat(4_000_000));
+
+  expect(endOfString(`${quoted},"b"`, 0)).toBe(quoted.length);
+  expect(endOfString('"a\\', 0)).toBe(3);
+});
+
+test('a long text has too many values or escapes only if it has many of them', () => {
+  expect([500_000, 600_000].map((count) => hasTooManyValues(`[${'1234,'.repeat(count)}1]`))).toEqual([false, true]);
+  expect([1_000_000, 1_100_000].map((count) => hasTooManyEscapes('abc\x01'.repeat(count)))).toEqual([false, true]);
+});
