@@ -138,3 +138,7 @@ test.each([
 ])('the JSON $json is rejected as a record: $error', ({ json, error }) => {
   expect(() => recordJson.parseRecord(JSON.stringify(json))).toThrow(error);
 });
+
+test('JSON with millions of line breaks is not embedded, because replacing them would take a second', () => {
+  expect(recordJson.valueAsJson(Buffer.from(`[${'\n'.repeat(2_000_000)}]`), 'json').slice(0, 10)).toBe('{"base64":');
+});

@@ -10,6 +10,7 @@ export const handleConsumerGroupHeartbeat = handler(
   {
     versions: '0-1',
     access: 'per resource',
+    cannotPause: true,
     afterCatchUp: true,
   },
   async (request, context, dependencies: GroupDependencies) => {

@@ -10,6 +10,7 @@ export const handleJoinGroup = handler(
   {
     versions: '0-9',
     access: 'per resource',
+    cannotPause: true,
     failed: (request, error, apiVersion) =>
       convertProtocolName(
         {

@@ -9,6 +9,7 @@ export const handleLeaveGroup = handler(
   {
     versions: '0-5',
     access: 'per resource',
+    cannotPause: true,
     failed: (request, error, apiVersion) =>
       apiVersion >= 3 && error.errorName === 'UNKNOWN_MEMBER_ID'
         ? buildResponse(request, () => 'UNKNOWN_MEMBER_ID')

@@ -18,6 +18,7 @@ export const handleOffsetCommit = handler(
   {
     versions: '2-10',
     access: 'per resource',
+    cannotPause: true,
     failed: (request, error) => ({
       throttleTimeMs: 0,
       topics: request.topics.map((topic) => topicErrorResponse(topic, convertCommitError(error.errorName))),
@@ -25,7 +26,7 @@ export const handleOffsetCommit = handler(
   },
   async (request, context, dependencies: GroupDependencies) => {
     const { apiVersion, caller } = context;
-    const { audit, image, log } = dependencies;
+    const { audit, clock, image, log } = dependencies;
     const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch, retentionTimeMs: retentionMs } = request;
     const committer = { memberId, groupInstanceId, generationIdOrMemberEpoch };
     caller.authorize('read', { group: groupId });
@@ -44,7 +45,7 @@ export const handleOffsetCommit = handler(
       topics = request.topics.map((topic) => topicErrorResponse(topic, asKafkaError(error).errorName));
       throw error;
     } finally {
-      if (isReset) auditChanges(offsetCommit, offsetResets(request, topics!, image()), caller, audit);
+      if (isReset) await clock.scheduler.run(auditChanges(offsetCommit, offsetResets(request, topics!, image()), caller, audit));
     }
   },
 );

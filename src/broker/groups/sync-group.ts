@@ -12,6 +12,7 @@ export const handleSyncGroup = handler(
   {
     versions: '0-5',
     access: 'per resource',
+    cannotPause: true,
   },
   (request, { apiVersion, caller }, dependencies: GroupDependencies) => {
     if (apiVersion >= firstVersionWithProtocol && (request.protocolType === null || request.protocolName === null))

@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
 import { emptyImage } from '#metadata';
+import { finishSteps } from '#platform';
 import { type Api, type RequestInput, withDefaults } from '#protocol';
 import { createAcls } from '#protocol/apis/create-acls.ts';
 import { deleteGroups } from '#protocol/apis/delete-groups.ts';
+import { deleteRecords } from '#protocol/apis/delete-records.ts';
 import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
 import { listHandlers } from '../testing.ts';
 import { auditResponse, isAudited } from './audited-changes.ts';
@@ -26,18 +28,20 @@ test('each API that clients can send is audited, or is known to need no audit li
   expect(others.map(({ api }) => api.name).sort()).toEqual(Object.values(unaudited).join(' ').split(/\s+/).sort());
 });
 
-function linesOf<A extends Api>(api: A, request: RequestInput<A>, response: object): string[] {
+function linesOf<A extends Api>(api: A, request: RequestInput<A>, response: object, run = finishSteps<void>): string[] {
   const lines: string[] = [];
   const audit = {
     change: (_client: unknown, _api: string, changes: string[]) => lines.push(`${changes}`),
     rejectedChange: (_client: unknown, _api: string, changes: string[], reason: string) => lines.push(`rejected ${changes}: ${reason}`),
   };
-  auditResponse(
-    api,
-    withDefaults(api.request, request) as never,
-    response as never,
-    {} as never,
-    { audit, image: () => emptyImage } as never,
+  run(
+    auditResponse(
+      api,
+      withDefaults(api.request, request) as never,
+      response as never,
+      {} as never,
+      { audit, image: () => emptyImage } as never,
+    ),
   );
   return lines;
 }
@@ -93,4 +97,14 @@ test('a request with thousands of rejected changes gets one short line', () => {
   const lines = linesOf(deleteGroups, { groupsNames }, { results });
 
   expect(lines).toEqual([expect.stringMatching(/^.{1,300},59990 more changes: GROUP_ID_NOT_FOUND$/)]);
+});
+
+test('the audit of many partitions can pause after each requested partition and each result', () => {
+  const partitions = Array.from({ length: 1_000 }, (_, partitionIndex) => ({ partitionIndex, offset: 0n, errorCode: 'NONE' }));
+  const topics = [{ name: 'orders', partitions }];
+  let stepCount = 0;
+
+  linesOf(deleteRecords, { topics, timeoutMs: 0 }, { topics }, (steps) => void (stepCount = [...steps].length));
+
+  expect(stepCount).toBeGreaterThanOrEqual(2_000);
 });

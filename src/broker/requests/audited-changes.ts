@@ -1,9 +1,9 @@
 import type { MetadataImage } from '#metadata';
-import type { Logger } from '#platform';
+import type { Logger, Steps } from '#platform';
 import type { Api, ErrorName, RequestOf, ResponseInput } from '#protocol';
 import type { AuditedClient, AuditLog } from '#security';
 import type { Caller } from './caller.ts';
-import { type Change, changesByApi } from './change-descriptions.ts';
+import { type Changes, changesByApi } from './change-descriptions.ts';
 
 /** Maximum number of rejected changes of a request that its line names. Further ones are counted. */
 const maxRejectedChanges = 10;
@@ -29,16 +29,18 @@ export function isAudited({ key }: Api): boolean {
  * Logs the changes of a request. The broker that runs the handler calls this, so it does not matter how the request arrived.
  * @param response 'close' or null if the request failed without a response
  */
-export function auditResponse<A extends Api>(
+export function* auditResponse<A extends Api>(
   api: A,
   request: RequestOf<A>,
   response: ResponseInput<A> | 'close' | null,
   caller: Caller,
   { audit, log, image }: { readonly audit: AuditLog; readonly log: Logger; readonly image: () => MetadataImage },
-): void {
+): Steps<void> {
   if (response === null || response === 'close' || (request as { validateOnly?: boolean }).validateOnly) return;
+  const current = image();
+  yield;
   try {
-    auditChanges(api, changesByApi.get(api.key)!(request, response, image(), caller), caller, audit);
+    yield* auditChanges(api, changesByApi.get(api.key)!(request, response, current, caller), caller, audit);
   } catch (error) {
     // The changes may have taken effect, so a bug must hide them neither from the client nor from the audit log.
     log.warn({ api: api.name, error: String(error) }, 'could not describe a change for the audit log');
@@ -47,13 +49,16 @@ export function auditResponse<A extends Api>(
 }
 
 /** Logs which changes took effect, which may have, and which were rejected. Omits denied changes, because the authorizer logs those. */
-export function auditChanges(api: Api, changes: Iterable<Change>, caller: Caller, audit: AuditLog): void {
+export function* auditChanges(api: Api, changes: Changes, caller: Caller, audit: AuditLog): Steps<void> {
   const accepted: string[] = [];
   const rejected: string[] = [];
   let rejectedCount = 0;
   // An error message can quote the value of a config, so only the code is logged.
   let rejection: ErrorName | undefined;
-  for (const { outcome, describe } of changes) {
+  for (const change of changes) {
+    yield;
+    if (change === undefined) continue;
+    const { outcome, describe } = change;
     const { errorCode = 'NONE' } = outcome;
     if (errorCode === 'NONE') accepted.push(describe());
     else if (uncertainErrors.has(errorCode)) accepted.push(`${describe()} (unconfirmed: ${errorCode})`);

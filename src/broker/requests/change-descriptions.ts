@@ -51,18 +51,16 @@ interface Outcome {
 }
 
 /** A change that a client has requested. */
-export interface Change {
+interface Change {
   readonly outcome: Outcome;
   /** Returns the text for the audit log. It has no values of configs and credentials, because these can be secret. */
   readonly describe: () => string;
 }
 
-type Describe<A extends Api> = (
-  request: RequestOf<A>,
-  response: ResponseInput<A>,
-  image: MetadataImage,
-  caller: Caller,
-) => Iterable<Change>;
+/** The changes of a request. A generator can yield undefined to let the scheduler pause it. */
+export type Changes = Iterable<Change | undefined>;
+
+type Describe<A extends Api> = (request: RequestOf<A>, response: ResponseInput<A>, image: MetadataImage, caller: Caller) => Changes;
 
 const operationOf = namesOfCodes(aclOperationCodes);
 const permissionOf = namesOfCodes(aclPermissionCodes);
@@ -189,16 +187,16 @@ export const changesByApi: ReadonlyMap<number, Describe<Api>> = new Map([
     }));
   }),
   // Brokers end every transaction with this request. Admins use it to abort a hanging one.
-  entry(writeTxnMarkers, ({ markers }, response, _image, caller) =>
-    (caller.brokerId === undefined ? markers : []).flatMap(({ producerId, transactionResult, topics }, index) =>
-      partitionChanges(
+  entry(writeTxnMarkers, function* ({ markers }, response, _image, caller) {
+    if (caller.brokerId !== undefined) return;
+    for (const [index, { producerId, transactionResult, topics }] of markers.entries())
+      yield* partitionChanges(
         topics.map(({ name, partitionIndexes }) => ({ name, partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex })) })),
         response,
         response.markers[index]?.topics,
         (partition) => `${transactionResult ? 'commit' : 'abort'} the transaction of producer ${producerId} in ${partition}`,
-      ),
-    ),
-  ),
+      );
+  }),
   entry(updateFeatures, ({ featureUpdates }, response) => {
     const outcomeOf = outcomes(response, response.results, ({ feature }) => feature);
     return featureUpdates.map(({ feature, maxVersionLevel }) => ({
@@ -222,7 +220,7 @@ export function offsetResets(
   { groupId, topics }: OffsetCommitRequest,
   results: OffsetCommitResponseInput['topics'],
   image: MetadataImage,
-): Change[] {
+): Changes {
   const group = cutShort(groupId);
   const named = <T extends { readonly name?: string; readonly topicId?: string }>(topic: T) => ({
     ...topic,
@@ -248,17 +246,16 @@ function hasFailed({ errorCode = 'NONE' }: Outcome): boolean {
   return errorCode !== 'NONE';
 }
 
-/**
- * Returns a function that finds the outcome of an item by its key. An item without a row has the outcome of the whole response. If a key has
- * several rows, a success counts, so that a client cannot hide a change behind an invalid duplicate.
- */
+/** Returns a function that finds the outcome of an item by its key. An item without a row has the outcome of the whole response. */
 function outcomes<Row extends Outcome>(response: object, rows: readonly Row[] | undefined, keyOf: (row: Row) => string) {
   const byKey = new Map<string, Outcome>();
-  for (const row of rows ?? []) {
-    const key = cut(keyOf(row));
-    if (!byKey.has(key) || !hasFailed(row)) byKey.set(key, row);
-  }
+  for (const row of rows ?? []) addOutcome(byKey, cut(keyOf(row)), row);
   return (key: string): Outcome => byKey.get(cut(key)) ?? response;
+}
+
+/** If a key has several rows, a success counts, so that a client cannot hide a change behind an invalid duplicate. */
+function addOutcome(byKey: Map<string, Outcome>, key: string, row: Outcome): void {
+  if (!byKey.has(key) || !hasFailed(row)) byKey.set(key, row);
 }
 
 interface TopicWith<Partition> {
@@ -266,19 +263,26 @@ interface TopicWith<Partition> {
   readonly partitions: readonly (Partition & { readonly partitionIndex: number })[];
 }
 
-function partitionChanges<Partition>(
+function* partitionChanges<Partition>(
   topics: readonly TopicWith<Partition>[],
   response: object,
   results: readonly TopicWith<Outcome>[] | undefined,
   describe: (name: string, partition: Partition) => string,
-): Change[] {
-  const flatten = <Item>(list: readonly TopicWith<Item>[]) =>
-    list.flatMap(({ name, partitions }) => {
-      const topic = cutShort(name);
-      return partitions.map((item) => ({ ...item, name: `${topic}-${item.partitionIndex}` }));
-    });
-  const outcomeOf = outcomes(response, flatten(results ?? []), ({ name }) => name);
-  return flatten(topics).map((partition) => ({ outcome: outcomeOf(partition.name), describe: () => describe(partition.name, partition) }));
+): Changes {
+  const byName = new Map<string, Outcome>();
+  for (const [name, row] of namePartitions(results ?? [])) {
+    addOutcome(byName, name, row);
+    yield;
+  }
+  for (const [name, partition] of namePartitions(topics))
+    yield { outcome: byName.get(name) ?? response, describe: () => describe(name, partition) };
+}
+
+function* namePartitions<Partition>(topics: readonly TopicWith<Partition>[]): Iterable<[string, Partition]> {
+  for (const { name, partitions } of topics) {
+    const topic = cutShort(name);
+    for (const partition of partitions) yield [`${topic}-${partition.partitionIndex}`, partition];
+  }
 }
 
 interface ConfigResource {

@@ -26,6 +26,9 @@ import { andThen, errorResponseTo, type Request, type Serve } from './request.ts
 import { RequestLatencies } from './request-latencies.ts';
 import { createPipeline, type StageDependencies } from './stages.ts';
 
+/** A handler needs up to 4 µs for an element. See `cannotPause`. */
+const maxElementsWithoutPause = 30_000;
+
 export interface DispatcherOptions extends StageDependencies {
   readonly handlers: readonly Handler[];
   readonly clientLogins: Pick<ClientLogins, 'intercept'>;
@@ -152,7 +155,7 @@ export class Dispatcher {
 
   /** @throws ProtocolError */
   #decode(origin: Request['origin'], handler: Handler, frame: Buffer, { apiVersion, bodyOffset }: RequestHeader, caller: Caller): Request {
-    const meter = new InputMeter();
+    const meter = new InputMeter(handler.cannotPause ? maxElementsWithoutPause : undefined);
     const body = decodeRequest(handler.api, apiVersion, frame, bodyOffset, meter);
     return { origin, handler, body, context: { apiVersion, caller }, frame, bodyBytes: frame.length - bodyOffset, meter };
   }

@@ -26,6 +26,11 @@ export interface HandlerOptions<A extends Api, Dependencies = void> {
   readonly location?: HandlerLocation;
   /** With location 'controller', returns whether this broker must handle the request itself. By default, it forwards all requests. */
   readonly isLocal?: (request: RequestOf<A>) => boolean;
+  /**
+   * Whether the handler works through a whole request in one step, for example as one decision of a coordinator. Its requests may have fewer
+   * list elements.
+   */
+  readonly cannotPause?: boolean;
   /** Whether the handler responds even before the cluster is formed. */
   readonly beforeFormed?: boolean;
   /**

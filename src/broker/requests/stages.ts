@@ -1,7 +1,7 @@
 import { AssertionError } from 'node:assert/strict';
 import type { MetadataImage } from '#metadata';
 import { type Clock, type Logger, NetworkError } from '#platform';
-import { type Api, asKafkaError, decodeResponse, encodeRequest, KafkaError } from '#protocol';
+import { type Api, asKafkaError, decodeResponse, encodeRequest, isTooLargeError, KafkaError } from '#protocol';
 import type { AuditLog, Authorizer } from '#security';
 import type { ClientQuotas } from '../quotas/client-quotas.ts';
 import { auditResponse, isAudited } from './audited-changes.ts';
@@ -138,10 +138,9 @@ function auditChanges(next: Serve, dependencies: StageDependencies): Serve {
   return (request) => {
     const { handler, body, context } = request;
     if (!isAudited(handler.api)) return next(request);
-    return andThen(next(request), (response) => {
-      auditResponse(handler.api, body, response, context.caller, dependencies);
-      return response;
-    });
+    return andThen(next(request), (response) =>
+      andThen(dependencies.clock.scheduler.run(auditResponse(handler.api, body, response, context.caller, dependencies)), () => response),
+    );
   };
 }
 
@@ -178,7 +177,8 @@ function respondWithError(request: Request, thrown: unknown, { log, onFatalError
     return 'close';
   }
   const error = thrown instanceof NetworkError ? toTimeoutError(thrown) : asKafkaError(thrown);
-  if (error.errorName === 'UNKNOWN_SERVER_ERROR')
+  // As in Kafka, a request also gets this error if it is too large for the log of a coordinator. That is no bug of the broker.
+  if (error.errorName === 'UNKNOWN_SERVER_ERROR' && !isTooLargeError(error.cause))
     log.error({ api, error: String(thrown), stack: (thrown as Error)?.stack }, 'unexpected error in a request handler');
   return errorResponseTo(request, error);
 }

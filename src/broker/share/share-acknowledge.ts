@@ -11,6 +11,7 @@ export const handleShareAcknowledge = handler(
   {
     versions: '1-2',
     access: 'per resource',
+    cannotPause: true,
     afterCatchUp: true,
     failed: shareErrorResponse,
   },

@@ -37,6 +37,7 @@ export const handleShareFetch = handler(
   {
     versions: '1-2',
     access: 'per resource',
+    cannotPause: true,
     afterCatchUp: true,
     failed: shareErrorResponse,
   },

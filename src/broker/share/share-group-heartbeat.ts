@@ -17,6 +17,7 @@ export const handleShareGroupHeartbeat = handler(
   {
     versions: '1',
     access: 'per resource',
+    cannotPause: true,
     afterCatchUp: true,
   },
   async (request, context, dependencies: ShareDependencies) => {

@@ -46,7 +46,7 @@ export const shareGroupOffsetHandlers = [
     async ({ groupId, topics }, context, { clock, groups, image, share, topicCreator }: ShareDependencies) => {
       checkGroupFeature('share', image());
       context.caller.authorize('read', { group: groupId });
-      const found = topics.map(({ topicName, partitions }) => ({
+      const found = await dependencies.clock.scheduler.map(topics, ({ topicName, partitions }) => ({
         ...findTopic('read', topicName, context.caller, image()),
         topicName,
         partitions,
@@ -101,7 +101,7 @@ export const shareGroupOffsetHandlers = [
       const { clock, groups, image, share } = dependencies;
       checkGroupFeature('share', image());
       caller.authorize('delete', { group: groupId });
-      const found = topics.map(({ topicName }) => ({ ...findTopic('read', topicName, caller, image()), topicName }));
+      const found = await clock.scheduler.map(topics, ({ topicName }) => ({ ...findTopic('read', topicName, caller, image()), topicName }));
       if (found.some(isReadable)) await groups.run('delete', groupId, caller, (coordinator) => coordinator.share.checkIsEmpty(groupId));
       const startedAt = clock.monotonic();
       const names = new Set(found.flatMap(({ topicName, error }) => (error === undefined ? [topicName] : [])));

@@ -655,6 +655,21 @@ describe('share groups', () => {
     expect(memory.size.bytes).toBe(bytes);
   });
 
+  const joinWith = (names: string[]) => ({ groupId: 'workers', memberId: 'a', memberEpoch: 0, subscribedTopicNames: names });
+
+  test('a request for a handler that cannot pause closes the connection above 30,000 elements', () => {
+    expect(broker.dispatch(shareGroupHeartbeat, 1, joinWith(Array(30_001).fill('orders')))).toBe('close');
+  });
+
+  test('a member that is too large for the log of the coordinator fails as in Kafka, and the broker logs no error', async () => {
+    const names = Array.from({ length: 10_000 }, (_, index) => `${index}`.padEnd(249, 'x'));
+
+    const { errorCode } = await broker.send(shareGroupHeartbeat, 1, joinWith(names));
+
+    expect(errorCode).toBe('UNKNOWN_SERVER_ERROR');
+    expect(JSON.stringify(broker.lines)).not.toContain('unexpected error');
+  });
+
   test('describing the offsets of partitions that do not exist returns no offsets, without requests to the share coordinator', async () => {
     await join('a');
     const partitions = Array.from({ length: 60_000 }, (_, index) => index);

@@ -19,6 +19,7 @@ export const handleTxnOffsetCommit = handler(
   {
     versions: '0-6',
     access: 'per resource',
+    cannotPause: true,
     failed: (request, { errorName }) => ({
       throttleTimeMs: 0,
       topics: request.topics.map((topic) => topicErrorResponse(topic, errorName)),

@@ -3,7 +3,7 @@ import { ProtocolError } from './protocol-error.ts';
 import { maxBytesOfKind, type StringKind } from './string-kinds.ts';
 
 /** Maximum number of list elements and tagged fields in a message. Clients send far fewer. */
-const maxElements = 100_000;
+const defaultMaxElements = 100_000;
 /** Maximum length of all strings of a message together, in characters. */
 const maxTextLength = 8 * 1024 * 1024;
 /** Ids up to this length are short. They do not reduce the number of elements that a message may have. */
@@ -23,10 +23,15 @@ const elementBytes = 256;
 export class InputMeter {
   /** The topic names that are too long, by the stand-ins that replace them in the decoded message. Responses contain the original names. */
   originalNames: Map<string, string> | undefined;
+  readonly #maxElements: number;
   #elements = 0;
   #textLength = 0;
   /** Length by which the longest id exceeds a short one. */
   #longIdLength = 0;
+
+  constructor(maxElements = defaultMaxElements) {
+    this.#maxElements = maxElements;
+  }
 
   /** Estimated memory for the decoded message and for handling it. Byte fields do not count, because they are views of the frame. */
   get decodedBytes(): number {
@@ -36,7 +41,7 @@ export class InputMeter {
   /** Counts the elements of a list before they are decoded. @throws ProtocolError if the message has too many */
   addElements(count: number): void {
     this.#elements += count;
-    if (this.#elements > maxElements) throw new ProtocolError(`the message has more than ${maxElements} list elements`);
+    if (this.#elements > this.#maxElements) throw new ProtocolError(`the message has more than ${this.#maxElements} list elements`);
     this.#checkRepeatedIds();
   }
 

@@ -148,8 +148,9 @@ export class RequestSender {
     } catch (error) {
       return { name: 'malformed response', failure: `malformed response: ${error}` };
     }
-    // Like Apache Kafka, the broker returns UNKNOWN_SERVER_ERROR for records that it cannot decompress.
-    if (errors.has('UNKNOWN_SERVER_ERROR') && request.api !== 'Produce')
+    // Like Apache Kafka, the broker returns UNKNOWN_SERVER_ERROR for records that it cannot decompress, and for a member of a group that is
+    // too large for the coordinator's log.
+    if (errors.has('UNKNOWN_SERVER_ERROR') && request.api !== 'Produce' && !frame.includes('but max.message.bytes allows only'))
       return { name: 'UNKNOWN_SERVER_ERROR', failure: `${request.api} returned UNKNOWN_SERVER_ERROR` };
     return { name: [...errors][0] ?? 'NONE' };
   }

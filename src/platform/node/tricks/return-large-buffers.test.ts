@@ -20,9 +20,13 @@ async function growthAfter(setup: string): Promise<number> {
   return Number(stdout);
 }
 
-test.runIf(hasGlibc)('freed large buffers no longer count as resident memory', async () => {
-  const [byDefault, returned] = await Promise.all([growthAfter(''), growthAfter('returnLargeBuffers();')]);
+test.runIf(hasGlibc)(
+  'freed large buffers no longer count as resident memory',
+  async () => {
+    const [byDefault, returned] = await Promise.all([growthAfter(''), growthAfter('returnLargeBuffers();')]);
 
-  expect(byDefault).toBeGreaterThan(120);
-  expect(returned).toBeLessThan(60);
-}, 30_000);
+    expect(byDefault).toBeGreaterThan(120);
+    expect(returned).toBeLessThan(60);
+  },
+  30_000,
+);
