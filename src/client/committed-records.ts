@@ -52,6 +52,8 @@ export interface DecodeOptions {
 const defaultMaxBytes = 16 * 1024 * 1024;
 /** A server decompresses at most this much of a batch for a client, because each request starts at the beginning of the batch. */
 export const maxDecompressedBytes = 16 * 1024 * 1024;
+/** Maximum size of the key and the value of a record in a server. Formatting them cannot pause, and takes up to 15 ms per MiB. */
+const maxRecordBytes = 8 * 1024 * 1024;
 
 /** The fields of a {@link ReadBatch} that come from the header of the batch. */
 function positionAfter(batch: RecordBatch): Omit<ReadBatch, 'records' | 'bytes'> {
@@ -125,9 +127,8 @@ class Decoding {
       }
       if (offset < this.#offset || !this.#wantsAny(offset, offset)) continue;
       const record = yield* reader.decode();
-      // The limit of decompression does not apply to uncompressed batches.
-      if ((record.key?.length ?? 0) + (record.value?.length ?? 0) > (this.#maxBatchBytes ?? Number.POSITIVE_INFINITY))
-        throw new KafkaError('MESSAGE_TOO_LARGE', `a record has more than ${this.#maxBatchBytes} bytes`);
+      if (this.#maxBatchBytes !== undefined && (record.key?.length ?? 0) + (record.value?.length ?? 0) > maxRecordBytes)
+        throw new KafkaError('MESSAGE_TOO_LARGE', `a record has more than ${maxRecordBytes} bytes`);
       records.push(record);
       this.#count++;
       this.#bytes += reader.decodedBytes - decodedBytes;

@@ -50,7 +50,7 @@ function useBombs(random: SeededRandom, number: number): Step[] {
     ...(random.chance(0.2) && { 'message.timestamp.type': 'LogAppendTime' }),
     'retention.ms': -1,
   };
-  const count = pick(random, isLarge ? [15e6, 60e6, 400e6, 1.5e9] : [4e6, 15e6, 15e6, 60e6]);
+  const count = pick(random, isLarge ? [8e6, 15e6, 60e6, 400e6, 1.5e9] : [4e6, 8e6, 8e6, 15e6, 60e6]);
   const maxBytes = isLarge ? pick(random, [1e6, 20e6]) : 1e6;
   const records = special({ $: 'bomb', shape: pick(random, bombShapes), compression: pick(random, codecs), count, maxBytes });
   const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }];
