@@ -54,6 +54,11 @@ export interface ClientConnection {
    * If it returns false, drop the request and return null. The connection passes the same frame again when there is memory.
    */
   reserveDecoded?(bytes: number): boolean;
+  /**
+   * Returns true if decoding the long lists of the current request has used up this tick. Then return null. The connection passes the same
+   * frame again in a later tick, before any later request.
+   */
+  deferRequest?(): boolean;
   /** Closes the connection immediately. */
   destroy(): void;
   /** Calls `callback` once when the connection is closed, or immediately if it is closed already. Returns a function that removes it. */

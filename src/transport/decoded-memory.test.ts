@@ -81,3 +81,23 @@ test('a request that never ends loses its connection and its memory, but only if
 
   expect(startedIds()).toEqual([100, 101]);
 });
+
+test('a request whose decoding has used up the tick starts in a later one, before the next request of its connection', async () => {
+  const events: string[] = [];
+  const server = await startServer({
+    onRequest: (frame, connection) => {
+      const id = frame.readInt32BE(4);
+      if (events.length === 0) {
+        connection.reserveDecoded!(MiB);
+        while (server.clock.scheduler.admit(() => {}));
+        events.push(`deferred ${id}: ${connection.deferRequest!()}`);
+      } else events.push(`started ${id}`);
+      return null;
+    },
+  });
+
+  server.network.accept().receive(Buffer.concat([1, 2].map(requestFrame)));
+  expect(events).toEqual(['deferred 1: true']);
+
+  await expect.poll(() => events).toEqual(['deferred 1: true', 'started 1', 'started 2']);
+});

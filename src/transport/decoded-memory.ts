@@ -26,9 +26,14 @@ export class DecodedMemory {
     return this.#cancelReservation !== undefined;
   }
 
+  /** Whether the next request has its memory. */
+  get isReserved(): boolean {
+    return this.#nextBytes > 0;
+  }
+
   /** Reserves memory for the next request. Returns false if the request must wait for `onReserved`. After that, it returns true. */
   reserve(decodedBytes: number): boolean {
-    if (this.#nextBytes > 0) return true;
+    if (this.isReserved) return true;
     // The largest requests run one at a time, but must leave room for smaller ones.
     const bytes = Math.min(decodedBytes, this.#account.limitBytes / 2);
     this.#cancelReservation = this.#account.reserve(bytes, () => {

@@ -203,6 +203,11 @@ export class ServerConnection implements ClientConnection, Stranger {
     return (this.#decoded ??= new DecodedMemory(this.#memory.decoded, () => this.#process())).reserve(bytes);
   }
 
+  deferRequest(): boolean {
+    if (this.#decoded?.isReserved) this.#waitsForTurn = !this.#owner.clock.scheduler.admit(this.#continue);
+    return this.#waitsForTurn;
+  }
+
   evict(heldBytes: number): void {
     this.#owner.logClientError('login', this, `holds ${heldBytes} bytes before its login, and memory is scarce; closing the connection`);
     this.#isEnding = true;
@@ -430,7 +435,7 @@ export class ServerConnection implements ClientConnection, Stranger {
     } catch (error) {
       response = this.#handleRequestError(error);
     }
-    if (this.#decoded?.isWaiting) {
+    if (this.#decoded?.isWaiting || this.#waitsForTurn) {
       this.#reservedBytes = reservedBytes;
       this.#deferredFrame = frame;
       return;

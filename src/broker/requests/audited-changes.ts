@@ -7,6 +7,8 @@ import { type Changes, changesByApi } from './change-descriptions.ts';
 
 /** Maximum number of rejected changes of a request that its line names. Further ones are counted. */
 const maxRejectedChanges = 10;
+/** The audit log cannot pause while it writes changes. */
+const maxUnwrittenChanges = 1_000;
 
 /** Errors after which a change may still take effect, for example after a failover. */
 const uncertainErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
@@ -66,6 +68,7 @@ export function* auditChanges(api: Api, changes: Changes, caller: Caller, audit:
       rejection ??= errorCode;
       if (++rejectedCount <= maxRejectedChanges) rejected.push(describe());
     }
+    if (accepted.length === maxUnwrittenChanges) audit.change(auditedClient(caller), api.name, accepted.splice(0));
   }
   if (accepted.length > 0) audit.change(auditedClient(caller), api.name, accepted);
   if (rejectedCount > maxRejectedChanges) rejected.push(`${rejectedCount - maxRejectedChanges} more changes`);

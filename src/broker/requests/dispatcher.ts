@@ -46,6 +46,8 @@ export class Dispatcher {
   readonly #byKey: ReadonlyMap<number, Handler>;
   readonly #serve: Serve;
   readonly #largeResponses: LargeResponses;
+  /** Requests that are decoded, and start in a later tick. The key is the frame. */
+  readonly #deferred = new WeakMap<Buffer, Request>();
 
   constructor(options: DispatcherOptions) {
     this.handlers = options.handlers;
@@ -127,8 +129,8 @@ export class Dispatcher {
     const header = decodeRequestHeader(frame);
     const handler = this.#handlerFor(header);
     if (handler === undefined) return this.#rejectUnsupported(header, connection);
-    const request = this.#decode('connection', handler, frame, header, Caller.of(connection, header.clientId, this.authorizer));
-    if (connection.reserveDecoded?.(request.meter!.decodedBytes) === false) return null;
+    const request = this.#admit(handler, frame, header, connection);
+    if (request === undefined) return null;
     if (!connection.restricted) connection.trusted = true;
     (connection.requests ??= new RequestCounts(header.clientId, startedAt)).add(header.apiKey, header.apiVersion, startedAt);
     return this.#largeResponses.run(handler.api, request.context.caller, () => this.#serveAndRespond(request, header, startedAt));
@@ -146,6 +148,17 @@ export class Dispatcher {
       times.total.observe(now - startedAt);
       return this.#respond(request, header, response);
     });
+  }
+
+  /** Decodes a request of a connection. Returns undefined if it must wait for memory or for a later tick. The connection then passes it again. */
+  #admit(handler: Handler, frame: Buffer, header: RequestHeader, connection: ClientConnection): Request | undefined {
+    const deferred = this.#deferred.get(frame);
+    if (deferred !== undefined) return deferred;
+    const request = this.#decode('connection', handler, frame, header, Caller.of(connection, header.clientId, this.authorizer));
+    if (connection.reserveDecoded?.(request.meter!.decodedBytes) === false) return undefined;
+    if (!connection.deferRequest?.()) return request;
+    this.#deferred.set(frame, request);
+    return undefined;
   }
 
   #handlerFor({ apiKey, apiVersion }: RequestHeader): Handler | undefined {

@@ -46,7 +46,7 @@ export const shareGroupOffsetHandlers = [
     async ({ groupId, topics }, context, { clock, groups, image, share, topicCreator }: ShareDependencies) => {
       checkGroupFeature('share', image());
       context.caller.authorize('read', { group: groupId });
-      const found = await dependencies.clock.scheduler.map(topics, ({ topicName, partitions }) => ({
+      const found = await clock.scheduler.map(topics, ({ topicName, partitions }) => ({
         ...findTopic('read', topicName, context.caller, image()),
         topicName,
         partitions,

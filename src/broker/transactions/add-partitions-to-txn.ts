@@ -21,6 +21,7 @@ export const handleAddPartitionsToTxn = handler(
   {
     versions: '0-5',
     access: 'per resource',
+    cannotPause: true,
     sender: (request, context) => (request.transactions.some(({ verifyOnly }) => verifyOnly) ? anyBroker(request, context) : undefined),
     failed: ({ v3AndBelowTopics }, { errorName }, apiVersion) =>
       apiVersion >= 4
