@@ -5,6 +5,7 @@ import { createPartitions } from '#protocol/apis/create-partitions.ts';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { deleteTopics } from '#protocol/apis/delete-topics.ts';
 import { type IncrementalAlterConfigsRequest, incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
+import { electDesignatedLeaders } from '#protocol/extensions/offline-partitions.ts';
 import { handler } from '../requests/handler.ts';
 import { withAuthorizedItems } from './controller-access.ts';
 import type { AdminDependencies } from './dependencies.ts';
@@ -32,6 +33,7 @@ export const controllerHandlers = controllerApis.map((definition) => {
     ...(access === 'broker' && sender !== 'client' ? { access, sender } : { access: access as Exclude<Access, 'broker'> }),
     ...(sender === 'client' && { location: 'controller' as const }),
     ...(api.key === incrementalAlterConfigs.key && { isLocal: isForLoggers as (request: unknown) => boolean }),
+    cannotPause: api.key === electDesignatedLeaders.key,
     ...(failed && { failed }),
   };
   return handler(api, options, (request, context, dependencies: AdminDependencies) => {

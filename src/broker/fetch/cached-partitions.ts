@@ -1,3 +1,4 @@
+import type { Steps } from '#platform';
 import { type ResponseInput, zeroUuid } from '#protocol';
 import type { FetchRequest, fetch } from '#protocol/apis/fetch.ts';
 
@@ -41,8 +42,8 @@ export class CachedPartition {
   #stopWatching = noop;
   readonly #onChange: () => void;
 
-  constructor(requested: RequestedPartition, onChange: (target: CachedPartition) => void) {
-    this.key = partitionKey(requested);
+  constructor(key: string, requested: RequestedPartition, onChange: (target: CachedPartition) => void) {
+    this.key = key;
     this.#latestRequest = requested;
     this.#onChange = () => {
       this.stopWatching();
@@ -128,15 +129,17 @@ export class CachedPartitions {
   }
 
   /** Adds or updates the partitions in a fetch request, and removes the partitions in its `forgottenTopicsData`. */
-  update({ topics, forgottenTopicsData }: Pick<FetchRequest, 'topics' | 'forgottenTopicsData'>): void {
+  *update({ topics, forgottenTopicsData }: Pick<FetchRequest, 'topics' | 'forgottenTopicsData'>): Steps<void> {
     for (const requested of listRequestedPartitions(topics)) {
-      let target = this.#targets.get(partitionKey(requested));
+      const key = partitionKey(requested);
+      let target = this.#targets.get(key);
       if (target !== undefined) target.update(requested);
-      else this.#targets.set(partitionKey(requested), (target = new CachedPartition(requested, this.#onChange)));
+      else this.#targets.set(key, (target = new CachedPartition(key, requested, this.#onChange)));
       this.#changed.add(target);
+      yield;
     }
     for (const { topic, topicId, partitions } of forgottenTopicsData) {
-      for (const partition of partitions) this.#remove(partitionKey({ topic, topicId, partition }));
+      for (const partition of partitions) yield this.#remove(partitionKey({ topic, topicId, partition }));
     }
   }
 

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { SeededRandom } from '#platform';
+import { finishSteps, SeededRandom } from '#platform';
 import { type RequestInput, withDefaults } from '#protocol';
-import { fetch } from '#protocol/apis/fetch.ts';
+import { type FetchRequest, fetch } from '#protocol/apis/fetch.ts';
 import type { CachedPartition, FetchedPartition } from './cached-partitions.ts';
-import { type FetchContext, FetchSessions } from './fetch-sessions.ts';
+import { type FetchContext, FetchSessions, isFullFetch } from './fetch-sessions.ts';
 
 const fetchVersion = 12;
 
@@ -24,7 +24,7 @@ class SessionTest {
   }
 
   plan(partitions: readonly number[], options: Partial<RequestInput<typeof fetch>> = {}, apiVersion = fetchVersion) {
-    return this.sessions.plan(buildFetchRequest(partitions, options), apiVersion);
+    return planFetch(this.sessions, buildFetchRequest(partitions, options), apiVersion);
   }
 
   /**
@@ -386,10 +386,14 @@ test('a fetch session identifies topics by id if its requests contain topic ids'
     topicId,
     partitions: [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1 }],
   }));
-  const plan = world.sessions.plan(buildFetchRequest([], { topics, sessionEpoch: 0 }), 13) as FetchContext;
+  const plan = planFetch(world.sessions, buildFetchRequest([], { topics, sessionEpoch: 0 }), 13) as FetchContext;
 
   expect(plan.targets.takeChangedPartitions().map(({ requested }) => requested.topicId)).toEqual(topics.map(({ topicId }) => topicId));
-  const next = world.sessions.plan(buildFetchRequest([], { topics: [], sessionId: plan.sessionId, sessionEpoch: 1 }), 13) as FetchContext;
+  const next = planFetch(
+    world.sessions,
+    buildFetchRequest([], { topics: [], sessionId: plan.sessionId, sessionEpoch: 1 }),
+    13,
+  ) as FetchContext;
   expect(next.targets.size).toBe(2);
 });
 
@@ -442,10 +446,21 @@ test('topic names that are too long to exist do not fill the memory of the sessi
   const world = new SessionTest();
   const topics = [{ topic: 'x'.repeat(250), partitions: [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1 }] }];
 
-  const full = world.sessions.plan(buildFetchRequest([], { topics, sessionEpoch: 0 }), fetchVersion) as FetchContext;
+  const full = planFetch(world.sessions, buildFetchRequest([], { topics, sessionEpoch: 0 }), fetchVersion) as FetchContext;
   const { sessionId } = world.startSession([0]);
-  const incremental = world.sessions.plan(buildFetchRequest([], { topics, sessionId, sessionEpoch: 1 }), fetchVersion);
+  const incremental = planFetch(world.sessions, buildFetchRequest([], { topics, sessionId, sessionEpoch: 1 }), fetchVersion);
 
   expect([full.sessionId, full.targets.size, incremental]).toEqual([0, 1, 'INVALID_TOPIC_EXCEPTION']);
   expect(world.sessions.partitionCount).toBe(1);
 });
+
+test('a full fetch can pause after each partition', () => {
+  const sessions = new FetchSessions({ random: new SeededRandom(1), now: () => 0 });
+  const partitions = Array.from({ length: 1_000 }, (_, partition) => partition);
+
+  expect([...sessions.planFull(buildFetchRequest(partitions, {}), 13)]).toHaveLength(1_000);
+});
+
+function planFetch(sessions: FetchSessions, request: FetchRequest, apiVersion: number) {
+  return isFullFetch(request) ? finishSteps(sessions.planFull(request, apiVersion)) : sessions.planIncremental(request, apiVersion);
+}

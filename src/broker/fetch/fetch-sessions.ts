@@ -1,4 +1,4 @@
-import type { Random } from '#platform';
+import { finishSteps, type Random, type Steps } from '#platform';
 import type { ErrorName } from '#protocol';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
 import { type CachedPartition, CachedPartitions, type FetchedPartition } from './cached-partitions.ts';
@@ -90,30 +90,35 @@ export class FetchSessions {
     return this.#partitionCount;
   }
 
-  /** Finds or creates the fetch session of a request. Returns an error if the client must send a full fetch. */
-  plan(request: FetchRequest, apiVersion: number): FetchContext | ErrorName {
-    const usesTopicIds = apiVersion >= 13;
+  /** Plans a full fetch, and creates its fetch session if the client asks for one. */
+  *planFull(request: FetchRequest, apiVersion: number): Steps<FetchContext> {
+    this.#end(request.sessionId);
+    const targets = new CachedPartitions();
+    yield* targets.update(request);
+    const mayHaveSession =
+      request.sessionEpoch === newSessionEpoch && targets.size > 0 && targets.size <= maxSessionPartitions && !hasLongName(request);
+    const session = mayHaveSession ? this.#create(request, usesTopicIds(apiVersion), targets) : undefined;
+    return session === undefined
+      ? sessionlessFetchContext(targets, this.#now())
+      : new SessionFetchContext(session, () => this.#end(session.id));
+  }
+
+  /** Updates the fetch session of a request, without a pause. Returns an error if the client must send a full fetch. */
+  planIncremental(request: FetchRequest, apiVersion: number): FetchContext | ErrorName {
     const { sessionId, sessionEpoch } = request;
-    if (sessionEpoch === fullFetchEpoch || sessionEpoch === newSessionEpoch) {
-      this.#end(sessionId);
-      const targets = new CachedPartitions();
-      targets.update(request);
-      const mayHaveSession =
-        sessionEpoch === newSessionEpoch && targets.size > 0 && targets.size <= maxSessionPartitions && !hasLongName(request);
-      const session = mayHaveSession ? this.#create(request, usesTopicIds, targets) : undefined;
-      return session === undefined
-        ? sessionlessFetchContext(targets, this.#now())
-        : new SessionFetchContext(session, () => this.#end(session.id));
-    }
     const session = this.#sessions.get(sessionId);
     if (session === undefined) return 'FETCH_SESSION_ID_NOT_FOUND';
-    if (session.usesTopicIds !== usesTopicIds) return 'FETCH_SESSION_TOPIC_ID_ERROR';
+    if (session.usesTopicIds !== usesTopicIds(apiVersion)) return 'FETCH_SESSION_TOPIC_ID_ERROR';
     if (sessionEpoch !== session.epoch) return 'INVALID_FETCH_SESSION_EPOCH';
     if (hasLongName(request)) return 'INVALID_TOPIC_EXCEPTION';
+    if (countPartitions(request.topics) > maxSessionPartitions || countPartitions(request.forgottenTopicsData) > maxSessionPartitions) {
+      this.#end(sessionId);
+      return 'FETCH_SESSION_ID_NOT_FOUND';
+    }
     session.epoch = session.epoch === maxSessionEpoch ? 1 : session.epoch + 1;
     session.lastUsed = this.#now();
     const previousSize = session.targets.size;
-    session.targets.update(request);
+    finishSteps(session.targets.update(request));
     const added = session.targets.size - previousSize;
     this.#partitionCount += added;
     const { replicaEpoch } = request.replicaState;
@@ -176,6 +181,18 @@ export class FetchSessions {
     session.epoch = -1;
     session.targets.onPartitionChanged();
   }
+}
+
+export function isFullFetch({ sessionEpoch }: FetchRequest): boolean {
+  return sessionEpoch === fullFetchEpoch || sessionEpoch === newSessionEpoch;
+}
+
+function usesTopicIds(apiVersion: number): boolean {
+  return apiVersion >= 13;
+}
+
+function countPartitions(topics: readonly { readonly partitions: readonly unknown[] }[]): number {
+  return topics.reduce((count, { partitions }) => count + partitions.length, 0);
 }
 
 function hasLongName({ topics }: FetchRequest): boolean {

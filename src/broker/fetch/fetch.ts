@@ -12,7 +12,7 @@ import { resolveTopic } from '../topics/topics.ts';
 import { type CachedPartition, type FetchedPartition, needsClientAction, type RequestedPartition } from './cached-partitions.ts';
 import { findCompactionGapEnd } from './compaction-gap.ts';
 import type { FetchDependencies } from './dependencies.ts';
-import type { FetchContext, PartitionResult } from './fetch-sessions.ts';
+import { type FetchContext, isFullFetch, type PartitionResult } from './fetch-sessions.ts';
 import { selectPreferredReadReplica } from './preferred-read-replica.ts';
 import { ResponseMemory } from './response-memory.ts';
 
@@ -76,7 +76,10 @@ async function fetchMetadataLog(request: FetchRequest, { apiVersion }: Context, 
 }
 
 async function fetchRecords(request: FetchRequest, context: Context, dependencies: FetchDependencies): Promise<FetchResponseInput> {
-  const plan = dependencies.fetchSessions.plan(request, context.apiVersion);
+  const { clock, fetchSessions } = dependencies;
+  const plan = isFullFetch(request)
+    ? await clock.scheduler.run(fetchSessions.planFull(request, context.apiVersion))
+    : fetchSessions.planIncremental(request, context.apiVersion);
   if (typeof plan === 'string') return { throttleTimeMs: 0, errorCode: plan, sessionId: 0, responses: [] };
   const reader = fetchSenderOf(request);
   const allowedBytes = quotasFor(reader, context, dependencies)?.maxFetchBytes(context.caller) ?? Number.POSITIVE_INFINITY;
