@@ -37,6 +37,14 @@ class Loop {
 }
 
 describe('the budget of a tick', () => {
+  test('after a very long step, waiting work skips one tick', async () => {
+    const loop = new Loop();
+
+    void loop.scheduler.run(loop.work(3, 100));
+
+    expect([await loop.tick(), await loop.tick(), await loop.tick(), await loop.tick()]).toEqual([0, 100, 0, 100]);
+  });
+
   test('work that fits runs synchronously, in each tick anew', async () => {
     const loop = new Loop();
 

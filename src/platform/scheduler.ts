@@ -2,6 +2,8 @@ import type { Task } from './steps.ts';
 
 /** Time in milliseconds that all work together may take in one tick of the event loop. */
 const tickBudgetMs = 4;
+/** After a step has exceeded the budget by this many milliseconds, waiting work skips one tick. */
+const maxOverrunMs = 40;
 /** Budget in simulated time, which stands still while code runs. It is small, so that simulations pause work in many places. */
 const simulatedBudgetSteps = 64;
 
@@ -131,6 +133,9 @@ export class Scheduler {
     if (this.#newWork.isEmpty && this.#longWork.isEmpty) {
       this.#endsAt = undefined;
       for (const callback of this.#idleCallbacks) callback();
+    } else if (this.#clock.monotonic() - this.#endsAt! > maxOverrunMs) {
+      // Node calls this right after the sockets, before any timer. Two long steps would block the timers for both together.
+      void this.#clock.nextTurn().then(() => this.#resumeWaitingWork());
     } else void this.#resumeWaitingWork();
   };
 

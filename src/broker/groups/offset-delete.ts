@@ -6,7 +6,7 @@ import type { GroupDependencies } from './dependencies.ts';
 /** OffsetDelete: deletes committed offsets of a consumer group. */
 export const handleOffsetDelete = handler(
   offsetDelete,
-  { versions: '0', access: 'per resource' },
+  { versions: '0', access: 'per resource', cannotPause: true },
   async ({ groupId, topics: requested }, { caller }, dependencies: GroupDependencies) => {
     const wanted = requested.map(({ name, partitions }) => {
       const mayRead = caller.may('read', { topic: name });
