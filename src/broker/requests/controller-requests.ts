@@ -1,5 +1,5 @@
 import type { SendOptions } from '#client';
-import type { Address } from '#platform';
+import { type Address, NetworkError } from '#platform';
 import {
   type Api,
   decodeMessage,
@@ -139,8 +139,8 @@ function decodeIpAddress(bytes: Buffer): string {
 
 function unwrapResponse({ errorCode, responseData }: EnvelopeResponse): Buffer {
   if (errorCode !== 'NONE') throw new KafkaError(errorCode);
-  if (responseData === null)
-    throw new KafkaError('UNKNOWN_SERVER_ERROR', 'the Envelope response of the controller contains no response for the client');
+  // The handler would have closed a connection, for example because this version of its response cannot contain the error.
+  if (responseData === null) throw new NetworkError('ECONNABORTED', 'the Envelope response contains no response for the client');
   return responseData;
 }
 

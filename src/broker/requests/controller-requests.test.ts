@@ -1,0 +1,13 @@
+import { expect, test } from 'vitest';
+import { NetworkError } from '#platform';
+import { anonymous } from '#transport';
+import type { Caller } from './caller.ts';
+import { forwardToController } from './controller-requests.ts';
+
+test('a forwarded request for which the controller has no response fails like a closed connection, not like a bug', async () => {
+  const channel = { send: async () => ({ errorCode: 'NONE', responseData: null }) };
+
+  const forwarded = forwardToController(channel as never, Buffer.alloc(0), 'ElectLeaders', { principal: anonymous } as Caller);
+
+  await expect(forwarded).rejects.toBeInstanceOf(NetworkError);
+});
