@@ -122,7 +122,7 @@ function resolve(value: Value, known: KnownValues): unknown {
 function sizeOf(value: unknown): number {
   if (typeof value === 'string' || Buffer.isBuffer(value)) return value.length;
   if (value === null || typeof value !== 'object') return 1;
-  return Object.values(value).reduce((sum, inner) => sum + sizeOf(inner), 0);
+  return Object.values(value).reduce((sum, inner) => sum + 1 + sizeOf(inner), 1);
 }
 
 /** Returns a copy with the index added to its names and partitions, so that the copies in a list differ. */

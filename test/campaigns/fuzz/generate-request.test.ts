@@ -73,3 +73,10 @@ test('shrinkRequests removes all requests, fields and repetitions that are not n
   const partitions = [{ $: 'repeat', of: 7, count: 117, isNumbered: false }];
   expect(smallest).toEqual([{ ...request(3), delivery: 'whole', body: { topics: [{ partitions }] } }]);
 });
+
+test('a huge list in a huge list is shortened, even if its elements are empty', () => {
+  const body = repeated(repeated({}, 100_000, false), 10_000, false);
+  const request = { ...common, number: 0, method: 'POST', path: '/v1/acls', headers: {}, body };
+
+  expect(encodeFuzzRequest(request, new KnownValues()).length).toBeLessThan(100_000_000);
+});
