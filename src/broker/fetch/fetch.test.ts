@@ -85,6 +85,18 @@ describe('Fetch', () => {
     expect(responses.usedBytes).toBe(0);
   });
 
+  test('while the memory for responses is used up, a response does not grow with the number of partitions', async () => {
+    const partitions = Array.from({ length: 20 }, (_, partition) => ({ partition }));
+    const broker = await startWithOrdersTopic(partitions.map(() => 1));
+    for (const { partition } of partitions) await appendText(broker, partition, 'x'.repeat(50_000));
+    broker.memory.responses.add(broker.memory.responses.limitBytes);
+
+    const { responses } = await broker.send(fetch, 12, buildFetchRequest(12, partitions));
+
+    // Four partitions are read at the same time.
+    expect(responses[0]!.partitions.filter(({ records }) => records!.length > 0)).toHaveLength(4);
+  });
+
   test('Fetch returns no records above the high watermark to a consumer (P10)', async () => {
     const broker = await startWithOrdersTopic();
     await broker.appendCommitted(buildBatch(['committed']));

@@ -3,7 +3,7 @@ import type { ReadOptions, ReadResult } from '#replication';
 import type { MemoryAccount } from '#transport';
 import type { WaitingClient } from '../requests/caller.ts';
 
-/** Maximum bytes that a fetch reads from each partition while the memory for responses is used up. */
+/** Maximum bytes that a fetch reads while the memory for responses is used up. */
 const smallReadBytes = 64 * 1024;
 /** Maximum time that a fetch waits for memory. Then it gets a response without records, and the client repeats it. */
 const maxWaitMs = 10_000;
@@ -12,7 +12,7 @@ type SizedResult = ReadResult<{ readonly length: number }>;
 
 /**
  * Limits the memory for the records of a fetch until its response is sent. While the memory for responses is used up, a fetch reads at most
- * 64 KiB from each partition. If the first batch is larger, the fetch waits for free memory.
+ * 64 KiB. If the first batch is larger, the fetch waits for free memory.
  */
 export class ResponseMemory {
   readonly #account: MemoryAccount;
@@ -46,7 +46,8 @@ export class ResponseMemory {
     const limited = { ...options, maxBytes };
     const neededBytes = atLeastOne ? Math.max(maxBytes, maxBatchBytes) : maxBytes;
     if (this.#account.tryReserve(neededBytes)) return this.#readReserved(limited, neededBytes, read);
-    const small = { ...options, maxBytes: Math.min(maxBytes, smallReadBytes), atLeastOne: false };
+    const roomBytes = atLeastOne ? smallReadBytes : Math.max(0, smallReadBytes - this.#heldBytes);
+    const small = { ...options, maxBytes: Math.min(maxBytes, roomBytes), atLeastOne: false };
     this.#account.add(smallReadBytes);
     const result = await this.#readReserved(small, smallReadBytes, read);
     if (result.records.length > 0 || !result.isLimited || !atLeastOne) return result;

@@ -80,7 +80,9 @@ export class LogBatches {
     const prefetched = await this.#ahead.take(positions);
     const reservedBytes = Math.max(this.#settings.maxBytes, prefetched === undefined ? this.#neededBytes : 0);
     if (prefetched === undefined && !(await this.#reserve(reservedBytes))) {
-      for (const position of positions) postpone(position, memoryUsedUpError('Retry later.'), cluster.clock.monotonic());
+      // All positions share one error, because creating an error is slow.
+      const error = memoryUsedUpError('Retry later.');
+      for (const position of positions) postpone(position, error, cluster.clock.monotonic());
       return [];
     }
     // The client may have disconnected while the request waited for memory.
