@@ -55,6 +55,7 @@ export { TlsServer } from './node/tls-server.ts';
 export { freeMemory } from './node/tricks/free-memory.ts';
 export { releaseIdleMemory } from './node/tricks/release-idle-memory.ts';
 export { returnLargeBuffers } from './node/tricks/return-large-buffers.ts';
+export { PausedWorkLimit } from './paused-work-limit.ts';
 export type { Platform } from './platform.ts';
 export type { Random } from './random.ts';
 export { compileRe2 } from './re2.ts';

@@ -1,5 +1,6 @@
 import type { Scheduler } from '#platform';
 import { LoginBudget } from './login-budget.ts';
+import { UnreadResponses } from './unread-responses.ts';
 
 /** Requests up to this size are read even if the memory budget is used up, so that small requests always get through. */
 export const smallRequestBytes = 64 * 1024;
@@ -22,6 +23,8 @@ export class MemoryBudget {
   readonly decoded: MemoryAccount;
   /** Kafka responses, from reading the records until the client has received them. */
   readonly responses: MemoryAccount;
+  /** Closes connections if their responses take twice as much memory as `responses` allows. */
+  readonly unread: UnreadResponses;
   /** Bodies of HTTP requests and responses. */
   readonly http: MemoryAccount;
   /** Kafka requests and responses of connections that have not logged in. They count towards no account. */
@@ -35,6 +38,7 @@ export class MemoryBudget {
     this.requests = new MemoryAccount(limitBytes / 2, scheduler);
     this.decoded = new MemoryAccount(limitBytes / 4, scheduler);
     this.responses = new MemoryAccount(limitBytes / 4, scheduler);
+    this.unread = new UnreadResponses(limitBytes / 2);
     this.http = new MemoryAccount(limitBytes / 4, scheduler);
     this.logins = new LoginBudget(limitBytes / 16);
     this.decompression = new MemoryAccount(Math.max(limitBytes, minDecompressionBytes), scheduler);

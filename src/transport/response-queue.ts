@@ -35,6 +35,11 @@ export class ResponseQueue {
     return this.#waiting.length;
   }
 
+  /** Size of the responses that wait for an earlier one. */
+  get waitingBytes(): number {
+    return this.#waiting.reduce((sum, { waitingBytes }) => sum + waitingBytes, 0);
+  }
+
   /** Size of the responses that {@link takeReady} returns next. */
   get readyBytes(): number {
     return this.#readyBytes;

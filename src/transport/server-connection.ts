@@ -15,6 +15,7 @@ import { explainRefusedProtocol, httpsRequired, tlsRequired } from './refused-pr
 import type { RequestCounts } from './request-counts.ts';
 import { type QueuedResponse, ResponseQueue } from './response-queue.ts';
 import { detectProtocol, type WireProtocol } from './sniff.ts';
+import type { Recipient } from './unread-responses.ts';
 
 /** Minimum size of a request header: API key, API version and correlation id. */
 const minRequestBytes = 8;
@@ -49,7 +50,7 @@ export interface ServerConnectionOwner {
  * the responses in the order of the requests. While this limit is reached, the server does not read from the connection, so that the client
  * gets backpressure.
  */
-export class ServerConnection implements ClientConnection, Stranger {
+export class ServerConnection implements ClientConnection, Stranger, Recipient {
   readonly id: number;
   principal: Principal = anonymous;
   readonly remote: Address;
@@ -84,6 +85,8 @@ export class ServerConnection implements ClientConnection, Stranger {
   #cancelReservation: (() => void) | undefined;
   /** Response bytes that the client has not received yet, as counted in the memory budget. */
   #unsentBytes = 0;
+  /** `#unsentBytes` and the responses that wait for an earlier one, as counted in `UnreadResponses`. */
+  #unreadBytes = 0;
   /** Undefined until the first request with long lists. */
   #decoded: DecodedMemory | undefined;
   /** The next request, if it has had to wait for memory to be decoded. */
@@ -215,6 +218,16 @@ export class ServerConnection implements ClientConnection, Stranger {
     this.destroy();
   }
 
+  dropResponses(heldBytes: number): void {
+    this.#owner.logClientError(
+      'stalled',
+      this,
+      `has not read ${heldBytes} bytes of responses, and memory is scarce; closing the connection`,
+    );
+    this.#isEnding = true;
+    this.destroy();
+  }
+
   /** Closes the connection if one of its timeouts has expired. Called once per second. */
   checkTimeouts(now: number): void {
     const { pendingBytes, pendingFileBytes = 0 } = this.#connection;
@@ -282,6 +295,15 @@ export class ServerConnection implements ClientConnection, Stranger {
     if (bytes === this.#unsentBytes || this.#awaitsLogin) return;
     this.#memory.responses.release(this.#unsentBytes - bytes);
     this.#unsentBytes = bytes;
+    this.#countUnreadBytes();
+  }
+
+  #countUnreadBytes(): void {
+    const bytes = this.closed ? 0 : this.#unsentBytes + this.#responses.waitingBytes;
+    // Other brokers are never closed, because clients wait for them.
+    if (bytes === this.#unreadBytes || (bytes > 0 && brokerIdOf(this.principal) !== undefined)) return;
+    this.#unreadBytes = bytes;
+    this.#memory.unread.update(this, bytes);
   }
 
   #receive(bytes: Buffer): void {
@@ -377,6 +399,7 @@ export class ServerConnection implements ClientConnection, Stranger {
       if (this.#unsentBytes === 0) this.#decoded?.releaseResponded();
     } while (canContinue && this.#state === 'kafka');
     this.#processing = false;
+    this.#countUnreadBytes();
     if (this.#state !== 'kafka') return;
     const isDone = this.#responses.waitingCount === 0 && (this.#isEnding || (this.#peerEnded && !this.#isAtLimit && !this.#waitsForTurn));
     if (this.#responses.hasEnded || isDone) this.#end();
@@ -478,8 +501,10 @@ export class ServerConnection implements ClientConnection, Stranger {
       return;
     }
     if (response === 'close') this.#isEnding = true;
+    const isReady = this.#responses.complete(queued, response);
+    if (!isReady) this.#countUnreadBytes();
     // Several responses may complete at the same time, for example after an fsync. Send them in one write.
-    if (!this.#responses.complete(queued, response) || this.#flushScheduled) return;
+    if (!isReady || this.#flushScheduled) return;
     this.#flushScheduled = true;
     queueMicrotask(this.#flush);
   }
@@ -535,6 +560,7 @@ export class ServerConnection implements ClientConnection, Stranger {
     this.#responses.clear();
     this.#releaseReservation();
     this.#countUnsentBytes(0);
+    this.#countUnreadBytes();
     this.#memory.logins.update(this, 0);
     // Requests in progress keep their memory, but not for ever: a JoinGroup waits for its group even without its connection.
     if (this.#decoded?.close()) this.#owner.clock.after(this.#limits.contendedTimeoutMs, () => this.#decoded!.releaseAll());

@@ -5,7 +5,7 @@ import type { Caller } from './caller.ts';
 import { LargeResponses } from './large-responses.ts';
 
 const { scheduler } = Object.assign(new NodeClock(), { monotonic: () => 0 });
-const newClient = (signal = new AbortController().signal) => ({ connection: { signal } }) as Caller;
+const newClient = (connection = { closed: false }) => ({ connection }) as Caller;
 const waitForever = () => new Promise<never>(() => {});
 
 test('a hundred requests with long responses hold only two of them at a time', async () => {
@@ -32,11 +32,11 @@ test('requests that wait for something other than the scheduler do not block lat
 
 test('a request is dropped if its client disconnects before its turn', async () => {
   const responses = new LargeResponses([metadata], scheduler);
-  const connection = new AbortController();
+  const connection = { closed: false };
   for (let count = 0; count < 2; count++) void responses.run(metadata, newClient(), waitForever);
 
-  const response = responses.run(metadata, newClient(connection.signal), () => 'topics');
-  connection.abort();
+  const response = responses.run(metadata, newClient(connection), () => 'topics');
+  connection.closed = true;
 
   expect(await response).toBe('close');
 });

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { NodeClock, silentLogger } from '#platform';
+import { silentLogger } from '#platform';
 import { FakeBackend } from '../testing.ts';
 import { createHttpListener, type HttpListener } from './listener.ts';
 
@@ -10,7 +10,7 @@ beforeEach(() => {
   backend = new FakeBackend();
   listener = createHttpListener({
     backend,
-    clock: new NodeClock(),
+    clock: backend.clock,
     log: silentLogger,
     readyWaitMs: 10,
     retryTimeouts: { leaderMs: 120, outcomeMs: 240 },
@@ -40,6 +40,22 @@ describe('the HTTP API', () => {
       expect(response.json().error).toContain('no controller');
       expect(response.headers['retry-after']).toBe('1');
     }
+  });
+
+  test('while the scheduler is busy, a route that describes the cluster builds only two responses at a time', async () => {
+    const { scheduler } = Object.assign(backend.clock, { monotonic: () => 0 });
+    await listener.inject('/list-topics');
+    let [running, mostRunning] = [0, 0];
+    backend.refresh = async () => {
+      mostRunning = Math.max(mostRunning, ++running);
+      await scheduler.map(Array.from({ length: 2_000 }), () => 0);
+      running--;
+    };
+
+    const responses = await Promise.all(Array.from({ length: 6 }, () => listener.inject('/list-topics')));
+
+    expect(responses.map(({ statusCode }) => statusCode)).toEqual([200, 200, 200, 200, 200, 200]);
+    expect(mostRunning).toBe(2);
   });
 
   test('an unknown path returns 404 with a list of all paths', async () => {

@@ -1,5 +1,5 @@
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
-import type { Logger } from '#platform';
+import { type Logger, PausedWorkLimit } from '#platform';
 import { HttpProblem, httpProblemOfException, toHttpProblem } from '../errors/problem.ts';
 import { jsonContentType, sendProblem } from '../errors/problem-format.ts';
 import { toJsonInSteps } from '../json.ts';
@@ -13,6 +13,8 @@ import { type ApplicationOptions, addRequestHooks } from './request-hooks.ts';
 
 /** Maximum length of a topic or group name in a path. Longer ones get status 414. */
 const maxParamLength = 1_000;
+
+type Handler = (request: FastifyRequest, reply: FastifyReply) => unknown;
 
 /** Builds the Fastify application from the route table. @param contextOf creates the services for one request */
 export async function buildApplication(
@@ -39,15 +41,26 @@ export async function buildApplication(
   });
   application.setNotFoundHandler((request, reply) => sendProblem(reply, unknownRouteError(served, request), request.api.problems));
   await clock.scheduler.map(served, (route) => {
+    const handler: Handler = (request, reply) => serve(route, contextOf(request, route), validator, request, reply);
     application.route({
       method: route.method,
       url: toFastifyPath(route),
       config: { route },
-      handler: (request, reply) => serve(route, contextOf(request, route), validator, request, reply),
+      handler: describesCluster(route) ? limitResponses(handler, new PausedWorkLimit(clock.scheduler)) : handler,
     });
   });
   await application.ready();
   return application;
+}
+
+/** Whether the size of a response depends on the state of the cluster, such as the number of partitions. */
+function describesCluster({ kind, method, quota }: Route): boolean {
+  return kind === 'json' && method === 'GET' && quota !== 'exempt';
+}
+
+/** Builds only a few responses at a time. Skips the requests of clients that have left while they waited. */
+function limitResponses(handler: Handler, limit: PausedWorkLimit): Handler {
+  return (request, reply) => limit.run((hasWaited) => (hasWaited && request.socket.destroyed ? '' : handler(request, reply)));
 }
 
 /** Serves a request that has passed the hooks: checks the quota and the input, waits for the cluster, and runs the route. */

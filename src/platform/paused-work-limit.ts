@@ -1,0 +1,35 @@
+import type { Scheduler } from './scheduler.ts';
+import { Semaphore } from './semaphore.ts';
+
+/** Two, so that one long piece of work does not delay all others. */
+const maxPausedCount = 2;
+
+/**
+ * Limits how many large results are half built. Paused work takes turns, so without a limit, a thousand requests would all hold their
+ * responses before the first one ends. Work that waits for something else, such as the network, stops counting when the scheduler is idle.
+ */
+export class PausedWorkLimit {
+  readonly #scheduler: Scheduler;
+  readonly #permits = new Semaphore(maxPausedCount);
+
+  constructor(scheduler: Scheduler) {
+    this.#scheduler = scheduler;
+  }
+
+  /** Runs `work`, synchronously if the limit allows it. Otherwise it waits in its order of arrival. */
+  run<Result>(work: (hasWaited: boolean) => Result | Promise<Result>): Result | Promise<Result> {
+    const turn = this.#permits.acquire();
+    return turn === undefined ? this.#runWithPermit(() => work(false)) : turn.then(() => this.#runWithPermit(() => work(true)));
+  }
+
+  #runWithPermit<Result>(work: () => Result | Promise<Result>): Result | Promise<Result> {
+    let result: Result | Promise<Result> | undefined;
+    try {
+      result = work();
+      return result;
+    } finally {
+      if (result instanceof Promise) void this.#scheduler.untilIdle(result).then(() => this.#permits.release());
+      else this.#permits.release();
+    }
+  }
+}
