@@ -1,5 +1,5 @@
 import Type from 'typebox';
-import type { Address } from '#platform';
+import type { Address, Steps } from '#platform';
 import { originalApi } from '../route/apis.ts';
 import { type RouteContext, refreshTopics } from '../route/context.ts';
 import { leaderAddress, userTopics } from '../route/partitions.ts';
@@ -29,7 +29,7 @@ export const metadataRoutes: readonly Route[] = [
     responses: { 'application/json': Type.Object({ topic_partitions: Type.Record(Type.String(), Leaders) }) },
     async handle(_, context) {
       await refreshTopics(context);
-      return partitionLeadersAsJson(context, context.client.local);
+      return context.clock.scheduler.run(partitionLeadersAsJson(context, context.client.local));
     },
   }),
 ];
@@ -37,13 +37,15 @@ export const metadataRoutes: readonly Route[] = [
 /**
  * Builds the JSON text directly to keep the topics sorted. JSON.stringify would move topics with numeric names, such as "10", to the front.
  */
-function partitionLeadersAsJson(context: RouteContext, local: Address | undefined): string {
-  const entries = userTopics(context).map((topic) => {
+function* partitionLeadersAsJson(context: RouteContext, local: Address | undefined): Steps<string> {
+  const entries: string[] = [];
+  for (const topic of userTopics(context)) {
     const partitions = topic.partitions.map((partition) => ({
       partition: partition.partition,
       broker: leaderAddress(context, partition, local),
     }));
-    return `${JSON.stringify(topic.name)}:${JSON.stringify(partitions)}`;
-  });
+    entries.push(`${JSON.stringify(topic.name)}:${JSON.stringify(partitions)}`);
+    yield;
+  }
   return `{"topic_partitions":{${entries.join(',')}}}`;
 }

@@ -42,9 +42,9 @@ describe('the HTTP API', () => {
     }
   });
 
-  test('while the scheduler is busy, a route that describes the cluster builds only two responses at a time', async () => {
+  test.each(['/list-topics', '/metadata'])('while the scheduler is busy, GET %s builds only two responses at a time', async (path) => {
     const { scheduler } = Object.assign(backend.clock, { monotonic: () => 0 });
-    await listener.inject('/list-topics');
+    await listener.inject(path);
     let [running, mostRunning] = [0, 0];
     backend.refresh = async () => {
       mostRunning = Math.max(mostRunning, ++running);
@@ -52,7 +52,7 @@ describe('the HTTP API', () => {
       running--;
     };
 
-    const responses = await Promise.all(Array.from({ length: 6 }, () => listener.inject('/list-topics')));
+    const responses = await Promise.all(Array.from({ length: 6 }, () => listener.inject(path)));
 
     expect(responses.map(({ statusCode }) => statusCode)).toEqual([200, 200, 200, 200, 200, 200]);
     expect(mostRunning).toBe(2);

@@ -53,9 +53,9 @@ export async function buildApplication(
   return application;
 }
 
-/** Whether the size of a response depends on the state of the cluster, such as the number of partitions. */
-function describesCluster({ kind, method, quota }: Route): boolean {
-  return kind === 'json' && method === 'GET' && quota !== 'exempt';
+/** Whether the size of a response may depend on the cluster, such as its number of partitions. Reads of records reserve their memory. */
+function describesCluster({ method, quota }: Route): boolean {
+  return method === 'GET' && quota === undefined;
 }
 
 /** Builds only a few responses at a time. Skips the requests of clients that have left while they waited. */
