@@ -247,7 +247,7 @@ describe('PUT /v1/groups/{group}/offsets', () => {
 
   test.each([
     [{}, '"offsets" is missing'],
-    [{ offsets: [] }, '"offsets" must NOT have fewer than 1 items'],
+    [{ offsets: [] }, '"offsets" must not be empty'],
     [{ offsets: [7] }, '"offsets.0" must be an object, not 7'],
     [{ offsets: [{ topic: 'orders', partition: 0 }] }, '"offsets.0.offset" is missing'],
     [{ offsets: [{ topic: 'orders', partition: 0, offset: -1 }] }, '"offsets.0.offset" must be at least 0'],
@@ -333,7 +333,7 @@ describe('POST /v1/groups/{group}/offsets/reset', () => {
     [{ topics: ['orders'], to: 'soon' }, '"to" must be "earliest" or "latest" or "current"'],
     [{ to: 'latest' }, 'Select the partitions to reset'],
     [{ to: 'latest', topics: ['orders'], allTopics: true }, 'Select the partitions to reset'],
-    [{ to: 'latest', topics: [] }, '"topics" must NOT have fewer than 1 items'],
+    [{ to: 'latest', topics: [] }, '"topics" must not be empty'],
     [{ to: 'latest', topics: [7] }, '"topics.0" must be a string or an object'],
     [{ to: 'latest', topics: [{ topic: 'orders' }] }, '"topics.0.partitions" is missing'],
     [{ to: 'latest', topics: ['orders'], dryRun: 'no' }, '"dryRun" is not allowed in the body'],

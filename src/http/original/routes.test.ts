@@ -534,6 +534,13 @@ describe('GET /consume', () => {
     expect((await consume(query)).statusCode).toBe(400);
   });
 
+  test.each([
+    ['topic=&partition=0&offset=0', 'Parameter "topic" must not be empty.'],
+    ['topic=test&partition=0&offset=0&offset=1', 'Parameter "offset" is given more than once.'],
+  ])('GET /consume?%s explains the mistake', async (query, error) => {
+    expect((await consume(query)).json().error).toBe(error);
+  });
+
   test('GET /consume returns 404 with the next offset if retention deleted the message', async () => {
     backend.log('id-of-test', 0).start = 7n;
 

@@ -97,6 +97,7 @@ function describeInputError(error: ErrorObject, where: Where): string {
   const value = path === '' ? `the ${where}` : `${prefix}"${truncate(path)}"`;
   const subject = propertyName === undefined ? value : `a key of ${value}`;
   if (isTooLong(error)) return toSentence(`${subject} is longer than ${(parentSchema as JsonSchema).maxLength} bytes`);
+  if (where === 'query' && keyword === 'type' && Array.isArray(data)) return toSentence(`${subject} is given more than once`);
   if (isRounded(error)) {
     const limit = keyword === 'maximum' ? 'above 2^53 - 1, the largest' : 'below 1 - 2^53, the smallest';
     return toSentence(`${subject} is ${limit} integer that JSON parsers represent exactly`);
@@ -117,6 +118,9 @@ function describeInputError(error: ErrorObject, where: Where): string {
     }
     case 'x-kind':
       return toSentence(`${subject} is not valid Unicode: it contains half of a surrogate pair`);
+    case 'minLength':
+    case 'minItems':
+      return toSentence(`${subject} ${schema === 1 ? 'must not be empty' : `must have a length of at least ${schema}`}`);
     case 'maxItems':
     case 'maxProperties':
       return toSentence(`${subject} has more than ${schema} entries`);
