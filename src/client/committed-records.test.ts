@@ -87,9 +87,12 @@ test('a reader decodes only the wanted records, and stops at its end offset', as
 
 test.each([
   { what: 'a value of 17 MiB', record: { value: Buffer.alloc(17 * 1024 * 1024) } },
-  { what: 'an uncompressed value of 9 MiB', record: { value: Buffer.alloc(9 * 1024 * 1024) }, compression: 'none' as const },
+  { what: 'an uncompressed value of 5 MiB', record: { value: Buffer.alloc(5 * 1024 * 1024) }, compression: 'none' as const },
   { what: '200,000 empty headers', record: { value: null, headers: Array(200_000).fill({ key: '', value: null }) } },
-])('a batch with $what is too large for a server, but not for the command line', async ({ record, compression = 'zstd' as const }) => {
+])('a batch with $what is too large for a small server, but not for the command line', async ({
+  record,
+  compression = 'zstd' as const,
+}) => {
   const fetched = { records: buildRecordBatch({ records: [record], compression }) };
 
   expect(await decodeBatches(server, fetched, 0n)).toMatchObject([{ records: [], nextOffset: 1n, isTooLarge: true }]);

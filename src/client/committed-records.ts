@@ -3,6 +3,7 @@ import {
   type AbortedTransaction,
   batchesIn,
   committedBatches,
+  type DecompressionAccount,
   isTooLargeError,
   KafkaError,
   type LogRecord,
@@ -52,8 +53,14 @@ export interface DecodeOptions {
 const defaultMaxBytes = 16 * 1024 * 1024;
 /** A server decompresses at most this much of a batch for a client, because each request starts at the beginning of the batch. */
 export const maxDecompressedBytes = 16 * 1024 * 1024;
-/** Maximum size of the key and the value of a record in a server. Formatting them cannot pause, and takes up to 15 ms per MiB. */
-const maxRecordBytes = 8 * 1024 * 1024;
+
+/**
+ * Maximum size of the key and the value of a record in a server. Formatting them cannot pause, takes up to 15 ms per MiB, and leaves ten
+ * times their size as garbage. Even a small server can read the 4 MiB that it accepts over HTTP.
+ */
+function maxRecordBytesOf({ limitBytes }: DecompressionAccount): number {
+  return (limitBytes >= 192 * 1024 * 1024 ? 8 : 4) * 1024 * 1024;
+}
 
 /** The fields of a {@link ReadBatch} that come from the header of the batch. */
 function positionAfter(batch: RecordBatch): Omit<ReadBatch, 'records' | 'bytes'> {
@@ -72,9 +79,8 @@ export async function decodeBatches(
   offset: bigint,
   options: DecodeOptions = {},
 ): Promise<ReadBatch[]> {
-  const maxBatchBytes = decompression && maxDecompressedBytes;
   return clock.scheduler.run(
-    withMemory(decompression, (memory) => new Decoding(offset, options, memory, maxBatchBytes).decodeAll(fetched)),
+    withMemory(decompression, (memory) => new Decoding(offset, options, memory, decompression).decodeAll(fetched)),
   );
 }
 
@@ -83,16 +89,18 @@ class Decoding {
   readonly #options: DecodeOptions;
   readonly #memory: MemoryLease;
   readonly #maxBatchBytes: number | undefined;
+  readonly #maxRecordBytes: number;
   readonly #offset: bigint;
   #spanIndex = 0;
   #bytes = 0;
   #count = 0;
 
-  constructor(offset: bigint, options: DecodeOptions, memory: MemoryLease, maxBatchBytes: number | undefined) {
+  constructor(offset: bigint, options: DecodeOptions, memory: MemoryLease, account: DecompressionAccount | undefined) {
     this.#offset = offset;
     this.#options = options;
     this.#memory = memory;
-    this.#maxBatchBytes = maxBatchBytes;
+    this.#maxBatchBytes = account && maxDecompressedBytes;
+    this.#maxRecordBytes = account === undefined ? Number.POSITIVE_INFINITY : maxRecordBytesOf(account);
   }
 
   *decodeAll({ records, abortedTransactions }: StoredBatches): Steps<ReadBatch[]> {
@@ -127,8 +135,8 @@ class Decoding {
       }
       if (offset < this.#offset || !this.#wantsAny(offset, offset)) continue;
       const record = yield* reader.decode();
-      if (this.#maxBatchBytes !== undefined && (record.key?.length ?? 0) + (record.value?.length ?? 0) > maxRecordBytes)
-        throw new KafkaError('MESSAGE_TOO_LARGE', `a record has more than ${maxRecordBytes} bytes`);
+      if ((record.key?.length ?? 0) + (record.value?.length ?? 0) > this.#maxRecordBytes)
+        throw new KafkaError('MESSAGE_TOO_LARGE', `a record has more than ${this.#maxRecordBytes} bytes`);
       records.push(record);
       this.#count++;
       this.#bytes += reader.decodedBytes - decodedBytes;

@@ -139,7 +139,7 @@ export const topicRoutes: readonly Route[] = [
       'The number of partitions can only increase. New records may then go to another partition than earlier records with the same key.',
     query: Type.Object({ dryRun }),
     body: Type.Object(
-      { partitions: Type.Optional(Type.Integer({ minimum: 1 })), settings: Type.Optional(SettingChanges) },
+      { partitions: Type.Optional(Type.Integer({ minimum: 1, maximum: 2 ** 31 - 1 })), settings: Type.Optional(SettingChanges) },
       { minProperties: 1, examples: [{ partitions: 6 }] },
     ),
     response: Topic,

@@ -88,7 +88,8 @@ describe('topics', () => {
 
     expect(result).toMatchObject({ status: 400, body: { code: 'INVALID_CONFIG' } });
     expect((await request('GET', '/v1/topics/strict')).body.partitions).toBe(1);
-    expect(await request('PATCH', '/v1/topics/strict', { partitions: 0 })).toMatchObject({ status: 400 });
+    for (const partitions of [0, 2 ** 31])
+      expect(await request('PATCH', '/v1/topics/strict', { partitions })).toMatchObject({ status: 400, body: { code: 'INVALID_REQUEST' } });
     await request('DELETE', '/v1/topics/strict');
   });
 
