@@ -60,18 +60,21 @@ function createCounter(characters: string, count: number): (text: string) => boo
   };
 }
 
-/** `JSON.parse` needs 0.1 s and 35 MB for this many values. Texts of up to 1 MiB are always parsed. */
+/** `JSON.parse` needs 0.1 s and 35 MB for this many values. A text of up to 1 MiB cannot have more. */
 const maxParsedValues = 2 ** 19;
 const hasManySeparators = createCounter(',{[', maxParsedValues);
 /** A new key of an object takes four times as long to parse as another value. */
 const hasManyKeys = createCounter(':', maxParsedValues / 4);
+/** An unclosed bracket needs only one byte, and takes longer than any value. */
+const maxParsedDepth = 10_000;
 
 /**
- * Whether a text has too many values for `JSON.parse`, which cannot pause. A compressed record of 2 KB can have millions. Punctuation in
+ * Whether a text has too many values or levels for `JSON.parse`, which cannot pause. A compressed record of 2 KB can have millions. Punctuation in
  * strings counts, too.
  */
 export function hasTooManyValues(text: string): boolean {
-  return text.length > 2 * maxParsedValues && (hasManySeparators(text) || hasManyKeys(text));
+  if (text.length > 2 * maxParsedValues && (hasManySeparators(text) || hasManyKeys(text))) return true;
+  return isNestedDeeper(text, maxParsedDepth);
 }
 
 /** A record of 1 MiB cannot have more control characters. */
@@ -83,7 +86,7 @@ export function hasTooManyEscapes(text: string): boolean {
   return text.length > maxEscapes && hasManyControlCharacters(text);
 }
 
-/** Whether objects and arrays in a valid JSON text are nested more than `maxDepth` levels deep. */
+/** Whether objects and arrays in a JSON text are nested more than `maxDepth` levels deep. */
 export function isNestedDeeper(text: string, maxDepth: number): boolean {
   // Most texts have so few brackets that they cannot be nested that deep.
   if (text.length <= maxDepth * 2 || countUpTo(text, '{', maxDepth) + countUpTo(text, '[', maxDepth) <= maxDepth) return false;

@@ -107,9 +107,10 @@ test('the search text is limited to 250 bytes', () => {
   expect(() => createRecordFilter({ where: [`$.a~${'x'.repeat(251)}`] })).toThrow('at most 250 bytes, not 251');
 });
 
-test('a value that is nested too deeply meets no condition', () => {
-  const value = `${'['.repeat(200_000)}"tea"${']'.repeat(200_000)}`;
+test('a deeply nested value does not overflow the stack, and one above 10,000 levels is too large to search', () => {
+  const nested = (depth: number) => ({ value: `${'['.repeat(depth)}"tea"${']'.repeat(depth)}` });
 
-  expect(matches({ where: ['$~tea'] }, { value })).toBe(false);
-  expect(matches({ where: ['$[0]=9007199254740993'] }, { value })).toBe(false);
+  expect(matches({ where: ['$~coffee'] }, nested(10_000))).toBe(false);
+  expect(matches({ where: ['$[0]=9007199254740993'] }, nested(10_000))).toBe(false);
+  expect(() => matches({ where: ['$~tea'] }, nested(200_000))).toThrow('too many JSON values');
 });
