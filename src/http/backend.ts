@@ -7,7 +7,7 @@ import type { CallerIdentity, MemoryBudget, Principal } from '#transport';
 import type { HttpAudit } from './security/audit-logins.ts';
 import type { HttpLogins } from './security/authentication.ts';
 
-/** What an HTTP server runs on: a broker, or a gateway in front of any Kafka cluster. */
+/** Backend of an HTTP server: a broker, or a gateway in front of any Kafka cluster. */
 export interface HttpBackend {
   /** @throws KafkaError SASL_AUTHENTICATION_FAILED if a gateway has no session for the client */
   accessOf(client: CallerIdentity): ClusterAccess;
@@ -37,7 +37,7 @@ export interface ClusterAccess {
   hasSession(): boolean;
 }
 
-/** What only a broker knows. */
+/** Local state of the broker that serves HTTP. A gateway has none. */
 export interface BrokerInfo {
   readonly id: number;
   readonly quotas: ClientQuotas;

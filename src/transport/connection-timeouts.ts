@@ -23,7 +23,7 @@ export interface ConnectionActivity {
   readonly partialRequestBytes: number | undefined;
   /** Whether memory is reserved for the incomplete request. */
   readonly hasReservedMemory: boolean;
-  /** For how long other connections have waited for the memory of its decoded requests. */
+  /** Time that other connections have waited for the memory of this connection's decoded requests. */
   readonly blockingMs: number;
 }
 

@@ -14,7 +14,7 @@ export class DecodedMemory {
   /** Held by requests whose responses are ready. */
   #respondedBytes = 0;
   #cancelReservation: (() => void) | undefined;
-  /** When a check first saw that this connection has released nothing while others wait. */
+  /** Monotonic time since which this connection has blocked other connections. Reset when it releases memory. */
   #blockingSince: number | undefined;
 
   constructor(account: MemoryAccount, onReserved: () => void) {

@@ -12,7 +12,7 @@ export interface Request {
   readonly frame: Buffer | undefined;
   /** Size of the encoded body, for quotas. */
   readonly bodyBytes: number;
-  /** What the body has decoded to. Undefined if it was never encoded. */
+  /** Size of the decoded body. Undefined for local requests, which are not encoded. */
   readonly meter: InputMeter | undefined;
 }
 

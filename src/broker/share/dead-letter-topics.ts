@@ -26,7 +26,7 @@ const requestTimeoutMs = 10_000;
 /** Limit for the keys and values of one request, even if max.message.bytes is higher. */
 const maxContentBytes = 16 * 1024 * 1024;
 /** How long a batch waits for a leader. After that, the settings and rights of the group are checked again. */
-const retryTimeoutMs = 1_000;
+const leaderTimeoutMs = 1_000;
 const maxRecords = 500;
 
 export interface DeadLetterTopicsOptions {
@@ -114,7 +114,7 @@ export class DeadLetterTopics {
     const records = count > 0 ? toRecords(count) : [toRecord(letters[0]!, origin, undefined)];
     // Without a producer id, a retry after an unknown outcome can write a dead letter twice. The next leader of the source could do so, too.
     const link = createLeaderLink(client(), topic, partition % topic.partitions.length);
-    await new PartitionWriter({ link, retryTimeouts: { leaderMs: retryTimeoutMs, outcomeMs: requestTimeoutMs } }).write(records);
+    await new PartitionWriter({ link, retryTimeouts: { leaderMs: leaderTimeoutMs, outcomeMs: requestTimeoutMs } }).write(records);
     return records.length;
   }
 

@@ -1,8 +1,6 @@
-import { Backoff, sleep } from '#platform';
+import { Backoff, backoffs, sleep } from '#platform';
 import type { Cluster } from '../cluster.ts';
 import { type LogPosition, leaderOf, type ReadOutcome, type ReadSettings, readPartitions } from './partition-reader.ts';
-
-const backoffPolicy = { initialMs: 50, maxMs: 200 };
 
 export interface FetchLoopsOptions<Position> {
   readonly cluster: Cluster;
@@ -54,7 +52,7 @@ export class FetchLoops<Position extends LogPosition> {
   /** Reads from one leader, until it has no more partitions to read. */
   async #loop(leader: number): Promise<void> {
     const { cluster, settings } = this.#options;
-    const backoff = new Backoff(backoffPolicy);
+    const backoff = new Backoff(backoffs.request);
     this.#leadersWithLoop.add(leader);
     for (;;) {
       const positions = this.#idlePositions().filter((position) => leaderOf(cluster, position) === leader);

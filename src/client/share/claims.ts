@@ -10,7 +10,7 @@ import { isRetriableFailure } from '../retry.ts';
 import { type ShareFetchLimits, ShareSession } from './share-session.ts';
 
 /** Pauses between the polls of an empty queue, and after errors. */
-const pauses = { initialMs: 50, maxMs: 500 };
+const pollDelays = { initialMs: 50, maxMs: 500 };
 const maxLostRenewals = 5;
 /** A claim ends when its decoded records need this much memory. Further locked records return to the queue when the claim ends. */
 const maxClaimBytes = 4 * 1024 * 1024;
@@ -83,7 +83,7 @@ export async function claimRecords(cluster: Cluster, options: ClaimOptions): Pro
   let sessions = openSessions(cluster, options, topics);
   try {
     for (let attempts = 0; ; attempts++) {
-      const pauseMs = backoffMs(pauses, attempts);
+      const pauseMs = backoffMs(pollDelays, attempts);
       let failure: unknown;
       try {
         const found = await claimFrom(cluster, sessions, topics, options.limits);

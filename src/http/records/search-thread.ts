@@ -11,7 +11,7 @@ export type SearchOutcome = (SearchResult | { readonly invalidRecord: string }) 
 /** Increase of this thread's nice value, so that requests get the CPU first during a long search. */
 const niceness = 5;
 const maxNiceness = 19;
-/** After searching more than this, the thread collects its garbage. V8 would keep about 100 MB of large buffers. */
+/** A search of more bytes triggers a garbage collection. Otherwise, V8 would keep about 100 MB of large buffers. */
 const maxGarbageBytes = 8 * 1024 * 1024;
 /** Number of messages that this thread handles at normal priority, so that the first matches appear soon. */
 let messagesBeforeLowPriority = 200;

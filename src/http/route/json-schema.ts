@@ -24,7 +24,7 @@ export interface JsonSchema {
   readonly maxProperties?: number;
   readonly propertyNames?: JsonSchema;
   readonly $ref?: string;
-  /** What a string in a request is. See `text` in schemas.ts. */
+  /** Kind of a string in a request, such as a topic name. See `text` in schemas.ts. */
   readonly 'x-kind'?: string;
   readonly 'x-error'?: string;
 }

@@ -75,26 +75,17 @@ export function encodeRequest<A extends Api>(
   });
 }
 
-/**
- * Encodes a response, including its length prefix. Like {@link encodeRequest}, it does not copy large byte fields.
- * @param onError called if the response contains an error code, even if it is the code of a single partition
- */
-export function encodeResponse<A extends Api>(
-  api: A,
-  version: number,
-  correlationId: number,
-  response: ResponseInput<A>,
-  onError?: () => void,
-): Buffer[] {
+/** Encodes a response, including its length prefix. Like {@link encodeRequest}, it does not copy large byte fields. */
+export function encodeResponse<A extends Api>(api: A, version: number, correlationId: number, response: ResponseInput<A>): Buffer[] {
   return buildFrame((writer) => {
     responseHeader.encode(responseHeaderVersion(api, version), writer, { correlationId });
     api.response.encode(version, writer, response);
-    if (writer.hasError) onError?.();
   });
 }
 
 /**
  * Like {@link encodeResponse}, but yields regularly, so that the caller can pause while it encodes a long response.
+ * @param onError called if the response contains an error code, even if it is the code of a single partition
  * @param originalNames from the {@link InputMeter} of the request
  */
 export function* encodeResponseInSteps<A extends Api>(

@@ -253,8 +253,8 @@ export class RecordBatch {
   }
 
   /**
-   * Starts to read the records, like {@link decompress}.
-   * @param maxBytes size limit after decompression, and the headers of a decoded record may need an eighth of it
+   * Opens a streaming reader for the records. Does not verify the checksum.
+   * @param maxBytes size limit after decompression. The headers of one record may take an eighth of this limit
    */
   read(memory: MemoryLease, maxBytes = Number.POSITIVE_INFINITY): RecordReader {
     return new RecordReader(this.decompress(memory, maxBytes), this, maxBytes / 8);
