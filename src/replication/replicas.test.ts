@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { lostDirectory } from '#metadata';
-import { partitionChangeRecord, removeTopicRecord, replicatedTopicRecords, unfencedBrokerRecord } from '#metadata/testing.ts';
+import { configRecord, partitionChangeRecord, removeTopicRecord, replicatedTopicRecords, unfencedBrokerRecord } from '#metadata/testing.ts';
 import { withDefaults } from '#protocol';
 import type { AlterPartitionRequestInput } from '#protocol/apis/alter-partition.ts';
 import {
@@ -67,6 +67,23 @@ describe('followers and leaders on this broker', () => {
     expect(() => manager.partitions.leader('orders', 0).append(batchOf(['!']), -1, minuteMs)).toThrow(
       expect.objectContaining({ errorName: 'NOT_ENOUGH_REPLICAS' }),
     );
+  });
+
+  test('a leader applies a higher min.insync.replicas with the metadata change that sets it', async () => {
+    let minimum = 1;
+    const { host, metadata, manager } = await startBroker({ minInsyncReplicasOf: () => minimum });
+    metadata.commit(...replicatedTopicRecords('orders', ordersId, [nodeId, 2], { isr: [nodeId] }));
+    await waitUntilApplied(host, manager, metadata);
+    const append = () => manager.partitions.leader('orders', 0).append(batchOf(['a']), -1, minuteMs);
+    const accepted = new ObservedPromise(append().committed);
+    await host.advance(100);
+    expect(accepted.errorName).toBeUndefined();
+
+    minimum = 2;
+    metadata.commit(configRecord(2, 'orders', 'min.insync.replicas', '2'));
+    await waitUntilApplied(host, manager, metadata);
+
+    expect(append).toThrow(expect.objectContaining({ errorName: 'NOT_ENOUGH_REPLICAS' }));
   });
 
   test('a follower joins the ISR only after a fetch with its current broker epoch (P6)', async () => {

@@ -32,6 +32,16 @@ async function recordTextsOf(broker: TestBroker): Promise<string[]> {
 }
 
 describe('Produce', () => {
+  test('pipelined requests are appended in order if the validation of the first one pauses', async () => {
+    const broker = await startWithOrdersTopic();
+    const large = buildBatch(Array(400).fill('x'.repeat(100_000)), { compression: 'zstd' });
+
+    const pending = [large, buildBatch(['small'])].map((records) => broker.dispatch(produce, 9, buildProduceRequest(9, records)));
+
+    const responses = await broker.done(Promise.all(pending));
+    expect(responses.map((frame) => only(decodeFrame(produce, 9, frame)).baseOffset)).toEqual([0n, 400n]);
+  });
+
   test('the first batch of an unknown idempotent producer may have any sequence, even in an empty partition, as in Kafka 4.4', async () => {
     const broker = await startWithOrdersTopic();
     const write = async (baseSequence: number) =>
