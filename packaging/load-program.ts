@@ -133,6 +133,6 @@ function removeIfPossible(path: string): void {
  */
 function openCacheDirectory(firstFile: string): string | undefined {
   const command = process.argv[2] ?? '';
-  const caller = !firstFile.startsWith('cli-') ? 'library' : ['broker', 'up'].includes(command) ? command : 'client';
+  const caller = !firstFile.startsWith('cli-') ? 'library' : ['broker', 'up', 'test-cluster'].includes(command) ? command : 'client';
   return openCodeDirectory(`${caller}-${cachedDataVersionTag()}`);
 }

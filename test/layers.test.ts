@@ -15,7 +15,8 @@ const mayImport = layers([
   ['broker'],
   ['metrics'],
   ['http'],
-  ['cli', 'embed'],
+  ['embed'],
+  ['cli'],
 ]);
 /** For each file directly in src/: the only folder that this file may import. */
 const rootFiles = new Map([

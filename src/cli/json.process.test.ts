@@ -4,8 +4,11 @@ import { createProgram } from './program.ts';
 import { type Program, runMain } from './testing.ts';
 import { runInProcess } from './testing-in-process.ts';
 
-/** Commands that have no --json flag, because the interactive clients have a fixed output format, and the others print only one text. */
-const commandsWithoutJson = ['producer', 'consumer', 'completion', 'join-token'];
+/**
+ * Commands that have no --json flag. The interactive clients have a fixed output format, `test-cluster` always prints JSON, and the others
+ * print only one text.
+ */
+const commandsWithoutJson = ['producer', 'consumer', 'completion', 'join-token', 'test-cluster'];
 
 /**
  * Commands with their expected JSON on stdout, or their exit code and error message. The commands run in this order, because some need

@@ -16,6 +16,7 @@ import { printExplanation, printNotice, printNotices } from './print.ts';
 import { addRecordCommands } from './records/commands.ts';
 import { addJoinTokenCommand } from './security/commands.ts';
 import { StandardOutput } from './standard-output.ts';
+import { addTestClusterCommand } from './test-cluster/command.ts';
 import { addUpCommand } from './up/command.ts';
 
 /**
@@ -104,6 +105,7 @@ ${exitCodesHelp()}`,
   addDoctorCommand(program, done);
   addJoinTokenCommand(program, done);
   addGatewayCommand(program, done);
+  addTestClusterCommand(program, done);
   addGraduateCommands(program, done);
   addCompletionCommand(program, done);
   return program;

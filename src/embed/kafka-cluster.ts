@@ -7,7 +7,7 @@ import type { Fault, Injection } from './fault.ts';
 import type { FaultInjector } from './faults.ts';
 import { moveLeader } from './move-leader.ts';
 import { OptionError } from './option-error.ts';
-import type { Topics } from './options.ts';
+import { readTopics, type Topics } from './options.ts';
 import { type ProducedRecord, RecordProducer } from './produce-records.ts';
 import { type RecordsOptions, readRecords } from './read-records.ts';
 import type { ProduceRecord, ReadRecord } from './record.ts';
@@ -202,9 +202,11 @@ export class KafkaCluster implements AsyncDisposable {
    * Resets the cluster between two tests. Restarts stopped brokers, removes injected faults and the stored requests of clients, and sets
    * the clock to the host's time. Deletes groups, aborts open transactions and removes dynamic configs and client quotas. Restores the users
    * and ACLs of the `security` option. Only the topics of the `topics` option remain, and they are empty.
+   * @param options.topics more topics, until the next reset. They replace those of the `topics` option with the same names
    */
-  async reset(): Promise<void> {
-    const { brokers, clock, direct, faults, topics, security } = this.#parts;
+  async reset(options: { readonly topics?: Topics } = {}): Promise<void> {
+    const { brokers, clock, direct, faults, security } = this.#parts;
+    const topics = Object.fromEntries([...readTopics(this.#parts.topics), ...readTopics(options.topics ?? [])]);
     faults.clear();
     clock.wallClockOffsetMs = 0;
     for (const broker of brokers) broker.isolate('none');

@@ -1,0 +1,24 @@
+import type { Command } from 'commander';
+import { type ExitCode, exitCodesHelp } from '../exit-codes.ts';
+
+/** Adds the `test-cluster` command. */
+export function addTestClusterCommand(program: Command, done: (code: ExitCode) => void): void {
+  program
+    .command('test-cluster')
+    .description('run a cluster that a test library controls through stdin and stdout')
+    .addHelpText(
+      'after',
+      `
+Write one JSON request per line. Each request gets one line of JSON, with its "id" and "result" or "error".
+The cluster stops when stdin closes, so it never outlives the tests. The Python package uses this command.
+
+Requests:
+  {"command":"start","options":{"brokers":3,"topics":{"orders":2}}}  start the cluster, with the options of startCluster()
+  {"command":"reset","topics":{"bills":1}}                           restore the state after the start, and add these topics
+  {"command":"createTopics","topics":{"bills":1}}
+  {"command":"stopBroker","broker":2}                                also killBroker and startBroker
+  {"command":"close"}                                                stop the cluster and exit, without a response
+${exitCodesHelp({ 0: 'stdin was closed, or the request was close', 3: null, 4: null })}`,
+    )
+    .action(async () => done(await (await import('./run-test-cluster.ts')).runTestCluster()));
+}

@@ -1,0 +1,65 @@
+import { createInterface } from 'node:readline';
+import { type ClusterOptions, type KafkaCluster, KafkaError, startCluster, type Topics } from '#embed';
+import { type ExitCode, exitCodes } from '../exit-codes.ts';
+import { print } from '../print.ts';
+
+/** A line of stdin. The library checks the values. */
+interface Request {
+  /** Any value. The response repeats it, so that a caller can skip the response to a request that it has given up. */
+  readonly id?: unknown;
+  readonly command: string;
+  readonly options?: ClusterOptions;
+  readonly topics: Topics;
+  readonly broker: number;
+}
+
+/** The commands that need a running cluster. Each resolves when clients can see its effect. */
+const commands = new Map<string, (cluster: KafkaCluster, request: Request) => Promise<void>>([
+  ['reset', (cluster, { topics = [] }) => cluster.reset({ topics })],
+  ['createTopics', (cluster, { topics }) => cluster.createTopics(topics)],
+  ['stopBroker', (cluster, { broker }) => cluster.broker(broker).stop()],
+  ['killBroker', (cluster, { broker }) => cluster.broker(broker).kill()],
+  ['startBroker', (cluster, { broker }) => cluster.broker(broker).start()],
+]);
+
+/**
+ * `test-cluster`: gives test libraries in other languages the cluster of `startCluster()`. Requests arrive on stdin and not over HTTP, so
+ * they also work while all brokers are stopped, and only the parent process can send them.
+ */
+export async function runTestCluster(): Promise<ExitCode> {
+  let cluster: KafkaCluster | undefined;
+
+  async function execute(request: Request): Promise<object> {
+    if (request.command === 'start') {
+      if (cluster !== undefined) throw new Error('The cluster is already running. Start another process for a second cluster.');
+      cluster = await startCluster(request.options);
+      return { bootstrapServers: cluster.bootstrap, http: cluster.httpUrl };
+    }
+    const command = commands.get(request.command);
+    if (command === undefined)
+      throw new Error(`Unknown command ${JSON.stringify(request.command)}. Use one of start, ${[...commands.keys()].join(', ')}, close.`);
+    if (cluster === undefined) throw new Error('The cluster is not running. Send {"command":"start"} first.');
+    await command(cluster, request);
+    return {};
+  }
+
+  for await (const line of createInterface({ input: process.stdin, crlfDelay: Number.POSITIVE_INFINITY })) {
+    let request: Request | undefined;
+    try {
+      request = JSON.parse(line) as Request;
+      if (request.command === 'close') break;
+      respond({ id: request.id, result: await execute(request) });
+    } catch (error) {
+      const { name, message } = error as Error;
+      respond({ id: request?.id, error: { code: error instanceof KafkaError ? error.errorName : name, message } });
+    }
+  }
+  await cluster?.close();
+  return exitCodes.ok;
+}
+
+/** Prints a response in ASCII. `print` would escape some other characters in a way that JSON does not allow. */
+function respond(response: object): void {
+  const json = JSON.stringify(response).replaceAll(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  print(`${json}\n`);
+}

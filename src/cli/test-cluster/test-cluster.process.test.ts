@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest';
+import { runMain } from '../testing.ts';
+
+test('test-cluster answers each line, continues after errors, and exits when stdin closes', async () => {
+  const program = runMain(['test-cluster']);
+  const requests = [
+    { id: 1, command: 'reset' },
+    { id: 2, command: 'start', options: { brokers: 0 } },
+    { id: 3, command: 'start', options: { topics: ['orders'] } },
+    { id: 4, command: 'createTopics', topics: ['orders'] },
+    { id: 5, command: 'stopBroker', broker: 1 },
+    { id: 6, command: 'reset', topics: { orders: 2, bills: 1 } },
+    { id: 7, command: 'createTopics', topics: ['bills'] },
+    { id: 8, command: 'é\u009b' },
+  ];
+
+  program.type(`${requests.map((request) => JSON.stringify(request)).join('\r\n')}\nnot JSON\n`);
+  program.endInput();
+
+  expect([await program.ended, program.errors]).toEqual([0, '']);
+  const lines = program.output.trim().split('\n');
+  expect(lines.map((line) => JSON.parse(line))).toMatchObject([
+    { id: 1, error: { message: expect.stringContaining('not running') } },
+    { id: 2, error: { code: 'OptionError', message: expect.stringContaining('brokers=0') } },
+    { id: 3, result: { bootstrapServers: expect.stringMatching(/^127\.0\.0\.1:\d+$/), http: expect.stringMatching(/^http:/) } },
+    { id: 4, error: { code: 'TOPIC_ALREADY_EXISTS' } },
+    { id: 5, result: {} },
+    { id: 6, result: {} },
+    { id: 7, error: { code: 'TOPIC_ALREADY_EXISTS' } },
+    { id: 8, error: { message: expect.stringContaining('Unknown command "é\u009b"') } },
+    { error: { code: 'SyntaxError' } },
+  ]);
+});
