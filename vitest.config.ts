@@ -22,6 +22,7 @@ const projects = [
   { name: 'differential', folders: ['test/compatibility/differential'], ...withProcesses, fileParallelism: false },
   { name: 'gateway', folders: ['test/compatibility/gateway'], ...withProcesses },
   { name: 'package', folders: ['test/packaging/package'], ...withProcesses },
+  { name: 'python', folders: ['test/packaging/python'], retry: withProcesses.retry },
   { name: 'deployment', folders: ['test/packaging/deployment'], ...withProcesses },
   // All other unit tests, each file in its own process.
   { name: 'isolated', folders: ['src', 'simulator', 'test'] },

@@ -9,6 +9,7 @@ export const benchmarks: NamedPrograms = {
   consume: { summary: 'consume throughput, compared with Apache Kafka', command: ['benchmarks/consume.ts'] },
   groups: { summary: 'rebalances and offset commits of many groups, compared with Apache Kafka', command: ['benchmarks/groups.ts'] },
   embedded: { summary: 'start time and idle memory of an embedded cluster', command: ['benchmarks/embedded.ts'] },
+  python: { summary: 'time until a cluster is ready, from Python', command: ['benchmarks/python.ts'] },
   partitions: { summary: 'creating, restarting and deleting thousands of partitions', command: ['benchmarks/many-partitions.ts'] },
   memory: { summary: 'resident memory of a broker under hostile load', command: ['benchmarks/memory.ts'] },
   guesses: { summary: 'how many passwords an attacker with 1,000 connections can try', command: ['benchmarks/guesses.ts'] },

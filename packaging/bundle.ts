@@ -57,14 +57,18 @@ const programModules = [
  * Bundles the sources with all dependencies except optional ones.
  * @param entries source file by output name
  * @param shape.isOneFile true for a single ES module; false for small ES modules that load the program from CommonJS files
+ * @param shape.hasNodeModules false if the optional dependencies are never installed next to the bundle. Default: true, except for one file
  */
-export async function bundle(entries: Record<string, string>, outDir: string, shape: { isOneFile: boolean }): Promise<void> {
+export async function bundle(
+  entries: Record<string, string>,
+  outDir: string,
+  shape: { isOneFile: boolean; hasNodeModules?: boolean },
+): Promise<void> {
   const replaced = new Set<string>();
   const plugins = [includeConsole(), includeSearchProgram(), omitUnusedCode(replaced), inlineLazyModules(replaced)];
+  if (!(shape.hasNodeModules ?? !shape.isOneFile)) plugins.unshift(omitOptionalPackages());
   if (shape.isOneFile) {
-    await build(
-      configure(entries, outDir, { plugins: [omitOptionalPackages(), ...plugins], minify: true, output: { codeSplitting: false } }),
-    );
+    await build(configure(entries, outDir, { plugins, minify: true, output: { codeSplitting: false } }));
   } else {
     const needsLibrary = Object.keys(entries).some((name) => name !== 'main');
     const needed = needsLibrary ? programModules : programModules.slice(0, 1);
@@ -199,8 +203,8 @@ function includeSearchProgram(): Plugin {
 }
 
 /**
- * Keeps a single file from loading optional packages. It has no node_modules of its own, so Node would search all directories above the
- * executable or the working directory, and run what another user has put in /tmp/node_modules.
+ * Keeps a bundle without its own node_modules from loading optional packages. Node would search all directories above the
+ * program or the working directory, and run what another user has put in /tmp/node_modules.
  */
 function omitOptionalPackages(): Plugin {
   return {

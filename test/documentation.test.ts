@@ -131,6 +131,7 @@ const scriptsNotRun: Readonly<Record<string, string>> = {
   docs: 'it writes the pages in docs/reference, which the first test in this file checks',
   executable: 'test/packaging/package/executable.test.ts calls it',
   format: 'it does the same as lint, and changes files',
+  wheel: 'test/packaging/python/environment.ts calls it',
 };
 
 test('every npm script that the documentation mentions is run by a test or by CI', () => {

@@ -27,7 +27,7 @@ const programsOf = (page: string) => {
 };
 const programs = programsOf('docs/clients.md');
 /** The test suites in docs/migration.md, which start their own cluster. */
-const suites = programsOf('docs/migration.md').filter(({ language }) => ['python', 'java', 'go'].includes(language));
+const suites = programsOf('docs/migration.md').filter(({ language }) => ['java', 'go'].includes(language));
 
 /** The scripts that Apache Kafka ships next to its jars. */
 const scripts = {
@@ -181,15 +181,6 @@ describe('the programs in docs/clients.md', () => {
       writeFileSync(join(folder, name), code);
     };
     switch (language) {
-      case 'python':
-        if (thirdParty.python === undefined) return undefined;
-        write('test_orders.py');
-        return {
-          command: thirdParty.python,
-          args: ['-m', 'unittest', 'test_orders'],
-          cwd: folder,
-          expectedOutput: /Ran 1 test[\s\S]*\nOK\n$/,
-        };
       case 'java':
         if (thirdParty.kafkaTools === undefined) return undefined;
         write('Kafka.java');

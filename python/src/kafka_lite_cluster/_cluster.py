@@ -1,0 +1,192 @@
+from __future__ import annotations
+
+import json
+import os
+import time
+from collections.abc import Iterable, Mapping, Sequence
+from contextlib import closing
+from http.client import HTTPConnection
+from typing import TYPE_CHECKING, Any, TypedDict, Union
+from urllib.parse import quote
+
+from ._errors import ClusterError
+from ._program import ClusterProcess
+from ._records import Position, Record, decode_record, encode
+
+if TYPE_CHECKING:
+    from typing_extensions import Self, Unpack
+
+Topics = Union[Sequence[str], Mapping[str, Union[int, Mapping[str, Any]]]]
+"""Topic names, or for each name the number of partitions or a dict: `{"orders": 3, "bills": {"configs": {...}}}`."""
+
+_HTTP_TIMEOUT_SECONDS = 60
+_MAX_WAIT_MS = 10_000
+
+
+class ClusterOptions(TypedDict, total=False):
+    """The arguments of `KafkaCluster`."""
+
+    brokers: int
+    """The number of brokers. Their ids start at 1. Default 1."""
+    topics: Topics
+    """Topics to create at the start and after each reset."""
+    config: Mapping[str, str | int | float | bool]
+    """Broker settings, as in Kafka's server.properties."""
+    init: str | os.PathLike[str] | Mapping[str, Any]
+    """Topics, settings, users, ACLs and seed records: a file as for `--init`, or its content as a dict."""
+    directory: str | os.PathLike[str]
+    """Where to keep the data. Default: in memory."""
+    port: int
+    """The port of the first broker. The others use the next ports. Default: free ports."""
+    host: str
+    """The address to listen on. Default 127.0.0.1."""
+    advertise: str
+    """The host that clients connect to, such as host.docker.internal."""
+
+
+class KafkaCluster:
+    """A Kafka cluster in a child process: `with KafkaCluster(topics=["orders"]) as kafka: ...`.
+
+    Methods raise ClusterError with the broker's message.
+    """
+
+    def __init__(self, **options: Unpack[ClusterOptions]) -> None:
+        self._options = options
+        self._process: ClusterProcess | None = None
+        self._addresses: list[str] = []
+        self._stopped: set[int] = set()
+
+    def __enter__(self) -> Self:
+        return self.start()
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def start(self) -> Self:
+        """Starts the cluster. Returns when clients can use all brokers, topics and groups."""
+        if self._process is not None:
+            raise ClusterError("The cluster is already running.")
+        self._process = ClusterProcess()
+        try:
+            self._addresses = self._process.call("start", options=self._options)["bootstrapServers"].split(",")
+        except BaseException:
+            self.close()
+            raise
+        return self
+
+    def close(self) -> None:
+        """Stops the cluster, and waits until its process has exited. Does nothing if the cluster is not running."""
+        process, self._process = self._process, None
+        self._stopped.clear()
+        if process is not None:
+            process.close()
+
+    @property
+    def bootstrap_servers(self) -> str:
+        """The addresses of all brokers, separated by commas."""
+        self._running()
+        return ",".join(self._addresses)
+
+    @property
+    def http_url(self) -> str:
+        """The URL of the HTTP API and the web console, on the first broker that is running."""
+        return f"http://{self._http_address()}"
+
+    def reset(self, topics: Topics = ()) -> None:
+        """Restores the state after the start: restarts brokers, and deletes all other topics, records and groups.
+
+        `topics` exist in addition, until the next reset. They replace initial topics with the same names.
+        """
+        self._running().call("reset", topics=topics)
+        self._stopped.clear()
+
+    def create_topics(self, topics: Topics) -> None:
+        """Creates topics. Returns when all brokers know them."""
+        self._running().call("createTopics", topics=topics)
+
+    def stop_broker(self, broker: int, *, kill: bool = False) -> None:
+        """Shuts a broker down cleanly, or like `kill -9`. The broker keeps its data and its port."""
+        self._running().call("killBroker" if kill else "stopBroker", broker=broker)
+        self._stopped.add(broker)
+
+    def start_broker(self, broker: int) -> None:
+        """Starts a stopped broker. Returns when it is part of the cluster again, which needs a majority of brokers."""
+        self._stopped.discard(broker)
+        self._running().call("startBroker", broker=broker)
+
+    def produce(
+        self,
+        topic: str,
+        value: object,
+        *,
+        key: str | bytes | None = None,
+        headers: Mapping[str, str | bytes | None] | Iterable[tuple[str, str | bytes | None]] = (),
+        partition: int | None = None,
+        timestamp: int | None = None,
+    ) -> Position:
+        """Writes a record, and waits until it is committed.
+
+        `value` is bytes, a string, None for a tombstone, or any other value, which is written as JSON.
+        `timestamp` is in milliseconds since 1970.
+        """
+        pairs = headers.items() if isinstance(headers, Mapping) else headers
+        optional = {"key": encode(key), "partition": partition, "timestamp": timestamp}
+        record = {
+            "value": encode(value),
+            "headers": [[name, encode(data)] for name, data in pairs],
+            **{name: data for name, data in optional.items() if data is not None},
+        }
+        result = self.request("POST", _records_path(topic), record)
+        return Position(result["partition"], int(result["offset"]))
+
+    def records(self, topic: str, *, at_least: int = 0, timeout: float = 10) -> list[Record]:
+        """Returns all committed records of a topic, sorted by partition and offset. Does not join a group.
+
+        Waits until there are `at_least` records. Raises TimeoutError after `timeout` seconds.
+        """
+        deadline = time.monotonic() + timeout
+        path = f"{_records_path(topic)}?value=base64&limit=10000"
+        records: list[Record] = []
+        wait_ms = 0
+        while True:
+            page = self.request("GET", f"{path}&wait={wait_ms}ms")
+            records += map(decode_record, page["records"])
+            path = page["next"].replace(f"&wait={wait_ms}ms", "")
+            is_complete = len(records) >= at_least
+            if is_complete and page["atEnd"]:
+                return sorted(records, key=lambda record: (record.partition, record.offset))
+            remaining_ms = int((deadline - time.monotonic()) * 1000)
+            if remaining_ms <= 0 and (page["atEnd"] or not page["records"]):
+                raise TimeoutError(f"Found {len(records)} of {at_least} records in topic {topic} within {timeout} s.")
+            wait_ms = 0 if is_complete else max(0, min(remaining_ms, _MAX_WAIT_MS))
+
+    def request(self, method: str, path: str, body: object = None) -> Any:
+        """Calls the HTTP API, as in `request("GET", "/v1/groups")`. Sends and returns JSON. Never uses a proxy."""
+        with closing(HTTPConnection(self._http_address(), timeout=_HTTP_TIMEOUT_SECONDS)) as connection:
+            content = None if body is None else json.dumps(body).encode()
+            connection.request(method, path, content, {} if body is None else {"content-type": "application/json"})
+            response = connection.getresponse()
+            text = response.read()
+        is_json = "json" in response.getheader("content-type", "") and len(text) > 0
+        result = json.loads(text) if is_json else text.decode(errors="replace") or None
+        if response.status < 400:
+            return result
+        problem = result if isinstance(result, dict) else {}
+        message = problem.get("detail") or problem.get("error") or f"HTTP status {response.status}: {result}"
+        raise ClusterError(message, problem.get("code"))
+
+    def _http_address(self) -> str:
+        self._running()
+        for broker, address in enumerate(self._addresses, start=1):
+            if broker not in self._stopped:
+                return address
+        raise ClusterError("All brokers are stopped. Call start_broker() or reset() first.")
+
+    def _running(self) -> ClusterProcess:
+        if self._process is None:
+            raise ClusterError("The cluster is not running. Use `with KafkaCluster() as kafka:`, or call start().")
+        return self._process
+
+
+def _records_path(topic: str) -> str:
+    return f"/v1/topics/{quote(topic, safe='')}/records"

@@ -1,0 +1,61 @@
+"""Records, and their JSON form in the HTTP API."""
+
+from __future__ import annotations
+
+import base64
+import json
+from dataclasses import dataclass
+from typing import Any
+
+
+@dataclass(frozen=True)
+class Position:
+    """The place of a record in its topic."""
+
+    partition: int
+    offset: int
+
+
+@dataclass(frozen=True)
+class Record:
+    """A record of a topic. The key, the value and the values of headers are bytes, as in Kafka clients."""
+
+    topic: str
+    partition: int
+    offset: int
+    timestamp: int
+    """Milliseconds since 1970."""
+    key: bytes | None
+    value: bytes | None
+    headers: list[tuple[str, bytes | None]]
+
+    def json(self) -> Any:
+        """Parses the value as JSON. Returns None for a tombstone."""
+        return None if self.value is None else json.loads(self.value)
+
+
+def encode(data: object) -> dict[str, str] | None:
+    """Keeps bytes and None. Encodes a string as UTF-8, and any other value as JSON."""
+    if data is None:
+        return None
+    if not isinstance(data, (bytes, bytearray, memoryview)):
+        data = (data if isinstance(data, str) else json.dumps(data)).encode()
+    return {"base64": base64.b64encode(data).decode()}
+
+
+def decode_record(record: dict[str, Any]) -> Record:
+    return Record(
+        topic=record["topic"],
+        partition=record["partition"],
+        offset=int(record["offset"]),
+        timestamp=int(record["timestamp"]),
+        key=_decode(record["key"]),
+        value=_decode(record["value"]),
+        headers=[((_decode(name) or b"").decode(errors="replace"), _decode(data)) for name, data in record["headers"]],
+    )
+
+
+def _decode(data: str | dict[str, str] | None) -> bytes | None:
+    if data is None:
+        return None
+    return data.encode() if isinstance(data, str) else base64.b64decode(data["base64"])

@@ -1,0 +1,71 @@
+"""The fixtures `kafka`, `kafka_cluster` and `kafka_options`. pytest loads this plugin when the package is installed."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+
+from ._cluster import ClusterOptions, KafkaCluster
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addini("kafka_brokers", "number of Kafka brokers (default: 1)")
+    parser.addini("kafka_topics", "Kafka topics of every test, each as NAME or NAME:PARTITIONS", type="args")
+    parser.addini("kafka_init", "file with Kafka topics, settings, users, ACLs and records, relative to this file")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line(
+        "markers",
+        "kafka(topics=..., **options): add topics for this test. With other options of KafkaCluster, such as "
+        "brokers=3, the test gets its own cluster.",
+    )
+
+
+@pytest.fixture(scope="session")
+def kafka_options(pytestconfig: pytest.Config) -> ClusterOptions:
+    """The arguments of the cluster, from the ini options. Override this fixture in conftest.py to set others."""
+    options: ClusterOptions = {}
+    if brokers := pytestconfig.getini("kafka_brokers"):
+        options["brokers"] = _parse_number("kafka_brokers", str(brokers))
+    if topics := pytestconfig.getini("kafka_topics"):
+        parts = [topic.partition(":") for topic in " ".join(topics).replace(",", " ").split()]
+        options["topics"] = {name: _parse_number(f"kafka_topics: {name}", count or "1") for name, _, count in parts}
+    if init := pytestconfig.getini("kafka_init"):
+        options["init"] = (pytestconfig.inipath.parent if pytestconfig.inipath else pytestconfig.rootpath) / init
+    return options
+
+
+@pytest.fixture(scope="session")
+def kafka_cluster(kafka_options: ClusterOptions) -> Iterator[KafkaCluster]:
+    """The cluster of the session, for fixtures with a wider scope. Each worker of pytest-xdist has its own."""
+    with KafkaCluster(**kafka_options) as cluster:
+        yield cluster
+
+
+@pytest.fixture
+def kafka(request: pytest.FixtureRequest, kafka_options: ClusterOptions) -> Iterator[KafkaCluster]:
+    """A Kafka cluster without the records, topics, groups and stopped brokers of earlier tests."""
+    marked: dict[str, Any] = {}
+    # The marker of a test overrides the same arguments in the markers of its class and module.
+    for marker in request.node.iter_markers("kafka"):
+        if marker.args:
+            raise pytest.UsageError(f"The marker kafka takes only keywords, as in kafka(topics={list(marker.args)}).")
+        marked = {**marker.kwargs, **marked}
+    topics = marked.pop("topics", ())
+    if marked:
+        with KafkaCluster(**{**kafka_options, **marked}) as cluster:
+            cluster.reset(topics)
+            yield cluster
+    else:
+        cluster = request.getfixturevalue("kafka_cluster")
+        cluster.reset(topics)
+        yield cluster
+
+
+def _parse_number(name: str, text: str) -> int:
+    if not text.isdecimal():
+        raise pytest.UsageError(f"{name}: {text!r} is not a number.")
+    return int(text)

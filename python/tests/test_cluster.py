@@ -1,0 +1,125 @@
+import multiprocessing
+import socket
+import threading
+from pathlib import Path
+
+import pytest
+from confluent_kafka import Consumer, Producer
+
+from kafka_lite_cluster import ClusterError, KafkaCluster, Position, Record
+
+pytestmark = pytest.mark.kafka(topics={"orders": 2})
+
+
+def test_records_keep_their_bytes(kafka: KafkaCluster) -> None:
+    headers = [("a", b"\xff"), ("a", None), ("é", b"")]
+
+    position = kafka.produce("orders", b"\x00\xfe", key="ключ", headers=headers, partition=1, timestamp=2**40)
+
+    assert position == Position(1, 0)
+    assert kafka.records("orders") == [Record("orders", 1, 0, 2**40, "ключ".encode(), b"\x00\xfe", headers)]
+
+
+def test_values_are_text_json_or_tombstones(kafka: KafkaCluster) -> None:
+    for value in ["", "paid", {"base64": "AA=="}, 0, None]:
+        kafka.produce("orders", value, partition=0)
+
+    records = kafka.records("orders")
+
+    assert [record.value for record in records] == [b"", b"paid", b'{"base64": "AA=="}', b"0", None]
+    assert records[2].json() == {"base64": "AA=="}
+
+
+def test_records_reads_all_pages(kafka: KafkaCluster) -> None:
+    producer = Producer({"bootstrap.servers": kafka.bootstrap_servers})
+    for number in range(3000):
+        producer.produce("orders", b"%01000d" % number)
+    producer.flush()
+
+    assert sorted(record.value or b"" for record in kafka.records("orders")) == [b"%01000d" % n for n in range(3000)]
+
+
+def test_records_waits_for_later_records(kafka: KafkaCluster) -> None:
+    kafka.produce("orders", "first")
+    with pytest.raises(TimeoutError, match="Found 1 of 2 records in topic orders"):
+        kafka.records("orders", at_least=2, timeout=0.05)
+
+    threading.Timer(0.1, kafka.produce, ["orders", "second"]).start()
+
+    assert len(kafka.records("orders", at_least=2)) == 2
+
+
+def test_reset_deletes_topics_and_groups_and_starts_brokers(kafka: KafkaCluster) -> None:
+    kafka.create_topics(["bills"])
+    kafka.produce("orders", "paid")
+    settings = {"bootstrap.servers": kafka.bootstrap_servers, "group.id": "shop", "auto.offset.reset": "earliest"}
+    consumer = Consumer(settings)
+    consumer.subscribe(["orders"])
+    assert consumer.poll(30) is not None
+    consumer.close()
+    assert len(kafka.request("GET", "/v1/groups")["groups"]) == 1
+    kafka.stop_broker(1)
+    with pytest.raises(ClusterError, match="All brokers are stopped"):
+        kafka.records("orders")
+
+    kafka.reset(["orders"])
+
+    assert kafka.request("GET", "/list-topics") == {"topics": ["orders"]}
+    assert kafka.request("GET", "/v1/groups")["groups"] == []
+    assert kafka.records("orders") == []
+
+
+@pytest.mark.kafka(brokers=3)
+def test_records_survive_a_killed_broker(kafka: KafkaCluster) -> None:
+    for partition in (0, 1):
+        kafka.produce("orders", "before", partition=partition)
+
+    kafka.stop_broker(1, kill=True)
+
+    host, port = kafka.bootstrap_servers.split(",")[0].split(":")
+    with pytest.raises(ConnectionRefusedError):
+        socket.create_connection((host, int(port)))
+    for partition in (0, 1):
+        kafka.produce("orders", "after", partition=partition)
+    kafka.start_broker(1)
+    assert kafka.http_url == f"http://{host}:{port}"
+    assert [record.value for record in kafka.records("orders", at_least=4)] == [b"before", b"after"] * 2
+
+
+def test_errors_have_the_message_and_code_of_the_broker(kafka: KafkaCluster) -> None:
+    with pytest.raises(ClusterError, match="odrers") as unknown:
+        kafka.records("odrers")
+    with pytest.raises(ClusterError, match="orders") as existing:
+        kafka.create_topics(["orders"])
+    with pytest.raises(ClusterError, match=r"Did you mean num\.partitions"):
+        KafkaCluster(config={"num.partition": 3}).start()
+
+    assert (unknown.value.code, existing.value.code) == ("UNKNOWN_TOPIC_OR_PARTITION", "TOPIC_ALREADY_EXISTS")
+
+
+def test_a_process_that_exits_is_reported_with_its_output(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("NODE_OPTIONS", "--no-such-flag")
+
+    with pytest.raises(ClusterError, match=r"(?s)exited with code 9.*--no-such-flag"):
+        KafkaCluster().start()
+
+
+def test_requests_ignore_proxies(kafka: KafkaCluster, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("http_proxy", "http://127.0.0.1:1")
+    monkeypatch.setenv("no_proxy", "")
+
+    assert kafka.records("orders") == []
+
+
+def test_a_directory_keeps_records_and_close_ends_the_cluster_despite_a_fork(tmp_path: Path) -> None:
+    with KafkaCluster(directory=tmp_path, topics=["orders"]) as kafka:
+        kafka.produce("orders", "paid")
+        process = kafka._running()._process
+        pool = multiprocessing.Pool(1)
+    pool.terminate()
+
+    assert process.returncode == 0
+    with pytest.raises(ClusterError, match="not running"):
+        kafka.records("orders")
+    with kafka:
+        assert [record.value for record in kafka.records("orders")] == [b"paid"]

@@ -1,0 +1,56 @@
+import socket
+import subprocess
+import sys
+import time
+
+import pytest
+
+
+def test_each_xdist_worker_has_a_cluster_that_is_reset_for_each_test(pytester: pytest.Pytester) -> None:
+    pytester.makeini("[pytest]\nkafka_topics = orders:3, bills")
+    pytester.makepyfile("""
+        import pathlib, pytest
+
+        def partitions(kafka):
+            return {name: len(each) for name, each in kafka.request("GET", "/metadata")["topic_partitions"].items()}
+
+        @pytest.mark.kafka(topics={"orders": 2, "refunds": 1})
+        def test_marker(kafka):
+            assert partitions(kafka) == {"orders": 2, "bills": 1, "refunds": 1}
+
+        @pytest.mark.parametrize("number", range(3))
+        def test_ini(kafka, worker_id, number):
+            assert partitions(kafka) == {"orders": 3, "bills": 1}
+            assert kafka.produce("bills", number).offset == 0
+            pathlib.Path(f"{worker_id}-{number}.address").write_text(kafka.bootstrap_servers)
+    """)
+
+    pytester.runpytest_subprocess("-n2", "--dist=each", "--strict-markers", "-Werror").assert_outcomes(passed=8)
+
+    assert len({file.read_text() for file in pytester.path.glob("*.address")}) == 2
+
+
+def test_the_cluster_ends_when_pytest_is_killed(pytester: pytest.Pytester) -> None:
+    pytester.makepyfile("""
+        import time
+
+        def test_hangs(kafka):
+            print(kafka.bootstrap_servers, flush=True)
+            time.sleep(100)
+    """)
+    with subprocess.Popen([sys.executable, "-m", "pytest", "-qs"], stdout=subprocess.PIPE, text=True) as child:
+        assert child.stdout is not None
+        host, port = child.stdout.readline().split(":")
+        assert is_listening(host, int(port))
+
+        child.kill()
+
+    deadline = time.monotonic() + 30
+    while is_listening(host, int(port)):
+        assert time.monotonic() < deadline, "the cluster is still running"
+        time.sleep(0.02)
+
+
+def is_listening(host: str, port: int) -> bool:
+    with socket.socket() as connection:
+        return connection.connect_ex((host, port)) == 0
