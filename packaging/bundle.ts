@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { brotliCompressSync } from 'node:zlib';
 import { build, type InlineConfig, type Plugin, type Rolldown } from 'vite';
 import { buildConsole } from './build-console.ts';
+import { cannotBeBundled } from './cannot-be-bundled.ts';
 
 export const root = join(import.meta.dirname, '..');
 
@@ -45,6 +46,19 @@ const reducedFiles: Readonly<Record<string, string>> = {
   '@opentelemetry/api/dist/index.cjs': 'module.exports = {};',
 };
 
+/** Bundled libraries get the real timers instead of these globals, so that a test's fake timers do not stop them. */
+const realTimersFile = join(root, 'src', 'platform', 'node', 'tricks', 'real-timers.ts');
+const realTimers: Record<string, [file: string, name: string]> = {
+  ...Object.fromEntries(
+    ['setTimeout', 'setInterval', 'setImmediate', 'clearTimeout', 'clearInterval', 'clearImmediate', 'queueMicrotask', 'performance'].map(
+      (name) => [name, [realTimersFile, name]],
+    ),
+  ),
+  'process.nextTick': [realTimersFile, 'nextTick'],
+  'process.hrtime': [realTimersFile, 'hrtime'],
+  'Date.now': [realTimersFile, 'wallClockMs'],
+};
+
 const licenseFile = 'THIRD-PARTY-LICENSES.md';
 
 /** Modules that other entry points load with {@link loadProgram}, to start faster. */
@@ -75,7 +89,9 @@ export async function bundle(
     const directory = join(outDir, 'program');
     const names = { format: 'cjs', entryFileNames: '[name]-[hash].cjs', chunkFileNames: '[name]-[hash].cjs' } as const;
     const program = Object.fromEntries(needed.map((file) => [file.replace(/^src\/|\.ts$/g, '').replace('/', '-'), file]));
-    const { output } = (await build(configure(program, directory, { plugins, output: names }))) as Rolldown.RolldownOutput;
+    const { output } = (await build(
+      configure(program, directory, { plugins, inject: realTimers, output: names }),
+    )) as Rolldown.RolldownOutput;
     if (needsLibrary) await writeCommonJsEntries(entries, outDir, output);
     await build(configure(entries, outDir, { plugins: [loadFromProgram(output)], emptyOutDir: false }));
     mergeLicenses(join(directory, licenseFile), join(outDir, licenseFile));
@@ -94,7 +110,9 @@ async function writeCommonJsEntries(
   program: Rolldown.RolldownOutput['output'],
 ): Promise<void> {
   const library = program.find((file) => file.type === 'chunk' && file.name === 'embed-index')!;
-  writeFileSync(join(outDir, 'index.cjs'), `module.exports = require('./program/${library.fileName}');\n`);
+  // If esbuild bundles this file into an ES module, it cannot require Node's modules.
+  const checkRequire = `try { require('node:path'); } catch { throw new Error(${JSON.stringify(cannotBeBundled)}); }`;
+  writeFileSync(join(outDir, 'index.cjs'), `${checkRequire}\nmodule.exports = require('./program/${library.fileName}');\n`);
   const output = { format: 'cjs', entryFileNames: '[name].cjs' } as const;
   await build(configure({ http: entries['http']! }, outDir, { plugins: [], emptyOutDir: false, output }));
 }
@@ -102,9 +120,9 @@ async function writeCommonJsEntries(
 function configure(
   entries: Record<string, string>,
   outDir: string,
-  options: { plugins: Plugin[]; minify?: boolean; emptyOutDir?: boolean; output?: Rolldown.OutputOptions },
+  options: { plugins: Plugin[]; minify?: boolean; emptyOutDir?: boolean; inject?: typeof realTimers; output?: Rolldown.OutputOptions },
 ): InlineConfig {
-  const { plugins, minify = false, emptyOutDir = true, output } = options;
+  const { plugins, minify = false, emptyOutDir = true, inject = {}, output } = options;
   return {
     configFile: false,
     root,
@@ -120,6 +138,7 @@ function configure(
       license: { fileName: licenseFile },
       rolldownOptions: {
         platform: 'node',
+        transform: { inject },
         input: Object.fromEntries(Object.entries(entries).map(([name, file]) => [name, join(root, file)])),
         external: (id) => optionalPackages.test(id) || testRunners.test(id),
         output: {

@@ -3,7 +3,7 @@
  * run while a module loads. This cache also contains the functions that a starting broker calls, so that clusters start in half the time.
  */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -12,6 +12,8 @@ import { cachedDataVersionTag } from 'node:v8';
 import vm from 'node:vm';
 import zlib from 'node:zlib';
 import { openCodeDirectory } from '../src/platform/node/tricks/code-directory.ts';
+import { setImmediate, setTimeout } from '../src/platform/node/tricks/real-timers.ts';
+import { cannotBeBundled } from './cannot-be-bundled.ts';
 
 /** The diagnostics channel on which a broker reports that it is running. */
 const brokerRunning = 'kafka-lite-cluster.broker-running';
@@ -29,6 +31,8 @@ interface CompiledCode {
   readonly brokers: number;
 }
 
+// In another program's bundle, import.meta.url is missing, or names that bundle.
+if (import.meta.url === undefined) throw new Error(cannotBeBundled);
 const directory = fileURLToPath(new URL('../program', import.meta.url));
 const nodeRequire = createRequire(import.meta.url);
 const modules = new Map<string, LoadedModule>();
@@ -40,6 +44,7 @@ let cacheDirectory: string | undefined;
 
 /** Loads one of the program's files, and the files that it requires. */
 export function loadProgram(file: string): Record<string, unknown> {
+  if (modules.size === 0 && !existsSync(join(directory, file))) throw new Error(cannotBeBundled);
   if (!isMainContext) return nodeRequire(join(directory, file)) as Record<string, unknown>;
   const loaded = modules.get(file);
   if (loaded !== undefined) return loaded.exports;

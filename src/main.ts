@@ -1,10 +1,10 @@
-import { enableCompileCache } from 'node:module';
+import module from 'node:module';
 import { openCodeDirectory } from '#platform/node/tricks/code-directory.ts';
 import { setHeapFlags } from '#platform/node/tricks/heap-flags.ts';
 
-// Keep compiled code between runs, so that the next start is faster.
+// Keep compiled code between runs, so that the next start is faster. Deno lacks this function.
 const codeDirectory = openCodeDirectory('node');
-if (codeDirectory !== undefined) enableCompileCache(codeDirectory);
+if (codeDirectory !== undefined) module.enableCompileCache?.(codeDirectory);
 
 setHeapFlags();
 

@@ -30,7 +30,7 @@ const rootFiles = new Map([
  * it loads anything else.
  */
 const importedByFile =
-  /^#(protocol\/(apis|extensions|stored)\/[a-z0-9-]+|protocol\/records\/index|client\/(exact-json|read-metadata|retry|leader-link|producer\/partition-writer)|platform\/(steps|control-characters|node\/tricks\/(code-directory|heap-flags))|http\/cluster-controls|http\/gateway\/index)\.ts$/;
+  /^#(protocol\/(apis|extensions|stored)\/[a-z0-9-]+|protocol\/records\/index|client\/(exact-json|read-metadata|retry|leader-link|producer\/partition-writer)|platform\/(steps|built-in-types|control-characters|node\/tricks\/(code-directory|heap-flags))|http\/cluster-controls|http\/gateway\/index)\.ts$/;
 
 /** Test helpers that tests of other folders may import. */
 const testHelperPattern = /\/testing\.ts$/;
@@ -56,6 +56,13 @@ const reservedApis: { what: string; pattern: RegExp; folders: string[]; allowedI
     folders: ['cli/print.ts', 'cli/standard-output.ts'],
   },
   { what: 'Date.now', pattern: /\bDate\s*\.\s*now\b/, folders: ['platform'] },
+  // In Jest, values from Node's modules are not instances of the global classes. Use `isError`, `isBytes` or `builtInTypeOf`.
+  {
+    what: 'instanceof with a built-in class',
+    pattern: /\binstanceof\s+(Object|(Type|Range|Aggregate)?Error|\w*Array|ArrayBuffer|Date|RegExp)\b/,
+    folders: ['platform/built-in-types.ts', 'http/client/'],
+    allowedInTestHelpers: true,
+  },
   { what: 'new Date() without an argument', pattern: /\bnew\s+Date\b(?!\s*\(\s*[^\s)])/, folders: ['platform'] },
   { what: 'Date()', pattern: /(?<!\bnew\s+)(?<![\w.#$])Date\s*\(/, folders: ['platform'] },
   { what: 'Math.random', pattern: /\bMath\s*\.\s*random\b/, folders: ['platform'] },
@@ -107,6 +114,12 @@ const reservedApis: { what: string; pattern: RegExp; folders: string[]; allowedI
   { what: 'process.hrtime', pattern: /\bprocess\s*\.\s*hrtime\b/, folders: ['platform'] },
   { what: 'randomness', pattern: /\b(randomBytes|randomInt|randomUUID|randomFill(Sync)?|getRandomValues)\b/, folders: ['platform'] },
 ];
+/** Globals that tests can fake. Code that may use one of them must import it, directly or indirectly, from real-timers.ts. */
+const fakeableGlobals =
+  /(?<![\w#$.])((?:set|clear)(?:Timeout|Interval|Immediate)|queueMicrotask|performance(?=\s*\.)|Date(?=\s*\.\s*now\b)|process(?=\s*\.\s*(?:nextTick|hrtime)\b))\b/g;
+/** These files never run in the process of a user's test, or belong to the user's side. */
+const mayUseFakeableGlobals = /^(cli\/|http\/client\/|platform\/node\/tricks\/real-timers\.ts)|\/testing\.ts$|^platform\/contract\//;
+
 /** Node modules and packages that only some folders may import. Type-only imports are always allowed. */
 const reservedModules: { pattern: RegExp; folders: string[] }[] = [
   { pattern: /^(node:)?(fs|net|dgram|timers|perf_hooks)(\/.*)?$/, folders: ['platform'] },
@@ -225,6 +238,10 @@ describe('check of the import rules', () => {
     ['raft/a.ts', 'setTimeout(() => {}, 5);', 'only platform and http/client/wait.ts may use a timer'],
     ['raft/a.ts', 'globalThis.setInterval(f, 5);', 'only platform and http/client/wait.ts may use a timer'],
     ['raft/a.ts', 'const later = { run: setImmediate };', 'only platform and http/client/wait.ts may use a timer'],
+    ['platform/a.ts', 'setImmediate(f);', 'tests can fake the global setImmediate: use real-timers.ts'],
+    ['platform/a.ts', 'Date.now();', 'tests can fake the global Date: use real-timers.ts'],
+    ['raft/a.ts', 'queueMicrotask(f);', 'tests can fake the global queueMicrotask: use real-timers.ts'],
+    ['raft/a.ts', 'error instanceof Error;', 'only platform/built-in-types.ts and http/client/ may use instanceof with a built-in class'],
     ['raft/a.ts', 'const start = performance.now();', 'only platform may use performance.now'],
     ['raft/a.ts', 'const response = await fetch(url);', `only ${filesThatFetch.join(' and ')} may use fetch`],
     [
@@ -266,7 +283,10 @@ describe('check of the import rules', () => {
       `import Fastify from 'fastify';\nimport http from 'node:http';\nimport type { Socket } from 'node:net';`,
     ],
     ['cli/a.ts', `import { spawn } from 'node:child_process';`],
-    ['platform/node/a.ts', `import fs from 'node:fs'; Date.now(); setTimeout(f, 1); Math.random();`],
+    [
+      'platform/node/a.ts',
+      `import fs from 'node:fs'; import { setTimeout } from './tricks/real-timers.ts'; setTimeout(f, 1); Math.random();`,
+    ],
     ['raft/a.test.ts', `import fs from 'node:fs'; setTimeout(f, 1);`],
     ['raft/a.test.ts', `import { damagedLog } from '#storage/testing.ts';`],
     ['raft/testing.ts', `import { damagedLog } from '#storage/testing.ts';`],
@@ -305,6 +325,11 @@ function violationsIn(path: string, source: string): string[] {
         faults.push(`only ${folders.join(' and ')} may use ${what}`);
     }
   }
+  if (!isTest && !mayUseFakeableGlobals.test(path) && !faults.some(Boolean)) {
+    const imported = [...code.matchAll(/\b(?:im|ex)port\s*\{([^}]*)\}/g)].flatMap(([, names]) => names!.split(/\W+/));
+    for (const used of new Set(code.match(fakeableGlobals)))
+      if (!imported.includes(used)) faults.push(`tests can fake the global ${used}: use real-timers.ts`);
+  }
   return faults.filter((fault) => fault !== undefined).map((fault) => `src/${path}: ${fault}`);
 }
 
@@ -314,8 +339,8 @@ function describeForbiddenFolder(
   folder: string | undefined,
   allowed: readonly string[],
 ): string | undefined {
-  // Types and two functions without imports. protocol/ needs them to describe long work.
-  if (specifier === '#platform/steps.ts') return undefined;
+  // Small files without imports. protocol/ needs them to describe long work, and to recognize errors.
+  if (specifier === '#platform/steps.ts' || specifier === '#platform/built-in-types.ts') return undefined;
   const target = folderOf(specifier);
   return target === folder || allowed.includes(target) ? undefined : `${name} may not import ${target}`;
 }

@@ -1,5 +1,5 @@
 import { type Command, CommanderError } from 'commander';
-import { DiskError, programVersion } from '#platform';
+import { DiskError, isError, programVersion } from '#platform';
 import { addAccessCommands } from './access/commands.ts';
 import { addAdminCommands } from './admin/commands.ts';
 import { addBrokerCommand } from './broker-command.ts';
@@ -56,7 +56,7 @@ async function executeCommand(args: readonly string[], output: StandardOutput): 
       printNotice(`error: ${error.message}.${isDenied ? ' Choose a path that this user can access, or correct its permissions.' : ''}`);
       return isDenied ? exitCodes.usage : exitCodes.failed;
     }
-    printNotices(`${error instanceof Error ? error.stack : String(error)}\n`);
+    printNotices(`${isError(error) ? error.stack : String(error)}\n`);
     return exitCodes.failed;
   }
 }

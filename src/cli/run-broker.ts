@@ -5,6 +5,7 @@ import {
   createLeveledLogger,
   DiskError,
   formatAddress,
+  isError,
   type Logger,
   memoryDisk,
   NetworkError,
@@ -190,5 +191,5 @@ function asCliError(error: unknown, { id, port, hosts, directory, sources }: Bro
 }
 
 function errorMessage(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  return isError(error) ? error.message : String(error);
 }

@@ -1,4 +1,4 @@
-import type { Clock } from '#platform';
+import { type Clock, keepProcessAlive as startKeepAlive } from '#platform';
 import { type ExitCode, exitCodes } from './exit-codes.ts';
 
 /** The exit code for each signal. */
@@ -31,7 +31,5 @@ export function onStopSignals(
 
 /** Keeps the process alive until the returned function is called. This is necessary, because the program's timers do not keep it alive. */
 export function keepProcessAlive(): () => void {
-  const { port1 } = new MessageChannel();
-  port1.on('message', () => {});
-  return () => port1.close();
+  return startKeepAlive().close;
 }

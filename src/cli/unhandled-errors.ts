@@ -1,4 +1,4 @@
-import { type Logger, NetworkError } from '#platform';
+import { isError, type Logger, NetworkError } from '#platform';
 import { KafkaError } from '#protocol';
 
 /**
@@ -8,7 +8,7 @@ import { KafkaError } from '#protocol';
  */
 export function createRejectionListener(log: Logger, onFatal: (error: unknown) => void): (error: unknown) => void {
   return (error) => {
-    const stack = error instanceof Error ? error.stack : undefined;
+    const stack = isError(error) ? error.stack : undefined;
     log.error({ error: String(error), stack }, 'unhandled error, please report this bug');
     const isHarmless = error instanceof NetworkError || (error instanceof KafkaError && error.errorName !== 'UNKNOWN_SERVER_ERROR');
     if (!isHarmless) onFatal(error);

@@ -3,6 +3,7 @@ import {
   type Address,
   ClusterClock,
   type Disk,
+  keepProcessAlive,
   LocalNetwork,
   type Logger,
   memoryDisk,
@@ -13,6 +14,7 @@ import {
   NodeNetwork,
   type Random,
   ReservedPort,
+  rejectFatalFakeTimers,
   SeededRandom,
   SystemRandom,
   silentLogger,
@@ -45,6 +47,7 @@ const maxPortAttempts = 50;
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<KafkaCluster> {
   checkOptions(options);
+  rejectFatalFakeTimers();
   options.signal?.throwIfAborted();
   const anchor = keepProcessAlive();
   const clock = new ClusterClock(new NodeClock());
@@ -240,11 +243,4 @@ function chooseDirectory(
   if (storage !== 'disk') return { directory: undefined, temporaryDirectory: undefined };
   const temporaryDirectory = `${tmpdir()}/kafka-lite-cluster-${random.uuid()}`;
   return { directory: temporaryDirectory, temporaryDirectory };
-}
-
-/** Keeps the Node process alive while the cluster is running, because the cluster's timers and sockets do not. */
-function keepProcessAlive(): { ref(): void; unref(): void; close(): void } {
-  const { port1 } = new MessageChannel();
-  port1.on('message', () => {});
-  return { ref: () => void port1.ref(), unref: () => void port1.unref(), close: () => port1.close() };
 }

@@ -1,3 +1,5 @@
+import { isError } from './built-in-types.ts';
+
 /** A failed network operation. `code` is the error code of the operating system, such as ECONNREFUSED, ECONNRESET or ETIMEDOUT. */
 export class NetworkError extends Error {
   readonly code: string;
@@ -14,6 +16,6 @@ export class SecurityError extends NetworkError {}
 
 /** Returns the {@link SecurityError} that has caused an error, or undefined. */
 export function securityErrorOf(error: unknown): SecurityError | undefined {
-  for (let cause = error; cause instanceof Error; cause = cause.cause) if (cause instanceof SecurityError) return cause;
+  for (let cause = error; isError(cause); cause = cause.cause) if (cause instanceof SecurityError) return cause;
   return undefined;
 }

@@ -1,4 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
+import { wallClockMs } from './node/tricks/real-timers.ts';
 
 /** TLS settings of an outgoing connection. Certificates and keys are in PEM format. */
 export interface ClientTls {
@@ -49,4 +50,4 @@ export interface PeerCertificate {
 }
 
 /** The time with which TLS compares certificates. It is the real time, even if a test has moved the clock of a broker. */
-export const certificateClock = { now: () => Date.now() };
+export const certificateClock = { now: () => wallClockMs() };

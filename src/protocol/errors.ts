@@ -1,4 +1,5 @@
 import { AssertionError } from 'node:assert/strict';
+import { isError } from '#platform/built-in-types.ts';
 
 /** Code, retriable flag and default message of a Kafka error. */
 interface ErrorEntry {
@@ -244,8 +245,8 @@ export function truncateText(text: string, maxLength: number): string {
 export function asKafkaError(thrown: unknown): KafkaError {
   if (thrown instanceof AssertionError) throw thrown;
   if (thrown instanceof KafkaError) return thrown;
-  const message = thrown instanceof Error ? thrown.message : String(thrown);
+  const message = isError(thrown) ? thrown.message : String(thrown);
   const error = new KafkaError('UNKNOWN_SERVER_ERROR', message, { cause: thrown });
-  if (thrown instanceof Error && thrown.stack !== undefined) error.stack = thrown.stack;
+  if (isError(thrown) && thrown.stack !== undefined) error.stack = thrown.stack;
   return error;
 }

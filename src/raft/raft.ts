@@ -3,6 +3,7 @@ import {
   type Clock,
   type Disk,
   DurationHistogram,
+  isError,
   isSameAddress,
   type Logger,
   NetworkError,
@@ -571,13 +572,13 @@ export class Raft {
   /** Leaves the quorum until the next start of the broker. Called after a disk failure or a violated invariant, which are not retriable. */
   #fail(error: unknown): void {
     if (this.#closed) return;
-    const isUnexpected = error instanceof Error && !(error instanceof ClusterMismatchError);
+    const isUnexpected = isError(error) && !(error instanceof ClusterMismatchError);
     this.#logger.error(
       { error: isUnexpected ? (error.stack ?? error.message) : String(error) },
       'fatal error, leaving the metadata quorum',
     );
     this.#close();
-    this.#options.onFatal?.(error instanceof Error ? error : new Error(String(error)));
+    this.#options.onFatal?.(isError(error) ? error : new Error(String(error)));
   }
 
   #close(): void {

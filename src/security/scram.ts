@@ -14,9 +14,9 @@ interface ScramPassword {
 }
 
 /** Derives the salted password of SCRAM (RFC 5802) with PBKDF2, in the thread pool. Like Kafka, does not normalize the password. */
-export function saltPassword({ password, mechanism, iterations, salt }: ScramPassword): Promise<Buffer> {
+export async function saltPassword({ password, mechanism, iterations, salt }: ScramPassword): Promise<Buffer> {
   const hash = scramHashes[mechanism];
-  return deriveKey(Buffer.from(password), salt, iterations, hash.bytes, hash.name);
+  return await deriveKey(Buffer.from(password), salt, iterations, hash.bytes, hash.name);
 }
 
 /** Creates the credential with which brokers verify a password. */

@@ -1,4 +1,4 @@
-import { type Address, type Connection, type Logger, NetworkError, SecurityError } from '#platform';
+import { type Address, type Connection, type Logger, NetworkError, queueMicrotask, SecurityError } from '#platform';
 import { type Api, decodeResponse, encodeRequest, KafkaError } from '#protocol';
 import { type ApiVersionsResponse, apiVersions } from '#protocol/apis/api-versions.ts';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';

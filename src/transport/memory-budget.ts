@@ -1,4 +1,4 @@
-import type { Scheduler } from '#platform';
+import { queueMicrotask, type Scheduler } from '#platform';
 import { LoginBudget } from './login-budget.ts';
 import { UnreadResponses } from './unread-responses.ts';
 

@@ -1,3 +1,4 @@
+import { isBytes } from '#platform';
 import type { FramePart, RawResponse } from './client-connection.ts';
 import type { MemoryAccount } from './memory-budget.ts';
 
@@ -98,7 +99,7 @@ export class ResponseQueue {
 
   #countWaiting(response: RawResponse): number {
     let bytes = 0;
-    if (response !== null && response !== 'close') for (const part of response) if (part instanceof Uint8Array) bytes += part.length;
+    if (response !== null && response !== 'close') for (const part of response) if (isBytes(part)) bytes += part.length;
     this.#memory.add(bytes);
     return bytes;
   }

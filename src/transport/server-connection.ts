@@ -1,5 +1,14 @@
 import { setMaxListeners } from 'node:events';
-import { type Address, type Clock, type Connection, freeMemory, type Logger, type PeerCertificate, type Timer } from '#platform';
+import {
+  type Address,
+  type Clock,
+  type Connection,
+  freeMemory,
+  type Logger,
+  type PeerCertificate,
+  queueMicrotask,
+  type Timer,
+} from '#platform';
 import type { ClientConnection, HttpSocket, RawResponse, ResponseOrPromise } from './client-connection.ts';
 import { type ConnectionState, ConnectionTimeouts } from './connection-timeouts.ts';
 import { DecodedMemory } from './decoded-memory.ts';

@@ -1,4 +1,4 @@
-import { Backoff, backoffs, sleep } from '#platform';
+import { Backoff, backoffs, queueMicrotask, sleep } from '#platform';
 import type { Cluster } from '../cluster.ts';
 import { type LogPosition, leaderOf, type ReadOutcome, type ReadSettings, readPartitions } from './partition-reader.ts';
 

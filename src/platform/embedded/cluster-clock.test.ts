@@ -1,18 +1,16 @@
-import { afterEach, expect, test, vi } from 'vitest';
-import { ClusterClock, NodeClock } from '../index.ts';
+import { expect, test } from 'vitest';
+import { ClusterClock, EventScheduler, HostClock, SimulatedClock } from '../index.ts';
 
-afterEach(() => void vi.useRealTimers());
-
-/** Creates a cluster clock on a fake host clock. `stall` advances the host clock without running timers. */
+/** Creates a cluster clock on a simulated host clock. `stall` advances the host clock without running timers. */
 function createFakeClusterClock() {
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance', 'Date'] });
-  const clock = new ClusterClock(new NodeClock());
+  const events = new EventScheduler();
+  const host = new SimulatedClock(events, new HostClock(events, 0), undefined);
   let behindMs = 0;
-  const real = performance.now.bind(performance);
-  vi.spyOn(performance, 'now').mockImplementation(() => real() + behindMs);
+  const monotonic = host.monotonic.bind(host);
+  host.monotonic = () => monotonic() + behindMs;
   return {
-    clock,
-    pass: (ms: number) => vi.advanceTimersByTimeAsync(ms),
+    clock: new ClusterClock(host),
+    pass: (ms: number) => events.run({ forMs: ms }),
     stall: (ms: number) => {
       behindMs += ms;
     },

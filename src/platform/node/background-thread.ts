@@ -1,4 +1,5 @@
 import { Worker } from 'node:worker_threads';
+import { clearTimeout, setTimeout } from './tricks/real-timers.ts';
 
 /** A thread without tasks ends after this time. */
 const idleMs = 30_000;

@@ -1,6 +1,7 @@
 import { uptime } from 'node:os';
 import type { Clock, Timer } from '../clock.ts';
 import { Scheduler } from '../scheduler.ts';
+import { clearTimeout, performance, setImmediate, setTimeout, wallClockMs } from './tricks/real-timers.ts';
 
 /** Maximum delay of setTimeout. A timeout with a longer delay fires immediately. */
 const maxTimeoutMs = 2 ** 31 - 1;
@@ -9,7 +10,7 @@ const maxTimeoutMs = 2 ** 31 - 1;
 export class NodeClock implements Clock {
   readonly scheduler: Scheduler = new Scheduler(this);
   now(): number {
-    return Date.now();
+    return wallClockMs();
   }
 
   monotonic(): number {

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { isError } from '../built-in-types.ts';
 import { ConnectionEvents } from '../connection-events.ts';
 import type { FileRange } from '../disk.ts';
 import type { Address, Connection } from '../network.ts';
@@ -9,6 +10,7 @@ import { LargeWrites } from './large-writes.ts';
 import { toNetworkError } from './network-error.ts';
 import type { TlsServer } from './tls-server.ts';
 import { descriptorOf } from './tricks/libc.ts';
+import { clearTimeout, setTimeout } from './tricks/real-timers.ts';
 
 /** A connection that uses a Node socket. The socket must have been created with `allowHalfOpen`. */
 export class NodeConnection extends ConnectionEvents implements Connection {
@@ -157,7 +159,7 @@ export class NodeConnection extends ConnectionEvents implements Connection {
   };
 
   readonly #onFileError = (error: unknown): void => {
-    this.#socket.destroy(error instanceof Error ? error : undefined);
+    this.#socket.destroy(isError(error) ? error : undefined);
   };
 
   readonly #onLargeWritesFinished = (): void => {

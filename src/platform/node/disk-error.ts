@@ -1,9 +1,10 @@
+import { isError } from '../built-in-types.ts';
 import { createDiskError } from '../create-disk-error.ts';
 import { DiskError } from '../disk.ts';
 
 /** Returns the error code of a Node system error, such as ENOENT; otherwise undefined. */
 export function errorCode(error: unknown): string | undefined {
-  return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : undefined;
+  return isError(error) && 'code' in error && typeof error.code === 'string' ? error.code : undefined;
 }
 
 /** Converts an error of node:fs to a DiskError. */

@@ -1,5 +1,6 @@
 import { createRequire } from 'node:module';
 import { type AuditOutput, formatAuditLine } from '../audit-output.ts';
+import { isError } from '../built-in-types.ts';
 import type { Clock } from '../clock.ts';
 import type { Logger } from '../log.ts';
 import { LogLimiter } from '../log-limiter.ts';
@@ -33,7 +34,7 @@ export function pinoLogger(
   const limitedLevels = Object.values(pino.levels.values).filter((level) => level > pino.levels.values['debug']!);
   const limiters = new Map(limitedLevels.map((level) => [level, new LogLimiter(clock, { intervalMs: 1_000, linesPerKey: 5 })]));
   // Many log lines contain the text of an error instead of the error.
-  const serializeError = (error: unknown) => (error instanceof Error ? shortenFields({ ...pino.stdSerializers.err(error) }) : error);
+  const serializeError = (error: unknown) => (isError(error) ? shortenFields({ ...pino.stdSerializers.err(error) }) : error);
   return pino(
     {
       level: options.level ?? 'info',

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { isBytes } from '../built-in-types.ts';
 import { ConnectionEvents } from '../connection-events.ts';
 import type { FileRange } from '../disk.ts';
 import type { Address, Connection } from '../network.ts';
@@ -83,7 +84,7 @@ export class SimulatedConnection extends ConnectionEvents implements Connection 
     if (this.isClosed || this.#endRequested) return true;
     let buffers: Uint8Array[];
     try {
-      buffers = parts.map((part) => (part instanceof Uint8Array ? part : readRange(part)));
+      buffers = parts.map((part) => (isBytes(part) ? part : readRange(part)));
     } catch {
       // A real connection also closes if a file was deleted or cannot be read.
       this.destroy();

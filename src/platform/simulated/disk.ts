@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { createDiskError } from '../create-disk-error.ts';
 import { type Disk, DiskError, type DiskLock, type OpenMode, type PlatformFile } from '../disk.ts';
+import { wallClockMs } from '../node/tricks/real-timers.ts';
 import { FileReplacer } from '../replace-file.ts';
 import type { DiskOperation, FaultScope } from './disk-faults.ts';
 import { SimulatedDiskFile } from './disk-file.ts';
@@ -288,5 +289,5 @@ export class SimulatedDisk implements Disk {
 
 /** Creates an in-memory disk for tests and embedded clusters. It has no delays and cannot simulate crashes. */
 export function memoryDisk(options: { capacityBytes?: number } = {}): SimulatedDisk {
-  return new SimulatedDisk({ ...options, crashable: false, nowMs: Date.now });
+  return new SimulatedDisk({ ...options, crashable: false, nowMs: wallClockMs });
 }

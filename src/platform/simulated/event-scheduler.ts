@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { setImmediate } from '../node/tricks/real-timers.ts';
 import { type EventOwner, EventQueue, type SimulatedEvent } from './events.ts';
 
 /** Reason why {@link EventScheduler.run} has ended: `forMs` has passed, `until` returned true, or no events were left. */

@@ -61,7 +61,7 @@ export function createDefaultCheck(field: Field): (value: unknown) => boolean {
 
 function createPresentValueCheck(field: Field): (value: unknown) => boolean {
   const defaultValue = defaultOf(field);
-  if (!(defaultValue instanceof Object)) return (value) => value === defaultValue;
+  if (typeof defaultValue !== 'object' || defaultValue === null) return (value) => value === defaultValue;
   if (field.kind !== 'struct') return (value) => value !== null && (value as { length: number }).length === 0;
   const members = Object.entries(field.fields!).map(([name, member]) => ({ name, isDefault: createDefaultCheck(member) }));
   return (value) => value !== null && members.every(({ name, isDefault }) => isDefault((value as Record<string, unknown>)[name]));

@@ -1,5 +1,5 @@
 import type { RE2JS } from 're2js';
-import { compileRe2 } from '#platform';
+import { compileRe2, isError } from '#platform';
 import { KafkaError } from '#protocol';
 
 /** Maps the distinguished name of a certificate to a user name; undefined if no rule matches. */
@@ -51,7 +51,7 @@ function compile(pattern: string): RE2JS {
   try {
     return compileRe2(pattern);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = isError(error) ? error.message : String(error);
     throw invalidRule(`RULE:${pattern}`, `${reason}. Lookahead, lookbehind and backreferences are not supported`, error);
   }
 }

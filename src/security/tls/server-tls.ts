@@ -1,5 +1,5 @@
 import { splitList } from '#notation';
-import { type ClientAuth, type Disk, isKnownCipher, type Logger, type ServerTls } from '#platform';
+import { type ClientAuth, type Disk, isError, isKnownCipher, type Logger, type ServerTls } from '#platform';
 import { KafkaError } from '#protocol';
 import { readKeyStores, type SettingReader } from './key-stores.ts';
 
@@ -74,7 +74,7 @@ const faults = new Map([
 /** Explains which setting OpenSSL has rejected. */
 export function explainTlsFault(error: unknown): KafkaError {
   if (error instanceof KafkaError) return error;
-  const code = error instanceof Error && 'code' in error ? String(error.code) : '';
+  const code = isError(error) && 'code' in error ? String(error.code) : '';
   const fault = faults.get(code) ?? `ssl.keystore.location: the certificate or the private key is not valid (${code || String(error)})`;
   return new KafkaError('INVALID_CONFIG', fault, { cause: error });
 }

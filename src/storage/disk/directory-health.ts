@@ -1,4 +1,4 @@
-import { DiskError, type Logger } from '#platform';
+import { DiskError, isError, type Logger } from '#platform';
 import { KafkaError } from '#protocol';
 import { CorruptLogError, FailedWriteError, NoSpaceError } from '../format/errors.ts';
 
@@ -61,7 +61,7 @@ export class DirectoryHealth {
         cause: error,
       });
     }
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = isError(error) ? error.message : String(error);
     const failure = new KafkaError('KAFKA_STORAGE_ERROR', `The data directory ${this.#options.path} is offline: ${reason}`, {
       cause: error,
     });

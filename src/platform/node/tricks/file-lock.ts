@@ -1,5 +1,6 @@
 import fs from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
+import { isError } from '../../built-in-types.ts';
 import { DiskError } from '../../disk.ts';
 import { errorCode } from '../disk-error.ts';
 
@@ -34,11 +35,11 @@ export function lockFile(path: string): FileLock | 'taken' | 'not a lock file' |
     database.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE');
   } catch (error) {
     database?.close();
-    const code = error instanceof Error && 'errcode' in error ? Number(error.errcode) & 0xff : undefined;
+    const code = isError(error) && 'errcode' in error ? Number(error.errcode) & 0xff : undefined;
     if (code === sqliteBusy) return 'taken';
     if (code === sqliteNotADatabase) return 'not a lock file';
     if (code === sqliteIoError) return 'unsupported';
-    throw new DiskError('EIO', path, `cannot lock ${path}: ${error instanceof Error ? error.message : error}`, { cause: error });
+    throw new DiskError('EIO', path, `cannot lock ${path}: ${isError(error) ? error.message : error}`, { cause: error });
   }
   const locked = database;
   return { release: () => locked.close() };

@@ -1,13 +1,31 @@
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
+/**
+ * The major versions of V8 that are known to have each flag. V8 cannot be asked for its flags, and prints an error for an unknown one. Add a
+ * new version when `node --v8-options` lists the flag.
+ */
+const versionsByFlag = {
+  'heap-growing-percent': [12, 13, 14],
+  'external-memory-accounted-in-global-limit': [13, 14],
+  'optimize-for-size': [12, 13, 14],
+  'incremental-marking-hard-trigger': [12, 13, 14],
+};
+
+/** Sets a flag of V8 if this runtime has it. Bun and Deno report a version of V8, but do not take its flags. */
+export function setV8Flag(name: keyof typeof versionsByFlag, value: number | boolean): void {
+  const { v8, bun, deno } = process.versions;
+  if (bun !== undefined || deno !== undefined || !versionsByFlag[name].includes(Number.parseInt(v8, 10))) return;
+  setFlagsFromString(typeof value === 'number' ? `--${name}=${value}` : `--${value ? '' : 'no-'}${name}`);
+}
+
 /** Tunes the garbage collector for a process that handles many large buffers. */
 export function setHeapFlags(): void {
   // V8 counts the buffers of requests as growth of the heap, and would collect all garbage after every few megabytes of produced records.
-  setFlagsFromString('--heap-growing-percent=200');
+  setV8Flag('heap-growing-percent', 200);
   // With this flag, V8 frees unused buffers when it collects young objects, which takes a tenth of the time. They use more memory until then.
   const minHeapLimit = 2 ** 30;
-  if (getHeapStatistics().heap_size_limit >= minHeapLimit) setFlagsFromString('--external-memory-accounted-in-global-limit');
+  if (getHeapStatistics().heap_size_limit >= minHeapLimit) setV8Flag('external-memory-accounted-in-global-limit', true);
 }
 
 let collect: (() => void) | undefined;
@@ -16,7 +34,7 @@ let collect: (() => void) | undefined;
 export function collectGarbage(): void {
   if (collect === undefined) {
     setFlagsFromString('--expose-gc');
-    collect = runInNewContext('gc') as () => void;
+    collect = (runInNewContext('globalThis.gc') as (() => void) | undefined) ?? (() => {});
   }
   collect();
 }

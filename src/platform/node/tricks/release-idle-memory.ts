@@ -1,5 +1,7 @@
 import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks';
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { getHeapStatistics } from 'node:v8';
+import { setV8Flag } from './heap-flags.ts';
+import { setInterval } from './real-timers.ts';
 
 const defaultIntervalMs = 5000;
 /** How many intervals a broker must be idle before it releases memory, except for the first time. */
@@ -31,8 +33,8 @@ export function releaseIdleMemory(intervalMs = defaultIntervalMs): void {
     const kinds = (entries.getEntries() as readonly { detail?: NodeGCPerformanceDetail }[]).map(({ detail }) => detail?.kind);
     if (!kinds.includes(constants.NODE_PERFORMANCE_GC_MAJOR)) return;
     collections.disconnect();
-    setFlagsFromString('--incremental-marking-hard-trigger=0');
-    setFlagsFromString('--no-optimize-for-size');
+    setV8Flag('incremental-marking-hard-trigger', 0);
+    setV8Flag('optimize-for-size', false);
     isReleasing = false;
     heapBytesAfterRelease = getHeapStatistics().total_heap_size;
   });
@@ -45,7 +47,7 @@ export function releaseIdleMemory(intervalMs = defaultIntervalMs): void {
     isReleasing = true;
     idleUntilRelease = idleIntervals;
     collections.observe({ type: 'gc' });
-    setFlagsFromString('--optimize-for-size');
-    setFlagsFromString('--incremental-marking-hard-trigger=1');
+    setV8Flag('optimize-for-size', true);
+    setV8Flag('incremental-marking-hard-trigger', 1);
   }, intervalMs).unref();
 }
