@@ -47,7 +47,9 @@ export interface FetchOptions {
   readonly maxBytes?: number;
 }
 
-/** A simple Kafka client for tests. It never retries, and reports every error. */
+const leaderChangeErrors: readonly ErrorName[] = ['NOT_LEADER_OR_FOLLOWER', 'OFFSET_NOT_AVAILABLE'];
+
+/** A simple Kafka client for tests. It reports every error. Only the methods that read a whole partition follow a new leader. */
 export class KafkaClient {
   readonly #client: BrokerClient;
   readonly #bootstrap: Address[];
@@ -174,9 +176,7 @@ export class KafkaClient {
    * @throws KafkaError with the partition's error
    */
   async fetchBatches(topic: string, partition: number, fetchOffset: bigint): Promise<RecordBatch[]> {
-    const { errorCode, batches } = await this.#fetch(topic, { partition, offset: fetchOffset });
-    if (errorCode !== 'NONE') throw new KafkaError(errorCode, `fetch of ${topic}-${partition} at ${fetchOffset}`);
-    return batches;
+    return (await this.#fetchOrThrow(topic, { partition, offset: fetchOffset })).batches;
   }
 
   /** Fetches records, starting with the requested offset; see {@link fetchBatches}. */
@@ -187,24 +187,26 @@ export class KafkaClient {
   /** Fetches all records from an offset to the end of the partition. */
   async *records(topic: string, partition: number, from = 0n): AsyncGenerator<LogRecord, void, undefined> {
     for (let next = from; ; ) {
-      const read = await this.fetch(topic, partition, next);
+      const read = await this.#followLeader(() => this.fetch(topic, partition, next));
       // After a restart of the leader, the high watermark may be too low for a moment.
       // ListOffsets then returns an error (KIP-207), but a fetch request succeeds and returns too few records.
-      if (read.length === 0 && next >= (await this.#endOffsetWithRetries(topic, partition))) return;
+      if (read.length === 0 && next >= (await this.#followLeader(() => this.endOffset(topic, partition)))) return;
       if (read.length === 0) continue;
       yield* read;
       next = read.at(-1)!.offset + 1n;
     }
   }
 
-  async #endOffsetWithRetries(topic: string, partition: number): Promise<bigint> {
+  /** Repeats a read while the partition changes its leader. A restarted broker gets its partitions back at any moment. */
+  async #followLeader<T>(read: () => Promise<T>): Promise<T> {
     const deadline = Date.now() + 30_000;
     for (;;) {
       try {
-        return await this.endOffset(topic, partition);
+        return await read();
       } catch (error) {
-        if (!(error instanceof KafkaError && error.errorName === 'OFFSET_NOT_AVAILABLE') || Date.now() > deadline) throw error;
+        if (!(error instanceof KafkaError && leaderChangeErrors.includes(error.errorName)) || Date.now() > deadline) throw error;
         await new Promise((resolve) => setTimeout(resolve, 20));
+        await this.refresh();
       }
     }
   }
@@ -213,8 +215,7 @@ export class KafkaClient {
   async readCommitted(topic: string, partition: number, from = 0n): Promise<{ records: LogRecord[]; lastStableOffset: bigint }> {
     const records: LogRecord[] = [];
     for (let offset = from; ; ) {
-      const { errorCode, batches, aborted, lastStableOffset } = await this.#fetch(topic, { partition, offset }, 1);
-      if (errorCode !== 'NONE') throw new KafkaError(errorCode, `fetch of ${topic}-${partition} at ${offset}`);
+      const { batches, aborted, lastStableOffset } = await this.#followLeader(() => this.#fetchOrThrow(topic, { partition, offset }, 1));
       if (batches.length === 0) return { records, lastStableOffset };
       // Like Kafka's consumer, skip the records of an aborted transaction, from its first offset to its marker.
       const open = new Set<bigint>();
@@ -226,6 +227,13 @@ export class KafkaClient {
         offset = batch.lastOffset + 1n;
       }
     }
+  }
+
+  async #fetchOrThrow(topic: string, from: FetchOptions, isolationLevel = 0) {
+    const result = await this.#fetch(topic, from, isolationLevel);
+    const { errorCode } = result;
+    if (errorCode !== 'NONE') throw new KafkaError(errorCode, `fetch of ${topic}-${from.partition} at ${from.offset}: ${errorCode}`);
+    return result;
   }
 
   async #fetch(topic: string, from: FetchOptions, isolationLevel = 0) {

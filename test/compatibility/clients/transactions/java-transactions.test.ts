@@ -128,12 +128,13 @@ describe.runIf(thirdParty.kafkaTools !== undefined)("transactions with Apache Ka
 
   test('a transactional Java producer loses and duplicates no record while leaders and coordinators are killed (T1, T2)', {
     timeout: 180_000,
-  }, async () => {
-    await tool('topics', '--create', '--topic', 'killed', '--partitions', '3');
+  }, async ({ task }) => {
+    const topic = `killed-${task.result?.retryCount ?? 0}`;
+    await tool('topics', '--create', '--topic', topic, '--partitions', '3');
     const records = 12_000;
 
     const produced = tools.succeed('producerPerf', [
-      ...['--topic', 'killed', '--num-records', String(records), '--record-size', '200', '--throughput', '800'],
+      ...['--topic', topic, '--num-records', String(records), '--record-size', '200', '--throughput', '800'],
       ...['--transactional-id', 'survivor', '--transaction-duration-ms', '100'],
       ...['--producer-props', `bootstrap.servers=${brokers.bootstrap}`],
     ]);
@@ -147,7 +148,13 @@ describe.runIf(thirdParty.kafkaTools !== undefined)("transactions with Apache Ka
     expect(await produced).toContain(`${records} records sent`);
 
     let found = 0;
-    for (let partition = 0; partition < 3; partition++) found += (await reader.readCommitted('killed', partition)).records.length;
+    for (let partition = 0; partition < 3; partition++) {
+      // A commit returns before its markers are written, so the end of a partition can still be hidden.
+      let written = -1n;
+      for await (const { offset } of reader.records(topic, partition)) written = offset;
+      await until(async () => (await reader.readCommitted(topic, partition)).lastStableOffset > written, { forMs: 30_000 });
+      found += (await reader.readCommitted(topic, partition)).records.length;
+    }
     expect(found).toBe(records);
   });
 
