@@ -85,9 +85,9 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
     const { table } = await runSteps(['a', 'b', 'c'].map((name) => `step ${name} 1m "${vitest} ${name}.test.ts"`).join('\n'));
 
     expect(table).toEqual([
-      ...['a flaky', 'flaky: a.test.ts > races'],
+      ...['a flaky', 'flaky: a.test.ts > races: expected 1 to be 2 // Object.is equality'],
       ...['b FAILED', 'skipped: b.test.ts > Java > writes'],
-      ...['c FAILED', 'failed: c.test.ts > is wrong', 'failed: exit code 1'],
+      ...['c FAILED', 'failed: c.test.ts > is wrong: expected 1 to be 2 // Object.is equality', 'failed: exit code 1'],
       '2 of 3 steps failed',
     ]);
   });

@@ -14,9 +14,11 @@ export class CiNotes implements Reporter {
         continue;
       }
       for (const test of tests) {
-        const { state } = test.result();
-        if (state === 'failed' || state === 'skipped') noteForCi(state, `${file} > ${test.fullName}`);
-        else if (test.diagnostic()?.flaky) noteForCi('flaky', `${file} > ${test.fullName}`);
+        const { state, errors } = test.result();
+        // The table may be the only part of a long log that is kept, so it includes the error of the first attempt.
+        const error = errors?.[0] === undefined ? '' : `: ${errors[0].message.slice(0, 400)}`;
+        if (state === 'failed' || state === 'skipped') noteForCi(state, `${file} > ${test.fullName}${error}`);
+        else if (test.diagnostic()?.flaky) noteForCi('flaky', `${file} > ${test.fullName}${error}`);
       }
     }
   }
