@@ -41,6 +41,9 @@ async function executeCommand(args: readonly string[], output: StandardOutput): 
     // Shell completion scripts run `kafka-lite-cluster complete -- WORDS`.
     if (args[0] === 'complete' && args[1] === '--')
       return await (await import('./completion/index.ts')).printSuggestions(program, args.slice(2));
+    // The image runs `kafka-lite-cluster kafka-tool NAME ARGS` for tools such as kafka-topics.sh.
+    if (args[0] === 'kafka-tool')
+      return await (await import('./container/tools/index.ts')).runTool(args.slice(1), (own) => executeCommand(own, output));
     await program.parseAsync(args.length === 0 ? ['--help'] : translateHelp(program, translateKafkaOptions(args)), { from: 'user' });
     return code;
   } catch (error) {

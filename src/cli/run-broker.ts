@@ -22,6 +22,7 @@ import { LogDirectoryError } from '#storage';
 import { connectOnLoopback, warnIfUnknown } from './advertised-host.ts';
 import type { BrokerSettings } from './broker-options.ts';
 import { CliError } from './cli-error.ts';
+import { localAddressOf, reportStatus } from './container/status.ts';
 import { type ExitCode, exitCodes } from './exit-codes.ts';
 import { saveSettings } from './graduate/saved-settings.ts';
 import { httpAccessOf } from './http-access.ts';
@@ -88,6 +89,10 @@ export async function runBroker(settings: BrokerSettings, { asJson = false, cert
           saveSettings(platform.disk, settings.directory, settings).catch((error: unknown) =>
             logger.warn({ error: String(error) }, 'could not save the settings of this broker for `graduate`'),
           );
+        if (process.env['KAFKA_LITE_CONTAINER'] === 'true' && supervisor === undefined) {
+          const announce = asJson ? printNotice : (line: string) => print(`${line}\n`);
+          void reportStatus(nodePlatform(), broker.status, { id: settings.id, address: localAddressOf(settings) }, announce);
+        }
         // Scripts send requests as soon as they see the "running" line, so wait until the broker is ready. Wait only 1.5 s, because the
         // other brokers may start later.
         const ready = await broker.whenReady(readinessTimeoutMs);

@@ -29,17 +29,26 @@ export async function runConsume(
   const output = createOutput(name, plan);
   const sink = new ByteSink(process.stdout);
   try {
-    return await withCluster(flags, async (cluster) => {
-      const topic = await requireTopic(cluster, name);
-      if (plan.group !== undefined) return consumeAsMember(cluster, topic, plan.group, plan, output, sink, printNotice);
-      const partitions = parsePartitions('--partition', flags.partition, topic);
-      const ranges = await resolveRanges(cluster, topic, { ...plan, partitions }, printNotice);
-      return consumeRanges(cluster, topic, ranges, plan, output, sink);
-    });
+    return await withCluster(flags, (cluster) => consumeTopic(cluster, name, plan, output, sink));
   } catch (error) {
     if (error instanceof OutputClosedError) return exitCodes.ok;
     throw error;
   }
+}
+
+/** Writes the records of a topic that `plan` selects to `sink`. @throws CliError, OutputClosedError */
+export async function consumeTopic(
+  cluster: Cluster,
+  name: string,
+  plan: ConsumePlan,
+  output: RecordOutput,
+  sink: ByteSink,
+): Promise<ExitCode> {
+  const topic = await requireTopic(cluster, name);
+  if (plan.group !== undefined) return consumeAsMember(cluster, topic, plan.group, plan, output, sink, printNotice);
+  const partitions = parsePartitions('--partition', plan.partition, topic);
+  const ranges = await resolveRanges(cluster, topic, { ...plan, partitions }, printNotice);
+  return consumeRanges(cluster, topic, ranges, plan, output, sink);
 }
 
 async function consumeRanges(
@@ -76,7 +85,7 @@ async function consumeRanges(
   };
   const silenceTimer = isFollowing && process.stderr.isTTY ? cluster.clock.after(silenceMs, explainSilence) : undefined;
   try {
-    await Promise.race([reader.run(), stopRequest.requested]);
+    await Promise.race([reader.run(), stopRequest.requested, plan.stopped]);
     reader.stop();
     output.end(sink);
     await sink.flush();

@@ -33,6 +33,10 @@ export interface ConsumePlan {
   readonly nullText: string;
   readonly group: string | undefined;
   readonly exitAtEnd: boolean;
+  /** The value of --partition, which can be checked only against the topic. */
+  readonly partition: string | undefined;
+  /** Ends the command early when it resolves. */
+  readonly stopped: Promise<void>;
 }
 
 /** @throws UsageError */
@@ -55,6 +59,8 @@ export function readConsumeFlags(flags: ConsumeFlags, defaultFrom: PositionSpec)
     nullText: flags.null ?? '',
     group: flags.group,
     exitAtEnd,
+    partition: flags.partition,
+    stopped: new Promise(() => {}),
   };
 }
 

@@ -15,7 +15,7 @@ export async function consumeAsMember(
   cluster: Cluster,
   topic: KnownTopic,
   groupId: string,
-  { count, exitAtEnd }: ConsumePlan,
+  { count, exitAtEnd, stopped }: ConsumePlan,
   output: RecordOutput,
   sink: ByteSink,
   note: (line: string) => void,
@@ -42,7 +42,7 @@ export async function consumeAsMember(
   output.begin(sink);
   try {
     const isAtEnd = exitAtEnd ? untilCommitted(cluster, topic, groupId, () => stopRequest.code !== undefined) : new Promise<void>(() => {});
-    await Promise.race([member.run(), stopRequest.requested, finished, isAtEnd]);
+    await Promise.race([member.run(), stopRequest.requested, finished, isAtEnd, stopped]);
     output.end(sink);
     await sink.flush();
   } finally {

@@ -1,0 +1,59 @@
+import { type Disk, formatAddress, ifExists, ignoreError, type Platform, sleep } from '#platform';
+import type { BrokerSettings } from '../broker-options.ts';
+import { findSpecificHost } from '../listeners.ts';
+import { hasSecureListener } from '../security/security-choice.ts';
+
+/** Files in /dev/shm are writable in a read-only container, and disappear when it restarts. deploy/docker/healthcheck.sh reads the first. */
+const healthFile = '/dev/shm/kafka-lite-cluster.health';
+const addressFile = '/dev/shm/kafka-lite-cluster.address';
+
+const healthIntervalMs = 1_000;
+const startIntervalMs = 50;
+
+/** The part of a broker that knows whether it can serve requests. */
+interface Readiness {
+  readiness(): { ready: boolean; why: string };
+}
+
+/**
+ * Tells the rest of the container about its broker, until the process ends. The health check reads a file, because a listener may require a
+ * login or a client certificate. The broker rewrites the file every second, so the check also notices a broker that hangs.
+ * @param announce gets the line that Testcontainers waits for, once the broker is ready
+ */
+export async function reportStatus(
+  platform: Pick<Platform, 'clock' | 'disk'>,
+  broker: Readiness,
+  { id, address }: { id: number; address: string },
+  announce: (line: string) => void,
+): Promise<never> {
+  await saveBrokerAddress(platform, address);
+  let isAnnounced = false;
+  for (;;) {
+    const { ready, why } = broker.readiness();
+    await platform.disk.replace(healthFile, Buffer.from(`${ready ? 'ready' : why}\n`)).catch(ignoreError);
+    if (ready && !isAnnounced) {
+      isAnnounced = true;
+      announce(
+        `Ready. In Kafka's words: [KafkaServer id=${id}] started (kafka.server.KafkaServer), Transitioning from RECOVERY to RUNNING, Kafka Server started`,
+      );
+    }
+    await sleep(platform.clock, isAnnounced ? healthIntervalMs : startIntervalMs);
+  }
+}
+
+/** Returns an address of the broker for programs in its container. Prefers a listener that needs no login. */
+export function localAddressOf({ listenerName, port, hosts, moreListeners, properties }: BrokerSettings): string {
+  const listeners = [{ name: listenerName, port, hosts }, ...moreListeners];
+  const chosen = listeners.find(({ name }) => !hasSecureListener({ listenerName: name, hosts, properties })) ?? listeners[0]!;
+  return formatAddress({ host: findSpecificHost(chosen.hosts) ?? 'localhost', port: chosen.port });
+}
+
+/** Remembers the broker that this container works with, for tools that name only ZooKeeper. */
+export async function saveBrokerAddress({ disk }: Pick<Platform, 'disk'>, address: string): Promise<void> {
+  await disk.replace(addressFile, Buffer.from(address)).catch(ignoreError);
+}
+
+/** Returns the address of {@link saveBrokerAddress}, if there is one. */
+export function readBrokerAddress(disk: Disk): string | undefined {
+  return ifExists(() => disk.readFile(addressFile).toString());
+}
