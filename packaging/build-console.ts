@@ -26,7 +26,8 @@ export async function buildConsole(): Promise<ConsoleFiles> {
   const result = await build({
     configFile: false,
     root: join(root, 'src', 'console'),
-    base: '/console/',
+    // A reverse proxy may serve the console below any path.
+    base: './',
     logLevel: 'warn',
     build: {
       write: false,

@@ -1,9 +1,10 @@
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
 import { createClient, type KafkaHttp, KafkaHttpError } from '#http/client/index.ts';
+import { baseUrl } from './connection/base-url.ts';
 import { fetchAsUser } from './login/session.ts';
 
 /** The HTTP API of the cluster. The console uses nothing else. */
-export const api: KafkaHttp = createClient(window.location.origin, { fetch: fetchAsUser });
+export const api: KafkaHttp = createClient(baseUrl, { fetch: fetchAsUser });
 
 export interface Loaded<T> {
   /** The latest data, which remains available during a reload. Undefined until the first response. */

@@ -5,6 +5,7 @@ import { ErrorNotice } from './components/error-notice.tsx';
 import { Shortcuts } from './components/shortcuts/shortcuts.tsx';
 import { ThemeSwitch } from './components/theme-switch.tsx';
 import { Toasts } from './components/toasts.tsx';
+import { pathPrefix } from './connection/base-url.ts';
 import { BrokerBanner } from './connection/broker-banner.tsx';
 import iconUrl from './icon.svg';
 import { LoginDialog } from './login/login-dialog.tsx';
@@ -103,7 +104,7 @@ function Sidebar({ current }: { current: Page | undefined }): JSX.Element {
             Version {server.version}
           </span>
         )}
-        <a class="details" href="/docs">
+        <a class="details" href={`${pathPrefix}/docs`}>
           HTTP API
         </a>
         <ThemeSwitch />

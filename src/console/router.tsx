@@ -1,8 +1,9 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useCallback, useEffect, useState } from 'preact/hooks';
+import { pathPrefix } from './connection/base-url.ts';
 
 /** Path of the console on the server. All other paths in this file are relative to it, such as `/topics/orders`. */
-const base = '/console';
+const base = `${pathPrefix}/console`;
 
 /** The view that is open: its path, and its options as query parameters. Each view has its own link, because the address contains both. */
 export interface Location {

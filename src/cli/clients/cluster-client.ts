@@ -34,6 +34,7 @@ export type ConsumeResult =
 export class ClusterClient {
   readonly #http: BrokerHttp;
   readonly #meta: Address;
+  readonly #isProxy: boolean;
   readonly #note: (line: string) => void;
   readonly #loginHint: string;
   #knownBrokers: Address[] = [];
@@ -41,12 +42,14 @@ export class ClusterClient {
   readonly #unresponsive = new Set<string>();
 
   /**
+   * @param options.isProxy true to send all requests to `meta`, and none to the addresses of the brokers
    * @param options.note receives a line when the client switches to another broker
    * @param options.loginHint how to log in, for the error if the broker requires it
    */
-  constructor(options: { meta: Address; note: (line: string) => void; http?: BrokerHttp; loginHint?: string }) {
+  constructor(options: { meta: Address; isProxy?: boolean; note: (line: string) => void; http?: BrokerHttp; loginHint?: string }) {
     this.#loginHint = options.loginHint ?? '';
     this.#meta = options.meta;
+    this.#isProxy = options.isProxy ?? false;
     this.#note = options.note;
     this.#http = options.http ?? new BrokerHttp();
   }
@@ -129,7 +132,7 @@ export class ClusterClient {
     let failure: unknown;
     let notReadyResponse: BrokerResponse | undefined;
     const failures: string[] = [];
-    for (const address of this.#responsiveFirst(addresses)) {
+    for (const address of this.#isProxy ? [this.#meta] : this.#responsiveFirst(addresses)) {
       const name = formatAddress(address);
       try {
         const response = await sendTo(address);

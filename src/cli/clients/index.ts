@@ -6,7 +6,7 @@ import { print, printNotice } from '../print.ts';
 import { keepProcessAlive, onStopSignals } from '../signals.ts';
 import { ClusterClient } from './cluster-client.ts';
 import { interactiveConsumer } from './consumer.ts';
-import { bootstrapServerOf, type InteractiveFlags } from './interactive-flags.ts';
+import { bootstrapServerOf, type InteractiveFlags, proxyUrlOf } from './interactive-flags.ts';
 import { InteractiveSession } from './interactive-session.ts';
 import { interactiveProducer } from './producer.ts';
 
@@ -15,12 +15,15 @@ const interactiveClients = { producer: interactiveProducer, consumer: interactiv
 /** Runs an interactive client on stdin and stdout until it finishes or is interrupted. */
 export async function runClient(kind: keyof typeof interactiveClients, flags: InteractiveFlags): Promise<ExitCode> {
   const clock = new NodeClock();
-  const credentials = await readCredentials(flags);
+  const proxy = proxyUrlOf(flags);
+  const configured = await readCredentials(flags);
+  const credentials = proxy?.isSecure ? { ...configured, tls: configured.tls ?? {} } : configured;
   const isAnonymous = credentials.tls === undefined && credentials.sasl === undefined;
   const client = new ClusterClient({
-    meta: bootstrapServerOf(flags),
+    meta: proxy?.address ?? bootstrapServerOf(flags),
+    isProxy: proxy !== undefined,
     note: printNotice,
-    http: new BrokerHttp({ credentials }),
+    http: new BrokerHttp({ credentials, pathPrefix: proxy?.pathPrefix }),
     loginHint: isAnonymous ? loginHint(nodePlatform().disk) : credentials.sasl === undefined ? '' : await describeLogin(flags),
   });
   const releaseProcess = keepProcessAlive();

@@ -41,6 +41,8 @@ export interface BrokerHttpOptions {
   readonly timeoutMs?: number;
   /** Default: plaintext connections without a login. */
   readonly credentials?: ClientCredentials | undefined;
+  /** The path below which a reverse proxy serves the API, such as `/kafka`. */
+  readonly pathPrefix?: string | undefined;
 }
 
 /** Sends HTTP requests to brokers over keep-alive connections. */
@@ -48,10 +50,12 @@ export class BrokerHttp {
   readonly #agent: Agent;
   readonly #timeoutMs: number;
   readonly #credentials: ClientCredentials;
+  readonly #pathPrefix: string;
 
-  constructor({ timeoutMs = 30_000, credentials = {} }: BrokerHttpOptions = {}) {
+  constructor({ timeoutMs = 30_000, credentials = {}, pathPrefix = '' }: BrokerHttpOptions = {}) {
     this.#timeoutMs = timeoutMs;
     this.#credentials = credentials;
+    this.#pathPrefix = pathPrefix;
     this.#agent = credentials.tls === undefined ? new Agent({ keepAlive: true }) : new TlsAgent({ keepAlive: true });
   }
 
@@ -82,7 +86,15 @@ export class BrokerHttp {
         const wasNeverSent = !isConnected && (tlsReason !== undefined || connectFailureCodes.has(code));
         reject(new NoResponseError(`${host}:${port}`, code, wasNeverSent, tlsReason));
       };
-      const options: RequestOptions = { agent: this.#agent, host, port, method, path, headers, timeout: this.#timeoutMs };
+      const options: RequestOptions = {
+        agent: this.#agent,
+        host,
+        port,
+        method,
+        path: this.#pathPrefix + path,
+        headers,
+        timeout: this.#timeoutMs,
+      };
       const outgoing = open({ ...options, ...(tls !== undefined && clientTlsOptions(host, tls)) }, (incoming) => {
         const chunks: Buffer[] = [];
         const status = incoming.statusCode ?? 0;

@@ -1,4 +1,5 @@
 /** Sends the requests of the page to a broker that responds: its own broker, from which it was loaded, or another one. */
+import { baseUrl, pathPrefix } from './base-url.ts';
 
 export interface BrokerOrigin {
   readonly id: number;
@@ -15,8 +16,24 @@ let checking: Promise<void> | undefined;
 /** Abort the requests and streams to a broker that does not respond, by its origin. Otherwise, they would wait forever. */
 const abortControllers = new Map<string, AbortController>();
 
+/**
+ * Whether requests include the browser's cookies and logins. `omit` prevents the login dialog of the browser, and a login that the browser
+ * remembers from another page. But a reverse proxy may have its own login. Only such a proxy refuses /healthz.
+ */
+const credentials: Promise<RequestCredentials> = fetch(`${baseUrl}/healthz`, {
+  credentials: 'omit',
+  cache: 'no-store',
+  redirect: 'manual',
+  signal: AbortSignal.timeout(probeTimeoutMs),
+}).then(
+  ({ type, status }) => (type === 'opaqueredirect' || status === 401 || status === 403 ? 'same-origin' : 'omit'),
+  () => 'omit',
+);
+
 /** Stores the addresses of the brokers. */
 export function setBrokers(found: readonly { readonly id: number; readonly address: string }[]): void {
+  // Behind a proxy, the proxy chooses the broker.
+  if (pathPrefix !== '') return;
   brokers = found.map(({ id, address }) => ({ id, origin: `${window.location.protocol}//${address}` }));
 }
 
@@ -37,6 +54,7 @@ export async function fetchFromBroker(input: RequestInfo | URL, init: RequestIni
   try {
     return await fetch(String(input).replace(ownOrigin, current), {
       ...init,
+      credentials: await credentials,
       signal: init.signal ? AbortSignal.any([init.signal, signal]) : signal,
     });
   } catch (error) {
@@ -77,8 +95,8 @@ async function findBroker(): Promise<void> {
 
 async function responds(origin: string): Promise<boolean> {
   try {
-    const { ok } = await fetch(`${origin}/healthz`, {
-      credentials: 'omit',
+    const { ok } = await fetch(`${origin}${pathPrefix}/healthz`, {
+      credentials: await credentials,
       cache: 'no-store',
       signal: AbortSignal.timeout(probeTimeoutMs),
     });

@@ -1,9 +1,13 @@
 import { useEffect, useState } from 'preact/hooks';
 import { createClient, type KafkaHttp, KafkaHttpError } from '#http/client/index.ts';
+import { baseUrl, pathPrefix } from '../connection/base-url.ts';
 import { fetchFromBroker } from '../connection/connection.ts';
 
-/** The login of this tab: the value of the Authorization header. Other tabs have their own, and the browser deletes it with the tab. */
-const storageKey = 'authorization';
+/**
+ * The login of this tab: the value of the Authorization header. Other tabs have their own, and the browser deletes it with the tab. A proxy
+ * may serve other clusters below other paths, which must not get this login.
+ */
+const storageKey = `authorization${pathPrefix}`;
 
 /** Resolves when the user has logged in. Undefined if no request waits for a login. */
 let waiting: PromiseWithResolvers<void> | undefined;
@@ -28,8 +32,7 @@ export async function fetchAsUser(input: RequestInfo | URL, init: RequestInit = 
 function fetchAs(authorization: string | null, input: RequestInfo | URL, init: RequestInit): Promise<Response> {
   const headers = new Headers(init.headers);
   if (authorization !== null) headers.set('authorization', authorization);
-  // `omit` prevents the login dialog of the browser, and a login that the browser remembers from another page.
-  return fetchFromBroker(input, { ...init, headers, credentials: 'omit' });
+  return fetchFromBroker(input, { ...init, headers });
 }
 
 /** Whether a server without logins has rejected the header. This happens if a broker has restarted without security. */
@@ -65,7 +68,7 @@ export function authorizationOf(login: { readonly user: string; readonly passwor
  * @throws KafkaHttpError 401 if the login is wrong
  */
 export async function logIn(authorization: string): ReturnType<KafkaHttp['getServer']> {
-  const client = createClient(window.location.origin, { fetch: (input, init) => fetchAs(authorization, input, init ?? {}) });
+  const client = createClient(baseUrl, { fetch: (input, init) => fetchAs(authorization, input, init ?? {}) });
   const server = await client.getServer().catch((error: Error) => {
     // The hint is for programs: it names the header.
     throw error instanceof KafkaHttpError ? new KafkaHttpError({ ...error.problem, hint: undefined }) : error;

@@ -5,6 +5,7 @@ import { NetworkError, programVersion } from '#platform';
 import { KafkaError } from '#protocol';
 import { isAnonymous } from '#transport';
 import { HttpProblem } from '../errors/problem.ts';
+import { pathPrefixOf } from '../request/reverse-proxy.ts';
 import { features, featuresOf } from '../route/features.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { Int64, nullable, oneOf } from '../route/schemas.ts';
@@ -69,7 +70,12 @@ export const clusterRoutes: readonly Route[] = [
     async handle({ headers }, context) {
       const { clusterId } = await describeBrokers(context.cluster);
       const resources = ['cluster', 'brokers', 'topics', 'groups', 'users', 'acls', 'quotas'];
-      const links = { ...Object.fromEntries(resources.map((name) => [name, `/v1/${name}`])), docs: '/docs', openapi: '/openapi.json' };
+      const prefix = pathPrefixOf(headers);
+      const links = {
+        ...Object.fromEntries(resources.map((name) => [name, `${prefix}/v1/${name}`])),
+        docs: `${prefix}/docs`,
+        openapi: `${prefix}/openapi.json`,
+      };
       const { principal } = context.client;
       const user = principal === undefined || isAnonymous(principal) ? null : principal.name;
       return {

@@ -2,14 +2,12 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import Type from 'typebox';
 import { HttpProblem } from '../errors/problem.ts';
+import { linkToRoot } from '../request/reverse-proxy.ts';
 import { staticPage } from '../route/apis.ts';
 import { type Route, rawRoute } from '../route/route.ts';
 import { text } from '../route/schemas.ts';
 import { type BrokerAddress, brokerAddresses } from '../security/broker-addresses.ts';
 import type { ConsoleFile } from './files.ts';
-
-/** Address of the console. Each view has an address below it. */
-const consolePath = '/console/';
 
 /**
  * Scripts, styles and data come only from the brokers, and no other page can embed the console. Text in records can therefore never run as
@@ -56,7 +54,7 @@ export const consoleRoutes: readonly Route[] = [
     id: 'openConsole',
     path: '/console',
     summary: 'The web console',
-    handle: async (_, _context, _request, reply) => reply.redirect(consolePath),
+    handle: async (_, _context, request, reply) => reply.redirect(`${linkToRoot(request)}console/`),
   }),
   rawRoute({
     ...staticPage,
@@ -65,7 +63,7 @@ export const consoleRoutes: readonly Route[] = [
     isPathOpen: true,
     summary: 'A view or a file of the web console',
     params: Type.Object({ path: text('identifier') }),
-    async handle({ params: { path }, headers }, context, _request, reply) {
+    async handle({ params: { path }, headers }, context, request, reply) {
       const loaded = await loadFiles();
       // Views have addresses without a file, such as /console/topics/orders.
       const isFile = path.startsWith('assets/') || loaded.has(path);
@@ -75,6 +73,8 @@ export const consoleRoutes: readonly Route[] = [
       if (file.type.startsWith('text/html')) {
         const brokers = brokerAddresses(context, headers.host ?? '', context.client.local);
         reply.headers({ 'content-security-policy': contentSecurityPolicy(brokers), 'referrer-policy': 'no-referrer' });
+        // The links of the page are relative to /console/, but each view has another address.
+        return reply.send(file.text.replaceAll('="./', `="${linkToRoot(request)}console/`));
       }
       reply.header('vary', 'accept-encoding');
       if (!/\bgzip\b/.test(String(headers['accept-encoding'] ?? ''))) return reply.send(file.text);

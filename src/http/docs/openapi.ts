@@ -26,6 +26,7 @@ export interface Operation {
 export interface OpenApiDocument {
   readonly openapi: string;
   readonly info: { readonly title: string; readonly version: string; readonly description: string };
+  readonly servers: readonly { readonly url: string }[];
   readonly tags: readonly { readonly name: string }[];
   readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
   readonly components: { readonly schemas: Readonly<Record<string, JsonSchema>>; readonly securitySchemes: object };
@@ -50,6 +51,8 @@ export function createOpenApiDocument(table: readonly Route[]): OpenApiDocument 
       version: '1.0.0',
       description: 'Every broker serves these routes, on the same port as the Kafka protocol. Errors are described by RFC 9457.',
     },
+    // Relative to the document, because a reverse proxy may serve the API below a path.
+    servers: [{ url: '.' }],
     tags: tagOrder.filter((name) => routes.some(({ tag }) => tag === name)).map((name) => ({ name })),
     paths,
     components: {

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
+import { baseUrlOf, linkToRoot } from '../request/reverse-proxy.ts';
 import { staticPage } from '../route/apis.ts';
 import { type Route, rawRoute } from '../route/route.ts';
 import { exampleServer } from './example-command.ts';
@@ -37,7 +38,7 @@ export function documentationRoutes(routes: () => readonly Route[]): Route[] {
         document();
         // Other requests run between the two slow steps.
         await clock.scheduler.pause();
-        return sendPage(reply, routesPage().replaceAll(exampleServer, serverOf(request)));
+        return sendPage(request, reply, routesPage());
       },
     }),
     rawRoute({
@@ -45,20 +46,17 @@ export function documentationRoutes(routes: () => readonly Route[]): Route[] {
       id: 'getErrorDocs',
       path: '/docs/errors',
       summary: 'The error codes of `/v1`',
-      handle: async (_, _context, _request, reply) => sendPage(reply, errorsPage()),
+      handle: async (_, _context, request, reply) => sendPage(request, reply, errorsPage()),
     }),
   ];
 }
 
-/** Returns the address that the reader of the page has used, for the example commands. */
-function serverOf({ headers: { host = '' }, protocol }: FastifyRequest): string {
-  // Readers paste the commands into a shell, so nothing but an address may get into them.
-  if (!/^([\w.-]+|\[[\da-f:.]+\])(:\d+)?$/i.test(host)) return exampleServer;
-  return protocol === 'https' ? `https://${host}` : host;
-}
-
-function sendPage(reply: FastifyReply, html: string): FastifyReply {
-  return reply.headers({ 'content-type': 'text/html; charset=utf-8', 'content-security-policy': contentSecurityPolicy }).send(html);
+/** Sends a page with the address that its reader has used, in example commands and links. */
+function sendPage(request: FastifyRequest, reply: FastifyReply, html: string): FastifyReply {
+  const server = baseUrlOf(request)?.replace(/^http:\/\//, '') ?? exampleServer;
+  return reply
+    .headers({ 'content-type': 'text/html; charset=utf-8', 'content-security-policy': contentSecurityPolicy })
+    .send(html.replaceAll(exampleServer, server).replaceAll('href="/', `href="${linkToRoot(request)}`));
 }
 
 function lazy<T>(create: () => T): () => T {

@@ -88,7 +88,7 @@ export const groupRoutes: readonly Route[] = [
       ...pageParameters,
     }),
     response: Type.Object({ groups: Type.Array(ListedGroup), ...pageProperties }),
-    async handle({ query }, { clock, cluster }) {
+    async handle({ headers, query }, { clock, cluster }) {
       const searched = query.search?.toLowerCase() ?? '';
       const state = query.state?.toLowerCase();
       const { sort = 'group' } = query;
@@ -102,6 +102,7 @@ export const groupRoutes: readonly Route[] = [
       const { page, total, next } = await pageOf(groups, {
         clock,
         path: '/v1/groups',
+        headers,
         query,
         nameOf: ({ groupId }) => groupId,
         rankOf: ({ groupId }) => (sort === 'match' ? matchRank(groupId, searched) : Number(unread?.get(groupId) ?? 0)),

@@ -5,6 +5,7 @@ import { parsePosition, type ValueFormat } from '#notation';
 import { sleep } from '#platform';
 import { HttpProblem, httpProblemOfException, toHttpProblem } from '../errors/problem.ts';
 import { jsonContentType } from '../errors/problem-format.ts';
+import { pathPrefixOf } from '../request/reverse-proxy.ts';
 import { authorize, type RouteContext } from '../route/context.ts';
 import { CursorWriter, isCursor } from './cursor.ts';
 import { findEndOffsets } from './end-offsets.ts';
@@ -108,7 +109,7 @@ export async function serveRecords(
     };
     const page = await readPage(reader, pageRequest, { clock: context.clock, scheduler: tails.scheduler, memory });
     if (page.isAtEnd && page.records.length === 0) await assertEndIsCurrent(context, retryMs);
-    const json = pageAsJson(page, continueUrl(request.url, new CursorWriter(reader.topics).current()));
+    const json = pageAsJson(page, continueUrl(request, new CursorWriter(reader.topics).current()));
     reply.header('content-type', jsonContentType).header('cache-control', 'no-store');
     return json;
   } finally {
@@ -219,13 +220,13 @@ function pageAsJson({ records, gaps, isAtEnd }: RecordPage, next: string): strin
 }
 
 /** Returns the URL that continues at a cursor, with the other parameters of the request. */
-function continueUrl(url: string, cursor: string): string {
+function continueUrl({ url, headers }: FastifyRequest, cursor: string): string {
   const [path] = url.split('?', 1) as [string];
   // The query itself may contain question marks.
   const parameters = new URLSearchParams(url.slice(path.length));
   parameters.delete('offset');
   parameters.set('from', cursor);
-  return `${path}?${parameters}`;
+  return `${pathPrefixOf(headers)}${path}?${parameters}`;
 }
 
 interface StreamParts {
@@ -251,7 +252,7 @@ async function sendStream(
     'cache-control': 'no-store, no-transform',
     // Without this header, nginx would delay the records.
     'x-accel-buffering': 'no',
-    link: `<${continueUrl(request.url, new CursorWriter(reader.topics).current())}>; rel="next"`,
+    link: `<${continueUrl(request, new CursorWriter(reader.topics).current())}>; rel="next"`,
   });
   response.flushHeaders();
   if (request.method === 'HEAD') {

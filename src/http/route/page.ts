@@ -1,6 +1,8 @@
+import type { IncomingHttpHeaders } from 'node:http';
 import Type from 'typebox';
 import type { Clock } from '#platform';
 import { HttpProblem } from '../errors/problem.ts';
+import { pathPrefixOf } from '../request/reverse-proxy.ts';
 import { nullable, text } from './schemas.ts';
 
 const defaultLimit = 100;
@@ -22,6 +24,7 @@ export interface PageOptions<Item> {
   readonly clock: Clock;
   /** Path of the route, for the URL of the next page. */
   readonly path: string;
+  readonly headers: IncomingHttpHeaders;
   readonly query: { readonly limit?: number; readonly from?: string; readonly skip?: number };
   /** Whether an entry belongs to the list (default: all). */
   matches?(item: Item): boolean;
@@ -46,7 +49,7 @@ export async function pageOf<Item>(
   items: readonly Item[],
   options: PageOptions<Item>,
 ): Promise<{ readonly page: Item[]; readonly total: number; readonly next: string | null }> {
-  const { clock, path, query, matches = () => true, nameOf, rankOf = () => 0, isDescending = false } = options;
+  const { clock, path, headers, query, matches = () => true, nameOf, rankOf = () => 0, isDescending = false } = options;
   const { limit = defaultLimit, from, skip = 0 } = query;
   const end = skip + limit;
   const direction = isDescending ? -1 : 1;
@@ -76,7 +79,7 @@ export async function pageOf<Item>(
   const page = first.slice(skip, end);
   const last = page.at(-1);
   const following = { ...query, skip: undefined, from: `${last?.rank}:${last?.name}` };
-  const next = first.length > end && last !== undefined ? `${path}?${toQuery(following)}` : null;
+  const next = first.length > end && last !== undefined ? `${pathPrefixOf(headers)}${path}?${toQuery(following)}` : null;
   return { page: page.map(({ item }) => item), total, next };
 }
 

@@ -185,6 +185,6 @@ test('a browser without a login gets from / to the console, but other clients ne
 
   const page = await fetch(url, { headers: { accept: 'text/html' }, redirect: 'manual' });
 
-  expect([page.status, page.headers.get('location')]).toEqual([302, '/console/']);
+  expect([page.status, page.headers.get('location')]).toEqual([302, './console/']);
   expect((await fetch(url)).status).toBe(401);
 });

@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { HttpProblem } from '../errors/problem.ts';
+import { forwardedHostOf } from '../request/reverse-proxy.ts';
 import type { HttpAccess } from './access.ts';
 import { AllowedHosts, hostNameOf } from './host-names.ts';
 
@@ -49,12 +50,24 @@ export class CrossSiteGuard {
     const site = headers['sec-fetch-site'];
     if (origin === undefined && site === undefined) return undefined;
 
-    const foreign = origin === undefined || isSameOrigin(origin, host) ? undefined : origin;
+    const foreign = origin === undefined || isSameOrigin(origin, host) || this.#isOwnProxy(origin, headers) ? undefined : origin;
     if (foreign !== undefined) this.#checkForeignOrigin(foreign, host ?? '');
     // Browsers omit Origin for links that the user follows, and for embedded resources such as images. Allow only links.
     else if (origin === undefined && site !== 'same-origin' && site !== 'none' && !isNavigation(method, headers))
       throw crossSiteError(String(site));
     return foreign;
+  }
+
+  /**
+   * Whether the page came through a reverse proxy that has changed the Host header. The browser or the proxy must say that the page has
+   * called its own origin. After DNS rebinding they say so too, so the origin must also have an allowed host name. Pages of other origins
+   * cannot forge X-Forwarded-Host: they would need a preflight request, which does not have it.
+   */
+  #isOwnProxy(origin: string, headers: IncomingHttpHeaders): boolean {
+    const site = headers['sec-fetch-site'];
+    const isOwn = site === undefined ? isSameOrigin(origin, forwardedHostOf(headers)) : site === 'same-origin';
+    const [, host] = /^https?:\/\/(.+)$/.exec(origin) ?? [];
+    return isOwn && host !== undefined && this.#hosts.allows(hostNameOf(host));
   }
 
   #checkHost(header: string): void {

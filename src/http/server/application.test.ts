@@ -70,7 +70,7 @@ describe('the HTTP API', () => {
     const page = await listener.inject({ url: '/', headers: { accept: 'text/html,application/xhtml+xml,*/*;q=0.8' } });
     const json = await listener.inject({ url: '/', headers: { accept: '*/*' } });
 
-    expect([page.statusCode, page.headers.location]).toEqual([302, '/console/']);
+    expect([page.statusCode, page.headers.location]).toEqual([302, './console/']);
     expect([json.statusCode, json.json()]).toMatchObject([200, { api: '/v1', docs: '/docs' }]);
   });
 

@@ -3,6 +3,7 @@ import { type Logger, PausedWorkLimit } from '#platform';
 import { HttpProblem, httpProblemOfException, toHttpProblem } from '../errors/problem.ts';
 import { jsonContentType, sendProblem } from '../errors/problem-format.ts';
 import { toJsonInSteps } from '../json.ts';
+import { pathPrefixOf } from '../request/reverse-proxy.ts';
 import type { RouteContext } from '../route/context.ts';
 import { waitUntilReady } from '../route/context.ts';
 import { checkResponses } from '../route/response-check.ts';
@@ -75,7 +76,7 @@ async function serve(route: Route, context: RouteContext, validator: InputValida
     let result = await quota.measure(() => route.handle(input, context, request, reply));
     if (route.kind === 'json') {
       if (route.response === undefined) return reply.code(204).send();
-      if (route.location !== undefined) reply.header('location', route.location(result));
+      if (route.location !== undefined) reply.header('location', pathPrefixOf(request.headers) + route.location(result));
       reply.code(route.status ?? 200);
       result = await clock.scheduler.run(toJsonInSteps(result));
     }

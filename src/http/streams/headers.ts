@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { HttpProblem } from '../errors/problem.ts';
 import type { RequestBody } from '../request/request-body.ts';
+import { pathPrefixOf } from '../request/reverse-proxy.ts';
 import type { AppendRequest, ProducerRequest } from './append.ts';
 import type { CreateRequest, ForkRequest } from './create.ts';
 import { readMessages } from './messages.ts';
@@ -57,9 +58,10 @@ function forkOf(headers: IncomingHttpHeaders): ForkRequest | undefined {
     if (offset !== undefined || subOffset !== undefined) throw invalid('Stream-Fork-Offset requires Stream-Forked-From');
     return undefined;
   }
-  if (!source.startsWith(streamPath)) throw invalid(`Stream-Forked-From must be a path that starts with ${streamPath}`);
+  const start = [pathPrefixOf(headers) + streamPath, streamPath].find((path) => source.startsWith(path));
+  if (start === undefined) throw invalid(`Stream-Forked-From must be a path that starts with ${streamPath}`);
   return {
-    stream: decodePath(source.slice(streamPath.length)),
+    stream: decodePath(source.slice(start.length)),
     offset: offset === undefined ? undefined : parseOffset(offset),
     subOffset: subOffset ?? 0,
   };

@@ -4,6 +4,7 @@ import Type, { type Static } from 'typebox';
 import { HttpProblem } from '../errors/problem.ts';
 import { assertEndIsCurrent } from '../records/serve-records.ts';
 import { afterEarlierRequests } from '../request/connection-order.ts';
+import { baseUrlOf } from '../request/reverse-proxy.ts';
 import type { RouteContext } from '../route/context.ts';
 import { type Route, rawRoute } from '../route/route.ts';
 import { text } from '../route/schemas.ts';
@@ -60,7 +61,7 @@ export const streamRoutes: readonly Route[] = [
     async handle({ params: { name }, headers }, context, request, reply) {
       await context.body.bytes();
       const { isNew, state } = await streamsFor(name, context, request).create(name, parseCreateRequest(headers, context.body));
-      const location = `${request.protocol}://${request.host}${request.url.split('?', 1)[0]}`;
+      const location = `${baseUrlOf(request) ?? ''}${request.url.split('?', 1)[0]}`;
       return send(reply, isNew ? 201 : 200, { ...headersOf(state), 'content-type': state.contentType, ...(isNew && { location }) });
     },
   }),

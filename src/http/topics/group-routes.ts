@@ -15,11 +15,12 @@ export const topicGroupRoutes: readonly Route[] = [
       'Returns groups that have committed offsets for the topic, or members to which its partitions are assigned. The lag covers only this topic.',
     query: Type.Object(pageParameters),
     response: Type.Object({ groups: Type.Array(ListedGroup), ...pageProperties }),
-    async handle({ params, query }, { clock, cluster }) {
+    async handle({ headers, params, query }, { clock, cluster }) {
       const topic = await findTopic(cluster, params['topic']!);
       const { page, total, next } = await pageOf(await findTopicGroups(cluster, topic), {
         clock,
         path: `/v1/topics/${encodeURIComponent(topic.name)}/groups`,
+        headers,
         query,
         nameOf: ({ groupId }) => groupId,
       });

@@ -40,7 +40,7 @@ export const topicRoutes: readonly Route[] = [
       ...pageParameters,
     }),
     response: Type.Object({ topics: Type.Array(Topic), ...pageProperties }),
-    async handle({ query }, context) {
+    async handle({ headers, query }, context) {
       const { clock, cluster, caller } = context;
       const { search = '', internal = false, sort = 'name' } = query;
       const searched = search.toLowerCase();
@@ -50,6 +50,7 @@ export const topicRoutes: readonly Route[] = [
       const { page, total, next } = await pageOf(topics, {
         clock,
         path: '/v1/topics',
+        headers,
         query,
         matches: ({ name, partitions }) =>
           (internal || !isInternalTopic(name)) &&

@@ -1,16 +1,16 @@
 import type { JSX } from 'preact';
 import { api, useLoad } from '../../api.ts';
+import { baseUrl } from '../../connection/base-url.ts';
 import { CommandList } from './command-list.tsx';
 import { curlCommand } from './curl-command.ts';
 
 /** Shown while the cluster has no topics: the commands that create, write and read one. */
 export function FirstSteps(): JSX.Element {
-  const { origin } = window.location;
   const brokers = useLoad((signal) => api.listBrokers({}, { signal }), []).data?.brokers ?? [];
   const commands = [
-    { title: 'Create a topic', command: curlCommand(`${origin}/v1/topics`, '{"name":"orders","partitions":3}') },
-    { title: 'Write a record', command: curlCommand(`${origin}/v1/topics/orders/records`, '{"key":"alice","value":{"item":"tea"}}') },
-    { title: 'Read all records', command: `curl ${origin}/v1/topics/orders/records` },
+    { title: 'Create a topic', command: curlCommand(`${baseUrl}/v1/topics`, '{"name":"orders","partitions":3}') },
+    { title: 'Write a record', command: curlCommand(`${baseUrl}/v1/topics/orders/records`, '{"key":"alice","value":{"item":"tea"}}') },
+    { title: 'Read all records', command: `curl ${baseUrl}/v1/topics/orders/records` },
   ];
   return (
     <section class="first-steps">

@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { api, useLoad } from '../../../api.ts';
+import { baseUrl } from '../../../connection/base-url.ts';
 import { formatCount } from '../../../format.ts';
 import { useMayChange } from '../../../server.ts';
 import { CommandList } from '../command-list.tsx';
@@ -11,9 +12,8 @@ export function EmptyTopic({ topic }: { topic: string }): JSX.Element {
   const brokers = useLoad((signal) => api.listBrokers({}, { signal }), []).data?.brokers.filter(({ fenced }) => !fenced) ?? [];
   const written = useLoad((signal) => countWritten(topic, signal), [topic]).data ?? 0n;
   const bootstrap = brokers.map(({ host, port }) => (host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`)).join(',');
-  const { origin } = window.location;
   const commands = [
-    { title: 'With curl', command: curlCommand(`${origin}/v1/topics/${topic}/records`, '{"key":"alice","value":{"item":"tea"}}') },
+    { title: 'With curl', command: curlCommand(`${baseUrl}/v1/topics/${topic}/records`, '{"key":"alice","value":{"item":"tea"}}') },
     { title: 'With kcat', command: `echo 'alice:{"item":"tea"}' | kcat -P -b ${bootstrap} -t ${topic} -K :` },
     {
       title: "With Kafka's console producer",

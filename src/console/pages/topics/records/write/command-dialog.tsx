@@ -1,3 +1,4 @@
+import { baseUrl } from '../../../../connection/base-url.ts';
 import './write.css';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
@@ -54,7 +55,7 @@ export default function CommandDialog({ records, onClose }: { records: readonly 
 
 function tryToCreate(tool: CommandTool, records: readonly ShownRecord[], bootstrap: string): { command?: string; reason?: string } {
   try {
-    return { command: createCommand(tool, records, { url: window.location.origin, bootstrap }) };
+    return { command: createCommand(tool, records, { url: baseUrl, bootstrap }) };
   } catch (error) {
     return { reason: (error as Error).message };
   }

@@ -1,0 +1,73 @@
+import { beforeAll, describe, expect, test } from 'vitest';
+import { NodeClock, silentLogger } from '#platform';
+import { createHttpListener, type HttpListener } from '../server/listener.ts';
+import { FakeBackend } from '../testing.ts';
+import { baseUrlOf, linkToRoot, pathPrefixOf } from './reverse-proxy.ts';
+
+test.each([
+  ['/kafka', '/kafka'],
+  ['/tools/kafka/', '/tools/kafka'],
+  ['/tools/, /kafka', '/tools/kafka'],
+  ['/', ''],
+  ['//evil.example', ''],
+  ['/\\evil.example', ''],
+  ['https://evil.example', ''],
+  ['/a"><script>', ''],
+  ['/$(reboot)', ''],
+  [`/${'a'.repeat(500)}`, ''],
+])('X-Forwarded-Prefix %j gives the path %j', (header, expected) => {
+  expect(pathPrefixOf({ 'x-forwarded-prefix': header })).toBe(expected);
+});
+
+test.each([
+  '/',
+  '/console',
+  '/console/',
+  '/console/groups/a%2Fb/',
+  '/docs/errors?a=/b',
+])('links of %s stay below an unknown path', (url) => {
+  expect(new URL(linkToRoot({ url, protocol: 'http', headers: {} }), `http://proxy/tools/kafka${url}`).pathname).toBe('/tools/kafka/');
+});
+
+test('the base URL comes from the headers of the proxy, unless the host is not an address', () => {
+  const headers = { host: 'broker:8080', 'x-forwarded-proto': 'https', 'x-forwarded-prefix': '/kafka' };
+  const urlFor = (host: string) => baseUrlOf({ url: '/', protocol: 'http', headers: { ...headers, 'x-forwarded-host': host } });
+
+  expect([urlFor('example.org, inner'), urlFor('a;reboot')]).toEqual(['https://example.org/kafka', undefined]);
+});
+
+describe('behind a proxy that replaces the Host header', () => {
+  let listener: HttpListener;
+  beforeAll(() => {
+    const backend = new FakeBackend();
+    backend.addTopic('test', 1);
+    const access = { hosts: ['example.org'], origins: [] };
+    listener = createHttpListener({ backend, clock: new NodeClock(), log: silentLogger, access });
+  });
+
+  test.each([
+    { status: 200, origin: 'https://example.org', site: 'same-origin', because: 'the browser confirms the origin' },
+    { status: 200, origin: 'http://example.org:81', forwarded: 'example.org:81', because: 'the proxy confirms the origin' },
+    { status: 403, origin: 'http://example.org:81', because: 'nobody confirms the origin' },
+    { status: 403, origin: 'http://example.org:82', forwarded: 'example.org:81', because: 'another port is another origin' },
+    { status: 403, origin: 'http://localhost:3000', site: 'same-site', forwarded: 'localhost:3000', because: 'the browser disagrees' },
+    { status: 403, origin: 'https://evil.example', site: 'same-origin', because: 'this is DNS rebinding' },
+    { status: 403, origin: 'http://evil.example', forwarded: 'evil.example', because: 'this is DNS rebinding' },
+    { status: 403, origin: 'null', site: 'same-origin', because: 'the origin has no host' },
+  ])('a page from $origin gets status $status: $because', async ({ status, origin, site, forwarded }) => {
+    const headers = {
+      host: '127.0.0.1:8080',
+      origin,
+      ...(site && { 'sec-fetch-site': site }),
+      ...(forwarded && { 'x-forwarded-host': forwarded }),
+    };
+
+    expect((await listener.inject({ url: '/list-topics', headers })).statusCode).toBe(status);
+  });
+
+  test('X-Forwarded-Host does not replace the check of the Host header', async () => {
+    const response = await listener.inject({ url: '/list-topics', headers: { host: 'evil.example', 'x-forwarded-host': 'localhost' } });
+
+    expect(response.json()).toMatchObject({ code: 'HOST_NOT_ALLOWED' });
+  });
+});

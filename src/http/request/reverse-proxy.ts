@@ -1,0 +1,51 @@
+/**
+ * URLs in responses, for clients behind a reverse proxy. A proxy that serves the API below a path removes this path from each request, and
+ * may name it in `X-Forwarded-Prefix`. Any client can send such headers, so they only change the URLs in its own response. These URLs get
+ * into HTML and into commands that readers paste into a shell, so unusual values are ignored.
+ */
+import type { IncomingHttpHeaders } from 'node:http';
+
+interface ProxiedRequest {
+  readonly url: string;
+  readonly protocol: string;
+  readonly headers: IncomingHttpHeaders;
+}
+
+const pathPattern = /^(\/[\w.~%:@-]+)+$/;
+const maxPathLength = 500;
+const hostPattern = /^([\w.-]+|\[[\da-f:.]+\])(:\d+)?$/i;
+
+/** The path that a proxy has removed, such as `/kafka`. Empty if there is none, or if the proxy does not name it. */
+export function pathPrefixOf(headers: IncomingHttpHeaders): string {
+  // Each proxy of a chain adds its own path to the list.
+  const paths = valuesOf(headers['x-forwarded-prefix']).map((path) => (path.endsWith('/') ? path.slice(0, -1) : path));
+  const prefix = paths.join('');
+  return prefix.length <= maxPathLength && pathPattern.test(prefix) ? prefix : '';
+}
+
+/** The start of links in pages and redirects, such as `../`. Such links also work if the proxy does not name its path. */
+export function linkToRoot({ url, headers }: ProxiedRequest): string {
+  const prefix = pathPrefixOf(headers);
+  if (prefix !== '') return `${prefix}/`;
+  const depth = url.split('?', 1)[0]!.split('/').length - 2;
+  return '../'.repeat(Math.max(0, depth)) || './';
+}
+
+/** The host and port that the client has sent its request to, if a proxy has replaced the Host header and names the original. */
+export function forwardedHostOf(headers: IncomingHttpHeaders): string | undefined {
+  return valuesOf(headers['x-forwarded-host'])[0];
+}
+
+/** The URL of the API for this client, such as `https://example.org/kafka`. Undefined if the request has no valid host. */
+export function baseUrlOf({ protocol, headers }: ProxiedRequest): string | undefined {
+  const host = forwardedHostOf(headers) ?? headers.host ?? '';
+  const isSecure = (valuesOf(headers['x-forwarded-proto'])[0] ?? protocol) === 'https';
+  return hostPattern.test(host) ? `${isSecure ? 'https' : 'http'}://${host}${pathPrefixOf(headers)}` : undefined;
+}
+
+function valuesOf(header: string | string[] | undefined): string[] {
+  if (header === undefined) return [];
+  return String(header)
+    .split(',')
+    .map((value) => value.trim());
+}
