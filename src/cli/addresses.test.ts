@@ -38,6 +38,10 @@ test('parsePort accepts port 0 only if the minimum is 0', () => {
   expect(() => parsePort('--port', '0')).toThrow('from 1 to 65535');
 });
 
+test('--peers may have spaces instead of commas, as PowerShell passes it', () => {
+  expect(parsePeers('a:1 b:2', own)).toEqual(parsePeers('a:1,b:2', own));
+});
+
 test('--peers is parsed into a list of addresses, in the given order', () => {
   expect(parsePeers('localhost:8081, localhost:8082,', own)).toEqual({
     peers: [

@@ -42,8 +42,7 @@ export function parsePeers(
 ): { peers: Address[]; notes: string[] } {
   const peers: Address[] = [];
   const notes: string[] = [];
-  for (const entry of text.split(',').map((part) => part.trim())) {
-    if (entry === '') continue;
+  for (const entry of splitAddresses(text)) {
     const address = parseAddress(flag, entry);
     if (isOwnAddress(address, own)) {
       notes.push(`${flag} contains ${entry}, this broker's own address. Ignored.`);
@@ -68,4 +67,9 @@ function isSameAddress(a: Address, b: Address): boolean {
 function isSameHost(a: string, b: string): boolean {
   const [first, second] = [a.toLowerCase(), b.toLowerCase()];
   return first === second || (loopbackNames.has(first) && loopbackNames.has(second));
+}
+
+/** Splits a list of addresses at commas and spaces. PowerShell turns commas into spaces when it calls npm's script for this program. */
+export function splitAddresses(text: string): string[] {
+  return text.split(/[,\s]+/).filter((entry) => entry !== '');
 }

@@ -1,4 +1,4 @@
-import { parseProperties } from '#notation';
+import { decodeText, parseProperties } from '#notation';
 import { type Disk, DiskError, nodePlatform } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ClientCredentials } from '#security';
@@ -45,7 +45,7 @@ export function readClientSettings(
   if (file) {
     const source = commandConfig ? `--command-config=${file}` : `${fileVariable}=${file}`;
     try {
-      const settings = parseProperties(disk.readFile(file).toString('utf8'));
+      const settings = parseProperties(decodeText(disk.readFile(file)));
       // Detect a file that is not a properties file, such as a certificate, which starts with -----BEGIN.
       const [name = 'none'] = settings.keys();
       if (!/^[a-z]/i.test(name))

@@ -11,10 +11,13 @@ export function typedCommand(
   script: string | undefined = process.argv[1],
   folder: string = process.cwd(),
   environment: NodeJS.ProcessEnv = process.env,
+  system: NodeJS.Platform = process.platform,
 ): string {
   if (environment['npm_command'] === 'exec') return 'npx kafka-lite-cluster';
   const isClone = script === join(folder, 'kafka-lite-cluster') || script === join(folder, 'src', 'main.ts');
-  return isClone ? './kafka-lite-cluster' : 'kafka-lite-cluster';
+  if (!isClone) return 'kafka-lite-cluster';
+  // Windows cannot run a script without an extension.
+  return system === 'win32' ? 'node kafka-lite-cluster' : './kafka-lite-cluster';
 }
 
 /** Replaces `kafka-lite-cluster` in the commands of a message with {@link typedCommand}, so that the user can paste them. */

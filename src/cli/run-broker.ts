@@ -26,7 +26,7 @@ import { localAddressOf, reportStatus } from './container/status.ts';
 import { type ExitCode, exitCodes } from './exit-codes.ts';
 import { saveSettings } from './graduate/saved-settings.ts';
 import { httpAccessOf } from './http-access.ts';
-import { explainHostError } from './listen-error.ts';
+import { explainHostError, portDenied } from './listen-error.ts';
 import { findSpecificHost } from './listeners.ts';
 import { print, printNotice } from './print.ts';
 import type { BrokerCertificateFiles } from './security/certificate-files.ts';
@@ -47,7 +47,7 @@ export interface RunOptions {
   readonly certificates?: BrokerCertificateFiles | undefined;
 }
 
-/** Runs one broker until it is stopped by a signal. */
+/** Runs one broker until it is stopped by a signal, or by the `up` process that started it. */
 export async function runBroker(settings: BrokerSettings, { asJson = false, certificates }: RunOptions = {}): Promise<ExitCode> {
   for (const note of settings.notes) printNotice(`note: ${note}`);
   const logger = createLeveledLogger(pinoLogger({ level: 'debug' }), settings.logLevel);
@@ -63,24 +63,24 @@ export async function runBroker(settings: BrokerSettings, { asJson = false, cert
   process.on('unhandledRejection', onRejection);
   const ending = new Promise<ExitCode>((resolve, reject) => {
     const starting = startBroker(platform, settings, { supervisor, certificates }, reject);
-    const stop = (code: ExitCode) => {
-      starting
-        .then((broker) => broker.stop())
-        .then(
-          () => resolve(code),
-          // Report shutdown errors here. The handler of `starting` below reports startup errors.
-          (error: unknown) => reject(asCliError(error, settings)),
-        );
-    };
-    // Ctrl-C sends SIGINT to all processes of the terminal. A broker started by `up` ignores SIGINT, because `up` stops its brokers itself.
-    // If `up` exits, the broker stops too.
-    if (settings.isSupervised) {
-      process.on('SIGINT', () => {});
-      process.on('disconnect', () => stop(exitCodes.ok));
+    const stopRequested = Promise.withResolvers<void>();
+    stopRequested.promise
+      .then(async () => (await starting).stop())
+      .then(
+        // A clean shutdown on request is a success for service managers, so the exit code is 0.
+        () => resolve(exitCodes.ok),
+        // Report shutdown errors here. The handler of `starting` below reports startup errors.
+        (error: unknown) => reject(asCliError(error, settings)),
+      );
+    const handlers = { onFirstSignal: () => stopRequested.resolve(), onRepeatedSignal: resolve };
+    if (supervisor === undefined) onStopSignals(platform.clock, handlers);
+    else {
+      void supervisor.stopRequested.then(stopRequested.resolve);
+      // Ctrl-C and Ctrl-Break reach all processes of the terminal, but `up` decides when its brokers stop.
+      for (const signal of ['SIGINT', 'SIGBREAK']) process.on(signal, () => {});
+      // After SIGHUP, a broker cannot wait for `up`: Windows ends the processes of a closed console within 5 s.
+      onStopSignals(platform.clock, handlers, ['SIGTERM', 'SIGHUP']);
     }
-    const signals = settings.isSupervised ? (['SIGTERM'] as const) : (['SIGINT', 'SIGTERM', 'SIGHUP'] as const);
-    // A clean shutdown on request is a success for service managers, so the exit code is 0.
-    onStopSignals(platform.clock, { onFirstSignal: () => stop(exitCodes.ok), onRepeatedSignal: resolve }, signals);
     starting.then(
       async (broker) => {
         supervisor?.notifyListening();
@@ -177,7 +177,7 @@ function asCliError(error: unknown, { id, port, hosts, directory, sources }: Bro
     );
   }
   if (error instanceof NetworkError && error.code === 'EACCES') {
-    return new CliError(`--port=${port}: permission denied. Ports below 1024 need root: use a higher port.`, exitCodes.failed, {
+    return new CliError(`--port=${port}: ${portDenied}`, exitCodes.failed, {
       cause: error,
     });
   }

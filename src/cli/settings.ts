@@ -1,4 +1,4 @@
-import { parseProperties } from '#notation';
+import { decodeText, parseProperties } from '#notation';
 import { type Disk, DiskError } from '#platform';
 import { CliError, UsageError } from './cli-error.ts';
 import { exitCodes } from './exit-codes.ts';
@@ -69,7 +69,7 @@ export function acknowledgesBeforeSync(settings: ReadonlyMap<string, string>): b
 
 function readPropertiesFile(disk: Disk, path: string): string {
   try {
-    return disk.readFile(path).toString('utf8');
+    return decodeText(disk.readFile(path));
   } catch (error) {
     if (error instanceof DiskError)
       throw new CliError(`--properties=${path}: cannot read the file (${error.code}).`, exitCodes.usage, { cause: error });

@@ -1,17 +1,22 @@
 import { type Clock, keepProcessAlive as startKeepAlive } from '#platform';
 import { type ExitCode, exitCodes } from './exit-codes.ts';
 
-/** The exit code for each signal. */
-const exitCodeBySignal = { SIGINT: exitCodes.interrupted, SIGHUP: exitCodes.terminated, SIGTERM: exitCodes.terminated } as const;
+/** The exit code for each signal. Windows reports Ctrl-Break as SIGBREAK, and a closed console as SIGHUP. */
+const exitCodeBySignal = {
+  SIGINT: exitCodes.interrupted,
+  SIGBREAK: exitCodes.interrupted,
+  SIGHUP: exitCodes.terminated,
+  SIGTERM: exitCodes.terminated,
+} as const;
 
 /** Signals within 300 ms count as one signal. On Ctrl-C, both the terminal and the launcher script send SIGINT to this process. */
 const duplicateSignalMs = 300;
 
-/** Handles SIGINT, SIGTERM and SIGHUP. @returns a function that removes the signal handlers */
+/** Handles the signals that ask a program to stop. @returns a function that removes the signal handlers */
 export function onStopSignals(
   clock: Clock,
   handlers: { onFirstSignal(code: ExitCode): void; onRepeatedSignal(code: ExitCode): void },
-  signals: readonly (keyof typeof exitCodeBySignal)[] = ['SIGINT', 'SIGTERM', 'SIGHUP'],
+  signals: readonly (keyof typeof exitCodeBySignal)[] = ['SIGINT', 'SIGBREAK', 'SIGTERM', 'SIGHUP'],
 ): () => void {
   let last: number | undefined;
   const handle = (signal: NodeJS.Signals) => {

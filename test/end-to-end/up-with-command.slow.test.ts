@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from 'vitest';
 import type { Program } from '#cli/testing.ts';
 import { mainFile } from '#cli/testing.ts';
-import { spawnArguments } from '../../src/cli/up/child-command.ts';
 import { freePorts, isFree } from '../support/ports.ts';
 import { runCommand } from './cluster.ts';
 
@@ -90,10 +89,4 @@ test.each([
   expect(await program.ended).toBe(code);
   expect(program.errors).toBe(`error: ${command}: ${problem}.\n`);
   expect(readdirSync(cwd)).toEqual([]);
-});
-
-test('on Windows, up -- CMD runs scripts like npm with cmd.exe and escapes their arguments', () => {
-  expect(spawnArguments(['npm', 'test', '--', 'a b', 'x&y'], 'win32')[1]).toEqual(['/d', '/s', '/c', '"npm test -- ^"a^ b^" ^"x^&y^""']);
-  expect(spawnArguments(['node.exe', 'a b'], 'win32')).toEqual(['node.exe', ['a b'], {}]);
-  expect(spawnArguments(['npm', 'test'], 'linux')).toEqual(['npm', ['test'], {}]);
 });

@@ -1,5 +1,6 @@
 import { findUsers, scramMechanisms, setPassword } from '#client';
 import type { ScramMechanism } from '#metadata';
+import { decodeText } from '#notation';
 import { DiskError, nodePlatform } from '#platform';
 import { CliError, UsageError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
@@ -56,10 +57,7 @@ async function readNewPassword(user: string, file: string | undefined): Promise<
 
 function readPasswordFile(file: string): string {
   try {
-    return nodePlatform()
-      .disk.readFile(file)
-      .toString('utf8')
-      .replace(/\r?\n$/, '');
+    return decodeText(nodePlatform().disk.readFile(file)).replace(/\r?\n$/, '');
   } catch (error) {
     if (error instanceof DiskError) throw new UsageError('--password-file', file, `cannot read the file (${error.code})`);
     throw error;

@@ -7,6 +7,7 @@ import {
   type ResetScope,
   type ResetTarget,
 } from '#client';
+import { decodeText } from '#notation';
 import { DiskError, nodePlatform } from '#platform';
 import { CliError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
@@ -30,7 +31,7 @@ export async function groupReset(groupId: string, flags: GroupResetFlags): Promi
   const { disk, clock } = nodePlatform();
   const target = readResetTarget(flags, groupId, clock.now(), (path) => {
     try {
-      return disk.readFile(path).toString('utf8');
+      return decodeText(disk.readFile(path));
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       throw new CliError(`--from-file=${path}: cannot read the file (${error.code}).`, exitCodes.usage, { cause: error });

@@ -1,5 +1,5 @@
 import type { Address } from '#platform';
-import { parseAddress } from '../addresses.ts';
+import { parseAddress, splitAddresses } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type ClientSettingsFlags, readClientSettings } from '../client-settings.ts';
 import { exitCodes } from '../exit-codes.ts';
@@ -58,11 +58,9 @@ export function readBootstrapServers(flags: AdminFlags, environment: NodeJS.Proc
       exitCodes.usage,
     );
   const { value, source } = servers;
-  const entries = value
-    .split(',')
+  const entries = splitAddresses(value)
     // Testcontainers adds a protocol prefix such as PLAINTEXT:// to the address. Ignore the prefix, as Kafka's clients do.
-    .map((entry) => entry.trim().replace(/^(PLAINTEXT|SSL|SASL_PLAINTEXT|SASL_SSL):\/\//i, ''))
-    .filter((entry) => entry !== '');
+    .map((entry) => entry.replace(/^(PLAINTEXT|SSL|SASL_PLAINTEXT|SASL_SSL):\/\//i, ''));
   if (entries.length === 0) throw new UsageError(source, value, 'the list is empty');
   return entries.map((entry) => parseAddress(source, entry));
 }

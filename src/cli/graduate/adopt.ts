@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { brokerConfigs, type EndpointImage, listenerConfigDefinition } from '#metadata';
 import { parseProperties } from '#notation';
 import { type Address, type Disk, formatAddress, isLoopback } from '#platform';
@@ -84,7 +85,7 @@ function adoptedSecurity(broker: StoppedBroker, files: SecurityFiles, listener: 
 /** The commands that start the cluster: `up` if it can start these brokers, otherwise one command for each broker. */
 function startCommands(brokers: readonly AdoptedBroker[]): string[] {
   const [first] = brokers as [AdoptedBroker];
-  const parent = first.directory.slice(0, first.directory.lastIndexOf('/'));
+  const parent = dirname(first.directory);
   const settings = configFlags(first);
   const canUseUp = brokers.every(
     (broker, index) =>

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { iterateLines, LineSplitter, type ParsedRecord, recordJson } from '#client';
-import { RecordJsonError } from '#notation';
+import { decodeText, RecordJsonError } from '#notation';
 import { CliError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 
@@ -138,7 +138,7 @@ function withoutByteOrderMark(text: string): string {
 
 function parseJsonInput(bytes: Buffer): ParsedRecord[] {
   try {
-    return [...recordJson.parseRecords(withoutByteOrderMark(bytes.toString('utf8')))].flat();
+    return [...recordJson.parseRecords(decodeText(bytes))].flat();
   } catch (error) {
     if (error instanceof RecordJsonError) throw new CliError(`Record ${error.index + 1} of the input: ${error.message}.`, exitCodes.usage);
     if (!(error instanceof SyntaxError)) throw error;

@@ -1,6 +1,7 @@
 import { parseProperties } from '#notation';
 import { type Address, formatAddress, isLoopback } from '#platform';
 import { type Credentials, formatJaasConfig, formatProperties, parseJaasConfig, type SecurityFiles } from '#security';
+import { quoteForShell } from '../quote-for-shell.ts';
 
 /** Client settings for Java clients and Kafka's tools. The file contains the CA, so clients on other machines need only this file. */
 export function clientProperties(brokers: readonly Address[], { user, password }: Credentials, ca: string): string {
@@ -55,15 +56,15 @@ The cluster is secure: clients need TLS and a password.
   Certificate      ${caPath}
 
 Java, Kafka's tools and kafka-lite-cluster:
-  kafka-lite-cluster topic list --command-config=${settingsPath}
+  kafka-lite-cluster topic list --command-config=${quoteForShell(settingsPath)}
 librdkafka:
-  kcat -L -b ${address} -X security.protocol=SASL_SSL -X ssl.ca.location=${caPath} \\
+  kcat -L -b ${address} -X security.protocol=SASL_SSL -X ssl.ca.location=${quoteForShell(caPath)} \\
     -X sasl.mechanisms=PLAIN -X sasl.username=${user} -X sasl.password='${password}'
 kafkajs:
-  new Kafka({ brokers: ['${address}'], ssl: { ca: [fs.readFileSync('${caPath}')] },
+  new Kafka({ brokers: ['${address}'], ssl: { ca: [fs.readFileSync('${caPath.replace(/[\\']/g, '\\$&')}')] },
     sasl: { mechanism: 'scram-sha-512', username: '${user}', password: '${password}' } })
 curl:
-  curl --cacert ${caPath} -u '${user}:${password}' https://${address}/list-topics
+  curl --cacert ${quoteForShell(caPath)} -u '${user}:${password}' https://${address}/list-topics
 
 To add a broker, run \`kafka-lite-cluster join-token\` here, and \`kafka-lite-cluster broker --join\` on its machine.
 That needs ${keyPath}, so back up this file, and keep it secret.

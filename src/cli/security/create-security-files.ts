@@ -1,4 +1,4 @@
-import { parseProperties } from '#notation';
+import { decodeText, parseProperties } from '#notation';
 import { type Disk, DiskError, type Platform } from '#platform';
 import { type Authority, type Credentials, SecurityFiles } from '#security';
 import type { BrokerSettings } from '../broker-options.ts';
@@ -121,7 +121,7 @@ export function readAdmin(environment: Environment, disk: Disk): Credentials | u
 /** @throws CliError that names the setting which contains the path */
 export function readFile(disk: Disk, path: string, setting: string): string {
   try {
-    return disk.readFile(path).toString('utf8');
+    return decodeText(disk.readFile(path));
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     throw new CliError(`${setting}: cannot read the file ${path} (${error.code}).`, exitCodes.usage, { cause: error });

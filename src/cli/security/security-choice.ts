@@ -42,7 +42,7 @@ type ListenerSettings = Pick<BrokerSettings, 'hosts'> & Partial<Pick<BrokerSetti
 export function requireSecurityChoice(settings: ListenerSettings, { insecure = false }: SecurityFlags, args: readonly string[]): void {
   const open = [settings.hosts, ...(settings.moreListeners ?? []).map(({ hosts }) => hosts)].flat().filter((host) => !isLoopback(host));
   if (open.length === 0 || insecure || hasSecureListener(settings)) return;
-  const command = ['kafka-lite-cluster', ...args].map(quoteForShell).join(' ');
+  const command = ['kafka-lite-cluster', ...args].map((word) => quoteForShell(word)).join(' ');
   throw new CliError(
     `Listening on ${[...new Set(open)].join(' and ')} allows other machines to connect. Choose --secure or --insecure.`,
     exitCodes.usage,

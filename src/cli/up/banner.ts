@@ -1,4 +1,5 @@
 import { formatAddress } from '#platform';
+import { quoteForShell } from '../quote-for-shell.ts';
 import type { ClusterPlan } from './up-options.ts';
 
 /** The text that `up` prints when all brokers are ready. */
@@ -15,6 +16,20 @@ export function readyMessage({ brokers, dataDirectory, isDurable, advertisedHost
             ? 'Durability         acknowledged records survive a power failure (fdatasync before every acknowledgement)'
             : 'Durability         log.flush.mode=os: acknowledged records survive a process crash, but not a power failure',
         ];
+  const connection = clientSettings === undefined ? `-b ${addresses[0]}` : `--command-config=${quoteForShell(clientSettings)}`;
+  // No curl command with JSON works in both cmd.exe and PowerShell.
+  const firstCommands =
+    clientSettings === undefined && process.platform !== 'win32'
+      ? [
+          `Create a topic     curl -d '{"name":"test","partitions":3}' ${url}/v1/topics`,
+          `Send a message     curl -d Hello ${url}/v1/topics/test/records`,
+          `Read it back       curl ${url}/v1/topics/test/records`,
+        ]
+      : [
+          `Create a topic     kafka-lite-cluster topic create test ${connection}`,
+          `Send a message     echo Hello | kafka-lite-cluster produce test ${connection}`,
+          `Read it back       kafka-lite-cluster consume test --exit ${connection}`,
+        ];
   const lines = [
     `${brokers.length === 1 ? '1 broker is' : `${brokers.length} brokers are`} ready.`,
     '',
@@ -25,18 +40,8 @@ export function readyMessage({ brokers, dataDirectory, isDurable, advertisedHost
     `HTTP               ${url} (in a browser: the web console)`,
     ...durability,
     '',
-    ...(clientSettings === undefined
-      ? [
-          `Create a topic     curl -d '{"name":"test","partitions":3}' ${url}/v1/topics`,
-          `Send a message     curl -d Hello ${url}/v1/topics/test/records`,
-          `Read it back       curl ${url}/v1/topics/test/records`,
-        ]
-      : [
-          `Client settings    ${clientSettings} (with the password of the admin)`,
-          `Create a topic     kafka-lite-cluster topic create test --command-config=${clientSettings}`,
-          `Send a message     echo Hello | kafka-lite-cluster produce test --command-config=${clientSettings}`,
-          `Read it back       kafka-lite-cluster consume test --exit --command-config=${clientSettings}`,
-        ]),
+    ...(clientSettings === undefined ? [] : [`Client settings    ${clientSettings} (with the password of the admin)`]),
+    ...firstCommands,
     'Stop               Ctrl-C',
   ];
   return `\n${lines.map((line) => (line === '' ? '' : `  ${line}`)).join('\n')}\n\n`;

@@ -1,5 +1,6 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, spawnSync } from 'node:child_process';
 import { constants } from 'node:os';
+import { spawn } from 'cross-spawn';
 import { findProgram } from '#platform';
 import { CliError } from '../cli-error.ts';
 import { clientEnvironment } from '../client-variables.ts';
@@ -26,20 +27,30 @@ export class ChildCommand {
   /** The exit code, or 128 plus the number of the signal that killed the command. */
   readonly ended: Promise<ExitCode>;
 
-  /** @param words the program and its arguments, not interpreted by a shell */
-  constructor(words: readonly string[], environment: Readonly<Record<string, string>>) {
-    const [command, args, options] = spawnArguments(words, process.platform);
-    this.#child = spawn(command, args, { stdio: 'inherit', env: { ...process.env, ...environment }, ...options });
+  /** @param words the program and its arguments, not interpreted by a shell. On Windows, the program may be a script such as npm.cmd */
+  constructor([program = '', ...args]: readonly string[], environment: Readonly<Record<string, string>>) {
+    this.#child = spawn(program, args, { stdio: 'inherit', env: { ...process.env, ...environment } });
     this.ended = new Promise((resolve, reject) => {
       this.#child.on('error', (error: NodeJS.ErrnoException) => {
         if (error.code !== 'ENOENT' && error.code !== 'EACCES') return reject(error);
-        reject(new CommandStartError(words[0]!, error.code === 'ENOENT' ? 'missing' : 'not executable'));
+        reject(new CommandStartError(program, error.code === 'ENOENT' ? 'missing' : 'not executable'));
       });
       this.#child.on('exit', (code, signal) => resolve((signal === null ? code! : 128 + constants.signals[signal]) as ExitCode));
     });
   }
 
+  /** Passes on a signal that `up` has received, unless the terminal has sent it to the command too. */
+  forward(signal: 'SIGINT' | 'SIGTERM'): void {
+    // On Windows, all signals come from the console.
+    const hasReceivedIt = process.platform === 'win32' || (signal === 'SIGINT' && process.stdin.isTTY);
+    if (!hasReceivedIt) this.kill(signal);
+  }
+
   kill(signal: NodeJS.Signals): void {
+    const { pid, exitCode } = this.#child;
+    // Windows runs a script in cmd.exe. Killing only cmd.exe would leave the programs of the script running.
+    if (process.platform === 'win32' && exitCode === null)
+      spawnSync(`${process.env['SystemRoot']}\\System32\\taskkill.exe`, ['/pid', String(pid), '/t', '/f'], { stdio: 'ignore' });
     this.#child.kill(signal);
   }
 }
@@ -57,29 +68,8 @@ export class CommandStartError extends CliError {
 /** Checks that the program exists, so that `up` does not start a cluster for nothing. @throws CommandStartError */
 export function checkCommand([program = '']: readonly string[]): void {
   const { env, platform } = process;
-  // On Windows, cmd.exe finds the program. It also has built-in commands.
+  // On Windows, the rules for finding a program differ. There, `spawn` reports a missing one.
   if (platform === 'win32' || env['PATH'] === undefined) return;
   const result = findProgram(program, env['PATH']);
   if (result !== 'found') throw new CommandStartError(program, result);
-}
-
-/**
- * Converts a command line to arguments for `spawn`. On Windows, npm and npx are scripts that run in cmd.exe, so all words are escaped for
- * cmd.exe.
- * @returns the program, its arguments and options
- */
-export function spawnArguments(
-  words: readonly string[],
-  platform: string,
-): [string, string[], { shell?: boolean; windowsVerbatimArguments?: boolean }] {
-  const [command = '', ...args] = words;
-  if (platform !== 'win32' || /\.(exe|com)$/i.test(command)) return [command, args, {}];
-  const line = words.map(escapeForCmd).join(' ');
-  return [process.env['ComSpec'] ?? 'cmd.exe', ['/d', '/s', '/c', `"${line}"`], { windowsVerbatimArguments: true }];
-}
-
-/** Quotes a command-line argument if necessary, and escapes the special characters of cmd.exe with carets. */
-function escapeForCmd(word: string): string {
-  const quoted = /^[\w./:\\@=+-]+$/.test(word) ? word : `"${word.replace(/(\\*)"/g, '$1$1\\"').replace(/(\\*)$/, '$1$1')}"`;
-  return quoted.replace(/[()%!^"<>&|;, ]/g, '^$&');
 }

@@ -50,7 +50,7 @@ ${exitCodesHelp({
     .action(async (args: string[], flags: UpFlags, up: Command) => {
       if (args.length !== (words?.length ?? 0))
         throw new CliError(
-          `up takes no arguments. To run a command with the cluster: kafka-lite-cluster up -- ${args.join(' ')}`,
+          `up takes no arguments. To run a command with the cluster: kafka-lite-cluster up -- ${args.join(' ')} (in PowerShell, write "--" with the quotes)`,
           exitCodes.usage,
         );
       if (words === undefined) return done(await (await import('./up-command.ts')).runUp(flags));

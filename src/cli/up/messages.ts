@@ -11,6 +11,8 @@ export type MessageToSupervisor =
 
 /** Messages from `up` to a broker. */
 export type MessageToBroker =
+  /** Shut down cleanly. A signal cannot say this on Windows, where every signal from another process kills. */
+  | { readonly type: 'stop' }
   /** Faults that the broker applies to its own network. */
   | { readonly type: 'network'; readonly delayMs: number; readonly isIsolated: boolean }
   | { readonly type: 'faults'; readonly request: number; readonly brokers: readonly (readonly [number, BrokerFaults])[] };

@@ -3,7 +3,7 @@ import { warnIfUnknown } from '../advertised-host.ts';
 import { CliError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { hostEnvironment } from '../host-environment.ts';
-import { explainHostError } from '../listen-error.ts';
+import { explainHostError, portDenied } from '../listen-error.ts';
 import { printNotice } from '../print.ts';
 import { readSecurityFlags, requireSecurityChoice } from '../security/security-choice.ts';
 import { loadEnvironment } from '../settings.ts';
@@ -60,6 +60,6 @@ async function checkPorts({ brokers, hosts }: ClusterPlan): Promise<void> {
       throw new CliError(
         `${message}: already in use. Stop the other process, or choose another first port, for example --port=${first + 100}.`,
       );
-    throw explainHostError(error, hosts) ?? new CliError(`${message}: permission denied. Ports below 1024 need root: use a higher port.`);
+    throw explainHostError(error, hosts) ?? new CliError(`${message}: ${portDenied}`);
   }
 }

@@ -127,8 +127,8 @@ export class SupervisedBroker {
       this.#events.note(`Broker ${this.plan.id} did not stop within ${stopTimeoutMs / 1000} s. Killing it.`);
       child.kill('SIGKILL');
     });
-    child.kill('SIGTERM');
-    // A paused process would not handle SIGTERM.
+    this.#send({ type: 'stop' });
+    // A paused process would not read the message.
     this.#continue();
     return this.#stopping.promise.finally(() => killTimer.cancel());
   }

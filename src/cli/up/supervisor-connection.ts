@@ -9,6 +9,8 @@ const readinessIntervalMs = 5;
 export class SupervisorConnection implements ClusterControls {
   /** The network of this broker, with the faults that the user has injected. */
   readonly network: ProcessNetwork;
+  /** Resolves when `up` asks this broker to stop, or has exited. */
+  readonly stopRequested: Promise<void>;
   readonly #clock: Platform['clock'];
   readonly #waiting = new Map<number, (brokers: ReadonlyMap<number, BrokerFaults>) => void>();
   #lastRequest = 0;
@@ -16,7 +18,13 @@ export class SupervisorConnection implements ClusterControls {
   constructor(platform: Pick<Platform, 'clock' | 'network'>) {
     this.#clock = platform.clock;
     this.network = new ProcessNetwork(platform);
+    const stop = Promise.withResolvers<void>();
+    this.stopRequested = stop.promise;
+    // Node keeps early messages for the first listener, but not an early disconnect.
+    if (process.connected === false) stop.resolve();
+    process.on('disconnect', stop.resolve);
     process.on('message', (message: MessageToBroker) => {
+      if (message.type === 'stop') return stop.resolve();
       if (message.type === 'network') {
         this.network.delayMs = message.delayMs;
         this.network.cutConnections(() => message.isIsolated);
@@ -61,6 +69,7 @@ export class SupervisorConnection implements ClusterControls {
   }
 
   #send(message: MessageToSupervisor): void {
-    process.send?.(message);
+    // Ignore errors, because `up` may have exited.
+    process.send?.(message, () => {});
   }
 }

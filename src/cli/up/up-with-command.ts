@@ -60,8 +60,7 @@ async function runWithCluster(words: readonly string[], flags: UpFlags, hasPort:
       removeSignalHandlers = onStopSignals(platform.clock, {
         onFirstSignal: (code) => {
           if (child === undefined) return stopBefore(code);
-          // On a terminal, Ctrl-C also sends SIGINT to the command, so do not send a second SIGINT.
-          if (!(code === exitCodes.interrupted && process.stdin.isTTY)) child.kill(code === exitCodes.interrupted ? 'SIGINT' : 'SIGTERM');
+          child.forward(code === exitCodes.interrupted ? 'SIGINT' : 'SIGTERM');
         },
         onRepeatedSignal: (code) => {
           child?.kill('SIGKILL');

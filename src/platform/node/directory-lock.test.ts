@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
@@ -99,6 +99,19 @@ test('a copy of a locked directory is not locked', () => {
   lock.release();
 });
 
+test('without start times, as on Windows and macOS, a reused process id is ignored, unless .lock was replaced', async () => {
+  await kill((await startLockHolder()).child);
+  const path = join(directory, '.lock-holder');
+  const holder = JSON.stringify({ ...parseLockHolder(readFileSync(path, 'utf8')), pid: process.ppid, startTime: null });
+
+  writeFileSync(path, holder);
+  disk.lock(directory).release();
+
+  writeFileSync(path, holder);
+  renameSync(join(directory, '.lock'), join(directory, 'former lock'));
+  expect(() => disk.lock(directory)).toThrow(`in use by process ${process.ppid}`);
+});
+
 test('the lock file of an exited process is ignored, even if its process id was reused', () => {
   const self = currentProcess(identityOf(directory));
   const staleHolders: Partial<LockHolder>[] = [
@@ -152,7 +165,11 @@ test('a worker thread cannot lock a directory that its process has locked', asyn
 test('the lock files are not world-readable, and only an empty one remains after the release', () => {
   const lock = disk.lock(directory);
   const holder = parseLockHolder(readFileSync(join(directory, '.lock-holder'), 'utf8'));
-  expect(holder).toEqual({ ...currentProcess(identityOf(directory)), since: holder?.since });
+  expect(holder).toEqual({
+    ...currentProcess(identityOf(directory)),
+    lockedFile: identityOf(join(directory, '.lock')),
+    since: holder?.since,
+  });
   for (const name of ['.lock', '.lock-holder']) expect(statSync(join(directory, name)).mode & 0o007).toBe(0);
   lock.release();
   expect(readdirSync(directory)).toEqual(['.lock']);

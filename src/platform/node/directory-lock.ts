@@ -31,8 +31,8 @@ export function lockDirectory(directory: string): DiskLock {
     isCopyOfLocked = isHolderOfAnother(holder, identity);
     // If the file names this process, but the kernel lock was free, then a worker thread has exited without releasing the lock.
     const isOwnWorker = lock !== undefined && holder?.pid === process.pid;
-    if (holder && isHolderRunning(holder, identity) && !isOwnWorker) throw createLockedError(directory, holder);
-    writeLockHolder(holderPath, self);
+    if (holder && isHolderAlive(holder, directory) && !isOwnWorker) throw createLockedError(directory, holder);
+    writeLockHolder(holderPath, { ...self, lockedFile: lock === undefined ? null : identityOf(`${directory}/.lock`) });
   } catch (error) {
     lock?.release();
     throw error;
@@ -62,8 +62,18 @@ export function lockDirectory(directory: string): DiskLock {
 export function inspectDirectoryLock(directory: string): { holder: string | undefined; isCopyOfLocked: boolean } {
   const identity = identityOf(directory);
   const holder = readLockHolder(`${directory}/.lock-holder`);
-  const isLocked = locksOfThisProcess.has(identity) || (holder && isHolderRunning(holder, identity)) || isFileLocked(`${directory}/.lock`);
+  const isLocked = locksOfThisProcess.has(identity) || (holder && isHolderAlive(holder, directory)) || isFileLocked(`${directory}/.lock`);
   return { holder: isLocked ? describeLockHolder(holder) : undefined, isCopyOfLocked: isHolderOfAnother(holder, identity) };
+}
+
+/**
+ * Whether the process in `.lock-holder` still uses a directory whose kernel lock is free. Without /proc, as on Windows and macOS, a reused
+ * process id looks like the holder. But a holder that had locked the same file has ended, because the kernel has released its lock.
+ */
+function isHolderAlive(holder: LockHolder, directory: string): boolean {
+  const path = `${directory}/.lock`;
+  if (holder.startTime === null && fs.existsSync(path) && holder.lockedFile === identityOf(path)) return false;
+  return isHolderRunning(holder, identityOf(directory));
 }
 
 function isFileLocked(path: string): boolean {

@@ -16,6 +16,8 @@ export interface LockHolder {
   since: string | null;
   /** Device and inode of the locked directory. They differ in a copy of the directory, which is not locked. */
   directory: string | null;
+  /** Device and inode of the file on which the process has a kernel lock; null without such a lock. */
+  lockedFile: string | null;
 }
 
 /** @param directory device and inode of the directory */
@@ -28,6 +30,7 @@ export function currentProcess(directory: string): LockHolder {
     host: hostname(),
     since: new Date().toISOString(),
     directory,
+    lockedFile: null,
   };
 }
 
@@ -44,6 +47,7 @@ export function parseLockHolder(text: string): LockHolder | undefined {
       host: textOrNull(rest.host),
       since: textOrNull(rest.since),
       directory: textOrNull(rest.directory),
+      lockedFile: textOrNull(rest.lockedFile),
     };
   } catch {
     return undefined;

@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import type { ScramMechanism } from '#metadata';
+import { decodeText } from '#notation';
 import type { ClientTls, Clock, Disk, Random } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ClientSecurity, SaslClient } from '#transport';
@@ -119,7 +120,7 @@ function tokenSource({ settings, disk, clock }: ClientSettingsOptions, jaas: Jaa
       urlSetting,
       'is missing. Set it to the token endpoint of your identity provider, or to file:///PATH for a token file',
     );
-  if (url.startsWith('file:')) return async () => disk.readFile(fileURLToPath(url)).toString('utf8').trim();
+  if (url.startsWith('file:')) return async () => decodeText(disk.readFile(fileURLToPath(url))).trim();
   if (!/^https?:/.test(url)) throw settingError(urlSetting, 'must start with https:, http: or file:');
   const read = (name: string, jaasName: string) => settings.get(name) ?? jaas?.options.get(jaasName);
   const clientId = read('sasl.oauthbearer.client.credentials.client.id', 'clientId');

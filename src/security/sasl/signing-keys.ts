@@ -1,5 +1,6 @@
 import { createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
+import { decodeText } from '#notation';
 import { backoffs, type Clock, type Disk, fetchText, InFlight, type Logger, waitUpTo } from '#platform';
 import { KafkaError } from '#protocol';
 import { readProviderTls } from '../tls/key-stores.ts';
@@ -112,7 +113,7 @@ export class SigningKeys {
       const version = `${file?.modifiedMs} ${file?.size}`;
       if (version === this.#fileVersion && !this.#isFailing) return;
       this.#fileVersion = version;
-      this.#replaceKeys(disk.readFile(path).toString());
+      this.#replaceKeys(decodeText(disk.readFile(path)));
     } catch (error) {
       this.#reportFailure(error as Error);
     }
