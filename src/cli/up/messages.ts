@@ -4,6 +4,8 @@ import type { BrokerFaults } from '#http';
 export type MessageToSupervisor =
   /** The broker listens on its port. */
   | { readonly type: 'listening' }
+  /** The broker stops, because its terminal was closed. On Windows, `up` gets this signal only after its brokers have exited. */
+  | { readonly type: 'hangup' }
   /** The reason why the broker cannot serve requests yet; undefined when it is ready. */
   | { readonly type: 'readiness'; readonly problem?: string }
   /** Lists the faults of all brokers, after an optional change. */

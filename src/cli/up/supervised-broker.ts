@@ -147,6 +147,7 @@ export class SupervisedBroker {
       this.#sendNetworkFaults();
       return;
     }
+    if (message.type === 'hangup') return this.change({ state: 'stopped' });
     if (message.type === 'readiness') {
       this.#problem = message.problem;
       if (message.problem !== undefined) return;

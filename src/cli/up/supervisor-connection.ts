@@ -23,6 +23,7 @@ export class SupervisorConnection implements ClusterControls {
     // Node keeps early messages for the first listener, but not an early disconnect.
     if (process.connected === false) stop.resolve();
     process.on('disconnect', stop.resolve);
+    process.on('SIGHUP', () => this.#send({ type: 'hangup' }));
     process.on('message', (message: MessageToBroker) => {
       if (message.type === 'stop') return stop.resolve();
       if (message.type === 'network') {
