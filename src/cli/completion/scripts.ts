@@ -39,8 +39,10 @@ complete -c kafka-lite-cluster -f -a '(__kafka_lite_cluster)'
   pwsh: `Register-ArgumentCompleter -Native -CommandName kafka-lite-cluster -ScriptBlock {
   param($wordToComplete, $commandAst, $cursorPosition)
   $words = @($commandAst.CommandElements | Select-Object -Skip 1 | ForEach-Object { $_.ToString() })
+  # In this mode, all versions of PowerShell pass "" as an empty argument.
+  $PSNativeCommandArgumentPassing = 'Legacy'
   if ($wordToComplete -eq '') { $words += '""' }
-  ${suggestCommand} @words 2>$null | ForEach-Object {
+  ${suggestCommand.replace('--', '"--"')} @words 2>$null | ForEach-Object {
     $word, $about = $_ -split "\`t", 2
     [System.Management.Automation.CompletionResult]::new($word, $word, 'ParameterValue', $(if ($about) { $about } else { $word }))
   }
