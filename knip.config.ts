@@ -18,6 +18,7 @@ export default {
     'benchmarks/{bare-event-server,embedded-process}.ts',
     'test/campaigns/chaos/dial-through-links.ts',
     'test/campaigns/fuzz/event-loop-monitor.ts',
+    'test/campaigns/windows/scenarios.ts',
     'test/compatibility/clients/node/{kafkajs,platformatic}-*.ts',
     'test/compatibility/clients/versions/programs/*.ts',
   ],

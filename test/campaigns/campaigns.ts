@@ -54,6 +54,7 @@ export const campaigns: NamedPrograms = {
   'durable-streams': { summary: 'run the conformance suite of Durable Streams', command: ['test/compatibility/durable-streams/main.ts'] },
   package: { summary: 'install the package on each supported Node version, and build the executable', command: vitestProject('package') },
   python: { summary: 'install the wheel in a new virtual environment without Node, and run pytest', command: vitestProject('python') },
+  windows: { summary: "run the package with Windows' own Node.js under Wine", command: ['test/campaigns/windows/main.ts'] },
   deployment: {
     summary: 'check compose.yaml, and run the image and clusters in namespaces (needs root)',
     command: vitestProject('deployment'),

@@ -6,11 +6,11 @@ cd "$(dirname "${BASH_SOURCE[0]}")"
 mkdir -p .cache
 missing=()
 
-# debian_package PACKAGE PROGRAM installs the package unless the program exists.
+# debian_package PACKAGE PROGRAM [MORE ARGUMENTS OF APT] installs the package unless the program exists.
 debian_package() {
   command -v "$2" > /dev/null && return
   if command -v apt-get > /dev/null && [ "$(id -u)" = 0 ]; then
-    { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "$1"; } > ".cache/$1.log" 2>&1
+    { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "$1" "${@:3}"; } > ".cache/$1.log" 2>&1
   fi
   command -v "$2" > /dev/null || missing+=("$2: apt-get install $1")
 }
@@ -19,6 +19,16 @@ debian_package chromium "${CHROMIUM:-chromium}"
 debian_package default-jdk-headless javac
 debian_package maven mvn
 [ "$(uname)" != Linux ] || debian_package iproute2 ip
+[ "$(uname)" != Linux ] || debian_package wine wine --no-install-recommends wine64
+
+# conda_package PACKAGE=VERSION PROGRAM installs a package that Debian lacks, unless the program exists. See test/support/installed-program.ts.
+conda_package() {
+  command -v "$2" > /dev/null || [ -x ".cache/$2/bin/$2" ] ||
+    micromamba create -y -q -p "$PWD/.cache/$2" -c conda-forge "$1" > ".cache/$2.log" 2>&1 ||
+    missing+=("$2: install it, or install micromamba (see .cache/$2.log)")
+}
+conda_package powershell=7.6.6 pwsh
+conda_package actionlint=1.7.12 actionlint
 
 # Each mark contains the installed versions, so that a change installs them again.
 install_jars() { # folder with a pom.xml, description
