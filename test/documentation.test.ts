@@ -130,6 +130,8 @@ const scriptsNotRun: Readonly<Record<string, string>> = {
   'benchmark console': 'it takes minutes; test/end-to-end/console uses the same pages and searches',
   docs: 'it writes the pages in docs/reference, which the first test in this file checks',
   executable: 'test/packaging/package/executable.test.ts calls it',
+  'release:check': 'it fails until the changelog has a date; test/release.test.ts tests its program',
+  'test:portable': 'it repeats unit tests of npm test, and the scenarios of the campaign windows',
   format: 'it does the same as lint, and changes files',
   wheel: 'test/packaging/python/environment.ts calls it',
 };
@@ -185,7 +187,7 @@ test('every kafka-lite-cluster command in the text of the documentation is valid
 });
 
 test('every kafka-lite-cluster command in a code block of the documentation is valid, including its flags', () => {
-  const lines = documentationPages.flatMap(codeBlocksOf).flatMap(({ code }) => code.replaceAll(/\\\n\s*/g, '').split('\n'));
+  const lines = documentationPages.flatMap(codeBlocksOf).flatMap(({ code }) => code.replaceAll(/[\\`]\n\s*/g, '').split('\n'));
   const commands = lines.flatMap((line) =>
     [...line.matchAll(/(?<=^(?:\$ )?|\| )(?:\.\/|npx )?kafka-lite-cluster ([^#]*)/g)].map(([, words]) => words!),
   );

@@ -3,6 +3,7 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
 permissions:
   contents: read
 jobs:
@@ -23,3 +24,18 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       # Ubuntu has Chromium only as a snap, so the tests use the runner's Chrome.
       - run: sudo --preserve-env env "PATH=$PATH" CHROMIUM=/usr/bin/google-chrome bash .ci/run
+
+  portable:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-15, windows-2025]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - run: npm ci
+      - run: npm run test:portable

@@ -1,0 +1,11 @@
+import { existsSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { run } from './processes.ts';
+
+/** Runs a program that `npm run test:install` has installed from conda-forge, or has found on PATH. */
+export function runInstalled(program: 'pwsh' | 'actionlint', args: readonly string[], options: Parameters<typeof run>[2] = {}) {
+  const prefix = join(import.meta.dirname, '..', 'compatibility', 'clients', '.cache', program);
+  const dotnet = join(prefix, 'lib', 'dotnet');
+  const path = [join(prefix, 'bin'), options.env?.['PATH'] ?? process.env['PATH']].join(delimiter);
+  return run(program, args, { ...options, env: { ...options.env, PATH: path, ...(existsSync(dotnet) && { DOTNET_ROOT: dotnet }) } });
+}
