@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Handler } from '#broker/requests/handler.ts';
 import { listHandlers } from '#broker/testing.ts';
+import { initJsonSchema } from '#init';
 import { brokerConfigs, type ConfigDefinition, ignoredConfigs, topicConfigs } from '#metadata';
 import { createCollectors, type MetricDefinition, type MetricSource, scrapeMetrics } from '#metrics';
 import { privateApis } from '#protocol';
@@ -23,6 +24,7 @@ export const generatedPages: readonly { readonly path: string; render(): string 
   { path: 'docs/reference/access.md', render: renderAccess },
   { path: 'docs/reference/metrics.md', render: renderMetrics },
   { path: 'docs/reference/differences.md', render: renderDifferences },
+  { path: 'docs/reference/init.schema.json', render: initJsonSchema },
   clientsPage,
   httpClient,
   ...pictures,

@@ -12,7 +12,7 @@ const mayImport = layers([
   ['metadata'],
   ['replication', 'coordinators', 'security'],
   ['client'],
-  ['broker'],
+  ['broker', 'init'],
   ['metrics'],
   ['http'],
   ['embed'],

@@ -25,6 +25,8 @@ export interface BrokerOptions {
    * ports than the original brokers.
    */
   readonly addressNow?: (address: Address) => Address;
+  /** True if the broker is not ready, and holds back its clients, until `admitClients` is called. */
+  readonly awaitsInit?: boolean;
   /** Called when this broker must stop, because its disk failed or it detected corrupt state. */
   readonly onFatal?: (error: unknown) => void;
 }

@@ -68,6 +68,7 @@ export class Broker {
   readonly #controller: ControllerService;
   readonly #membership: Membership;
   readonly #catchUpGate: CatchUpGate;
+  readonly #initGate: CatchUpGate | undefined;
   readonly #features: Features;
   readonly #dispatcher: Dispatcher;
   readonly #http: HttpListener | undefined;
@@ -163,6 +164,8 @@ export class Broker {
     this.#membership = membership;
     const status = membership.status;
     this.status = status;
+    this.#initGate = options.awaitsInit ? new CatchUpGate(clock) : undefined;
+    status.awaitsInit = this.#initGate !== undefined;
     const addresses = new ClientAddresses({
       nodeId,
       image,
@@ -225,6 +228,7 @@ export class Broker {
       isController,
       isFormed: () => raft.isFormed,
       catchUpGate,
+      initGate: this.#initGate,
       forward: (frame, apiName, caller) => forwardToController(channel, frame, apiName, caller),
       onFatalError,
       intercept: options.intercept,
@@ -314,6 +318,17 @@ export class Broker {
 
   get port(): number {
     return this.#parts.servers[0]!.port;
+  }
+
+  /** Resolves when the broker has joined its cluster and caught up with the metadata log. An init file may still keep it from being ready. */
+  whenRunning(): Promise<void> {
+    return this.#membership.lifecycle.whenRunning();
+  }
+
+  /** Ends the wait of {@link BrokerOptions.awaitsInit}. */
+  admitClients(): void {
+    this.status.awaitsInit = false;
+    this.#initGate?.open();
   }
 
   whenReady(timeoutMs: number): Promise<boolean> {

@@ -31,7 +31,7 @@ export function addBrokerCommand(program: Command, done: (code: ExitCode) => voi
       'after',
       `
 Prints "Broker <ID> running on :<port>" on stdout when the broker can serve requests, or after 1.5 s if it is still waiting for other
-brokers. Logs go to stderr.
+brokers. With --init, it prints the line only when the file is applied. Logs go to stderr.
 SIGINT (Ctrl-C) or SIGTERM shuts the broker down cleanly. A second signal stops it immediately.
 
 Examples, one per terminal, in any order:
@@ -44,10 +44,15 @@ ${exitCodesHelp({ 0: 'clean shutdown (Ctrl-C, SIGTERM)', 3: null, 4: null, 130: 
       const { loadEnvironment } = await import('./settings.ts');
       const { hostEnvironment } = await import('./host-environment.ts');
       const { loadBrokerSettings } = await import('./security/broker-settings.ts');
+      const { estimateClusterSize } = await import('./broker-options.ts');
+      const { loadInit } = await import('./load-init.ts');
       const host = hostEnvironment();
-      const environment = await loadEnvironment(host.environment, flags.config);
-      const { settings, certificates } = await loadBrokerSettings(flags, nodePlatform(), environment, host);
+      const platform = nodePlatform();
+      const variables = await loadEnvironment(host.environment, flags.config);
+      const size = () => estimateClusterSize(flags, platform.disk, variables, host);
+      const { init, environment } = await loadInit(flags.init, variables, { disk: platform.disk, environment: host.environment, size });
+      const { settings, certificates } = await loadBrokerSettings(flags, platform, environment, host);
       if (!settings.isSupervised) (await import('./heap-limit.ts')).restartWithHeapLimit(settings.properties);
-      done(await (await import('./run-broker.ts')).runBroker(settings, { asJson: flags.json, certificates }));
+      done(await (await import('./run-broker.ts')).runBroker(settings, { asJson: flags.json, certificates, init }));
     });
 }

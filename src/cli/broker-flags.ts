@@ -19,5 +19,6 @@ export function addBrokerOptions(command: Command, { advertise, config, logLevel
     .option('--insecure', 'let everyone who can reach the port read, write and delete all data')
     .option('--config <name=value>', `${config} (repeatable)`, collectValues)
     .option('--properties <file>', 'properties file with broker settings')
+    .option('--init <file>', 'YAML or JSON file with the topics, settings, users, ACLs and records to start with (or KAFKA_LITE_INIT)')
     .option('--log-level <level>', 'debug, info, warn, error or silent', logLevel);
 }

@@ -2,10 +2,11 @@ import type { MoreListener } from '#broker';
 import { type Address, type Disk, formatAddress, isLoopback, type LogLevel, logLevels } from '#platform';
 import { parseInteger, parsePeers } from './addresses.ts';
 import { CliError, UsageError } from './cli-error.ts';
-import { checkBrokerDirectory } from './data-directories.ts';
+import { checkBrokerDirectory, hasBrokerData } from './data-directories.ts';
 import { exitCodes } from './exit-codes.ts';
 import { type HostEnvironment, isolatedHost } from './host-environment.ts';
 import { findSpecificHost, type Listeners, normalizeListenerNames, readListeners, wildcardAddresses } from './listeners.ts';
+import type { ClusterSize } from './load-init.ts';
 import { chooseAdvertisedAddress, reachableAddresses } from './own-address.ts';
 import { acknowledgesBeforeSync, type EnvironmentSettings, emptyEnvironment, readSettings } from './settings.ts';
 
@@ -20,6 +21,7 @@ export interface BrokerFlags {
   advertise?: string;
   config?: string[];
   properties?: string;
+  init?: string;
   logLevel: string;
   supervised?: boolean;
   secure?: boolean;
@@ -110,6 +112,20 @@ export function readBrokerFlags(
     isSupervised: flags.supervised === true,
     notes,
   };
+}
+
+/** Estimates the size of a broker's cluster. Only a new broker without peers is certain to be alone. */
+export function estimateClusterSize(flags: BrokerFlags, disk: Disk, environment: EnvironmentSettings, host: HostEnvironment): ClusterSize {
+  try {
+    const { peers, directory } = readBrokerFlags(flags, disk, environment, host);
+    const isNew =
+      flags.join === undefined && !host.environment['KAFKA_LITE_JOIN'] && (directory === undefined || !hasBrokerData(disk, directory));
+    return { expected: peers.length + 1, isCertain: isNew && peers.length === 0 };
+  } catch (error) {
+    // The init file or a join token may provide the missing settings. Otherwise, the next reading reports the error.
+    if (error instanceof CliError) return { expected: 1, isCertain: false };
+    throw error;
+  }
 }
 
 function readNodeId(flags: BrokerFlags, settings: ReadonlyMap<string, string>): number {

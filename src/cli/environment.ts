@@ -19,7 +19,7 @@ const clusterIdVariables: ReadonlySet<string> = new Set(['CLUSTER_ID', 'KAFKA_CL
  * warning.
  */
 const isClientVariable = (variable: string) =>
-  variable.startsWith('KAFKA_LITE_') || Object.hasOwn(clientVariables, variable) || loginVariables.has(variable);
+  /^KAFKA_(LITE_|CREATE_TOPICS(_SEPARATOR)?$)/.test(variable) || Object.hasOwn(clientVariables, variable) || loginVariables.has(variable);
 /** Environment variables that Kubernetes sets in every container if there is a service named kafka. */
 const kubernetesVariables = /^KAFKA_(.*_)?(SERVICE_(HOST|PORT.*)|PORT(_\d+_(TCP|UDP).*)?)$/;
 

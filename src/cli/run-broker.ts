@@ -1,6 +1,7 @@
 import { hostname } from 'node:os';
 import { Broker } from '#broker';
 import { createHttpListener } from '#http';
+import type { Description } from '#init';
 import {
   createLeveledLogger,
   DiskError,
@@ -23,6 +24,7 @@ import { connectOnLoopback, warnIfUnknown } from './advertised-host.ts';
 import type { BrokerSettings } from './broker-options.ts';
 import { CliError } from './cli-error.ts';
 import { localAddressOf, reportStatus } from './container/status.ts';
+import { hasBrokerData } from './data-directories.ts';
 import { type ExitCode, exitCodes } from './exit-codes.ts';
 import { saveSettings } from './graduate/saved-settings.ts';
 import { httpAccessOf } from './http-access.ts';
@@ -45,10 +47,12 @@ export interface RunOptions {
   readonly asJson?: boolean | undefined;
   /** The certificates of a secure broker. */
   readonly certificates?: BrokerCertificateFiles | undefined;
+  /** Applied before the broker is ready. */
+  readonly init?: Description | undefined;
 }
 
 /** Runs one broker until it is stopped by a signal, or by the `up` process that started it. */
-export async function runBroker(settings: BrokerSettings, { asJson = false, certificates }: RunOptions = {}): Promise<ExitCode> {
+export async function runBroker(settings: BrokerSettings, { asJson = false, certificates, init }: RunOptions = {}): Promise<ExitCode> {
   for (const note of settings.notes) printNotice(`note: ${note}`);
   const logger = createLeveledLogger(pinoLogger({ level: 'debug' }), settings.logLevel);
   const supervisor = settings.isSupervised ? new SupervisorConnection(nodePlatform({ log: logger })) : undefined;
@@ -58,11 +62,12 @@ export async function runBroker(settings: BrokerSettings, { asJson = false, cert
   const releaseProcess = keepProcessAlive();
   releaseIdleMemory();
   returnLargeBuffers();
+  const awaitsAdmin = init !== undefined && certificates !== undefined && !hasBrokerData(platform.disk, settings.directory!);
   const unhandled = Promise.withResolvers<never>();
   const onRejection = createRejectionListener(logger, unhandled.reject);
   process.on('unhandledRejection', onRejection);
   const ending = new Promise<ExitCode>((resolve, reject) => {
-    const starting = startBroker(platform, settings, { supervisor, certificates }, reject);
+    const starting = startBroker(platform, settings, { supervisor, certificates, init }, reject);
     const stopRequested = Promise.withResolvers<void>();
     stopRequested.promise
       .then(async () => (await starting).stop())
@@ -84,7 +89,7 @@ export async function runBroker(settings: BrokerSettings, { asJson = false, cert
     starting.then(
       async (broker) => {
         supervisor?.notifyListening();
-        void supervisor?.reportReadiness(() => broker.status.readiness());
+        void supervisor?.reportReadiness(broker.status);
         if (settings.directory !== undefined)
           saveSettings(platform.disk, settings.directory, settings).catch((error: unknown) =>
             logger.warn({ error: String(error) }, 'could not save the settings of this broker for `graduate`'),
@@ -95,8 +100,16 @@ export async function runBroker(settings: BrokerSettings, { asJson = false, cert
         }
         // Scripts send requests as soon as they see the "running" line, so wait until the broker is ready. Wait only 1.5 s, because the
         // other brokers may start later.
-        const ready = await broker.whenReady(readinessTimeoutMs);
+        let ready = init === undefined && (await broker.whenReady(readinessTimeoutMs));
         const securing = certificates?.handleStart(broker, platform);
+        if (init !== undefined) {
+          const { applyInit } = await import('./apply-init.ts');
+          ready = await applyInit(broker, platform, { description: init, settings, securing, awaitsAdmin }).catch((error: unknown) => {
+            void broker.stop().finally(() => reject(error));
+            return false;
+          });
+          if (!ready) return;
+        }
         if (ready) await securing;
         // `up` prints one message when all of its brokers are ready.
         if (supervisor !== undefined) return;
@@ -132,13 +145,14 @@ function createPlatform(
 function startBroker(
   platform: Platform,
   settings: BrokerSettings,
-  { supervisor, certificates }: RunOptions & { supervisor: SupervisorConnection | undefined },
+  { supervisor, certificates, init }: RunOptions & { supervisor: SupervisorConnection | undefined },
   onFatal: (error: unknown) => void,
 ): Promise<Broker> {
   const { id: nodeId, properties, hosts } = settings;
   return Broker.start({
     platform,
     certificates: certificates?.cluster,
+    awaitsInit: init !== undefined,
     config: {
       nodeId,
       port: settings.port,

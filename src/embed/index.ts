@@ -1,19 +1,20 @@
 /** The library API: a Kafka cluster in the caller's process, for tests and development, with fault injection. */
 import './check-node.ts';
 
+export type { AclOptions, InitOptions, SeedRecord, TopicOptions, Topics } from '#init';
 export type { Logger } from '#platform';
 export { type ApiName, type ErrorName, KafkaError } from '#protocol';
 export type { BrokerHandle } from './broker-handle.ts';
 export type { Fault, Injection } from './fault.ts';
 export type { KafkaCluster } from './kafka-cluster.ts';
 export { OptionError } from './option-error.ts';
-export type { ClusterOptions, TopicOptions, Topics } from './options.ts';
+export type { ClusterOptions } from './options.ts';
 export type { ProducedRecord } from './produce-records.ts';
 export type { RecordsOptions } from './read-records.ts';
 export type { ProduceRecord, ReadRecord } from './record.ts';
 export type { RecordedRequest, RequestFilter } from './recorded-requests.ts';
 export type { ClientMechanism, ClientSettings } from './security/client-settings.ts';
-export type { AclOptions, SecurityOptions } from './security/security-options.ts';
+export type { SecurityOptions } from './security/security-options.ts';
 export { startCluster } from './start-cluster.ts';
 export type { UseClusterOptions } from './use-cluster.ts';
 export type { GroupWaitOptions, LagWaitOptions, LeaderWaitOptions, WaitFor } from './wait-for.ts';

@@ -1,4 +1,6 @@
+import { type AclOptions, type Description, mergeDescriptions, type Topics } from '#init';
 import { type ClusterClock, NodeDisk } from '#platform';
+import { applySetUp, untilSameMetadata } from './apply-set-up.ts';
 import { BrokerHandle } from './broker-handle.ts';
 import type { DirectCluster } from './direct-cluster.ts';
 import type { EmbeddedBroker } from './embedded-broker.ts';
@@ -7,16 +9,15 @@ import type { Fault, Injection } from './fault.ts';
 import type { FaultInjector } from './faults.ts';
 import { moveLeader } from './move-leader.ts';
 import { OptionError } from './option-error.ts';
-import { readTopics, type Topics } from './options.ts';
 import { type ProducedRecord, RecordProducer } from './produce-records.ts';
 import { type RecordsOptions, readRecords } from './read-records.ts';
+import { readOptions } from './read-set-up.ts';
 import type { ProduceRecord, ReadRecord } from './record.ts';
 import type { RecordedRequest, RequestFilter } from './recorded-requests.ts';
 import { resetState, restoreBrokers, untilUnfenced } from './reset.ts';
 import { type ClientMechanism, type ClientSettings, createClientSettings } from './security/client-settings.ts';
 import type { ClusterSecurity } from './security/cluster-security.ts';
-import { replaceAcls } from './security/restore-access.ts';
-import type { AclOptions } from './security/security-options.ts';
+import { removeOtherAcls } from './security/restore-access.ts';
 import { type DataDirectory, type SnapshotManifest, writeSnapshot } from './snapshot.ts';
 import { createTopics, deleteTopics } from './topics.ts';
 import { WaitFor } from './wait-for.ts';
@@ -27,7 +28,7 @@ export interface ClusterParts {
   readonly direct: DirectCluster;
   readonly clock: ClusterClock;
   readonly faults: FaultInjector;
-  readonly topics: Topics;
+  readonly description: Description;
   readonly security: ClusterSecurity | undefined;
   readonly data: readonly DataDirectory[];
   readonly isPersistent: boolean;
@@ -119,7 +120,11 @@ export class KafkaCluster implements AsyncDisposable {
   async setAcls(acls: readonly AclOptions[]): Promise<void> {
     const { direct, security } = this.#parts;
     if (security === undefined) throw new OptionError('acls', acls, 'the cluster has no ACLs', 'Add security: { acls: [] } to the options');
-    await replaceAcls(direct, security.readAcls(acls));
+    const wanted = security.readAcls(acls);
+    // Add first, so that a client does not lose access that it has before and after.
+    await applySetUp(direct, { acls: wanted });
+    await removeOtherAcls(direct, wanted);
+    await untilSameMetadata(direct);
   }
 
   /** The brokers' wall clock, in milliseconds since 1970: see {@link advanceTime}. */
@@ -134,9 +139,12 @@ export class KafkaCluster implements AsyncDisposable {
     return found;
   }
 
-  /** Creates topics. Resolves when clients can use them on all brokers. @throws KafkaError */
-  createTopics(topics: Topics): Promise<void> {
-    return createTopics(this.#parts.direct, topics);
+  /** Creates topics. Resolves when clients can use them on all brokers. @throws OptionError, KafkaError */
+  async createTopics(topics: Topics): Promise<void> {
+    const described = readOptions({ topics }).topics;
+    await createTopics(this.#parts.direct, described);
+    const seeded = described.filter(({ records }) => records.length > 0);
+    if (seeded.length > 0) await applySetUp(this.#parts.direct, { topics: seeded });
   }
 
   /** Deletes topics. Ignores topics that do not exist. @throws KafkaError */
@@ -201,17 +209,17 @@ export class KafkaCluster implements AsyncDisposable {
   /**
    * Resets the cluster between two tests. Restarts stopped brokers, removes injected faults and the stored requests of clients, and sets
    * the clock to the host's time. Deletes groups, aborts open transactions and removes dynamic configs and client quotas. Restores the users
-   * and ACLs of the `security` option. Only the topics of the `topics` option remain, and they are empty.
-   * @param options.topics more topics, until the next reset. They replace those of the `topics` option with the same names
+   * and ACLs of the options. Only the topics of the options `topics` and `init` remain, with only their seed records.
+   * @param options.topics more topics, until the next reset. They replace initial topics with the same names
    */
   async reset(options: { readonly topics?: Topics } = {}): Promise<void> {
-    const { brokers, clock, direct, faults, security } = this.#parts;
-    const topics = Object.fromEntries([...readTopics(this.#parts.topics), ...readTopics(options.topics ?? [])]);
+    const { brokers, clock, direct, faults } = this.#parts;
+    const description = mergeDescriptions(this.#parts.description, readOptions({ topics: options.topics }, { brokers: brokers.length }));
     faults.clear();
     clock.wallClockOffsetMs = 0;
     for (const broker of brokers) broker.isolate('none');
     await restoreBrokers(direct, brokers);
-    await resetState(direct, brokers, topics, security);
+    await resetState(direct, brokers, description);
   }
 
   /**

@@ -3,9 +3,11 @@
  * another one.`
  */
 export class OptionError extends Error {
-  constructor(name: string, value: unknown, rule: string, fix?: string) {
+  constructor(message: string);
+  constructor(name: string, value: unknown, rule: string, fix?: string);
+  constructor(name: string, value?: unknown, rule?: string, fix?: string) {
     const valueText = typeof value === 'string' ? JSON.stringify(value) : typeof value === 'object' ? '{…}' : value;
-    super(`${name}=${valueText}: ${rule}.${fix === undefined ? '' : ` ${fix}${fix.endsWith('?') ? '' : '.'}`}`);
+    super(rule === undefined ? name : `${name}=${valueText}: ${rule}.${fix === undefined ? '' : ` ${fix}${fix.endsWith('?') ? '' : '.'}`}`);
     this.name = 'OptionError';
   }
 }

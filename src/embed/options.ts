@@ -1,27 +1,20 @@
+import type { InitOptions, Topics } from '#init';
 import { brokerConfigs, findSimilarNames } from '#metadata';
 import type { Logger } from '#platform';
 import { checkOptionNames } from './names.ts';
 import { OptionError } from './option-error.ts';
 import { checkSecurityOptions, type SecurityOptions } from './security/security-options.ts';
 
-/** Options of a topic. */
-export interface TopicOptions {
-  /** Number of partitions. Default 1. */
-  readonly partitions?: number;
-  /** Replication factor. Default: the number of brokers, at most 3. */
-  readonly replicationFactor?: number;
-  /** Kafka's topic configs, as in `{ 'retention.ms': 60_000 }`. */
-  readonly configs?: Readonly<Record<string, string | number | boolean>>;
-}
-
-/** Topics by name. A number sets only the number of partitions. An array of names creates topics with default options. */
-export type Topics = Readonly<Record<string, number | TopicOptions>> | readonly string[];
-
 export interface ClusterOptions {
   /** Number of brokers. Their ids start at 1. Default 1. */
   readonly brokers?: number;
   /** Topics to create at startup. {@link KafkaCluster.reset} creates them again. */
   readonly topics?: Topics;
+  /**
+   * An init file (YAML or JSON), or its content: topics, settings, users, ACLs and seed records. Its users and ACLs need the option
+   * {@link security}, which may be `{}`. {@link KafkaCluster.reset} restores all of them.
+   */
+  readonly init?: string | { readonly href: string } | InitOptions;
   /**
    * Where to store data: 'memory' (the default) or 'disk'. Without {@link directory}, 'disk' uses a temporary directory that is removed
    * when the cluster is closed.
@@ -60,6 +53,7 @@ export interface ClusterOptions {
 const optionNames: Record<keyof ClusterOptions, true> = {
   brokers: true,
   topics: true,
+  init: true,
   storage: true,
   directory: true,
   port: true,
@@ -73,14 +67,13 @@ const optionNames: Record<keyof ClusterOptions, true> = {
   timeout: true,
   signal: true,
 };
-const topicOptionNames: Record<keyof TopicOptions, true> = { partitions: true, replicationFactor: true, configs: true };
 const maxBrokers = 9;
 const maxPort = 65_535;
 
 /** @throws OptionError */
 export function checkOptions(options: ClusterOptions): void {
   checkOptionNames(options, optionNames);
-  const { brokers, port, storage, directory, timeout, topics = [], config = {}, fromSnapshot, security } = options;
+  const { brokers, port, storage, directory, timeout, config = {}, fromSnapshot, security } = options;
   if (brokers !== undefined && !isIntegerBetween(brokers, 1, maxBrokers))
     throw new OptionError('brokers', brokers, `must be an integer from 1 to ${maxBrokers}`);
   if (brokers !== undefined && fromSnapshot !== undefined)
@@ -95,15 +88,6 @@ export function checkOptions(options: ClusterOptions): void {
   if (timeout !== undefined && !(timeout > 0)) throw new OptionError('timeout', timeout, 'must be more than 0 milliseconds');
   if (security !== undefined) checkSecurityOptions(security);
   for (const [name, value] of Object.entries(config)) checkConfigName(name, value);
-  for (const [name, { replicationFactor }] of readTopics(topics)) {
-    if (replicationFactor !== undefined && fromSnapshot === undefined && !isIntegerBetween(replicationFactor, 1, brokers ?? 1))
-      throw new OptionError(
-        `topics.${name}.replicationFactor`,
-        replicationFactor,
-        `must be from 1 to ${brokers ?? 1}, the number of brokers`,
-        'Use fewer replicas, or more brokers',
-      );
-  }
 }
 
 /**
@@ -115,27 +99,6 @@ function checkConfigName(name: string, value: unknown): void {
   const similar = findSimilarNames(name, [...brokerConfigs.keys()]);
   const fix = similar.length === 0 ? "Use the names of Kafka's server.properties" : `Did you mean ${similar.join(' or ')}?`;
   throw new OptionError(`config.${name}`, value, 'unknown broker setting', fix);
-}
-
-/** Returns the options of each topic by name. @throws OptionError */
-export function readTopics(topics: Topics): Map<string, TopicOptions> {
-  if (typeof topics !== 'object' || topics === null)
-    throw new OptionError('topics', topics, 'must be an object or an array of names', "Examples: { orders: 3 }, ['orders']");
-  if (Array.isArray(topics)) return new Map(topics.map((name) => [checkTopicName(name), {}]));
-  return new Map(Object.entries(topics).map(([name, topic]) => [name, readTopicOptions(name, topic)]));
-}
-
-function checkTopicName(name: unknown): string {
-  if (typeof name === 'string') return name;
-  throw new OptionError('topics', name, 'an array of topics may only contain names', 'To set options, use { orders: { partitions: 3 } }');
-}
-
-function readTopicOptions(name: string, topic: number | TopicOptions): TopicOptions {
-  const options = typeof topic === 'object' && topic !== null ? topic : { partitions: topic };
-  checkOptionNames(options, topicOptionNames, `topics.${name}.`);
-  if (!isIntegerBetween(options.partitions ?? 1, 1, 100_000))
-    throw new OptionError(`topics.${name}`, options.partitions, 'must be an integer from 1 to 100000');
-  return options;
 }
 
 function isIntegerBetween(value: number, min: number, max: number): boolean {

@@ -1,11 +1,11 @@
+import type { Description } from '#init';
 import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
+import { applySetUp } from './apply-set-up.ts';
 import { coordinatorNotReadyReason } from './coordinators.ts';
 import type { DirectCluster } from './direct-cluster.ts';
 import type { EmbeddedBroker } from './embedded-broker.ts';
 import { untilAllMarkersWritten } from './ending-transactions.ts';
-import { readTopics, type Topics } from './options.ts';
-import type { ClusterSecurity } from './security/cluster-security.ts';
-import { restoreAccess } from './security/restore-access.ts';
+import { removeOtherAccess } from './security/restore-access.ts';
 import { replaceTopics } from './topics.ts';
 import { waitUntil } from './wait-until.ts';
 
@@ -45,25 +45,21 @@ function notReadyReason(brokers: readonly EmbeddedBroker[]): string | undefined 
 }
 
 /**
- * Resets a cluster to its initial state: only the configured topics, all empty, and no groups, open transactions or dynamic configs.
+ * Resets a cluster to its initial state: only the configured topics with their seed records, and no groups, open transactions or dynamic configs.
  * Restores the configured users and ACLs.
  * Transactional ids keep their producer ids, so an application can create its producer once and use it in every test.
  */
-export async function resetState(
-  cluster: DirectCluster,
-  brokers: readonly EmbeddedBroker[],
-  topics: Topics,
-  security: ClusterSecurity | undefined,
-): Promise<void> {
+export async function resetState(cluster: DirectCluster, brokers: readonly EmbeddedBroker[], description: Description): Promise<void> {
   await removeDynamicConfigs(cluster, brokers);
-  await restoreAccess(cluster, security);
+  await removeOtherAccess(cluster, description);
   await Promise.all(brokers.map(({ broker }) => broker?.abortOpenTransactions()));
   await untilAllMarkersWritten(cluster);
   const existing = cluster.anyReachableBroker().cluster!.metadata.topics.all();
   // Also delete configured topics that do not exist yet, because a client may auto-create them before the DeleteTopics request arrives.
-  const names = new Set([...existing.map(({ name }) => name), ...readTopics(topics).keys()]);
+  const names = new Set([...existing.map(({ name }) => name), ...description.topics.map(({ name }) => name)]);
   names.delete(transactionStateTopic);
-  await replaceTopics(cluster, [...names], topics);
+  await replaceTopics(cluster, [...names], description.topics);
+  await applySetUp(cluster, description);
   await untilCoordinatorsLoaded(cluster, timeoutMs);
 }
 

@@ -143,7 +143,7 @@ test.each<[object, string]>([
   [{ topics: { orders: 0 } }, 'topics.orders=0: must be an integer from 1'],
   [{ brokers: 2, topics: { orders: { replicationFactor: 3 } } }, 'topics.orders.replicationFactor=3: must be from 1 to 2'],
   [{ topics: 'orders' }, 'topics="orders": must be an object or an array of names'],
-  [{ topics: [{ topic: 'orders' }] }, 'topics={…}: an array of topics may only contain names'],
+  [{ topics: [{ topic: 'orders' }] }, 'topics[0]={…}: an array of topics may only contain names'],
   [{ timeout: -1 }, 'timeout=-1: must be'],
   [{ fromSnapshot: '/nowhere' }, 'fromSnapshot="/nowhere": not a snapshot'],
   [{ topcis: { orders: 1 } }, 'topcis={…}: unknown option. Did you mean topics?'],

@@ -1,4 +1,5 @@
 import { hostname, networkInterfaces, tmpdir } from 'node:os';
+import type { Description } from '#init';
 import {
   type Address,
   ClusterClock,
@@ -19,16 +20,18 @@ import {
   SystemRandom,
   silentLogger,
 } from '#platform';
+import { applySetUp } from './apply-set-up.ts';
 import { BrokerControls } from './broker-controls.ts';
 import { DirectCluster } from './direct-cluster.ts';
 import { EmbeddedBroker } from './embedded-broker.ts';
 import { FaultInjector } from './faults.ts';
 import { KafkaCluster } from './kafka-cluster.ts';
 import { OptionError } from './option-error.ts';
-import { type ClusterOptions, checkOptions, readTopics } from './options.ts';
+import { type ClusterOptions, checkOptions } from './options.ts';
+import { readSetUp } from './read-set-up.ts';
 import { untilCoordinatorsLoaded, untilUnfenced } from './reset.ts';
 import { ClusterSecurity } from './security/cluster-security.ts';
-import { restoreAccess } from './security/restore-access.ts';
+import { removeOtherAccess } from './security/restore-access.ts';
 import { readManifest, restoreBroker, type SnapshotManifest } from './snapshot.ts';
 import { testClusterSettings } from './test-profile.ts';
 
@@ -41,27 +44,30 @@ const retryTimeoutMs = 10_000;
 const maxPortAttempts = 50;
 
 /**
- * Starts a Kafka cluster in this process. When the promise resolves, all brokers are unfenced, all coordinators are loaded, and the topics
- * exist.
+ * Starts a Kafka cluster in this process. When the promise resolves, all brokers are unfenced, all coordinators are loaded, and the topics,
+ * users, ACLs and seed records exist.
  * @throws OptionError for an invalid option; NetworkError if a port cannot be used; TimeoutError with the last state; the signal's reason
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<KafkaCluster> {
   checkOptions(options);
   rejectFatalFakeTimers();
+  const manifest = options.fromSnapshot === undefined ? undefined : readManifest(options.fromSnapshot);
+  const setUp = await readSetUp(options, manifest?.brokers.length ?? options.brokers ?? 1);
+  const { description } = setUp;
+  options = setUp.options;
   options.signal?.throwIfAborted();
   const anchor = keepProcessAlive();
   const clock = new ClusterClock(new NodeClock());
   const ports: ReservedPort[] = [];
   let cluster: KafkaCluster | undefined;
   try {
-    const manifest = options.fromSnapshot === undefined ? undefined : readManifest(options.fromSnapshot);
     clock.wallClockOffsetMs = manifest?.aheadMs ?? 0;
     const network = new LocalNetwork(new NodeNetwork({ log: options.logger ?? silentLogger, keepsAlive: false }));
     for (const port of await reservePorts(network, options, manifest)) ports.push(port);
     const security = await createSecurity(options);
     const { brokers, ...parts } = createBrokers(options, { clock, network, ports, manifest, security });
-    cluster = new KafkaCluster({ brokers, clock, processKeepAlive: anchor, topics: options.topics ?? [], ...parts });
-    await startBrokers(cluster, brokers, parts, options, clock.monotonic());
+    cluster = new KafkaCluster({ brokers, clock, processKeepAlive: anchor, description, ...parts });
+    await startBrokers(brokers, parts.direct, description, options, clock.monotonic());
     const started = cluster;
     options.signal?.addEventListener('abort', () => void started.close(), { once: true });
     return cluster;
@@ -77,22 +83,20 @@ export async function startCluster(options: ClusterOptions = {}): Promise<KafkaC
 }
 
 async function startBrokers(
-  cluster: KafkaCluster,
   brokers: readonly EmbeddedBroker[],
-  { direct, security }: { direct: DirectCluster; security: ClusterSecurity | undefined },
+  direct: DirectCluster,
+  description: Description,
   options: ClusterOptions,
   startedAt: number,
 ): Promise<void> {
-  const { timeout = defaultTimeoutMs, topics = [], signal } = options;
+  const { timeout = defaultTimeoutMs, logger, signal } = options;
   const remainingMs = () => Math.max(1, startedAt + timeout - direct.clock.monotonic());
   await Promise.all(brokers.map((broker) => broker.start()));
   await untilUnfenced(direct, brokers, remainingMs(), signal);
-  const image = direct.anyReachableBroker().cluster!.metadata;
-  // Topics from an earlier run or a snapshot already exist.
-  const missing = Object.fromEntries([...readTopics(topics)].filter(([name]) => image.topics.byName(name) === undefined));
+  const warn = (message: string) => (logger === undefined ? process.emitWarning(message, 'KafkaLiteWarning') : logger.warn({}, message));
+  for (const note of description.notes) warn(note);
   await Promise.all([
-    cluster.createTopics(missing),
-    restoreAccess(direct, security),
+    removeOtherAccess(direct, description).then(() => applySetUp(direct, description, warn)),
     untilCoordinatorsLoaded(direct, remainingMs(), signal),
   ]);
 }

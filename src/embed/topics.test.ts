@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { DirectCluster } from './direct-cluster.ts';
+import { readOptions } from './read-set-up.ts';
 import { replaceTopics } from './topics.ts';
 
 test('replaceTopics creates a topic again if the request to delete it arrived later', async () => {
@@ -15,7 +16,7 @@ test('replaceTopics creates a topic again if the request to delete it arrived la
     return { topics: results, responses: results };
   };
 
-  await replaceTopics({ send } as unknown as DirectCluster, ['orders', 'old'], { orders: 1, bills: 1 });
+  await replaceTopics({ send } as unknown as DirectCluster, ['orders', 'old'], readOptions({ topics: ['orders', 'bills'] }).topics);
 
   expect(requests).toEqual(['DeleteTopics orders,old', 'CreateTopics orders,bills', 'CreateTopics orders']);
 });

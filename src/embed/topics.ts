@@ -1,19 +1,19 @@
 import { UnknownOutcomeError } from '#client';
+import { type DescribedTopic, toTopicCreation } from '#init';
 import { NetworkError } from '#platform';
 import { type Api, type ErrorName, KafkaError, type RequestInput, type ResponseOf, zeroUuid } from '#protocol';
 import { createTopics as createTopicsApi } from '#protocol/apis/create-topics.ts';
 import { deleteTopics as deleteTopicsApi } from '#protocol/apis/delete-topics.ts';
 import type { DirectCluster } from './direct-cluster.ts';
-import { readTopics, type Topics } from './options.ts';
 
 const timeoutMs = 10_000;
 
 /**
  * Creates topics. Resolves when clients can use them on all brokers.
- * @throws KafkaError such as TOPIC_ALREADY_EXISTS, with the topic's name; UnknownOutcomeError; OptionError
+ * @throws KafkaError such as TOPIC_ALREADY_EXISTS, with the topic's name; UnknownOutcomeError
  */
-export async function createTopics(cluster: DirectCluster, topics: Topics): Promise<void> {
-  for (const result of await sendCreateTopics(cluster, creationsOf(topics))) throwIfFailed(result);
+export async function createTopics(cluster: DirectCluster, topics: readonly DescribedTopic[]): Promise<void> {
+  for (const result of await sendCreateTopics(cluster, topics.map(toTopicCreation))) throwIfFailed(result);
 }
 
 /**
@@ -21,8 +21,8 @@ export async function createTopics(cluster: DirectCluster, topics: Topics): Prom
  * auto-create its topic in between, with the default number of partitions.
  * @throws KafkaError, UnknownOutcomeError
  */
-export async function replaceTopics(cluster: DirectCluster, deleted: readonly string[], topics: Topics): Promise<void> {
-  const creations = creationsOf(topics);
+export async function replaceTopics(cluster: DirectCluster, deleted: readonly string[], topics: readonly DescribedTopic[]): Promise<void> {
+  const creations = topics.map(toTopicCreation);
   const [, results] = await Promise.all([deleteTopics(cluster, deleted), sendCreateTopics(cluster, creations)]);
   // If a request had to be sent again, the topics may have been created before they were deleted.
   const existed = results.filter(({ errorCode }) => errorCode === 'TOPIC_ALREADY_EXISTS').map(({ name }) => name);
@@ -33,16 +33,6 @@ export async function replaceTopics(cluster: DirectCluster, deleted: readonly st
 
 type TopicCreation = RequestInput<typeof createTopicsApi>['topics'][number];
 type CreationResult = ResponseOf<typeof createTopicsApi>['topics'][number];
-
-function creationsOf(topics: Topics): TopicCreation[] {
-  return [...readTopics(topics)].map(([name, { partitions = 1, replicationFactor = -1, configs = {} }]) => ({
-    name,
-    numPartitions: partitions,
-    replicationFactor,
-    assignments: [],
-    configs: Object.entries(configs).map(([config, value]) => ({ name: config, value: String(value) })),
-  }));
-}
 
 async function sendCreateTopics(cluster: DirectCluster, topics: readonly TopicCreation[]): Promise<readonly CreationResult[]> {
   return topics.length === 0 ? [] : (await sendTopicChange(cluster, createTopicsApi, { topics, timeoutMs })).topics;

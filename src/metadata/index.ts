@@ -11,7 +11,14 @@ export { ignoredConfigs } from './configs/kafka-only-configs.ts';
 export { isMissingInKafka } from './configs/missing-in-kafka.ts';
 export { findSimilarNames } from './configs/similar-names.ts';
 export { topicConfigs } from './configs/topic-configs.ts';
-export { checkBrokerProperties, findMisspelledBrokerConfig, listenerConfigDefinition } from './configs/validate.ts';
+export {
+  checkBrokerProperties,
+  checkConfig,
+  checkTopicConfigs,
+  findConfigDefinition,
+  findMisspelledBrokerConfig,
+  listenerConfigDefinition,
+} from './configs/validate.ts';
 export { controllerApis } from './controller/apis.ts';
 export type { PartitionQuota } from './controller/controller-api.ts';
 export { ControllerService } from './controller/controller-service.ts';
@@ -65,4 +72,4 @@ export {
 } from './image/scram-credentials.ts';
 export { MetadataLoader } from './loader.ts';
 export { compileNamePattern } from './name-pattern.ts';
-export { isInternalTopic, isValidTopicName } from './topic-names.ts';
+export { explainInvalidTopicName, isInternalTopic, isValidTopicName } from './topic-names.ts';

@@ -78,3 +78,8 @@ export function toAclCreation(acl: Acl): CreateAclsRequestInput['creations'][num
     permissionType: aclPermissionCodes[permission],
   };
 }
+
+/** Returns the same text for equal ACLs. */
+export function aclKey({ resourceType, resourceName, patternType, principal, host, operation, permission }: Acl): string {
+  return JSON.stringify([resourceType, resourceName, patternType, principal, host, operation, permission]);
+}

@@ -3,6 +3,7 @@ export {
   type Acl,
   type AclResource,
   type AclRule,
+  aclKey,
   aclOperations,
   aclOperationsByType,
   findAclOperation,
@@ -39,7 +40,7 @@ export { ListenerLogins } from './sasl/listener-logins.ts';
 export { LoginLimiter } from './sasl/login-limiter.ts';
 export { LoginSlots } from './sasl/login-slots.ts';
 export { readSaslSettings } from './sasl/sasl-settings.ts';
-export { createScramCredential, createScramUpsertion } from './scram.ts';
+export { createScramCredential, createScramUpsertion, hasOtherPassword } from './scram.ts';
 export { type DecidingRule, StandardAuthorizer } from './standard-authorizer.ts';
 export { readClientTls, type SettingReader } from './tls/key-stores.ts';
 export { parsePrincipalMapping } from './tls/principal-mapping.ts';

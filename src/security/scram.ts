@@ -1,6 +1,13 @@
 import { pbkdf2 } from 'node:crypto';
 import { promisify } from 'node:util';
-import { type ScramCredential, type ScramMechanism, scramHashes, scramKeysOf, scramMechanismCodes } from '#metadata';
+import {
+  type ScramCredential,
+  type ScramCredentialsImage,
+  type ScramMechanism,
+  scramHashes,
+  scramKeysOf,
+  scramMechanismCodes,
+} from '#metadata';
 import type { AlterUserScramCredentialsRequestInput } from '#protocol/apis/alter-user-scram-credentials.ts';
 
 const deriveKey = promisify(pbkdf2);
@@ -32,4 +39,13 @@ export async function createScramUpsertion(
 ): Promise<AlterUserScramCredentialsRequestInput['upsertions'][number]> {
   const { user, mechanism, iterations, salt } = options;
   return { name: user, mechanism: scramMechanismCodes[mechanism], iterations, salt, saltedPassword: await saltPassword(options) };
+}
+
+/** True if a user has a stored credential that does not belong to this password. */
+export async function hasOtherPassword(credentials: ScramCredentialsImage, user: string, password: string): Promise<boolean> {
+  for (const [mechanism, { iterations, salt, storedKey }] of credentials.of(user) ?? []) {
+    const expected = await createScramCredential({ password, mechanism, iterations, salt });
+    if (!expected.storedKey.equals(storedKey)) return true;
+  }
+  return false;
 }

@@ -27,6 +27,10 @@ const noControllerMessage = 'the cluster has no controller: a majority of its vo
 
 /** Readiness of this broker and health of the cluster, for /readyz, /healthz, logs and metrics. */
 export class BrokerStatus {
+  /** True until the init file is applied. */
+  awaitsInit = false;
+  /** Why the init file cannot be applied at the moment. */
+  initObstacle: string | undefined;
   readonly #options: BrokerStatusOptions;
   #lastHealth: { readonly image: MetadataImage; readonly problems: string; readonly health: ClusterHealth } | undefined;
 
@@ -116,6 +120,8 @@ export class BrokerStatus {
     }
     if (this.#options.disk.wantsFence)
       return { ready: false, why: this.#options.logDirectory.monitor.problem ?? 'the disk of this broker does not accept writes' };
+    if (this.#options.lifecycle.isRunning && this.awaitsInit)
+      return { ready: false, why: `the init file is not applied yet${this.initObstacle === undefined ? '' : `: ${this.initObstacle}`}` };
     // An unfenced broker serves produce and fetch requests even without a controller. Only metadata changes need a controller.
     if (this.#options.lifecycle.isRunning) return { ready: true, why: 'ready' };
     if (this.#options.raft.leader.leaderId === -1 && this.#options.raft.isRepairing)

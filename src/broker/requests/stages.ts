@@ -19,6 +19,8 @@ export interface StageDependencies {
   readonly image: () => MetadataImage;
   readonly quotas: ClientQuotas;
   readonly catchUpGate: CatchUpGate;
+  /** Closed until the broker has applied its init file. Undefined without one. */
+  readonly initGate?: CatchUpGate | undefined;
   /** Whether the cluster is formed. Until then, only handlers with `beforeFormed` respond. */
   isFormed(): boolean;
   isController(): boolean;
@@ -38,7 +40,16 @@ type Stage = (next: Serve, dependencies: StageDependencies) => Serve;
 
 /** Builds the path of every request, however it has arrived. The first stage is the outermost. */
 export function createPipeline(dependencies: StageDependencies): Serve {
-  const stages: Stage[] = [awaitMetadata, injectFaults, enforceQuotas, forwardToController, auditChanges, respondWithErrors, authorize];
+  const stages: Stage[] = [
+    awaitMetadata,
+    awaitInit,
+    injectFaults,
+    enforceQuotas,
+    forwardToController,
+    auditChanges,
+    respondWithErrors,
+    authorize,
+  ];
   const callHandler: Serve = ({ handler, body, context }) => handler.handle(body, context);
   return stages.reduceRight((next, stage) => stage(next, dependencies), callHandler);
 }
@@ -63,6 +74,20 @@ function awaitMetadata(next: Serve, { catchUpGate, authorizer, isFormed, log }: 
     return 'close';
   };
   return (request) => (mustWait(request) ? serveLater(request) : next(request));
+}
+
+/**
+ * Holds back clients until the init file is applied, so that they cannot see or auto-create a part of it. After a timeout, it closes the
+ * connection. Other brokers pass, because they apply the same file.
+ */
+function awaitInit(next: Serve, { initGate }: StageDependencies): Serve {
+  if (initGate === undefined) return next;
+  return (request) => {
+    const { origin, handler, context } = request;
+    if (initGate.isOpen || origin !== 'connection' || handler.access === 'anyone' || context.caller.brokerId !== undefined)
+      return next(request);
+    return initGate.pass(context.caller.connection).then((isOpen) => (isOpen ? next(request) : 'close'));
+  };
 }
 
 /** Lets an embedded cluster record, delay and fail the requests of connections. */

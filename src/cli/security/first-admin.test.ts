@@ -18,7 +18,7 @@ test.each<{ existing: Record<string, string>; rules?: Partial<NewAdmin>; created
   const files = new SecurityFiles({ ...platform, dataDirectory: '/data' });
   await world.finish(files.write('newAdmin', JSON.stringify({ user: 'admin', password: 'first', ...rules })));
   const send = vi.fn(async (..._request: unknown[]) => ({ results: [{ errorCode: 'NONE' }] }));
-  const broker = { whenReady: async () => true, cluster: { metadata: { scramCredentials: await scramUsers(existing) }, send } };
+  const broker = { whenRunning: async () => {}, cluster: { metadata: { scramCredentials: await scramUsers(existing) }, send } };
 
   const admin = await createFirstAdmin(files, broker as unknown as Broker, { ...platform, isFirstVoter: () => false });
 

@@ -1,9 +1,9 @@
 import type { Broker } from '#broker';
 import { markAsSharedPassword } from '#metadata';
-import { backoffMs, backoffs, type Clock, type Random, sleep } from '#platform';
+import type { Random } from '#platform';
 import { KafkaError } from '#protocol';
 import { alterUserScramCredentials } from '#protocol/apis/alter-user-scram-credentials.ts';
-import { type Credentials, createScramCredential, createScramUpsertion, type SecurityFiles } from '#security';
+import { type Credentials, createScramUpsertion, hasOtherPassword, type SecurityFiles } from '#security';
 import type { NewAdmin } from './create-security-files.ts';
 
 const iterations = 4096;
@@ -17,17 +17,18 @@ const mechanisms = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
  */
 export async function createFirstAdmin(
   files: SecurityFiles,
-  broker: Pick<Broker, 'cluster' | 'whenReady'>,
-  { clock, random, isFirstVoter }: { readonly clock: Clock; readonly random: Random; isFirstVoter(): boolean },
+  broker: Pick<Broker, 'cluster' | 'whenRunning'>,
+  { random, isFirstVoter }: { readonly random: Random; isFirstVoter(): boolean },
 ): Promise<Credentials | undefined> {
   const text = files.find('newAdmin');
   if (text === undefined) return undefined;
   const { onlyIfNoUsers, onlyOnFirstVoter, ...admin } = JSON.parse(text) as NewAdmin;
   const { cluster } = broker;
-  while (!(await broker.whenReady(60_000))) await sleep(clock, backoffMs(backoffs.request));
+  await broker.whenRunning();
   const { scramCredentials } = cluster.metadata;
   const wasRemoved = onlyIfNoUsers && scramCredentials.users().length > 0 && scramCredentials.of(admin.user) === undefined;
-  if (wasRemoved || (onlyOnFirstVoter && !isFirstVoter()) || (await hasOtherPassword(admin, cluster))) {
+  // All brokers with the same CA know the first password. A new broker must not make it valid again, not even for a removed mechanism.
+  if (wasRemoved || (onlyOnFirstVoter && !isFirstVoter()) || (await hasOtherPassword(scramCredentials, admin.user, admin.password))) {
     files.remove('newAdmin');
     return undefined;
   }
@@ -41,16 +42,4 @@ export async function createFirstAdmin(
       throw new KafkaError(result!.errorCode, `cannot create the user ${admin.user}: ${result!.errorMessage}`);
   }
   return admin;
-}
-
-/**
- * True if the user has changed the first password. All brokers with the same CA know the first password. A new broker must not make it
- * valid again, not even for a mechanism that was removed.
- */
-async function hasOtherPassword({ user, password }: Credentials, { metadata: image }: Broker['cluster']): Promise<boolean> {
-  for (const [mechanism, { iterations, salt, storedKey }] of image.scramCredentials.of(user) ?? []) {
-    const expected = await createScramCredential({ password, mechanism, iterations, salt });
-    if (!expected.storedKey.equals(storedKey)) return true;
-  }
-  return false;
 }

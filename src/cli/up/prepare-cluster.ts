@@ -1,9 +1,12 @@
 import { type Disk, DiskError, type Platform } from '#platform';
 import { warnIfUnknown } from '../advertised-host.ts';
+import { defaultDataDirectory } from '../broker-options.ts';
 import { CliError } from '../cli-error.ts';
+import { idsWithData } from '../data-directories.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { hostEnvironment } from '../host-environment.ts';
 import { explainHostError, portDenied } from '../listen-error.ts';
+import { loadInit } from '../load-init.ts';
 import { printNotice } from '../print.ts';
 import { readSecurityFlags, requireSecurityChoice } from '../security/security-choice.ts';
 import { loadEnvironment } from '../settings.ts';
@@ -17,7 +20,12 @@ import { type ClusterPlan, planCluster, type UpFlags } from './up-options.ts';
  * @throws CliError if a flag is invalid, a data directory is in use, too few voters would start, or a broker cannot listen on its port
  */
 export async function prepareCluster(flags: UpFlags, platform: Platform): Promise<ClusterPlan> {
-  const environment = await loadEnvironment(process.env, flags.config);
+  // An invalid --count is reported below. With a smaller count than before, the cluster has more brokers than `up` starts.
+  const count = Number(flags.count);
+  const hasMore = () => !flags.memory && idsWithData(platform.disk, flags.data ?? defaultDataDirectory).some((id) => id > count);
+  const size = () => ({ expected: count, isCertain: count >= 1 && !hasMore() });
+  const variables = await loadEnvironment(process.env, flags.config);
+  const { environment } = await loadInit(flags.init, variables, { disk: platform.disk, environment: process.env, size });
   const host = hostEnvironment();
   const security = readSecurityFlags(flags, host.environment);
   const plan = planCluster({ ...flags, ...security, port: await choosePort(flags, platform) }, platform.disk, environment);

@@ -30,6 +30,8 @@ export interface SupervisorEvents {
 /** Runs a broker as a child process and restarts it after a crash. */
 export class SupervisedBroker {
   readonly plan: PlannedBroker;
+  /** True once the broker has joined its cluster, even if it is not ready yet. */
+  hasJoined = false;
   readonly #clock: Clock;
   readonly #events: SupervisorEvents;
   #child: ChildProcess | undefined;
@@ -150,6 +152,7 @@ export class SupervisedBroker {
     if (message.type === 'hangup') return this.change({ state: 'stopped' });
     if (message.type === 'readiness') {
       this.#problem = message.problem;
+      this.hasJoined ||= message.problem === undefined || message.hasJoined === true;
       if (message.problem !== undefined) return;
       if (this.#hasBeenReady) this.#events.note(`Broker ${this.plan.id} running on :${this.plan.port}`);
       this.#hasBeenReady = true;

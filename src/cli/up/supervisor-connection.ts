@@ -1,3 +1,4 @@
+import type { Broker } from '#broker';
 import type { BrokerFaults, ClusterControls } from '#http/cluster-controls.ts';
 import { type Platform, ProcessNetwork, sleep } from '#platform';
 import type { MessageToBroker, MessageToSupervisor } from './messages.ts';
@@ -42,12 +43,12 @@ export class SupervisorConnection implements ClusterControls {
   }
 
   /** Tells `up` when the broker is ready, and until then, why it is not. This is faster than an HTTP request of `up`. */
-  async reportReadiness(readiness: () => { readonly ready: boolean; readonly why: string }): Promise<void> {
+  async reportReadiness(status: Pick<Broker['status'], 'readiness' | 'state'>): Promise<void> {
     let reported: string | undefined;
     for (;;) {
-      const { ready, why } = readiness();
+      const { ready, why } = status.readiness();
       if (ready) return this.#send({ type: 'readiness' });
-      if (why !== reported) this.#send({ type: 'readiness', problem: why });
+      if (why !== reported) this.#send({ type: 'readiness', problem: why, hasJoined: status.state === 'running' });
       reported = why;
       await sleep(this.#clock, readinessIntervalMs);
     }

@@ -68,18 +68,20 @@ export async function startBrokers(
   for (const group of groups) {
     if (isStopping()) return false;
     for (const broker of group) broker.start();
-    if (!(await untilReady(group, clock, isStopping))) return false;
+    // An init file may need the next group, for the replicas of a new topic.
+    if (!(await untilNone(() => group.filter(({ hasJoined }) => !hasJoined), clock, isStopping))) return false;
   }
+  if (!(await untilNone(() => brokers.filter(({ problem }) => problem !== undefined), clock, isStopping))) return false;
   // The first broker creates the admin user, and then removes this file.
   while (securityFiles?.find('newAdmin') !== undefined && !isStopping()) await sleep(clock, pollIntervalMs);
   return true;
 }
 
-async function untilReady(brokers: readonly SupervisedBroker[], clock: Clock, isStopping: () => boolean): Promise<boolean> {
+async function untilNone(findLate: () => readonly SupervisedBroker[], clock: Clock, isStopping: () => boolean): Promise<boolean> {
   let nextReportAt = clock.monotonic() + firstReportMs;
   for (;;) {
     if (isStopping()) return false;
-    const notReady = brokers.filter(({ problem }) => problem !== undefined);
+    const notReady = findLate();
     if (notReady.length === 0) return true;
     if (clock.monotonic() >= nextReportAt) {
       for (const { plan, problem } of notReady) printNotice(`Broker ${plan.id} is not ready yet: ${problem}`);

@@ -18,6 +18,7 @@ export interface UpFlags {
   advertise?: string;
   config?: string[];
   properties?: string;
+  init?: string;
   logLevel: string;
   json?: boolean;
   secure?: boolean;
@@ -125,6 +126,7 @@ function brokerArgs(
     ...(flags.advertise === undefined ? [] : [`--advertise=${flags.advertise}`]),
     ...(flags.config ?? []).map((setting) => `--config=${setting}`),
     ...(flags.properties === undefined ? [] : [`--properties=${flags.properties}`]),
+    ...(flags.init === undefined ? [] : [`--init=${flags.init}`]),
   ];
 }
 

@@ -1,21 +1,17 @@
-import type { ScramMechanism } from '#metadata';
+import type { AclOptions } from '#init';
 import type { Random } from '#platform';
-import type { AlterUserScramCredentialsRequestInput } from '#protocol/apis/alter-user-scram-credentials.ts';
-import { type Acl, brokerDistinguishedName, createScramUpsertion, TestAuthority } from '#security';
+import { type Acl, brokerDistinguishedName, TestAuthority } from '#security';
 import type { SecurityProtocol } from '#transport';
 import { suggestNames } from '../names.ts';
 import { OptionError } from '../option-error.ts';
+import { readOptions } from '../read-set-up.ts';
 import { type ClientMechanism, type ClientSettings, createClientSettings } from './client-settings.ts';
-import { readAcls, type SecurityOptions } from './security-options.ts';
+import { checkCertificateUser, type SecurityOptions } from './security-options.ts';
 
-export type ScramUpsertion = AlterUserScramCredentialsRequestInput['upsertions'][number];
 type Certificate = Awaited<ReturnType<TestAuthority['issueForUser']>>;
 
-const scramMechanisms: readonly ScramMechanism[] = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];
-const clientMechanisms: readonly ClientMechanism[] = [...scramMechanisms, 'PLAIN', 'OAUTHBEARER'];
-/** Kafka's minimum. Test logins need to be fast, not secure. */
-const scramIterations = 4096;
-const saltBytes = 16;
+const clientMechanisms: readonly ClientMechanism[] = ['SCRAM-SHA-256', 'SCRAM-SHA-512', 'PLAIN', 'OAUTHBEARER'];
+const passwordBytes = 16;
 const tokenLifetimeSeconds = 3600;
 const brokerUser = 'kafka-lite-broker';
 
@@ -30,10 +26,6 @@ export class ClusterSecurity {
   readonly #userCertificates: ReadonlyMap<string, Certificate>;
   /** The password with which the brokers log in to each other if they have no certificate. */
   readonly #brokerPassword: string;
-  /** The SCRAM credentials of all users. */
-  readonly credentials: readonly ScramUpsertion[];
-  /** The configured ACLs; undefined if all clients have full access. */
-  readonly acls: readonly Acl[] | undefined;
 
   /** @param parts.hosts the names and addresses under which clients connect; parts.now the real time, which TLS compares with certificates */
   static async create(
@@ -42,11 +34,7 @@ export class ClusterSecurity {
   ): Promise<ClusterSecurity> {
     const { tls = true, users = {}, login } = options;
     const hasPasswords = login !== 'certificate';
-    const credentials = Object.entries(hasPasswords ? users : {}).flatMap(([user, password]) =>
-      scramMechanisms.map((mechanism) =>
-        createScramUpsertion({ user, password, mechanism, iterations: scramIterations, salt: random.bytes(saltBytes) }),
-      ),
-    );
+    if (!hasPasswords) for (const user of Object.keys(users)) checkCertificateUser(user);
     if (tls) sharedAuthority ??= TestAuthority.create(now);
     const authority = tls ? await sharedAuthority : undefined;
     const certificates = Object.keys(hasPasswords ? {} : users).map(async (user) => [user, await authority!.issueForUser(user)] as const);
@@ -54,8 +42,7 @@ export class ClusterSecurity {
       authority,
       brokerCertificate: await authority?.issueForBrokers(hosts),
       userCertificates: new Map(await Promise.all(certificates)),
-      brokerPassword: random.bytes(saltBytes).toString('base64url'),
-      credentials: await Promise.all(credentials),
+      brokerPassword: random.bytes(passwordBytes).toString('base64url'),
     });
   }
 
@@ -66,7 +53,6 @@ export class ClusterSecurity {
       brokerCertificate: Certificate | undefined;
       userCertificates: ReadonlyMap<string, Certificate>;
       brokerPassword: string;
-      credentials: readonly ScramUpsertion[];
     },
   ) {
     this.#options = options;
@@ -74,15 +60,16 @@ export class ClusterSecurity {
     this.#brokerCertificate = parts.brokerCertificate;
     this.#userCertificates = parts.userCertificates;
     this.#brokerPassword = parts.brokerPassword;
-    this.credentials = parts.credentials;
-    this.acls = options.acls && readAcls(options.acls, options);
+  }
+
+  get #usesSasl(): boolean {
+    return this.#options.login !== 'certificate' && this.users.length > 0;
   }
 
   /** The security protocol of the brokers' listener. */
   get protocol(): SecurityProtocol {
-    const usesSasl = this.credentials.length > 0;
-    if (this.#authority === undefined) return usesSasl ? 'SASL_PLAINTEXT' : 'PLAINTEXT';
-    return usesSasl ? 'SASL_SSL' : 'SSL';
+    if (this.#authority === undefined) return this.#usesSasl ? 'SASL_PLAINTEXT' : 'PLAINTEXT';
+    return this.#usesSasl ? 'SASL_SSL' : 'SSL';
   }
 
   /** Kafka's settings for the brokers. */
@@ -103,7 +90,7 @@ export class ClusterSecurity {
         // The advertised host may be behind a port mapping, where the brokers cannot verify it.
         'ssl.endpoint.identification.algorithm': '',
       });
-    if (this.credentials.length > 0)
+    if (this.#usesSasl)
       add({
         'sasl.enabled.mechanisms': clientMechanisms.join(','),
         'http.ticket.secret': 'secret of a test cluster',
@@ -156,10 +143,10 @@ export class ClusterSecurity {
   }
 
   /** @throws OptionError */
-  readAcls(acls: Parameters<typeof readAcls>[0]): Acl[] {
+  readAcls(acls: readonly AclOptions[]): readonly Acl[] {
     if (this.#options.acls === undefined)
       throw new OptionError('acls', acls, 'the cluster was started without ACLs', 'Add security: { acls: [] } to the options');
-    return readAcls(acls, this.#options, 'acls');
+    return readOptions({ acls }, { allUsers: this.users }).acls;
   }
 }
 

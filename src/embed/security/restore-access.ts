@@ -1,87 +1,43 @@
-import { type MetadataImage, quotaEntityParts, scramMechanismCodes, toScramMechanism } from '#metadata';
-import { type ErrorName, KafkaError } from '#protocol';
+import { removeAcls, removeCredential, toAclFilters } from '#client';
+import type { Description } from '#init';
+import { type MetadataImage, quotaEntityParts, scramMechanismCodes } from '#metadata';
+import { KafkaError } from '#protocol';
 import { alterClientQuotas } from '#protocol/apis/alter-client-quotas.ts';
-import { alterUserScramCredentials } from '#protocol/apis/alter-user-scram-credentials.ts';
-import { createAcls } from '#protocol/apis/create-acls.ts';
-import { deleteAcls } from '#protocol/apis/delete-acls.ts';
-import { type Acl, toAclCreation } from '#security';
+import { type Acl, aclKey, hasOtherPassword } from '#security';
 import type { DirectCluster } from '../direct-cluster.ts';
-import { waitUntil } from '../wait-until.ts';
-import type { ClusterSecurity, ScramUpsertion } from './cluster-security.ts';
 
 /**
- * Sets the users and ACLs of the `security` option, and removes all others. Removes all client quotas. Without an authorizer, the brokers
- * reject changes to ACLs, and there are none.
+ * Removes all client quotas, all users who are not in the description or have another password, and all other ACLs.
  * @throws KafkaError
  */
-export async function restoreAccess(cluster: DirectCluster, security: ClusterSecurity | undefined): Promise<void> {
+export async function removeOtherAccess(cluster: DirectCluster, { users, acls }: Description): Promise<void> {
   await removeClientQuotas(cluster);
-  await replaceCredentials(cluster, security?.credentials ?? []);
-  if (security?.acls !== undefined) await replaceAcls(cluster, security.acls);
+  const { scramCredentials } = imageOf(cluster);
+  for (const name of scramCredentials.users()) {
+    const password = users.find((user) => user.name === name)?.password;
+    if (password !== undefined && !(await hasOtherPassword(scramCredentials, name, password))) continue;
+    for (const mechanism of scramCredentials.of(name)!.keys()) await removeCredential(cluster, name, scramMechanismCodes[mechanism]);
+  }
+  await removeOtherAcls(cluster, acls);
 }
 
-/** Replaces all ACLs. Resolves when all brokers use the new ones. @throws KafkaError */
-export async function replaceAcls(cluster: DirectCluster, acls: readonly Acl[]): Promise<void> {
-  const wanted = new Map(acls.map((acl) => [aclKey(acl), acl]));
-  const existing = new Map(
-    imageOf(cluster)
-      .acls.all()
-      .map((acl) => [aclKey(acl), acl]),
+/** @throws KafkaError */
+export async function removeOtherAcls(cluster: DirectCluster, acls: readonly Acl[]): Promise<void> {
+  const wanted = new Set(acls.map(aclKey));
+  const others = imageOf(cluster)
+    .acls.all()
+    .filter((acl) => !wanted.has(aclKey(acl)));
+  const filters = others.flatMap((acl) =>
+    toAclFilters({ resources: [acl], rules: [acl], hosts: [acl.host] }, { withPatterns: false }).map((filter) => ({
+      ...filter,
+      principalFilter: acl.principal,
+    })),
   );
-  const missing = [...wanted].flatMap(([key, acl]) => (existing.has(key) ? [] : [toAclCreation(acl)]));
-  const extra = [...existing].flatMap(([key, acl]) => (wanted.has(key) ? [] : [toAclCreation(acl)]));
-  if (missing.length > 0) {
-    const { results } = await cluster.send('controller', createAcls, { creations: missing });
-    for (const result of results) throwIfFailed('creating an ACL', result);
-  }
-  if (extra.length > 0) {
-    const filters = extra.map(({ resourceType, resourceName, resourcePatternType, principal, host, operation, permissionType }) => ({
-      resourceTypeFilter: resourceType,
-      resourceNameFilter: resourceName,
-      patternTypeFilter: resourcePatternType,
-      principalFilter: principal,
-      hostFilter: host,
-      operation,
-      permissionType,
-    }));
-    const { filterResults } = await cluster.send('controller', deleteAcls, { filters });
-    for (const result of filterResults) throwIfFailed('deleting an ACL', result);
-  }
-  if (missing.length + extra.length > 0)
-    await untilOnAllBrokers(cluster, 'the new ACLs', ({ acls }) => {
-      const keys = new Set(acls.all().map(aclKey));
-      return keys.size === wanted.size && [...wanted.keys()].every((key) => keys.has(key));
-    });
-}
-
-function aclKey({ resourceType, resourceName, patternType, principal, host, operation, permission }: Acl): string {
-  return JSON.stringify([resourceType, resourceName, patternType, principal, host, operation, permission]);
-}
-
-async function replaceCredentials(cluster: DirectCluster, credentials: readonly ScramUpsertion[]): Promise<void> {
-  const hasCredential = ({ scramCredentials }: MetadataImage, { name, mechanism, salt }: ScramUpsertion) =>
-    scramCredentials.get(name, toScramMechanism(mechanism)!)?.salt.equals(salt) === true;
-  const image = imageOf(cluster);
-  const users = new Set(credentials.map(({ name }) => name));
-  const missing = credentials.filter((credential) => !hasCredential(image, credential));
-  const extra = image.scramCredentials.users().flatMap((name) => {
-    if (users.has(name)) return [];
-    return [...image.scramCredentials.of(name)!.keys()].map((mechanism) => ({ name, mechanism: scramMechanismCodes[mechanism] }));
+  if (filters.length === 0) return;
+  await removeAcls(cluster, filters).catch((error: unknown) => {
+    // A snapshot can contain ACLs, although this cluster has no authorizer.
+    if (!(error instanceof KafkaError && error.errorName === 'SECURITY_DISABLED')) throw error;
   });
-  if (missing.length + extra.length === 0) return;
-  // A request may contain each user only once, so each mechanism needs its own request.
-  for (const code of Object.values(scramMechanismCodes)) {
-    const ofMechanism = ({ mechanism }: { mechanism: number }) => mechanism === code;
-    const request = { deletions: extra.filter(ofMechanism), upsertions: missing.filter(ofMechanism) };
-    const { results } = await cluster.send('controller', alterUserScramCredentials, request);
-    for (const result of results) throwIfFailed(`setting the password of ${result.user}`, result);
-  }
-  await untilOnAllBrokers(
-    cluster,
-    'the new users',
-    (current) =>
-      current.scramCredentials.users().length === users.size && credentials.every((credential) => hasCredential(current, credential)),
-  );
 }
 
 async function removeClientQuotas(cluster: DirectCluster): Promise<void> {
@@ -93,21 +49,10 @@ async function removeClientQuotas(cluster: DirectCluster): Promise<void> {
     }));
   if (entries.length === 0) return;
   const response = await cluster.send('controller', alterClientQuotas, { entries, validateOnly: false });
-  for (const result of response.entries) throwIfFailed('removing a client quota', result);
-  await untilOnAllBrokers(cluster, 'no client quotas', ({ clientQuotas }) => clientQuotas.size === 0);
+  for (const { errorCode, errorMessage } of response.entries)
+    if (errorCode !== 'NONE') throw new KafkaError(errorCode, `removing a client quota: ${errorMessage ?? errorCode}`);
 }
 
 function imageOf(cluster: DirectCluster): MetadataImage {
   return cluster.anyReachableBroker().cluster!.metadata;
-}
-
-async function untilOnAllBrokers(cluster: DirectCluster, what: string, isApplied: (image: MetadataImage) => boolean): Promise<void> {
-  await waitUntil(cluster.clock, `${what} on all brokers`, () => {
-    const late = cluster.reachableBrokers.find(({ cluster }) => !isApplied(cluster!.metadata));
-    return late === undefined ? { found: true } : `broker ${late.id} has not applied them`;
-  });
-}
-
-function throwIfFailed(action: string, { errorCode, errorMessage }: { errorCode: ErrorName; errorMessage: string | null }): void {
-  if (errorCode !== 'NONE') throw new KafkaError(errorCode, `${action}: ${errorMessage ?? errorCode}`);
 }

@@ -1,0 +1,46 @@
+import type { Description } from '#init';
+import type { Disk } from '#platform';
+import { CliError } from './cli-error.ts';
+import { exitCodes } from './exit-codes.ts';
+import type { HostEnvironment } from './host-environment.ts';
+import type { EnvironmentSettings } from './settings.ts';
+
+/** How many brokers the cluster will have. */
+export interface ClusterSize {
+  /** This broker and its peers. */
+  readonly expected: number;
+  /** False if the cluster may have more brokers than this one knows. */
+  readonly isCertain: boolean;
+}
+
+/**
+ * Reads the description in --init, KAFKA_LITE_INIT and KAFKA_CREATE_TOPICS. Without them, it loads no code.
+ * @returns the description, and the environment's settings with those of its `config`
+ * @throws CliError with all mistakes
+ */
+export async function loadInit(
+  flag: string | undefined,
+  settings: EnvironmentSettings,
+  { disk, environment, size }: { readonly disk: Disk; readonly environment: HostEnvironment['environment']; size(): ClusterSize },
+): Promise<{ init: Description | undefined; environment: EnvironmentSettings }> {
+  const file = flag ?? environment['KAFKA_LITE_INIT'];
+  if (!file && !environment['KAFKA_CREATE_TOPICS']) return { init: undefined, environment: settings };
+  const { InitError, mergeDescriptions, readCreateTopicsVariable, readInitFile } = await import('#init');
+  const { expected, isCertain } = size();
+  try {
+    const init = mergeDescriptions(
+      readCreateTopicsVariable({ disk, environment, brokers: expected }),
+      file ? await readInitFile(file, { disk, environment, brokers: isCertain ? expected : undefined }) : {},
+    );
+    const variables = new Map([...settings.variables, ...[...init.config.keys()].map((name) => [name, `--init=${file}`] as const)]);
+    return { init, environment: { ...settings, settings: new Map([...settings.settings, ...init.config]), variables } };
+  } catch (error) {
+    throw error instanceof InitError ? toCliError(error) : error;
+  }
+}
+
+/** Converts an InitError. Its mistakes keep their own lines, so that editors can jump to them. */
+export function toCliError(error: Error): CliError {
+  const [first, ...others] = error.message.split('\n');
+  return new CliError(first!, exitCodes.usage, { cause: error, ...(others.length > 0 && { help: others.join('\n') }) });
+}

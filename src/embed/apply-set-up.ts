@@ -1,0 +1,33 @@
+import { applyDescription, type Description, mergeDescriptions } from '#init';
+import { SystemRandom } from '#platform';
+import type { DirectCluster } from './direct-cluster.ts';
+import { toOptionError } from './read-set-up.ts';
+import { waitUntil } from './wait-until.ts';
+
+/**
+ * Creates what the cluster lacks of a description. Resolves when all reachable brokers have applied every earlier metadata change.
+ * @throws OptionError, KafkaError
+ */
+export async function applySetUp(
+  cluster: DirectCluster,
+  description: Partial<Description>,
+  warn: (message: string) => void = () => {},
+): Promise<void> {
+  await untilSameMetadata(cluster);
+  const credentials = () => cluster.anyReachableBroker().cluster!.metadata.scramCredentials;
+  try {
+    await applyDescription(cluster, mergeDescriptions(description), { random: new SystemRandom(), credentials, warn });
+  } catch (error) {
+    throw toOptionError(error);
+  }
+  await untilSameMetadata(cluster);
+}
+
+/** Waits until all reachable brokers have the latest metadata of any of them. */
+export async function untilSameMetadata(cluster: DirectCluster): Promise<void> {
+  const offsets = cluster.reachableBrokers.map((broker) => broker.cluster!.metadata.offset);
+  await waitUntil(cluster.clock, 'the same metadata on all brokers', () => {
+    const late = cluster.reachableBrokers.find((broker) => offsets.some((offset) => broker.cluster!.metadata.offset < offset));
+    return late === undefined ? { found: true } : `broker ${late.id} is behind`;
+  });
+}

@@ -1,0 +1,163 @@
+import {
+  addAcls,
+  addPartitions,
+  alterSettings,
+  type Cluster,
+  describeSettings,
+  findAcls,
+  isRetriableFailure,
+  type KnownTopic,
+  readMetadata,
+  scramMechanisms,
+  sendToController,
+  setPassword,
+  toAclFilters,
+  withRetry,
+} from '#client';
+import type { ScramCredentialsImage } from '#metadata';
+import { pluralize } from '#notation';
+import type { Random } from '#platform';
+import { isRetriable, KafkaError } from '#protocol';
+import { createTopics } from '#protocol/apis/create-topics.ts';
+import { type Acl, aclKey, hasOtherPassword } from '#security';
+import { type DescribedTopic, type DescribedUser, type Description, toTopicCreation } from './description.ts';
+import { isBehindOtherWriter, seedTopic } from './seed.ts';
+import { InitError } from './source.ts';
+
+/** Kafka's minimum, and the default of its tools. */
+const scramIterations = 4096;
+
+interface ApplyOptions {
+  readonly random: Random;
+  /** Returns the stored credentials. Kafka's protocol cannot tell whether a user has a certain password. */
+  credentials(): ScramCredentialsImage;
+  /** Receives each difference between the description and the cluster that remains. */
+  warn(message: string): void;
+}
+
+/**
+ * Creates what a cluster lacks of a description, except for `config`, which brokers read when they start. Deletes nothing. Safe to repeat,
+ * and to run on several brokers at the same time.
+ * @throws InitError if the cluster rejects a topic or a record; KafkaError, NetworkError
+ */
+export async function applyDescription(cluster: Cluster, { topics, users, acls }: Description, options: ApplyOptions): Promise<void> {
+  const before = await findTopics(cluster, topics);
+  const created = await createMissingTopics(
+    cluster,
+    topics.filter(({ name }) => !before.has(name)),
+  );
+  const existing = await findTopics(
+    cluster,
+    topics.filter(({ name }) => !created.has(name)),
+  );
+  for (const topic of topics) if (existing.has(topic.name)) await updateTopic(cluster, topic, existing.get(topic.name)!, options);
+  await Promise.all(users.map((user) => addUser(cluster, user, options)));
+  await addMissingAcls(cluster, acls);
+  await Promise.all(topics.map((topic) => seed(cluster, topic, options)));
+}
+
+async function findTopics(cluster: Cluster, topics: readonly DescribedTopic[]): Promise<ReadonlyMap<string, KnownTopic>> {
+  if (topics.length === 0) return new Map();
+  return withRetry(cluster, 'read', async () => {
+    const found = (
+      await readMetadata(
+        cluster,
+        topics.map(({ name }) => name),
+      )
+    ).topics;
+    for (const { name, partitions } of found.values())
+      if (partitions.length === 0)
+        throw new KafkaError('LEADER_NOT_AVAILABLE', `the broker does not know yet whether topic ${name} exists`);
+    return found;
+  });
+}
+
+/** Validates all topics first, so that a mistake in one of them changes nothing. Returns the names of the new topics. */
+async function createMissingTopics(cluster: Cluster, topics: readonly DescribedTopic[]): Promise<Set<string>> {
+  const created = new Set<string>();
+  if (topics.length === 0) return created;
+  for (const validateOnly of [true, false]) {
+    const request = { topics: topics.map(toTopicCreation), timeoutMs: cluster.retryTimeoutMs, validateOnly };
+    const { response } = await sendToController(cluster, createTopics, request, ({ topics }) => topics[0]);
+    const mistakes = response.topics.flatMap(({ name, errorCode, errorMessage }) => {
+      if (errorCode === 'NONE' && !validateOnly) created.add(name);
+      // Another broker may have been faster.
+      if (errorCode === 'NONE' || errorCode === 'TOPIC_ALREADY_EXISTS') return [];
+      const error = new KafkaError(errorCode, errorMessage ?? errorCode);
+      if (isRetriable(errorCode)) throw error;
+      return topics.find((topic) => topic.name === name)!.place.describe(undefined, `cannot create the topic: ${error.message}`);
+    });
+    if (mistakes.length > 0) throw new InitError(mistakes);
+  }
+  return created;
+}
+
+/** Adds partitions and changes settings. A change that the cluster rejects is a warning, because the topic works without it. */
+async function updateTopic(cluster: Cluster, topic: DescribedTopic, known: KnownTopic, { warn }: ApplyOptions): Promise<void> {
+  const { name, partitions, replicationFactor, configs, place } = topic;
+  const count = known.partitions.length;
+  const replicas = known.partitions[0]!.replicas.length;
+  const warnIfRejected = (error: unknown) => {
+    if (!(error instanceof KafkaError) || isRetriable(error.errorName)) throw error;
+    // INVALID_PARTITIONS means that another broker has added the partitions.
+    if (error.errorName !== 'INVALID_PARTITIONS') warn(place.describe(undefined, `not changed: ${error.message}`));
+  };
+  if (partitions !== undefined && partitions > count) await addPartitions(cluster, name, partitions).catch(warnIfRejected);
+  if (partitions !== undefined && partitions < count)
+    warn(place.at('partitions').describe(partitions, `the topic keeps its ${count} partitions, because Kafka cannot remove any`));
+  if (replicationFactor !== undefined && replicationFactor !== replicas) {
+    const fix = 'To change that, reassign its partitions';
+    warn(place.at('replicationFactor').describe(replicationFactor, `the topic keeps its ${pluralize(replicas, 'replica')}`, fix));
+  }
+  if (configs.size === 0) return;
+  const changes: Record<string, string> = {};
+  for (const { name: setting, value: current, source } of await describeSettings(cluster, { kind: 'topic', name })) {
+    const wanted = configs.get(setting);
+    if (wanted === undefined || (wanted === current && source === 'topic')) continue;
+    if (!mayDeleteRecords(setting, current ?? '', wanted)) changes[setting] = wanted;
+    else {
+      const fix = `To apply it, run: kafka-lite-cluster config set topic ${name} ${setting}=${wanted}`;
+      warn(place.at('configs', setting).describe(wanted, `the topic keeps ${current}, because the change could delete records`, fix));
+    }
+  }
+  if (Object.keys(changes).length > 0) await alterSettings(cluster, { kind: 'topic', name }, changes).catch(warnIfRejected);
+}
+
+function mayDeleteRecords(setting: string, current: string, wanted: string): boolean {
+  if (setting === 'cleanup.policy') return ['compact', 'delete'].some((policy) => wanted.includes(policy) && !current.includes(policy));
+  const limit = (text: string) => (Number(text) < 0 ? Number.POSITIVE_INFINITY : Number(text));
+  const isLimit = ['retention.ms', 'retention.bytes', 'delete.retention.ms', 'min.compaction.lag.ms'].includes(setting);
+  return isLimit && limit(wanted) < limit(current);
+}
+
+/** Keeps a password that was changed later, because the old one may have leaked. */
+async function addUser(cluster: Cluster, user: DescribedUser, { credentials, random, warn }: ApplyOptions): Promise<void> {
+  const { name, password, place } = user;
+  if (await hasOtherPassword(credentials(), name, password)) {
+    const fix = `To change it, run: kafka-lite-cluster user add ${name}`;
+    return warn(place.describe(undefined, 'the user exists and keeps another password', fix));
+  }
+  // A crash can leave a user with only one mechanism.
+  if (scramMechanisms.some((mechanism) => credentials().get(name, mechanism) === undefined))
+    await setPassword(cluster, { user: name, password, mechanisms: scramMechanisms, iterations: scramIterations, random });
+}
+
+async function addMissingAcls(cluster: Cluster, acls: readonly Acl[]): Promise<void> {
+  if (acls.length === 0) return;
+  const existing = new Set((await findAcls(cluster, toAclFilters({}, { withPatterns: false }))).map(aclKey));
+  const missing = acls.filter((acl) => !existing.has(aclKey(acl)));
+  if (missing.length > 0) await addAcls(cluster, missing);
+}
+
+/** An offline partition causes only a warning. Otherwise one lost broker would keep all others from restarting. */
+async function seed(cluster: Cluster, topic: DescribedTopic, { warn }: ApplyOptions): Promise<void> {
+  const describe = (problem: string, fix?: string) => topic.place.at('records').describe(undefined, problem, fix);
+  try {
+    if (!(await seedTopic(cluster, topic)))
+      warn(describe('not written, because the topic has other records', 'To get them, delete the topic and start again'));
+  } catch (error) {
+    if (isRetriableFailure(error) || isBehindOtherWriter(error))
+      return warn(describe(`may be incomplete: ${(error as Error).message}`, 'The next start checks them again'));
+    throw error instanceof KafkaError ? new InitError([describe(`cannot be written: ${error.message}`)]) : error;
+  }
+}

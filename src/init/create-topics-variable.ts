@@ -1,0 +1,38 @@
+import { pluralize } from '#notation';
+import { type Description, mergeDescriptions } from './description.ts';
+import { type ReadContext, readDescription } from './read-description.ts';
+import { InitError } from './source.ts';
+
+const variable = 'KAFKA_CREATE_TOPICS';
+
+/**
+ * Reads KAFKA_CREATE_TOPICS of the image wurstmeister/kafka: `name:partitions:replicas[:cleanup.policy]`, separated by commas or by one of
+ * the characters in KAFKA_CREATE_TOPICS_SEPARATOR. A mistake does not stop that image, so here it causes only a warning.
+ */
+export function readCreateTopicsVariable(context: ReadContext): Description {
+  const { [variable]: text = '', KAFKA_CREATE_TOPICS_SEPARATOR: given } = context.environment;
+  // The image's documentation writes a line break in the notation of Bash.
+  const separators = [...(given || ',').replace(/^\$*'(.*)'$/s, '$1').replaceAll('\\n', '\n'), '\n'];
+  const unquoted = text.trim().replace(/^(["'])(.*)\1$/s, '$2');
+  const entries = separators.reduce((parts, separator) => parts.flatMap((part) => part.split(separator)), [unquoted]);
+  return mergeDescriptions(...entries.flatMap((entry) => (entry.trim() === '' ? [] : readEntry(entry.trim(), context))));
+}
+
+function readEntry(entry: string, context: ReadContext): Partial<Description> {
+  const [name = '', partitions, replicas, rest = ''] = entry.split(':').map((part) => part.trim());
+  // The image passes the last field to a shell, so users append further settings to it.
+  const [policy, ...more] = rest.split(/\s+--config[= ]\s*/);
+  const configs = Object.fromEntries([...(policy ? [['cleanup.policy', policy]] : []), ...more.map((setting) => setting.split(/=(.*)/))]);
+  const toNumber = (field: string | undefined) => (field ? (/^\d+$/.test(field) ? Number(field) : field) : undefined);
+  const { brokers = Number.POSITIVE_INFINITY } = context;
+  const isTooMany = Number(replicas) > brokers;
+  const topic = { partitions: toNumber(partitions), replicationFactor: isTooMany ? undefined : toNumber(replicas), configs };
+  const note = `${variable}: ${entry}: the cluster has only ${pluralize(brokers, 'broker')}, so the topic gets the default number of replicas.`;
+  try {
+    return { ...readDescription({ topics: { [name]: topic } }, context, [variable]), notes: isTooMany ? [note] : [] };
+  } catch (error) {
+    if (!(error instanceof InitError)) throw error;
+    const problem = error.message.replaceAll(`${variable}.topics.`, '').replaceAll('\n', ' ');
+    return { notes: [`${variable}: ignored ${entry}: ${problem} The format is name:partitions:replicas[:cleanup.policy].`] };
+  }
+}

@@ -1,0 +1,150 @@
+import {
+  checkConfig,
+  checkTopicConfigs,
+  explainInvalidTopicName,
+  findConfigDefinition,
+  findMisspelledBrokerConfig,
+  findSimilarNames,
+  ignoredConfigs,
+  topicConfigs,
+} from '#metadata';
+import { pluralize } from '#notation';
+import type { Disk } from '#platform';
+import { KafkaError } from '#protocol';
+import type { DescribedTopic, DescribedUser, Description, InitOptions, TopicOptions, Topics } from './description.ts';
+import { readAcl } from './read-acls.ts';
+import { readRecords } from './read-records.ts';
+import { checkShape, initSchema } from './schema.ts';
+import { InitError, Place, type Source } from './source.ts';
+
+export interface ReadContext {
+  readonly disk: Disk;
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  /** Number of brokers in the cluster; undefined if it is not known yet. */
+  readonly brokers?: number | undefined;
+  /** All users that ACLs may name. Undefined if the cluster may have other users than those of the description. */
+  readonly allUsers?: readonly string[] | undefined;
+}
+
+/**
+ * Validates an object with the keys of an init file.
+ * @param path name of the object in error messages
+ * @throws InitError with all mistakes
+ */
+export function readDescription(input: unknown, context: ReadContext, path: readonly string[] = []): Description {
+  return readFrom(input, new Place({ mistakes: [] }, path), context);
+}
+
+/** @throws InitError with all mistakes of the source, in the order of their lines */
+export function readFrom(input: unknown, root: Place, context: ReadContext): Description {
+  const options = (checkShape(initSchema, input, root) ?? {}) as InitOptions;
+  const notes: string[] = [];
+  const users = { names: context.allUsers ?? Object.keys(options.users ?? {}), notes: context.allUsers === undefined ? notes : undefined };
+  const description = {
+    topics: readTopics(options.topics ?? [], root.at('topics'), context),
+    config: readSettings('broker', options.config, root.at('config')),
+    users: Object.entries(options.users ?? {}).flatMap(([name, user]) => readUser(name, user, root.at('users', name), context) ?? []),
+    acls: (options.acls ?? []).flatMap((acl, index) =>
+      hasWrongShape(acl, (input as InitOptions).acls![index]) ? [] : readAcl(acl, root.at('acls', index), users),
+    ),
+    notes,
+  };
+  const { mistakes } = root.source;
+  if (mistakes.length > 0) throw new InitError(mistakes.toSorted(byLine).map(({ text }) => text));
+  return description;
+}
+
+function byLine(a: Source['mistakes'][number], b: Source['mistakes'][number]): number {
+  return a.line - b.line;
+}
+
+/** True if `checkShape` has removed a part of the value. Further messages about the value would mislead. */
+function hasWrongShape(checked: unknown, given: unknown): boolean {
+  if (checked === undefined) return true;
+  if (typeof checked !== 'object' || checked === null) return false;
+  return Object.entries(given as object).some(([key, member]) => member !== undefined && hasWrongShape(Reflect.get(checked, key), member));
+}
+
+function readTopics(topics: Topics, place: Place, context: ReadContext): DescribedTopic[] {
+  if (!Array.isArray(topics)) return Object.entries(topics).map(([name, topic]) => readTopic(name, topic, place.at(name), context));
+  const isFirst = (name: string | undefined, index: number) => name !== undefined && topics.indexOf(name) === index;
+  return topics.flatMap((name: string, index) => (isFirst(name, index) ? readTopic(name, null, place.at(index), context) : []));
+}
+
+function readTopic(name: string, given: number | TopicOptions | null, place: Place, { brokers, disk }: ReadContext): DescribedTopic {
+  const options: TopicOptions = Number.isInteger(Number(given ?? Number.NaN)) ? { partitions: given as number } : ((given as object) ?? {});
+  const [partitions, replicationFactor] = [options.partitions, options.replicationFactor].map((count) => count && Number(count));
+  const problem = explainInvalidTopicName(name);
+  if (problem !== undefined) place.report(undefined, `${JSON.stringify(name)} is not a valid topic name: ${problem}`, undefined, 'key');
+  if (replicationFactor !== undefined && brokers !== undefined && replicationFactor > brokers)
+    place
+      .at('replicationFactor')
+      .report(replicationFactor, `must be from 1 to ${brokers}, the number of brokers`, 'Use fewer replicas, or more brokers');
+  const configs = readSettings('topic', options.configs, place.at('configs'));
+  const conflict = findProblem(() => checkTopicConfigs(configs));
+  if (conflict !== undefined) place.at('configs').report(undefined, conflict);
+  const records = readRecords(options.records, place.at('records'), { partitions, configs }, disk);
+  return { name, partitions, replicationFactor, configs, records, place };
+}
+
+/** Returns the valid settings, and reports the others. */
+function readSettings(kind: 'topic' | 'broker', given: InitOptions['config'], place: Place): Map<string, string> {
+  const settings = new Map<string, string>();
+  for (const [name, value] of Object.entries(given ?? {})) {
+    if (value === undefined) continue;
+    if (findConfigDefinition(kind, name) === undefined && !(kind === 'broker' && ignoredConfigs.has(name))) {
+      const similar = kind === 'topic' ? findSimilarNames(name, [...topicConfigs.keys()]) : findMisspelledBrokerConfig(name);
+      const fix = similar.length === 0 ? 'See docs/reference/configuration.md' : `Did you mean ${similar.join(' or ')}?`;
+      place.at(name).report(value, `unknown ${kind} setting`, fix, 'key');
+      continue;
+    }
+    const problem = findProblem(() => checkConfig(kind, name, String(value)));
+    // The message of the broker starts with the name and the value.
+    if (problem !== undefined) place.at(name).report(value, problem.slice(problem.lastIndexOf(': must be') + 2));
+    else settings.set(name, String(value));
+  }
+  return settings;
+}
+
+function findProblem(check: () => unknown): string | undefined {
+  try {
+    check();
+    return undefined;
+  } catch (error) {
+    if (error instanceof KafkaError) return error.message;
+    throw error;
+  }
+}
+
+function readUser(
+  name: string,
+  given: string | { readonly password?: string; readonly passwordEnv?: string } | undefined,
+  place: Place,
+  { environment }: ReadContext,
+): DescribedUser | undefined {
+  if (given === undefined) return undefined;
+  if (name === '') return place.report(undefined, 'a user name must not be empty', undefined, 'key');
+  if (typeof given === 'string') return { name, password: given, place };
+  if (Object.keys(given).length !== 1 && !Object.values<unknown>(given).includes(undefined))
+    return place.report(undefined, 'needs either password or passwordEnv', 'Example: { passwordEnv: ALICE_PASSWORD }');
+  const { passwordEnv } = given;
+  const password = passwordEnv === undefined ? given.password : environment[passwordEnv];
+  if (password) return { name, password, place };
+  if (passwordEnv === undefined) return undefined;
+  return place.at('passwordEnv').report(undefined, `the environment variable ${passwordEnv} is not set`, 'Set it to the password');
+}
+
+/** Returns warnings about users and ACLs that a cluster does not check. @param fix how to turn on logins and ACLs */
+export function explainUnusedAccess(
+  { users, acls }: Description,
+  cluster: { readonly checksPasswords: boolean; readonly checksAcls: boolean },
+  fix: string,
+): string[] {
+  const warnings = [
+    users.length > 0 &&
+      !cluster.checksPasswords &&
+      `init: ${pluralize(users.length, 'user')} declared, but no listener asks for a password`,
+    acls.length > 0 && !cluster.checksAcls && 'init: the ACLs are ignored, because the cluster has no authorizer. Everyone has full access',
+  ];
+  return warnings.flatMap((warning) => (warning ? `${warning}. ${fix}.` : []));
+}

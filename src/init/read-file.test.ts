@@ -1,0 +1,138 @@
+import { Ajv } from 'ajv';
+import { expect, test } from 'vitest';
+import { memoryDisk } from '#platform';
+import { readDescription } from './read-description.ts';
+import { readInitFile } from './read-file.ts';
+import { initJsonSchema } from './schema.ts';
+
+async function read(content: string | Buffer, others: Record<string, string> = {}) {
+  const disk = memoryDisk();
+  disk.makeDirectory('/app');
+  for (const [name, text] of Object.entries({ 'k.yaml': content, ...others })) {
+    const file = disk.open(`/app/${name}`, 'create');
+    file.write([Buffer.from(text)], 0);
+    file.close();
+  }
+  return readInitFile('/app/k.yaml', { disk, environment: { BOB: 'from variable' }, brokers: 3 });
+}
+
+const yaml = 'topics:\n  orders: 3\n';
+
+test.each([
+  ['YAML with a BOM and CRLF', `\uFEFF${yaml.replaceAll('\n', '\r\n')}`],
+  ['UTF-16', Buffer.from(`\uFEFF${yaml}`, 'utf16le')],
+  ['JSON with tabs and $schema', JSON.stringify({ $schema: 'x', topics: { orders: { partitions: 3 } } }, undefined, '\t')],
+  ['YAML with anchors', 'topics:\n  orders: &big { partitions: 3 }\n  bills: { <<: *big }'],
+])('an init file can be %s', async (_, content) => {
+  expect((await read(content)).topics[0]).toMatchObject({ name: 'orders', partitions: 3 });
+});
+
+test('numbers in records and settings keep their digits', async () => {
+  const { topics } = await read(`topics:
+  007:
+    configs: { retention.ms: 9223372036854775807 }
+    records: [{ value: { id: 9007199254740993, total: 1.10 } }, { value: 18446744073709551616 }]`);
+
+  expect(topics[0]!.name).toBe('007');
+  expect(topics[0]!.configs.get('retention.ms')).toBe('9223372036854775807');
+  expect(topics[0]!.records.map(({ value }) => String(value))).toEqual(['{"id":9007199254740993,"total":1.10}', '18446744073709551616']);
+});
+
+test('records come from a file beside the init file, and passwords from variables', async () => {
+  const { topics, users } = await read('topics: { a: { records: a.ndjson } }\nusers: { bob: { passwordEnv: BOB } }', {
+    'a.ndjson': '\uFEFF{"value":"one"}\r\n\r\n{"value":{"base64":"dHdv"}}\r\n',
+  });
+
+  expect(topics[0]!.records.map(({ value }) => String(value))).toEqual(['one', 'two']);
+  expect(users).toMatchObject([{ name: 'bob', password: 'from variable' }]);
+});
+
+test('all mistakes are reported at once, with line, column, value and fix', async () => {
+  const reading = read(
+    `users: { alice: 1234, carol: { passwordEnv: CAROL } }
+config: { num.partition: 2 }
+topics:
+  a b: three
+  orders:
+    replicas: 3
+    replicationFactor: 4
+    configs:
+      retension.ms: 5
+      segment.ms: 1d
+    records: a.ndjson
+  prices:
+    partitions: 2
+    configs: { cleanup.policy: compact }
+    records:
+      - no key
+      - { key: a, value: b, partition: 2 }
+      - { key: a, vlue: b }
+acls:
+  - { user: alice, topic: orders, allow: reed }
+  - { user: alice, topics: orders, allow: read }`,
+    { 'a.ndjson': '{"value":1}\n{"key":"a"}' },
+  );
+
+  expect((await reading.catch((error: Error) => error.message.replaceAll('\\', '/'))).toString().split('\n')).toEqual([
+    '15 mistakes:',
+    '/app/k.yaml:1:17: users.alice="***": the password must be a non-empty string. Put it in quotes.',
+    '/app/k.yaml:1:45: users.carol.passwordEnv: the environment variable CAROL is not set. Set it to the password.',
+    '/app/k.yaml:2:11: config.num.partition=2: unknown broker setting. Did you mean num.partitions?',
+    '/app/k.yaml:4:8: topics.a b="three": must be an integer from 1 to 100000, or an object such as { partitions: 3 }.',
+    `/app/k.yaml:4:3: topics.a b: "a b" is not a valid topic name: it has characters other than ASCII letters, digits, '.', '_' and '-'.`,
+    '/app/k.yaml:6:5: topics.orders.replicas=3: unknown key. Did you mean replicationFactor?',
+    '/app/k.yaml:7:24: topics.orders.replicationFactor=4: must be from 1 to 3, the number of brokers. Use fewer replicas, or more brokers.',
+    '/app/k.yaml:9:7: topics.orders.configs.retension.ms=5: unknown topic setting. Did you mean retention.ms?',
+    '/app/k.yaml:10:19: topics.orders.configs.segment.ms="1d": must be a 64-bit integer, in milliseconds (1 day is 86400000).',
+    '/app/a.ndjson:2:1: "value" is missing (use null for a tombstone).',
+    '/app/k.yaml:16:9: topics.prices.records[0]: a record of a compacted topic needs a key. Add key.',
+    '/app/k.yaml:17:40: topics.prices.records[1].partition=2: the topic has only the partitions 0 to 1. Add partitions.',
+    '/app/k.yaml:18:19: topics.prices.records[2].vlue="b": unknown key. Did you mean value?',
+    '/app/k.yaml:20:42: acls[0].allow="reed": no such operation. Did you mean read?',
+    '/app/k.yaml:21:20: acls[1].topics="orders": unknown key. Did you mean topic?',
+  ]);
+});
+
+test.each([
+  ['topics:\n\torders: 3', '2:1: invalid YAML: the line is indented with a tab. Use spaces.'],
+  ['topics:\n  a: 1\n  a: 2', '3:3: invalid YAML: this key occurs twice.'],
+  ['acls:\n  - user: *\n', '2:11: invalid YAML: a value cannot start with * or &. Put it in quotes.'],
+  ['users:\n  alice: *secret\n', '2:10: invalid YAML: a value cannot start with * or &. Put it in quotes.'],
+  ['users:\n  alice: !secret\n', '2:10: invalid YAML: a value cannot start with !. Put it in quotes.'],
+  ['{\n  "topics": ["a"\n}', '3:1: invalid YAML: '],
+  ['- orders', '1:1: must be an object with topics, config, users or acls.'],
+])('the file %j is rejected with its line', async (content, message) => {
+  await expect(read(content)).rejects.toThrow(`/app/k.yaml:${message}`);
+});
+
+test('an ACL for an undeclared user is valid, with a warning if the name looks misspelled', async () => {
+  const { acls, notes } = await read('users: { alice: a }\nacls: [{ user: [alise, admin], topic: a, allow: read }]');
+
+  expect(acls.map(({ principal }) => principal)).toEqual(['User:alise', 'User:admin']);
+  expect(notes).toEqual(['/app/k.yaml:2:10: acls[0].user="alise": not one of users. Did you mean alice?']);
+});
+
+const matchesSchema = new Ajv({ allowUnionTypes: true }).compile(JSON.parse(initJsonSchema()));
+
+test.each<[unknown, boolean]>([
+  [null, true],
+  [{ $schema: 'x', topics: ['a'], config: { 'num.partitions': 2 } }, true],
+  [
+    { topics: { a: null, b: 2, c: { configs: { 'retention.ms': 5 }, records: ['x', { key: 'k', value: [1], headers: { h: 'v' } }] } } },
+    true,
+  ],
+  [{ users: { a: 'x', b: { password: 'y' } }, acls: [{ user: ['a', 'b'], cluster: true, allow: 'create' }] }, true],
+  [{ topic: ['a'] }, false],
+  [{ topics: [1] }, false],
+  [{ topics: { a: 0 } }, false],
+  [{ topics: { a: 1.5 } }, false],
+  [{ topics: { a: { configs: { 'cleanup.policy': ['compact'] } } } }, false],
+  [{ topics: { a: { records: [{ key: 'k' }] } } }, false],
+  [{ users: { a: '' } }, false],
+  [{ acls: [{ topic: 'a', allow: 'read' }] }, false],
+])('the published schema and the program agree whether %j is valid', (input, isValid) => {
+  const expectation = expect(() => readDescription(input, { disk: memoryDisk(), environment: {} }));
+
+  expect(matchesSchema(input)).toBe(isValid);
+  (isValid ? expectation.not : expectation).toThrow();
+});

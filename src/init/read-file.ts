@@ -1,0 +1,91 @@
+import type { Document, LineCounter } from 'yaml';
+import { decodeText } from '#notation';
+import { DiskError } from '#platform';
+import type { Description } from './description.ts';
+import { type ReadContext, readFrom } from './read-description.ts';
+import { ExactNumber, InitError, type Path, Place } from './source.ts';
+
+type Yaml = typeof import('yaml');
+
+const jsonNumber = /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/;
+
+/** Reads and validates an init file. JSON needs no parser of its own, because it is valid YAML. @throws InitError with all mistakes */
+export async function readInitFile(file: string, context: ReadContext): Promise<Description> {
+  let text: string;
+  try {
+    text = decodeText(context.disk.readFile(file));
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    // Docker creates a directory if the source of a mount is missing.
+    const fix = error.code === 'EISDIR' ? 'It is a directory. In a container, check the source of the mount' : 'Check the path';
+    throw new InitError([`${file}: cannot read the init file (${error.code}). ${fix}.`]);
+  }
+  const yaml = await import('yaml');
+  const lines = new yaml.LineCounter();
+  const document = yaml.parseDocument(text, { lineCounter: lines, prettyErrors: false, merge: true, stringKeys: true });
+  const syntaxErrors = prepare(yaml, document).map(({ offset, problem }) => ({ ...lines.linePos(offset), problem }));
+  if (syntaxErrors.length > 0) {
+    // One slip often causes several errors in its line.
+    const firstOfLines = [...Map.groupBy(syntaxErrors, ({ line }) => line).values()].map(([first]) => first!);
+    throw new InitError(firstOfLines.map(({ line, col, problem }) => `${file}:${line}:${col}: ${problem}.`));
+  }
+  const root = new Place({ file, mistakes: [], locate: (path, part) => locate(yaml, document, lines, path, part) });
+  return readFrom(toValue(document, file), root, context);
+}
+
+/** Keeps the digits of all numbers, and returns the syntax errors. */
+function prepare({ visit }: Yaml, document: Document): { offset: number; problem: string }[] {
+  const errors = [...document.errors, ...document.warnings].map(({ code, pos, message }) => ({
+    offset: pos[0],
+    problem: `invalid YAML: ${explanations[code] ?? message}`,
+  }));
+  visit(document, {
+    Scalar(_, node) {
+      const { value, source = '' } = node;
+      if (typeof value === 'number' && String(value) !== source && jsonNumber.test(source)) node.value = new ExactNumber(source);
+    },
+    Alias(_, node) {
+      if (node.resolve(document) === undefined) errors.push({ offset: node.range![0], problem: `invalid YAML: ${explanations.BAD_ALIAS}` });
+    },
+  });
+  return errors.sort((a, b) => a.offset - b.offset);
+}
+
+/** Replacements for the messages of the library that name no fix. */
+const explanations: Partial<Record<Document['errors'][number]['code'], string>> = {
+  BAD_ALIAS: 'a value cannot start with * or &. Put it in quotes',
+  DUPLICATE_KEY: 'this key occurs twice. Remove one of them',
+  MULTIPLE_DOCS: 'the file has several documents. Remove the line with ---',
+  TAB_AS_INDENT: 'the line is indented with a tab. Use spaces',
+  TAG_RESOLVE_FAILED: 'a value cannot start with !. Put it in quotes',
+};
+
+function toValue(document: Document, file: string): unknown {
+  try {
+    return document.toJS({ maxAliasCount: 10_000 });
+  } catch (error) {
+    throw new InitError([`${file}: invalid YAML: ${(error as Error).message}.`]);
+  }
+}
+
+/** Finds the position of a path, or of its longest part that is in the file. */
+function locate(
+  { isAlias, isMap, isNode, isScalar, isSeq }: Yaml,
+  document: Document,
+  lines: LineCounter,
+  path: Path,
+  part: 'key' | 'value',
+) {
+  const startOf = (node: unknown) => (isNode(node) ? node.range?.[0] : undefined);
+  let node: unknown = document.contents;
+  let offset = startOf(node) ?? 0;
+  for (const step of path) {
+    const parent = isAlias(node) ? node.resolve(document) : node;
+    const pair = isMap(parent) ? parent.items.find(({ key }) => isScalar(key) && key.value === step) : undefined;
+    node = isSeq(parent) ? parent.items[Number(step)] : pair?.value;
+    // A nested value starts in a later line than its key.
+    const isAtKey = pair !== undefined && (part === 'key' || !isScalar(node));
+    offset = startOf(isAtKey ? pair.key : node) ?? offset;
+  }
+  return lines.linePos(offset);
+}

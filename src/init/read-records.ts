@@ -1,0 +1,71 @@
+import { dirname, isAbsolute, join } from 'node:path';
+import { exactJson, recordJson } from '#client';
+import { decodeText, RecordJsonError } from '#notation';
+import { builtInTypeOf, type Disk, DiskError, isBytes, isError } from '#platform';
+import type { DescribedRecord, DescribedTopic, TopicOptions } from './description.ts';
+import { Place } from './source.ts';
+
+type RecordRules = Pick<DescribedTopic, 'partitions' | 'configs'>;
+
+/** Reads the `records` of a topic: an array, or the path of a file with one record per line. */
+export function readRecords(records: TopicOptions['records'], place: Place, topic: RecordRules, disk: Disk): DescribedRecord[] {
+  if (typeof records === 'string') return readRecordFile(records, place, topic, disk);
+  return (records ?? []).flatMap((record, index) => {
+    // Another check has reported what is undefined.
+    if (record === undefined || (typeof record === 'object' && !('value' in record) && Object.values(record).includes(undefined)))
+      return [];
+    const toJson = () => exactJson(typeof record === 'string' ? { value: record } : toPlainRecord(record));
+    return parseRecord(toJson, place.at(index), topic) ?? [];
+  });
+}
+
+/** Converts the bytes and dates that JavaScript callers may pass. */
+function toPlainRecord({ key, value, headers, timestamp, ...rest }: Readonly<Record<string, unknown>>): object {
+  const plain = (each: unknown) => (isBytes(each) ? { base64: Buffer.from(each).toString('base64') } : each);
+  const pairs: unknown[] = Array.isArray(headers) ? headers : Object.entries(headers ?? {});
+  return {
+    ...rest,
+    key: plain(key),
+    value: plain(value),
+    headers: pairs.map((pair) => (Array.isArray(pair) ? pair.map(plain) : pair)),
+    timestamp: builtInTypeOf(timestamp) === 'Date' ? Number(timestamp) : timestamp,
+  };
+}
+
+function readRecordFile(name: string, place: Place, topic: RecordRules, disk: Disk): DescribedRecord[] {
+  const { file: parent, mistakes } = place.source;
+  const file = parent === undefined || isAbsolute(name) ? name : join(dirname(parent), name);
+  let text: string;
+  try {
+    text = decodeText(disk.readFile(file));
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    place.report(name, `cannot read ${file} (${error.code})`, 'Name a file with one JSON record per line, or list the records in an array');
+    return [];
+  }
+  const found: typeof mistakes = [];
+  const records = text.split('\n').flatMap((json, index) => {
+    if (json.trim() === '') return [];
+    return parseRecord(() => json, new Place({ file, mistakes: found, locate: () => ({ line: index + 1, col: 1 }) }), topic) ?? [];
+  });
+  const line = place.source.locate?.(place.path, 'value').line ?? 0;
+  for (const { text } of found) mistakes.push({ line, text });
+  return records;
+}
+
+function parseRecord(toJson: () => string, place: Place, { partitions, configs }: RecordRules): DescribedRecord | undefined {
+  try {
+    const { key, value, headers, timestamp, partition } = recordJson.parseRecord(toJson());
+    if (partition !== undefined && partitions !== undefined && partition >= partitions)
+      return place.at('partition').report(partition, `the topic has only the partitions 0 to ${partitions - 1}`, 'Add partitions');
+    if (key === null && configs.get('cleanup.policy')?.includes('compact'))
+      return place.report(undefined, 'a record of a compacted topic needs a key', 'Add key');
+    return { key, value: typeof value === 'string' ? Buffer.from(value) : value, headers, timestamp, partition };
+  } catch (error) {
+    if (error instanceof RecordJsonError) return place.report(undefined, error.message);
+    // JSON.stringify throws a TypeError for a value that contains itself.
+    if (isError(error) && ['SyntaxError', 'TypeError'].includes(error.name))
+      return place.report(undefined, `not valid JSON: ${error.message}`);
+    throw error;
+  }
+}

@@ -1,0 +1,211 @@
+import { brokerConfigs, type ConfigDefinition, findSimilarNames, topicConfigs } from '#metadata';
+import { aclOperations } from '#security';
+import type { AclOptions, InitOptions, TopicOptions } from './description.ts';
+import { ExactNumber, type Place } from './source.ts';
+
+type JsonType = 'object' | 'array' | 'string' | 'integer' | 'number' | 'boolean' | 'null';
+
+/**
+ * The part of JSON Schema that descriptions use. As in the standard, each keyword applies only to values of its type. TypeBox and Ajv are
+ * not used, because loading them takes 0.25 s, and every test cluster with a topic would wait for that.
+ */
+interface Schema {
+  readonly type?: readonly JsonType[];
+  readonly description?: string;
+  /** Explains a value with a wrong type or size. Not published. */
+  readonly rule?: string;
+  readonly properties?: Readonly<Record<string, Schema>>;
+  readonly additionalProperties?: Schema | false;
+  readonly items?: Schema;
+  readonly minimum?: number;
+  readonly maximum?: number;
+  readonly minLength?: number;
+  /** The following keywords only help editors. Later checks cover them, with better messages. */
+  readonly required?: readonly string[];
+  readonly examples?: readonly string[];
+}
+
+const maxPartitions = 100_000;
+const maxReplicas = 32_767;
+const partitionRange = { minimum: 1, maximum: maxPartitions, rule: `must be an integer from 1 to ${maxPartitions}` };
+
+const flag = (description: string): Schema => ({ type: ['boolean'], description, rule: 'must be true or false' });
+const text = (description: string): Schema => ({ type: ['string'], minLength: 1, description, rule: 'must be a non-empty string' });
+
+function names(description: string, examples?: readonly string[]): Schema {
+  const items = { ...text(description), ...(examples && { examples }) };
+  return { ...items, type: ['string', 'array'], items, rule: 'must be a name or an array of names' };
+}
+
+function settings(description: string, example: string, definitions: ReadonlyMap<string, ConfigDefinition>): Schema {
+  const value: Schema = { type: ['string', 'number', 'boolean'], rule: 'must be a string, a number, true or false. Write a list as "a,b"' };
+  return {
+    type: ['object', 'null'],
+    description,
+    rule: `must be an object. Example: { ${example} }`,
+    properties: Object.fromEntries([...definitions.values()].map(({ name, doc }) => [name, { ...value, description: doc }])),
+    additionalProperties: value,
+  };
+}
+
+const record: Schema = {
+  type: ['string', 'object'],
+  rule: 'must be a string or an object. Example: { key: a, value: b }',
+  required: ['value'],
+  properties: {
+    value: { description: 'Text, { base64: ... }, or null for a tombstone. Other values are written as JSON.' },
+    key: { type: ['string', 'object', 'null'], description: 'Text or { base64: ... }.', rule: 'must be a string. Put it in quotes' },
+    headers: {
+      type: ['object', 'array', 'null'],
+      description: 'Values by name, or pairs of name and value.',
+      rule: 'must be an object. Example: { source: shop }',
+    },
+    partition: {
+      type: ['integer'],
+      minimum: 0,
+      description: 'Default: chosen by the hash of the key, or round-robin without a key.',
+      rule: 'must be an integer of at least 0',
+    },
+    timestamp: { description: 'Milliseconds since 1970. Default: the current time.' },
+    topic: { description: 'Ignored. Exported records have it.' },
+    offset: { description: 'Ignored. Exported records have it.' },
+  },
+  additionalProperties: false,
+};
+
+const topic: Schema = {
+  type: ['integer', 'object', 'null'],
+  description: 'The number of partitions, or the options of the topic.',
+  ...partitionRange,
+  rule: `${partitionRange.rule}, or an object such as { partitions: 3 }`,
+  properties: {
+    partitions: { type: ['integer'], description: 'Default: num.partitions, which is 1.', ...partitionRange },
+    replicationFactor: {
+      type: ['integer'],
+      minimum: 1,
+      maximum: maxReplicas,
+      description: 'Default: the number of brokers, at most 3.',
+      rule: 'must be an integer from 1 to the number of brokers',
+    },
+    configs: settings("Kafka's topic configs.", 'cleanup.policy: compact', topicConfigs),
+    records: {
+      type: ['array', 'string', 'null'],
+      description: 'The first records of the topic, or the path of a file with one JSON record per line.',
+      rule: 'must be an array of records, or the path of a file',
+      items: record,
+    },
+  } satisfies Record<keyof TopicOptions, Schema>,
+  additionalProperties: false,
+};
+
+const user: Schema = {
+  ...text('The password.'),
+  type: ['string', 'object'],
+  rule: 'the password must be a non-empty string. Put it in quotes',
+  properties: { password: text('The password.'), passwordEnv: text('The environment variable that contains the password.') },
+  additionalProperties: false,
+};
+
+const operations = [...new Set(['all', ...aclOperations])];
+const acl: Schema = {
+  type: ['object'],
+  rule: 'must be an object',
+  required: ['user'],
+  properties: {
+    user: names('User name, or * for everyone.'),
+    topic: names('Topic name, a prefix such as orders-*, or * for all topics.'),
+    group: names('Group id, a prefix such as billing-*, or * for all groups.'),
+    transactionalId: names('Transactional id, a prefix such as shop-*, or * for all.'),
+    cluster: flag('True for operations on the cluster, such as create.'),
+    producer: flag('Allows what a producer needs.'),
+    consumer: flag('Allows what a consumer needs.'),
+    allow: names('Operations to allow.', operations),
+    deny: names('Operations to deny. They win over all allowed operations.', operations),
+    host: text('IP address of the client. Default: any.'),
+  } satisfies Record<keyof AclOptions, Schema>,
+  additionalProperties: false,
+};
+
+export const initSchema: Schema = {
+  type: ['object', 'null'],
+  description: 'The topics, settings, users, ACLs and records that a cluster starts with.',
+  rule: 'must be an object with topics, config, users or acls',
+  properties: {
+    $schema: text('Path or URL of this schema.'),
+    topics: {
+      type: ['object', 'array', 'null'],
+      description: 'Topics by name, or an array of names.',
+      rule: "must be an object or an array of names. Examples: { orders: 3 }, ['orders']",
+      items: { type: ['string'], rule: 'an array of topics may only contain names. To set options, use { orders: { partitions: 3 } }' },
+      additionalProperties: topic,
+    },
+    config: settings("Kafka's broker configs, as in server.properties.", 'num.partitions: 3', brokerConfigs),
+    users: {
+      type: ['object', 'null'],
+      description: 'Users and their passwords (SCRAM and PLAIN).',
+      rule: "must be an object with the password of each user. Example: { alice: 'secret' }",
+      additionalProperties: user,
+    },
+    acls: {
+      type: ['array', 'null'],
+      description: 'What the users may do. The keys are the flags of `acl add`.',
+      rule: "must be an array. Example: [{ user: 'alice', topic: 'orders', producer: true }]",
+      items: acl,
+    },
+  } satisfies Record<keyof InitOptions, Schema>,
+  additionalProperties: false,
+};
+
+/** Returns the text of the published JSON Schema. */
+export function initJsonSchema(): string {
+  const schema = { $schema: 'http://json-schema.org/draft-07/schema#', title: 'Init file of kafka-lite-cluster', ...initSchema };
+  return `${JSON.stringify(schema, (key, value: unknown) => (key === 'rule' ? undefined : value), 2)}\n`;
+}
+
+/** Reports all parts of a value that violate a schema. Returns a copy in which they are undefined, so that the rest can be checked further. */
+export function checkShape(schema: Schema, value: unknown, place: Place): unknown {
+  if (value === undefined) return undefined;
+  if (!hasTypeAndSize(schema, value)) return place.report(value, schema.rule!);
+  const { items, properties = {}, additionalProperties: others } = schema;
+  if (Array.isArray(value)) return items === undefined ? value : value.map((item, index) => checkShape(items, item, place.at(index)));
+  if (typeOf(value) !== 'object' || others === undefined) return value;
+  const entries = Object.entries(value as object).map(([key, member]) => {
+    const known = Object.hasOwn(properties, key) ? properties[key]! : others;
+    if (known !== false) return [key, checkShape(known, member, place.at(key))];
+    const problem = place.source.file === undefined ? 'unknown option' : 'unknown key';
+    return [key, place.at(key).report(member, problem, suggestName(key, Object.keys(properties)), 'key')];
+  });
+  return Object.fromEntries(entries);
+}
+
+function hasTypeAndSize({ type, minimum = -Infinity, maximum = Infinity, minLength = 0 }: Schema, value: unknown): boolean {
+  const actual = typeOf(value);
+  if (type !== undefined && !type.some((allowed) => allowed === actual || (allowed === 'number' && actual === 'integer'))) return false;
+  if (actual === 'integer') return minimum <= Number(value) && Number(value) <= maximum;
+  return typeof value !== 'string' || value.length >= minLength;
+}
+
+function typeOf(value: unknown): string {
+  if (typeof value === 'number' || typeof value === 'bigint' || value instanceof ExactNumber)
+    return Number.isInteger(Number(value)) ? 'integer' : 'number';
+  return value === null ? 'null' : Array.isArray(value) ? 'array' : typeof value;
+}
+
+/** The words of other tools for our keys. */
+const synonyms: ReadonlyMap<string, readonly string[]> = new Map([
+  ['replicas', ['replicationFactor']],
+  ['settings', ['config', 'configs']],
+  ['messages', ['records']],
+  ['principal', ['user']],
+]);
+
+/** Suggests similar names, or lists the valid ones. */
+export function suggestName(unknown: string, known: readonly string[]): string {
+  const normalize = (name: string) => name.toLowerCase().replaceAll(/[_-]/g, '');
+  const related = known.filter(
+    (name) =>
+      synonyms.get(unknown)?.includes(name) || normalize(name).includes(normalize(unknown)) || normalize(unknown).includes(normalize(name)),
+  );
+  const similar = [...new Set([...findSimilarNames(unknown, known), ...related])].slice(0, 3);
+  return similar.length === 0 ? `Use ${known.filter((name) => name !== '$schema').join(', ')}` : `Did you mean ${similar.join(' or ')}?`;
+}

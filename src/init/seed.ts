@@ -1,0 +1,104 @@
+import {
+  type Cluster,
+  createLeaderLink,
+  describeSettings,
+  earliestTimestamp,
+  estimateRecordSize,
+  findOffsetsOrThrow,
+  type KnownTopic,
+  latestTimestamp,
+  lookUpTopic,
+  maxBatchBytes,
+  newIdentity,
+  PartitionWriter,
+  partitionForRecordKey,
+  scanTopic,
+} from '#client';
+import { backoffs, retry } from '#platform';
+import { KafkaError } from '#protocol';
+import type { DescribedRecord, DescribedTopic } from './description.ts';
+import { InitError } from './source.ts';
+
+/** How long a broker waits for another one that writes the same records. */
+const maxSeedingMs = 300_000;
+
+/**
+ * Writes the seed records of a topic exactly once. The log itself is the progress: seed record n of a partition belongs at offset n, and
+ * each batch is a conditional append at that offset. So several brokers may seed at the same time, and any of them can continue after a
+ * crash. Retention does not lower the log end offset, so deleted records do not return.
+ * @returns false if the topic has other records, so that the seed records cannot be written
+ * @throws InitError, KafkaError, NetworkError
+ */
+export async function seedTopic(cluster: Cluster, { name, records, place }: DescribedTopic): Promise<boolean> {
+  if (records.length === 0) return true;
+  // A failed condition means that another broker is ahead. Its records count only when they are committed.
+  return retry(cluster.clock, { backoff: backoffs.request, timeoutMs: maxSeedingMs, isRetriable: isBehindOtherWriter }, async () => {
+    const topic = await lookUpTopic(cluster, name);
+    if (topic === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`);
+    const ends = await readOffsets(cluster, topic, latestTimestamp);
+    // Compare the totals, because keys belong to other partitions after the topic has got more of them.
+    if (ends.reduce((sum, end) => sum + end) >= records.length) return true;
+    const count = topic.partitions.length;
+    const byPartition = Map.groupBy(
+      records,
+      ({ partition, key }, index) => partition ?? (key === null ? index % count : partitionForRecordKey(key, count)),
+    );
+    const missing = [...byPartition.keys()].find((partition) => partition >= count);
+    if (missing !== undefined)
+      throw new InitError([place.at('records').describe(undefined, `the topic has no partition ${missing}`, 'Add partitions')]);
+    const seeds = ends.map((_, partition) => byPartition.get(partition) ?? []);
+    if (!(await endsWithSeeds(cluster, topic, seeds, ends))) return false;
+    const settings = await describeSettings(cluster, { kind: 'topic', name });
+    // Half of the limit, because the size of a batch is estimated.
+    const batchBytes = Math.min(maxBatchBytes, Number(settings.find(({ name }) => name === 'max.message.bytes')!.value) / 2);
+    const writes = [...byPartition].map(([partition, own]) => writeFrom(cluster, topic, partition, own, ends[partition]!, batchBytes));
+    for (const outcome of await Promise.allSettled(writes)) if (outcome.status === 'rejected') throw outcome.reason;
+    return true;
+  });
+}
+
+/** True if a conditional append failed. */
+export function isBehindOtherWriter(error: unknown): boolean {
+  return error instanceof KafkaError && error.errorName === 'OFFSET_OUT_OF_RANGE';
+}
+
+async function readOffsets(cluster: Cluster, { name, partitions }: KnownTopic, timestamp: bigint): Promise<number[]> {
+  const all = partitions.map(({ partition }) => ({ topic: name, partition }));
+  return (await findOffsetsOrThrow(cluster, all, timestamp)).map(({ offset }) => Number(offset));
+}
+
+/** True if each partition is empty, or ends with the seed record that belongs at that offset. */
+async function endsWithSeeds(cluster: Cluster, topic: KnownTopic, seeds: DescribedRecord[][], ends: readonly number[]): Promise<boolean> {
+  const ranges = ends.flatMap((end, partition) => (end === 0 ? [] : { topic, partition, from: BigInt(end - 1), until: BigInt(end) }));
+  if (ranges.length === 0) return true;
+  const starts = await readOffsets(cluster, topic, earliestTimestamp);
+  if (ranges.some(({ partition, from }) => from < starts[partition]!)) return false;
+  const isSame = (a: Buffer | null, b: Buffer | null) => (a === null || b === null ? a === b : a.equals(b));
+  let matches = 0;
+  await scanTopic({ cluster, topic, isolation: 'read_uncommitted', note: () => {} })(ranges, (index, { offset, key, value }) => {
+    const seed = seeds[ranges[index]!.partition]![Number(offset)];
+    if (seed !== undefined && isSame(seed.key, key) && isSame(seed.value, value)) matches++;
+  });
+  return matches === ranges.length;
+}
+
+/** Appends the records of one partition, starting at `offset`. @throws KafkaError OFFSET_OUT_OF_RANGE if the log ends elsewhere */
+async function writeFrom(
+  cluster: Cluster,
+  topic: KnownTopic,
+  partition: number,
+  records: readonly DescribedRecord[],
+  offset: number,
+  batchBytes: number,
+): Promise<void> {
+  const writer = new PartitionWriter({
+    link: createLeaderLink(cluster, topic, partition),
+    retryTimeouts: { leaderMs: cluster.retryTimeoutMs, outcomeMs: cluster.retryTimeoutMs },
+    newIdentity: () => newIdentity(cluster),
+  });
+  for (let start = offset, end = offset; start < records.length; start = end) {
+    let bytes = estimateRecordSize(records[end++]!);
+    while (end < records.length && (bytes += estimateRecordSize(records[end]!)) <= batchBytes) end++;
+    await writer.write(records.slice(start, end), undefined, BigInt(start));
+  }
+}

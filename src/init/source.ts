@@ -1,0 +1,79 @@
+/** The mistakes in a description, one per line. */
+export class InitError extends Error {
+  constructor(mistakes: readonly string[]) {
+    const shown = mistakes.length > maxShown ? [...mistakes.slice(0, maxShown), `... and ${mistakes.length - maxShown} more`] : mistakes;
+    super(mistakes.length === 1 ? mistakes[0] : `${mistakes.length} mistakes:\n${shown.join('\n')}`);
+    this.name = 'InitError';
+  }
+}
+
+const maxShown = 50;
+const maxValueLength = 100;
+
+export type Path = readonly (string | number)[];
+
+/** A number in a file that JavaScript would change, such as 9007199254740993 or 1.10. */
+export class ExactNumber {
+  readonly #text: string;
+
+  constructor(text: string) {
+    this.#text = text;
+  }
+
+  toString(): string {
+    return this.#text;
+  }
+
+  toJSON(): unknown {
+    return (JSON as unknown as { rawJSON(text: string): unknown }).rawJSON(this.#text);
+  }
+}
+
+/** The file or object that a description comes from. Collects its mistakes, so that the user sees all at once. */
+export interface Source {
+  /** Undefined for an object. */
+  readonly file?: string;
+  /** Finds the line and column of a value, or of its key. */
+  locate?(path: Path, part: 'key' | 'value'): { readonly line: number; readonly col: number };
+  readonly mistakes: { readonly line: number; readonly text: string }[];
+}
+
+/** The position of a value in a description. */
+export class Place {
+  readonly source: Source;
+  readonly path: Path;
+
+  constructor(source: Source, path: Path = []) {
+    this.source = source;
+    this.path = path;
+  }
+
+  at(...steps: Path): Place {
+    return new Place(this.source, [...this.path, ...steps]);
+  }
+
+  /** Formats a message, as in `init.yaml:3:17: topics.orders.partitions=0: must be ...`. @param value undefined to show none */
+  describe(value: unknown, problem: string, fix?: string, part: 'key' | 'value' = 'value'): string {
+    const position = this.source.locate?.(this.path, part);
+    const path = this.path.map((step, index) => (typeof step === 'number' ? `[${step}]` : index === 0 ? step : `.${step}`)).join('');
+    // A value with a mistake may still be a password.
+    const isSecret = this.path.some((step, index) => (step === 'users' && index < this.path.length - 1) || isSecretName(step));
+    const subject = value === undefined || path === '' ? path : `${path}=${formatValue(isSecret ? '***' : value)}`;
+    const sentences = [problem, fix].flatMap((text) => (text === undefined ? [] : /[.?]$/.test(text) ? text : `${text}.`));
+    return [position && `${this.source.file}:${position.line}:${position.col}`, subject, sentences.join(' ')].filter(Boolean).join(': ');
+  }
+
+  /** Adds a mistake to the source. */
+  report(value: unknown, problem: string, fix?: string, part: 'key' | 'value' = 'value'): undefined {
+    this.source.mistakes.push({ line: this.source.locate?.(this.path, part).line ?? 0, text: this.describe(value, problem, fix, part) });
+  }
+}
+
+function isSecretName(step: string | number): boolean {
+  return /password$|secret$|jaas\.config$|keystore\.key$/i.test(String(step));
+}
+
+function formatValue(value: unknown): string {
+  if (typeof value === 'string') return JSON.stringify(value.length > maxValueLength ? `${value.slice(0, maxValueLength)}…` : value);
+  return typeof value === 'object' && value !== null && !(value instanceof ExactNumber) ? '{…}' : String(value);
+}

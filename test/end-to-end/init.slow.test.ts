@@ -1,0 +1,102 @@
+import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Kafka, logLevel } from 'kafkajs';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import type { Program } from '#cli/testing.ts';
+import { codeBlocksOf } from '../support/pages.ts';
+import { freePorts } from '../support/ports.ts';
+import { until } from '../support/until.ts';
+import { runCommand, temporaryDirectory } from './cluster.ts';
+
+let cwd: string;
+const programs: Program[] = [];
+beforeEach(() => {
+  cwd = temporaryDirectory();
+});
+afterEach(async () => {
+  for (const program of programs) program.signal('SIGTERM');
+  await Promise.all(programs.splice(0).map(({ ended }) => ended));
+  rmSync(cwd, { recursive: true, force: true });
+});
+
+function run(args: readonly string[], env: NodeJS.ProcessEnv = {}): Program {
+  programs.push(runCommand(args, { cwd, env }));
+  return programs.at(-1)!;
+}
+
+const timeoutMs = 60_000;
+const [example, command, mistakes] = codeBlocksOf('docs/operating/init.md').map(({ code }) => code);
+
+test('the example of the documentation gives a secure cluster its topics, records, user and ACLs', { timeout: 120_000 }, async () => {
+  const [port] = await freePorts(3);
+  writeFileSync(join(cwd, 'kafka.yaml'), example!);
+  const [variable, , ...args] = command!.trim().split(' ');
+
+  const up = run([...args, `--port=${port}`, '--json'], Object.fromEntries([variable!.split('=')]));
+  await up.until('\n', { timeoutMs });
+
+  const login = 'org.apache.kafka.common.security.scram.ScramLoginModule required username="alice" password="secret";';
+  const tls = 'security.protocol=SASL_SSL\nssl.truststore.type=PEM\nssl.truststore.location=kafka-lite-data/1/security/ca.pem';
+  writeFileSync(join(cwd, 'alice'), `bootstrap.servers=localhost:${port}\n${tls}\nsasl.mechanism=SCRAM-SHA-512\nsasl.jaas.config=${login}`);
+  const consume = run(['consume', 'orders', '--exit', '--command-config=alice']);
+  const list = run(['topic', 'list', '--command-config=kafka-lite-data/1/security/client.properties']);
+  await Promise.all([consume.ended, list.ended]);
+  expect(consume.output.trim().split('\n').sort()).toEqual(['cancelled', '{"id":9007199254740993,"total":12.50}']);
+  expect(list.output).toBe('audit\norders\npayments\n');
+  expect(up.errors).not.toContain('warning:');
+});
+
+test.each([['up'], ['broker', '--id=1', '--port=1']])('%s prints all mistakes of the file, and creates nothing', async (...args) => {
+  writeFileSync(join(cwd, 'kafka.yaml'), example!.replace('partitions', 'partitons').replace('compact', 'compacted'));
+
+  const program = run(args, { KAFKA_LITE_INIT: 'kafka.yaml', ALICE_PASSWORD: 'secret' });
+
+  expect(await program.ended).toBe(2);
+  expect(program.errors).toBe(mistakes);
+  expect(readdirSync(cwd)).toEqual(['kafka.yaml']);
+});
+
+test('a broker that is killed while it seeds continues at its next start', { timeout: 120_000 }, async () => {
+  const [port] = await freePorts(1);
+  const values = Array.from({ length: 1500 }, (_, index) => `record ${index}`);
+  // Small batches keep the broker busy until it is killed.
+  const topics = { orders: { configs: { 'max.message.bytes': 120 }, records: values } };
+  writeFileSync(join(cwd, 'init.json'), JSON.stringify({ topics }));
+  const args = ['broker', '--id=1', `--port=${port}`, '--init=init.json'];
+  const segment = join(cwd, 'kafka-lite-data/1/orders-0/00000000000000000000.log');
+  const first = run(args);
+  while (first.process.exitCode === null && !(existsSync(segment) && statSync(segment).size > 500)) await sleep(1);
+  first.signal('SIGKILL');
+  await first.ended;
+
+  await run(args).until('Broker 1 running', { timeoutMs });
+
+  const consume = run(['consume', 'orders', '--exit'], { KAFKA_BOOTSTRAP_SERVERS: `localhost:${port}` });
+  expect(await consume.ended, consume.errors).toBe(0);
+  expect(first.output).toBe('');
+  expect(consume.output.trim().split('\n')).toEqual(values);
+});
+
+test('brokers hold back clients and readiness until a topic has all its replicas and records', { timeout: 120_000 }, async () => {
+  const ports = await freePorts(3);
+  writeFileSync(join(cwd, 'init.yaml'), 'topics: { orders: { partitions: 2, replicationFactor: 3, records: [a, b, c] } }');
+  const start = (index: number) => {
+    const peers = ports.filter((_, other) => other !== index).map((port) => `localhost:${port}`);
+    const args = ['broker', `--id=${index + 1}`, `--port=${ports[index]}`, `--peers=${peers}`, '--memory', '--init=init.yaml'];
+    return run(args, { KAFKA_CREATE_TOPICS: 'prices:4:1:compact' });
+  };
+  const early = [start(0), start(1)];
+  const readiness = () => fetch(`http://localhost:${ports[0]}/readyz`).then((response) => response.text(), String);
+  await until(async () => (await readiness()).includes('topic orders needs 3 brokers'), { forMs: timeoutMs });
+  const retry = { retries: 1000, initialRetryTime: 10, maxRetryTime: 100 };
+  const producer = new Kafka({ brokers: [`localhost:${ports[0]}`], logLevel: logLevel.NOTHING, retry }).producer({ idempotent: true });
+  const sending = producer.connect().then(() => producer.send({ topic: 'orders', messages: [{ partition: 0, value: 'early' }] }));
+  expect(early.map(({ output }) => output)).toEqual(['', '']);
+
+  await Promise.all([...early, start(2)].map((broker) => broker.until('running', { timeoutMs })));
+
+  expect(await sending.finally(() => producer.disconnect())).toMatchObject([{ partition: 0, baseOffset: '2' }]);
+  expect(await (await fetch(`http://localhost:${ports[2]}/v1/topics/prices`)).json()).toMatchObject({ partitions: 4 });
+  expect(early[0]!.errors).not.toContain('KAFKA_CREATE_TOPICS');
+});

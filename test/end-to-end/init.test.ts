@@ -1,0 +1,139 @@
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import {
+  type Cluster,
+  ClusterWithTimeouts,
+  deleteRecordsBefore,
+  describeSettings,
+  findOffsetsOrThrow,
+  latestTimestamp,
+  scanTopic,
+} from '#client';
+import { applyDescription, type InitOptions, readDescription } from '#init';
+import { memoryDisk, SystemRandom } from '#platform';
+import { hasOtherPassword } from '#security';
+import { BrokersInProcess } from '../support/brokers-in-process.ts';
+
+let running: BrokersInProcess;
+let cluster: BrokersInProcess['brokers'][number]['cluster'];
+beforeAll(async () => {
+  running = await BrokersInProcess.start(3, { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' });
+  cluster = running.brokers[running.controller]!.cluster;
+});
+afterAll(() => running[Symbol.asyncDispose]());
+
+/** Applies a description, and returns the warnings. */
+async function apply(init: InitOptions, through: Cluster = cluster): Promise<string[]> {
+  const warnings: string[] = [];
+  await applyDescription(through, readDescription(init, { disk: memoryDisk(), environment: {} }), {
+    random: new SystemRandom(),
+    credentials: () => cluster.metadata.scramCredentials,
+    warn: (message) => warnings.push(message),
+  });
+  return warnings;
+}
+
+async function endsOf(topic: string): Promise<bigint[]> {
+  const partitions = cluster.metadata.topics.byName(topic)!.partitions.map(({ partition }) => ({ topic, partition }));
+  return (await findOffsetsOrThrow(cluster, partitions, latestTimestamp)).map(({ offset }) => offset);
+}
+
+/** The values of all records, by partition and offset. */
+async function valuesOf(name: string): Promise<string[][]> {
+  const topic = cluster.metadata.topics.byName(name)!;
+  const ranges = (await endsOf(name)).map((until, partition) => ({ topic, partition, from: 0n, until }));
+  const values = ranges.map((): string[] => []);
+  await scanTopic({ cluster, topic, isolation: 'read_uncommitted', note: () => {} })(ranges, (index, { offset, value }) => {
+    values[index]![Number(offset)] = String(value);
+  });
+  return values;
+}
+
+const records = Array.from({ length: 60 }, (_, index) => `record ${index}`);
+const inTwoPartitions = [0, 1].map((partition) => records.filter((_, index) => index % 2 === partition));
+/** Each partition needs several batches. */
+const seeded = { partitions: 2, configs: { 'max.message.bytes': 300 }, records };
+
+test('three brokers that apply the same description at the same time write each record once, and a repetition changes nothing', async () => {
+  const init = { topics: { together: seeded }, users: { alice: 'a' }, acls: [{ user: 'alice', topic: 'together', producer: true }] };
+
+  const warnings = await Promise.all(running.brokers.map((broker) => apply(init, broker.cluster)));
+  const sent = new Set<string>();
+  warnings.push(
+    await apply(
+      init,
+      observed((api) => sent.add(api)),
+    ),
+  );
+
+  expect(warnings.flat()).toEqual([]);
+  expect(await valuesOf('together')).toEqual(inTwoPartitions);
+  expect([...sent].sort()).toEqual(['DescribeAcls', 'DescribeConfigs', 'ListOffsets', 'Metadata']);
+});
+
+/** The cluster, with a function that is called before each request. */
+function observed(before: (api: string) => void): Cluster {
+  const wrapped = new ClusterWithTimeouts(cluster, cluster.retryTimeoutMs);
+  wrapped.send = async (to, api, request, options) => {
+    before(api.name);
+    return cluster.send(to, api, request, options);
+  };
+  return wrapped;
+}
+
+test.each([0, 1, 5])('seeding that is interrupted after %i batches continues at the next start', async (batches) => {
+  const name = `interrupted-${batches}`;
+  let left = batches;
+  const crashing = observed((api) => {
+    if (api === 'Produce' && left-- <= 0) throw new Error('crash');
+  });
+  await expect(apply({ topics: { [name]: seeded } }, crashing)).rejects.toThrow('crash');
+  expect((await valuesOf(name)).flat().length).toBeLessThan(records.length);
+
+  expect(await apply({ topics: { [name]: seeded } })).toEqual([]);
+
+  expect(await valuesOf(name)).toEqual(inTwoPartitions);
+});
+
+test('seed records do not return after they were deleted, or after the topic got more partitions', async () => {
+  await apply({ topics: { expired: seeded } });
+  await deleteRecordsBefore(
+    cluster,
+    [0, 1].map((partition) => ({ topic: 'expired', partition, offset: 30n })),
+  );
+
+  expect(await apply({ topics: { expired: seeded } })).toEqual([]);
+  expect(await apply({ topics: { expired: { ...seeded, partitions: 3 } } })).toEqual([]);
+
+  expect(await endsOf('expired')).toEqual([30n, 30n, 0n]);
+});
+
+test('a topic with other records gets a warning instead of seed records', async () => {
+  await apply({ topics: { used: { records: ['other'] } } });
+
+  expect(await apply({ topics: { used: { records } } })).toEqual([expect.stringContaining('topics.used.records: not written')]);
+  expect(await valuesOf('used')).toEqual([['other']]);
+});
+
+test('changed settings are applied, and differences that could lose something cause warnings', async () => {
+  await apply({ topics: { changed: { partitions: 2, configs: { 'retention.ms': -1, 'segment.ms': 70_000 } } }, users: { bob: 'new' } });
+
+  const configs = { 'retention.ms': 5000, 'cleanup.policy': 'compact', 'max.message.bytes': 5000 };
+  const warnings = await apply({ topics: { changed: { partitions: 1, replicationFactor: 1, configs } }, users: { bob: 'leaked' } });
+
+  expect(warnings.map((warning) => warning.split(/[,.] /)[0])).toEqual([
+    'topics.changed.partitions=1: the topic keeps its 2 partitions',
+    'topics.changed.replicationFactor=1: the topic keeps its 3 replicas',
+    'topics.changed.configs.cleanup.policy="compact": the topic keeps delete',
+    'topics.changed.configs.retention.ms="5000": the topic keeps -1',
+    'users.bob: the user exists and keeps another password',
+  ]);
+  const own = (await describeSettings(cluster, { kind: 'topic', name: 'changed' })).filter(({ source }) => source === 'topic');
+  expect(own.map(({ name, value }) => `${name}=${value}`)).toEqual(['max.message.bytes=5000', 'retention.ms=-1', 'segment.ms=70000']);
+  expect(await hasOtherPassword(cluster.metadata.scramCredentials, 'bob', 'new')).toBe(false);
+});
+
+test('no topic is created if the cluster rejects one of them', async () => {
+  await expect(apply({ topics: { fine: 1, wide: { replicationFactor: 4 } } })).rejects.toThrow('topics.wide: cannot create the topic: ');
+
+  expect(cluster.metadata.topics.byName('fine')).toBeUndefined();
+});
