@@ -28,6 +28,22 @@ const projects = [
   { name: 'isolated', folders: ['src', 'simulator', 'test'] },
 ];
 
+/** The tests of all code that owns files run again under the rules of other systems: `npm run campaign disks`. */
+const diskProjects = ['windows', 'macos'].map(
+  (personality): TestProjectInlineConfiguration => ({
+    extends: true,
+    test: {
+      name: `disks-${personality}`,
+      include: ['src/{storage,raft}/**/*.test.ts'],
+      // These tests measure elections with a fast fsync.
+      exclude: personality === 'macos' ? ['src/raft/raft.test.ts'] : [],
+      isolate: false,
+      setupFiles: 'test/support/disk-personality.ts',
+      env: { DISK_PERSONALITY: personality },
+    },
+  }),
+);
+
 const filesIn = (folder: string) => `${folder}/**/!(*.@(${Object.values(suffixes).join('|')})).test.ts`;
 
 export default defineConfig({
@@ -40,14 +56,16 @@ export default defineConfig({
     // With this variable, brokers check their HTTP responses against the schemas of the API.
     // Messages depend on the second one: commands start with `npx` if the user ran the program with npx.
     env: { CHECK_HTTP_RESPONSES: '1', npm_command: 'test' },
-    projects: projects.map(({ folders, ...options }, index): TestProjectInlineConfiguration => {
-      const suffix = suffixes[options.name as keyof typeof suffixes];
-      const bySuffix = suffix === undefined ? [] : [`{src,simulator,test}/**/*.${suffix}.test.ts`];
-      const claimed = projects.slice(0, index).flatMap((earlier) => earlier.folders.map(filesIn));
-      return {
-        extends: true,
-        test: { ...options, include: [...folders.map(filesIn), ...bySuffix], exclude: [...configDefaults.exclude, ...claimed] },
-      };
-    }),
+    projects: projects
+      .map(({ folders, ...options }, index): TestProjectInlineConfiguration => {
+        const suffix = suffixes[options.name as keyof typeof suffixes];
+        const bySuffix = suffix === undefined ? [] : [`{src,simulator,test}/**/*.${suffix}.test.ts`];
+        const claimed = projects.slice(0, index).flatMap((earlier) => earlier.folders.map(filesIn));
+        return {
+          extends: true,
+          test: { ...options, include: [...folders.map(filesIn), ...bySuffix], exclude: [...configDefaults.exclude, ...claimed] },
+        };
+      })
+      .concat(diskProjects),
   },
 });

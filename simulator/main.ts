@@ -1,5 +1,6 @@
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
+import { diskPersonalityNames } from '#platform';
 import { printMutantTable } from './command/mutant-table.ts';
 import { runManySeeds } from './command/run-many.ts';
 import { runOnePlan } from './command/run-one.ts';
@@ -12,6 +13,7 @@ import { readPlan } from './plan/plan-file.ts';
 
 const usage = `npm run simulate -- [options]
   --workload KIND        what the clients do: records (default), transactions, groups, queues or storage
+  --disk SYSTEM          whose rules the disks follow: linux, windows or macos (default: the seed chooses)
   --seeds N              run N seeds (default 100)
   --hours H              run seeds for H hours
   --from S               first seed (default 1)
@@ -40,6 +42,7 @@ const { values } = parseArgs({
     mutant: { type: 'string' },
     mutants: { type: 'boolean' },
     workload: { type: 'string', default: 'records' },
+    disk: { type: 'string' },
     worker: { type: 'boolean' },
     help: { type: 'boolean' },
   },
@@ -55,6 +58,8 @@ async function main(): Promise<number> {
   const { mutant } = values;
   const workload = workloadKinds.find((kind) => kind === values.workload);
   if (workload === undefined) return printUsageError(`--workload=${values.workload} is unknown. Use one of ${workloadKinds.join(', ')}.`);
+  const disk = diskPersonalityNames.find((name) => name === values.disk);
+  if (disk !== values.disk) return printUsageError(`--disk=${values.disk} is unknown. Use one of ${diskPersonalityNames.join(', ')}.`);
   for (const name of mutant?.split(',') ?? [])
     if (!(name in mutants)) return printUsageError(`--mutant=${name} is unknown. All mutants are listed below.`);
   if (values.mutants) {
@@ -68,17 +73,21 @@ async function main(): Promise<number> {
     });
   }
   if (mutant !== undefined) mutants[mutant]!.plant();
-  if (values.worker) return runWorkerProcess(workload);
+  if (values.worker) return runWorkerProcess(workload, disk);
   const jobs = parseWholeNumber('jobs', values.jobs ?? String(availableParallelism()));
   const from = parseWholeNumber('from', values.from ?? '1');
   if (values.seed !== undefined || values.plan !== undefined) {
-    const plan = values.plan === undefined ? drawPlan(parseWholeNumber('seed', values.seed!), workload) : readPlan(values.plan);
-    const again = `npm run simulate -- ${workload === 'records' ? '' : `--workload ${workload} `}${values.plan === undefined ? `--seed ${values.seed}` : `--plan ${values.plan}`}${mutant === undefined ? '' : ` --mutant ${mutant}`}`;
+    const plan =
+      values.plan === undefined
+        ? drawPlan(parseWholeNumber('seed', values.seed!), workload, disk)
+        : { ...readPlan(values.plan), ...(disk && { disk }) };
+    const again = `npm run simulate -- ${workload === 'records' ? '' : `--workload ${workload} `}${disk ? `--disk ${disk} ` : ''}${values.plan === undefined ? `--seed ${values.seed}` : `--plan ${values.plan}`}${mutant === undefined ? '' : ` --mutant ${mutant}`}`;
     return values.shrink ? runShrinkCommand(plan) : runOnePlan(plan, { trace: values.trace ?? false, again });
   }
   if (values['check-determinism'] !== undefined)
     return runManySeeds({
       workload,
+      disk,
       from,
       seeds: parseWholeNumber('check-determinism', values['check-determinism']),
       jobs,
@@ -86,8 +95,8 @@ async function main(): Promise<number> {
       twice: true,
     });
   if (values.hours !== undefined)
-    return runManySeeds({ workload, from, seeds: Number.MAX_SAFE_INTEGER, forMs: Number(values.hours) * 3_600_000, jobs, mutant });
-  return runManySeeds({ workload, from, seeds: parseWholeNumber('seeds', values.seeds ?? '100'), jobs, mutant });
+    return runManySeeds({ workload, disk, from, seeds: Number.MAX_SAFE_INTEGER, forMs: Number(values.hours) * 3_600_000, jobs, mutant });
+  return runManySeeds({ workload, disk, from, seeds: parseWholeNumber('seeds', values.seeds ?? '100'), jobs, mutant });
 }
 
 function parseWholeNumber(name: string, text: string): number {

@@ -1,4 +1,4 @@
-import { SimulatedWorld } from '#platform';
+import { type DiskPersonalityName, SimulatedWorld } from '#platform';
 import { describePlan } from './plan/describe-plan.ts';
 import { drawPlan } from './plan/draw-plan.ts';
 import type { Plan, WorkloadKind } from './plan/plan.ts';
@@ -26,8 +26,11 @@ export interface RunResult {
   readonly elections: number;
 }
 
-export function runSeed(seed: number, options: RunOptions & { readonly workload?: WorkloadKind } = {}): Promise<RunResult> {
-  return runPlan(drawPlan(seed, options.workload), options);
+export function runSeed(
+  seed: number,
+  options: RunOptions & { readonly workload?: WorkloadKind; readonly disk?: DiskPersonalityName | undefined } = {},
+): Promise<RunResult> {
+  return runPlan(drawPlan(seed, options.workload, options.disk), options);
 }
 
 /**
@@ -40,7 +43,7 @@ export async function runPlan(plan: Plan, options: RunOptions = {}): Promise<Run
   let timeline: Timeline | undefined;
   const world = new SimulatedWorld({
     seed: plan.seed,
-    disk: { syncDelay: { minMs: 0.2, meanMs: syncMs }, readDelay: { minMs: 0.05, meanMs: readMs } },
+    disk: { personality: plan.disk ?? 'linux', syncDelay: { minMs: 0.2, meanMs: syncMs }, readDelay: { minMs: 0.05, meanMs: readMs } },
     log: (name) => timelineLogger(name, () => timeline!, options.trace === undefined ? 'warn' : 'debug'),
   });
   timeline = new Timeline(() => world.nowMs, options.trace);

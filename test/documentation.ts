@@ -87,6 +87,8 @@ function renderDifferences(): string {
     '',
     'Brokers also use [protocol extensions](protocol-extensions.md) and [limits](limits.md) that Apache Kafka does not have.',
     '',
+    'On a disk that ignores case, as on Windows and macOS, a topic whose name differs from another only in case is refused with INVALID_TOPIC_EXCEPTION. So is a name that the disk [cannot store](../internals/storage.md#names). A Metadata request that cannot auto-create a topic because of its name also returns this error.',
+    '',
     '| here | Apache Kafka | because |',
     '|---|---|---|',
     ...acceptedDifferences.map(({ here, kafka, because }) => `| ${here} | ${kafka} | ${because} |`),

@@ -47,6 +47,7 @@ async function findFailingSeed(
     jobs,
     mutant,
     workload,
+    disk: 'linux',
     nextSeed: () => (failed.length > 0 || next >= from + most ? undefined : next++),
     onResult: (result) => {
       if (result.failure !== undefined) failed.push(result);

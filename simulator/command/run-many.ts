@@ -1,9 +1,11 @@
+import type { DiskPersonalityName } from '#platform';
 import type { WorkloadKind } from '../plan/plan.ts';
 import { printRunResult, type SerializedRunResult } from './report.ts';
 import { runSeedsInWorkers } from './seed-workers.ts';
 
 export interface RunManyOptions {
   readonly workload: WorkloadKind;
+  readonly disk?: DiskPersonalityName | undefined;
   readonly from: number;
   readonly seeds: number;
   /** The time after which no new runs start, in milliseconds. */
@@ -26,6 +28,7 @@ export async function runManySeeds(options: RunManyOptions): Promise<number> {
     jobs: Math.min(options.jobs, runs),
     mutant: options.mutant,
     workload: options.workload,
+    disk: options.disk,
     nextSeed() {
       if (begun >= runs || (options.forMs !== undefined && Date.now() - startedMs >= options.forMs)) return undefined;
       return options.from + Math.floor(begun++ / (options.twice ? 2 : 1));
@@ -46,7 +49,7 @@ export async function runManySeeds(options: RunManyOptions): Promise<number> {
         process.stderr.write('\n');
         printRunResult(
           { ...result, failure },
-          `npm run simulate -- ${options.workload === 'records' ? '' : `--workload ${options.workload} `}--seed ${result.seed} --trace`,
+          `npm run simulate -- ${options.workload === 'records' ? '' : `--workload ${options.workload} `}${options.disk ? `--disk ${options.disk} ` : ''}--seed ${result.seed} --trace`,
         );
       }
       printProgress(totals, runs, failed.length, startedMs);

@@ -1,11 +1,13 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
+import type { DiskPersonalityName } from '#platform';
 import type { WorkloadKind } from '../plan/plan.ts';
 import { runSeed } from '../run-plan.ts';
 import { formatFailure, type SerializedRunResult } from './report.ts';
 
 interface WorkerPoolOptions {
   readonly workload: WorkloadKind;
+  readonly disk?: DiskPersonalityName | undefined;
   readonly jobs: number;
   readonly mutant?: string | undefined;
   /** Returns the next seed, or undefined if no more runs should start. */
@@ -29,7 +31,8 @@ export async function runSeedsInWorkers(options: WorkerPoolOptions): Promise<voi
 function startWorker(options: WorkerPoolOptions, children: ChildProcess[]): Promise<void> {
   return new Promise((resolve, reject) => {
     const mutant = options.mutant === undefined ? [] : ['--mutant', options.mutant];
-    const child = fork(join(import.meta.dirname, '../main.ts'), ['--worker', '--workload', options.workload, ...mutant]);
+    const disk = options.disk === undefined ? [] : ['--disk', options.disk];
+    const child = fork(join(import.meta.dirname, '../main.ts'), ['--worker', '--workload', options.workload, ...disk, ...mutant]);
     children.push(child);
     let isDone = false;
     const more = () => {
@@ -55,9 +58,9 @@ function startWorker(options: WorkerPoolOptions, children: ChildProcess[]): Prom
 }
 
 /** Runs the simulation with each seed that the parent process sends, until the parent disconnects. */
-export function runWorkerProcess(workload: WorkloadKind): Promise<number> {
+export function runWorkerProcess(workload: WorkloadKind, disk: DiskPersonalityName | undefined): Promise<number> {
   process.on('message', (seed: number) => {
-    void runSeed(seed, { workload }).then((result) =>
+    void runSeed(seed, { workload, disk }).then((result) =>
       process.send!({ ...result, failure: formatFailure(result.failure) } satisfies SerializedRunResult),
     );
   });

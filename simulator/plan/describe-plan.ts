@@ -8,7 +8,7 @@ export function describePlan(plan: Plan): string[] {
   const properties = Object.entries(configuration.properties).map(([name, value]) => `${name}=${value}`);
   const kinds = [...new Set(faults.map(({ kind }) => kind))];
   return [
-    `seed ${plan.seed}: ${topology.brokers.length} brokers (racks ${racks}), fsync takes ${configuration.syncMs} ms${plan.mayLose ? ', power failures may lose records' : ''}`,
+    `seed ${plan.seed}: ${topology.brokers.length} brokers (racks ${racks}), ${plan.disk ?? 'linux'} disks, fsync takes ${configuration.syncMs} ms${plan.mayLose ? ', power failures may lose records' : ''}`,
     `  ${properties.join(' ')}`,
     `  topics ${workload.topics.map(({ name, partitions, replicationFactor, configs }) => `${name} ${partitions}x${replicationFactor}${Object.entries(configs).map(([key, value]) => ` ${key}=${value}`)}`).join(', ')}`,
     `  clients ${workload.clients.map(({ name }) => name).join(' ')}; admin actions ${workload.acts.join(' ') || 'none'}`,

@@ -1,4 +1,4 @@
-import { SeededRandom } from '#platform';
+import { type DiskPersonalityName, diskPersonalityNames, SeededRandom } from '#platform';
 import { drawFaults, faultKinds, type TimedFaultKind } from '../faults/draw-faults.ts';
 import { drawTriggeredFaults } from '../faults/draw-triggered-faults.ts';
 import { damagingFaultKinds, type Fault, type FaultKind, triggeredFaultKinds } from '../faults/fault.ts';
@@ -36,8 +36,13 @@ const commonProperties = { 'log.message.timestamp.after.max.ms': String(Number.M
 /**
  * Generates the random plan of a seed. Each part of the plan has its own random sequence, so that a change to one part does not change the
  * others.
+ * @param disk default: consecutive seeds take turns
  */
-export function drawPlan(seed: number, kind: WorkloadKind = 'records'): Plan {
+export function drawPlan(seed: number, kind: WorkloadKind = 'records', disk?: DiskPersonalityName): Plan {
+  return { ...drawPlanOfKind(seed, kind), disk: disk ?? diskPersonalityNames[seed % diskPersonalityNames.length]! };
+}
+
+function drawPlanOfKind(seed: number, kind: WorkloadKind): Plan {
   if (kind === 'storage') return drawStoragePlan(seed);
   if (kind !== 'records') return drawCoordinatorPlan(seed, kind);
   const randomFor = (name: string) => new SeededRandom(seed).fork(`plan ${name}`);

@@ -13,6 +13,11 @@ test('a seed always gives the same plan', () => {
   expect(drawPlan(42)).toEqual(drawPlan(42));
 });
 
+test('consecutive seeds have all disk personalities, and choosing one changes nothing else in the plan', () => {
+  expect(plans.slice(0, 3).map(({ disk }) => disk)).toEqual(['linux', 'windows', 'macos']);
+  expect(drawPlan(42, 'storage', 'windows')).toEqual({ ...drawPlan(42, 'storage'), disk: 'windows' });
+});
+
 test('readPlan returns the plan that writePlan has formatted', () => {
   const directory = mkdtempSync(join(tmpdir(), 'plan-'));
   try {

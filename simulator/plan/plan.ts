@@ -1,3 +1,4 @@
+import type { DiskPersonalityName } from '#platform';
 import type { Fault } from '../faults/fault.ts';
 
 /**
@@ -7,6 +8,8 @@ import type { Fault } from '../faults/fault.ts';
  */
 export interface Plan {
   readonly seed: number;
+  /** The personality of all disks. Default: linux */
+  readonly disk?: DiskPersonalityName;
   readonly topology: Topology;
   readonly configuration: Configuration;
   readonly workload: Workload;

@@ -1,9 +1,11 @@
 import { configResourceCodes, isInternalTopic } from '#metadata';
-import { type CrashMode, SimulatedWorld } from '#platform';
-import { buildRecordBatch, type ErrorName } from '#protocol';
+import { type CrashMode, type DiskPersonalityName, SimulatedWorld } from '#platform';
+import { buildRecordBatch, type ErrorName, zeroUuid } from '#protocol';
 import { alterPartitionReassignments } from '#protocol/apis/alter-partition-reassignments.ts';
+import { deleteTopics } from '#protocol/apis/delete-topics.ts';
 import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
 import { initProducerId } from '#protocol/apis/init-producer-id.ts';
+import { metadata } from '#protocol/apis/metadata.ts';
 import { produce } from '#protocol/apis/produce.ts';
 import { unregisterBroker } from '#protocol/apis/unregister-broker.ts';
 import type { Partition } from '#replication';
@@ -25,6 +27,8 @@ export interface ScenarioOptions {
   readonly brokers: number;
   readonly properties?: Readonly<Record<string, string>>;
   readonly racks?: readonly string[];
+  /** The personality of each broker's disk. Default: linux */
+  readonly disks?: readonly DiskPersonalityName[];
   readonly seeds?: number;
   /** True if the scenario may lose acknowledged records. The remaining records are still checked. */
   readonly mayLose?: boolean;
@@ -68,6 +72,7 @@ export class ScenarioCluster {
       ...(options.properties === undefined ? {} : { properties: options.properties }),
       observers: watchers.observers,
     });
+    for (const [index, disk] of options.disks?.entries() ?? []) this.world.node(this.names[index]!).replaceDisk(disk);
     this.#client = new SimulatedClient(this.world, 'client', this.cluster.addresses);
     this.#randomReader = new RandomReader(this.#client, this.history);
   }
@@ -147,6 +152,26 @@ export class ScenarioCluster {
   ): Promise<string> {
     const { partitions = 1, replicationFactor = this.#options.brokers, configs = {} } = options;
     return this.waitFor(createTopicWithRetries(this.#client, { name, partitions, replicationFactor, configs }));
+  }
+
+  /** Sends Metadata requests that may create the topic, until the topic exists or its name is refused. */
+  async autoCreateTopic(name: string): Promise<ErrorName> {
+    for (;;) {
+      const request = { topics: [{ name }], allowAutoTopicCreation: true };
+      const errorCode = (await this.waitFor(this.#client.send(this.#client.chooseBroker(), metadata, request)))?.topics[0]?.errorCode;
+      if (errorCode === 'NONE' || errorCode === 'INVALID_TOPIC_EXCEPTION') return errorCode;
+      await this.runForMs(100);
+    }
+  }
+
+  /** Sends DeleteTopics until the controller has deleted the topic. Brokers may still have its files. */
+  async deleteTopic(name: string): Promise<void> {
+    while (this.cluster.latestImage!.topics.byName(name) !== undefined) {
+      await this.waitFor(
+        this.#client.send(this.#client.chooseBroker(), deleteTopics, { topics: [{ name, topicId: zeroUuid }], timeoutMs: 100 }),
+      );
+      await this.runForMs(10);
+    }
   }
 
   /** Sends IncrementalAlterConfigs for topics or brokers, and retries until it succeeds. */

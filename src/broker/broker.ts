@@ -138,7 +138,7 @@ export class Broker {
       loader,
       metadataLog: raft,
       expectedBrokers: config.peers.length + 1,
-      ...(options.addressNow === undefined ? {} : { settings: { addressNow: options.addressNow } }),
+      settings: { nameRules: logDirectory.nameRules, ...(options.addressNow && { addressNow: options.addressNow }) },
     });
     this.#controller = controller;
     const isController = () => controller.isActive;

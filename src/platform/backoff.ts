@@ -15,6 +15,8 @@ export const backoffs = {
   request: { initialMs: 50, maxMs: 200 },
   /** A connection to a broker, which may be down for long. These are Kafka's defaults of `reconnect.backoff.ms` and its maximum. */
   connection: { initialMs: 50, maxMs: 1_000 },
+  /** A file that another program has open, such as a virus scanner on Windows. */
+  busyFile: { initialMs: 1, maxMs: 50 },
   /** A write or read of a log, usually on a full disk. */
   storage: { initialMs: 500, maxMs: 500 },
   /** Something that takes seconds to change, such as an identity provider or the voters of the quorum. */

@@ -10,8 +10,10 @@ export function createDiskError(code: string, path: string, operation: string, c
 const reasonByErrorCode = new Map([
   ['EACCES', 'permission denied'],
   ['EBADF', 'the file is open read-only'],
+  ['EBUSY', 'another program has it open'],
   ['EDQUOT', 'disk quota exceeded'],
   ['EEXIST', 'it already exists'],
+  ['EINVAL', 'the name or the operation is invalid on this disk'],
   ['EIO', 'I/O error'],
   ['EISDIR', 'it is a directory'],
   ['EMFILE', 'this process has too many open files'],
@@ -20,5 +22,6 @@ const reasonByErrorCode = new Map([
   ['ENOSPC', 'no space left on the disk'],
   ['ENOTDIR', 'part of the path is not a directory'],
   ['ENOTEMPTY', 'the directory is not empty'],
+  ['EPERM', 'not permitted, or another program has it open'],
   ['EROFS', 'the file system is read-only'],
 ]);

@@ -6,7 +6,11 @@ export type OpenMode = 'read' | 'write' | 'create' | 'create-private' | 'append-
  * {@link DiskFile.sync}, {@link Disk.syncDirectory} and {@link Disk.replace} make data durable. After a crash, unsynced writes may be
  * lost, incomplete or reordered.
  *
- * Paths use '/' as the separator.
+ * Paths use '/' as the separator. Names may ignore case, so never use two that differ only in case.
+ *
+ * Open files can be renamed and deleted on every system. A renamed file stays usable. A deleted or replaced file may lose its content: reads
+ * then fail with ENOENT, and writes and syncs do nothing. If a file is busy, its rename or deletion is finished in the background. All
+ * methods see the result immediately, and {@link Disk.syncDirectory} waits for it and throws its error.
  */
 export interface Disk {
   /** Whether written data can survive the end of the process. False for the memory of this process. */
@@ -162,9 +166,14 @@ export class DiskError extends Error {
     return this.code === 'ENOSPC' || this.code === 'EDQUOT';
   }
 
-  /** Whether the operation failed because too many files were open. The disk is healthy. A retry succeeds after some files were closed. */
-  get isTooManyFiles(): boolean {
-    return this.code === 'EMFILE' || this.code === 'ENFILE';
+  /** Whether the operation failed because the file is open, usually in another program. Windows reports this. */
+  get isBusy(): boolean {
+    return this.code === 'EPERM' || this.code === 'EBUSY';
+  }
+
+  /** Whether the file was busy, or too many files were open. The disk is healthy. A retry succeeds after some files were closed. */
+  get isTransient(): boolean {
+    return this.isBusy || this.code === 'EMFILE' || this.code === 'ENFILE';
   }
 }
 

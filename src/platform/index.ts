@@ -23,6 +23,7 @@ export { type IpNetwork, isIpAddress, parseIpNetwork } from './ip-address.ts';
 export { type Logger, silentLogger } from './log.ts';
 export { createLeveledLogger, type LogLevel, LogLevels, levelsOf, logLevels } from './log-levels.ts';
 export { LogLimiter } from './log-limiter.ts';
+export { type NameRules, nameRulesOf, noNameRules } from './name-rules.ts';
 export {
   type Address,
   type Connection,
@@ -57,6 +58,7 @@ export { freeMemory } from './node/tricks/free-memory.ts';
 export { keepProcessAlive, queueMicrotask, rejectFatalFakeTimers } from './node/tricks/real-timers.ts';
 export { releaseIdleMemory } from './node/tricks/release-idle-memory.ts';
 export { returnLargeBuffers } from './node/tricks/return-large-buffers.ts';
+export { directoryOf } from './paths.ts';
 export { PausedWorkLimit } from './paused-work-limit.ts';
 export type { Platform } from './platform.ts';
 export type { Random } from './random.ts';
@@ -68,6 +70,7 @@ export { HostClock, SimulatedClock } from './simulated/clock.ts';
 export { memoryDisk, SimulatedDisk } from './simulated/disk.ts';
 export type { DiskOperation, FaultScope } from './simulated/disk-faults.ts';
 export type { CrashMode } from './simulated/disk-image.ts';
+export { type DiskPersonalityName, diskPersonalityNames } from './simulated/disk-personality.ts';
 export { EventScheduler, type RunOptions, type RunOutcome } from './simulated/event-scheduler.ts';
 export type { LinkConditions } from './simulated/link.ts';
 export { SimulatedNetwork } from './simulated/network.ts';

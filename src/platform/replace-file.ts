@@ -1,4 +1,5 @@
 import type { Disk } from './disk.ts';
+import { directoryOf } from './paths.ts';
 
 /**
  * Implements {@link Disk.replace} with the other disk operations. Replacements of the same path run one after another, because they all
@@ -51,11 +52,4 @@ export class FileReplacer {
       // Ignore this error. The caller gets the earlier error, which explains why the file could not be replaced.
     }
   }
-}
-
-/** Returns the path of the parent directory. */
-export function directoryOf(path: string): string {
-  const slash = path.lastIndexOf('/');
-  if (slash < 0) return '.';
-  return slash === 0 ? '/' : path.slice(0, slash);
 }

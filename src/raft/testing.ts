@@ -244,10 +244,10 @@ function addressOf(peer: string): { host: string; port: number } {
   return { host, port: own === undefined ? port : Number(own) };
 }
 
-/** Starts b1, b2 and b3 and waits for a leader. */
+/** Starts b1, b2 and b3 and waits for a leader that has all three as voters. */
 export async function startThreeBrokers(seed: number): Promise<TestHosts> {
   const hosts = new TestHosts(seed);
   for (const name of ['b1', 'b2', 'b3']) await hosts.start(name);
-  await hosts.leaderName();
+  await hosts.until('three voters', () => hosts.leader?.raft.voters.length === 3);
   return hosts;
 }

@@ -7,6 +7,7 @@ import {
   type LogConfig,
   type LogDirectory,
   type LogSummary,
+  PartitionNameError,
   type ReplicaLog,
   summarizeLog,
 } from '#storage';
@@ -33,9 +34,14 @@ export interface LocalLogsOptions {
  */
 export class LocalLogs {
   readonly #options: LocalLogsOptions;
-  /** The replicas that any metadata image has assigned to this broker. Undefined when all logs of earlier runs are accounted for. */
-  #assigned: Set<string> | undefined = new Set();
-  /** The running salvages by partition name. Their logs are incomplete, so every other use of such a log waits. */
+  /**
+   * The replicas that any metadata image has assigned to this broker, with their topic names. Undefined when all logs of earlier runs are
+   * accounted for.
+   */
+  #assigned: Map<string, string> | undefined = new Map();
+  /** The replicas whose topic id was found in the directory of another topic. Such a directory may have files of both topics. */
+  readonly #misplaced = new Set<string>();
+  /** The running salvages by lowercase partition name. Their logs are incomplete, so every other use of such a log waits. */
   readonly #salvages = new InFlight<void>();
 
   constructor(options: LocalLogsOptions) {
@@ -46,14 +52,14 @@ export class LocalLogs {
   noteAssignments({ topics }: MetadataDelta): void {
     if (this.#assigned === undefined) return;
     for (const { topic, partition } of topics.changedPartitions)
-      if (partition.replicas.includes(this.#options.nodeId)) this.#assigned.add(replicaKey(topic.id, partition.partition));
+      if (partition.replicas.includes(this.#options.nodeId)) this.#assigned.set(replicaKey(topic.id, partition.partition), topic.name);
   }
 
   /**
    * Opens the log of a replica, or creates it.
    * @param mayReplaceCorrupt whether to replace a corrupt log with an empty log. Only allowed after the controller has stored the directory
    * id LOST for this replica.
-   * @throws KafkaError KAFKA_STORAGE_ERROR if the log is corrupt or the disk is full
+   * @throws KafkaError KAFKA_STORAGE_ERROR if the log is corrupt or the disk is full; PartitionNameError
    */
   async open(topic: TopicImage, image: PartitionImage, metadata: MetadataImage, mayReplaceCorrupt: () => boolean): Promise<ReplicaLog> {
     const { logDirectory, logConfigOf } = this.#options;
@@ -65,12 +71,45 @@ export class LocalLogs {
       log.updateConfig(config);
       return log;
     }
+    this.#assertNotMisplaced(topic.name, image.partition, metadata);
+    await this.#removeUnassignedCollision(topic.name, image.partition, metadata);
     // Keep a corrupt log of this topic, or of an unknown topic, for manual repair. Any other log in the directory is of another topic.
     const corruption = this.findCorruption(topic, image.partition);
     if (corruption !== undefined && !mayReplaceCorrupt()) throw corruption;
     if (corruption !== undefined) await logDirectory.renameToStray(topic.name, image.partition);
     else await this.#removeUnassigned(topic.name, image.partition);
     return logDirectory.createPartition(topic.name, image.partition, topic.id, config);
+  }
+
+  /** A copy from Linux to a disk that ignores case merges `orders-0` and `Orders-0`, with the name of one and the topic id of the other. */
+  #assertNotMisplaced(topic: string, partition: number, metadata: MetadataImage): void {
+    const topicId = this.#topicIdOf(topic, partition);
+    const owner = topicId === undefined ? undefined : metadata.topics.byId(topicId);
+    if (owner === undefined || owner.name === topic) return;
+    this.#misplaced.add(replicaKey(owner.id, partition));
+    throw new PartitionNameError(
+      `${this.#options.logDirectory.path}/${topic}-${partition} has the topic id of ${owner.name}, so it may contain files of both topics. Copy the data directory again, to a disk that does not ignore case`,
+    );
+  }
+
+  /** Frees the name for `orders-0` if `Orders-0` was deleted or moved while this broker was down. */
+  async #removeUnassignedCollision(topic: string, partition: number, metadata: MetadataImage): Promise<void> {
+    const other = this.#options.logDirectory.collidingPartition(topic, partition);
+    if (other !== undefined && this.#isUnassigned(other, metadata)) await this.#removeUnassigned(other.topic, partition);
+  }
+
+  /** A log without a topic id counts as assigned, because it is unknown which topic the log belongs to. */
+  #isUnassigned(
+    { topic, partition, topicId }: { topic: string; partition: number; topicId: string | undefined },
+    image: MetadataImage,
+  ): boolean {
+    if (topic === metadataTopic || topicId === undefined) return false;
+    return !image.topics.byId(topicId)?.partitions[partition]?.replicas.includes(this.#options.nodeId);
+  }
+
+  #topicIdOf(topic: string, partition: number): string | undefined {
+    const { logDirectory } = this.#options;
+    return (logDirectory.partition(topic, partition) ?? logDirectory.failedPartition(topic, partition))?.topicId;
   }
 
   /**
@@ -123,7 +162,7 @@ export class LocalLogs {
     accepted: AcceptedDamage,
   ): Promise<void> {
     const { logDirectory, logConfigOf } = this.#options;
-    const name = `${topic.name}-${partition}`;
+    const name = `${topic.name}-${partition}`.toLowerCase();
     if (this.#salvages.get(name) !== undefined) throw new KafkaError('INVALID_REQUEST', 'the log is already being salvaged');
     if (!(this.findCorruption(topic, partition) instanceof CorruptLogError))
       throw new KafkaError('INVALID_REQUEST', 'the log is not corrupt');
@@ -132,7 +171,7 @@ export class LocalLogs {
   }
 
   #waitForSalvage(topic: string, index: number): Promise<void> | undefined {
-    return this.#salvages.get(`${topic}-${index}`)?.catch(ignoreError);
+    return this.#salvages.get(`${topic}-${index}`.toLowerCase())?.catch(ignoreError);
   }
 
   /** Deletes the log of an offline replica, for example a corrupt or a salvaged one. */
@@ -149,14 +188,10 @@ export class LocalLogs {
 
   /** Removes the logs of topics and replicas that were deleted or moved to other brokers while this broker was down. */
   async deleteStrays(image: MetadataImage): Promise<void> {
-    const { logDirectory, nodeId, clock } = this.#options;
+    const { logDirectory, clock } = this.#options;
     const logs = [...logDirectory.partitions(), ...logDirectory.failedPartitions()];
-    await clock.scheduler.forEach(logs, async ({ topic, partition, topicId }) => {
-      // Keep a log without a topic id, because it is unknown which topic the log belongs to.
-      if (topic === metadataTopic || topicId === undefined) return;
-      const partitionImage = image.topics.byId(topicId)?.partitions[partition];
-      if (partitionImage?.replicas.includes(nodeId)) return;
-      await this.#removeUnassigned(topic, partition);
+    await clock.scheduler.forEach(logs, async (log) => {
+      if (this.#isUnassigned(log, image)) await this.#removeUnassigned(log.topic, log.partition);
     });
     this.#assigned = undefined;
   }
@@ -164,10 +199,15 @@ export class LocalLogs {
   /** Deletes or sets aside the log in a partition's directory, because the current metadata does not assign the log to this broker. */
   async #removeUnassigned(topic: string, partition: number): Promise<void> {
     const { logDirectory, logger } = this.#options;
-    const topicId = (logDirectory.partition(topic, partition) ?? logDirectory.failedPartition(topic, partition))?.topicId;
-    if (topicId === undefined || this.#assigned === undefined) return logDirectory.deletePartition(topic, partition);
-    if (!this.#assigned.has(replicaKey(topicId, partition))) {
-      const reason = `the metadata has no replica of topic id ${topicId} on this broker. It was deleted or moved long ago, or metadata was lost`;
+    const topicId = this.#topicIdOf(topic, partition);
+    if (topicId === undefined) return logDirectory.deletePartition(topic, partition);
+    const key = replicaKey(topicId, partition);
+    const isMisplaced = this.#misplaced.has(key) || (this.#assigned?.get(key) ?? topic) !== topic;
+    if (!isMisplaced && this.#assigned === undefined) return logDirectory.deletePartition(topic, partition);
+    if (isMisplaced || !this.#assigned?.has(key)) {
+      const reason = isMisplaced
+        ? `topic id ${topicId} belonged to another topic, so the directory may contain files of both topics`
+        : `the metadata has no replica of topic id ${topicId} on this broker. It was deleted or moved long ago, or metadata was lost`;
       await logDirectory.renameToStray(topic, partition, new KafkaError('UNKNOWN_TOPIC_ID', reason));
       return;
     }

@@ -5,7 +5,7 @@ import { asKafkaError, KafkaError } from '#protocol';
 import type { AlterPartitionRequestInput, AlterPartitionResponse } from '#protocol/apis/alter-partition.ts';
 import type { AssignReplicasToDirsRequestInput, AssignReplicasToDirsResponse } from '#protocol/apis/assign-replicas-to-dirs.ts';
 import type { FetchRequestInput, FetchResponse } from '#protocol/apis/fetch.ts';
-import { CorruptLogError, type LogConfig, type LogDirectory, NoSpaceError } from '#storage';
+import { CorruptLogError, type LogConfig, type LogDirectory, NoSpaceError, PartitionNameError } from '#storage';
 import { DirectoryAssignments, mayReplaceCorruptLog } from './directory-assignments.ts';
 import { IsrChanges } from './isr-changes.ts';
 import { LocalLogs } from './local-logs.ts';
@@ -274,9 +274,10 @@ export class ReplicaManager {
       partition = await this.#openPartition(topic, image, metadata);
     } catch (thrown) {
       const failure = asKafkaError(thrown);
-      const isNewFailure = this.partitions.offline.get(key)?.failure !== failure;
+      const isNewFailure = this.partitions.offline.get(key)?.failure.message !== failure.message;
       this.partitions.offline.set(key, { topicId: topic.id, index: image.partition, failure });
-      if (failure instanceof CorruptLogError) this.#assignments.reportLost(topic.id, image.partition);
+      if (failure instanceof CorruptLogError || (failure instanceof PartitionNameError && isNewFailure))
+        this.#assignments.reportLost(topic.id, image.partition);
       if (isNewFailure)
         this.#options.logger.error(
           { topic: topic.name, partition: image.partition, error: failure.message },
@@ -443,15 +444,16 @@ export class ReplicaManager {
   }
 
   /**
-   * Retries partitions that could not be opened because the disk was full (S6). Also retries replicas with committed records that the
-   * leader lacks, if the topic now allows unclean leader elections.
+   * Retries partitions that could not be opened because the disk was full (S6), or their name was taken. Also retries replicas with
+   * committed records that the leader lacks, if the topic now allows unclean leader elections.
    */
   #reopenPartitions(): void {
     const image = this.#image;
     if (image === undefined || this.#closed) return;
     for (const [key, { topicId, index, failure }] of this.partitions.offline) {
       const topic = image.topics.byId(topicId);
-      const mayRetry = failure instanceof NoSpaceError || (topic !== undefined && this.#options.allowsUncleanLeaders(topic.name, image));
+      const mayPass = failure instanceof NoSpaceError || failure instanceof PartitionNameError;
+      const mayRetry = mayPass || (topic !== undefined && this.#options.allowsUncleanLeaders(topic.name, image));
       if (!mayRetry || failure instanceof CorruptLogError) continue;
       void this.#enqueue(async () => {
         const now = this.#image?.topics.byId(topicId);

@@ -15,6 +15,7 @@ export {
   LogStartWithinBatchError,
   NoSpaceError,
   OffsetGapError,
+  PartitionNameError,
 } from './format/errors.ts';
 export { defaultLogConfig, type LogConfig } from './format/log-config.ts';
 export { checkMetaProperties, type MetaProperties, readMetaProperties, writeMetaProperties } from './format/meta-properties.ts';

@@ -99,8 +99,12 @@ async function findTopics(request: MetadataRequest, context: Context, dependenci
     const name = topic?.name ?? requested.name!;
     if (!caller.may('describe', { topic: name })) return topicErrorResponse(requested, 'TOPIC_AUTHORIZATION_FAILED');
     if (topic !== undefined) return describeTopic(topic, dependencies);
-    const isCreationDenied = request.allowAutoTopicCreation && topicCreator.isAutoCreationEnabled && !mayCreateTopic(name, caller);
-    return topicErrorResponse(requested, isCreationDenied ? 'TOPIC_AUTHORIZATION_FAILED' : topicCreator.missingTopicError(name));
+    const wasToBeCreated = request.allowAutoTopicCreation && topicCreator.isAutoCreationEnabled;
+    const isCreationDenied = wasToBeCreated && !mayCreateTopic(name, caller);
+    return topicErrorResponse(
+      requested,
+      isCreationDenied ? 'TOPIC_AUTHORIZATION_FAILED' : topicCreator.missingTopicError(name, wasToBeCreated),
+    );
   });
 }
 

@@ -1,6 +1,6 @@
 import type { TopicToCreate } from '#coordinators';
 import type { EffectiveConfigs, MetadataImage } from '#metadata';
-import { type Clock, type Logger, waitUpTo } from '#platform';
+import { BoundedMap, type Clock, type Logger, waitUpTo } from '#platform';
 import { asKafkaError, type ErrorName, type RequestInput, type ResponseOf } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import type { AuditLog } from '#security';
@@ -39,6 +39,8 @@ export class TopicCreator {
   readonly #options: TopicCreatorOptions;
   /** Pending CreateTopics requests, by topic name. A promise resolves when the controller has responded, even if the creation failed. */
   readonly #pending = new Map<string, Promise<unknown>>();
+  /** Names that the controller has rejected at their last creation, for example because its disk ignores case. */
+  readonly #rejectedNames = new BoundedMap<string, true>(1000);
 
   constructor(options: TopicCreatorOptions) {
     this.#options = options;
@@ -79,8 +81,10 @@ export class TopicCreator {
   /**
    * Returns the error for a topic that this broker does not know. If the topic may exist, the error is LEADER_NOT_AVAILABLE, which all
    * clients retry. Some clients do not retry UNKNOWN_TOPIC_OR_PARTITION.
+   * @param wasToBeCreated whether the request has tried to create the topic
    */
-  missingTopicError(name: string): ErrorName {
+  missingTopicError(name: string, wasToBeCreated: boolean): ErrorName {
+    if (wasToBeCreated && this.#rejectedNames.has(name) && !this.#pending.has(name)) return 'INVALID_TOPIC_EXCEPTION';
     return this.#options.hasBrokerSession() && !this.#pending.has(name) ? 'UNKNOWN_TOPIC_OR_PARTITION' : 'LEADER_NOT_AVAILABLE';
   }
 
@@ -138,6 +142,7 @@ export class TopicCreator {
    */
   async #createOnce(topics: readonly WantedTopic[], caller: Caller | undefined, options: CreationOptions): Promise<readonly string[]> {
     const wanted = topics.filter(({ name }) => !this.#pending.has(name));
+    for (const { name } of wanted) this.#rejectedNames.delete(name);
     const creation = this.#create(wanted, caller, options).finally(() => {
       for (const { name } of wanted) this.#pending.delete(name);
     });
@@ -155,6 +160,7 @@ export class TopicCreator {
       const response = await sendToController({ topics, timeoutMs: creationTimeoutMs });
       const created: string[] = [];
       for (const { name, errorCode, errorMessage } of response.topics) {
+        if (errorCode === 'INVALID_TOPIC_EXCEPTION') this.#rejectedNames.set(name, true);
         if (errorCode === 'NONE') created.push(`auto-create topic ${name}`);
         else if (errorCode !== 'TOPIC_ALREADY_EXISTS') problems.push(`${name}: ${errorMessage ?? errorCode}`);
       }

@@ -39,9 +39,7 @@ export class Controller implements ControllerState {
   readonly sessions: BrokerSessions;
   readonly preferredLeaders: PreferredLeaders;
   readonly #leaderEpoch: number;
-  /**
-   * Names of the existing topics, by collision key. A new topic is rejected if its name differs from an existing name only in '.' and '_'.
-   */
+  /** Names of the existing topics, by collision key; see {@link similarTopics}. */
   readonly #collisions = new Map<string, Set<string>>();
   #image: MetadataImage;
   #nextOffset: bigint;
@@ -91,9 +89,8 @@ export class Controller implements ControllerState {
     if (offset > this.#confirmedOffset) this.#confirmedOffset = offset;
   }
 
-  collidingTopic(name: string): string | undefined {
-    for (const other of this.#collisions.get(collisionKey(name)) ?? []) if (other !== name) return other;
-    return undefined;
+  similarTopics(name: string): Iterable<string> {
+    return this.#collisions.get(this.#collisionKeyOf(name)) ?? [];
   }
 
   /** Creates the metadata records that a new controller writes first. */
@@ -157,7 +154,7 @@ export class Controller implements ControllerState {
 
   updateDerivedState(delta: MetadataDelta, now: number): void {
     this.preferredLeaders.applyDelta(delta);
-    for (const topic of delta.topics.deleted) this.#collisions.get(collisionKey(topic.name))?.delete(topic.name);
+    for (const topic of delta.topics.deleted) this.#collisions.get(this.#collisionKeyOf(topic.name))?.delete(topic.name);
     for (const topic of delta.topics.created) this.addCollisionKey(topic.name);
     for (const { id, before, after } of delta.brokers) {
       if (after === undefined) this.sessions.end(id);
@@ -166,9 +163,13 @@ export class Controller implements ControllerState {
     }
   }
 
+  #collisionKeyOf(name: string): string {
+    return collisionKey(this.settings.nameRules.ignoresCase ? name.toLowerCase() : name);
+  }
+
   addCollisionKey(name: string): void {
-    if (!canCollide(name)) return;
-    const key = collisionKey(name);
+    if (!canCollide(name) && !this.settings.nameRules.ignoresCase) return;
+    const key = this.#collisionKeyOf(name);
     const names = this.#collisions.get(key);
     if (names === undefined) this.#collisions.set(key, new Set([name]));
     else names.add(name);

@@ -6,7 +6,7 @@ import { configSourceCodes } from '../configs/effective-configs.ts';
 import { escapeUserInput } from '../configs/parse.ts';
 import { configResourceCodes } from '../image/image.ts';
 import { applyRecords } from '../image/image-builder.ts';
-import { canCollide, clusterMetadataTopic, collisionKey, explainInvalidTopicName } from '../topic-names.ts';
+import { clusterMetadataTopic, collisionKey, explainInvalidTopicName, isInternalTopic } from '../topic-names.ts';
 import { defineControllerApi, errorFields, type PartitionQuota, withErrorIfSuccessful } from './controller-api.ts';
 import { findDuplicate } from './find-duplicate.ts';
 import { checkAssignment, newTopicConfigs, partitionRecords, placeNewPartitions, topicConfigWarnings } from './new-topic.ts';
@@ -51,6 +51,7 @@ export function* createTopics(
   const budget: Budget = { left: state.settings.maxPartitionsPerRequest, quota };
   const leaders = state.preferredLeaders.copy();
   const created = new Map<string, string>();
+  const lowercaseNames = new Set<string>();
   const topics: NewTopic[] = [];
   const rows: (Row | NewTopic)[] = [];
   const warnings: Warning[] = [];
@@ -60,9 +61,11 @@ export function* createTopics(
       if (counts.get(topic.name)! > 1)
         throw new KafkaError('INVALID_REQUEST', `the request contains topic ${escapeUserInput(topic.name)} more than once`);
       checkTopicName(state, topic.name);
+      checkNameOnDisk(state, topic.name, lowercaseNames);
       const planned = planTopic(state, topic, budget, leaders);
       const other = created.get(collisionKey(topic.name));
       if (other !== undefined) warnings.push({ fields: { topic: topic.name, other }, message: collisionWarning });
+      lowercaseNames.add(topic.name.toLowerCase());
       created.set(collisionKey(topic.name), topic.name);
       warnings.push(...topicConfigWarnings(topic.name, planned.configs, planned.replicationFactor));
       topics.push(planned);
@@ -102,11 +105,32 @@ function checkTopicName(state: ControllerState, name: string): void {
     throw new KafkaError('INVALID_TOPIC_EXCEPTION', `the topic name '${escapeUserInput(name)}' is not allowed: ${fault}`);
   if (name === clusterMetadataTopic) throw new KafkaError('INVALID_REQUEST', `${name} is reserved for the metadata log`);
   if (state.image.topics.byName(name) !== undefined) throw new KafkaError('TOPIC_ALREADY_EXISTS', `topic ${name} already exists`);
-  const other = canCollide(name) ? state.collidingTopic(name) : undefined;
-  if (other !== undefined) {
+  for (const other of state.similarTopics(name)) {
+    if (collisionKey(other) !== collisionKey(name)) continue;
     // Do not name the other topic, because the client may not be authorized to describe it.
     throw new KafkaError('INVALID_TOPIC_EXCEPTION', `topic ${name} collides with another topic: '.' and '_' count as the same character`);
   }
+}
+
+/**
+ * Checks that the disk can store the partition directories of a topic, apart from those of all other topics.
+ * @param requested lowercase names of the topics that the same request creates
+ */
+function checkNameOnDisk(state: ControllerState, name: string, requested: ReadonlySet<string>): void {
+  const { nameRules } = state.settings;
+  if (!nameRules.canStore(`${name}-0`))
+    throw new KafkaError(
+      'INVALID_TOPIC_EXCEPTION',
+      `the broker's disk cannot store topic ${name}: Windows reserves '${name.split('.')[0]}' before a dot for a device. Use another name`,
+    );
+  if (!nameRules.ignoresCase) return;
+  const lowercase = name.toLowerCase();
+  const isInternal = lowercase !== name && (lowercase === clusterMetadataTopic || isInternalTopic(lowercase));
+  if (isInternal || requested.has(lowercase) || [...state.similarTopics(name)].some((other) => other.toLowerCase() === lowercase))
+    throw new KafkaError(
+      'INVALID_TOPIC_EXCEPTION',
+      `topic ${name} collides with another topic: the names differ only in case, and the broker's disk ignores case. Use another name`,
+    );
 }
 
 function planTopic(state: ControllerState, requested: RequestedTopic, budget: Budget, leaders: PreferredLeaders): NewTopic {

@@ -1,4 +1,4 @@
-import type { Address, Random } from '#platform';
+import { type Address, type NameRules, noNameRules, type Random } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { EffectiveConfigs } from '../configs/effective-configs.ts';
 import { areAllDirectoriesCordoned, type BrokerImage, type MetadataImage } from '../image/image.ts';
@@ -31,6 +31,8 @@ export interface ControllerSettings {
    * copied to another host.
    */
   readonly addressNow: (address: Address) => Address;
+  /** The rules of this node's data directory. The controller assumes that the disks of the other brokers are alike. */
+  readonly nameRules: NameRules;
 }
 
 export const defaultControllerSettings: ControllerSettings = {
@@ -38,6 +40,7 @@ export const defaultControllerSettings: ControllerSettings = {
   sessionTimeoutMs: 3000,
   expectedBrokers: 0,
   addressNow: (address) => address,
+  nameRules: noNameRules,
 };
 
 /** The controller state that requests are checked against. Only appended metadata records change this state. */
@@ -57,11 +60,8 @@ export interface ControllerState {
   readonly nextOffset: bigint;
   /** Highest metadata offset of a topic change that was confirmed to a client. A broker must apply this change before it is unfenced. */
   readonly confirmedOffset: bigint;
-  /**
-   * Finds an existing topic whose name differs only in '.' and '_'. As in Kafka, such a topic cannot be created, because the metrics of
-   * both would have the same name.
-   */
-  collidingTopic(name: string): string | undefined;
+  /** Returns the existing topics whose names differ from this one only in '.' and '_', and in case if the disk ignores case. */
+  similarTopics(name: string): Iterable<string>;
 }
 
 /** True if the broker can be elected leader and get new replicas: it is unfenced and not in controlled shutdown. */

@@ -474,3 +474,27 @@ test('thousands of topics are created in steps, so that they do not block the ev
 
   expect(steps.length).toBeGreaterThan(100);
 });
+
+test.each([
+  { ignoresCase: false, expected: 'NONE' },
+  { ignoresCase: true, expected: 'INVALID_TOPIC_EXCEPTION' },
+])('if ignoresCase is $ignoresCase, a name that differs from another only in case gets $expected', ({ ignoresCase, expected }) => {
+  const cluster = new TestCluster({ settings: { nameRules: { ignoresCase, canStore: () => true } } }).startBrokers(1);
+  const create = (...names: string[]) => cluster.createTopics(names.map((name) => createTopicRequest(name))).map((row) => row.errorCode);
+
+  expect(create('orders', 'Orders', 'a.b')).toEqual(['NONE', expected, 'NONE']);
+  cluster.replaceController();
+
+  expect(create('ORDERS', '__Cluster_Metadata', '__CONSUMER_OFFSETS')).toEqual([expected, expected, expected]);
+  expect(create('A_b', '__consumer_offsets')).toEqual(['NONE', 'NONE']);
+});
+
+test('a topic whose directory the disk cannot store is refused with the reason', () => {
+  const nameRules = { ignoresCase: true, canStore: (name: string) => name !== 'con.x-0' };
+  const cluster = new TestCluster({ settings: { nameRules } }).startBrokers(1);
+
+  expect(cluster.createTopics([createTopicRequest('con.x'), createTopicRequest('con')])).toMatchObject([
+    { errorCode: 'INVALID_TOPIC_EXCEPTION', errorMessage: expect.stringContaining("Windows reserves 'con'") },
+    { errorCode: 'NONE' },
+  ]);
+});

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { type Disk, DiskError } from '../index.ts';
+import { type Disk, DiskError, ifExists } from '../index.ts';
 import { disksUnderTest, type TestContext } from './harness.ts';
 
 const text = (value: string): Buffer => Buffer.from(value);
 
-describe.each(disksUnderTest)('disk of the $name platform', ({ run }) => {
+describe.each(disksUnderTest)('disk of the $name platform', ({ run, keepsDeletedFiles = true }) => {
   const testDisk = (name: string, body: (disk: Disk, directory: string, context: TestContext) => Promise<void>): void => {
     test(name, () => run((context) => body(context.platform.disk, context.directory, context)));
   };
@@ -118,12 +118,13 @@ describe.each(disksUnderTest)('disk of the $name platform', ({ run }) => {
     await syncing;
   });
 
-  testDisk('an open file keeps its old content after Disk.replace has replaced the path', async (disk, directory) => {
+  testDisk('an open file never reads or changes the file that has replaced it', async (disk, directory) => {
     const path = `${directory}/file`;
     const file = disk.open(path, 'create');
     file.write([text('old')], 0);
     await disk.replace(path, text('new'));
-    expect(file.readNow(0, 3).toString()).toBe('old');
+    expect(ifExists(() => file.readNow(0, 3).toString())).toBe(keepsDeletedFiles ? 'old' : undefined);
+    file.write([text('OLD')], 0);
     expect(disk.readFile(path).toString()).toBe('new');
   });
 
@@ -162,32 +163,33 @@ describe.each(disksUnderTest)('disk of the $name platform', ({ run }) => {
   });
 
   testDisk(
-    'open files can still be read, written and synced after they or their directories are renamed or deleted',
+    'open files stay usable after a rename of them or their directories, and after a deletion if the system allows it',
     async (disk, directory) => {
       disk.makeDirectory(`${directory}/topic/inner`);
       const names = ['log', 'index', 'inner/log', 'inner/index'];
       const files = names.map((name) => disk.open(`${directory}/topic/${name}`, 'create'));
-      const useAll = async () => {
+      let rounds = 0;
+      const useAll = async (...deleted: number[]) => {
+        const lost = keepsDeletedFiles ? [] : deleted;
         for (const [index, file] of files.entries()) file.write([text(names[index]!)], file.size);
         for (const file of files) await file.sync();
-        const contents = await Promise.all(files.map((file) => file.read(0, file.size)));
-        for (const [index, bytes] of contents.entries())
-          expect(bytes.toString()).toBe(names[index]!.repeat(bytes.length / names[index]!.length));
+        rounds++;
+        const contents = await Promise.all(files.map((file) => file.read(0, file.size).then(String, (error: DiskError) => error.code)));
+        expect(contents).toEqual(names.map((name, index) => (lost.includes(index) ? 'ENOENT' : name.repeat(rounds))));
       };
       await useAll();
       disk.rename(`${directory}/topic`, `${directory}/moved`);
       await useAll();
       disk.rename(`${directory}/moved/log`, `${directory}/moved/log.deleted`);
       disk.rename(`${directory}/moved/inner/log`, `${directory}/moved/index`);
-      await useAll();
+      await useAll(1);
       expect(disk.readFile(`${directory}/moved/log.deleted`).toString()).toBe('log'.repeat(3));
       disk.remove(`${directory}/moved/log.deleted`);
-      await useAll();
+      await useAll(0, 1);
       disk.removeDirectory(`${directory}/moved/inner`);
-      await useAll();
+      await useAll(0, 1, 3);
       await disk.removeInBackground(`${directory}/moved`);
-      await useAll();
-      for (const [index, file] of files.entries()) expect(file.size).toBe(names[index]!.length * 6);
+      await useAll(0, 1, 2, 3);
       for (const file of files) file.close();
     },
   );

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
   ClusterClock,
+  type DiskPersonalityName,
   EmbeddedProcess,
   LocalNetwork,
   memoryDisk,
@@ -17,6 +18,8 @@ import { OpenFiles } from '../node/open-files.ts';
 /** A platform implementation, such as Node or the simulator. The tests in this folder run on every implementation. */
 export interface PlatformUnderTest {
   name: string;
+  /** Whether open files keep their content after a deletion. Default: true */
+  keepsDeletedFiles?: boolean;
   /** Creates a new platform and runs the body of a test on it. */
   run(body: (context: TestContext) => Promise<void>): Promise<void>;
 }
@@ -34,13 +37,15 @@ export interface TestContext {
 /** All platform implementations. Each test in this folder runs on each of them. */
 export const platformsUnderTest: PlatformUnderTest[] = [
   { name: 'Node', run: runOnNode },
-  { name: 'simulated', run: runSimulated },
+  { name: 'simulated', run: (body) => runSimulated(body, 'linux') },
   { name: 'embedded process', run: (body) => runEmbedded(body, nodePlatform()) },
   { name: 'embedded cluster', run: runInCluster },
 ];
 
 export const disksUnderTest: PlatformUnderTest[] = [
   ...platformsUnderTest,
+  { name: 'simulated Windows', keepsDeletedFiles: false, run: (body) => runSimulated(body, 'windows') },
+  { name: 'simulated macOS', run: (body) => runSimulated(body, 'macos') },
   { name: 'in memory', run: runInMemory },
   { name: 'Node with one file descriptor', run: runWithOneDescriptor },
 ];
@@ -58,8 +63,8 @@ async function runOnNode(body: (context: TestContext) => Promise<void>, platform
   }
 }
 
-async function runSimulated(body: (context: TestContext) => Promise<void>): Promise<void> {
-  const world = new SimulatedWorld({ seed: 'contract' });
+async function runSimulated(body: (context: TestContext) => Promise<void>, personality: DiskPersonalityName): Promise<void> {
+  const world = new SimulatedWorld({ seed: 'contract', disk: { personality } });
   const { platform } = world.node('host');
   platform.disk.makeDirectory('/data');
   await world.finish(body({ platform, directory: '/data', host: 'host', until: (condition) => waitUntil(platform, condition) }));

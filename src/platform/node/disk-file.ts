@@ -1,5 +1,8 @@
 import fs from 'node:fs';
+import { retryWhileBusy } from '../busy-files.ts';
+import { createDiskError } from '../create-disk-error.ts';
 import { DiskError, type PlatformFile } from '../disk.ts';
+import { block } from './block.ts';
 import { runDiskOperation, toDiskError } from './disk-error.ts';
 import type { OpenFiles, ReopenableFile } from './open-files.ts';
 import { loadLibc } from './tricks/libc.ts';
@@ -53,8 +56,18 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
     return this.#runningOperations > 0 || this.#isDeleted;
   }
 
+  get isInUse(): boolean {
+    return this.#pendingOperations > 0;
+  }
+
+  /** Whether the file was deleted and has lost its content. */
+  get #isAbandoned(): boolean {
+    return this.#isDeleted && this.#descriptor < 0 && !this.#closed;
+  }
+
   write(buffers: readonly Uint8Array[], position: number): void {
     this.#assertOpen();
+    if (this.#isAbandoned) return;
     if (position > this.#size)
       throw new RangeError(`cannot write at position ${position} of ${this.path}, which has only ${this.#size} bytes`);
     const descriptor = this.#useDescriptor();
@@ -75,6 +88,7 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
   }
 
   writeInBackground(buffers: readonly Uint8Array[], position: number, { isWriteThrough = false } = {}): Promise<void> {
+    if (this.#isAbandoned) return Promise.resolve();
     if (isWriteThrough) return this.#writeThrough(buffers, position);
     return this.#withDescriptor(async (descriptor) => {
       this.isUnsynced = this.#reopenFlags !== writeThroughFlags;
@@ -158,7 +172,7 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
 
   isInPageCache(position: number, length: number): boolean {
     this.#assertOpen();
-    return loadLibc()?.isInPageCache(this.#useDescriptor(), position, length) ?? false;
+    return !this.#isAbandoned && (loadLibc()?.isInPageCache(this.#useDescriptor(), position, length) ?? false);
   }
 
   sendTo(socketDescriptor: number, position: number, length: number): number {
@@ -173,6 +187,7 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
 
   truncate(size: number): void {
     this.#assertOpen();
+    if (this.#isAbandoned) return;
     const descriptor = this.#useDescriptor();
     this.isUnsynced = true;
     runDiskOperation(this.path, 'truncate', () => fs.ftruncateSync(descriptor, size));
@@ -180,6 +195,7 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
   }
 
   sync(): Promise<void> {
+    if (this.#isAbandoned) return Promise.resolve();
     return this.#withDescriptor(async (descriptor) => {
       if (this.#closeError) throw this.#closeError;
       this.isUnsynced = false;
@@ -217,6 +233,10 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
     }
   }
 
+  markAsDeleted(): void {
+    this.#isDeleted = true;
+  }
+
   /** Number of bytes that can be read from `position`, at most `length`. Prevents a large allocation if `length` is corrupt. */
   #availableBytes(descriptor: number, position: number, length: number): number {
     const end = position + length <= this.#size ? this.#size : fs.fstatSync(descriptor).size;
@@ -227,9 +247,9 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
   #useDescriptor(): number {
     this.isRecentlyUsed = true;
     if (this.#descriptor < 0) {
-      this.#descriptor = runDiskOperation(this.path, 'open', () =>
-        this.#openFiles.reopen(this, () => fs.openSync(this.path, this.#reopenFlags)),
-      );
+      if (this.#isDeleted) throw createDiskError('ENOENT', this.path, 'open');
+      const reopen = () => this.#openFiles.reopen(this, () => fs.openSync(this.path, this.#reopenFlags));
+      this.#descriptor = retryWhileBusy(block, () => runDiskOperation(this.path, 'open', reopen));
     }
     return this.#descriptor;
   }

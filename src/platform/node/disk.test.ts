@@ -99,3 +99,74 @@ test('freeBytes returns the free space, or undefined for a missing path', () => 
   expect(disk.freeBytes(directory)).toBeGreaterThan(0);
   expect(disk.freeBytes(`${directory}/missing`)).toBeUndefined();
 });
+
+/** Makes node:fs refuse to rename and delete open files and their directories, as Windows does. */
+function applyRulesOfWindows(): void {
+  const open = new Map<number, string>();
+  const { openSync, closeSync, renameSync, unlinkSync } = fs;
+  const assertClosed = (...paths: fs.PathLike[]) => {
+    const isOpen = paths.some((path) => [...open.values()].some((other) => `${other}/`.startsWith(`${path}/`)));
+    if (isOpen) throw Object.assign(new Error('EPERM'), { code: 'EPERM' });
+  };
+  vi.spyOn(fs, 'openSync').mockImplementation((path, ...rest) => {
+    const descriptor = openSync(path, ...rest);
+    open.set(descriptor, String(path));
+    return descriptor;
+  });
+  vi.spyOn(fs, 'closeSync').mockImplementation((descriptor) => {
+    open.delete(descriptor);
+    closeSync(descriptor);
+  });
+  vi.spyOn(fs, 'renameSync').mockImplementation((from, to) => {
+    assertClosed(from, to);
+    renameSync(from, to);
+  });
+  vi.spyOn(fs, 'unlinkSync').mockImplementation((path) => {
+    assertClosed(path);
+    unlinkSync(path);
+  });
+}
+
+test('with the rules of Windows, a directory is renamed during a read, and its open file stays usable', async () => {
+  applyRulesOfWindows();
+  disk.makeDirectory(`${directory}/old`);
+  const file = disk.open(`${directory}/old/log`, 'create');
+  file.write([Buffer.from('one')], 0);
+  const reading = file.read(0, 3);
+
+  disk.rename(`${directory}/old`, `${directory}/new`);
+
+  expect([fs.readdirSync(directory), new NodeDisk().list(directory)]).toEqual([['old'], ['new']]);
+  await disk.syncDirectory(directory);
+  file.write([await reading], 3);
+  file.close();
+  expect(fs.readFileSync(`${directory}/new/log`, 'utf8')).toBe('oneone');
+});
+
+test('with the rules of Windows, a deleted open file never touches a new file with its name', async () => {
+  applyRulesOfWindows();
+  const path = `${directory}/log`;
+  const old = disk.open(path, 'create');
+
+  disk.remove(path);
+  await disk.replace(path, Buffer.from('new'));
+  old.write([Buffer.from('old')], 0);
+  await old.sync();
+
+  await expect(old.read(0, 3)).rejects.toMatchObject({ code: 'ENOENT' });
+  old.close();
+  expect(fs.readFileSync(path, 'utf8')).toBe('new');
+});
+
+test('a renamed file is opened again even if a virus scanner has it open for a moment', () => {
+  const file = disk.open(`${directory}/old`, 'create');
+  disk.rename(`${directory}/old`, `${directory}/new`);
+  const open = vi.spyOn(fs, 'openSync').mockImplementationOnce(() => {
+    throw Object.assign(new Error('EBUSY'), { code: 'EBUSY' });
+  });
+
+  file.write([Buffer.from('x')], 0);
+
+  file.close();
+  expect([open.mock.calls.length, fs.statSync(`${directory}/new`).size]).toEqual([2, 1]);
+});

@@ -1,11 +1,16 @@
 import fs from 'node:fs';
 import { dirname } from 'node:path';
-import type { Disk, DiskLock, OpenMode, PlatformFile } from '../disk.ts';
-import { FileReplacer } from '../replace-file.ts';
+import { PendingChanges, retryWhileBusy } from '../busy-files.ts';
+import { createDiskError } from '../create-disk-error.ts';
+import type { DiskError, DiskLock, OpenMode, PlatformFile } from '../disk.ts';
+import type { FileSystem } from '../file-system.ts';
+import { RetryingDisk } from '../retrying-disk.ts';
+import { block } from './block.ts';
 import { lockDirectory } from './directory-lock.ts';
 import { errorCode, runDiskOperation, toDiskError } from './disk-error.ts';
 import { NodeDiskFile } from './disk-file.ts';
 import { type OpenFiles, openFilesOfThisProcess } from './open-files.ts';
+import { setTimeout } from './tricks/real-timers.ts';
 
 /** Permissions of new files: readable by the group, for backups and monitoring, but not by other users. */
 const fileMode = 0o640;
@@ -22,15 +27,39 @@ const openFlags = {
   // O_APPEND would ignore the position of a write.
   'append-or-create': O_RDWR | O_CREAT,
 } as const;
+/** Windows syncs only through a descriptor with write access. Other systems cannot open a directory that way. */
+const syncedDirectoryFlags = process.platform === 'win32' ? O_RDWR : O_RDONLY;
 
-/** The file system of the host. Relative paths start at the working directory. */
-export class NodeDisk implements Disk {
+let pendingInThisProcess: PendingChanges | undefined;
+
+/** The disk of the host. Relative paths start at the working directory. All objects in a process see the same pending changes. */
+export class NodeDisk extends RetryingDisk {
   readonly isPersistent = true;
-  readonly #replacer = new FileReplacer(this);
+
+  constructor({ openFiles }: { openFiles?: OpenFiles } = {}) {
+    const create = () => new PendingChanges(new NodeFileSystem(openFiles ?? openFilesOfThisProcess()));
+    super(openFiles ? create() : (pendingInThisProcess ??= create()));
+  }
+
+  lock(directory: string): DiskLock {
+    return retryWhileBusy(block, () => lockDirectory(directory));
+  }
+
+  freeBytes(path: string): number | undefined {
+    return volumeBytes(path, 'bavail');
+  }
+
+  totalBytes(path: string): number | undefined {
+    return volumeBytes(path, 'blocks');
+  }
+}
+
+class NodeFileSystem implements FileSystem {
+  readonly block = block;
   readonly #openFiles: OpenFiles;
 
-  constructor(options: { openFiles?: OpenFiles } = {}) {
-    this.#openFiles = options.openFiles ?? openFilesOfThisProcess();
+  constructor(openFiles: OpenFiles) {
+    this.#openFiles = openFiles;
   }
 
   open(path: string, mode: OpenMode): PlatformFile {
@@ -54,10 +83,6 @@ export class NodeDisk implements Disk {
 
   append(path: string, bytes: Uint8Array): void {
     runDiskOperation(path, 'write', () => this.#openFiles.open(() => fs.appendFileSync(path, bytes, { mode: fileMode })));
-  }
-
-  replace(path: string, bytes: Uint8Array, mode?: 'create' | 'create-private'): Promise<void> {
-    return this.#replacer.replace(path, bytes, mode);
   }
 
   list(path: string): string[] {
@@ -93,7 +118,11 @@ export class NodeDisk implements Disk {
 
   removeDirectory(path: string): void {
     this.#openFiles.beforeDelete(path);
-    runDiskOperation(path, 'delete the directory', () => this.#openFiles.open(() => fs.rmSync(path, { recursive: true, force: true })));
+    try {
+      this.#openFiles.open(() => fs.rmSync(path, { recursive: true, force: true }));
+    } catch (error) {
+      throw toDeletionError(error, path);
+    }
   }
 
   async removeInBackground(path: string): Promise<void> {
@@ -101,36 +130,45 @@ export class NodeDisk implements Disk {
     try {
       await this.#openFiles.openWhenPossible(() => fs.promises.rm(path, { recursive: true, force: true }));
     } catch (error) {
-      throw toDiskError(error, path, 'delete');
+      throw toDeletionError(error, path);
     }
   }
 
   async syncDirectory(path: string): Promise<void> {
     try {
-      const descriptor = await this.#openFiles.openWhenPossible(() => fs.openSync(path, O_RDONLY));
-      await new Promise<void>((resolve, reject) => {
-        fs.fsync(descriptor, (error) => {
-          fs.closeSync(descriptor);
-          if (error) reject(error);
-          else resolve();
-        });
-      });
+      await this.#syncDirectory(path);
     } catch (error) {
       if (!cannotSyncDirectories(error)) throw toDiskError(error, path, 'sync the directory');
     }
   }
 
-  lock(directory: string): DiskLock {
-    return lockDirectory(directory);
+  abandonFiles(path: string): void {
+    this.#openFiles.abandon(path);
   }
 
-  freeBytes(path: string): number | undefined {
-    return volumeBytes(path, 'bavail');
+  isInUse(path: string): boolean {
+    return this.#openFiles.isInUse(path);
   }
 
-  totalBytes(path: string): number | undefined {
-    return volumeBytes(path, 'blocks');
+  sleep(delayMs: number): Promise<void> {
+    return new Promise((resolve) => setTimeout(resolve, delayMs));
   }
+
+  async #syncDirectory(path: string): Promise<void> {
+    const descriptor = await this.#openFiles.openWhenPossible(() => fs.openSync(path, syncedDirectoryFlags));
+    await new Promise<void>((resolve, reject) => {
+      fs.fsync(descriptor, (error) => {
+        fs.closeSync(descriptor);
+        if (error) reject(error);
+        else resolve();
+      });
+    });
+  }
+}
+
+/** On Windows, a deleted file stays in its directory until other programs have closed it. */
+function toDeletionError(error: unknown, path: string): DiskError {
+  return errorCode(error) === 'ENOTEMPTY' ? createDiskError('EBUSY', path, 'delete', error) : toDiskError(error, path, 'delete');
 }
 
 function volumeBytes(path: string, which: 'bavail' | 'blocks'): number | undefined {
@@ -143,13 +181,13 @@ function volumeBytes(path: string, which: 'bavail' | 'blocks'): number | undefin
 }
 
 /**
- * Returns true if an error means that the file system cannot sync directories, as on Windows and on some network file systems. On these
- * file systems, a crash may undo a rename.
+ * Returns true if an error means that the file system cannot sync directories, like some network file systems. On these
+ * file systems, a crash may undo a rename. Windows does not document its errors for this case.
  */
 function cannotSyncDirectories(error: unknown): boolean {
   const code = errorCode(error);
-  if (process.platform === 'win32') return code === 'EPERM' || code === 'EISDIR' || code === 'EACCES';
-  return code === 'EINVAL' || code === 'ENOTSUP' || code === 'EOPNOTSUPP';
+  if (process.platform === 'win32') return !['ENOENT', 'EIO', 'ENOSPC'].includes(code ?? 'EIO');
+  return ['EINVAL', 'ENOTSUP', 'EOPNOTSUPP', 'EPERM'].includes(code ?? 'EIO');
 }
 
 /**

@@ -15,11 +15,15 @@ export interface ReopenableFile {
   readonly isUnsynced: boolean;
   /** Whether a read or sync needs the descriptor right now, or the file cannot be opened again because it was deleted. */
   readonly needsDescriptor: boolean;
+  /** Whether a read, write or sync in the background has not completed. */
+  readonly isInUse: boolean;
   closeDescriptor(): void;
   /** Called when the file was renamed. */
   moveTo(path: string): void;
-  /** Called before the file is deleted. Opens the descriptor, and never closes it until the file is closed. */
+  /** Called before the file is deleted. Opens the descriptor, and never closes it until the file is closed or abandoned. */
   keepDescriptor(): void;
+  /** Called if the file cannot be deleted while it is open. The file must not open its path again. */
+  markAsDeleted(): void;
 }
 
 /** Time between two attempts to get a descriptor when all are in use. */
@@ -99,10 +103,11 @@ export class OpenFiles {
     }
   }
 
-  /** Renames a path with `rename`. Open files can still be used afterwards. */
+  /** Renames a path with `rename`. First closes the idle descriptors of its files, as Windows requires. They can still be used afterwards. */
   rename(from: string, to: string, rename: () => void): void {
     this.beforeDelete(to);
     const moved = this.#tree.find(from);
+    for (const file of moved) if (file.slot >= 0 && !file.needsDescriptor) this.#closeDescriptor(file);
     rename();
     for (const file of moved) {
       this.#tree.delete(file);
@@ -114,6 +119,20 @@ export class OpenFiles {
   /** Call this before a file or directory is deleted, so that its open files can still be used afterwards. */
   beforeDelete(path: string): void {
     for (const file of this.#tree.find(path)) file.keepDescriptor();
+  }
+
+  /** Closes the idle descriptors of a file or directory for good, so that it can be deleted. */
+  abandon(path: string): void {
+    for (const file of this.#tree.find(path)) {
+      if (file.isInUse) continue;
+      file.markAsDeleted();
+      if (file.slot >= 0) this.#closeDescriptor(file);
+    }
+  }
+
+  /** Whether an operation in the background uses a file at or below a path. */
+  isInUse(path: string): boolean {
+    return this.#tree.find(path).some((file) => file.isInUse);
   }
 
   /** Closes the descriptor of a file that was not used recently. @returns false if all are in use */

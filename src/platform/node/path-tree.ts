@@ -1,4 +1,4 @@
-import { directoryOf } from '../replace-file.ts';
+import { directoryOf } from '../paths.ts';
 
 /** The open files by path. Finds the files that a renamed or deleted directory contains, without a search through all open files. */
 export class PathTree<OpenFile extends { readonly path: string }> {

@@ -6,22 +6,34 @@ import type { SharedDiskState } from './shared-disk-state.ts';
 /** An open file on a {@link SimulatedDisk}. */
 export class SimulatedDiskFile implements PlatformFile {
   readonly path: string;
-  readonly canWriteThrough = true;
-  readonly #image: FileImage;
+  readonly image: FileImage;
   readonly #state: SharedDiskState;
   readonly #writable: boolean;
   /** Throws an error if the process that opened the file has ended. */
   readonly #assertAlive: () => void;
+  /** Called when the file no longer has a descriptor. */
+  readonly #released: () => void;
   #size: number;
+  #runningOperations = 0;
+  /** Whether the file was deleted and has lost its content. */
+  #isAbandoned = false;
   #closed = false;
   #hasUnsyncedWrites = true;
 
-  constructor(options: { path: string; image: FileImage; state: SharedDiskState; writable: boolean; assertAlive: () => void }) {
+  constructor(options: {
+    path: string;
+    image: FileImage;
+    state: SharedDiskState;
+    writable: boolean;
+    assertAlive: () => void;
+    released: () => void;
+  }) {
     this.path = options.path;
-    this.#image = options.image;
+    this.image = options.image;
     this.#state = options.state;
     this.#writable = options.writable;
     this.#assertAlive = options.assertAlive;
+    this.#released = options.released;
     this.#size = options.image.content.size;
   }
 
@@ -29,8 +41,24 @@ export class SimulatedDiskFile implements PlatformFile {
     return this.#size;
   }
 
+  get canWriteThrough(): boolean {
+    return this.#state.personality.canWriteThrough;
+  }
+
+  /** Whether a read, write or sync in the background has not completed. */
+  get isInUse(): boolean {
+    return this.#runningOperations > 0;
+  }
+
+  /** Closes the descriptor for good, so that the file can be deleted. */
+  abandon(): void {
+    this.#isAbandoned = true;
+    this.#released();
+  }
+
   write(buffers: readonly Uint8Array[], position: number): void {
     this.#assertUsable('write');
+    if (this.#isAbandoned) return;
     this.#write(buffers, position);
   }
 
@@ -53,9 +81,10 @@ export class SimulatedDiskFile implements PlatformFile {
   /** Writes the bytes after a delay, unless the process ends earlier. */
   async writeInBackground(buffers: readonly Uint8Array[], position: number, { isWriteThrough = false } = {}): Promise<void> {
     this.#assertUsable('write');
+    if (this.#isAbandoned) return;
     // A real disk syncs only the new bytes. The simulated one would sync the earlier changes too, and hide the caller's bug.
     if (isWriteThrough && this.#hasUnsyncedWrites) throw new Error(`a write through ${this.path} follows changes that were not synced`);
-    await this.#state.afterDelay('read', this.path, () => {
+    await this.#inBackground('read', () => {
       this.#assertAlive();
       this.#write(buffers, position);
     });
@@ -64,16 +93,18 @@ export class SimulatedDiskFile implements PlatformFile {
 
   readNow(position: number, length: number): Buffer {
     this.#assertUsable('read');
+    this.#assertHasContent();
     this.#state.throwInjectedFault('read', this.path);
-    return this.#image.read(position, length);
+    return this.image.read(position, length);
   }
 
   async read(position: number, length: number): Promise<Buffer> {
     this.#assertUsable('read');
+    this.#assertHasContent();
     const failure = this.#state.faults.nextFailureCode('read', this.path);
-    return this.#state.afterDelay('read', this.path, () => {
+    return this.#inBackground('read', () => {
       if (failure !== undefined) throw createDiskError(failure, this.path, 'read');
-      return this.#image.read(position, length);
+      return this.image.read(position, length);
     });
   }
 
@@ -85,35 +116,51 @@ export class SimulatedDiskFile implements PlatformFile {
   /** Whether the page cache contains a part of the file. */
   isInPageCache(position: number, length: number): boolean {
     this.#assertUsable('read');
-    return this.isSendable && this.#image.isInPageCache(position, length);
+    return this.isSendable && this.image.isInPageCache(position, length);
   }
 
   truncate(size: number): void {
     this.#assertUsable('write');
+    if (this.#isAbandoned) return;
     this.#state.throwInjectedFault('write', this.path);
     this.#hasUnsyncedWrites = true;
-    this.#state.image.resize(this.#image, size);
-    this.#image.modifiedMs = this.#state.nowMs();
+    this.#state.image.resize(this.image, size);
+    this.image.modifiedMs = this.#state.nowMs();
     this.#size = size;
   }
 
   async sync(): Promise<void> {
     this.#assertUsable('read');
+    if (!this.#writable && !this.#state.personality.syncsReadOnlyFiles) throw createDiskError('EPERM', this.path, 'sync');
+    if (this.#isAbandoned) return;
     this.#hasUnsyncedWrites = false;
     const upTo = this.#state.image.latestSequence;
     const failure = this.#state.faults.nextFailureCode('sync', this.path);
     const isLost = this.#state.faults.isSyncLost(this.path);
-    await this.#state.afterDelay('sync', this.path, () => {
+    await this.#inBackground('sync', () => {
       if (failure !== undefined) {
-        this.#state.image.failSync(this.#image, upTo);
+        this.#state.image.failSync(this.image, upTo);
         throw createDiskError(failure, this.path, 'sync');
       }
-      if (!isLost) this.#state.image.syncFile(this.#image, upTo);
+      if (!isLost) this.#state.image.syncFile(this.image, upTo);
     });
   }
 
   close(): void {
     this.#closed = true;
+    if (!this.isInUse) this.#released();
+  }
+
+  #inBackground<Result>(operation: 'read' | 'sync', finish: () => Result): Promise<Result> {
+    this.#runningOperations++;
+    return this.#state.afterDelay(operation, this.path, () => {
+      if (--this.#runningOperations === 0 && this.#closed) this.#released();
+      return finish();
+    });
+  }
+
+  #assertHasContent(): void {
+    if (this.#isAbandoned) throw createDiskError('ENOENT', this.path, 'read');
   }
 
   /** ENOSPC of a write means that it can be repeated. This is not true after a failed sync. */
@@ -123,14 +170,14 @@ export class SimulatedDiskFile implements PlatformFile {
 
   /** Returns how many of the bytes can be written before the disk is full. */
   #fittingBytes(length: number, position: number): number {
-    const overwritten = Math.max(0, this.#image.content.size - position);
+    const overwritten = Math.max(0, this.image.content.size - position);
     return Math.min(length, overwritten + this.#state.freeBytes);
   }
 
   #writeBytes(bytes: Uint8Array, position: number): void {
     if (bytes.length === 0) return;
-    this.#state.image.write(this.#image, bytes, position);
-    this.#image.modifiedMs = this.#state.nowMs();
+    this.#state.image.write(this.image, bytes, position);
+    this.image.modifiedMs = this.#state.nowMs();
     this.#size = Math.max(this.#size, position + bytes.length);
   }
 

@@ -51,9 +51,11 @@ export class DiskImage {
   #sequence = 0;
   #directoryChanges: DirectoryChange[] = [];
   readonly #unsyncedFiles = new Set<FileImage>();
+  readonly #ignoresCase: boolean;
 
-  constructor(crashable: boolean) {
+  constructor(crashable: boolean, ignoresCase: boolean) {
     this.crashable = crashable;
+    this.#ignoresCase = ignoresCase;
   }
 
   /** Sequence number of the latest change. A sync makes all changes up to this number durable. */
@@ -65,9 +67,17 @@ export class DiskImage {
     let node: Node | undefined = this.root;
     for (const name of componentsOf(path)) {
       if (node?.kind !== 'directory') return undefined;
-      node = node.entries.get(name);
+      node = node.entries.get(this.spellingOf(node, name));
     }
     return node;
+  }
+
+  /** Returns the name of the entry that `name` refers to; `name` if there is none. */
+  spellingOf({ entries }: DirectoryImage, name: string): string {
+    if (!this.#ignoresCase || entries.has(name)) return name;
+    const folded = name.toLowerCase();
+    for (const other of entries.keys()) if (other.length === name.length && other.toLowerCase() === folded) return other;
+    return name;
   }
 
   /** Returns the parent directory and the file name of a path. */
@@ -78,11 +88,11 @@ export class DiskImage {
     let node: Node | undefined = this.root;
     for (const step of names) {
       if (node?.kind === 'file') throw createDiskError('ENOTDIR', path, doing);
-      node = node?.entries.get(step);
+      node = node?.entries.get(this.spellingOf(node, step));
     }
     if (node === undefined) throw createDiskError('ENOENT', path, doing);
     if (node.kind === 'file') throw createDiskError('ENOTDIR', path, doing);
-    return { directory: node, name };
+    return { directory: node, name: this.spellingOf(node, name) };
   }
 
   files(directory = this.root, path = ''): { path: string; size: number; syncedBytes: number }[] {

@@ -5,6 +5,7 @@ import { HostClock, SimulatedClock } from './clock.ts';
 import type { ConnectionOwner, SimulatedConnection } from './connection.ts';
 import { SimulatedDisk } from './disk.ts';
 import type { CrashMode } from './disk-image.ts';
+import type { DiskPersonalityName } from './disk-personality.ts';
 import type { EventScheduler } from './event-scheduler.ts';
 import type { EventOwner, SimulatedEvent } from './events.ts';
 import type { SimulatedNetwork } from './network.ts';
@@ -17,7 +18,7 @@ export interface NodeContext {
   readonly network: SimulatedNetwork;
   readonly random: SeededRandom;
   readonly wallStartMs: number;
-  readonly disk: Pick<SimulatedDiskOptions, 'syncDelay' | 'readDelay' | 'capacityBytes'>;
+  readonly disk: Pick<SimulatedDiskOptions, 'personality' | 'syncDelay' | 'readDelay' | 'capacityBytes'>;
   log(nodeName: string): Logger;
   nextOwnerId(): number;
 }
@@ -104,10 +105,10 @@ export class SimulatedNode {
     return this.#process?.owner.id;
   }
 
-  /** Replaces the disk with an empty one. No process may be running. */
-  replaceDisk(): void {
+  /** Replaces the disk with an empty one. No process may be running. @param personality default: that of the world */
+  replaceDisk(personality?: DiskPersonalityName): void {
     assert(this.#process === undefined, `${this.name} still runs a process`);
-    this.#disk = this.#newDisk(`disk ${++this.#diskCount}`);
+    this.#disk = this.#newDisk(`disk ${++this.#diskCount}`, personality);
   }
 
   /** Pauses the process, like SIGSTOP or a long garbage collection. Timers and received data are deferred until {@link resume}. */
@@ -174,10 +175,11 @@ export class SimulatedNode {
     );
   }
 
-  #newDisk(name: string): SimulatedDisk {
+  #newDisk(name: string, personality?: DiskPersonalityName): SimulatedDisk {
     const { disk, scheduler } = this.#context;
     return new SimulatedDisk({
       ...disk,
+      ...(personality && { personality }),
       random: this.#random.fork(name),
       nowMs: () => this.#time.wallMs(),
       schedule: (delayMs, callback) => void scheduler.schedule(delayMs * 1000, 'disk', this.#process?.owner, callback),

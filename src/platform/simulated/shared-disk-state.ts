@@ -1,7 +1,9 @@
 import { createDiskError } from '../create-disk-error.ts';
 import { DiskFaults, type DiskOperation } from './disk-faults.ts';
 import { DiskImage } from './disk-image.ts';
+import { type DiskPersonality, type DiskPersonalityName, diskPersonalities } from './disk-personality.ts';
 import { SeededRandom } from './random.ts';
+import { VirusScanner } from './virus-scanner.ts';
 
 /** Maximum delay of a slow disk. Drivers of real disks report a timeout after about this time. */
 const maxDelayMs = 30_000;
@@ -13,6 +15,8 @@ export interface DiskDelay {
 }
 
 export interface SimulatedDiskOptions {
+  /** Default: {@link SharedDiskState.defaultPersonality} */
+  personality?: DiskPersonalityName;
   /** Random numbers for crashes and delays. */
   random?: SeededRandom;
   /** Returns the wall-clock time for `modifiedMs`. Default: always 0 */
@@ -29,6 +33,10 @@ export interface SimulatedDiskOptions {
 
 /** Content, injected faults and delays of a simulated disk. Successive processes on a host share this state. */
 export class SharedDiskState {
+  /** Only test set-ups change this, to run existing tests under other rules. */
+  static defaultPersonality: DiskPersonalityName = 'linux';
+  readonly personality: DiskPersonality;
+  readonly scanner: VirusScanner;
   readonly image: DiskImage;
   readonly faults = new DiskFaults();
   readonly random: SeededRandom;
@@ -40,8 +48,10 @@ export class SharedDiskState {
   readonly #delays: Record<'sync' | 'read', DiskDelay>;
 
   constructor(options: SimulatedDiskOptions) {
-    this.image = new DiskImage(options.crashable ?? true);
+    this.personality = diskPersonalities[options.personality ?? SharedDiskState.defaultPersonality];
+    this.image = new DiskImage(options.crashable ?? true, this.personality.ignoresCase);
     this.random = options.random ?? new SeededRandom('disk');
+    this.scanner = new VirusScanner(this.random.fork('scanner'), this.personality.scanProbability);
     this.nowMs = options.nowMs ?? (() => 0);
     this.capacityBytes = options.capacityBytes;
     this.#schedule = options.schedule;
@@ -60,7 +70,8 @@ export class SharedDiskState {
     const schedule = this.#schedule;
     if (!schedule) return new Promise((resolve) => resolve(finish()));
     const { minMs, meanMs } = this.#delays[operation];
-    const delayMs = Math.min((minMs + this.random.exponential(meanMs)) * this.slowness, maxDelayMs) + stallMs;
+    const extraMs = operation === 'sync' ? this.personality.extraSyncMs : 0;
+    const delayMs = Math.min((minMs + this.random.exponential(meanMs)) * this.slowness, maxDelayMs) + extraMs + stallMs;
     return new Promise<T>((resolve, reject) => {
       schedule(delayMs, () => {
         try {
@@ -70,6 +81,10 @@ export class SharedDiskState {
         }
       });
     });
+  }
+
+  sleep(delayMs: number): Promise<void> {
+    return new Promise((resolve) => (this.#schedule ? this.#schedule(delayMs, resolve) : resolve()));
   }
 
   /** @throws DiskError if a test has injected a fault for this operation */

@@ -6,7 +6,10 @@ import {
   DiskError,
   type DiskLock,
   DurationHistogram,
+  directoryOf,
   type Logger,
+  type NameRules,
+  nameRulesOf,
   SingleFlight,
   sleep,
   type Timer,
@@ -21,7 +24,7 @@ import { hasDiskFailureMarker, markDiskFailure, removeDiskFailureMarker } from '
 import { DiskMonitor } from '../disk/disk-monitor.ts';
 import { Flusher } from '../durability/flusher.ts';
 import { writeCleanShutdownMarker } from '../format/clean-shutdown.ts';
-import { fsync, NoSpaceError } from '../format/errors.ts';
+import { fsync, NoSpaceError, PartitionNameError } from '../format/errors.ts';
 import {
   deletedPartitionDirectoryName,
   isDeletedPartitionDirectoryName,
@@ -93,6 +96,7 @@ export class LogDirectory {
   readonly retentionClock: RetentionClock;
   readonly segmentCheck: SegmentCheck;
   readonly setAside: SetAside;
+  readonly nameRules: NameRules;
   readonly #options: LogDirectoryOptions;
   readonly #config: LogConfig;
   readonly #logger: Logger;
@@ -104,6 +108,8 @@ export class LogDirectory {
   readonly #usedLogs = new Set<PartitionLog>();
   readonly #addUsedLog = (log: PartitionLog) => void this.#usedLogs.add(log);
   readonly #failed = new Map<string, FailedPartition>();
+  /** If the disk ignores case: the names of the open and the failed partitions, by their lowercase name. */
+  readonly #spellings = new Map<string, string>();
   readonly #missingOffsets = new WeakMap<PartitionLog, string>();
   /** Names of the partitions that were corrupt at startup. */
   readonly #failedAtStartup = new Set<string>();
@@ -112,7 +118,7 @@ export class LogDirectory {
   readonly #replacementUpdate = new SingleFlight(() =>
     this.#health.runDiskOperation(() => forgetKeptEntriesOf(this.#replacements, this.#host.disk, this.path)),
   );
-  /** Partition directories that are being renamed because of a deletion, until the new name is on disk. */
+  /** Partition directories that are being renamed because of a deletion, until the new name is on disk. By lowercase name. */
   readonly #renaming = new Map<string, Promise<void>>();
   readonly #removals: DelayedRemovals;
   readonly #checkpoints: DirectoryCheckpoints;
@@ -134,6 +140,7 @@ export class LogDirectory {
     this.path = options.path;
     this.#config = { ...defaultLogConfig, ...options.config };
     this.#lock = lock;
+    this.nameRules = nameRulesOf(disk, options.path);
     this.#logger = log.child({ logDirectory: options.path });
     this.retentionClock = new RetentionClock(clock, this.#logger);
     this.monitor = new DiskMonitor({
@@ -307,6 +314,13 @@ export class LogDirectory {
     return this.#failed.get(partitionDirectoryName(topic, partition));
   }
 
+  /** Finds the partition whose name differs only in case, if this disk cannot tell the two apart. */
+  collidingPartition(topic: string, partition: number): PartitionLog | FailedPartition | undefined {
+    const name = partitionDirectoryName(topic, partition);
+    const other = this.#spellings.get(name.toLowerCase()) ?? name;
+    return other === name ? undefined : (this.#partitions.get(other) ?? this.#failed.get(other));
+  }
+
   /**
    * Describes an offset gap that recovery has found in a log, and that compaction does not explain; undefined if there is none. The log can
    * be used, but another replica may have the missing records.
@@ -318,13 +332,15 @@ export class LogDirectory {
   /**
    * Creates the empty log of a partition. The log has no files until its first records, so an unused partition does not exist after a
    * restart. The broker then creates it again from the metadata.
-   * @throws KafkaError INVALID_TOPIC_EXCEPTION; TOPIC_ALREADY_EXISTS; KAFKA_STORAGE_ERROR, a {@link NoSpaceError} if the disk is full
+   * @throws KafkaError INVALID_TOPIC_EXCEPTION; TOPIC_ALREADY_EXISTS; KAFKA_STORAGE_ERROR, a {@link NoSpaceError} if the disk is full,
+   * a {@link PartitionNameError}
    */
   async createPartition(topic: string, partition: number, topicId: string, config?: LogConfig): Promise<PartitionLog> {
     this.#health.assertOnline();
     const name = partitionDirectoryName(topic, partition);
     if (parsePartitionDirectoryName(name) === undefined) throw new KafkaError('INVALID_TOPIC_EXCEPTION');
-    await this.#renaming.get(name);
+    this.#assertStorable(topic, partition);
+    await this.#renaming.get(name.toLowerCase());
     await this.#journal?.commitDeletions();
     const failed = this.#failed.get(name);
     if (failed) throw failed.failure;
@@ -338,11 +354,14 @@ export class LogDirectory {
     try {
       await this.#checkpoints.removePartition(topic, partition);
       await this.#host.clock.scheduler.pause();
+      // The other name may have been taken during the waits.
+      this.#assertStorable(topic, partition);
       const logConfig = config ?? this.#configOf(topic);
       log = this.#createLog({ topic, partition, topicId, config: logConfig });
       // The metadata log must be durable before the broker takes part in Raft.
       if (log.strict) await log.createFiles();
       this.#partitions.set(name, log);
+      this.#rememberSpelling(name);
       // Before the log gets its first offset gap, save that it may have gaps. Otherwise recovery could report them as lost records.
       if (isCompacted(logConfig)) await log.compaction.allowOffsetGaps();
       return log;
@@ -369,7 +388,7 @@ export class LogDirectory {
       if (hasFiles) this.#removeDirectoryLater(deleted, log?.config.fileDeleteDelayMs ?? this.#config.fileDeleteDelayMs);
       this.setAside.removeItemsOf(name);
     } else {
-      await this.#renaming.get(name);
+      await this.#renaming.get(name.toLowerCase());
     }
   }
 
@@ -429,6 +448,7 @@ export class LogDirectory {
         if (copy) this.#drop(name, copy);
         await this.#health.runDiskOperation(() => undoSalvage(disk, this.path, stray));
         this.#failed.set(name, findUnsalvagedPartition(disk, corrupt.directory)!);
+        this.#rememberSpelling(name);
         copy?.deleted();
       }
       throw error;
@@ -642,17 +662,34 @@ export class LogDirectory {
   async #loadEntry(name: string, loader: PartitionLoader): Promise<void> {
     const { disk } = this.#host;
     const path = `${this.path}/${name}`;
-    if (name.endsWith('.tmp')) disk.remove(path);
-    if (disk.stat(path)?.kind !== 'directory') return;
+    if (disk.stat(path)?.kind !== 'directory') {
+      if (name.endsWith('.tmp')) disk.remove(path);
+      return;
+    }
     if (isDeletedPartitionDirectoryName(name)) this.#removeDirectoryLater(name, this.#config.fileDeleteDelayMs);
     const parsed = parsePartitionDirectoryName(name);
     if (!parsed) return;
     const loaded = findUnsalvagedPartition(disk, path) ?? (await loader.load(parsed.topic, parsed.partition));
+    this.#rememberSpelling(name);
     if (loaded instanceof PartitionLog) this.#partitions.set(name, loaded);
     else if (loaded) {
       this.#failed.set(name, loaded);
       this.#failedAtStartup.add(name);
     }
+  }
+
+  #rememberSpelling(name: string): void {
+    if (this.nameRules.ignoresCase) this.#spellings.set(name.toLowerCase(), name);
+  }
+
+  #assertStorable(topic: string, partition: number): void {
+    const name = partitionDirectoryName(topic, partition);
+    const other = this.collidingPartition(topic, partition);
+    if (other === undefined && this.nameRules.canStore(name)) return;
+    const reason = other ? `ignores case, and already has ${other.topic}-${partition}` : 'reserves this name for a device';
+    throw new PartitionNameError(
+      `cannot store ${name}, because the disk of ${this.path} ${reason}. Use another topic name, or move the replica to a broker with another disk`,
+    );
   }
 
   #createLog(partition: PartitionProperties, recovered?: RecoveredLog): PartitionLog {
@@ -687,15 +724,17 @@ export class LogDirectory {
     if (hasFiles) this.#rename(name, newName);
     if (log) this.#drop(name, log);
     this.#failed.delete(name);
+    const folded = name.toLowerCase();
+    this.#spellings.delete(folded);
     this.#checkpoints.stopPreservingEntries(topic, partition);
     if (!hasFiles) return;
     const renaming = this.#directorySync
       .run()
       .then(() => log?.deleted())
       .finally(() => {
-        if (this.#renaming.get(name) === renaming) this.#renaming.delete(name);
+        if (this.#renaming.get(folded) === renaming) this.#renaming.delete(folded);
       });
-    this.#renaming.set(name, renaming);
+    this.#renaming.set(folded, renaming);
     await renaming;
   }
 
@@ -749,11 +788,10 @@ export class LogDirectory {
  */
 async function makeDirectoryDurably(disk: Disk, path: string): Promise<void> {
   disk.makeDirectory(path);
-  for (let slash = path.lastIndexOf('/'); ; slash = path.lastIndexOf('/', slash - 1)) {
-    const parent = slash < 0 ? '.' : path.slice(0, slash) || '/';
+  for (let parent = directoryOf(path); ; parent = directoryOf(parent)) {
     await disk.syncDirectory(parent).catch((error: unknown) => {
       if (!(error instanceof DiskError && (error.code === 'EACCES' || error.code === 'EPERM'))) throw error;
     });
-    if (slash <= 0) return;
+    if (directoryOf(parent) === parent) return;
   }
 }

@@ -90,13 +90,13 @@ export class PartitionLoader {
     }
   }
 
-  /** A full disk or too many open files do not mean that the log is corrupt. Otherwise, the broker would replace it with an empty log. */
+  /** A full disk or a transient error do not mean that the log is corrupt. Otherwise, the broker would replace it with an empty log. */
   #failureOf(error: unknown, directory: string): KafkaError {
     const { host, repairs } = this.#options;
     if (error instanceof CorruptLogError) return error;
     if (error instanceof FailedWriteError) throw host.health.handleDiskError(error, directory);
     if (!(error instanceof DiskError)) throw error;
-    if (!error.isDiskFull && !error.isTooManyFiles) return repairs.fail(unreadableLog(error));
+    if (!error.isDiskFull && !error.isTransient) return repairs.fail(unreadableLog(error));
     host.logger.error({ file: error.path }, `${directory} stays offline until the next start: ${error.message}`);
     return host.health.handleDiskError(error, error.path);
   }

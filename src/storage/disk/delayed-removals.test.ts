@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
+import { DiskError } from '#platform';
 import { startWorld, waitForDisk } from '../testing.ts';
 import { DelayedRemovals } from './delayed-removals.ts';
 
 /** Creates DelayedRemovals on a disk that counts how many files are being removed at the same time. */
-function createRemovals({ failing = '' } = {}) {
+function createRemovals({ failing = '', busy = new Set<string>() } = {}) {
   const { clock } = startWorld();
   const removed: string[] = [];
   const failures: string[] = [];
@@ -14,6 +15,7 @@ function createRemovals({ failing = '' } = {}) {
       await Promise.resolve();
       progress.active--;
       if (path === failing) throw new Error(`cannot remove ${path}`);
+      if (busy.has(path)) throw new DiskError('EBUSY', path, 'busy');
       removed.push(path);
     },
   };
@@ -32,6 +34,18 @@ test('files are removed after their delay, the earliest first', async () => {
   expect(removed).toEqual(['early']);
   await clock.advance(59_000);
   expect(removed).toEqual(['early', 'late']);
+});
+
+test('a file that another program keeps open is removed later, without a failure', async () => {
+  const busy = new Set(['open']);
+  const { clock, add, removed, failures } = createRemovals({ busy });
+  add('open', 0);
+  await clock.advance(1000);
+
+  busy.clear();
+  await clock.advance(300_000);
+
+  expect({ removed, failures }).toEqual({ removed: ['open'], failures: [] });
 });
 
 test('thousands of files whose delay ends at the same time are removed one after another', async () => {

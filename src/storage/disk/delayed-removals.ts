@@ -1,5 +1,8 @@
-import type { Clock, Disk, Timer } from '#platform';
+import { type Clock, type Disk, DiskError, type Timer } from '#platform';
 import { firstIndexWhere } from '../format/first-index.ts';
+
+/** Time until the next attempt to remove a file that another program keeps open. */
+const busyFileDelayMs = 300_000;
 
 export interface PendingRemoval {
   /** Path of a file, or of a directory that is removed with its content. */
@@ -64,12 +67,15 @@ export class DelayedRemovals {
   async #removeDue(): Promise<void> {
     const now = this.#clock.monotonic();
     while (this.#waiting.length > 0 && this.#waiting[0]!.dueAt <= now) {
-      const { path, isWanted, failed } = this.#waiting.shift()!;
+      const removal = this.#waiting.shift()!;
+      const { path, isWanted, failed } = removal;
       if (isWanted?.() === false) continue;
       try {
         await this.#disk.removeInBackground(path);
       } catch (error) {
-        failed(error);
+        // A backup may keep a file open for hours.
+        if (error instanceof DiskError && error.isBusy) this.add({ ...removal, delayMs: busyFileDelayMs });
+        else failed(error);
       }
     }
   }

@@ -12,8 +12,8 @@ export interface DirectoryHealthOptions {
 }
 
 /**
- * Takes a data directory offline after the first failed write or fsync, until the broker restarts. A full disk and too many open files do
- * not count as failures. See DiskMonitor for full and hung disks.
+ * Takes a data directory offline after the first failed write or fsync, until the broker restarts. A full disk, a busy file and too many open
+ * files do not count as failures. See DiskMonitor for full and hung disks.
  */
 export class DirectoryHealth {
   readonly #options: DirectoryHealthOptions;
@@ -45,7 +45,7 @@ export class DirectoryHealth {
   }
 
   /**
-   * Call this when a disk operation has failed. Takes the data directory offline, unless the disk is full or there are too many open files.
+   * Call this when a disk operation has failed. Takes the data directory offline, unless the disk is full or the error is transient.
    * @returns the error to throw: a {@link NoSpaceError} if the disk is full, otherwise an error with the reason
    */
   handleDiskError(error: unknown, path: string): KafkaError {
@@ -56,10 +56,9 @@ export class DirectoryHealth {
       this.#options.full();
       return new NoSpaceError(path, { cause: error });
     }
-    if (error instanceof DiskError && error.isTooManyFiles) {
-      return new KafkaError('KAFKA_STORAGE_ERROR', `${error.message}. Try again later, or raise the limit of open files (ulimit -n)`, {
-        cause: error,
-      });
+    if (error instanceof DiskError && error.isTransient) {
+      const fix = error.isBusy ? 'exclude the data directory from virus scans and backups' : 'raise the limit of open files (ulimit -n)';
+      return new KafkaError('KAFKA_STORAGE_ERROR', `${error.message}. Try again later, or ${fix}`, { cause: error });
     }
     const reason = isError(error) ? error.message : String(error);
     const failure = new KafkaError('KAFKA_STORAGE_ERROR', `The data directory ${this.#options.path} is offline: ${reason}`, {

@@ -46,6 +46,14 @@ export class NoSpaceError extends KafkaError {
   }
 }
 
+/** This disk cannot store a partition under its name, or cannot tell it from another partition. Other brokers may be able to. */
+export class PartitionNameError extends KafkaError {
+  constructor(message: string) {
+    super('KAFKA_STORAGE_ERROR', message);
+    this.name = 'PartitionNameError';
+  }
+}
+
 /** A log file is corrupt, so the broker cannot use its replica of the partition. */
 export class CorruptLogError extends KafkaError {
   readonly path: string;

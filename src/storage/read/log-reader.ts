@@ -371,9 +371,7 @@ async function readExactly(view: SegmentView, segment: ReadableSegment, position
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     const message = `${error.path} cannot be read: ${error.message}`;
-    throw error.isTooManyFiles
-      ? new KafkaError('KAFKA_STORAGE_ERROR', message, { cause: error })
-      : new CorruptLogError(error.path, message);
+    throw error.isTransient ? new KafkaError('KAFKA_STORAGE_ERROR', message, { cause: error }) : new CorruptLogError(error.path, message);
   }
 }
 

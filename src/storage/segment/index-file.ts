@@ -254,7 +254,7 @@ export class IndexFile {
       file = this.#disk.open(this.#path(), mode);
       return act(file);
     } catch (error) {
-      if (error instanceof DiskError && !(canRetry && error.isTooManyFiles)) return undefined;
+      if (error instanceof DiskError && !(canRetry && error.isTransient)) return undefined;
       throw error;
     } finally {
       file?.close();

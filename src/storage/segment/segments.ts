@@ -674,7 +674,7 @@ export class Segments {
       this.#snapshots.write(opened);
       return true;
     } catch (error) {
-      if (error instanceof DiskError && (error.isDiskFull || error.isTooManyFiles)) return false;
+      if (error instanceof DiskError && (error.isDiskFull || error.isTransient)) return false;
       throw error;
     }
   }

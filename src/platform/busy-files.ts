@@ -1,0 +1,164 @@
+import { Backoff, backoffs } from './backoff.ts';
+import { DiskError } from './disk.ts';
+import type { FileSystem } from './file-system.ts';
+import { directoryOf, isSeparator } from './paths.ts';
+
+/** How long a synchronous call waits for a busy file. Heartbeats wait too, so this must be shorter than a broker session. */
+const maxBlockMs = 2000;
+/** How long a rename or deletion waits for a file that another program has open. */
+const maxWaitMs = 60_000;
+
+export function isBusyError(error: unknown): boolean {
+  return error instanceof DiskError && error.isBusy;
+}
+
+/** Repeats a synchronous operation while its file is busy. Blocks the event loop for up to 2 s. */
+export function retryWhileBusy<Result>(block: FileSystem['block'], operation: () => Result): Result {
+  let backoff: Backoff | undefined;
+  for (let waitedMs = 0; ; ) {
+    try {
+      return operation();
+    } catch (error) {
+      if (!isBusyError(error) || waitedMs >= maxBlockMs) throw error;
+      backoff ??= new Backoff(backoffs.busyFile);
+      const delayMs = backoff.nextDelayMs();
+      block(delayMs);
+      waitedMs += delayMs;
+    }
+  }
+}
+
+/** A rename, or a deletion. */
+export interface NameChange {
+  readonly from: string;
+  /** Undefined for a deletion. */
+  readonly to?: string;
+  /** Makes the change on the file system. @throws DiskError */
+  readonly apply: () => void;
+}
+
+interface PendingChange extends NameChange {
+  readonly done: Promise<void>;
+  failure?: unknown;
+}
+
+/**
+ * Renames and deletions that the file system has refused because a file is busy. They are repeated in the background. Until then,
+ * {@link locate} translates the paths of callers, who already see the result.
+ *
+ * Invariant: a change runs only after all earlier changes of the same path, of its parents and of its content. Other changes cannot affect
+ * it, so their order does not matter.
+ */
+export class PendingChanges {
+  readonly system: FileSystem;
+  #changes: PendingChange[] = [];
+
+  constructor(system: FileSystem) {
+    this.system = system;
+  }
+
+  get isEmpty(): boolean {
+    return this.#changes.length === 0;
+  }
+
+  /** The new paths of the pending renames. */
+  get targets(): string[] {
+    return this.#changes.flatMap(({ to }) => to ?? []);
+  }
+
+  /** Where the file system has the file that callers know as `path`; undefined if a pending change renames or deletes that path. */
+  locate(path: string): string | undefined {
+    let location = path;
+    for (let index = this.#changes.length - 1; index >= 0; index--) {
+      const { from, to } = this.#changes[index]!;
+      if (to !== undefined && isWithin(location, to)) location = from + location.slice(to.length);
+      else if (isWithin(location, from)) return undefined;
+    }
+    return location;
+  }
+
+  /** Whether a change of this path must wait for a pending one. */
+  affects(path: string): boolean {
+    return this.#changes.some((change) => overlaps(change, path));
+  }
+
+  /** Makes a change now if possible, and otherwise in the background. @throws DiskError unless the file is busy */
+  make(change: NameChange): void {
+    const paths = pathsOf(change);
+    const earlier = this.#changes.filter((other) => paths.some((path) => overlaps(other, path)));
+    const attempt = () => this.#apply(change);
+    if (earlier.length === 0) {
+      try {
+        attempt();
+        return;
+      } catch (error) {
+        if (!isBusyError(error)) throw error;
+      }
+    }
+    const finish = async () => {
+      await Promise.all(earlier.map(({ done }) => done));
+      await this.retry(paths, () => {
+        attempt();
+        this.#changes = this.#changes.filter((other) => other !== pending);
+      });
+    };
+    const pending: PendingChange = { ...change, done: finish() };
+    pending.done.catch((error: unknown) => {
+      pending.failure = error;
+    });
+    this.#changes.push(pending);
+  }
+
+  /**
+   * Waits for the pending changes of a path and of its parents, and of its content.
+   * @param depth 'entries' ignores the content of subdirectories
+   * @throws DiskError if one of them has failed. Callers then see the old names again
+   */
+  async waitFor(path: string, depth: 'entries' | 'all'): Promise<void> {
+    const isAwaited = (other: string) => isWithin(path, other) || (depth === 'all' ? isWithin(other, path) : directoryOf(other) === path);
+    const changes = this.#changes.filter((change) => pathsOf(change).some(isAwaited));
+    await Promise.allSettled(changes.map(({ done }) => done));
+    const failure = changes.find((change) => change.failure !== undefined)?.failure;
+    if (failure === undefined) return;
+    this.#changes = this.#changes.filter((change) => change.failure !== failure);
+    throw failure;
+  }
+
+  /** Repeats an operation while its files are busy. Waits up to 60 s for other programs, and without a limit for this process. */
+  async retry(paths: readonly string[], operation: () => void | Promise<void>): Promise<void> {
+    const backoff = new Backoff(backoffs.busyFile);
+    for (let waitedMs = 0; ; ) {
+      try {
+        return await operation();
+      } catch (error) {
+        if (!isBusyError(error) || waitedMs >= maxWaitMs) throw error;
+      }
+      const delayMs = backoff.nextDelayMs();
+      if (!paths.some((path) => this.system.isInUse(path))) waitedMs += delayMs;
+      await this.system.sleep(delayMs);
+    }
+  }
+
+  /** Open files keep their content after a deletion, unless the file system refuses that. */
+  #apply({ from, to, apply }: NameChange): void {
+    try {
+      apply();
+    } catch (error) {
+      if (isBusyError(error)) this.system.abandonFiles(to ?? from);
+      throw error;
+    }
+  }
+}
+
+function pathsOf({ from, to }: NameChange): string[] {
+  return to === undefined ? [from] : [from, to];
+}
+
+function overlaps(change: NameChange, path: string): boolean {
+  return pathsOf(change).some((other) => isWithin(path, other) || isWithin(other, path));
+}
+
+/** Whether `path` is `ancestor`, or below it. */
+function isWithin(path: string, ancestor: string): boolean {
+  return path.startsWith(ancestor) && (path.length === ancestor.length || isSeparator(path[ancestor.length]!));
+}

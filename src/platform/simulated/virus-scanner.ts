@@ -1,0 +1,32 @@
+import { createDiskError } from '../create-disk-error.ts';
+import type { SeededRandom } from './random.ts';
+
+/** A program that opens files at random, so that operations on them fail for a while. It counts attempts, so it also works without a clock. */
+export class VirusScanner {
+  readonly #random: SeededRandom;
+  readonly #probability: number;
+  /** How many more attempts fail, by path. */
+  readonly #failures = new Map<string, number>();
+
+  constructor(random: SeededRandom, probability: number) {
+    this.#random = random;
+    this.#probability = probability;
+  }
+
+  /** @throws DiskError EPERM or EBUSY while the scanner has the file open */
+  throwIfScanning(path: string, doing: string): void {
+    const left = this.#failures.get(path) ?? this.#drawFailures();
+    if (left === 0) {
+      this.#failures.delete(path);
+      return;
+    }
+    this.#failures.set(path, left - 1);
+    throw createDiskError(this.#random.chance(0.5) ? 'EPERM' : 'EBUSY', path, doing);
+  }
+
+  /** Most scans take a few milliseconds, and one in ten up to a second. */
+  #drawFailures(): number {
+    if (!this.#random.chance(this.#probability)) return 0;
+    return 1 + this.#random.below(this.#random.chance(0.1) ? 25 : 4);
+  }
+}
