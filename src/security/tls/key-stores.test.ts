@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { X509Certificate } from 'node:crypto';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -83,6 +83,23 @@ test('a PKCS12 truststore with keys contains the trusted entries and the certifi
   expect(subjects(ca!).sort()).toEqual(['CN=leaf', 'CN=second', 'CN=third']);
 });
 
+test('a JKS file gives the key with its chain, and as a truststore the same certificates as in Java', async () => {
+  // Written by keytool: the key `leaf` of the CA `ca`, and the trusted entry `third`.
+  const location = join(import.meta.dirname, 'key-and-trusted-entry.jks');
+  const subjects = (pem: string) => pem.split(/(?=-----BEGIN)/).map((each) => new X509Certificate(each).subject);
+  const settings = { 'ssl.keystore.location': location, 'ssl.keystore.password': 'secret', 'ssl.truststore.location': location };
+
+  const { cert, key, ca } = await read({ ...settings, 'ssl.key.password': 'other-secret' });
+
+  expect(subjects(cert!)).toEqual(['CN=leaf', 'CN=ca']);
+  expect(subjects(ca!).sort()).toEqual(['CN=leaf', 'CN=third']);
+  expect(new X509Certificate(cert!).checkPrivateKey(createPrivateKey(key!))).toBe(true);
+  await expect(read(settings)).rejects.toThrow('ssl.key.password');
+  await expect(read({ 'ssl.truststore.location': location, 'ssl.truststore.password': 'wrong' })).rejects.toThrow(
+    'ssl.truststore.password',
+  );
+});
+
 test('certificates and keys can be set as text in one line', async () => {
   const stores = await read({
     'ssl.keystore.key': readFileSync(path('encrypted.pem'), 'utf8').replaceAll('\n', ' '),
@@ -100,7 +117,7 @@ test.each([
   { file: 'ca.pem', error: 'contains no private key' },
   { file: 'key.pem', error: 'contains no certificate' },
   { file: 'broker.p12', error: 'cannot read the PKCS12 file. Check ssl.keystore.password' },
-  { file: 'old.jks', error: 'keytool -importkeystore -srckeystore' },
+  { file: 'old.jks', error: 'cannot read the JKS file. Check ssl.keystore.password' },
 ])('a keystore in $file is rejected: $error', async ({ file, error }) => {
   const settings = { 'ssl.keystore.location': path(file), 'ssl.keystore.password': 'wrong' };
 

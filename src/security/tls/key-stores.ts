@@ -1,5 +1,6 @@
 import { type ClientTls, type Disk, DiskError } from '#platform';
 import { KafkaError } from '#protocol';
+import { jksMagic, readJks } from './jks.ts';
 import { normalizePem } from './pem.ts';
 
 /** Returns the value of a setting such as `ssl.keystore.location`; undefined or null if it is not set. */
@@ -25,13 +26,11 @@ interface StoreContent {
   readonly passphrase?: string | undefined;
 }
 
-/** First bytes of a Java keystore in the old format JKS. */
-const jksMagic = 0xfeedfeed;
 /** First byte of a PKCS12 file: an ASN.1 sequence. */
 const derSequence = 0x30;
 
 /**
- * Reads `ssl.keystore.*` and `ssl.truststore.*`: PEM text, PEM files or PKCS12 files. The format is detected from the content, so that
+ * Reads `ssl.keystore.*` and `ssl.truststore.*`: PEM text, or PEM, PKCS12 or JKS files. The format is detected from the content, so that
  * `ssl.keystore.type` may be missing.
  * @throws KafkaError INVALID_CONFIG; the message starts with the name of the setting, and contains no password
  */
@@ -82,10 +81,11 @@ async function readStore(store: StoreKind, setting: (name: string) => string | u
   if (path === undefined) return undefined;
   const bytes = readFile(name, path, disk);
   const password = setting(`ssl.${store}.password`);
-  if (bytes.length >= 4 && bytes.readUInt32BE(0) === jksMagic) throw invalid(name, path, explainJks(name, path));
+  if (bytes.length >= 4 && bytes.readUInt32BE(0) === jksMagic)
+    return readJksStore(store, path, bytes, password, setting('ssl.key.password'));
   if (bytes[0] === derSequence) return readPkcs12Store(store, path, bytes, password);
   const pem = normalizePem(bytes.toString('latin1'));
-  if (!pem.includes('CERTIFICATE-----')) throw invalid(name, path, 'contains no certificate. Use a PEM or PKCS12 file');
+  if (!pem.includes('CERTIFICATE-----')) throw invalid(name, path, 'contains no certificate. Use a PEM, PKCS12 or JKS file');
   const key = pem.includes('PRIVATE KEY-----') ? pem : undefined;
   return { cert: pem, key, passphrase: setting('ssl.key.password') ?? password };
 }
@@ -110,10 +110,14 @@ function readFile(name: string, path: string, disk: Disk): Buffer {
   }
 }
 
-function explainJks(name: string, path: string): string {
-  const converted = `${path.replace(/\.jks$/i, '')}.p12`;
-  const command = `keytool -importkeystore -srckeystore ${path} -srcstoretype JKS -destkeystore ${converted} -deststoretype PKCS12`;
-  return `JKS keystores are not supported. Convert it with \`${command}\`, and set ${name}=${converted}`;
+function readJksStore(store: StoreKind, path: string, bytes: Buffer, password: string | undefined, keyPassword = password): StoreContent {
+  try {
+    const { chain, trusted, key } = readJks(bytes, password, store === 'keystore' ? (keyPassword ?? '') : undefined);
+    return { cert: (store === 'keystore' ? chain : trusted).join('\n'), key };
+  } catch (error) {
+    const problem = `cannot read the JKS file. Check ssl.${store}.password${store === 'keystore' ? ' and ssl.key.password' : ''}`;
+    throw invalid(`ssl.${store}.location`, path, problem, error);
+  }
 }
 
 /** @param value shown in the message; undefined for secrets */
