@@ -25,6 +25,7 @@ import { Identity } from './membership/identity.ts';
 import type { MemoryLimits } from './memory-limits.ts';
 import { ClientQuotas } from './quotas/client-quotas.ts';
 import { ClientProblems } from './requests/client-problems.ts';
+import { rolesOf } from './roles.ts';
 import { readStartupSettings, type StartupSettings } from './settings.ts';
 
 /** The parts of a broker that are created before the broker itself. */
@@ -130,7 +131,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
       advertised: { host: advertisedHost, port: advertisedPort },
       peers: config.peers,
       client,
-      config: settings.raft,
+      config: { ...settings.raft, formsCluster: rolesOf(config.properties).isController },
       onClusterId: async (id) => {
         await identity.joinCluster(id);
         receiver.onClusterId();

@@ -29,6 +29,7 @@ import { ControllerChannel } from './requests/controller-channel.ts';
 import { allocateProducerIdBlock, forwardToController } from './requests/controller-requests.ts';
 import { Dispatcher } from './requests/dispatcher.ts';
 import { LocalCluster } from './requests/local-cluster.ts';
+import { rolesOf } from './roles.ts';
 import { readCleanerSettings, readConnectionLimits } from './settings.ts';
 import { createTelemetry, type Telemetry } from './telemetry.ts';
 import { NewTopics } from './topics/new-topics.ts';
@@ -137,8 +138,9 @@ export class Broker {
       configs,
       loader,
       metadataLog: raft,
-      expectedBrokers: config.peers.length + 1,
       settings: { nameRules: logDirectory.nameRules, ...(options.addressNow && { addressNow: options.addressNow }) },
+      // The peers of a node that is only a controller are other controllers. They say nothing about the number of brokers.
+      expectedBrokers: rolesOf(config.properties).isBroker ? config.peers.length + 1 : 0,
     });
     this.#controller = controller;
     const isController = () => controller.isActive;
@@ -182,7 +184,10 @@ export class Broker {
 
     // Security
     const authorizer = createAuthorizer(configs, audit, image);
-    const brokerAuthenticator = createBrokerAuthenticator({ ...options, audit, image, hasController: () => status.hasController }, parts);
+    const brokerAuthenticator = createBrokerAuthenticator(
+      { ...options, audit, image, authorizer, catchUpGate, hasController: () => status.hasController },
+      parts,
+    );
     const clientLogins = createClientLogins(
       platform,
       { configs, servers, log: log.child({ part: 'security' }) },
@@ -306,13 +311,13 @@ export class Broker {
         isReplaceable: (replica) => staysWritableWithoutReplica(replica, { nodeId: config.nodeId, image: this.#loader.image, configs }),
       },
     });
-    void this.#membership.lifecycle.whenRunning().then(() => {
+    void this.#membership.whenRunning().then(() => {
       // packaging/load-program.ts then saves the compiled code of this program.
       channel('kafka-lite-cluster.broker-running').publish({ brokers: config.peers.length + 1 });
-      if (configs.broker(this.#loader.image, 'controller.quorum.auto.join.enable') === 'true')
-        void joinQuorum(this, { clock, log, isStopping: () => this.#stopping !== undefined });
+      if (rolesOf(config.properties).isController && configs.broker(this.#loader.image, 'controller.quorum.auto.join.enable') === 'true')
+        void joinQuorum(this, { address: this.#parts.endpoints[0]!, clock, log, isStopping: () => this.#stopping !== undefined });
       this.#catchUpGate.open();
-      return this.replicaManager.removeDeletedTopics();
+      return rolesOf(config.properties).isBroker ? this.replicaManager.removeDeletedTopics() : undefined;
     });
   }
 

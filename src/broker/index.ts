@@ -11,4 +11,5 @@ export type { InterceptedRequest, Interceptor } from './requests/interceptor.ts'
 export type { LocalCluster } from './requests/local-cluster.ts';
 export type { Outcome } from './requests/request.ts';
 export type { RequestLatency } from './requests/request-latencies.ts';
+export { rolesOf } from './roles.ts';
 export type { Telemetry } from './telemetry.ts';

@@ -203,7 +203,7 @@ export class RaftContext {
         findVoter(latest, this.self) !== undefined || (latestOffset >= this.highWatermark && findVoter(previous, this.self) !== undefined)
       );
     }
-    return this.clusterId === undefined && this.log.endOffset === 0n;
+    return this.config.formsCluster && this.clusterId === undefined && this.log.endOffset === 0n;
   }
 
   /** Whether `replica`, the receiver named in a request, is this node. Broker id -1 and the zero directory id match every node. */

@@ -236,6 +236,12 @@ export class Raft {
     return this.#node.highWatermark;
   }
 
+  /** Whether the listeners have received the whole log, including a record of the current leader. It follows all that earlier ones committed. */
+  get hasCaughtUp(): boolean {
+    const { leaderId, leaderEpoch } = this.leader;
+    return leaderId !== -1 && this.#log.lastEpoch === leaderEpoch && this.#feed.position >= this.logEndOffset;
+  }
+
   get logEndOffset(): bigint {
     return this.#log.logEndOffset;
   }

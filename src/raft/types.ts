@@ -318,6 +318,8 @@ export interface RaftConfig {
   readonly maxVoters: number;
   /** The first candidacy after a restart skips between this many epochs and twice as many; see RaftContext.nextEpoch. */
   readonly skippedEpochs: number;
+  /** Whether this node can form a new cluster. Otherwise it waits until a peer belongs to a cluster, and joins as an observer. */
+  readonly formsCluster: boolean;
 }
 
 export const defaultRaftConfig: RaftConfig = {
@@ -331,4 +333,5 @@ export const defaultRaftConfig: RaftConfig = {
   discoveryIntervalMs: 200,
   formationGraceMs: 400,
   maxVoters: 5,
+  formsCluster: true,
 };

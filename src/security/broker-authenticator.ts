@@ -38,6 +38,11 @@ export interface BrokerAuthenticatorOptions extends ClaimQuestionsOptions {
    * listen on any other address could otherwise act as a broker, and brokers have full access.
    */
   readonly requiresKnownAddress?: boolean;
+  /**
+   * Whether to accept a claim on a listener without logins as it is. A node that is only a controller may be unable to call a broker back,
+   * because it has neither the certificates nor the settings of the brokers' listeners. Default: false.
+   */
+  needsNoCallBack?(brokerId: number, connection: ClientConnection): boolean;
   /** The addresses of a broker in the metadata and in the voter set. */
   addressesOf(brokerId: number): readonly Address[];
   /** With the cluster's own CA (`--secure`), only its certificates prove a claim on a connection with TLS. */
@@ -120,8 +125,8 @@ export class BrokerAuthenticator {
     if ('joinToken' in message) return { authBytes: await this.#admit(message, connection) };
     try {
       if (this.#isOwnConnection(message) || this.#hasBrokerCertificate(message, connection)) this.#confirmed.set(keyOf(message), message);
-      else if (this.#hasNoLogins(connection)) await this.#verifyByCallBack(message);
-      else return this.#requireLogin(message, connection);
+      else if (!this.#hasNoLogins(connection)) return this.#requireLogin(message, connection);
+      else if (!this.#options.needsNoCallBack?.(message.brokerId, connection)) await this.#verifyByCallBack(message);
     } catch (error) {
       this.#logRefusal(message, connection, error as Error);
       throw error;
@@ -219,7 +224,8 @@ export class BrokerAuthenticator {
     const secretHash = hashSecret(secret);
     const answers = [...this.#options.addressesOf(brokerId), ...this.#options.peers].map(async (address) => {
       const result = await this.#questions.ask(address, secretHash);
-      if (result === 'unreachable' || !result.confirmed.includes(secretHash)) throw refusal('this address has not sent the claim');
+      if (result === 'unreachable' || result.brokerId !== brokerId || !result.confirmed.includes(secretHash))
+        throw refusal('this address has not sent the claim');
       return address;
     });
     return Promise.any(answers).catch(ignoreError);
@@ -234,15 +240,19 @@ export class BrokerAuthenticator {
     this.#confirmed.set(keyOf(claim), claim);
   }
 
-  async #confirm({ brokerId, address }: BrokerClaim, secretHash: string): Promise<void> {
+  async #confirm(claim: BrokerClaim, secretHash: string): Promise<void> {
+    const { brokerId, address } = claim;
     const { brokerId: ownId, credentials, peers } = this.#options;
     if (brokerId === ownId && (await this.#hasSent(secretHash, { brokerId, address: credentials.advertised }))) return;
     const known = this.#options.addressesOf(brokerId);
     if (![...known, ...peers].some((other) => isSameAddress(other, address))) {
-      if (this.#options.requiresKnownAddress)
+      if (this.#options.requiresKnownAddress) {
+        // `peers` may contain the controller listener of the broker, whereas the claim names its inter-broker listener.
+        if ((await this.#findSender(claim)) !== undefined) return;
         throw refusal(
           'this broker has ACLs, so it accepts brokers without a login only from known addresses: add the address to controller.quorum.voters or --peers',
         );
+      }
       for (const other of known) {
         const result = await this.#questions.ask(other, secretHash);
         if (result === 'unreachable' || result.brokerId !== brokerId) continue;

@@ -1,6 +1,8 @@
 import { emptyImage } from '#metadata';
+import { splitList } from '#notation';
 import { KafkaServer, type KafkaServerOptions } from '#transport';
 import { type BrokerConfig, defaultAdvertisedHost, defaultListenerName, type Endpoint, loopbackHosts } from '../config.ts';
+import { rolesOf } from '../roles.ts';
 import { ListenerCertificates, type ListenerCertificatesOptions } from './listener-certificates.ts';
 import { listenerSecurityOf } from './listener-protocol.ts';
 
@@ -10,10 +12,14 @@ export function listenersOf(config: BrokerConfig): readonly { name: string; host
   return [{ name, hosts, port }, ...moreListeners];
 }
 
-/** Names of the listeners that brokers use among themselves: first the inter-broker listener, then the controller listeners. */
+/**
+ * Names of the listeners that brokers use among themselves: first the inter-broker listener, then the controller listeners. A node that is
+ * only a broker has no controller listeners, but connects to those of other nodes.
+ */
 export function brokerListenerNames(config: BrokerConfig): string[] {
-  const controllers = (config.properties?.get('controller.listener.names') ?? '').split(',').map((name) => name.trim());
-  return listenersOf(config).flatMap(({ name }, index) => (index === 0 || controllers.includes(name) ? [name] : []));
+  const controllers = splitList(config.properties?.get('controller.listener.names'));
+  const own = listenersOf(config).flatMap(({ name }, index) => (index === 0 || controllers.includes(name) ? [name] : []));
+  return rolesOf(config.properties).isController ? own : [...new Set([...own, ...controllers])];
 }
 
 /**

@@ -1,4 +1,4 @@
-import { backoffMs, backoffs, type Clock, type Logger, sleep } from '#platform';
+import { type Address, backoffMs, backoffs, type Clock, type Logger, sleep } from '#platform';
 import { addRaftVoter } from '#protocol/apis/add-raft-voter.ts';
 import type { Raft } from '#raft';
 import type { LocalCluster } from '../requests/local-cluster.ts';
@@ -11,10 +11,12 @@ const controllerListenerName = 'CONTROLLER';
 
 interface JoiningBroker {
   readonly raft: Pick<Raft, 'voters' | 'directoryId'>;
-  readonly cluster: Pick<LocalCluster, 'nodeId' | 'addressOf' | 'send'>;
+  readonly cluster: Pick<LocalCluster, 'nodeId' | 'send'>;
 }
 
 export interface AutoJoinOptions {
+  /** The advertised address of this node. */
+  readonly address: Address;
   readonly clock: Clock;
   readonly log: Logger;
   readonly isStopping: () => boolean;
@@ -24,10 +26,13 @@ export interface AutoJoinOptions {
  * Makes this broker a voter of the metadata quorum, with `controller.quorum.auto.join.enable` (KIP-1186). Call it when the broker is
  * registered. Retries until the broker is a voter or there are enough others.
  */
-export async function joinQuorum({ raft, cluster }: JoiningBroker, { clock, log, isStopping }: AutoJoinOptions): Promise<void> {
+export async function joinQuorum(
+  { raft, cluster }: JoiningBroker,
+  { address: { host, port }, clock, log, isStopping }: AutoJoinOptions,
+): Promise<void> {
   const { nodeId } = cluster;
   while (!isStopping() && raft.voters.length < maxVoters && !raft.voters.some(({ id }) => id === nodeId)) {
-    const listeners = [{ name: controllerListenerName, ...cluster.addressOf(nodeId)! }];
+    const listeners = [{ name: controllerListenerName, host, port }];
     const request = { clusterId: null, timeoutMs: requestTimeoutMs, voterId: nodeId, voterDirectoryId: raft.directoryId, listeners };
     const error = await cluster.send('controller', addRaftVoter, request, { timeoutMs: 2 * requestTimeoutMs }).then(
       ({ errorCode, errorMessage }) => (errorCode === 'NONE' ? undefined : `${errorCode}: ${errorMessage}`),

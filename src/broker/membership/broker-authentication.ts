@@ -1,22 +1,26 @@
 import { emptyImage, type MetadataImage } from '#metadata';
 import type { Address } from '#platform';
 import type { Raft } from '#raft';
-import { Admission, type AuditLog, BrokerAuthenticator } from '#security';
+import { Admission, type AuditLog, type Authorizer, BrokerAuthenticator } from '#security';
 import type { BrokerOptions } from '../broker-options.ts';
 import type { BrokerParts } from '../broker-parts.ts';
 import { identifiesClients } from '../listeners/listener-certificates.ts';
 import { brokerListenerNames } from '../listeners/listeners.ts';
 import { interBrokerAddress } from '../replicas/replication-peers.ts';
+import type { CatchUpGate } from '../requests/catch-up-gate.ts';
+import { rolesOf } from '../roles.ts';
 
 export interface BrokerAuthenticationOptions extends Pick<BrokerOptions, 'platform' | 'config' | 'certificates'> {
   readonly audit: AuditLog;
+  readonly authorizer: Authorizer;
+  readonly catchUpGate: Pick<CatchUpGate, 'isOpen'>;
   image(): MetadataImage;
   hasController(): boolean;
 }
 
 /** Creates the authenticator of other brokers. It finds their addresses in the metadata, the voter set and `--peers`. */
 export function createBrokerAuthenticator(
-  { platform, config, certificates, audit, image, hasController }: BrokerAuthenticationOptions,
+  { platform, config, certificates, audit, authorizer, catchUpGate, image, hasController }: BrokerAuthenticationOptions,
   { configs, credentials, log, raft, tlsChoices }: BrokerParts,
 ): BrokerAuthenticator {
   const { clock, network } = platform;
@@ -56,6 +60,11 @@ export function createBrokerAuthenticator(
     allowsAllUsers: !hasAuthorizer,
     // If ANONYMOUS is a super user, a client of a listener without logins gains nothing if it acts as a broker.
     requiresKnownAddress: hasAuthorizer && !superUsers.includes('User:ANONYMOUS'),
+    needsNoCallBack: (claimedId, { principal, remote }) =>
+      !rolesOf(config.properties).isBroker &&
+      catchUpGate.isOpen &&
+      !raft.voters.some(({ id }) => id === claimedId) &&
+      authorizer.may(principal, remote.host, 'cluster-action', 'cluster', { isFilter: true }),
     certificates,
     admission,
   });

@@ -11,7 +11,7 @@ import type { StallDetector } from './stall-detector.ts';
 
 export interface BrokerStatusOptions {
   readonly nodeId: number;
-  /** Number of brokers in the cluster according to --peers, including this broker. */
+  /** Number of brokers in the cluster according to --peers, including this broker if it can vote. */
   readonly brokerCount: number;
   readonly raft: Raft;
   readonly configs: EffectiveConfigs;
@@ -20,6 +20,8 @@ export interface BrokerStatusOptions {
   readonly lifecycle: BrokerLifecycle;
   readonly stallDetector: StallDetector;
   image(): MetadataImage;
+  /** See Membership.whenRunning. */
+  isRunning(): boolean;
   isStopping(): boolean;
 }
 
@@ -123,7 +125,7 @@ export class BrokerStatus {
     if (this.#options.lifecycle.isRunning && this.awaitsInit)
       return { ready: false, why: `the init file is not applied yet${this.initObstacle === undefined ? '' : `: ${this.initObstacle}`}` };
     // An unfenced broker serves produce and fetch requests even without a controller. Only metadata changes need a controller.
-    if (this.#options.lifecycle.isRunning) return { ready: true, why: 'ready' };
+    if (this.#options.isRunning()) return { ready: true, why: 'ready' };
     if (this.#options.raft.leader.leaderId === -1 && this.#options.raft.isRepairing)
       return {
         ready: false,
@@ -136,6 +138,6 @@ export class BrokerStatus {
   /** Broker state for metrics. */
   get state(): Telemetry['state'] {
     if (this.#options.isStopping()) return 'stopping';
-    return this.#options.lifecycle.isRunning ? 'running' : 'starting';
+    return this.#options.isRunning() ? 'running' : 'starting';
   }
 }

@@ -6,6 +6,7 @@ import { usesSasl, usesTls } from '#transport';
 import type { BrokerConfig } from '../config.ts';
 import { listenerSecurityOf } from '../listeners/listener-protocol.ts';
 import { brokerListenerNames } from '../listeners/listeners.ts';
+import { rolesOf } from '../roles.ts';
 
 /**
  * Creates the credentials with which this broker authenticates to other brokers.
@@ -18,7 +19,8 @@ export function createBrokerCredentials(platform: Platform, config: BrokerConfig
   const logins = new Map<string, BrokerLogin>();
   for (const listener of listeners.filter(usesSasl)) {
     const { name } = listener;
-    const mechanismSetting = listener === listeners[0] ? 'sasl.mechanism.inter.broker.protocol' : 'sasl.mechanism.controller.protocol';
+    const isInterBroker = listener === listeners[0] && rolesOf(config.properties).isBroker;
+    const mechanismSetting = isInterBroker ? 'sasl.mechanism.inter.broker.protocol' : 'sasl.mechanism.controller.protocol';
     const setting = (key: string) => configs.listener(emptyImage, name, key) ?? undefined;
     try {
       const login = readBrokerLogin({ listener: name, mechanismSetting, setting, clock, random, disk: settingsDisk });

@@ -5,6 +5,7 @@ import type { BrokerParts } from '../broker-parts.ts';
 import { securityProtocolCode } from '../listeners/listener-protocol.ts';
 import { interBrokerAddress } from '../replicas/replication-peers.ts';
 import type { ControllerChannel } from '../requests/controller-channel.ts';
+import { rolesOf } from '../roles.ts';
 import { BrokerStatus } from './broker-status.ts';
 import { DeadBrokerDetector } from './dead-broker-detector.ts';
 import { DiskReport } from './disk-report.ts';
@@ -13,6 +14,7 @@ import { ReadinessLogger } from './readiness-logger.ts';
 import { StallDetector } from './stall-detector.ts';
 
 const shutdownTimeoutMs = 3000;
+const catchUpPollMs = 20;
 
 export interface MembershipOptions extends Pick<BrokerOptions, 'platform' | 'config'> {
   readonly parts: BrokerParts;
@@ -31,6 +33,9 @@ export class Membership {
   readonly #disk: DiskReport;
   readonly #stallDetector: StallDetector;
   #readinessLogger: ReadinessLogger | undefined;
+  readonly #isBroker: boolean;
+  readonly #caughtUp = Promise.withResolvers<void>();
+  #hasCaughtUp = false;
   #isStopping = false;
 
   constructor(options: MembershipOptions) {
@@ -39,6 +44,7 @@ export class Membership {
     const { log, configs, settings, logDirectory, raft } = parts;
     const { clock } = platform;
     const { nodeId } = config;
+    this.#isBroker = rolesOf(config.properties).isBroker;
     this.#disk = new DiskReport({
       nodeId,
       directoryId: parts.identity.directoryId,
@@ -99,7 +105,7 @@ export class Membership {
     });
     this.status = new BrokerStatus({
       nodeId,
-      brokerCount: config.peers.length + 1,
+      brokerCount: config.peers.length + (rolesOf(config.properties).isController ? 1 : 0),
       raft,
       configs,
       logDirectory,
@@ -107,9 +113,23 @@ export class Membership {
       lifecycle: this.lifecycle,
       stallDetector: this.#stallDetector,
       image,
+      isRunning: () => (this.#isBroker ? this.lifecycle.isRunning : this.#hasCaughtUp),
       isStopping: () => this.#isStopping,
     });
     replicaManager.onApplied(() => this.lifecycle.sendHeartbeatNow());
+  }
+
+  /** Resolves when a broker is unfenced, or when a node that is only a controller has caught up with the metadata log. */
+  whenRunning(): Promise<void> {
+    return this.#isBroker ? this.lifecycle.whenRunning() : this.#caughtUp.promise;
+  }
+
+  /** The metadata log of a new cluster has only control records, which cause no event. */
+  #pollUntilCaughtUp(): void {
+    const { platform, parts } = this.#options;
+    this.#hasCaughtUp = parts.raft.hasCaughtUp;
+    if (this.#hasCaughtUp) this.#caughtUp.resolve();
+    else if (!this.#isStopping) platform.clock.after(catchUpPollMs, () => this.#pollUntilCaughtUp());
   }
 
   /** Whether an image contains the registration of this run of the broker. */
@@ -129,11 +149,12 @@ export class Membership {
     return logged > brokerEpoch ? logged : brokerEpoch;
   }
 
-  /** Registers this broker with the controller. */
+  /** Registers this broker with the controller. A node that is only a controller never registers, so it gets no partitions. */
   start(): void {
     const { log, raft, logDirectory } = this.#options.parts;
     const { monitor } = logDirectory;
-    this.lifecycle.start();
+    if (this.#isBroker) this.lifecycle.start();
+    else this.#pollUntilCaughtUp();
     this.#readinessLogger = new ReadinessLogger({
       clock: this.#options.platform.clock,
       log,

@@ -7,6 +7,7 @@ import {
   type ConfigDefinition,
   defineConfig,
   indexByName,
+  listOfWords,
   matchingPattern,
   oneOf,
   onlyDefault,
@@ -28,9 +29,15 @@ const withoutEffect = { effect: 'inert' } as const;
 const identityConfigs: readonly ConfigDefinition[] = [
   defineConfig('node.id', 'int', null, 'Id of this broker, unique in the cluster. Same as --id.', { rule: atLeast(0) }),
   defineConfig('broker.id', 'int', null, 'Old name of node.id.', { rule: atLeast(0) }),
-  defineConfig('process.roles', 'list', 'broker,controller', 'Roles of this process. Every broker is also a controller.', {
-    rule: onlyDefault(['broker', 'controller'], 'every broker is also a controller'),
-  }),
+  defineConfig(
+    'process.roles',
+    'list',
+    'broker,controller',
+    'Roles of this node. A controller votes on metadata. A broker holds partitions and serves clients.',
+    {
+      rule: listOfWords('broker', 'controller'),
+    },
+  ),
   defineConfig('broker.rack', 'string', null, 'Rack of this broker. Replicas of a partition are spread over racks.'),
   defineConfig('listeners', 'list', 'PLAINTEXT://localhost:9092', 'Addresses to listen on. Same as --listen and --port.'),
   defineConfig('advertised.listeners', 'list', null, 'Addresses that are advertised to clients and other brokers.'),
