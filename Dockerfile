@@ -17,9 +17,8 @@ COPY --from=build /build/package.json /build/LICENSE /build/kafka-lite-cluster /
 RUN ln -s /opt/kafka-lite-cluster/kafka-lite-cluster /usr/local/bin/kafka-lite-cluster
 RUN mkdir -p /data && chown node:node /data
 ENV NODE_ENV=production
-ENV KAFKA_NODE_ID=1
-ENV KAFKA_LISTENERS=PLAINTEXT://:9092
-ENV KAFKA_LOG_DIRS=/data
+# The broker then fills in defaults for its id, listeners and data directory. A Kafka setting here would override the user's.
+ENV KAFKA_LITE_CONTAINER=true
 USER node
 WORKDIR /data
 VOLUME /data

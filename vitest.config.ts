@@ -23,6 +23,7 @@ const projects = [
   { name: 'gateway', folders: ['test/compatibility/gateway'], ...withProcesses },
   { name: 'package', folders: ['test/packaging/package'], ...withProcesses },
   { name: 'python', folders: ['test/packaging/python'], retry: withProcesses.retry },
+  { name: 'compose', folders: ['test/packaging/compose'], ...withProcesses },
   { name: 'deployment', folders: ['test/packaging/deployment'], ...withProcesses },
   // All other unit tests, each file in its own process.
   { name: 'isolated', folders: ['src', 'simulator', 'test'] },

@@ -327,7 +327,7 @@ export class Broker {
 
   /** Resolves when the broker has joined its cluster and caught up with the metadata log. An init file may still keep it from being ready. */
   whenRunning(): Promise<void> {
-    return this.#membership.lifecycle.whenRunning();
+    return this.#membership.whenRunning();
   }
 
   /** Ends the wait of {@link BrokerOptions.awaitsInit}. */

@@ -1,5 +1,5 @@
 import { lookup } from 'node:dns/promises';
-import type { Network } from '#platform';
+import { type Address, isSameAddress, type Network } from '#platform';
 import { printNotice } from './print.ts';
 
 /**
@@ -23,10 +23,22 @@ export async function warnIfUnknown(
  * able to resolve the name that clients use.
  */
 export function connectOnLoopback(network: Network, advertisedHost: string): Network {
+  return redirect(network, (address) => (address.host === advertisedHost ? { host: 'localhost', port: address.port } : address));
+}
+
+/**
+ * Returns a network in which a broker connects to itself directly. Its advertised address may work only for clients, like a published port
+ * of a container.
+ */
+export function connectToSelfDirectly(network: Network, advertised: Address, listener: Address): Network {
+  return redirect(network, (address) => (isSameAddress(address, advertised) ? listener : address));
+}
+
+function redirect(network: Network, target: (address: Address) => Address): Network {
   return {
+    ...(network.connectionLimit !== undefined && { connectionLimit: network.connectionLimit }),
     listen: (options, onConnection) => network.listen(options, onConnection),
     resolve: async (host) => (await network.resolve?.(host)) ?? [],
-    connect: (address, options) =>
-      network.connect(address.host === advertisedHost ? { host: 'localhost', port: address.port } : address, options),
+    connect: (address, options) => network.connect(target(address), options),
   };
 }

@@ -41,14 +41,16 @@ Examples, one per terminal, in any order:
 ${exitCodesHelp({ 0: 'clean shutdown (Ctrl-C, SIGTERM)', 3: null, 4: null, 130: 'interrupted twice', 143: 'terminated twice' })}`,
     )
     .action(async (flags: BrokerFlags & { json?: boolean }) => {
-      const { loadEnvironment } = await import('./settings.ts');
+      const { emptyEnvironment, loadEnvironment } = await import('./settings.ts');
       const { hostEnvironment } = await import('./host-environment.ts');
       const { loadBrokerSettings } = await import('./security/broker-settings.ts');
       const { estimateClusterSize } = await import('./broker-options.ts');
       const { loadInit } = await import('./load-init.ts');
       const host = hostEnvironment();
       const platform = nodePlatform();
-      const variables = await loadEnvironment(host.environment, flags.config);
+      let variables = await loadEnvironment(host.environment, flags.config);
+      if (!flags.supervised && (variables !== emptyEnvironment || flags.properties !== undefined))
+        variables = (await import('./container/settings.ts')).readContainerSettings(flags, host, platform.disk);
       const size = () => estimateClusterSize(flags, platform.disk, variables, host);
       const { init, environment } = await loadInit(flags.init, variables, { disk: platform.disk, environment: host.environment, size });
       const { settings, certificates } = await loadBrokerSettings(flags, platform, environment, host);

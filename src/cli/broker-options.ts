@@ -1,6 +1,7 @@
-import type { MoreListener } from '#broker';
+import { type MoreListener, rolesOf } from '#broker';
+import { splitList } from '#notation';
 import { type Address, type Disk, formatAddress, isLoopback, type LogLevel, logLevels } from '#platform';
-import { parseInteger, parsePeers } from './addresses.ts';
+import { parseAddress, parseInteger, parsePeers } from './addresses.ts';
 import { CliError, UsageError } from './cli-error.ts';
 import { checkBrokerDirectory, hasBrokerData } from './data-directories.ts';
 import { exitCodes } from './exit-codes.ts';
@@ -55,11 +56,13 @@ export interface BrokerSettings {
 }
 
 export const defaultDataDirectory = './kafka-lite-data';
+const oldAuthorizers = ['kafka.security.authorizer.AclAuthorizer', 'kafka.security.auth.SimpleAclAuthorizer'];
 const maxNodeId = 2 ** 31 - 1;
 /** Settings that `up` chooses for each broker. Their values in properties files and the environment are ignored. */
 const settingsChosenByUp = [
   'node.id',
   'broker.id',
+  'process.roles',
   'listeners',
   'advertised.listeners',
   'inter.broker.listener.name',
@@ -80,15 +83,26 @@ export function readBrokerFlags(
   const { settings, sources } = readSettings(disk, { file: flags.properties, flags: flags.config ?? [], environment });
   if (flags.supervised) for (const name of settingsChosenByUp) settings.delete(name);
   normalizeListenerNames(settings);
+  replaceOldAuthorizer(settings);
   const id = readNodeId(flags, settings);
-  const listeners = readListeners(flags, settings);
-  const { name: listenerName, port, hosts, advertised } = listeners;
+  const listeners = readListeners(flags, settings, machine.hostName);
+  const { name: listenerName, port, hosts } = listeners;
+  const { isBroker, isController } = rolesOf(settings);
+  // Brokers know a node that is only a controller by its address in the quorum settings.
+  const advertised = listeners.advertised ?? (isBroker ? undefined : ownVoterAddress(settings, id));
   const { peers, notes } = readPeers(flags, settings, id, listeners, machine);
+  if (!isController && peers.length === 0 && flags.join === undefined)
+    throw new UsageError(
+      'process.roles',
+      'broker',
+      'this broker knows no controller',
+      'Set controller.quorum.voters, or use broker,controller',
+    );
   if (flags.memory && flags.data !== undefined) {
     throw new UsageError('--data', flags.data, 'cannot be combined with --memory', 'Remove one of the two');
   }
   if (flags.data !== undefined) checkBrokerDirectory(disk, flags.data, id);
-  const expectsBrokers = settings.get('controller.quorum.auto.join.enable') === 'true';
+  const expectsBrokers = settings.get('controller.quorum.auto.join.enable') === 'true' || !isBroker;
   const defaultHost = advertised === undefined ? defaultAdvertisedHost(hosts, peers, machine, expectsBrokers) : undefined;
   if (defaultHost?.note !== undefined) notes.push(defaultHost.note);
   if (!flags.supervised) notes.push(...environment.notes);
@@ -126,6 +140,17 @@ export function estimateClusterSize(flags: BrokerFlags, disk: Disk, environment:
     if (error instanceof CliError) return { expected: 1, isCertain: false };
     throw error;
   }
+}
+
+/** The authorizers of Kafka with ZooKeeper have the same ACLs and settings as the standard authorizer. */
+export function replaceOldAuthorizer(settings: Map<string, string>): void {
+  if (oldAuthorizers.includes(settings.get('authorizer.class.name')?.trim() ?? ''))
+    settings.set('authorizer.class.name', 'org.apache.kafka.metadata.authorizer.StandardAuthorizer');
+}
+
+function ownVoterAddress(settings: ReadonlyMap<string, string>, id: number): Address | undefined {
+  const entry = splitList(settings.get('controller.quorum.voters')).find((voter) => voter.startsWith(`${id}@`));
+  return entry === undefined ? undefined : parseAddress('controller.quorum.voters', entry.slice(entry.indexOf('@') + 1));
 }
 
 function readNodeId(flags: BrokerFlags, settings: ReadonlyMap<string, string>): number {

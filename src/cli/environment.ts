@@ -1,4 +1,5 @@
-import { brokerConfigs, findSimilarNames } from '#metadata';
+import { brokerConfigs, findSimilarNames, ignoredConfigs } from '#metadata';
+import { splitList } from '#notation';
 import { clientVariables, loginVariables } from './client-variables.ts';
 import type { HostEnvironment } from './host-environment.ts';
 import type { EnvironmentSettings } from './settings.ts';
@@ -8,7 +9,9 @@ import type { EnvironmentSettings } from './settings.ts';
  * with a warning.
  */
 const unsupportedVariables =
-  /^(KAFKA_(CFG_)?(HEAP_OPTS|OPTS|JVM_PERFORMANCE_OPTS|GC_.*|LOG4J_.*|JMX_.*|TOOLS_LOG4J_LOGLEVEL|ZOOKEEPER_.*|HOME|VERSION|DEBUG|ENABLE_KRAFT))$/;
+  /^(KAFKA_(CFG_)?(HEAP_OPTS|OPTS|JVM_PERFORMANCE_OPTS|GC_.*|LOG4J_.*|JMX_.*|TOOLS_LOG4J_LOGLEVEL|ZOOKEEPER_.*|HOME|VERSION|DEBUG|ENABLE_KRAFT|SKIP_KRAFT_STORAGE_INIT|INITIAL_CONTROLLERS|CLIENT_(LISTENER_NAME|SASL_MECHANISM)))$/;
+/** Environment variables for the parts that only Confluent's images have. */
+const confluentVariables = /^KAFKA_(CONFLUENT|REST)_/;
 /**
  * Environment variables that set the cluster id. A broker ignores them, because the controller generates the id when the cluster is
  * created.
@@ -32,8 +35,10 @@ export function readEnvironment(environment: HostEnvironment['environment']): En
   const settings = new Map<string, string>();
   const variables = new Map<string, string>();
   const ignored: string[] = [];
+  const withoutEffect: string[] = [];
+  const listeners = listenerNamesIn(environment);
   const notes: string[] = [];
-  for (const [variable, value] of Object.entries(environment).sort(([a], [b]) => (a < b ? -1 : 1))) {
+  for (const [variable, value] of Object.entries(environment).sort(([a], [b]) => (sortKey(a) < sortKey(b) ? -1 : 1))) {
     if (value === undefined) continue;
     if (unsupportedVariables.test(variable) || clusterIdVariables.has(variable)) {
       ignored.push(variable);
@@ -42,17 +47,33 @@ export function readEnvironment(environment: HostEnvironment['environment']): En
     if (isClientVariable(variable) || kubernetesVariables.test(variable)) continue;
     const [, rest] = /^KAFKA_(?:CFG_)?(.+)$/.exec(variable) ?? [];
     if (rest === undefined) continue;
-    const name = configsByNormalizedName.get(normalizeName(rest)) ?? readListenerConfigName(rest);
+    const name = configsByNormalizedName.get(normalizeName(rest)) ?? bitnamiAliases[rest] ?? readListenerConfigName(rest, listeners);
     if (name === undefined) {
-      notes.push(unknownSettingNote(variable, rest));
+      if (confluentVariables.test(variable) || ignoredConfigs.has(toConfigName(rest))) withoutEffect.push(variable);
+      else notes.push(unknownSettingNote(variable, rest));
       continue;
     }
+    // Compose makes an empty value of a missing substitution. Only an empty algorithm has a meaning.
+    if (value.trim() === '' && !name.endsWith('ssl.endpoint.identification.algorithm')) continue;
+    const other = variables.get(name);
+    if (other !== undefined && settings.get(name) !== value) notes.push(`${other}: ignored, because ${variable} is set too.`);
     settings.set(name, value);
     variables.set(name, variable);
   }
   if (ignored.length > 0) notes.push(`${ignored.join(', ')}: ignored. Brokers have no JVM, log4j or ZooKeeper${clusterIdNote(ignored)}.`);
+  if (withoutEffect.length > 0) notes.push(`${withoutEffect.join(', ')}: ignored. Brokers do not have these features.`);
   return { settings, variables, notes };
 }
+
+/** Sorts `KAFKA_CFG_X` before `KAFKA_X`, which overrides it in all images. */
+const sortKey = (variable: string) => variable.replace(/^KAFKA_CFG_/, 'KAFKA_ ');
+
+/** Names in old versions of Bitnami's image, without `KAFKA_`. */
+const bitnamiAliases: Readonly<Record<string, string>> = {
+  LOGS_DIRS: 'log.dirs',
+  SEGMENT_BYTES: 'log.segment.bytes',
+  MAX_MESSAGE_BYTES: 'message.max.bytes',
+};
 
 const configsByNormalizedName: ReadonlyMap<string, string> = new Map([...brokerConfigs.keys()].map((name) => [normalizeName(name), name]));
 
@@ -60,12 +81,30 @@ function normalizeName(text: string): string {
   return text.toLowerCase().replace(/[^a-z0-9]+/g, '.');
 }
 
+/** The names of all listeners that the variables mention, in lower case. */
+function listenerNamesIn(environment: HostEnvironment['environment']): string[] {
+  const lists = Object.entries(environment).filter(([variable]) =>
+    /^KAFKA_(CFG_)?((ADVERTISED_)?LISTENERS|LISTENER_SECURITY_PROTOCOL_MAP)$/.test(variable),
+  );
+  return lists.flatMap(([, value]) => splitList(value).map((entry) => entry.split(':')[0]!.trim().toLowerCase()));
+}
+
 /**
- * Name of a setting for one listener, such as listener.name.sasl_ssl.ssl.client.auth for LISTENER_NAME_SASL__SSL_SSL_CLIENT_AUTH. Undefined
- * for other variables.
+ * Name of a setting for one listener, such as listener.name.sasl_ssl.ssl.client.auth for LISTENER_NAME_SASL__SSL_SSL_CLIENT_AUTH. The
+ * punctuation does not matter for known listeners. Undefined for other variables.
  */
-function readListenerConfigName(rest: string): string | undefined {
-  return rest.startsWith('LISTENER_NAME_') ? toConfigName(rest) : undefined;
+function readListenerConfigName(rest: string, listeners: readonly string[]): string | undefined {
+  if (!rest.startsWith('LISTENER_NAME_')) return undefined;
+  const normalized = normalizeName(rest);
+  for (const listener of listeners) {
+    for (const mechanism of ['', 'plain.', 'scram-sha-256.', 'scram-sha-512.', 'oauthbearer.']) {
+      const prefix = `listener.name.${listener}.${mechanism}`;
+      const start = normalizeName(prefix);
+      const name = normalized.startsWith(start) ? configsByNormalizedName.get(normalized.slice(start.length)) : undefined;
+      if (name !== undefined) return prefix + name;
+    }
+  }
+  return toConfigName(rest);
 }
 
 /** Converts the name of a variable as the Apache Kafka image does: `_` is a dot, `__` an underscore and `___` a dash. */

@@ -80,7 +80,7 @@ test.each([
     error: 'inter.broker.listener.name=B: not in `listeners`. Use one of A',
   },
   { settings: { listeners: 'A://:1', 'advertised.listeners': 'B://x:1' }, flags: {}, error: 'unknown listener B. Use A' },
-  { settings: { listeners: 'A://:1', 'advertised.listeners': 'A://:1' }, flags: {}, error: 'A has no specific host' },
+  { settings: { listeners: 'A://:1', 'advertised.listeners': 'A://0.0.0.0:1' }, flags: {}, error: 'A has no specific host' },
   { settings: {}, flags: { port: '1', advertise: 'http://x' }, error: '--advertise=http://x: not a host' },
   { settings: {}, flags: { port: '1', advertise: '0.0.0.0' }, error: '--advertise=0.0.0.0: clients cannot connect to a wildcard address' },
   { settings: {}, flags: { port: '1', advertise: 'a\0b' }, error: 'the host is not valid: it has characters other than' },

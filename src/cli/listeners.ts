@@ -1,4 +1,4 @@
-import type { MoreListener } from '#broker';
+import { type MoreListener, rolesOf } from '#broker';
 import { splitList } from '#notation';
 import { type Address, explainInvalidHost, isLoopback } from '#platform';
 import { loopbackHosts, parsePort } from './addresses.ts';
@@ -19,7 +19,7 @@ export interface Listeners {
 }
 
 /** One entry of the setting `listeners`. A listener without a host listens on all addresses. */
-interface ListenerEntry {
+export interface ListenerEntry {
   readonly name: string;
   readonly hosts: readonly string[];
   readonly port: number;
@@ -39,9 +39,14 @@ export function normalizeListenerNames(settings: Map<string, string>): void {
 /**
  * Reads the listeners. Flags override settings: --port and --listen set the address of the inter-broker listener, --advertise its
  * advertised address.
+ * @param hostName the name of this machine, which is advertised for entries of `advertised.listeners` without a host
  * @throws UsageError, CliError
  */
-export function readListeners(flags: { port?: string; listen?: string[]; advertise?: string }, settings: Settings): Listeners {
+export function readListeners(
+  flags: { port?: string; listen?: string[]; advertise?: string },
+  settings: Settings,
+  hostName = 'localhost',
+): Listeners {
   const listed = parseListeners('listeners', settings);
   const controllers = new Set(splitList(settings.get('controller.listener.names')));
   const main = findMainListener(listed, controllers, settings);
@@ -51,7 +56,7 @@ export function readListeners(flags: { port?: string; listen?: string[]; adverti
   if (port === undefined) throw new CliError('--port is missing. See --help.', exitCodes.usage);
   const hosts = flags.listen?.map(parseListenHost) ?? main?.hosts ?? loopbackHosts;
   const others = listed.filter((listener) => listener !== main && listener.port !== port);
-  const advertised = advertisedListeners(settings, [name, ...others.map((other) => other.name)]);
+  const advertised = advertisedListeners(settings, [name, ...others.map((other) => other.name)], hostName);
   const advertisedMain = advertised.get(name);
   return {
     name,
@@ -67,14 +72,19 @@ export function readListeners(flags: { port?: string; listen?: string[]; adverti
   };
 }
 
-/** Finds the inter-broker listener: the one that the settings name, as in Kafka, or else the first one that is not for controllers. */
+/**
+ * Finds the inter-broker listener: the one that the settings name, as in Kafka, or else the first one that is not for controllers. A node
+ * that is only a controller uses its controller listener.
+ */
 function findMainListener(
   listed: readonly ListenerEntry[],
   controllers: ReadonlySet<string>,
   settings: Settings,
 ): ListenerEntry | undefined {
   if (listed.length === 0) return undefined;
-  const protocol = settings.get('security.inter.broker.protocol');
+  if (!rolesOf(settings).isBroker) return listed.find(({ name }) => controllers.has(name)) ?? listed[0];
+  const protocol =
+    settings.get('security.inter.broker.protocol') ?? (controllers.has(defaultListenerName) ? undefined : defaultListenerName);
   const interBrokerName = settings.get('inter.broker.listener.name') ?? listed.find(({ name }) => name === protocol)?.name;
   const main = listed.find(({ name }) => (interBrokerName === undefined ? !controllers.has(name) : name === interBrokerName));
   if (main !== undefined) return main;
@@ -102,11 +112,11 @@ export function findSpecificHost(hosts: readonly string[]): string | undefined {
   return external ?? (acceptsLocalhost ? undefined : hosts[0]);
 }
 
-function advertisedListeners(settings: Settings, names: readonly string[]): Map<string, Address> {
+function advertisedListeners(settings: Settings, names: readonly string[], hostName: string): Map<string, Address> {
   const advertised = new Map<string, Address>();
   for (const { name, hosts, port } of parseListeners('advertised.listeners', settings)) {
     const whole = settings.get('advertised.listeners')!;
-    const host = hosts[0]!;
+    const host = hosts === wildcardAddresses ? hostName : hosts[0]!;
     if (!names.includes(name)) throw new UsageError('advertised.listeners', whole, `unknown listener ${name}`, `Use ${names.join(', ')}`);
     if (wildcardAddresses.includes(host)) throw new UsageError('advertised.listeners', whole, `${name} has no specific host`, 'Add a host');
     checkAdvertisedHost('advertised.listeners', whole, host);
@@ -115,8 +125,11 @@ function advertisedListeners(settings: Settings, names: readonly string[]): Map<
   return advertised;
 }
 
-/** Parses a list of listeners. Entries with the same name and port become one listener that listens on several addresses. */
-function parseListeners(setting: string, settings: Settings): ListenerEntry[] {
+/**
+ * Parses a list of listeners. Entries with the same name and port become one listener that listens on several addresses.
+ * @throws UsageError
+ */
+export function parseListeners(setting: string, settings: Settings): ListenerEntry[] {
   const text = settings.get(setting) ?? '';
   const listed: ListenerEntry[] = [];
   for (const entry of splitList(text)) {

@@ -20,7 +20,7 @@ import {
 import { KafkaError } from '#protocol';
 import { ClusterMismatchError } from '#raft';
 import { LogDirectoryError } from '#storage';
-import { connectOnLoopback, warnIfUnknown } from './advertised-host.ts';
+import { connectOnLoopback, connectToSelfDirectly, warnIfUnknown } from './advertised-host.ts';
 import type { BrokerSettings } from './broker-options.ts';
 import { CliError } from './cli-error.ts';
 import { localAddressOf, reportStatus } from './container/status.ts';
@@ -128,7 +128,7 @@ export async function runBroker(settings: BrokerSettings, { asJson = false, cert
 }
 
 function createPlatform(
-  { directory, advertisedHost, advertisesLocalAddress }: BrokerSettings,
+  { directory, hosts, port, peers, advertisedHost, advertisedPort = port, advertisesLocalAddress }: BrokerSettings,
   log: Logger,
   supervisor: SupervisorConnection | undefined,
 ): Platform {
@@ -138,6 +138,15 @@ function createPlatform(
     ...platform,
     auditOutput: stderrAuditOutput(),
     ...(directory === undefined && { disk: memoryDisk(), settingsDisk: platform.disk }),
+    ...(peers.length === 0 &&
+      !advertisesLocalAddress &&
+      port !== 0 && {
+        network: connectToSelfDirectly(
+          platform.network,
+          { host: advertisedHost, port: advertisedPort },
+          { host: findSpecificHost(hosts) ?? 'localhost', port },
+        ),
+      }),
     ...(network !== undefined && { network: advertisesLocalAddress ? network : connectOnLoopback(network, advertisedHost) }),
   };
 }

@@ -11,6 +11,10 @@ export interface EnvironmentSettings {
   /** The environment variable of each setting, by setting name. */
   readonly variables: ReadonlyMap<string, string>;
   readonly notes: readonly string[];
+  /** Whether the user of the image has configured its listeners. Those without TLS and logins are then open on purpose. */
+  readonly choosesOpenListeners?: boolean;
+  /** Passwords by user name, for SCRAM users that the cluster must have. */
+  readonly users?: ReadonlyMap<string, string>;
 }
 
 export const emptyEnvironment: EnvironmentSettings = { settings: new Map(), variables: new Map(), notes: [] };

@@ -35,7 +35,7 @@ export { plainClient } from './clients/plain-client.ts';
 export { scramClient } from './clients/scram-client.ts';
 export { networkOf } from './ip-address.ts';
 export { ClientLogins } from './sasl/client-logins.ts';
-export { parseJaasConfig } from './sasl/jaas-config.ts';
+export { type JaasConfig, parseJaasConfig, parseJaasFile } from './sasl/jaas-config.ts';
 export { ListenerLogins } from './sasl/listener-logins.ts';
 export { LoginLimiter } from './sasl/login-limiter.ts';
 export { LoginSlots } from './sasl/login-slots.ts';

@@ -56,6 +56,7 @@ export const campaigns: NamedPrograms = {
   package: { summary: 'install the package on each supported Node version, and build the executable', command: vitestProject('package') },
   python: { summary: 'install the wheel in a new virtual environment without Node, and run pytest', command: vitestProject('python') },
   windows: { summary: "run the package with Windows' own Node.js under Wine", command: ['test/campaigns/windows/main.ts'] },
+  compose: { summary: 'start the Compose files of other Kafka images in namespaces (needs root)', command: vitestProject('compose') },
   deployment: {
     summary: 'check compose.yaml, and run the image and clusters in namespaces (needs root)',
     command: vitestProject('deployment'),

@@ -12,7 +12,7 @@ import { certificateHosts } from './certificate-hosts.ts';
 import { updateClientSettings } from './client-settings.ts';
 import { createSecurityFiles, memoryError, openSecurityFiles, openSharedFiles } from './create-security-files.ts';
 import { chooseListeners, type Invitation, joinCluster, readInvitation } from './join-cluster.ts';
-import { hasSecureListener, readSecurityFlags, requireSecurityChoice } from './security-choice.ts';
+import { hasSecureListener, readSecurityFlags, requireSecurityChoice, warnAboutOpenListeners } from './security-choice.ts';
 
 export interface LoadedSettings {
   readonly settings: BrokerSettings;
@@ -67,8 +67,9 @@ export async function loadBrokerSettings(
     files = await createSecurityFiles(readBrokerFlags(flags, platform.disk, environment, host), platform, host.environment);
   } else {
     const settings = readBrokerFlags(flags, platform.disk, environment, host);
-    requireSecurityChoice(settings, choice, host.args);
-    return { settings, certificates: undefined };
+    if (!environment.choosesOpenListeners) requireSecurityChoice(settings, choice, host.args);
+    const warnings = environment.choosesOpenListeners && !choice.insecure ? warnAboutOpenListeners(settings) : [];
+    return { settings: { ...settings, notes: [...settings.notes, ...warnings] }, certificates: undefined };
   }
   const settings = read(files);
   await prepareCertificate(files, settings, platform, host);

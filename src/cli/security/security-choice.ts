@@ -61,12 +61,26 @@ function explainChoice(command: string): string {
 In a container, set ${variables.secure}=true or ${variables.insecure}=true.`;
 }
 
+/** Warns about the listeners without TLS and logins that the user of the image has configured. */
+export function warnAboutOpenListeners(settings: BrokerSettings): string[] {
+  const listeners = [{ name: settings.listenerName, hosts: settings.hosts }, ...settings.moreListeners];
+  const open = listeners.filter(({ name, hosts }) => !isSecure(name, settings) && !hosts.every(isLoopback)).map(({ name }) => name);
+  if (open.length === 0) return [];
+  const rights = settings.properties.get('authorizer.class.name')
+    ? 'has the rights of User:ANONYMOUS'
+    : 'can read, write and delete all data';
+  return [`no login is needed on ${open.join(', ')}. Everyone who can reach these ports ${rights}.`];
+}
+
 /** Whether a listener uses TLS or SASL, according to its name or to `listener.security.protocol.map`. */
-export function hasSecureListener({ listenerName = '', moreListeners = [], properties }: ListenerSettings): boolean {
+export function hasSecureListener(settings: ListenerSettings): boolean {
+  const { listenerName = '', moreListeners = [] } = settings;
+  return [listenerName, ...moreListeners.map(({ name }) => name)].some((name) => isSecure(name, settings));
+}
+
+function isSecure(name: string, { properties }: ListenerSettings): boolean {
   const map = new Map((properties?.get('listener.security.protocol.map') ?? '').split(',').map((entry) => splitEntry(entry)));
-  return [listenerName, ...moreListeners.map(({ name }) => name)].some((name) =>
-    /^(SSL|SASL_PLAINTEXT|SASL_SSL)$/i.test(map.get(name.toUpperCase()) ?? name),
-  );
+  return /^(SSL|SASL_PLAINTEXT|SASL_SSL)$/i.test(map.get(name.toUpperCase()) ?? name);
 }
 
 function splitEntry(entry: string): [name: string, protocol: string] {

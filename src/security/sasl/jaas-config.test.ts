@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseJaasConfig } from './jaas-config.ts';
+import { parseJaasConfig, parseJaasFile } from './jaas-config.ts';
 
 test.each([
   ['a.PlainLoginModule required user_alice="secret" user_bob="x;y=z";', { user_alice: 'secret', user_bob: 'x;y=z' }],
@@ -18,4 +18,19 @@ test.each([
   '',
 ])('the error for %j does not contain the password', (text) => {
   expect(() => parseJaasConfig(text)).toThrow(/^not a JAAS configuration\. Use: LOGIN_MODULE required name="value" name="value";$/);
+});
+
+test('a JAAS file has sections with several modules, and comments outside of values', () => {
+  const sections = parseJaasFile(`/* a { b */ KafkaServer { a.One required url="http://x;}"; // it's two\n a.Two required; }; Client {};`);
+
+  expect([...sections]).toEqual([
+    [
+      'KafkaServer',
+      [
+        { module: 'a.One', options: new Map([['url', 'http://x;}']]) },
+        { module: 'a.Two', options: new Map() },
+      ],
+    ],
+    ['Client', []],
+  ]);
 });

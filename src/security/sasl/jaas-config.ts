@@ -7,6 +7,7 @@ export interface JaasConfig {
 
 const entryPattern = /^\s*([\w.$]+)\s+(?:required|requisite|sufficient|optional)\b((?:[^"';]|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')*);\s*$/is;
 const optionPattern = /\s*([^\s="';]+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s"';]+))/gsy;
+const invalidFile = 'not a JAAS file. Use: KafkaServer { LOGIN_MODULE required name="value"; };';
 
 /**
  * Parses Kafka's JAAS format: `org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="secret";`
@@ -24,4 +25,28 @@ export function parseJaasConfig(text: string): JaasConfig {
   if (module === undefined || rest.slice(end).trim() !== '')
     throw new Error('not a JAAS configuration. Use: LOGIN_MODULE required name="value" name="value";');
   return { module, options };
+}
+
+/**
+ * Parses a JAAS file, which has named sections of login modules: `KafkaServer { MODULE required name="value"; };`
+ * @throws Error without the text of the file, because it contains passwords
+ */
+export function parseJaasFile(text: string): Map<string, JaasConfig[]> {
+  const sections = new Map<string, JaasConfig[]>();
+  let section: JaasConfig[] | undefined;
+  let pending = '';
+  for (const [token] of text.matchAll(/"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|\/\/[^\n]*|\/\*.*?\*\/|./gs)) {
+    if (/^\/[/*]/.test(token)) pending += ' ';
+    else if (!/^[{};]$/.test(token)) pending += token;
+    else {
+      const isEmpty = pending.trim() === '';
+      if (token === '{' && section === undefined) sections.set(pending.trim().replace(/^"(.*)"$/, '$1'), (section = []));
+      else if (token === ';' && section !== undefined && !isEmpty) section.push(parseJaasConfig(`${pending};`));
+      else if (token === '{' || !isEmpty) throw new Error(invalidFile);
+      else if (token === '}') section = undefined;
+      pending = '';
+    }
+  }
+  if (section !== undefined || pending.trim() !== '') throw new Error(invalidFile);
+  return sections;
 }

@@ -75,7 +75,10 @@ function readTokenSettings(listener: string, setting: (name: string) => string |
   const text = setting('sasl.oauthbearer.jwks.endpoint.url')?.trim() || undefined;
   const acceptsUnsigned = unsecuredHandlerPattern.test(setting('sasl.server.callback.handler.class') ?? '');
   if (text === undefined && !acceptsUnsigned)
-    throw invalidSetting(listener, `OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url, the URL of the keys that sign the tokens.`);
+    throw invalidSetting(
+      listener,
+      'OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url, the URL of the keys that sign the tokens. With unsigned tokens, every client could log in as every user.',
+    );
   return {
     keysUrl: text === undefined ? undefined : parseKeysUrl(listener, text, setting('org.apache.kafka.sasl.oauthbearer.allowed.urls')),
     keysRefreshMs: Number(setting('sasl.oauthbearer.jwks.endpoint.refresh.ms') ?? 3_600_000),

@@ -13,12 +13,14 @@ interface Member {
   readonly networkInterface: string;
 }
 
+let networkCount = 0;
+
 /**
  * Simulated machines that are connected by a network bridge, like the containers of a Compose network. Creating them needs root; {@link
  * close} removes them.
  */
 export class SimulatedNetwork {
-  readonly #tag = `k${process.pid % 100_000}`;
+  readonly #tag = `k${process.pid % 100_000}n${networkCount++}`;
   readonly #bridge = `${this.#tag}b`;
   readonly #members = new Map<string, Member>();
   readonly #containers: Container[] = [];

@@ -1,0 +1,58 @@
+import type { SetUp } from './set-up.ts';
+
+const secretsDirectory = '/etc/kafka/secrets';
+/** Bitnami's image copies the second directory to the first one when it starts. */
+export const bitnamiDirectories = ['/opt/bitnami/kafka/config', '/bitnami/kafka/config'] as const;
+
+/** Fills in `ssl.*` from the variables and paths of other images, if a listener uses TLS. */
+export function fillCertificates(setUp: SetUp): void {
+  const listeners = [...setUp.protocols()].filter(([, protocol]) => protocol.endsWith('SSL')).map(([name]) => name);
+  if (listeners.length === 0) return;
+  for (const store of ['keystore', 'truststore']) {
+    const variable = `KAFKA_SSL_${store.toUpperCase()}_FILENAME`;
+    const file = setUp.variable(variable);
+    setUp.fill(`ssl.${store}.location`, file && `${secretsDirectory}/${file}`, variable);
+  }
+  for (const secret of ['keystore', 'truststore', 'key']) {
+    const variable = `KAFKA_SSL_${secret.toUpperCase()}_CREDENTIALS`;
+    const file = setUp.variable(variable);
+    if (file === undefined || setUp.own.has(`ssl.${secret}.password`)) continue;
+    setUp.fill(`ssl.${secret}.password`, setUp.readRequired(`${secretsDirectory}/${file}`, variable)?.replace(/[\r\n]+$/, ''), variable);
+  }
+  fillBitnamiCertificates(setUp);
+  setUp.fill('ssl.client.auth', setUp.variable('KAFKA_TLS_CLIENT_AUTH'), 'KAFKA_TLS_CLIENT_AUTH');
+  for (const name of listeners) {
+    const variable = `KAFKA_TLS_${name}_CLIENT_AUTH`;
+    setUp.fill(`listener.name.${name.toLowerCase()}.ssl.client.auth`, setUp.variable(variable), variable);
+  }
+}
+
+function fillBitnamiCertificates(setUp: SetUp): void {
+  const find = (file: string) => findBitnamiFile(setUp, `certs/${file}`);
+  const isPem = setUp.variable('KAFKA_TLS_TYPE')?.toUpperCase() === 'PEM';
+  const keyStore = find(isPem ? 'kafka.keystore.pem' : 'kafka.keystore.jks');
+  if (keyStore === undefined) return;
+  if (!isPem) setUp.fill('ssl.keystore.location', keyStore, keyStore);
+  else if (setUp.get('ssl.keystore.location') === undefined) {
+    const key = keyStore.replace(/pem$/, 'key');
+    setUp.fill('ssl.keystore.certificate.chain', setUp.readRequired(keyStore, 'KAFKA_TLS_TYPE'), keyStore);
+    setUp.fill('ssl.keystore.key', setUp.readRequired(key, 'KAFKA_TLS_TYPE'), key);
+  }
+  const trustStore = setUp.variable('KAFKA_TLS_TRUSTSTORE_FILE') ?? find(`kafka.truststore.${isPem ? 'pem' : 'jks'}`);
+  setUp.fill('ssl.truststore.location', trustStore, 'KAFKA_TLS_TRUSTSTORE_FILE');
+  const password = setUp.secret('KAFKA_CERTIFICATE_PASSWORD');
+  for (const secret of ['keystore', 'truststore', 'key']) setUp.fill(`ssl.${secret}.password`, password, 'KAFKA_CERTIFICATE_PASSWORD');
+  // Unlike Kafka, Bitnami's image requires certificates of clients by default.
+  setUp.fill('ssl.client.auth', setUp.variable('KAFKA_TLS_CLIENT_AUTH') ?? 'required', 'KAFKA_TLS_CLIENT_AUTH');
+}
+
+/** The path of a file that the user has mounted into one of Bitnami's directories for settings. */
+export function findBitnamiFile({ disk }: Pick<SetUp, 'disk'>, file: string): string | undefined {
+  return bitnamiDirectories.map((directory) => `${directory}/${file}`).findLast((path) => disk.stat(path) !== undefined);
+}
+
+/** Translates a path in the directory that Bitnami's image copies mounted files to. Other paths stay as they are. */
+export function beforeBitnamiCopy(files: Pick<SetUp, 'disk'>, path: string): string {
+  const prefix = `${bitnamiDirectories[0]}/`;
+  return (path.startsWith(prefix) && findBitnamiFile(files, path.slice(prefix.length))) || path;
+}

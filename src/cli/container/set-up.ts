@@ -1,0 +1,116 @@
+import { splitList } from '#notation';
+import { type Disk, DiskError } from '#platform';
+import { CliError } from '../cli-error.ts';
+import { exitCodes } from '../exit-codes.ts';
+import type { HostEnvironment } from '../host-environment.ts';
+import { normalizeListenerNames } from '../listeners.ts';
+import type { MergedSettings } from '../settings.ts';
+
+/** Something that a broker cannot honour, and the lines of the Compose file that solve it. */
+interface Problem {
+  readonly text: string;
+  readonly lines: readonly string[];
+}
+
+/**
+ * The variables, files and settings of one broker, while the conventions of other images complete them. A convention only fills in missing
+ * settings, so the user's own always win.
+ */
+export class SetUp {
+  readonly disk: Disk;
+  readonly notes: string[] = [];
+  /** The settings that conventions have filled in, with their sources. */
+  readonly filled = new Map<string, { readonly value: string; readonly source: string }>();
+  readonly #environment: HostEnvironment['environment'];
+  readonly #own: MergedSettings;
+  readonly #problems: Problem[] = [];
+
+  /** @param own the user's settings from variables, files and flags */
+  constructor(own: MergedSettings, environment: HostEnvironment['environment'], disk: Disk) {
+    normalizeListenerNames(own.settings);
+    this.#own = own;
+    this.#environment = environment;
+    this.disk = disk;
+  }
+
+  /** Whether the set-up was written for Bitnami's image. Other images ignore `KAFKA_CFG_`, so its use for minor settings proves nothing. */
+  get isForBitnami(): boolean {
+    const names = ['listeners', 'advertised.listeners', 'zookeeper.connect', 'process.roles'];
+    return names.some((name) => this.variable(`KAFKA_CFG_${toVariableSuffix(name)}`)) || 'ALLOW_PLAINTEXT_LISTENER' in this.#environment;
+  }
+
+  /** The value of a variable; undefined if it is missing or empty. */
+  variable(name: string): string | undefined {
+    return this.#environment[name]?.trim() || undefined;
+  }
+
+  /** The value of a variable, or the content of the file in the variable NAME_FILE. */
+  secret(name: string): string | undefined {
+    const path = this.variable(`${name}_FILE`);
+    return path === undefined ? this.variable(name) : this.readRequired(path, `${name}_FILE`)?.replace(/[\r\n]+$/, '');
+  }
+
+  /** The value of a setting; undefined if it is missing or empty. */
+  get(name: string): string | undefined {
+    return (this.#own.settings.get(name) ?? this.filled.get(name)?.value)?.trim() || undefined;
+  }
+
+  /** The user's own settings. */
+  get own(): ReadonlyMap<string, string> {
+    return this.#own.settings;
+  }
+
+  /** Sets a setting, unless it has a value. @param source the variable or file that error messages name */
+  fill(name: string, value: string | undefined, source: string): void {
+    if (value !== undefined && !this.#own.settings.has(name) && !this.filled.has(name)) this.filled.set(name, { value, source });
+  }
+
+  /** The variable, file or flag that a setting comes from. For a missing setting, the variable that would set it. */
+  sourceOf(name: string): string {
+    const source = this.#own.sources.get(name) ?? this.filled.get(name)?.source;
+    return source ?? `KAFKA_${this.isForBitnami ? 'CFG_' : ''}${toVariableSuffix(name)}`;
+  }
+
+  /** The security protocols of this node's listeners and of the controller listeners, by name. */
+  protocols(): Map<string, string> {
+    const pairs = splitList(this.get('listener.security.protocol.map')).map((entry) => entry.toUpperCase().split(/\s*:\s*/));
+    const map = new Map(pairs as [string, string][]);
+    const own = splitList(this.get('listeners')).map((entry) => entry.split(':')[0]!);
+    const interBroker = this.get('security.inter.broker.protocol') ?? 'PLAINTEXT';
+    const names = [...(own.length > 0 ? own : [interBroker]), ...splitList(this.get('controller.listener.names'))];
+    return new Map(names.map((name) => [name, map.get(name) ?? (/^(SASL_)?(SSL|PLAINTEXT)$/.test(name) ? name : interBroker)]));
+  }
+
+  /** The text of a file; undefined if there is no such file, or it cannot be read. */
+  read(path: string): string | undefined {
+    try {
+      return this.disk.readFile(path).toString('utf8');
+    } catch (error) {
+      if (error instanceof DiskError) return undefined;
+      throw error;
+    }
+  }
+
+  /** Reads a file that `source` names, and refuses the set-up if that fails. */
+  readRequired(path: string, source: string): string | undefined {
+    const text = this.read(path);
+    if (text === undefined) this.refuse(`${source}: cannot read ${path}. Mount the file, and let this user read it.`);
+    return text;
+  }
+
+  /** Stops the broker from starting. {@link check} reports all problems together. */
+  refuse(text: string, ...lines: string[]): void {
+    if (!this.#problems.some((problem) => problem.text === text)) this.#problems.push({ text, lines });
+  }
+
+  /** @throws CliError that lists all problems */
+  check(): void {
+    if (this.#problems.length === 0) return;
+    const help = this.#problems.map(({ text, lines }) => `\n${[`- ${text}`, ...lines.map((line) => `      ${line}`)].join('\n')}`);
+    throw new CliError('The broker cannot start with these settings. Change the following:', exitCodes.usage, { help: help.join('\n') });
+  }
+}
+
+function toVariableSuffix(name: string): string {
+  return name.toUpperCase().replaceAll('_', '__').replaceAll('-', '___').replaceAll('.', '_');
+}

@@ -1,0 +1,109 @@
+import { brokerConfigs, checkConfig, listenerConfigDefinition } from '#metadata';
+import { parseProperties } from '#notation';
+import type { Disk } from '#platform';
+import { KafkaError } from '#protocol';
+import { type BrokerFlags, replaceOldAuthorizer } from '../broker-options.ts';
+import { readEnvironment } from '../environment.ts';
+import type { HostEnvironment } from '../host-environment.ts';
+import { readSecurityFlags } from '../security/security-choice.ts';
+import { type EnvironmentSettings, readSettings } from '../settings.ts';
+import { beforeBitnamiCopy, bitnamiDirectories, fillCertificates } from './certificates.ts';
+import { fillDataDirectory, refuseDataOfKafka } from './data-directory.ts';
+import { fillListeners, fillNodeId, refuseCommands } from './defaults.ts';
+import { fillLogins, jaasFilePattern } from './logins.ts';
+import { SetUp } from './set-up.ts';
+import { refuseZooKeeperCluster } from './zookeeper.ts';
+
+/** The directories in which other images look for a server.properties of the user. */
+const settingsDirectories = ['/mnt/shared/config', ...bitnamiDirectories.toReversed(), '/opt/kafka/config'];
+const bitnamiScripts = '/docker-entrypoint-initdb.d';
+
+/** Variables of other images that are not settings. The files of this folder read them. */
+const imageVariables =
+  /^KAFKA_(SSL_\w+_(FILENAME|CREDENTIALS)|TLS_\w+|(CERTIFICATE_PASSWORD|CLIENT_(USERS|PASSWORDS)|(BROKER|INTER_BROKER|CONTROLLER)_(USER|PASSWORD))(_FILE)?|\w+_COMMAND)$/;
+/** The settings that Kafka had before listeners. Only a container converts them. */
+const oldAddressVariables = /^KAFKA_(CFG_)?(ADVERTISED_(HOST_NAME|PORT)|PORT(_NUMBER)?)$/;
+
+/**
+ * Reads the environment of `broker` as the images of Apache Kafka, Confluent and Bitnami do. Variables that name files or users work
+ * everywhere. Default values and paths apply only in our image, which sets KAFKA_LITE_CONTAINER. Changes nothing on the disk.
+ * @throws CliError with all lines that the user must change
+ */
+export function readContainerSettings(flags: BrokerFlags, { environment, hostName }: HostEnvironment, disk: Disk): EnvironmentSettings {
+  const isContainer = environment['KAFKA_LITE_CONTAINER'] === 'true';
+  const own = readOwnSettings(environment, disk, isContainer && flags.properties === undefined, isContainer);
+  const merged = readSettings(disk, { file: flags.properties, flags: flags.config ?? [], environment: own });
+  replaceOldAuthorizer(merged.settings);
+  if (flags.id !== undefined) merged.settings.set('node.id', flags.id);
+  const setUp = new SetUp(merged, environment, disk);
+  const { secure, insecure } = readSecurityFlags(flags, environment);
+  const joins = flags.join !== undefined || setUp.variable('KAFKA_LITE_JOIN') !== undefined;
+
+  let hasChosenListeners = false;
+  if (isContainer) {
+    refuseCommands(setUp);
+    if (!joins) fillNodeId(setUp);
+    hasChosenListeners = fillListeners(setUp) || /^(yes|true|1)$/i.test(setUp.variable('ALLOW_PLAINTEXT_LISTENER') ?? '');
+    fillDataDirectory(setUp);
+    if (!flags.memory) refuseDataOfKafka(setUp, flags.data ?? setUp.get('log.dirs') ?? setUp.get('log.dir')!);
+    if (disk.stat(bitnamiScripts) !== undefined) setUp.notes.push(`the scripts in ${bitnamiScripts} are not run. Use KAFKA_LITE_INIT.`);
+  }
+  fillCertificates(setUp);
+  const hasOtherUsers = secure || joins || setUp.variable('KAFKA_LITE_INIT') !== undefined;
+  const users = fillLogins(setUp, { hasOtherUsers, allowsUnsignedTokens: !isContainer || insecure });
+  const zooKeeper =
+    setUp.variable('KAFKA_ZOOKEEPER_CONNECT') ?? setUp.variable('KAFKA_CFG_ZOOKEEPER_CONNECT') ?? setUp.get('zookeeper.connect');
+  const knowsQuorum = joins || flags.peers || setUp.get('controller.quorum.voters') || setUp.get('controller.quorum.bootstrap.servers');
+  // Without `zookeeper.connect`, the old name of the id shows a file from which the user has only removed ZooKeeper.
+  const isFromZooKeeper = zooKeeper !== undefined || (isContainer && setUp.own.has('broker.id') && !setUp.own.has('node.id'));
+  if (isFromZooKeeper && !knowsQuorum) refuseZooKeeperCluster(setUp, hostName);
+  refuseInvalidValues(setUp);
+  setUp.check();
+
+  const filled = [...setUp.filled];
+  return {
+    settings: new Map([...own.settings, ...filled.map(([name, { value }]) => [name, value] as const)]),
+    variables: new Map([...own.variables, ...filled.map(([name, { source }]) => [name, source] as const)]),
+    notes: [...own.notes, ...setUp.notes],
+    choosesOpenListeners: hasChosenListeners,
+    users,
+  };
+}
+
+/** Reads the settings in variables, and those in a mounted server.properties. Variables override the file. */
+function readOwnSettings(
+  environment: HostEnvironment['environment'],
+  disk: Disk,
+  readsFile: boolean,
+  isContainer: boolean,
+): EnvironmentSettings {
+  const isSetting = ([variable, value = '']: [string, string | undefined]) =>
+    !imageVariables.test(variable) &&
+    !(isContainer && oldAddressVariables.test(variable)) &&
+    !(variable === 'KAFKA_OPTS' && jaasFilePattern.test(value));
+  const { settings, variables, notes } = readEnvironment(Object.fromEntries(Object.entries(environment).filter(isSetting)));
+  const paths = readsFile ? settingsDirectories.map((directory) => `${directory}/server.properties`) : [];
+  const file = paths.find((path) => disk.stat(path) !== undefined);
+  const inFile = file === undefined ? new Map<string, string>() : parseProperties(disk.readFile(file).toString('utf8'));
+  const all = new Map([...inFile, ...settings]);
+  // With -1, ZooKeeper generated the id.
+  if (all.get('broker.id')?.trim() === '-1') all.delete('broker.id');
+  // Apache Kafka ignores this setting, so files have it in a form that was never checked.
+  const registry = all.get('schema.registry.url');
+  if (registry !== undefined && !registry.includes('://')) all.set('schema.registry.url', `http://${registry}`);
+  for (const [name, value] of all) if (name.endsWith('store.location')) all.set(name, beforeBitnamiCopy({ disk }, value));
+  return { settings: all, variables: new Map([...Array.from(inFile.keys(), (name) => [name, file!] as const), ...variables]), notes };
+}
+
+/** The broker would also reject these values, but only one at each start. */
+function refuseInvalidValues(setUp: SetUp): void {
+  for (const [name, value] of setUp.own) {
+    if (name === 'node.id' || (brokerConfigs.get(name) ?? listenerConfigDefinition(name)) === undefined) continue;
+    try {
+      checkConfig('broker', name, value);
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      setUp.refuse(`${setUp.sourceOf(name)}: ${error.message}`);
+    }
+  }
+}

@@ -1,0 +1,32 @@
+import { dirname } from 'node:path/posix';
+import { memoryDisk, nodePlatform } from '#platform';
+import type { BrokerFlags, BrokerSettings } from '../broker-options.ts';
+import { CliError } from '../cli-error.ts';
+import { isolatedHost } from '../host-environment.ts';
+import { loadBrokerSettings } from '../security/broker-settings.ts';
+import { readContainerSettings } from './settings.ts';
+
+export interface TestContainer {
+  readonly hostName?: string;
+  readonly files?: Readonly<Record<string, string | Buffer>> | undefined;
+  readonly volumes?: readonly string[] | undefined;
+  readonly flags?: Partial<BrokerFlags>;
+}
+
+/** Reads the settings of `broker` in a container with these variables. @throws Error with the whole message, including its help */
+export async function readContainer(environment: Record<string, string>, container: TestContainer = {}): Promise<BrokerSettings> {
+  const { hostName = 'box', files, volumes = [] } = container;
+  const disk = memoryDisk();
+  const mounts = ['/', '/tmp', '/data', ...volumes].map((path) => `7 1 8:1 /volume ${path} rw - ext4 /dev/sda rw\n`).join('');
+  for (const [path, content] of Object.entries({ ...files, '/proc/self/mountinfo': mounts })) {
+    disk.makeDirectory(dirname(path));
+    await disk.replace(path, Buffer.from(content));
+  }
+  const flags = { logLevel: 'info', ...container.flags };
+  const host = { ...isolatedHost, environment, hostName };
+  try {
+    return (await loadBrokerSettings(flags, { ...nodePlatform(), disk }, readContainerSettings(flags, host, disk), host)).settings;
+  } catch (error) {
+    throw error instanceof CliError ? new Error(`${error.message}${error.help ?? ''}`) : error;
+  }
+}

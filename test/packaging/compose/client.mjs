@@ -1,0 +1,42 @@
+// Acts as the machine that runs Compose: forwards published ports, and sends a record through each listener. client.mjs JSON
+// Prints, for each client, the ids of the brokers that it sees, or the reason why it was rejected.
+import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Kafka, logLevel, Partitioners } from 'kafkajs';
+
+const { ports, clients, brokerCount } = JSON.parse(process.argv[2]);
+for (const { published, host, port } of ports) {
+  const server = createServer((socket) => {
+    const inner = connect(port, host);
+    socket.on('error', () => inner.destroy());
+    inner.on('error', () => socket.destroy());
+    socket.pipe(inner).pipe(socket);
+  });
+  await once(server.listen(published), 'listening');
+}
+
+async function roundTrip({ address, sasl, ssl, isRejected }, topic) {
+  const retry = { retries: isRejected ? 0 : 12, initialRetryTime: 50 };
+  const tls = ssl && { ...ssl, checkServerIdentity: () => undefined };
+  const kafka = new Kafka({ brokers: [address], sasl, ssl: tls, logLevel: logLevel.NOTHING, retry, connectionTimeout: 10_000 });
+  const admin = kafka.admin();
+  await admin.connect();
+  let brokers = [];
+  while ((brokers = (await admin.describeCluster()).brokers).length < brokerCount) await sleep(50);
+  await admin.createTopics({ topics: [{ topic, numPartitions: 1, replicationFactor: brokerCount }] });
+  const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
+  await producer.connect();
+  await producer.send({ topic, messages: [{ value: 'paid' }] });
+  const consumer = kafka.consumer({ groupId: topic });
+  await consumer.subscribe({ topic, fromBeginning: true });
+  const value = await new Promise((resolve, reject) => {
+    consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || reject(payload.error));
+    consumer.run({ eachMessage: async ({ message }) => resolve(message.value.toString()) }).catch(reject);
+  });
+  return value === 'paid' ? brokers.map(({ nodeId }) => nodeId).sort() : `read ${value}`;
+}
+
+const results = clients.map((client, index) => roundTrip(client, `orders-${index}`).catch((error) => `rejected: ${error.message}`));
+console.log(JSON.stringify(await Promise.all(results)));
+process.exit(0);
