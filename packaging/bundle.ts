@@ -1,11 +1,14 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliCompressSync } from 'node:zlib';
-import { build, type InlineConfig, type Plugin, type Rolldown } from 'vite';
+import { build, type InlineConfig, normalizePath, type Plugin, type Rolldown } from 'vite';
 import { buildConsole } from './build-console.ts';
 import { cannotBeBundled } from './cannot-be-bundled.ts';
 
 export const root = join(import.meta.dirname, '..');
+
+/** The id that Vite gives to a file of this repository. It has forward slashes, also on Windows. */
+const moduleId = (path: string) => normalizePath(join(root, path));
 
 const packageJson = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
 
@@ -47,7 +50,7 @@ const reducedFiles: Readonly<Record<string, string>> = {
 };
 
 /** Bundled libraries get the real timers instead of these globals, so that a test's fake timers do not stop them. */
-const realTimersFile = join(root, 'src', 'platform', 'node', 'tricks', 'real-timers.ts');
+const realTimersFile = moduleId('src/platform/node/tricks/real-timers.ts');
 const realTimers: Record<string, [file: string, name: string]> = {
   ...Object.fromEntries(
     ['setTimeout', 'setInterval', 'setImmediate', 'clearTimeout', 'clearInterval', 'clearImmediate', 'queueMicrotask', 'performance'].map(
@@ -139,7 +142,7 @@ function configure(
       rolldownOptions: {
         platform: 'node',
         transform: { inject },
-        input: Object.fromEntries(Object.entries(entries).map(([name, file]) => [name, join(root, file)])),
+        input: Object.fromEntries(Object.entries(entries).map(([name, file]) => [name, moduleId(file)])),
         external: (id) => optionalPackages.test(id) || testRunners.test(id),
         output: {
           format: 'es',
@@ -169,7 +172,7 @@ function loadFromProgram(output: Rolldown.RolldownOutput['output']): Plugin {
     load(id) {
       const entry = output.find((file) => file.type === 'chunk' && file.facadeModuleId === id);
       if (entry?.type !== 'chunk') return null;
-      const load = `import { loadProgram } from ${JSON.stringify(join(root, 'packaging', 'load-program.ts'))};
+      const load = `import { loadProgram } from ${JSON.stringify(moduleId('packaging/load-program.ts'))};
         const program = loadProgram(${JSON.stringify(entry.fileName)});`;
       return entry.exports.length === 0 ? load : `${load}\nexport const { ${entry.exports.join(', ')} } = program;`;
     },
@@ -181,7 +184,7 @@ function includeConsole(): Plugin {
   return {
     name: 'include-console',
     async load(id) {
-      if (id !== join(root, 'src', 'http', 'console', 'files.ts')) return null;
+      if (id !== moduleId('src/http/console/files.ts')) return null;
       const files = Buffer.from(JSON.stringify(await buildConsole()));
       const compressed = brotliCompressSync(files).toString('base64');
       return `import { brotliDecompressSync } from 'node:zlib';
@@ -192,11 +195,10 @@ function includeConsole(): Plugin {
 
 /** Replaces the module that names the program of the search thread with the code of this program, in one CommonJS script. */
 function includeSearchProgram(): Plugin {
-  const directory = join(root, 'src', 'http', 'records');
   return {
     name: 'include-search-program',
     async load(id) {
-      if (id !== join(directory, 'search-program.ts')) return null;
+      if (id !== moduleId('src/http/records/search-program.ts')) return null;
       const result = await build({
         configFile: false,
         root,
@@ -204,7 +206,7 @@ function includeSearchProgram(): Plugin {
         ssr: { noExternal: true, external: [] },
         plugins: [omitOptionalPackages(), inlineLazyModules(new Set())],
         build: {
-          ssr: join(directory, 'search-thread.ts'),
+          ssr: moduleId('src/http/records/search-thread.ts'),
           write: false,
           target: 'node22',
           minify: true,
@@ -239,7 +241,7 @@ function omitUnusedCode(replaced: Set<string>): Plugin {
   return {
     name: 'omit-unused-code',
     load(id) {
-      const name = id.replaceAll('\\', '/').split('/node_modules/').at(-1)!;
+      const name = id.split('/node_modules/').at(-1)!;
       const code = reducedFiles[name];
       if (code !== undefined) replaced.add(name);
       return code ?? null;
@@ -251,7 +253,7 @@ function inlineLazyModules(replaced: Set<string>): Plugin {
   return {
     name: 'require-in-bundle',
     transform(code, id) {
-      if (!id.startsWith(join(root, 'src'))) return null;
+      if (!id.startsWith(moduleId('src/'))) return null;
       let changed = code;
       for (const { from, to } of lazyModules) {
         const duplicated = from.replaceAll("'", '"');

@@ -39,7 +39,8 @@ async function install(project: string, ...args: string[]): Promise<void> {
 async function runNatively(tarball: string): Promise<void> {
   const project = join(folder, 'my project');
   await install(project, tarball, ...(process.platform === 'win32' ? [windowsKoffi] : []));
-  process.exitCode = spawnSync(process.execPath, [...process.execArgv, scenarios], { cwd: project, stdio: 'inherit', timeout: timeoutMs }).status ?? 1;
+  process.exitCode =
+    spawnSync(process.execPath, [...process.execArgv, scenarios], { cwd: project, stdio: 'inherit', timeout: timeoutMs }).status ?? 1;
 }
 
 async function runUnderWine(tarball: string): Promise<void> {
