@@ -113,8 +113,12 @@ export class EmbeddedBroker {
     return this.broker?.cluster;
   }
 
-  /** Starts the broker. Resolves when it accepts connections. @throws the error that prevented the start */
-  async start(): Promise<void> {
+  /**
+   * Starts the broker. Resolves when it accepts connections.
+   * @param options.awaitsInit true to hold back clients until `admitClients` is called
+   * @throws the error that prevented the start
+   */
+  async start({ awaitsInit = false } = {}): Promise<void> {
     if (this.#state === 'running' || this.#state === 'starting') return;
     const { clock, disk, network, log, peers, properties, directory, random, route, intercept } = this.#options;
     const { listenHost, advertisedHost, advertisesLocalAddress, listenerName } = this.#options;
@@ -150,6 +154,7 @@ export class EmbeddedBroker {
           }),
         intercept: intercept(this),
         addressNow: route,
+        awaitsInit,
         onFatal: (error) => void this.#fail(process, error),
       });
       if (this.#process !== process || process.isKilled) throw this.#failure ?? new Error(`broker ${this.id} was stopped during startup`);

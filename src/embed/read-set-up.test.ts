@@ -29,6 +29,21 @@ test('startCluster applies an init file, and reset restores its records and ACLs
   expect(await state()).toEqual(initial);
 });
 
+test('seed records that retention has deleted do not return at the next start', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'kafka-lite-init-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const options = { directory, init: { topics: { orders: { configs: { 'retention.ms': 60_000 }, records: ['a', 'b'] } } } };
+  {
+    await using first = await startCluster(options);
+    await first.advanceTime(120_000);
+  }
+
+  await using cluster = await startCluster(options);
+
+  expect(await cluster.records('orders')).toEqual([]);
+  expect(await cluster.produce('orders', 'c')).toEqual([{ partition: 0, offset: 2n }]);
+});
+
 test('an init object may contain bytes, dates and bigints, and its users and ACLs cause warnings without security', async () => {
   const warnings: string[] = [];
   const logger = { ...silentLogger, warn: (_: object, message: string) => void warnings.push(message) };

@@ -35,7 +35,8 @@ function notReadyReason(brokers: readonly EmbeddedBroker[]): string | undefined 
   for (const { id, broker, state, failure } of brokers) {
     if (broker === undefined) return `broker ${id} is ${state}${failure === undefined ? '' : `: ${failure}`}`;
     const { ready, why: reason } = broker.status.readiness();
-    if (!ready) return `broker ${id}: ${reason}`;
+    const onlyAwaitsInit = broker.status.awaitsInit && broker.status.state === 'running';
+    if (!ready && !onlyAwaitsInit) return `broker ${id}: ${reason}`;
   }
   for (const { id, cluster } of brokers) {
     const fencedBroker = brokers.find((other) => cluster!.metadata.brokers.get(other.id)?.fenced !== false);

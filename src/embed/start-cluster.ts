@@ -91,7 +91,8 @@ async function startBrokers(
 ): Promise<void> {
   const { timeout = defaultTimeoutMs, logger, signal } = options;
   const remainingMs = () => Math.max(1, startedAt + timeout - direct.clock.monotonic());
-  await Promise.all(brokers.map((broker) => broker.start()));
+  // Clients can know a fixed port before the cluster is ready.
+  await Promise.all(brokers.map((broker) => broker.start({ awaitsInit: Boolean(options.port) })));
   await untilUnfenced(direct, brokers, remainingMs(), signal);
   const warn = (message: string) => (logger === undefined ? process.emitWarning(message, 'KafkaLiteWarning') : logger.warn({}, message));
   for (const note of description.notes) warn(note);
@@ -99,6 +100,7 @@ async function startBrokers(
     removeOtherAccess(direct, description).then(() => applySetUp(direct, description, warn)),
     untilCoordinatorsLoaded(direct, remainingMs(), signal),
   ]);
+  for (const { broker } of brokers) broker?.admitClients();
 }
 
 /** @throws NetworkError, OptionError */

@@ -100,6 +100,9 @@ test.each([
   ['users:\n  alice: *secret\n', '2:10: invalid YAML: a value cannot start with * or &. Put it in quotes.'],
   ['users:\n  alice: !secret\n', '2:10: invalid YAML: a value cannot start with !. Put it in quotes.'],
   ['{\n  "topics": ["a"\n}', '3:1: invalid YAML: '],
+  ['topics: { users: 0 }', '1:18: topics.users=0: must be'],
+  ['users: alice:secret', '1:8: users="***": must be'],
+  ['config: { ssl.keystore.passwords: x }', '1:11: config.ssl.keystore.passwords="***": unknown'],
   ['- orders', '1:1: must be an object with topics, config, users or acls.'],
 ])('the file %j is rejected with its line', async (content, message) => {
   await expect(read(content)).rejects.toThrow(`/app/k.yaml:${message}`);

@@ -56,9 +56,7 @@ export class Place {
   describe(value: unknown, problem: string, fix?: string, part: 'key' | 'value' = 'value'): string {
     const position = this.source.locate?.(this.path, part);
     const path = this.path.map((step, index) => (typeof step === 'number' ? `[${step}]` : index === 0 ? step : `.${step}`)).join('');
-    // A value with a mistake may still be a password.
-    const isSecret = this.path.some((step, index) => (step === 'users' && index < this.path.length - 1) || isSecretName(step));
-    const subject = value === undefined || path === '' ? path : `${path}=${formatValue(isSecret ? '***' : value)}`;
+    const subject = value === undefined || path === '' ? path : `${path}=${formatValue(value, isSecret(this.path))}`;
     const sentences = [problem, fix].flatMap((text) => (text === undefined ? [] : /[.?]$/.test(text) ? text : `${text}.`));
     return [position && `${this.source.file}:${position.line}:${position.col}`, subject, sentences.join(' ')].filter(Boolean).join(': ');
   }
@@ -69,11 +67,17 @@ export class Place {
   }
 }
 
-function isSecretName(step: string | number): boolean {
-  return /password$|secret$|jaas\.config$|keystore\.key$/i.test(String(step));
+/** True if the value at this path may be a password, even if it has a mistake. */
+function isSecret(path: Path): boolean {
+  const [section, name] = path[0] === 'init' || path[0] === 'security' ? path.slice(1) : path;
+  if (section === 'config') return /password|secret|jaas|keystore\.key$/i.test(String(name));
+  return section === 'users';
 }
 
-function formatValue(value: unknown): string {
-  if (typeof value === 'string') return JSON.stringify(value.length > maxValueLength ? `${value.slice(0, maxValueLength)}…` : value);
-  return typeof value === 'object' && value !== null && !(value instanceof ExactNumber) ? '{…}' : String(value);
+function formatValue(value: unknown, isHidden: boolean): string {
+  if (typeof value === 'object' && value !== null && !(value instanceof ExactNumber)) return '{…}';
+  if (isHidden) return '"***"';
+  return typeof value === 'string'
+    ? JSON.stringify(value.length > maxValueLength ? `${value.slice(0, maxValueLength)}…` : value)
+    : String(value);
 }

@@ -68,7 +68,6 @@ export {
   scramHashes,
   scramKeysOf,
   scramMechanismCodes,
-  toScramMechanism,
 } from './image/scram-credentials.ts';
 export { MetadataLoader } from './loader.ts';
 export { compileNamePattern } from './name-pattern.ts';

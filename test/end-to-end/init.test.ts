@@ -1,3 +1,4 @@
+import { Kafka, logLevel } from 'kafkajs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import {
   type Cluster,
@@ -8,10 +9,12 @@ import {
   latestTimestamp,
   scanTopic,
 } from '#client';
+import { startCluster } from '#embed';
 import { applyDescription, type InitOptions, readDescription } from '#init';
 import { memoryDisk, SystemRandom } from '#platform';
 import { hasOtherPassword } from '#security';
 import { BrokersInProcess } from '../support/brokers-in-process.ts';
+import { freePorts } from '../support/ports.ts';
 
 let running: BrokersInProcess;
 let cluster: BrokersInProcess['brokers'][number]['cluster'];
@@ -136,4 +139,15 @@ test('no topic is created if the cluster rejects one of them', async () => {
   await expect(apply({ topics: { fine: 1, wide: { replicationFactor: 4 } } })).rejects.toThrow('topics.wide: cannot create the topic: ');
 
   expect(cluster.metadata.topics.byName('fine')).toBeUndefined();
+});
+
+test('a client that connects to an embedded cluster during its start writes after the seed records', async () => {
+  const [port] = await freePorts(1);
+  const retry = { retries: 10_000, initialRetryTime: 1, maxRetryTime: 2 };
+  const producer = new Kafka({ brokers: [`127.0.0.1:${port}`], logLevel: logLevel.NOTHING, retry }).producer({ retry });
+  const sending = producer.connect().then(() => producer.send({ topic: 'orders', messages: [{ value: 'early' }] }));
+
+  await using _ = await startCluster({ port: port!, topics: { orders: { ...seeded, partitions: 1 } } });
+
+  expect(await sending.finally(() => producer.disconnect())).toMatchObject([{ baseOffset: '60' }]);
 });

@@ -46,7 +46,7 @@ export async function runTestCluster(): Promise<ExitCode> {
   for await (const line of createInterface({ input: process.stdin, crlfDelay: Number.POSITIVE_INFINITY })) {
     let request: Request | undefined;
     try {
-      request = JSON.parse(line) as Request;
+      request = JSON.parse(line, keepLargeIntegers) as Request;
       if (request.command === 'close') break;
       respond({ id: request.id, result: await execute(request) });
     } catch (error) {
@@ -56,6 +56,12 @@ export async function runTestCluster(): Promise<ExitCode> {
   }
   await cluster?.close();
   return exitCodes.ok;
+}
+
+/** Seed records and settings may contain 64-bit integers. */
+function keepLargeIntegers(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
+  const source = context?.source ?? '';
+  return typeof value === 'number' && !Number.isSafeInteger(value) && /^-?\d+$/.test(source) ? BigInt(source) : value;
 }
 
 /** Prints a response in ASCII. `print` would escape some other characters in a way that JSON does not allow. */

@@ -31,3 +31,13 @@ test('test-cluster answers each line, continues after errors, and exits when std
     { error: { code: 'SyntaxError' } },
   ]);
 });
+
+test('test-cluster keeps all digits of large integers in a description', async () => {
+  const program = runMain(['test-cluster']);
+
+  program.type('{"command":"start","options":{"init":{"config":{"num.partitions":9007199254740993}}}}\n');
+  program.endInput();
+  await program.ended;
+
+  expect(program.output).toContain('init.config.num.partitions=9007199254740993: must be');
+});
