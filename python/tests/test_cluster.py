@@ -123,3 +123,13 @@ def test_a_directory_keeps_records_and_close_ends_the_cluster_despite_a_fork(tmp
         kafka.records("orders")
     with kafka:
         assert [record.value for record in kafka.records("orders")] == [b"paid"]
+
+
+@pytest.mark.kafka(init={"topics": {"prices": {"records": ["3"]}}, "users": {"alice": "secret"}}, security={})
+def test_init_as_a_dict_has_seed_records_and_users(kafka: KafkaCluster) -> None:
+    producer = Producer(kafka.client_config("alice"))
+    producer.produce("prices", "4")
+    producer.flush(30)
+
+    assert kafka.http_url.startswith("https://")
+    assert [record.value for record in kafka.records("prices", user="alice")] == [b"3", b"4"]

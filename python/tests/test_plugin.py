@@ -7,7 +7,8 @@ import pytest
 
 
 def test_each_xdist_worker_has_a_cluster_that_is_reset_for_each_test(pytester: pytest.Pytester) -> None:
-    pytester.makeini("[pytest]\nkafka_topics = orders:3, bills")
+    pytester.makeini("[pytest]\nkafka_topics = orders:3, bills\nkafka_init = kafka.yaml")
+    pytester.makefile(".yaml", kafka="topics: {prices: {records: [tea]}}")
     pytester.makepyfile("""
         import pathlib, pytest
 
@@ -16,12 +17,13 @@ def test_each_xdist_worker_has_a_cluster_that_is_reset_for_each_test(pytester: p
 
         @pytest.mark.kafka(topics={"orders": 2, "refunds": 1})
         def test_marker(kafka):
-            assert partitions(kafka) == {"orders": 2, "bills": 1, "refunds": 1}
+            assert partitions(kafka) == {"orders": 2, "bills": 1, "prices": 1, "refunds": 1}
 
         @pytest.mark.parametrize("number", range(3))
         def test_ini(kafka, worker_id, number):
-            assert partitions(kafka) == {"orders": 3, "bills": 1}
+            assert partitions(kafka) == {"orders": 3, "bills": 1, "prices": 1}
             assert kafka.produce("bills", number).offset == 0
+            assert kafka.produce("prices", number).offset == 1
             pathlib.Path(f"{worker_id}-{number}.address").write_text(kafka.bootstrap_servers)
     """)
 

@@ -2,10 +2,11 @@ from __future__ import annotations
 
 import json
 import os
+import ssl
 import time
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import closing
-from http.client import HTTPConnection
+from http.client import HTTPConnection, HTTPSConnection
 from typing import TYPE_CHECKING, Any, TypedDict, Union
 from urllib.parse import quote
 
@@ -34,6 +35,8 @@ class ClusterOptions(TypedDict, total=False):
     """Broker settings, as in Kafka's server.properties."""
     init: str | os.PathLike[str] | Mapping[str, Any]
     """Topics, settings, users, ACLs and seed records: a file as for `--init`, or its content as a dict."""
+    security: Mapping[str, Any]
+    """TLS, logins and ACLs: `{"users": {"alice": "secret"}}`, or `{}` for the users and ACLs of `init`."""
     directory: str | os.PathLike[str]
     """Where to keep the data. Default: in memory."""
     port: int
@@ -54,6 +57,7 @@ class KafkaCluster:
         self._options = options
         self._process: ClusterProcess | None = None
         self._addresses: list[str] = []
+        self._scheme = "http"
         self._stopped: set[int] = set()
 
     def __enter__(self) -> Self:
@@ -68,10 +72,12 @@ class KafkaCluster:
             raise ClusterError("The cluster is already running.")
         self._process = ClusterProcess()
         try:
-            self._addresses = self._process.call("start", options=self._options)["bootstrapServers"].split(",")
+            started = self._process.call("start", options=self._options)
         except BaseException:
             self.close()
             raise
+        self._addresses = started["bootstrapServers"].split(",")
+        self._scheme = started["http"].partition(":")[0]
         return self
 
     def close(self) -> None:
@@ -90,7 +96,11 @@ class KafkaCluster:
     @property
     def http_url(self) -> str:
         """The URL of the HTTP API and the web console, on the first broker that is running."""
-        return f"http://{self._http_address()}"
+        return f"{self._scheme}://{self._http_address()}"
+
+    def client_config(self, user: str | None = None) -> dict[str, Any]:
+        """The settings for confluent-kafka. With the option `security`, they include the CA and the user's login."""
+        return dict(self._running().call("clientSettings", user=user)["librdkafka"])
 
     def reset(self, topics: Topics = ()) -> None:
         """Restores the state after the start: restarts brokers, and deletes all other topics, records and groups.
@@ -123,6 +133,7 @@ class KafkaCluster:
         headers: Mapping[str, str | bytes | None] | Iterable[tuple[str, str | bytes | None]] = (),
         partition: int | None = None,
         timestamp: int | None = None,
+        user: str | None = None,
     ) -> Position:
         """Writes a record, and waits until it is committed.
 
@@ -136,10 +147,10 @@ class KafkaCluster:
             "headers": [[name, encode(data)] for name, data in pairs],
             **{name: data for name, data in optional.items() if data is not None},
         }
-        result = self.request("POST", _records_path(topic), record)
+        result = self.request("POST", _records_path(topic), record, user=user)
         return Position(result["partition"], int(result["offset"]))
 
-    def records(self, topic: str, *, at_least: int = 0, timeout: float = 10) -> list[Record]:
+    def records(self, topic: str, *, at_least: int = 0, timeout: float = 10, user: str | None = None) -> list[Record]:
         """Returns all committed records of a topic, sorted by partition and offset. Does not join a group.
 
         Waits until there are `at_least` records. Raises TimeoutError after `timeout` seconds.
@@ -149,7 +160,7 @@ class KafkaCluster:
         records: list[Record] = []
         wait_ms = 0
         while True:
-            page = self.request("GET", f"{path}&wait={wait_ms}ms")
+            page = self.request("GET", f"{path}&wait={wait_ms}ms", user=user)
             records += map(decode_record, page["records"])
             path = page["next"].replace(f"&wait={wait_ms}ms", "")
             is_complete = len(records) >= at_least
@@ -160,11 +171,15 @@ class KafkaCluster:
                 raise TimeoutError(f"Found {len(records)} of {at_least} records in topic {topic} within {timeout} s.")
             wait_ms = 0 if is_complete else max(0, min(remaining_ms, _MAX_WAIT_MS))
 
-    def request(self, method: str, path: str, body: object = None) -> Any:
+    def request(self, method: str, path: str, body: object = None, *, user: str | None = None) -> Any:
         """Calls the HTTP API, as in `request("GET", "/v1/groups")`. Sends and returns JSON. Never uses a proxy."""
-        with closing(HTTPConnection(self._http_address(), timeout=_HTTP_TIMEOUT_SECONDS)) as connection:
-            content = None if body is None else json.dumps(body).encode()
-            connection.request(method, path, content, {} if body is None else {"content-type": "application/json"})
+        is_secured = user is not None or "security" in self._options
+        settings = self._running().call("clientSettings", user=user)["http"] if is_secured else {}
+        headers = {} if body is None else {"content-type": "application/json"}
+        if "authorization" in settings:
+            headers["authorization"] = settings["authorization"]
+        with closing(_connect(self._http_address(), settings.get("ca"))) as connection:
+            connection.request(method, path, None if body is None else json.dumps(body).encode(), headers)
             response = connection.getresponse()
             text = response.read()
         is_json = "json" in response.getheader("content-type", "") and len(text) > 0
@@ -186,6 +201,12 @@ class KafkaCluster:
         if self._process is None:
             raise ClusterError("The cluster is not running. Use `with KafkaCluster() as kafka:`, or call start().")
         return self._process
+
+
+def _connect(address: str, ca: str | None) -> HTTPConnection:
+    if ca is None:
+        return HTTPConnection(address, timeout=_HTTP_TIMEOUT_SECONDS)
+    return HTTPSConnection(address, timeout=_HTTP_TIMEOUT_SECONDS, context=ssl.create_default_context(cadata=ca))
 
 
 def _records_path(topic: str) -> str:

@@ -16,6 +16,7 @@ Requests:
   {"command":"start","options":{"brokers":3,"topics":{"orders":2}}}  start the cluster, with the options of startCluster()
   {"command":"reset","topics":{"bills":1}}                           restore the state after the start, and add these topics
   {"command":"createTopics","topics":{"bills":1}}
+  {"command":"clientSettings","user":"alice"}                        get the login and the CA for clients, with the option security
   {"command":"stopBroker","broker":2}                                also killBroker and startBroker
   {"command":"close"}                                                stop the cluster and exit, without a response
 ${exitCodesHelp({ 0: 'stdin was closed, or the request was close', 3: null, 4: null })}`,

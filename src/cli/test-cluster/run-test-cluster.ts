@@ -1,5 +1,5 @@
 import { createInterface } from 'node:readline';
-import { type ClusterOptions, type KafkaCluster, KafkaError, startCluster, type Topics } from '#embed';
+import { type ClientSettings, type ClusterOptions, type KafkaCluster, KafkaError, startCluster, type Topics } from '#embed';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
 
@@ -11,12 +11,14 @@ interface Request {
   readonly options?: ClusterOptions;
   readonly topics: Topics;
   readonly broker: number;
+  readonly user?: string | null;
 }
 
 /** The commands that need a running cluster. Each resolves when clients can see its effect. */
-const commands = new Map<string, (cluster: KafkaCluster, request: Request) => Promise<void>>([
+const commands = new Map<string, (cluster: KafkaCluster, request: Request) => Promise<void> | ClientSettings>([
   ['reset', (cluster, { topics = [] }) => cluster.reset({ topics })],
   ['createTopics', (cluster, { topics }) => cluster.createTopics(topics)],
+  ['clientSettings', (cluster, { user }) => cluster.clientSettings(user ?? undefined)],
   ['stopBroker', (cluster, { broker }) => cluster.broker(broker).stop()],
   ['killBroker', (cluster, { broker }) => cluster.broker(broker).kill()],
   ['startBroker', (cluster, { broker }) => cluster.broker(broker).start()],
@@ -39,8 +41,7 @@ export async function runTestCluster(): Promise<ExitCode> {
     if (command === undefined)
       throw new Error(`Unknown command ${JSON.stringify(request.command)}. Use one of start, ${[...commands.keys()].join(', ')}, close.`);
     if (cluster === undefined) throw new Error('The cluster is not running. Send {"command":"start"} first.');
-    await command(cluster, request);
-    return {};
+    return (await command(cluster, request)) ?? {};
   }
 
   for await (const line of createInterface({ input: process.stdin, crlfDelay: Number.POSITIVE_INFINITY })) {
