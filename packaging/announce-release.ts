@@ -8,7 +8,7 @@ import { join } from 'node:path';
 const root = join(import.meta.dirname, '..');
 
 /** A line that explains how to get the program without npm, and the empty line after it. */
-const notice = /^The package is not on npm yet\b.*\n\n?/gm;
+const notice = /^The package is not on (?:npm|PyPI) yet\b.*\n\n?/gm;
 /** Replaces the notice in the README. */
 const announcement =
   'You need no clone: `npx kafka-lite-cluster up` starts the same brokers, and `npm i -D kafka-lite-cluster` adds clusters to your tests.\n\n';
@@ -28,6 +28,7 @@ export function listInstructions(): string[] {
 export function announceRelease(path: string, text: string, version: string): string {
   const installed = text
     .replaceAll(notice, path === 'README.md' ? announcement : '')
+    .replaceAll(/\.\/python\/dist\/kafka_lite_cluster-\S+\.whl/g, 'kafka-lite-cluster')
     .replaceAll(/file:\.\.\/\.\.\/kafka-lite-cluster-[\d.]+\.tgz/g, version)
     .replaceAll(/\.\/kafka-lite-cluster-[\d.]+\.tgz/g, 'kafka-lite-cluster');
   return pagesForNpx.includes(path) ? installed.replaceAll('./kafka-lite-cluster ', 'npx kafka-lite-cluster ') : installed;

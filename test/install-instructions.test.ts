@@ -13,7 +13,7 @@ const isReleased = /^## \S+ \(\d{4}-\d\d-\d\d\)$/m.test(read('CHANGELOG.md'));
 /** Commands, dependencies and links that get this program from a registry. */
 const fromRegistry = new RegExp(
   [
-    /\b(?:npx|bunx|(?:npm|pnpm|yarn|bun) (?:i|install|add|exec|dlx)|docker pull)(?: [\w@=/-]+)* kafka-lite-cluster(?![\w-])/,
+    /\b(?:npx|bunx|(?:npm|pnpm|yarn|bun) (?:i|install|add|exec|dlx)|docker pull|pip install)(?: [\w@=/-]+)* kafka-lite-cluster(?![\w-])/,
     /"kafka-lite-cluster": "[\d^~]/,
     /\b(?:npmjs\.com|unpkg\.com|esm\.sh|jsdelivr\.net|ghcr\.io|docker\.io)\/\S*kafka-lite-cluster/,
   ]
@@ -21,7 +21,7 @@ const fromRegistry = new RegExp(
     .join('|'),
 );
 /** Instructions that are obsolete after the first release. */
-const fromTarball = /not on npm|until the package|kafka-lite-cluster-[\d.]+\.tgz/i;
+const fromTarball = /not on (npm|PyPI)|kafka_lite_cluster-\S+\.whl|until the package|kafka-lite-cluster-[\d.]+\.tgz/i;
 
 /** Pages, examples, deployment files, and the sources with their messages. own-command.ts only repeats what the user has typed. */
 const filesForUsers = [
@@ -44,6 +44,10 @@ test('users are sent to npm only after the first release, and to a tarball only 
 
 test('every tarball in the instructions has the name that npm pack gives it', () => {
   expect(findLines(/kafka-lite-cluster-[\d.]+\.tgz/).filter((line) => !line.includes(`-${version}.tgz`))).toEqual([]);
+});
+
+test('every wheel in the instructions has the current version', () => {
+  expect(findLines(/kafka_lite_cluster-\S+\.whl/).filter((line) => !line.includes(`-${version}-py3-none-any.whl`))).toEqual([]);
 });
 
 test('announcing the release replaces every tarball with the package on npm', () => {

@@ -37,7 +37,6 @@ describe.concurrent('the wheel, in a new virtual environment without Node.js on 
     for (const { code } of blocks) writeFileSync(join(directory, /^# (\S+)\n/.exec(code)![1]!), code);
     const count = blocks.flatMap(({ code }) => code.match(/^def test_/gm) ?? []).length;
 
-    expect(codeBlocksOf('docs/python.md')[0]!.code).toContain(`pip install ./python/dist/${python.wheelName} `);
     expect(await expectSuccess('pytest', ['-q'], directory)).toContain(`${count} passed in`);
     expect(await expectSuccess('python', ['script.py'], directory)).toBe("{'item': 'tea'}");
   });
@@ -46,6 +45,7 @@ describe.concurrent('the wheel, in a new virtual environment without Node.js on 
     const version = 'from importlib.metadata import version; print(version("kafka-lite-cluster"))';
     const client = 'import os, shutil; print(shutil.which("node"), os.environ["KAFKA_BROKERS"]); exit(7)';
 
+    expect(python.wheelName).toBe(`kafka_lite_cluster-${programVersion()}-py3-none-any.whl`);
     expect(await expectSuccess('python', ['-c', version])).toBe(programVersion());
     expect(await expectSuccess('python', ['-m', 'kafka_lite_cluster', '--version'])).toBe(programVersion());
     expect(await python.run('kafka-lite-cluster', ['up', '--count=1', '--', python.pathOf('python'), '-c', client])).toMatchObject({
