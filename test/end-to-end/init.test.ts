@@ -146,8 +146,10 @@ test('a client that connects to an embedded cluster during its start writes afte
   const retry = { retries: 10_000, initialRetryTime: 1, maxRetryTime: 2 };
   const producer = new Kafka({ brokers: [`127.0.0.1:${port}`], logLevel: logLevel.NOTHING, retry }).producer({ retry });
   const sending = producer.connect().then(() => producer.send({ topic: 'orders', messages: [{ value: 'early' }] }));
+  // One batch for each record gives the client time to connect.
+  const orders = { configs: { 'max.message.bytes': 100 }, records: Array.from({ length: 1000 }, () => 'seed') };
 
-  await using _ = await startCluster({ port: port!, topics: { orders: { ...seeded, partitions: 1 } } });
+  await using _ = await startCluster({ port: port!, topics: { orders } });
 
-  expect(await sending.finally(() => producer.disconnect())).toMatchObject([{ baseOffset: '60' }]);
+  expect(await sending.finally(() => producer.disconnect())).toMatchObject([{ baseOffset: '1000' }]);
 });
