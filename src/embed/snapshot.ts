@@ -70,11 +70,14 @@ export function restoreBroker(directory: string, { id, disk, path }: DataDirecto
   copyDirectory(new NodeDisk(), `${directory}/${id}`, disk, path);
 }
 
-function copyDirectory(from: Disk, source: string, to: Disk, target: string): void {
+/** Copies a data directory without its lock. @throws OptionError if the target disk would merge two partitions */
+export function copyDirectory(from: Disk, source: string, to: Disk, target: string): void {
   to.makeDirectory(target);
   for (const name of from.list(source)) {
     if (name.startsWith('.lock') || name.endsWith('.tmp')) continue;
     const [sourcePath, targetPath] = [`${source}/${name}`, `${target}/${name}`];
+    if (to.stat(targetPath) !== undefined && !to.list(target).includes(name))
+      throw new OptionError('snapshot', target, `this disk ignores case, so ${name} collides with another name`, 'Use another topic name');
     if (from.stat(sourcePath)?.kind === 'directory') {
       copyDirectory(from, sourcePath, to, targetPath);
       continue;

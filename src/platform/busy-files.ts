@@ -28,6 +28,31 @@ export function retryWhileBusy<Result>(block: FileSystem['block'], operation: ()
   }
 }
 
+interface BackgroundRetry {
+  readonly sleep: FileSystem['sleep'];
+  readonly timeoutMs: number;
+  /** The timeout counts only the waits for which this is true. Default: all */
+  readonly isWaitingForOthers?: () => boolean;
+  /** Default: {@link isBusyError} */
+  readonly isRetriable?: (error: unknown) => boolean;
+}
+
+/** Like {@link retryWhileBusy}, but does not block. It needs no clock, because the disk has none. */
+export async function retryInBackground<Result>(options: BackgroundRetry, operation: () => Result | Promise<Result>): Promise<Result> {
+  const { sleep, timeoutMs, isWaitingForOthers = () => true, isRetriable = isBusyError } = options;
+  const backoff = new Backoff(backoffs.busyFile);
+  for (let waitedMs = 0; ; ) {
+    try {
+      return await operation();
+    } catch (error) {
+      if (!isRetriable(error) || waitedMs >= timeoutMs) throw error;
+    }
+    const delayMs = backoff.nextDelayMs();
+    if (isWaitingForOthers()) waitedMs += delayMs;
+    await sleep(delayMs);
+  }
+}
+
 /** A rename, or a deletion. */
 export interface NameChange {
   readonly from: string;
@@ -125,18 +150,9 @@ export class PendingChanges {
   }
 
   /** Repeats an operation while its files are busy. Waits up to 60 s for other programs, and without a limit for this process. */
-  async retry(paths: readonly string[], operation: () => void | Promise<void>): Promise<void> {
-    const backoff = new Backoff(backoffs.busyFile);
-    for (let waitedMs = 0; ; ) {
-      try {
-        return await operation();
-      } catch (error) {
-        if (!isBusyError(error) || waitedMs >= maxWaitMs) throw error;
-      }
-      const delayMs = backoff.nextDelayMs();
-      if (!paths.some((path) => this.system.isInUse(path))) waitedMs += delayMs;
-      await this.system.sleep(delayMs);
-    }
+  retry(paths: readonly string[], operation: () => void | Promise<void>): Promise<void> {
+    const isWaitingForOthers = () => !paths.some((path) => this.system.isInUse(path));
+    return retryInBackground({ sleep: (delayMs) => this.system.sleep(delayMs), timeoutMs: maxWaitMs, isWaitingForOthers }, operation);
   }
 
   /** Open files keep their content after a deletion, unless the file system refuses that. */

@@ -158,6 +158,17 @@ test('with the rules of Windows, a deleted open file never touches a new file wi
   expect(fs.readFileSync(path, 'utf8')).toBe('new');
 });
 
+test('syncDirectory waits while the directory is busy, and then syncs it', async () => {
+  const sync = vi.spyOn(fs, 'fsync');
+  vi.spyOn(fs, 'openSync').mockImplementationOnce(() => {
+    throw Object.assign(new Error('EBUSY'), { code: 'EBUSY' });
+  });
+
+  await disk.syncDirectory(directory);
+
+  expect(sync).toHaveBeenCalledOnce();
+});
+
 test('a renamed file is opened again even if a virus scanner has it open for a moment', () => {
   const file = disk.open(`${directory}/old`, 'create');
   disk.rename(`${directory}/old`, `${directory}/new`);

@@ -1,6 +1,6 @@
 import fs from 'node:fs';
 import { dirname } from 'node:path';
-import { PendingChanges, retryWhileBusy } from '../busy-files.ts';
+import { PendingChanges, retryInBackground, retryWhileBusy } from '../busy-files.ts';
 import { createDiskError } from '../create-disk-error.ts';
 import type { DiskError, DiskLock, OpenMode, PlatformFile } from '../disk.ts';
 import type { FileSystem } from '../file-system.ts';
@@ -155,7 +155,11 @@ class NodeFileSystem implements FileSystem {
   }
 
   async #syncDirectory(path: string): Promise<void> {
-    const descriptor = await this.#openFiles.openWhenPossible(() => fs.openSync(path, syncedDirectoryFlags));
+    // EPERM is not retried: for a directory, it usually means that the user has no write access.
+    const options = { sleep: this.sleep, timeoutMs: 2000, isRetriable: (error: unknown) => errorCode(error) === 'EBUSY' };
+    const descriptor = await retryInBackground(options, () =>
+      this.#openFiles.openWhenPossible(() => fs.openSync(path, syncedDirectoryFlags)),
+    );
     await new Promise<void>((resolve, reject) => {
       fs.fsync(descriptor, (error) => {
         fs.closeSync(descriptor);

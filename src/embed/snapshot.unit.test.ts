@@ -1,0 +1,12 @@
+import { expect, test } from 'vitest';
+import { memoryDisk, SimulatedDisk } from '#platform';
+import { copyDirectory } from './snapshot.ts';
+
+test('a snapshot with orders and Orders is copied only to a disk that tells them apart', () => {
+  const source = memoryDisk();
+  for (const name of ['Orders-0', 'orders-0']) source.makeDirectory(`/data/${name}`);
+  const copyTo = (personality: 'linux' | 'macos') => () => copyDirectory(source, '/data', new SimulatedDisk({ personality }), '/copy');
+
+  expect(copyTo('linux')).not.toThrow();
+  expect(copyTo('macos')).toThrow('this disk ignores case, so orders-0 collides');
+});
