@@ -36,8 +36,8 @@ const diskProjects = ['windows', 'macos'].map(
     test: {
       name: `disks-${personality}`,
       include: ['src/{storage,raft}/**/*.test.ts'],
-      // These tests measure elections with a fast fsync.
-      exclude: personality === 'macos' ? ['src/raft/raft.test.ts'] : [],
+      // The time limits of these tests assume a fast fsync.
+      exclude: personality === 'macos' ? ['src/raft/{raft,stopped-quorum}.test.ts'] : [],
       isolate: false,
       setupFiles: 'test/support/disk-personality.ts',
       env: { DISK_PERSONALITY: personality },
