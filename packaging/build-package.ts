@@ -21,6 +21,8 @@ const entryPoints = {
 };
 
 const outDir = join(root, 'dist');
+// The package must not contain chunks of earlier builds.
+rmSync(outDir, { recursive: true, force: true });
 await bundle(entryPoints, outDir, { isOneFile: false });
 writeDeclarations(join(outDir, 'types'));
 
