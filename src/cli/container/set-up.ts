@@ -1,4 +1,4 @@
-import { splitList } from '#notation';
+import { decodeText, splitList } from '#notation';
 import { type Disk, DiskError } from '#platform';
 import { CliError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
@@ -84,7 +84,7 @@ export class SetUp {
   /** The text of a file; undefined if there is no such file, or it cannot be read. */
   read(path: string): string | undefined {
     try {
-      return this.disk.readFile(path).toString('utf8');
+      return decodeText(this.disk.readFile(path));
     } catch (error) {
       if (error instanceof DiskError) return undefined;
       throw error;

@@ -1,5 +1,5 @@
 import { brokerConfigs, checkConfig, listenerConfigDefinition } from '#metadata';
-import { parseProperties } from '#notation';
+import { decodeText, parseProperties } from '#notation';
 import type { Disk } from '#platform';
 import { KafkaError } from '#protocol';
 import { type BrokerFlags, replaceOldAuthorizer } from '../broker-options.ts';
@@ -84,7 +84,7 @@ function readOwnSettings(
   const { settings, variables, notes } = readEnvironment(Object.fromEntries(Object.entries(environment).filter(isSetting)));
   const paths = readsFile ? settingsDirectories.map((directory) => `${directory}/server.properties`) : [];
   const file = paths.find((path) => disk.stat(path) !== undefined);
-  const inFile = file === undefined ? new Map<string, string>() : parseProperties(disk.readFile(file).toString('utf8'));
+  const inFile = file === undefined ? new Map<string, string>() : parseProperties(decodeText(disk.readFile(file)));
   const all = new Map([...inFile, ...settings]);
   // With -1, ZooKeeper generated the id.
   if (all.get('broker.id')?.trim() === '-1') all.delete('broker.id');

@@ -79,7 +79,7 @@ async function runWithCluster(words: readonly string[], flags: UpFlags, hasPort:
     isStopping = true;
     await Promise.all(brokers.map((broker) => broker.close()));
     removeSignalHandlers();
-    if (temporary !== undefined) platform.disk.removeDirectory(temporary);
+    if (temporary !== undefined) await platform.disk.removeInBackground(temporary);
     releaseProcess();
   }
 }
