@@ -1,7 +1,13 @@
+import { checkMethods } from './arguments/check-methods.ts';
+import { brokerMethods } from './arguments/methods.ts';
 import type { EmbeddedBroker } from './embedded-broker.ts';
 
 /** Stops, restarts, pauses, isolates or slows down one broker of the cluster. {@link KafkaCluster.reset} restores the broker. */
 export class BrokerHandle {
+  static {
+    checkMethods(BrokerHandle.prototype, brokerMethods);
+  }
+
   readonly id: number;
   readonly #broker: EmbeddedBroker;
   readonly #onNetworkChange: () => void;

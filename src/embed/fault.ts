@@ -1,7 +1,6 @@
 import type { InterceptedRequest } from '#broker';
-import { type ApiName, type ErrorName, errorNames } from '#protocol';
-import { checkApi, checkOptionNames, matchesClientId, suggestNames } from './names.ts';
-import { OptionError } from './option-error.ts';
+import type { ApiName, ErrorName } from '#protocol';
+import { matchesClientId } from './names.ts';
 
 /** A fault to inject, and the requests that it applies to. */
 export interface Fault {
@@ -43,9 +42,8 @@ export class ActiveFault implements Injection {
   readonly #onRemove: () => void;
   #hits = 0;
 
-  /** @param onRemove called when the fault is removed or has affected `times` requests. @throws OptionError */
+  /** @param onRemove called when the fault is removed or has affected `times` requests. */
   constructor(fault: Fault, onRemove: () => void) {
-    checkFault(fault);
     this.fault = fault;
     this.#onRemove = onRemove;
   }
@@ -86,30 +84,4 @@ export class ActiveFault implements Injection {
   [Symbol.dispose](): void {
     this.#onRemove();
   }
-}
-
-const faultOptionNames: Record<keyof Fault, true> = {
-  api: true,
-  error: true,
-  delayMs: true,
-  drop: true,
-  times: true,
-  broker: true,
-  topic: true,
-  clientId: true,
-};
-
-/** @throws OptionError */
-function checkFault(fault: Fault): void {
-  checkOptionNames(fault, faultOptionNames);
-  const { api, error, delayMs, drop, times } = fault;
-  if (api !== undefined) checkApi(api);
-  if (error !== undefined && (!errorNames.includes(error) || error === 'NONE'))
-    throw new OptionError('error', error, 'not an error of the Kafka protocol', suggestNames(error, errorNames));
-  if (error === undefined && delayMs === undefined && (drop ?? false) === false)
-    throw new OptionError('inject', '{}', 'this fault has no effect', 'Set error, delayMs or drop');
-  if (error !== undefined && (drop ?? false) !== false)
-    throw new OptionError('drop', drop, 'cannot be combined with error', 'Remove one of the two');
-  if (delayMs !== undefined && !(delayMs >= 0)) throw new OptionError('delayMs', delayMs, 'must be 0 or more milliseconds');
-  if (times !== undefined && !(Number.isInteger(times) && times > 0)) throw new OptionError('times', times, 'must be a positive integer');
 }

@@ -194,7 +194,7 @@ test.each([
   ],
   [{ api: 'Fetch' }, 'this fault has no effect. Set error, delayMs or drop'],
   [{ api: 'Fetch', delayMs: -1 }, 'delayMs=-1: must be 0 or more'],
-  [{ api: 'Fetch', drop: true, times: 0 }, 'times=0: must be a positive integer'],
+  [{ api: 'Fetch', drop: true, times: 0 }, 'times=0: must be an integer of at least 1'],
   [{ api: 'Fetch', delay: 5 } as object, 'delay=5: unknown option. Did you mean delayMs?'],
 ])('the invalid fault %o is rejected', (fault, message) => {
   expect(() => cluster.inject(fault)).toThrow(message);

@@ -137,7 +137,7 @@ test.each([
   ],
   ['creating an existing topic', () => cluster.createTopics({ audit: 1 }), 'creating topic audit: '],
   ['using an unknown broker', async () => cluster.broker(4), 'broker=4: must be one of 1, 2, 3.'],
-  ['moving the clock back', () => cluster.advanceTime(-1), 'advanceTime=-1: must not be negative.'],
+  ['moving the clock back', () => cluster.advanceTime(-1), 'advanceTime(): ms=-1: must be 0 or more milliseconds.'],
   ['a snapshot in a directory with other files', () => cluster.snapshot(import.meta.dirname), 'the directory contains other files'],
 ])('%s is rejected with an error that names the wrong value', async (_, action, message) => {
   await expect(action()).rejects.toThrow(message);

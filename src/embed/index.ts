@@ -17,5 +17,5 @@ export type { ClientMechanism, ClientSettings } from './security/client-settings
 export type { SecurityOptions } from './security/security-options.ts';
 export { startCluster } from './start-cluster.ts';
 export type { UseClusterOptions } from './use-cluster.ts';
-export type { GroupWaitOptions, LagWaitOptions, LeaderWaitOptions, WaitFor } from './wait-for.ts';
-export { TimeoutError, type WaitOptions } from './wait-until.ts';
+export type { WaitFor } from './wait-for.ts';
+export { type GroupWaitOptions, type LagWaitOptions, type LeaderWaitOptions, TimeoutError, type WaitOptions } from './wait-until.ts';

@@ -1,6 +1,8 @@
 import { type AclOptions, type Description, mergeDescriptions, type Topics } from '#init';
 import { type ClusterClock, NodeDisk } from '#platform';
 import { applySetUp, untilSameMetadata } from './apply-set-up.ts';
+import { checkMethods } from './arguments/check-methods.ts';
+import { clusterMethods } from './arguments/methods.ts';
 import { BrokerHandle } from './broker-handle.ts';
 import type { DirectCluster } from './direct-cluster.ts';
 import type { EmbeddedBroker } from './embedded-broker.ts';
@@ -47,6 +49,10 @@ const retryTimeoutMs = 10_000;
  * the scope.
  */
 export class KafkaCluster implements AsyncDisposable {
+  static {
+    checkMethods(KafkaCluster.prototype, clusterMethods);
+  }
+
   /** Waits for conditions, so that tests do not need to sleep. */
   readonly waitFor: WaitFor;
   readonly #parts: ClusterParts;
@@ -148,8 +154,8 @@ export class KafkaCluster implements AsyncDisposable {
   }
 
   /** Deletes topics. Ignores topics that do not exist. @throws KafkaError */
-  deleteTopics(...names: string[]): Promise<void> {
-    return deleteTopics(this.#parts.direct, names);
+  deleteTopics(...names: (string | readonly string[])[]): Promise<void> {
+    return deleteTopics(this.#parts.direct, names.flat());
   }
 
   /**
@@ -177,6 +183,7 @@ export class KafkaCluster implements AsyncDisposable {
    * @throws OptionError
    */
   inject(fault: Fault): Injection {
+    if (fault.broker !== undefined) this.broker(fault.broker);
     return this.#parts.faults.inject(fault);
   }
 
@@ -197,7 +204,6 @@ export class KafkaCluster implements AsyncDisposable {
    * the maintenance is done.
    */
   async advanceTime(ms: number): Promise<void> {
-    if (!(ms >= 0)) throw new OptionError('advanceTime', ms, 'must not be negative', 'Use 0 or more milliseconds');
     const { clock, brokers, direct } = this.#parts;
     // Retention and compaction stop at the first transaction without a marker, so wait for the markers of ended transactions.
     await untilAllMarkersWritten(direct);

@@ -1,13 +1,24 @@
 /**
- * An invalid option. The message names the option, its value, the rule and the fix, for example `port=80: the port is in use. Choose
+ * An invalid option or argument. The message names the option, its value, the rule and the fix, for example `port=80: the port is in use. Choose
  * another one.`
  */
 export class OptionError extends Error {
   constructor(message: string);
   constructor(name: string, value: unknown, rule: string, fix?: string);
   constructor(name: string, value?: unknown, rule?: string, fix?: string) {
-    const valueText = typeof value === 'string' ? JSON.stringify(value) : typeof value === 'object' ? '{…}' : value;
-    super(rule === undefined ? name : `${name}=${valueText}: ${rule}.${fix === undefined ? '' : ` ${fix}${fix.endsWith('?') ? '' : '.'}`}`);
+    super(
+      rule === undefined
+        ? name
+        : `${name}=${describeValue(value)}: ${rule}.${fix === undefined ? '' : ` ${fix}${fix.endsWith('?') ? '' : '.'}`}`,
+    );
     this.name = 'OptionError';
   }
+}
+
+/** Shows no content of objects, because it may be large or contain a password. */
+function describeValue(value: unknown): string {
+  if (typeof value === 'string') return JSON.stringify(value);
+  if (typeof value === 'function') return '() => …';
+  if (Array.isArray(value)) return '[…]';
+  return typeof value === 'object' && value !== null ? '{…}' : String(value);
 }

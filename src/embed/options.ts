@@ -1,9 +1,21 @@
 import type { InitOptions, Topics } from '#init';
 import { brokerConfigs, findSimilarNames } from '#metadata';
 import type { Logger } from '#platform';
-import { checkOptionNames } from './names.ts';
+import {
+  abortSignal,
+  checkedElsewhere,
+  type Fields,
+  hasMethods,
+  integer,
+  mapOf,
+  oneOf,
+  options,
+  type Rule,
+  rule,
+  text,
+} from './arguments/rules.ts';
 import { OptionError } from './option-error.ts';
-import { checkSecurityOptions, type SecurityOptions } from './security/security-options.ts';
+import { type SecurityOptions, securityOptionsRule } from './security/security-options.ts';
 
 export interface ClusterOptions {
   /** Number of brokers. Their ids start at 1. Default 1. */
@@ -50,57 +62,49 @@ export interface ClusterOptions {
   readonly signal?: AbortSignal;
 }
 
-const optionNames: Record<keyof ClusterOptions, true> = {
-  brokers: true,
-  topics: true,
-  init: true,
-  storage: true,
-  directory: true,
-  port: true,
-  host: true,
-  advertise: true,
-  seed: true,
-  security: true,
-  config: true,
-  logger: true,
-  fromSnapshot: true,
-  timeout: true,
-  signal: true,
-};
 const maxBrokers = 9;
 const maxPort = 65_535;
+const settingValue = rule('a string, a number or a boolean', (value) => ['string', 'number', 'boolean'].includes(typeof value));
 
-/** @throws OptionError */
-export function checkOptions(options: ClusterOptions): void {
-  checkOptionNames(options, optionNames);
-  const { brokers, port, storage, directory, timeout, config = {}, fromSnapshot, security } = options;
-  if (brokers !== undefined && !isIntegerBetween(brokers, 1, maxBrokers))
-    throw new OptionError('brokers', brokers, `must be an integer from 1 to ${maxBrokers}`);
+/** Rejects unknown broker settings, so that a misspelled name fails the test. A broker would ignore the unknown setting, as in Kafka. */
+const setting: Rule = (value, path) => {
+  const name = path.slice('config.'.length);
+  if (!brokerConfigs.has(name)) {
+    const similar = findSimilarNames(name, [...brokerConfigs.keys()]);
+    const fix = similar.length === 0 ? "Use the names of Kafka's server.properties" : `Did you mean ${similar.join(' or ')}?`;
+    throw new OptionError(path, value, 'unknown broker setting', fix);
+  }
+  settingValue(value, path);
+};
+
+export const clusterOptionRules: Fields<ClusterOptions> = {
+  brokers: integer(1, maxBrokers),
+  topics: checkedElsewhere,
+  init: checkedElsewhere,
+  storage: oneOf('memory', 'disk'),
+  directory: text,
+  port: integer(0, maxPort),
+  host: text,
+  advertise: text,
+  seed: rule('a number or a string', (value) => typeof value === 'string' || Number.isFinite(value)),
+  security: securityOptionsRule,
+  config: mapOf(setting),
+  logger: rule('an object with the methods debug, info, warn, error and child', (value) =>
+    hasMethods(value, ['debug', 'info', 'warn', 'error', 'child']),
+  ),
+  fromSnapshot: text,
+  timeout: rule('more than 0 milliseconds', (value) => typeof value === 'number' && value > 0),
+  signal: abortSignal,
+};
+
+/** Checks the options that `readSetUp` does not check. @throws OptionError */
+export function checkOptions(given: ClusterOptions): void {
+  options(clusterOptionRules)(given, '');
+  const { brokers, port = 0, storage, directory, fromSnapshot } = given;
   if (brokers !== undefined && fromSnapshot !== undefined)
     throw new OptionError('brokers', brokers, 'fromSnapshot determines the number of brokers', 'Remove one of the two options');
   const last = maxPort - (brokers ?? 1) + 1;
-  if (port !== undefined && !isIntegerBetween(port, 0, last))
-    throw new OptionError('port', port, `must be an integer from 0 to ${last}, because the brokers use consecutive ports`);
-  if (storage !== undefined && storage !== 'memory' && storage !== 'disk')
-    throw new OptionError('storage', storage, "must be 'memory' or 'disk'");
+  if (port > last) throw new OptionError('port', port, `must be an integer from 0 to ${last}, because the brokers use consecutive ports`);
   if (storage === 'memory' && directory !== undefined)
     throw new OptionError('directory', directory, "storage: 'memory' writes nothing to disk", "Remove storage, or set it to 'disk'");
-  if (timeout !== undefined && !(timeout > 0)) throw new OptionError('timeout', timeout, 'must be more than 0 milliseconds');
-  if (security !== undefined) checkSecurityOptions(security);
-  for (const [name, value] of Object.entries(config)) checkConfigName(name, value);
-}
-
-/**
- * Rejects unknown broker settings, so that a misspelled name fails the test. A broker would ignore the unknown setting, as in Kafka.
- * @throws OptionError with similar names
- */
-function checkConfigName(name: string, value: unknown): void {
-  if (brokerConfigs.has(name)) return;
-  const similar = findSimilarNames(name, [...brokerConfigs.keys()]);
-  const fix = similar.length === 0 ? "Use the names of Kafka's server.properties" : `Did you mean ${similar.join(' or ')}?`;
-  throw new OptionError(`config.${name}`, value, 'unknown broker setting', fix);
-}
-
-function isIntegerBetween(value: number, min: number, max: number): boolean {
-  return Number.isInteger(value) && value >= min && value <= max;
 }

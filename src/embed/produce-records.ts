@@ -6,9 +6,13 @@ import {
   newIdentity,
   PartitionWriter,
   partitionForRecordKey,
+  recordJson,
   SharedWriter,
 } from '#client';
+import { toJson } from '#http/client/to-json.ts';
+import { isBytes } from '#platform';
 import { KafkaError } from '#protocol';
+import { OptionError } from './option-error.ts';
 import type { ProduceRecord } from './record.ts';
 
 /** The partition and offset of a written record. */
@@ -52,7 +56,7 @@ export class RecordProducer {
       );
     const count = knownTopic.partitions.length;
     const partitioned = records.map((record, index) => ({
-      ...toRecordInput(record, this.#cluster.clock.now()),
+      ...toRecordInput(record, index, this.#cluster.clock.now()),
       index,
       partition: partitionOf(record, index, count, topic),
     }));
@@ -67,21 +71,30 @@ export class RecordProducer {
   }
 }
 
-function toRecordInput(record: ProduceRecord, now: number) {
+function toRecordInput(record: ProduceRecord, index: number, now: number) {
   if (typeof record === 'string') return { value: record, key: null, timestamp: now };
   const { value, key = null, headers = {}, timestamp = now } = record;
   return {
-    value,
+    value: typeof value === 'string' || value === null || isBytes(value) ? value : encodeJson(value, index),
     key,
     headers: Object.entries(headers).map(([name, content]) => ({ key: name, value: content })),
     timestamp: Number(timestamp),
   };
 }
 
+/** Returns what a broker stores when the HTTP client sends this value. @throws OptionError if JSON would lose a part of it */
+function encodeJson(value: unknown, index: number) {
+  try {
+    return recordJson.parseRecord(toJson({ value }, true)).value;
+  } catch (error) {
+    throw new OptionError(`produce(): records[${index}].value`, value, (error as Error).message);
+  }
+}
+
 function partitionOf(record: ProduceRecord, index: number, count: number, topic: string): number {
   const { partition, key } = typeof record === 'string' ? {} : record;
   if (partition !== undefined) {
-    if (Number.isInteger(partition) && partition >= 0 && partition < count) return partition;
+    if (partition < count) return partition;
     throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic} has no partition ${partition} (number of partitions: ${count})`);
   }
   if (key === undefined || key === null) return index % count;

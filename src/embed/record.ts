@@ -25,7 +25,8 @@ export interface ReadRecord {
 export type ProduceRecord =
   | string
   | {
-      readonly value: string | Uint8Array | null;
+      /** A string or bytes are written unchanged, and null is a tombstone. Other values are written as JSON, as in the HTTP API. */
+      readonly value: string | Uint8Array | null | object | number | bigint | boolean;
       readonly key?: string | Uint8Array | null;
       readonly headers?: Readonly<Record<string, string | Uint8Array | null>>;
       /** The partition. Default: chosen by the hash of the key, as in Kafka's producers, or round-robin without a key. */

@@ -1,7 +1,7 @@
 import type { InterceptedRequest } from '#broker';
 import type { ApiName } from '#protocol';
 import type { ActiveFault } from './fault.ts';
-import { checkApi, matchesClientId } from './names.ts';
+import { matchesClientId } from './names.ts';
 
 /** A client's request, as received by a broker. */
 export interface RecordedRequest {
@@ -34,9 +34,7 @@ const maxRecorded = 10_000;
 export class RequestRecorder {
   #requests: RecordedRequest[] = [];
 
-  /** @throws OptionError for an unknown API */
   matching(filter: RequestFilter): RecordedRequest[] {
-    if (filter.api !== undefined) checkApi(filter.api);
     return this.#requests.filter(
       ({ api, clientId, broker, topics }) =>
         (filter.api === undefined || api === filter.api) &&

@@ -134,7 +134,8 @@ test('topics can be an array of names, at startup, in createTopics and after a r
 test.each<[object, string]>([
   [{ brokers: 0 }, 'brokers=0: must be an integer from 1 to 9.'],
   [{ brokers: 1.5 }, 'brokers=1.5: must be'],
-  [{ port: 65_536 }, 'port=65536: must be an integer from 0 to 65535, because the brokers use consecutive ports.'],
+  [{ port: 65_536 }, 'port=65536: must be an integer from 0 to 65535.'],
+  [{ port: 65_535, brokers: 2 }, 'port=65535: must be an integer from 0 to 65534, because the brokers use consecutive ports.'],
   [{ storage: 'tape' }, `storage="tape": must be 'memory' or 'disk'.`],
   [
     { storage: 'memory', directory: '/x' },

@@ -1,5 +1,6 @@
+import { flag, options as optionsRule } from './arguments/rules.ts';
 import type { KafkaCluster } from './kafka-cluster.ts';
-import type { ClusterOptions } from './options.ts';
+import { type ClusterOptions, clusterOptionRules } from './options.ts';
 import { startCluster } from './start-cluster.ts';
 
 export interface UseClusterOptions extends ClusterOptions {
@@ -18,7 +19,9 @@ export interface TestHooks {
  * Starts one cluster for a test file before the first test, resets it between tests, and closes it after the last.
  * @returns the cluster, for use in tests and hooks
  */
-export function useClusterWith(hooks: TestHooks, { reset = true, ...options }: UseClusterOptions): KafkaCluster {
+export function useClusterWith(hooks: TestHooks, given: UseClusterOptions): KafkaCluster {
+  optionsRule<UseClusterOptions>({ ...clusterOptionRules, reset: flag })(given, '');
+  const { reset = true, ...options } = given;
   let cluster: KafkaCluster | undefined;
   let isFresh = true;
   hooks.beforeAll(async () => {

@@ -1,32 +1,19 @@
 import { describeGroup, describeGroupWithLag, nameOf, readMetadata } from '#client';
 import { NetworkError } from '#platform';
 import { KafkaError } from '#protocol';
+import { checkMethods } from './arguments/check-methods.ts';
+import { waitMethods } from './arguments/methods.ts';
 import type { DirectCluster } from './direct-cluster.ts';
 import { type RecordsOptions, readRecords } from './read-records.ts';
 import type { ReadRecord } from './record.ts';
-import { type WaitOptions, waitUntil } from './wait-until.ts';
-
-export interface GroupWaitOptions extends WaitOptions {
-  /** Also wait until the group has this number of members. */
-  readonly members?: number;
-}
-
-export interface LagWaitOptions extends WaitOptions {
-  /** Check only the lag of this topic. Default: all topics with committed offsets. */
-  readonly topic?: string;
-}
-
-export interface LeaderWaitOptions extends WaitOptions {
-  /** Default 0. */
-  readonly partition?: number;
-  /** Wait until the broker with this id is the leader. */
-  readonly broker?: number;
-  /** Wait until the partition has a leader other than the broker with this id. */
-  readonly not?: number;
-}
+import { type GroupWaitOptions, type LagWaitOptions, type LeaderWaitOptions, type WaitOptions, waitUntil } from './wait-until.ts';
 
 /** Waits for conditions in tests. If a wait times out, the error describes the last state. */
 export class WaitFor {
+  static {
+    checkMethods(WaitFor.prototype, waitMethods);
+  }
+
   readonly #cluster: DirectCluster;
 
   /** @internal */

@@ -7,6 +7,25 @@ export interface WaitOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
+export interface GroupWaitOptions extends WaitOptions {
+  /** Also wait until the group has this number of members. */
+  readonly members?: number;
+}
+
+export interface LagWaitOptions extends WaitOptions {
+  /** Check only the lag of this topic. Default: all topics with committed offsets. */
+  readonly topic?: string;
+}
+
+export interface LeaderWaitOptions extends WaitOptions {
+  /** Default 0. */
+  readonly partition?: number;
+  /** Wait until the broker with this id is the leader. */
+  readonly broker?: number;
+  /** Wait until the partition has a leader other than the broker with this id. */
+  readonly not?: number;
+}
+
 const defaultTimeoutMs = 10_000;
 const pollIntervalMs = 5;
 

@@ -1,5 +1,5 @@
 import type { AclOptions } from '#init';
-import { checkOptionNames } from '../names.ts';
+import { checkedElsewhere, flag, oneOf, options } from '../arguments/rules.ts';
 import { OptionError } from '../option-error.ts';
 
 /** TLS, logins and ACLs of a test cluster. */
@@ -14,20 +14,14 @@ export interface SecurityOptions {
   readonly acls?: readonly AclOptions[];
 }
 
-const optionNames: Record<keyof SecurityOptions, true> = { tls: true, users: true, login: true, acls: true };
-
-/** `readSetUp` checks the users and ACLs. @throws OptionError */
-export function checkSecurityOptions(security: SecurityOptions): void {
-  if (typeof security !== 'object' || security === null)
-    throw new OptionError('security', security, 'must be an object', "Example: { users: { alice: 'secret' } }");
-  checkOptionNames(security, optionNames, 'security.');
-  const { tls = true, login = 'password' } = security;
-  if (typeof tls !== 'boolean') throw new OptionError('security.tls', tls, 'must be true or false');
-  if (login !== 'password' && login !== 'certificate')
-    throw new OptionError('security.login', login, "must be 'password' or 'certificate'");
-  if (login === 'certificate' && !tls)
-    throw new OptionError('security.login', login, 'certificates need TLS', 'Remove tls: false, or let users log in with passwords');
-}
+/** `readSetUp` checks the users and ACLs. */
+export const securityOptionsRule = options<SecurityOptions>(
+  { tls: flag, users: checkedElsewhere, login: oneOf('password', 'certificate'), acls: checkedElsewhere },
+  ({ tls, login }) => {
+    if (login === 'certificate' && tls === false)
+      throw new OptionError('security.login', login, 'certificates need TLS', 'Remove tls: false, or let users log in with passwords');
+  },
+);
 
 /** @throws OptionError if a user cannot get a certificate */
 export function checkCertificateUser(name: string): void {

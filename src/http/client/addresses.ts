@@ -9,7 +9,7 @@ export class Addresses {
   /** @throws TypeError if an address is invalid */
   constructor(addresses: Address | readonly Address[]) {
     // Kafka clients separate addresses by commas.
-    this.#urls = [addresses].flat().flatMap((address) => String(address).split(',').map(toBaseUrl));
+    this.#urls = [addresses].flat().flatMap((address) => textOf(address).split(',').map(toBaseUrl));
     if (this.#urls.length === 0) throw new TypeError('The list of addresses is empty');
   }
 
@@ -25,6 +25,12 @@ export class Addresses {
   leave(url: string): void {
     if (url === this.current) this.#current = (this.#current + 1) % this.#urls.length;
   }
+}
+
+function textOf(address: Address): string {
+  const text: unknown = Object(address).href ?? address;
+  if (typeof text !== 'string') throw new TypeError(`"addresses" must be a URL such as http://localhost:8080, not ${typeof address}`);
+  return text;
 }
 
 function toBaseUrl(address: string): string {

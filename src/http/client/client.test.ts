@@ -283,3 +283,8 @@ describe('large integers in the HTTP client', () => {
     );
   });
 });
+
+test('the client names an argument of the wrong type', async () => {
+  expect(() => createClient(undefined as never)).toThrow('"addresses" must be a URL such as http://localhost:8080, not undefined');
+  await expect(createClient('localhost:1').writeRecords('orders' as never)).rejects.toThrow('writeRecords(): "input" must be an object');
+});

@@ -20,17 +20,24 @@ export type * from './routes.ts';
  */
 export function createClient(addresses: Address | readonly Address[], options: ClientOptions = {}): KafkaHttp {
   const requests = new Requests(addresses, options);
-  const methods = Object.entries(routes).map(([name, call]) => [name, createMethod(requests, call)]);
+  const methods = Object.entries(routes).map(([name, call]) => [name, createMethod(requests, name, call)]);
   return Object.fromEntries(methods) as KafkaHttp;
 }
 
-function createMethod(requests: Requests, call: RouteCall) {
-  if (call.result === 'records') return (input: Input = {}, options?: RequestOptions) => followRecords(requests, call, input, options);
+function createMethod(requests: Requests, name: string, call: RouteCall) {
+  if (call.result === 'records')
+    return (input: Input = {}, options?: RequestOptions) => followRecords(requests, call, checkInput(name, input), options);
   // Elsewhere, the server sends large integers as strings, and a large number is a floating-point value such as a quota.
   const hasRecords = /\/(records|claims)$/.test(call.path);
   return async (input: Input = {}, options?: RequestOptions): Promise<unknown> => {
-    const response = await requests.send(call, input, options);
+    const response = await requests.send(call, checkInput(name, input), options);
     if (call.result === 'json') return hasRecords ? fromJson(await response.text()) : response.json();
     return call.result === 'response' ? response : undefined;
   };
+}
+
+/** The server checks the fields of the input. It cannot explain an input that has no fields, such as the name of a topic alone. */
+function checkInput(method: string, input: Input): Input {
+  if (typeof input === 'object' && input !== null && !Array.isArray(input)) return input;
+  throw new TypeError(`${method}(): "input" must be an object with named fields, such as { topic: 'orders' }`);
 }

@@ -1,0 +1,59 @@
+import { rejectFatalFakeTimers } from '#platform';
+import { OptionError } from '../option-error.ts';
+import type { Rule } from './rules.ts';
+
+/** The rule of each parameter by its name, in order. A name that starts with `...` takes all remaining arguments. */
+type Parameters = Readonly<Record<string, Rule>>;
+
+type MethodsOf<Class, Result> = { [Name in keyof Class]: Class[Name] extends (...args: never[]) => Result ? Name : never }[keyof Class] &
+  string;
+
+/** The parameters of all public methods of a class. A method without an entry does not compile. */
+interface Methods<Class> {
+  /** Methods that return a promise. They reject it instead of throwing. */
+  readonly waiting: Record<MethodsOf<Class, Promise<unknown>>, Parameters>;
+  readonly immediate: Record<Exclude<MethodsOf<Class, unknown>, MethodsOf<Class, Promise<unknown>>>, Parameters>;
+}
+
+type Method = (this: unknown, ...args: unknown[]) => unknown;
+
+/** Makes the methods of a class check their arguments first. Call it once, from the static block of the class. */
+export function checkMethods<Class extends object>(prototype: Class, { waiting, immediate }: Methods<NoInfer<Class>>): void {
+  const methods = prototype as Record<string, Method>;
+  for (const [name, parameters] of Object.entries<Parameters>(immediate)) {
+    const method = methods[name]!;
+    methods[name] = function (...args) {
+      checkArguments(name, parameters, args);
+      return method.apply(this, args);
+    };
+  }
+  for (const [name, parameters] of Object.entries<Parameters>(waiting)) {
+    const method = methods[name]!;
+    methods[name] = async function (...args) {
+      checkArguments(name, parameters, args);
+      rejectFatalFakeTimers();
+      return await method.apply(this, args);
+    };
+  }
+}
+
+/** @throws OptionError that names the method and the parameter */
+function checkArguments(method: string, parameters: Parameters, args: readonly unknown[]): void {
+  const names = Object.keys(parameters);
+  for (const [index, name] of names.entries()) {
+    if (name.startsWith('...')) {
+      parameters[name]!(args.slice(index).flat(), `${method}(): ${name.slice(3)}`);
+      return;
+    }
+    parameters[name]!(args[index], `${method}(): ${name}`);
+  }
+  // Methods without parameters serve as callbacks, which get arguments that they do not need.
+  const surplus = names.length === 0 ? -1 : args.findIndex((value, index) => index >= names.length && value !== undefined);
+  if (surplus !== -1)
+    throw new OptionError(
+      `${method}(): argument ${surplus + 1}`,
+      args[surplus],
+      'too many arguments',
+      `Call ${method}(${names.join(', ')})`,
+    );
+}

@@ -1,0 +1,146 @@
+/** The parameters of every public method, for `checkMethods`. */
+import { builtInTypeOf, isBytes } from '#platform';
+import { apiNames, errorNames } from '#protocol';
+import type { Fault } from '../fault.ts';
+import { OptionError } from '../option-error.ts';
+import type { RecordsOptions } from '../read-records.ts';
+import type { ProduceRecord } from '../record.ts';
+import type { RequestFilter } from '../recorded-requests.ts';
+import type { GroupWaitOptions, LagWaitOptions, LeaderWaitOptions } from '../wait-until.ts';
+import {
+  abortSignal,
+  checkedElsewhere,
+  integer,
+  mapOf,
+  milliseconds,
+  nameIn,
+  oneOf,
+  oneOrMore,
+  optional,
+  options,
+  type Rule,
+  rule,
+  text,
+} from './rules.ts';
+
+const isDate = (value: unknown) => builtInTypeOf(value) === 'Date' && Number(value) >= 0;
+const isCount = (value: unknown) => Number.isSafeInteger(value) && (value as number) >= 0;
+
+const topic = text;
+const partition = integer(0);
+const broker = integer(1);
+const duration = rule('0 or more milliseconds', (value) => Number.isFinite(value) && (value as number) >= 0);
+const bytes = rule('a string, bytes or null', (value) => typeof value === 'string' || value === null || isBytes(value));
+const wait = { timeout: milliseconds, signal: abortSignal };
+
+const recordFields = options<Exclude<ProduceRecord, string> & { topic?: unknown; offset?: unknown }>({
+  // The conversion to JSON checks the value.
+  value: checkedElsewhere,
+  key: bytes,
+  headers: mapOf(bytes),
+  partition,
+  timestamp: rule('a Date, or milliseconds since 1970', (value) => isDate(value) || isCount(value) || value === -1),
+  // A record that was read can be written again.
+  topic: checkedElsewhere,
+  offset: checkedElsewhere,
+});
+
+const record: Rule = (value, name) => {
+  if (typeof value === 'string') return;
+  if (Object(value).value === undefined)
+    throw new OptionError(
+      name,
+      value,
+      'must be a string, or an object with a value',
+      'Examples: { value: { id: 1 } }, { key, value: null }',
+    );
+  recordFields(value, name);
+};
+
+const recordsOptions = options<RecordsOptions>({
+  ...wait,
+  from: rule(
+    "'start', 'end', an offset or a Date",
+    (value) => value === 'start' || value === 'end' || isDate(value) || isCount(typeof value === 'bigint' ? Number(value) : value),
+  ),
+  n: integer(0),
+  until: rule('a function', (value) => typeof value === 'function'),
+  partition,
+  isolation: oneOf('read_committed', 'read_uncommitted'),
+});
+
+const requestFilter = {
+  api: nameIn(apiNames, "unknown API of Kafka's protocol"),
+  clientId: rule('a string or a regular expression', (value) => typeof value === 'string' || builtInTypeOf(value) === 'RegExp'),
+  broker,
+  topic,
+};
+
+const fault = options<Fault>(
+  {
+    ...requestFilter,
+    error: nameIn(
+      errorNames.filter((name) => name !== 'NONE'),
+      'not an error of the Kafka protocol',
+    ),
+    delayMs: milliseconds,
+    drop: oneOf(true, false, 'response'),
+    times: integer(1),
+  },
+  (value, name) => {
+    const { error, delayMs, drop = false } = value;
+    if (error === undefined && delayMs === undefined && drop === false)
+      throw new OptionError(name, value, 'this fault has no effect', 'Set error, delayMs or drop');
+    if (error !== undefined && drop !== false)
+      throw new OptionError(`${name}.drop`, drop, 'cannot be combined with error', 'Remove one of the two');
+  },
+);
+
+export const clusterMethods = {
+  waiting: {
+    setAcls: { acls: rule('an array', Array.isArray) },
+    createTopics: { topics: rule('an object or an array of names', (value) => typeof value === 'object' && value !== null) },
+    deleteTopics: { '...names': oneOrMore(topic) },
+    produce: { topic, records: oneOrMore(record) },
+    records: { topic, options: optional(recordsOptions) },
+    moveLeader: { topic, partition, broker },
+    advanceTime: { ms: duration },
+    reset: { options: optional(options({ topics: checkedElsewhere })) },
+    snapshot: { directory: text },
+    close: {},
+  },
+  immediate: {
+    clientSettings: { user: optional(text), options: optional(options({ mechanism: text })) },
+    broker: { id: broker },
+    inject: { fault },
+    requests: { filter: optional(options<RequestFilter>(requestFilter)) },
+    now: {},
+    ref: {},
+    unref: {},
+  },
+};
+
+export const brokerMethods = {
+  waiting: { start: {}, stop: {}, kill: {} },
+  immediate: {
+    isolate: { options: optional(options({ from: oneOf('everyone', 'brokers') })) },
+    slow: { delayMs: duration },
+    pause: {},
+    resume: {},
+    heal: {},
+  },
+};
+
+export const waitMethods = {
+  waiting: {
+    records: { topic, options: optional(recordsOptions) },
+    group: {
+      groupId: text,
+      state: oneOf('stable', 'empty'),
+      options: optional(options<GroupWaitOptions>({ ...wait, members: integer(0) })),
+    },
+    lag: { groupId: text, lag: integer(0), options: optional(options<LagWaitOptions>({ ...wait, topic })) },
+    leader: { topic, options: optional(options<LeaderWaitOptions>({ ...wait, partition, broker, not: broker })) },
+  },
+  immediate: {},
+};
