@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { isSea } from 'node:sea';
 
 /** The command that starts this program again: the single executable itself, or Node with the current script. */
 export function ownCommand(): [command: string, ...args: string[]] {
-  return isSea() ? [process.execPath] : [process.execPath, ...process.execArgv, process.argv[1]!];
+  // Bun and Deno lack this module.
+  return process.getBuiltinModule('node:sea')?.isSea() ? [process.execPath] : [process.execPath, ...process.execArgv, process.argv[1]!];
 }
 
 /** The command that the user types to start this program, for messages: with npx, from the folder of a clone, or installed. */

@@ -57,7 +57,6 @@ export class BackgroundThread<Task, Result> {
   #launch(): RunningThread<Result> {
     // The options of this process may load other modules first, such as a test runner.
     const worker = new Worker(this.#program, { eval: typeof this.#program === 'string', execArgv: [] });
-    worker.unref();
     const running: RunningThread<Result> = { worker, tasks: [], idleTimer: undefined };
     let failure = new Error('the background thread was stopped');
     worker.on('message', (result: Result) => {
@@ -71,6 +70,8 @@ export class BackgroundThread<Task, Result> {
       if (this.#running === running) this.#running = undefined;
       for (const { reject } of running.tasks) reject(failure);
     });
+    // A listener for messages keeps the process alive again, so this must come last.
+    worker.unref();
     return running;
   }
 }

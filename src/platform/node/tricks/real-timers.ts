@@ -41,7 +41,8 @@ export function rejectFatalFakeTimers(): void {
     throw new Error(
       "kafka-lite-cluster cannot work while process.nextTick is faked, because Node's sockets and files need it. Remove 'nextTick' from toFake.",
     );
-  if (isFake(setTimeout))
+  // Bun fakes its timers inside the runtime, so even the original functions stop. It then sets this mark.
+  if (isFake(setTimeout) || Reflect.get(mainGlobals.setTimeout, 'clock') === true)
     throw new Error(
       'kafka-lite-cluster cannot work with the fake timers of this runtime. Call useRealTimers() before you use the cluster.',
     );
@@ -53,7 +54,7 @@ export function keepProcessAlive(): { ref(): void; unref(): void; close(): void 
   return { ref: () => void timer.ref(), unref: () => void timer.unref(), close: () => clearInterval(timer) };
 }
 
-/** The fakes of Vitest, Jest, Sinon and Bun have the property `clock`. */
+/** The fakes of Vitest, Jest and Sinon have the property `clock`. */
 function isFake(value: object): boolean {
   return Object.hasOwn(value, 'clock');
 }
