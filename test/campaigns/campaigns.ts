@@ -53,7 +53,7 @@ export const campaigns: NamedPrograms = {
   protocol: { summary: "compare our message schemas with Kafka's definitions", command: ['test/compatibility/protocol-check/main.ts'] },
   gateway: { summary: 'test the HTTP API and the console in front of Apache Kafka', command: vitestProject('gateway') },
   'durable-streams': { summary: 'run the conformance suite of Durable Streams', command: ['test/compatibility/durable-streams/main.ts'] },
-  package: { summary: 'install the package on each supported Node version, and build the executable', command: vitestProject('package') },
+  package: { summary: 'run the package in each runtime and test runner, and build the executable', command: vitestProject('package') },
   python: { summary: 'install the wheel in a new virtual environment without Node, and run pytest', command: vitestProject('python') },
   windows: { summary: "run the package with Windows' own Node.js under Wine", command: ['test/campaigns/windows/main.ts'] },
   compose: { summary: 'start the Compose files of other Kafka images in namespaces (needs root)', command: vitestProject('compose') },

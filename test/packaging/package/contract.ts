@@ -16,6 +16,7 @@ export function expectedResponses(port: number): Record<string, HttpResponse> {
     producer: { status: 0, body: 'offset: 1' },
     consumer: { status: 0, body: '[Offset 1] Hello World' },
     stop: { status: 0, body: '' },
+    stderr: { status: 0, body: 'Stopping all brokers (Ctrl-C again kills them).\n' },
   };
 }
 
@@ -62,6 +63,7 @@ export async function runContract(
     responses['consumer'] = { status: 0, body: '[Offset 1] Hello World' };
     up.signal('SIGINT');
     responses['stop'] = { status: Number(await up.ended), body: '' };
+    responses['stderr'] = { status: 0, body: up.errors + producer.errors + consumer.errors };
     return { port, responses };
   } finally {
     up.signal('SIGKILL');

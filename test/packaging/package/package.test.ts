@@ -2,16 +2,14 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { publint } from 'publint';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, inject, test } from 'vitest';
 import { parseConsoleBlock } from '../../support/console-block.ts';
 import { codeBlocksOf } from '../../support/pages.ts';
 import { run, runSuccessfully } from '../../support/processes.ts';
-import { expectedResponses, runContract } from './contract.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 const folder = mkdtempSync(join(tmpdir(), 'kafka-lite-package-'));
-/** The path of the package that `npm pack` creates. */
-let tarball = '';
+const tarball = inject('tarball');
 /** A directory in which only the tarball is installed. */
 const installed = join(folder, 'empty');
 
@@ -19,8 +17,6 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('installing the package that npm pack creates', { timeout: 300_000 }, () => {
   beforeAll(async () => {
-    const packed = await runSuccessfully('npm', ['pack', '--silent', '--pack-destination', folder], { cwd: root, timeoutMs: 200_000 });
-    tarball = join(folder, packed.trim().split('\n').at(-1)!);
     mkdirSync(installed);
     writeFileSync(join(installed, 'package.json'), '{"private":true,"type":"module"}');
     const flags = ['--ignore-scripts', '--no-audit', '--no-fund', '--omit=optional'];
@@ -176,9 +172,7 @@ export const others = [KafkaError, createClient];
     'kafka-lite-cluster',
     'kafka-lite-cluster/node-test',
   ])('importing %s throws an error if the Node version is not supported', async (entry) => {
-    const bin = await nodeOf('20');
-
-    const ended = await run(join(bin, 'node'), ['--input-type=module', '-e', `await import('${entry}')`], { cwd: installed });
+    const ended = await run(inject('runtimes')['Node 20'], ['--input-type=module', '-e', `await import('${entry}')`], { cwd: installed });
 
     expect([ended.code, ended.stderr]).toEqual([
       1,
@@ -186,34 +180,7 @@ export const others = [KafkaError, createClient];
     ]);
   });
 
-  test.each([
-    '22',
-    '24',
-    '26',
-  ])('the installed package returns the documented responses on Node %s in an empty directory', async (major) => {
-    const bin = await nodeOf(major);
-    const env = { PATH: `${bin}:${process.env['PATH']}` };
-    expect(await runSuccessfully('node', ['--version'], { env })).toMatch(new RegExp(`^v${major}\\.`));
-    const npx = join(installed, 'node_modules', '.bin', 'kafka-lite-cluster');
-    const { port, responses } = await runContract([npx], { cwd: mkdtempSync(join(folder, 'data-')), env });
-
-    expect(responses).toEqual(expectedResponses(port));
-    expect(await runSuccessfully('npx', ['--no-install', 'kafka-lite-cluster', '--version'], { cwd: installed, env })).toMatch(
-      /^\d+\.\d+\.\d+/,
-    );
+  test('npx runs the installed command', async () => {
+    expect(await runSuccessfully('npx', ['--no-install', 'kafka-lite-cluster', '--version'], { cwd: installed })).toMatch(/^\d+\.\d+\.\d+/);
   });
 });
-
-/** Installs a version of Node from npm and returns its directory. Undefined if the registry does not have it. */
-async function nodeOf(major: string): Promise<string> {
-  const directory = join(folder, `node-${major}`);
-  const platform = `node-bin-${process.platform}-${process.arch}`;
-  mkdirSync(directory, { recursive: true });
-  writeFileSync(join(directory, 'package.json'), '{"private":true}');
-  await runSuccessfully('npm', ['install', '--no-audit', '--no-fund', `node@${major}`], { cwd: directory, timeoutMs: 200_000 });
-  for (const bin of [join(directory, 'node_modules', 'node', 'bin'), join(directory, 'node_modules', platform, 'bin')]) {
-    const found = await run(join(bin, 'node'), ['--version']).catch(() => undefined);
-    if (found?.code === 0) return bin;
-  }
-  throw new Error(`npm installed node@${major}, but its program does not run`);
-}

@@ -1,0 +1,159 @@
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, inject, test } from 'vitest';
+import { Program } from '#cli/testing.ts';
+import { freePorts } from '../../support/ports.ts';
+import { run, runSuccessfully } from '../../support/processes.ts';
+import { expectedResponses, runContract } from './contract.ts';
+
+const root = join(import.meta.dirname, '..', '..', '..');
+/** A user's project: the example for Jest, the files of programs/, and the package with its optional dependencies. */
+const project = mkdtempSync(join(tmpdir(), 'kafka-lite-runtimes-'));
+const inPackage = (name: string, file: string) => join(project, 'node_modules', name, file);
+const launcher = inPackage('kafka-lite-cluster', 'kafka-lite-cluster');
+/** Removes the variables of this test run, so that each runner starts a separate one. */
+const env = {
+  NO_COLOR: '1',
+  KAFKAJS_NO_PARTITIONER_WARNING: '1',
+  VITEST: undefined,
+  VITEST_POOL_ID: undefined,
+  VITEST_WORKER_ID: undefined,
+};
+
+type Runtime = keyof ReturnType<typeof inject<'runtimes'>>;
+
+function commandOf(runtime: Runtime): [string, ...string[]] {
+  return [inject('runtimes')[runtime], ...(runtime === 'Deno' ? ['run', '--allow-all'] : [])];
+}
+
+function runIn(runtime: Runtime, args: readonly string[], variables: NodeJS.ProcessEnv = {}) {
+  const [program, ...first] = commandOf(runtime);
+  return run(program, [...first, ...args], { cwd: project, env: { ...env, ...variables }, timeoutMs: 200_000 });
+}
+
+beforeAll(async () => {
+  cpSync(join(root, 'examples', 'jest'), project, { recursive: true });
+  cpSync(join(import.meta.dirname, 'programs'), project, { recursive: true });
+  const { devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { devDependencies: { vitest: string } };
+  const manifest = JSON.parse(readFileSync(join(project, 'package.json'), 'utf8')) as { devDependencies: Record<string, string> };
+  const added = { 'kafka-lite-cluster': `file:${inject('tarball')}`, vitest: devDependencies.vitest, esbuild: '0.28.2' };
+  Object.assign(manifest.devDependencies, added);
+  writeFileSync(join(project, 'package.json'), JSON.stringify(manifest));
+  await runSuccessfully('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund'], { cwd: project, timeoutMs: 300_000 });
+}, 320_000);
+
+afterAll(() => rmSync(project, { recursive: true, force: true }));
+
+describe.each<Runtime>(['Node 22', 'Node 24', 'Node 26', 'Bun', 'Deno'])('on %s', { timeout: 220_000 }, (runtime) => {
+  test('up and the interactive clients return the documented responses, and print no warning', async () => {
+    const { port, responses } = await runContract([...commandOf(runtime), launcher], { cwd: mkdtempSync(join(project, 'data-')), env });
+
+    expect(responses).toEqual(expectedResponses(port));
+  });
+
+  test('a broker serves a client command and stops, and its stderr contains only its log', async () => {
+    const [port] = await freePorts(1);
+    const [program, ...first] = commandOf(runtime);
+    const flags = ['--id=1', `--port=${port}`, `--data=${mkdtempSync(join(project, 'data-'))}`];
+    const broker = new Program(program, [...first, launcher, 'broker', ...flags], { cwd: project, env });
+    try {
+      await expect.poll(async () => (await fetch(`http://localhost:${port}/readyz`)).status, { timeout: 60_000 }).toBe(200);
+
+      const created = await runIn(runtime, [launcher, 'topic', 'create', 'orders', `--bootstrap-server=localhost:${port}`]);
+      broker.signal('SIGTERM');
+
+      expect(created).toMatchObject({ code: 0, stdout: expect.stringContaining('orders'), stderr: '' });
+      expect(await broker.ended).toBe(0);
+      expect(broker.errors.split('\n').filter((line) => line !== '' && !line.startsWith('{"level":"info"'))).toEqual([]);
+    } finally {
+      broker.signal('SIGKILL');
+    }
+  });
+
+  test('embedded clusters serve kafkajs and HTTP, and let the process exit, with an empty stderr', async () => {
+    const read = { consumed: 'orders', found: ['over HTTP'], decompressed: ['gzip', 'snappy', 'lz4', 'zstd'], console: 200 };
+
+    const { code, stdout, stderr } = await runIn(runtime, ['embedded.mjs']);
+
+    expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
+    expect(JSON.parse(stdout)).toEqual({ memory: read, disk: read, tls: ['orders'] });
+  });
+});
+
+describe('test runners', { timeout: 220_000 }, () => {
+  const beforeImport = { FAKE_BEFORE_IMPORT: '1' };
+  const jest = (config?: object) => [
+    inPackage('jest', 'bin/jest.js'),
+    '--runInBand',
+    ...(config === undefined
+      ? []
+      : [`--config=${JSON.stringify({ testRegex: 'jest.cjs$', transform: {}, testTimeout: 150_000, ...config })}`]),
+  ];
+  // In its default pool, Vitest refuses to fake process.nextTick.
+  const vitest = (file: string, pool: string) => [inPackage('vitest', 'vitest.mjs'), 'run', `--pool=${pool}`, file];
+  const nodeTest = (...files: string[]) => ['--test', '--test-reporter=tap', '--test-concurrency=1', ...files];
+
+  beforeAll(() => {
+    const config = { test: { include: ['*.vitest.mjs'], testTimeout: 150_000, hookTimeout: 150_000 } };
+    writeFileSync(join(project, 'vitest.config.mjs'), `export default ${JSON.stringify(config)};`);
+  });
+
+  test.each<[string, Runtime, string[], NodeJS.ProcessEnv, RegExp]>([
+    ['the documented example for Jest', 'Node 24', jest(), {}, /Tests: +4 passed, 4 total/],
+    ['Jest with fake timers', 'Node 24', jest({}), {}, /Tests: +3 passed, 3 total/],
+    ['Jest with global fake timers', 'Node 22', jest({ fakeTimers: { enableGlobally: true } }), beforeImport, /Tests: +2 passed, 2 total/],
+    ['Vitest with fake timers', 'Node 24', vitest('vitest.mjs', 'threads'), {}, /Tests +5 passed \(5\)/],
+    ['Vitest with fake timers before the import', 'Node 26', vitest('timers', 'threads'), beforeImport, /Tests +2 passed \(2\)/],
+    ['node:test with fake timers and subtests', 'Node 24', nodeTest('timers.node.mjs', 'subtests.node.mjs'), {}, /# pass 8\n/],
+    ['bun test with fake timers', 'Bun', ['test', './timers.bun.mjs'], {}, /\b1 pass/],
+    // The package then needs internals of Node, so all versions run this.
+    ...(['Node 22', 'Node 24', 'Node 26'] as const).map((runtime): [string, Runtime, string[], NodeJS.ProcessEnv, RegExp] => [
+      'node:test with fake timers before the import',
+      runtime,
+      nodeTest('timers.node.mjs', 'subtests.node.mjs'),
+      beforeImport,
+      /# pass 7\n/,
+    ]),
+  ])('%s passes on %s', async (_, runtime, args, variables, summary) => {
+    const { code, stdout, stderr } = await runIn(runtime, args, variables);
+
+    expect(stdout + stderr).toMatch(summary);
+    expect(code).toBe(0);
+  });
+});
+
+describe('a program that esbuild has bundled', { timeout: 120_000 }, () => {
+  const flag = '--external:kafka-lite-cluster';
+  const loaders = {
+    import: `import { startCluster } from 'kafka-lite-cluster';`,
+    require: `const { startCluster } = require('kafka-lite-cluster');`,
+  };
+
+  async function bundleAndRun(loader: keyof typeof loaders, format: 'esm' | 'cjs', flags: readonly string[]) {
+    const use = `startCluster({ timeout: 100_000 }).then(async (cluster) => {
+      console.log((await fetch(cluster.httpUrl + '/list-topics')).status);
+      await cluster.close();
+    });`;
+    const output = join('bundled', format === 'esm' ? 'program.mjs' : 'program.cjs');
+    const options = ['--bundle', '--platform=node', `--format=${format}`, `--outfile=${output}`, ...flags];
+    await runSuccessfully(inPackage('esbuild', 'bin/esbuild'), options, { cwd: project, input: loaders[loader] + use });
+    return runIn('Node 24', [output]);
+  }
+
+  test.each([
+    ['import', 'esm'],
+    ['import', 'cjs'],
+    ['require', 'esm'],
+  ] as const)('with %s into the format %s says which flag to add', async (loader, format) => {
+    expect(await bundleAndRun(loader, format, [])).toMatchObject({ code: 1, stderr: expect.stringMatching(`Error: .* add ${flag}`) });
+  });
+
+  test.each([
+    ['import', 'esm', [flag]],
+    ['import', 'cjs', [flag]],
+    ['require', 'cjs', []],
+  ] as const)('with %s into the format %s works with the flags %j', async (loader, format, flags) => {
+    expect(await bundleAndRun(loader, format, flags)).toMatchObject({ code: 0, stdout: '200\n', stderr: '' });
+  });
+});
