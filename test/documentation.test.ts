@@ -199,6 +199,8 @@ test('every kafka-lite-cluster command in a code block of the documentation is v
 /** Flags of other programs that the documentation mentions. */
 const thirdPartyFlags: Readonly<Record<string, string>> = {
   '--heap-growing-percent': 'V8',
+  '--allow-all': 'Deno',
+  '--external': 'esbuild',
   '--standalone': "Kafka's kafka-storage",
   '--max-messages': "Kafka's kafka-console-consumer",
   '--from-beginning': "Kafka's kafka-console-consumer",
