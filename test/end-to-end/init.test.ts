@@ -142,14 +142,14 @@ test('no topic is created if the cluster rejects one of them', async () => {
 });
 
 test('a client that connects to an embedded cluster during its start writes after the seed records', async () => {
-  const [port] = await freePorts(1);
+  const [port] = await freePorts(3);
   const retry = { retries: 10_000, initialRetryTime: 1, maxRetryTime: 2 };
   const producer = new Kafka({ brokers: [`127.0.0.1:${port}`], logLevel: logLevel.NOTHING, retry }).producer({ retry });
   const sending = producer.connect().then(() => producer.send({ topic: 'orders', messages: [{ value: 'early' }] }));
   // One batch for each record gives the client time to connect.
-  const orders = { configs: { 'max.message.bytes': 100 }, records: Array.from({ length: 1000 }, () => 'seed') };
+  const orders = { configs: { 'max.message.bytes': 100 }, records: Array.from({ length: 200 }, () => 'seed') };
 
-  await using _ = await startCluster({ port: port!, topics: { orders } });
+  await using _ = await startCluster({ brokers: 3, port: port!, topics: { orders } });
 
-  expect(await sending.finally(() => producer.disconnect())).toMatchObject([{ baseOffset: '1000' }]);
+  expect(await sending.finally(() => producer.disconnect())).toMatchObject([{ baseOffset: '200' }]);
 });
