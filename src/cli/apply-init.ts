@@ -1,4 +1,4 @@
-import type { Broker } from '#broker';
+import { type Broker, rolesOf } from '#broker';
 import { isRetriableFailure } from '#client';
 import { applyDescription, type Description, explainUnusedAccess, InitError } from '#init';
 import { backoffMs, backoffs, type Platform, sleep } from '#platform';
@@ -33,11 +33,13 @@ export async function applyInit(broker: Broker, { clock, random }: Platform, run
   const unused = explainUnusedAccess(description, { checksPasswords: hasSecureListener(settings), checksAcls }, 'Add --secure');
   for (const message of [...description.notes, ...unused]) warn(message);
   const credentials = () => cluster.metadata.scramCredentials;
+  // A node that is only a broker does not know how many others will come.
+  const maxBrokers = rolesOf(settings.properties).isController ? settings.peers.length + 1 : Number.POSITIVE_INFINITY;
   const findObstacle = (): string | undefined => {
     const { topics, brokers } = cluster.metadata;
     const waiting = description.topics.find(
       ({ name, replicationFactor: replicas = 0 }) =>
-        topics.byName(name) === undefined && brokers.all().length < replicas && replicas <= settings.peers.length + 1,
+        topics.byName(name) === undefined && brokers.all().length < replicas && replicas <= maxBrokers,
     );
     if (waiting !== undefined) return `topic ${waiting.name} needs ${waiting.replicationFactor} brokers`;
     return awaitsAdmin && description.users.length > 0 && credentials().users().length === 0 ? 'the admin does not exist yet' : undefined;

@@ -131,7 +131,10 @@ export function readBrokerFlags(
 /** Estimates the size of a broker's cluster. Only a new broker without peers is certain to be alone. */
 export function estimateClusterSize(flags: BrokerFlags, disk: Disk, environment: EnvironmentSettings, host: HostEnvironment): ClusterSize {
   try {
-    const { peers, directory } = readBrokerFlags(flags, disk, environment, host);
+    const { peers, directory, properties } = readBrokerFlags(flags, disk, environment, host);
+    // With separate roles, the peers are controllers.
+    const { isBroker, isController } = rolesOf(properties);
+    if (!isBroker || !isController) return { expected: 1, isCertain: false };
     const isNew =
       flags.join === undefined && !host.environment['KAFKA_LITE_JOIN'] && (directory === undefined || !hasBrokerData(disk, directory));
     return { expected: peers.length + 1, isCertain: isNew && peers.length === 0 };

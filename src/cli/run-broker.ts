@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { Broker } from '#broker';
+import { Broker, rolesOf } from '#broker';
 import { createHttpListener } from '#http';
 import type { Description } from '#init';
 import {
@@ -53,6 +53,8 @@ export interface RunOptions {
 
 /** Runs one broker until it is stopped by a signal, or by the `up` process that started it. */
 export async function runBroker(settings: BrokerSettings, { asJson = false, certificates, init }: RunOptions = {}): Promise<ExitCode> {
+  // A node that is only a controller serves no clients, and must not wait for the brokers that wait for it.
+  if (!rolesOf(settings.properties).isBroker) init = undefined;
   for (const note of settings.notes) printNotice(`note: ${note}`);
   const logger = createLeveledLogger(pinoLogger({ level: 'debug' }), settings.logLevel);
   const supervisor = settings.isSupervised ? new SupervisorConnection(nodePlatform({ log: logger })) : undefined;

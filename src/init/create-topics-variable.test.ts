@@ -26,7 +26,7 @@ test('a wrong entry and too many replicas in KAFKA_CREATE_TOPICS cause only warn
     topics: ['b 1'],
     notes: [
       'KAFKA_CREATE_TOPICS: ignored a:x:1: a.partitions="x": must be an integer from 1 to 100000. The format is name:partitions:replicas[:cleanup.policy].',
-      'KAFKA_CREATE_TOPICS: b:1:3: the cluster has only 2 brokers, so the topic gets the default number of replicas.',
+      'KAFKA_CREATE_TOPICS: b:1:3: only 2 brokers can be expected, so the topic gets the default number of replicas.',
     ],
   });
 });

@@ -27,7 +27,7 @@ function readEntry(entry: string, context: ReadContext): Partial<Description> {
   const { brokers = Number.POSITIVE_INFINITY } = context;
   const isTooMany = Number(replicas) > brokers;
   const topic = { partitions: toNumber(partitions), replicationFactor: isTooMany ? undefined : toNumber(replicas), configs };
-  const note = `${variable}: ${entry}: the cluster has only ${pluralize(brokers, 'broker')}, so the topic gets the default number of replicas.`;
+  const note = `${variable}: ${entry}: only ${pluralize(brokers, 'broker')} can be expected, so the topic gets the default number of replicas.`;
   try {
     return { ...readDescription({ topics: { [name]: topic } }, context, [variable]), notes: isTooMany ? [note] : [] };
   } catch (error) {

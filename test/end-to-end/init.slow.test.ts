@@ -100,3 +100,24 @@ test('brokers hold back clients and readiness until a topic has all its replicas
   expect(await (await fetch(`http://localhost:${ports[2]}/v1/topics/prices`)).json()).toMatchObject({ partitions: 4 });
   expect(early[0]!.errors).not.toContain('KAFKA_CREATE_TOPICS');
 });
+
+test('a node that is only a controller does not wait for the file, and its brokers wait for each other', { timeout: 120_000 }, async () => {
+  const ports = await freePorts(3);
+  writeFileSync(join(cwd, 'init.yaml'), 'topics: { orders: { replicationFactor: 2, records: [a] } }');
+  const start = (id: number, role: string, peers: string) =>
+    run([
+      'broker',
+      `--id=${id}`,
+      `--port=${ports[id]}`,
+      `--peers=${peers}`,
+      '--memory',
+      '--init=init.yaml',
+      `--config=process.roles=${role}`,
+    ]);
+  await start(0, 'controller', '').until('running', { timeoutMs });
+
+  await Promise.all([1, 2].map((id) => start(id, 'broker', `localhost:${ports[0]}`).until('running', { timeoutMs })));
+
+  const response = await fetch(`http://localhost:${ports[2]}/v1/topics/orders/records?from=earliest`);
+  expect(await response.json()).toMatchObject({ records: [{ offset: 0, value: 'a' }] });
+});
