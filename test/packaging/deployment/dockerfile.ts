@@ -54,14 +54,15 @@ export async function mountOver(folder: string): Promise<string> {
   const [upper, work, merged] = ['upper', 'work', 'merged'].map((name) => join(folder, name)) as [string, string, string];
   for (const directory of [upper, work, merged]) mkdirSync(directory, { recursive: true });
   await runSuccessfully('mount', ['-t', 'overlay', 'overlay', '-o', `lowerdir=/,upperdir=${upper},workdir=${work}`, merged]);
-  for (const system of ['proc', 'dev']) await runSuccessfully('mount', ['--bind', `/${system}`, join(merged, system)]);
+  for (const system of ['proc', 'dev']) await runSuccessfully('mount', ['--bind', '--make-private', `/${system}`, join(merged, system)]);
+  await runSuccessfully('mount', ['-t', 'tmpfs', 'shm', join(merged, 'dev', 'shm')]);
   return merged;
 }
 
 /** Removes the mount of {@link mountOver}, even if it is in use. */
 export async function unmount(folder: string): Promise<void> {
   const merged = join(folder, 'merged');
-  for (const mounted of [join(merged, 'dev'), join(merged, 'proc'), merged]) {
+  for (const mounted of [join(merged, 'dev', 'shm'), join(merged, 'dev'), join(merged, 'proc'), merged]) {
     await runSuccessfully('umount', ['--lazy', mounted]).catch(() => {});
   }
 }
@@ -148,10 +149,8 @@ async function runStep(command: string, stage: Stage, folder: string): Promise<v
   const stageFolder = dirname(stage.layer);
   const merged = await mountOver(stageFolder);
   try {
-    // The base image has this user, but this machine may not.
-    const script = command.replaceAll('node:node', `${nodeUser}:${nodeUser}`);
     const env = { ...stage.environment, PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' };
-    await runSuccessfully('chroot', [merged, '/bin/sh', '-ec', `cd ${stage.directory}; ${script}`], { env, timeoutMs: 300_000 });
+    await runSuccessfully('chroot', [merged, '/bin/sh', '-ec', `cd ${stage.directory}; ${command}`], { env, timeoutMs: 300_000 });
   } finally {
     await unmount(stageFolder);
     rmSync(join(folder, 'work'), { recursive: true, force: true });

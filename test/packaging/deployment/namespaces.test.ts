@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, rmSync, statSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -6,6 +6,7 @@ import { until } from '../../support/until.ts';
 import { migratedCompose, parseCompose, readCompose } from './compose-file.ts';
 import { buildImage, type Image, nodeUser } from './dockerfile.ts';
 import { type Container, SimulatedNetwork } from './namespaces.ts';
+import { testOtherImages } from './other-images.ts';
 import { canMakeNamespaces } from './wanted.ts';
 
 const names = ['kafka-1', 'kafka-2', 'kafka-3'];
@@ -19,7 +20,7 @@ describe.runIf(canMakeNamespaces)('the image and the cluster of compose.yaml in 
 
   beforeAll(async () => {
     image = await buildImage(folder);
-    network = await SimulatedNetwork.create([...names, 'client', 'host', 'kafka', 'topics'], folder);
+    network = await SimulatedNetwork.create([...names, 'client', 'host', 'kafka', 'topics', 'other', 'init'], folder);
     const { services } = await readCompose();
     for (const name of names) containers.set(name, await network.container(name, image, services[name]!.environment!));
   }, 600_000);
@@ -45,9 +46,8 @@ describe.runIf(canMakeNamespaces)('the image and the cluster of compose.yaml in 
     const at = (path: string) => join(image.layer, path);
 
     expect(existsSync(at('opt/kafka-lite-cluster/dist/main.js'))).toBe(true);
-    expect(['opt/kafka-lite-cluster/src', 'opt/kafka-lite-cluster/node_modules', 'build'].filter((path) => existsSync(at(path)))).toEqual(
-      [],
-    );
+    expect(['opt/kafka-lite-cluster/src', 'build'].filter((path) => existsSync(at(path)))).toEqual([]);
+    expect(readdirSync(at('opt/kafka-lite-cluster/node_modules'))).toEqual(['@koromix', '@node-rs']);
     expect([image.user, image.volumes, statSync(at('data')).uid]).toEqual(['node', ['/data'], nodeUser]);
   });
 
@@ -158,4 +158,6 @@ describe.runIf(canMakeNamespaces)('the image and the cluster of compose.yaml in 
     await until(() => container.isHealthy(), { forMs: 60_000, details: () => container.program.errors });
     expect(await curl('kafka-2:9092/consume?topic=test&partition=1&offset=0')).toBe('{"offset":0,"message":"Hello"} 200');
   });
+
+  testOtherImages(() => ({ image, network: network! }));
 });

@@ -1,4 +1,4 @@
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Program } from '#cli/testing.ts';
 import { type ProgramResult, run, runSuccessfully } from '../../support/processes.ts';
@@ -101,18 +101,26 @@ export class SimulatedNetwork {
   /** Starts a container of an image in the machine's namespace, with the files, user, environment and entry point of the image. */
   async container(name: string, image: Image, environment: Readonly<Record<string, string>>): Promise<Container> {
     const folder = join(this.#folder, `container-${this.#containers.length}`);
-    // Use hard links instead of copies, because nothing writes to these files.
+    // Hard links are faster than copies. Containers change only the files in /etc.
     mkdirSync(folder, { recursive: true });
     await runSuccessfully('cp', ['-al', image.layer, join(folder, 'upper')]);
+    await runSuccessfully('cp', ['-a', '--remove-destination', join(image.layer, 'etc'), join(folder, 'upper')]);
     const merged = await mountOver(folder);
     writeFileSync(join(folder, 'upper', 'etc-hosts'), this.#hosts());
     await runSuccessfully('mount', ['--bind', join(folder, 'upper', 'etc-hosts'), join(merged, 'etc', 'hosts')]);
-    const container = new Container({ folder, merged, namespace: this.#members.get(name)!.namespace, image, environment });
+    const container = new Container({ name, folder, merged, namespace: this.#members.get(name)!.namespace, image, environment });
     this.#containers.push(container);
     return container;
   }
 
+  /** Kills all processes of a machine, as Docker does when it stops a container. */
+  async kill(name: string): Promise<void> {
+    const ids = (await ip('netns', 'pids', this.#members.get(name)!.namespace).catch(() => '')).split('\n').filter(Boolean);
+    if (ids.length > 0) await run('bash', ['-c', `kill -KILL ${ids.join(' ')}`]);
+  }
+
   async close(): Promise<void> {
+    for (const name of this.#members.keys()) await this.kill(name);
     for (const program of this.#programs) program.signal('SIGKILL');
     for (const program of this.#programs) await program.ended;
     for (const container of this.#containers) await container.remove();
@@ -125,6 +133,7 @@ export class SimulatedNetwork {
 }
 
 interface ContainerOptions {
+  readonly name: string;
   readonly folder: string;
   readonly merged: string;
   readonly namespace: string;
@@ -147,24 +156,38 @@ export class Container {
   }
 
   start(): void {
-    const { image } = this.#options;
+    const { image, merged } = this.#options;
+    // Docker gives a container a new /dev/shm on each start.
+    const sharedMemory = join(merged, 'dev', 'shm');
+    for (const file of readdirSync(sharedMemory)) rmSync(join(sharedMemory, file));
     const [command, ...args] = this.#within([...image.entrypoint, ...image.command]);
     this.#program = new Program(command!, args);
   }
 
   /** Runs the image's HEALTHCHECK in the container. */
   async isHealthy(): Promise<boolean> {
-    const [command, ...args] = this.#within(this.#options.image.healthcheck);
-    return (await run(command!, args)).code === 0;
+    return (await this.exec(...this.#options.image.healthcheck)).code === 0;
+  }
+
+  /** Runs a program in the container, like `docker exec`. */
+  exec(...words: string[]): Promise<ProgramResult> {
+    const [command, ...args] = this.#within(words);
+    return run(command!, args, { timeoutMs: 120_000 });
+  }
+
+  /** Returns the path on this machine of a file in the container. */
+  pathOf(file: string): string {
+    return join(this.#options.merged, file);
   }
 
   /** Returns the arguments that run a command with the environment and user of the image, not with those of this process. */
   #within(words: readonly string[]): string[] {
-    const { merged, namespace, image, environment } = this.#options;
+    const { name: hostName, merged, namespace, image, environment } = this.#options;
     const user = image.user === 'node' ? `${nodeUser}:${nodeUser}` : image.user;
     const variables = Object.entries({ PATH: '/usr/local/bin:/usr/bin:/bin', ...image.environment, ...environment });
     const env = ['env', '-i', `--chdir=${image.directory}`, ...variables.map(([name, value]) => `${name}=${value}`)];
-    return ['ip', 'netns', 'exec', namespace, 'chroot', `--userspec=${user}`, merged, ...env, ...words];
+    const withHostName = ['unshare', '--uts', 'sh', '-c', 'hostname "$0" && exec "$@"', hostName];
+    return ['ip', 'netns', 'exec', namespace, ...withHostName, 'chroot', `--userspec=${user}`, merged, ...env, ...words];
   }
 
   async remove(): Promise<void> {
