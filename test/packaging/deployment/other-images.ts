@@ -34,6 +34,7 @@ export function testOtherImages(setUp: () => { image: Image; network: SimulatedN
 
       const broker = await start('other', {}, plaintext);
 
+      expect(await broker.exec('cub', 'kafka-ready', '-z', 'localhost:2181', '1', '60')).toMatchObject({ code: 0 });
       expect(await init.program.ended, logOf(init)).toBe(0);
       expect(init.program.output).toBe('waiting\nCreated topic orders.\norders\n');
       await untilHealthy(broker);
@@ -81,6 +82,10 @@ export function testOtherImages(setUp: () => { image: Image; network: SimulatedN
       expect(await enter('--version')).toMatchObject({ code: 0, stdout: expect.stringMatching(/^\d+\.\d+/) });
       expect(await enter('tail', '--help')).toMatchObject({ code: 0, stdout: expect.stringContaining('kafka-lite-cluster tail') });
       expect(await enter('kafka-log-dirs.sh')).toMatchObject({ code: 1, stderr: expect.stringContaining('kafka-lite-cluster doctor') });
+      expect(await enter('kafka-topics', '--zookeeper', 'zookeeper:2181', '--list')).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining('--bootstrap-server kafka:9092'),
+      });
       expect(idle.program.process.exitCode).toBe(null);
     });
 

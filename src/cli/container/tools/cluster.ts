@@ -15,7 +15,7 @@ export const apiVersionsTool: Tool = {
   options: clusterOptions,
   ownCommand: 'doctor',
   async run(args) {
-    await withCluster(clusterFlagsOf(args), async (cluster) => {
+    await withCluster(await clusterFlagsOf(args), async (cluster) => {
       const brokers = (await describeBrokers(cluster)).brokers.filter(({ isFenced }) => !isFenced);
       if (brokers.length === 0) throw new CliError('No broker is ready yet.');
       for (const { brokerId, host, port, rack } of brokers) {
@@ -107,8 +107,8 @@ export const cubTool: Tool = {
     if (action === 'zk-ready') return void printNotice('note: these brokers do not use ZooKeeper, so there is nothing to wait for.');
     if (action !== 'kafka-ready') throw new UnsupportedError('any action but kafka-ready and zk-ready');
     const expected = { brokers: parseCount('The number of brokers', brokers), timeoutMs: parseCount('The timeout', seconds) * 1000 };
-    const usesZooKeeper = args.has('z') || args.has('zookeeper_connect');
-    const bootstrapServer = usesZooKeeper ? replaceZooKeeper('-b') : args.require('bootstrap_broker_list', 'b');
+    const zooKeeper = args.get('zookeeper_connect', 'z');
+    const bootstrapServer = zooKeeper === undefined ? args.require('bootstrap_broker_list', 'b') : await replaceZooKeeper(zooKeeper, '-b');
     const commandConfig = args.get('config', 'c');
     await waitForCluster({ bootstrapServer, ...(commandConfig !== undefined && { commandConfig }) }, expected);
     // Older init containers continue with `kafka-topics --zookeeper`, and mean this cluster.

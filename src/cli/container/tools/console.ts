@@ -27,7 +27,7 @@ export const producerTool: Tool = {
     const topic = args.require('topic');
     const properties = propertiesOf(args, ['parse.key', 'key.separator']);
     await connect(args, (cluster) => autoCreate(cluster, topic));
-    const { bootstrapServer, commandConfig } = clusterFlagsOf(args);
+    const { bootstrapServer, commandConfig } = await clusterFlagsOf(args);
     return [
       'produce',
       `--topic=${topic}`,

@@ -1,6 +1,7 @@
 import { CliError } from '../../cli-error.ts';
 import { type ExitCode, exitCodes } from '../../exit-codes.ts';
 import { print } from '../../print.ts';
+import { keepProcessAlive } from '../../signals.ts';
 import { aclsTool } from './acls.ts';
 import { apiVersionsTool, clusterTool, cubTool, groupsTool, quorumTool } from './cluster.ts';
 import { configsTool } from './configs.ts';
@@ -53,11 +54,15 @@ export async function runTool(
     print(`${options}\n${advice}\n`);
     return exitCodes.ok;
   }
+  // The timers of a tool that waits for a broker do not keep the process alive.
+  const releaseProcess = keepProcessAlive();
   try {
     const own = await tool.run(new ToolArguments(args, tool.options));
     return own === undefined || (await runOwn(own)) === exitCodes.ok ? exitCodes.ok : exitCodes.failed;
   } catch (error) {
     if (error instanceof UnsupportedError) throw new CliError(`${name}: ${error.message}. ${advice}`, exitCodes.failed, { help: options });
     throw error instanceof CliError ? new CliError(`${name}: ${error.message}`, exitCodes.failed, { cause: error }) : error;
+  } finally {
+    releaseProcess();
   }
 }
