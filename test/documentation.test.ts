@@ -1,6 +1,7 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { tools } from '#cli/container/tools/index.ts';
 import {
   benchmarkCommands,
   campaignCommands,
@@ -213,7 +214,10 @@ test('every flag in the text of a documentation page belongs to a kafka-lite-clu
     const text = read(page);
     const scripts = npmScriptsIn(text).flatMap((name) => [...flagsOfScript(name)]);
     const programs = [...text.matchAll(/\bnode ([\w/-]+\.ts)/g)].flatMap(([, path]) => [...flagsOfProgram(path!)]);
-    const known = new Set([...ours, ...scripts, ...programs, ...Object.keys(thirdPartyFlags)]);
+    const ofTools = Object.entries(tools).flatMap(([name, tool]) =>
+      typeof tool === 'string' || !text.includes(name) ? [] : tool.options.split(' ').map((option) => `--${option.replace('=', '')}`),
+    );
+    const known = new Set([...ours, ...scripts, ...programs, ...ofTools, ...Object.keys(thirdPartyFlags)]);
     const flags = inlineCodeIn(text)
       .filter((span) => span.startsWith('--'))
       .flatMap(flagsInText);

@@ -11,7 +11,7 @@ import { type Tool, ToolArguments, UnsupportedError } from './tool.ts';
 import { topicsTool } from './topics.ts';
 
 /** The tools of other Kafka images. A string is the command of this program that replaces an unsupported tool. */
-const tools: Readonly<Record<string, Tool | string>> = {
+export const tools: Readonly<Record<string, Tool | string>> = {
   cub: cubTool,
   'kafka-acls': aclsTool,
   'kafka-broker-api-versions': apiVersionsTool,
