@@ -139,5 +139,7 @@ function removeIfPossible(path: string): void {
 function openCacheDirectory(firstFile: string): string | undefined {
   const command = process.argv[2] ?? '';
   const caller = !firstFile.startsWith('cli-') ? 'library' : ['broker', 'up', 'test-cluster'].includes(command) ? command : 'client';
-  return openCodeDirectory(`${caller}-${cachedDataVersionTag()}`);
+  // Two releases of Node can have the same tag. V8 then accepts the code of the other release, and runs it with wrong property names.
+  const { node, bun, deno } = process.versions;
+  return openCodeDirectory(`${caller}-${bun ?? deno ?? node}-${process.arch}-${cachedDataVersionTag()}`);
 }

@@ -180,6 +180,15 @@ export const others = [KafkaError, createClient];
     ]);
   });
 
+  test('each release of Node has its own compiled code, because V8 would accept and misread the code of a similar release', async () => {
+    const temporary = mkdtempSync(join(folder, 'temporary-'));
+
+    await runSuccessfully(process.execPath, ['-e', `import('kafka-lite-cluster')`], { cwd: installed, env: { TMPDIR: temporary } });
+
+    const directories = readdirSync(join(temporary, `kafka-lite-cluster-code-${process.getuid!()}`));
+    expect(directories).toEqual([expect.stringContaining(`-${process.versions.node}-`)]);
+  });
+
   test('npx runs the installed command', async () => {
     expect(await runSuccessfully('npx', ['--no-install', 'kafka-lite-cluster', '--version'], { cwd: installed })).toMatch(/^\d+\.\d+\.\d+/);
   });
