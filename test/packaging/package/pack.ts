@@ -1,5 +1,6 @@
 /** Vitest global setup of the package campaign. Packs the package once, and meanwhile installs the runtimes that the tests need. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestProject } from 'vitest/node';
@@ -23,7 +24,7 @@ declare module 'vitest' {
   }
 }
 
-export default async function setup(project: TestProject): Promise<() => void> {
+export default async function setup(project: TestProject): Promise<() => Promise<void>> {
   const folder = mkdtempSync(join(tmpdir(), 'kafka-lite-packed-'));
   const root = join(import.meta.dirname, '..', '..', '..');
   const install = async ([name, spec]: [string, string]) => {
@@ -41,5 +42,6 @@ export default async function setup(project: TestProject): Promise<() => void> {
   ]);
   project.provide('tarball', join(folder, packed.trim().split('\n').at(-1)!));
   project.provide('runtimes', { ...Object.fromEntries(programs), 'Node 24': process.execPath });
-  return () => rmSync(folder, { recursive: true, force: true });
+  // Vitest is still waiting for its last worker. A synchronous call would make that time out.
+  return () => rm(folder, { recursive: true, force: true });
 }
