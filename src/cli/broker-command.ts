@@ -48,13 +48,24 @@ ${exitCodesHelp({ 0: 'clean shutdown (Ctrl-C, SIGTERM)', 3: null, 4: null, 130: 
       const { loadInit } = await import('./load-init.ts');
       const host = hostEnvironment();
       const platform = nodePlatform();
-      let variables = await loadEnvironment(host.environment, flags.config);
-      if (!flags.supervised && (variables !== emptyEnvironment || flags.properties !== undefined))
-        variables = (await import('./container/settings.ts')).readContainerSettings(flags, host, platform.disk);
+      const plain = await loadEnvironment(host.environment, flags.config);
+      const { variables, lateRefusal } =
+        flags.supervised || (plain === emptyEnvironment && flags.properties === undefined)
+          ? { variables: plain, lateRefusal: undefined }
+          : await (await import('./container/load.ts')).loadContainerSettings(flags, host, platform);
       const size = () => estimateClusterSize(flags, platform.disk, variables, host);
       const { init, environment } = await loadInit(flags.init, variables, { disk: platform.disk, environment: host.environment, size });
       const { settings, certificates } = await loadBrokerSettings(flags, platform, environment, host);
       if (!settings.isSupervised) (await import('./heap-limit.ts')).restartWithHeapLimit(settings.properties);
-      done(await (await import('./run-broker.ts')).runBroker(settings, { asJson: flags.json, certificates, init }));
+      // A node that is only a controller may share its variables with the brokers, which apply the description.
+      const { isBroker } = (await import('#broker')).rolesOf(settings.properties);
+      done(
+        await (await import('./run-broker.ts')).runBroker(settings, {
+          asJson: flags.json,
+          certificates,
+          init: isBroker ? init : undefined,
+          lateRefusal,
+        }),
+      );
     });
 }

@@ -14,7 +14,7 @@ export interface ClusterSize {
 }
 
 /**
- * Reads the description in --init, KAFKA_LITE_INIT and KAFKA_CREATE_TOPICS. Without them, it loads no code.
+ * Reads the description in --init, KAFKA_LITE_INIT, KAFKA_CREATE_TOPICS and the variables for users. Without them, it loads no code.
  * @returns the description, and the environment's settings with those of its `config`
  * @throws CliError with all mistakes
  */
@@ -24,11 +24,13 @@ export async function loadInit(
   { disk, environment, size }: { readonly disk: Disk; readonly environment: HostEnvironment['environment']; size(): ClusterSize },
 ): Promise<{ init: Description | undefined; environment: EnvironmentSettings }> {
   const file = flag ?? environment['KAFKA_LITE_INIT'];
-  if (!file && !environment['KAFKA_CREATE_TOPICS']) return { init: undefined, environment: settings };
-  const { InitError, mergeDescriptions, readCreateTopicsVariable, readInitFile } = await import('#init');
+  const users = Object.fromEntries(settings.users ?? []);
+  if (!file && !environment['KAFKA_CREATE_TOPICS'] && !settings.users?.size) return { init: undefined, environment: settings };
+  const { InitError, mergeDescriptions, readCreateTopicsVariable, readDescription, readInitFile } = await import('#init');
   const { expected, isCertain } = size();
   try {
     const init = mergeDescriptions(
+      readDescription({ users }, { disk, environment }, ['the environment']),
       readCreateTopicsVariable({ disk, environment, brokers: expected }),
       file ? await readInitFile(file, { disk, environment, brokers: isCertain ? expected : undefined }) : {},
     );

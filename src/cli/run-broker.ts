@@ -49,10 +49,12 @@ export interface RunOptions {
   readonly certificates?: BrokerCertificateFiles | undefined;
   /** Applied before the broker is ready. */
   readonly init?: Description | undefined;
+  /** Stops the broker with an error, if it resolves. */
+  readonly lateRefusal?: Promise<CliError> | undefined;
 }
 
 /** Runs one broker until it is stopped by a signal, or by the `up` process that started it. */
-export async function runBroker(settings: BrokerSettings, { asJson = false, certificates, init }: RunOptions = {}): Promise<ExitCode> {
+export async function runBroker(settings: BrokerSettings, { asJson = false, certificates, init, lateRefusal }: RunOptions = {}): Promise<ExitCode> {
   // A node that is only a controller serves no clients, and must not wait for the brokers that wait for it.
   if (!rolesOf(settings.properties).isBroker) init = undefined;
   for (const note of settings.notes) printNotice(`note: ${note}`);
@@ -90,6 +92,7 @@ export async function runBroker(settings: BrokerSettings, { asJson = false, cert
     }
     starting.then(
       async (broker) => {
+        void lateRefusal?.then((refusal) => broker.stop().finally(() => reject(refusal)));
         supervisor?.notifyListening();
         void supervisor?.reportReadiness(broker.status);
         if (settings.directory !== undefined)
@@ -140,7 +143,7 @@ function createPlatform(
     ...platform,
     auditOutput: stderrAuditOutput(),
     ...(directory === undefined && { disk: memoryDisk(), settingsDisk: platform.disk }),
-    ...(peers.length === 0 &&
+    ...((peers.length === 0 || process.env['KAFKA_LITE_CONTAINER'] === 'true') &&
       !advertisesLocalAddress &&
       port !== 0 && {
         network: connectToSelfDirectly(

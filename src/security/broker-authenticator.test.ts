@@ -99,6 +99,14 @@ test('a broker with ACLs accepts other brokers without a login only from known a
   await expect(stranger.connectTo(broker)).rejects.toThrow('add the address to controller.quorum.voters or --peers');
 });
 
+test('a broker with ACLs accepts a peer that claims the address of another listener', async () => {
+  const peer = await startBroker(1, { advertised: { host: 'inter-broker', port: 9092 } });
+  const broker = await startBroker(3, { requiresKnownAddress: true, peers: [peer.address] });
+
+  expect(await peer.connectTo(broker)).toBe('Broker:1');
+  await expect((await startBroker(1, { host: 'stranger' })).connectTo(broker)).rejects.toThrow('only from known addresses');
+});
+
 test('clients that claim to be a broker do not delay the authentication of that broker', async () => {
   const [first, second] = [await startBroker(1), await startBroker(2)];
   const connection = { remote: { host: 'client', port: 1 }, listener: plaintextListener } as ClientConnection;

@@ -98,16 +98,16 @@ export class SetUp {
     return text;
   }
 
-  /** Stops the broker from starting. {@link check} reports all problems together. */
+  /** Stops the broker from starting. {@link refusal} reports all problems together. */
   refuse(text: string, ...lines: string[]): void {
     if (!this.#problems.some((problem) => problem.text === text)) this.#problems.push({ text, lines });
   }
 
-  /** @throws CliError that lists all problems */
-  check(): void {
-    if (this.#problems.length === 0) return;
+  /** One error that lists all problems; undefined if there are none. */
+  refusal(): CliError | undefined {
+    if (this.#problems.length === 0) return undefined;
     const help = this.#problems.map(({ text, lines }) => `\n${[`- ${text}`, ...lines.map((line) => `      ${line}`)].join('\n')}`);
-    throw new CliError('The broker cannot start with these settings. Change the following:', exitCodes.usage, { help: help.join('\n') });
+    return new CliError('The broker cannot run with these settings. Change the following:', exitCodes.usage, { help: help.join('\n') });
   }
 }
 

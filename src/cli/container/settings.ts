@@ -3,6 +3,7 @@ import { decodeText, parseProperties } from '#notation';
 import type { Disk } from '#platform';
 import { KafkaError } from '#protocol';
 import { type BrokerFlags, replaceOldAuthorizer } from '../broker-options.ts';
+import type { CliError } from '../cli-error.ts';
 import { readEnvironment } from '../environment.ts';
 import type { HostEnvironment } from '../host-environment.ts';
 import { readSecurityFlags } from '../security/security-choice.ts';
@@ -12,7 +13,7 @@ import { fillDataDirectory, refuseDataOfKafka } from './data-directory.ts';
 import { fillListeners, fillNodeId, refuseCommands } from './defaults.ts';
 import { fillLogins, jaasFilePattern } from './logins.ts';
 import { SetUp } from './set-up.ts';
-import { refuseZooKeeperCluster } from './zookeeper.ts';
+import { checkZooKeeperBroker, type ZooKeeperBroker } from './zookeeper.ts';
 
 /** The directories in which other images look for a server.properties of the user. */
 const settingsDirectories = ['/mnt/shared/config', ...bitnamiDirectories.toReversed(), '/opt/kafka/config'];
@@ -24,12 +25,18 @@ const imageVariables =
 /** The settings that Kafka had before listeners. Only a container converts them. */
 const oldAddressVariables = /^KAFKA_(CFG_)?(ADVERTISED_(HOST_NAME|PORT)|PORT(_NUMBER)?)$/;
 
+export interface ContainerSettings {
+  readonly variables: EnvironmentSettings;
+  /** Lists all lines that the user must change. If it is set, the broker must not start. */
+  readonly refusal: CliError | undefined;
+  readonly zooKeeper: ZooKeeperBroker | undefined;
+}
+
 /**
  * Reads the environment of `broker` as the images of Apache Kafka, Confluent and Bitnami do. Variables that name files or users work
  * everywhere. Default values and paths apply only in our image, which sets KAFKA_LITE_CONTAINER. Changes nothing on the disk.
- * @throws CliError with all lines that the user must change
  */
-export function readContainerSettings(flags: BrokerFlags, { environment, hostName }: HostEnvironment, disk: Disk): EnvironmentSettings {
+export function readContainerSettings(flags: BrokerFlags, { environment, hostName }: HostEnvironment, disk: Disk): ContainerSettings {
   const isContainer = environment['KAFKA_LITE_CONTAINER'] === 'true';
   const own = readOwnSettings(environment, disk, isContainer && flags.properties === undefined, isContainer);
   const merged = readSettings(disk, { file: flags.properties, flags: flags.config ?? [], environment: own });
@@ -49,25 +56,21 @@ export function readContainerSettings(flags: BrokerFlags, { environment, hostNam
     if (disk.stat(bitnamiScripts) !== undefined) setUp.notes.push(`the scripts in ${bitnamiScripts} are not run. Use KAFKA_LITE_INIT.`);
   }
   fillCertificates(setUp);
-  const hasOtherUsers = secure || joins || setUp.variable('KAFKA_LITE_INIT') !== undefined;
+  const hasOtherUsers = secure || joins || flags.init !== undefined || setUp.variable('KAFKA_LITE_INIT') !== undefined;
   const users = fillLogins(setUp, { hasOtherUsers, allowsUnsignedTokens: !isContainer || insecure });
-  const zooKeeper =
-    setUp.variable('KAFKA_ZOOKEEPER_CONNECT') ?? setUp.variable('KAFKA_CFG_ZOOKEEPER_CONNECT') ?? setUp.get('zookeeper.connect');
   const knowsQuorum = joins || flags.peers || setUp.get('controller.quorum.voters') || setUp.get('controller.quorum.bootstrap.servers');
-  // Without `zookeeper.connect`, the old name of the id shows a file from which the user has only removed ZooKeeper.
-  const isFromZooKeeper = zooKeeper !== undefined || (isContainer && setUp.own.has('broker.id') && !setUp.own.has('node.id'));
-  if (isFromZooKeeper && !knowsQuorum) refuseZooKeeperCluster(setUp, hostName);
+  const zooKeeper = knowsQuorum ? undefined : checkZooKeeperBroker(setUp, hostName, isContainer);
   refuseInvalidValues(setUp);
-  setUp.check();
 
   const filled = [...setUp.filled];
-  return {
+  const variables = {
     settings: new Map([...own.settings, ...filled.map(([name, { value }]) => [name, value] as const)]),
     variables: new Map([...own.variables, ...filled.map(([name, { source }]) => [name, source] as const)]),
     notes: [...own.notes, ...setUp.notes],
     choosesOpenListeners: hasChosenListeners,
     users,
   };
+  return { variables, refusal: setUp.refusal(), zooKeeper };
 }
 
 /** Reads the settings in variables, and those in a mounted server.properties. Variables override the file. */

@@ -25,7 +25,9 @@ export async function readContainer(environment: Record<string, string>, contain
   const flags = { logLevel: 'info', ...container.flags };
   const host = { ...isolatedHost, environment, hostName };
   try {
-    return (await loadBrokerSettings(flags, { ...nodePlatform(), disk }, readContainerSettings(flags, host, disk), host)).settings;
+    const { variables, refusal } = readContainerSettings(flags, host, disk);
+    if (refusal !== undefined) throw refusal;
+    return (await loadBrokerSettings(flags, { ...nodePlatform(), disk }, variables, host)).settings;
   } catch (error) {
     throw error instanceof CliError ? new Error(`${error.message}${error.help ?? ''}`) : error;
   }

@@ -1,4 +1,5 @@
 import { splitList } from '#notation';
+import type { CliError } from '../cli-error.ts';
 import type { SetUp } from './set-up.ts';
 
 const replicationSettings = [
@@ -8,33 +9,52 @@ const replicationSettings = [
   'min.insync.replicas',
 ];
 
-/**
- * Refuses a broker that expects to find others through ZooKeeper. It would otherwise form a cluster of its own. One container sees only its
- * own settings, so this function looks for signs of the others.
- */
-export function refuseZooKeeperCluster(setUp: SetUp, hostName: string): void {
-  const sign = findSignOfOthers(setUp, hostName);
-  if (sign === undefined) return;
-  const { text, lines } = explainVoters(setUp, sign, hostName);
-  setUp.refuse(text, ...lines);
+/** A broker that runs alone, but whose settings are for ZooKeeper. */
+export interface ZooKeeperBroker {
+  /** The value of `zookeeper.connect`. */
+  readonly connect: string;
+  /** Tells this broker from the others of its cluster. */
+  readonly name: string;
+  readonly hasSignOfOthers: boolean;
+  /** Returns the error for the case that ZooKeeper knows another broker. */
+  readonly refuse: (other: string) => CliError;
 }
 
-/** Tells the user how to replace ZooKeeper. @param sign why the cluster seems to have several brokers */
-export function explainVoters(setUp: SetUp, sign: string, hostName: string): { text: string; lines: string[] } {
+/**
+ * Refuses a broker that expects to find others through ZooKeeper. It would otherwise form a cluster of its own. One container sees only its
+ * own settings, so this function looks for signs of the others. Call it only for a broker without peers.
+ * @returns undefined if the broker has no ZooKeeper
+ */
+export function checkZooKeeperBroker(setUp: SetUp, hostName: string, isContainer: boolean): ZooKeeperBroker | undefined {
+  const connect =
+    setUp.variable('KAFKA_ZOOKEEPER_CONNECT') ?? setUp.variable('KAFKA_CFG_ZOOKEEPER_CONNECT') ?? setUp.get('zookeeper.connect');
+  const hasOldId = setUp.own.has('broker.id') && !setUp.own.has('node.id');
+  // The old name of the id shows a file from which the user has only removed ZooKeeper.
+  if (connect === undefined && !(isContainer && hasOldId)) return undefined;
+  const sign = findSignOfOthers(setUp, hostName);
+  if (sign !== undefined) refuseOneOfSeveral(setUp, sign, hostName);
+  if (connect === undefined) return undefined;
+  const name = setUp.own.get('node.id') ?? setUp.own.get('broker.id') ?? setUp.get('advertised.listeners') ?? 'without an id';
+  const refuse = (other: string) => {
+    refuseOneOfSeveral(setUp, `ZooKeeper also knows the broker ${other}`, hostName);
+    return setUp.refusal()!;
+  };
+  return { connect, name, hasSignOfOthers: sign !== undefined, refuse };
+}
+
+function refuseOneOfSeveral(setUp: SetUp, sign: string, hostName: string): void {
   const id = setUp.get('node.id') ?? setUp.get('broker.id') ?? '1';
   const { host, port } = interBrokerAddress(setUp);
   const own = `${id}@${host || hostName}:${port}`;
   const voters = setUp.sourceOf('controller.quorum.voters');
-  return {
-    text: `This broker seems to be one of several, because ${sign}. Brokers cannot find each other through ZooKeeper here.`,
-    lines: [
-      '# Give each broker its own id, and all of them the same list of ids and inter-broker addresses:',
-      `${setUp.sourceOf(setUp.own.has('broker.id') ? 'broker.id' : 'node.id')}: ${id}`,
-      `${voters}: ${own},ID@HOST:PORT,...`,
-      '# If this is the only broker:',
-      `${voters}: ${own}`,
-    ],
-  };
+  setUp.refuse(
+    `This broker seems to be one of several, because ${sign}. Brokers cannot form a cluster through ZooKeeper here.`,
+    '# Give each broker its own id, an empty volume, and the ids and inter-broker addresses of all brokers:',
+    `${setUp.sourceOf(setUp.own.has('broker.id') ? 'broker.id' : 'node.id')}: ${id}`,
+    `${voters}: ${own},ID@HOST:PORT,...`,
+    '# Or, if this is the only broker:',
+    `${voters}: ${own}`,
+  );
 }
 
 function findSignOfOthers(setUp: SetUp, hostName: string): string | undefined {

@@ -100,7 +100,11 @@ const tlsListeners = (host: string, outsidePort: number) =>
     ADVERTISED_LISTENERS=SSL-INSIDE://${host}:29092,SSL://localhost:${outsidePort}
     LISTENER_SECURITY_PROTOCOL_MAP=SSL:SSL,CONTROLLER:PLAINTEXT,SSL-INSIDE:SSL
     INTER_BROKER_LISTENER_NAME=SSL-INSIDE`);
-const controllerListener = { KAFKA_LISTENERS: 'CONTROLLER://:9093', KAFKA_INTER_BROKER_LISTENER_NAME: 'PLAINTEXT' };
+const controllerListener = {
+  KAFKA_LISTENERS: 'CONTROLLER://:9093',
+  KAFKA_CREATE_TOPICS: 'bills:1:2',
+  KAFKA_INTER_BROKER_LISTENER_NAME: 'PLAINTEXT',
+};
 
 const apache: readonly SetUp[] = [
   {
@@ -162,6 +166,7 @@ const apache: readonly SetUp[] = [
             ...kraft(voters('vote'), id, 'broker'),
             ...twoListeners(`bus-${id}`, 7000 + id),
             KAFKA_LISTENERS: 'PLAINTEXT://:29092,PLAINTEXT_HOST://:9092',
+            KAFKA_CREATE_TOPICS: 'bills:1:2',
           },
           { ports: [`${7000 + id}:9092`] },
         ),
@@ -184,6 +189,15 @@ const apache: readonly SetUp[] = [
     ],
     clients: [{ address: 'localhost:7002', ssl: withCertificate }, rejected({ address: 'localhost:7002', ssl: { ca } })],
     brokers: [2, 3],
+  },
+  {
+    name: 'Apache Kafka: a controller and a broker with bootstrap servers',
+    services: [
+      service('vote', { ...kraft('', 1, 'controller'), ...controllerListener, KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: 'vote:9093' }, { ports: [] }),
+      service('bus', { ...kraft('', 2, 'broker'), ...twoListeners('bus'), KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: 'vote:9093' }),
+    ],
+    clients: at('localhost:9092'),
+    brokers: [2],
   },
   {
     name: 'Apache Kafka: a controller and a broker with logins and ACLs',
@@ -435,6 +449,20 @@ const others: readonly SetUp[] = [
     data: '/bitnami/kafka/data',
   },
   {
+    name: 'Bitnami: one node that is its own bootstrap server',
+    services: [
+      service(
+        'bus',
+        { ...bitnamiKraft(''), ...bitnami(`
+            CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=bus:9093
+            ADVERTISED_LISTENERS=PLAINTEXT://localhost:7000`) },
+        { ports: ['7000:9092'] },
+      ),
+    ],
+    clients: at('localhost:7000'),
+    brokers: [0],
+  },
+  {
     name: 'Bitnami: no advertised listeners',
     services: [service('bus', bitnamiKraft('0@bus:9093'), { volumes: ['/bitnami'] })],
     clients: at('bus:9092'),
@@ -499,6 +527,7 @@ const others: readonly SetUp[] = [
     ],
     clients: [
       login('localhost:9092'),
+      login('localhost:9092', 'scram-sha-512'),
       rejected({ address: 'localhost:9092', sasl: { mechanism: 'plain', username: 'user', password: 'bitnami' } }),
     ],
     brokers: [0],

@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import { resultWithin, SimulatedWorld, sleep } from '#platform';
+import { ZooKeeperPresence } from './zookeeper-presence.ts';
+
+const sized = (bytes: Buffer) => Buffer.concat([Buffer.of(0, 0, bytes.length >> 8, bytes.length & 0xff), bytes]);
+
+/** Serves the three requests of ZooKeeperPresence. Nodes never expire. */
+async function startZooKeeper(world: SimulatedWorld): Promise<void> {
+  const nodes = new Set(['zookeeper']);
+  await world.node('keeper').platform.network.listen({ hosts: ['0.0.0.0'], port: 2181 }, (connection) => {
+    let received = Buffer.alloc(0);
+    connection.onData((bytes) => {
+      received = Buffer.concat([received, bytes]);
+      while (received.length >= 4 && received.length >= 4 + received.readInt32BE()) {
+        const request = received.subarray(4, 4 + received.readInt32BE());
+        received = received.subarray(4 + request.length);
+        if (request.readInt32BE(4) === 1) nodes.add(request.toString('utf8', 13, 12 + request.readInt32BE(8)));
+        const names = request.readInt32BE(4) === 8 ? Array.from(nodes, (name) => sized(Buffer.from(name))) : [];
+        connection.write([sized(Buffer.concat([request.subarray(0, 4), Buffer.alloc(15), Buffer.of(names.length), ...names]))]);
+      }
+    });
+  });
+}
+
+test.each([
+  { case: 'another broker', connect: 'keeper:2181,other:2181', name: 'A://b:1', found: 'A://b:1' },
+  { case: 'its own previous run', connect: 'keeper', name: '1', found: undefined },
+  { case: 'a broker of another cluster', connect: 'keeper:2181/other', name: '2', found: undefined },
+])('when ZooKeeper starts late and knows $case, a broker finds $found', async ({ connect, name, found }) => {
+  const world = new SimulatedWorld({ seed: 1 });
+  const { clock } = world.node('keeper').platform;
+  const first = new ZooKeeperPresence(world.node('first').platform, 'keeper:2181', '1');
+  const second = new ZooKeeperPresence(world.node('second').platform, connect, name);
+  await world.finish(sleep(clock, 3000).then(() => startZooKeeper(world)));
+
+  await world.finish(second.whenRegistered(10_000));
+
+  expect(await world.finish(resultWithin(clock, 5000, first.otherBroker))).toBe(found);
+});

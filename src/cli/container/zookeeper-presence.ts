@@ -1,0 +1,101 @@
+import { unescape as unescapeName } from 'node:querystring';
+import { type Address, isLoopback, type Platform, sleep, waitUpTo } from '#platform';
+
+/** ZooKeeper keeps the node of a broker for this long after it has stopped, so that brokers that start a little later still see it. */
+const sessionTimeoutMs = 20_000;
+const pollIntervalMs = 1000;
+const maxResponseBytes = 1024 * 1024;
+const [createOperation, getChildrenOperation] = [1, 8];
+const allPermissions = 31;
+const ephemeralFlag = 1;
+
+/**
+ * Tells the brokers of a Compose file with ZooKeeper about each other. Each of them creates an ephemeral node in the root of ZooKeeper,
+ * and lists the root every second. ZooKeeper is optional: all errors only cause another attempt.
+ */
+export class ZooKeeperPresence {
+  /** Resolves with the name of another broker. */
+  readonly otherBroker: Promise<string>;
+  readonly #platform: Pick<Platform, 'network' | 'clock'>;
+  readonly #address: Address;
+  readonly #prefix: string;
+  readonly #node: string;
+  readonly #found = Promise.withResolvers<string>();
+  readonly #registered = Promise.withResolvers<void>();
+
+  /**
+   * @param connect the value of `zookeeper.connect`. Brokers with different paths in it belong to different clusters
+   * @param name identifies this broker, and stays the same after a restart
+   */
+  constructor(platform: Pick<Platform, 'network' | 'clock'>, connect: string, name: string) {
+    const [, host = '', port = '2181'] = /^\[?([^,/]*?)\]?(?::(\d+))?(?:[,/]|$)/.exec(connect) ?? [];
+    this.#platform = platform;
+    this.#address = { host, port: Number(port) };
+    this.#prefix = `kafka-lite${encodeURIComponent(/\/.+/.exec(connect)?.[0] ?? '')}@`;
+    this.#node = this.#prefix + encodeURIComponent(name);
+    this.otherBroker = this.#found.promise;
+    this.#connect();
+  }
+
+  /** Waits until the other brokers can see this one, if there is a container with ZooKeeper. It may still be starting. */
+  async whenRegistered(timeoutMs: number): Promise<void> {
+    const { clock, network } = this.#platform;
+    const { host } = this.#address;
+    const wait = async () => {
+      const isStarting = !isLoopback(host) && (await network.resolve?.(host))?.length !== 0;
+      await waitUpTo(clock, isStarting ? timeoutMs : pollIntervalMs, this.#registered.promise);
+    };
+    await waitUpTo(clock, timeoutMs, wait());
+  }
+
+  #connect(): void {
+    const { clock, network } = this.#platform;
+    const connection = network.connect(this.#address, { timeoutMs: sessionTimeoutMs });
+    const send = (...fields: Buffer[]) => connection.write([sized(Buffer.concat(fields))]);
+    // The node of the previous run may still exist, so this broker tries to create its node again each time.
+    const poll = () => {
+      const everyone = [int(1), int(allPermissions), sized('world'), sized('anyone')];
+      send(int(createOperation), int(createOperation), sized(`/${this.#node}`), sized(''), ...everyone, int(ephemeralFlag));
+      send(int(getChildrenOperation), int(getChildrenOperation), sized('/'), Buffer.of(0));
+    };
+    let received = Buffer.alloc(0);
+    let hasSession = false;
+    connection.onData((bytes) => {
+      received = Buffer.concat([received, bytes]);
+      while (received.length >= 4 && received.length >= 4 + received.readUInt32BE()) {
+        const response = received.subarray(4, 4 + received.readUInt32BE());
+        received = received.subarray(4 + response.length);
+        if (!hasSession) poll();
+        else if (response.length >= 4 && response.readInt32BE() === getChildrenOperation) {
+          this.#readChildren(response);
+          clock.after(pollIntervalMs, poll);
+        }
+        hasSession = true;
+      }
+      if (received.length > maxResponseBytes) connection.destroy();
+    });
+    connection.onClose(() => void sleep(clock, pollIntervalMs).then(() => this.#connect()));
+    // The protocol version, the last transaction, the timeout, and no previous session or password.
+    send(int(0), Buffer.alloc(8), int(sessionTimeoutMs), Buffer.alloc(8), sized(Buffer.alloc(16)));
+  }
+
+  #readChildren(response: Buffer): void {
+    // The names follow the id of the request, the last transaction, an error code and their number.
+    for (let position = 20; position + 4 <= response.length; ) {
+      const name = response.toString('utf8', position + 4, (position += 4 + response.readUInt32BE(position)));
+      if (name === this.#node) this.#registered.resolve();
+      else if (name.startsWith(this.#prefix)) this.#found.resolve(unescapeName(name.slice(this.#prefix.length)));
+    }
+  }
+}
+
+function int(value: number): Buffer {
+  const bytes = Buffer.alloc(4);
+  bytes.writeInt32BE(value);
+  return bytes;
+}
+
+function sized(content: string | Buffer): Buffer {
+  const bytes = Buffer.from(content);
+  return Buffer.concat([int(bytes.length), bytes]);
+}
