@@ -13,6 +13,7 @@ import { createCoordinatorMemory } from './coordination/coordinator-memory.ts';
 import { Features } from './features.ts';
 import { createHttpBackend } from './http-backend.ts';
 import { ClientAddresses } from './listeners/client-addresses.ts';
+import { listenersOnlyForBrokers } from './listeners/listeners.ts';
 import { createAuthorizer } from './logins/create-authorizer.ts';
 import { createClientLogins } from './logins/create-client-logins.ts';
 import type { AdvertisedCluster } from './membership/advertised-controller.ts';
@@ -232,6 +233,7 @@ export class Broker {
       image,
       isController,
       isFormed: () => raft.isFormed,
+      listenersOnlyForBrokers: listenersOnlyForBrokers(config),
       catchUpGate,
       initGate: this.#initGate,
       forward: (frame, apiName, caller) => forwardToController(channel, frame, apiName, caller),

@@ -54,7 +54,10 @@ export interface RunOptions {
 }
 
 /** Runs one broker until it is stopped by a signal, or by the `up` process that started it. */
-export async function runBroker(settings: BrokerSettings, { asJson = false, certificates, init, lateRefusal }: RunOptions = {}): Promise<ExitCode> {
+export async function runBroker(
+  settings: BrokerSettings,
+  { asJson = false, certificates, init, lateRefusal }: RunOptions = {},
+): Promise<ExitCode> {
   // A node that is only a controller serves no clients, and must not wait for the brokers that wait for it.
   if (!rolesOf(settings.properties).isBroker) init = undefined;
   for (const note of settings.notes) printNotice(`note: ${note}`);

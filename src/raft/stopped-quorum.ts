@@ -65,6 +65,11 @@ export class StoppedQuorum {
     return this.#voters.map(({ nodeId }) => nodeId);
   }
 
+  get voterIds(): readonly number[] {
+    const { raft, files } = this.#mostComplete;
+    return raft.voters.recorded.length > 0 ? raft.voters.recorded.map(({ id }) => id) : readStaticVoterIds(files);
+  }
+
   /** The data directories, by broker id. */
   get directories(): ReadonlyMap<number, string> {
     return new Map(this.#voters.map(({ nodeId, files }) => [nodeId, files.root]));
@@ -118,9 +123,7 @@ export class StoppedQuorum {
     const foreign = others.find(({ clusterId }) => clusterId !== first.clusterId);
     if (foreign !== undefined)
       throw new KafkaError('INVALID_REQUEST', `${foreign.files.root} belongs to cluster ${foreign.clusterId}, not to ${first.clusterId}`);
-    const { raft, files } = this.#mostComplete;
-    const voterIds = raft.voters.recorded.length > 0 ? raft.voters.recorded.map(({ id }) => id) : readStaticVoterIds(files);
-    const missing = voterIds.filter((id) => !this.nodeIds.includes(id));
+    const missing = this.voterIds.filter((id) => !this.nodeIds.includes(id));
     if (missing.length > 0)
       throw new KafkaError(
         'INVALID_REQUEST',

@@ -23,6 +23,18 @@ export function brokerListenerNames(config: BrokerConfig): string[] {
 }
 
 /**
+ * Names of the controller listeners that must not serve clients: they are PLAINTEXT, but all other listeners use TLS or logins. Kafka's
+ * controller listeners serve no records, so such settings are common.
+ */
+export function listenersOnlyForBrokers(config: BrokerConfig): ReadonlySet<string> {
+  const controllers = brokerListenerNames(config).slice(1);
+  const open = listenersOf(config).flatMap(({ name }) =>
+    listenerSecurityOf(name, config.properties).protocol === 'PLAINTEXT' ? [name] : [],
+  );
+  return new Set(open.every((name) => controllers.includes(name)) ? open : []);
+}
+
+/**
  * Advertised addresses of all listeners, which the broker registers with the controller.
  * @param port the actual port of the inter-broker listener. If the configured port is 0, the operating system has chosen this port
  */
@@ -45,7 +57,9 @@ export async function openListeners(config: BrokerConfig, options: SharedOptions
     for (const { name, hosts, port } of listenersOf(config)) {
       const listener = listenerSecurityOf(name, config.properties);
       const tls = await ListenerCertificates.load({ ...options, listener });
-      servers.push(await KafkaServer.listen({ ...options, hosts, port, listener, tls, allowsPlaintext }));
+      const { onHttp: _, ...withoutHttp } = options;
+      const shared = listenersOnlyForBrokers(config).has(name) ? withoutHttp : options;
+      servers.push(await KafkaServer.listen({ ...shared, hosts, port, listener, tls, allowsPlaintext }));
     }
   } catch (error) {
     for (const server of servers) await server.close({ graceMs: 0 });

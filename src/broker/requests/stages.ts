@@ -21,6 +21,8 @@ export interface StageDependencies {
   readonly catchUpGate: CatchUpGate;
   /** Closed until the broker has applied its init file. Undefined without one. */
   readonly initGate?: CatchUpGate | undefined;
+  /** Names of the listeners that serve clients only the state of the quorum. Default: none. */
+  readonly listenersOnlyForBrokers?: ReadonlySet<string>;
   /** Whether the cluster is formed. Until then, only handlers with `beforeFormed` respond. */
   isFormed(): boolean;
   isController(): boolean;
@@ -41,6 +43,7 @@ type Stage = (next: Serve, dependencies: StageDependencies) => Serve;
 /** Builds the path of every request, however it has arrived. The first stage is the outermost. */
 export function createPipeline(dependencies: StageDependencies): Serve {
   const stages: Stage[] = [
+    rejectClients,
     awaitMetadata,
     awaitInit,
     injectFaults,
@@ -52,6 +55,18 @@ export function createPipeline(dependencies: StageDependencies): Serve {
   ];
   const callHandler: Serve = ({ handler, body, context }) => handler.handle(body, context);
   return stages.reduceRight((next, stage) => stage(next, dependencies), callHandler);
+}
+
+const quorumApis: ReadonlySet<string> = new Set(['ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'DescribeCluster', 'DescribeQuorum']);
+
+/** Closes the connection of a client that tries to bypass logins through a controller listener. */
+function rejectClients(next: Serve, { listenersOnlyForBrokers: listeners }: StageDependencies): Serve {
+  if (!listeners?.size) return next;
+  return (request) => {
+    const { connection, brokerId } = request.context.caller;
+    const isClient = request.origin === 'connection' && brokerId === undefined;
+    return isClient && listeners.has(connection!.listener.name) && !quorumApis.has(request.handler.api.name) ? 'close' : next(request);
+  };
 }
 
 /**

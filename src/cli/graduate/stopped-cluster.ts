@@ -49,7 +49,7 @@ export async function withStoppedCluster<Result>(
     const { image } = loader;
     const quorum = await StoppedQuorum.open({ platform, directories, configFor: (topic) => configs.logConfig(image, topic) });
     try {
-      return await change({ quorum, image, disk, brokers: stoppedBrokers(image, quorum.directories, platform) });
+      return await change({ quorum, image, disk, brokers: stoppedBrokers(image, quorum, platform) });
     } finally {
       await quorum.close();
     }
@@ -62,8 +62,13 @@ export async function withStoppedCluster<Result>(
   }
 }
 
-/** @throws KafkaError if a directory is missing, CliError if a broker has certificates of its own */
-function stoppedBrokers(image: MetadataImage, directories: ReadonlyMap<number, string>, platform: Platform): StoppedBroker[] {
+/** @throws KafkaError if a directory is missing, CliError if a node is no broker or has certificates of its own */
+function stoppedBrokers(image: MetadataImage, { directories, voterIds }: StoppedQuorum, platform: Platform): StoppedBroker[] {
+  const controller = voterIds.find((id) => image.brokers.get(id) === undefined);
+  if (controller !== undefined)
+    throw new CliError(
+      `Node ${controller} is not a registered broker. This command converts only clusters whose controllers are also brokers. Copy the topics instead: see docs/migration.md.`,
+    );
   return image.brokers.all().map((broker) => {
     const directory = directories.get(broker.id);
     if (directory === undefined)

@@ -16,7 +16,7 @@ for (const { published, host, port } of ports) {
   await once(server.listen(published), 'listening');
 }
 
-async function roundTrip({ address, sasl, ssl, isRejected }, topic) {
+async function roundTrip({ address, sasl, ssl, isRejected, onlyMetadata }, topic) {
   const retry = { retries: isRejected ? 0 : 12, initialRetryTime: 50 };
   const tls = ssl && { ...ssl, checkServerIdentity: () => undefined };
   const kafka = new Kafka({ brokers: [address], sasl, ssl: tls, logLevel: logLevel.NOTHING, retry, connectionTimeout: 10_000 });
@@ -24,6 +24,7 @@ async function roundTrip({ address, sasl, ssl, isRejected }, topic) {
   await admin.connect();
   let brokers = [];
   while ((brokers = (await admin.describeCluster()).brokers).length < brokerCount) await sleep(50);
+  if (onlyMetadata) return 'metadata';
   await admin.createTopics({ topics: [{ topic, numPartitions: 1, replicationFactor: brokerCount }] });
   const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
   await producer.connect();

@@ -22,6 +22,8 @@ export interface Client {
   readonly sasl?: { readonly mechanism: string; readonly username: string; readonly password: string };
   readonly ssl?: { readonly ca: string; readonly cert?: string; readonly key?: string };
   readonly isRejected?: boolean;
+  /** Uses no other address than its own. */
+  readonly onlyMetadata?: boolean;
 }
 
 /** The ENV lines of the Dockerfile. */

@@ -193,7 +193,11 @@ const apache: readonly SetUp[] = [
   {
     name: 'Apache Kafka: a controller and a broker with bootstrap servers',
     services: [
-      service('vote', { ...kraft('', 1, 'controller'), ...controllerListener, KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: 'vote:9093' }, { ports: [] }),
+      service(
+        'vote',
+        { ...kraft('', 1, 'controller'), ...controllerListener, KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: 'vote:9093' },
+        { ports: [] },
+      ),
       service('bus', { ...kraft('', 2, 'broker'), ...twoListeners('bus'), KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: 'vote:9093' }),
     ],
     clients: at('localhost:9092'),
@@ -226,7 +230,11 @@ const apache: readonly SetUp[] = [
   {
     name: 'Apache Kafka: one node with keystore variables',
     services: [service('bus', { ...kraft('1@bus:9093'), ...tlsListeners('bus', 9092), ...keyStoreVariables }, { files: secrets })],
-    clients: [{ address: 'localhost:9092', ssl: withCertificate }, rejected({ address: 'localhost:9092' })],
+    clients: [
+      { address: 'localhost:9092', ssl: withCertificate },
+      rejected({ address: 'localhost:9092' }),
+      rejected({ address: 'bus:9093', onlyMetadata: true }),
+    ],
   },
   {
     name: 'Apache Kafka: variables override a mounted server.properties',
@@ -453,9 +461,12 @@ const others: readonly SetUp[] = [
     services: [
       service(
         'bus',
-        { ...bitnamiKraft(''), ...bitnami(`
+        {
+          ...bitnamiKraft(''),
+          ...bitnami(`
             CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=bus:9093
-            ADVERTISED_LISTENERS=PLAINTEXT://localhost:7000`) },
+            ADVERTISED_LISTENERS=PLAINTEXT://localhost:7000`),
+        },
         { ports: ['7000:9092'] },
       ),
     ],
