@@ -57,15 +57,6 @@ ${exitCodesHelp({ 0: 'clean shutdown (Ctrl-C, SIGTERM)', 3: null, 4: null, 130: 
       const { init, environment } = await loadInit(flags.init, variables, { disk: platform.disk, environment: host.environment, size });
       const { settings, certificates } = await loadBrokerSettings(flags, platform, environment, host);
       if (!settings.isSupervised) (await import('./heap-limit.ts')).restartWithHeapLimit(settings.properties);
-      // A node that is only a controller may share its variables with the brokers, which apply the description.
-      const { isBroker } = (await import('#broker')).rolesOf(settings.properties);
-      done(
-        await (await import('./run-broker.ts')).runBroker(settings, {
-          asJson: flags.json,
-          certificates,
-          init: isBroker ? init : undefined,
-          lateRefusal,
-        }),
-      );
+      done(await (await import('./run-broker.ts')).runBroker(settings, { asJson: flags.json, certificates, init, lateRefusal }));
     });
 }

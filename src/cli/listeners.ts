@@ -19,7 +19,7 @@ export interface Listeners {
 }
 
 /** One entry of the setting `listeners`. A listener without a host listens on all addresses. */
-export interface ListenerEntry {
+interface ListenerEntry {
   readonly name: string;
   readonly hosts: readonly string[];
   readonly port: number;
@@ -129,7 +129,7 @@ function advertisedListeners(settings: Settings, names: readonly string[], hostN
  * Parses a list of listeners. Entries with the same name and port become one listener that listens on several addresses.
  * @throws UsageError
  */
-export function parseListeners(setting: string, settings: Settings): ListenerEntry[] {
+function parseListeners(setting: string, settings: Settings): ListenerEntry[] {
   const text = settings.get(setting) ?? '';
   const listed: ListenerEntry[] = [];
   for (const entry of splitList(text)) {

@@ -5,7 +5,7 @@ const source = 'the default of the image';
 const defaultPort = '9092';
 
 /** Variables whose values other images run in a shell, with the setting that the command prints. */
-export const commandVariables: Readonly<Record<string, string>> = {
+const commandVariables: Readonly<Record<string, string>> = {
   BROKER_ID_COMMAND: 'node.id',
   KAFKA_BROKER_ID_COMMAND: 'node.id',
   KAFKA_NODE_ID_COMMAND: 'node.id',

@@ -61,7 +61,7 @@ export class RunningSetUp {
 
   /** @returns for each client, the ids of the brokers that it sees after it has produced and consumed a record, or its error */
   async serve(clients: readonly Client[], brokerCount: number): Promise<unknown[]> {
-    await Promise.all(this.programs.map((program) => program.until('running on', { timeoutMs: 90_000 })));
+    await Promise.all(this.programs.map((program) => program.until('Kafka Server started', { timeoutMs: 90_000 })));
     const ports = this.#services.flatMap(({ names, ports = [] }) =>
       ports.map((pair) => pair.split(':').map(Number)).map(([published, port]) => ({ published, port, host: names[0] })),
     );
