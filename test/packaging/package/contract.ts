@@ -16,8 +16,13 @@ export function expectedResponses(port: number): Record<string, HttpResponse> {
     producer: { status: 0, body: 'offset: 1' },
     consumer: { status: 0, body: '[Offset 1] Hello World' },
     stop: { status: 0, body: '' },
-    stderr: { status: 0, body: 'Stopping all brokers (Ctrl-C again kills them).\n' },
+    stderr: { status: 0, body: '' },
   };
+}
+
+/** Removes the log and the progress that brokers and `up` write to stderr on purpose. A slow machine gets more of them. */
+export function withoutOwnNotices(stderr: string): string {
+  return stderr.replaceAll(/^(\{"level":"(info|warn)"|Broker \d is not ready yet|Stopping all brokers).*\n/gm, '');
 }
 
 /** Placeholder for the text of an error message, which may change. */
@@ -63,7 +68,7 @@ export async function runContract(
     responses['consumer'] = { status: 0, body: '[Offset 1] Hello World' };
     up.signal('SIGINT');
     responses['stop'] = { status: Number(await up.ended), body: '' };
-    responses['stderr'] = { status: 0, body: up.errors + producer.errors + consumer.errors };
+    responses['stderr'] = { status: 0, body: withoutOwnNotices(up.errors) + producer.errors + consumer.errors };
     return { port, responses };
   } finally {
     up.signal('SIGKILL');

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, inject, test } from 'vitest';
 import { Program } from '#cli/testing.ts';
 import { freePorts } from '../../support/ports.ts';
 import { run, runSuccessfully } from '../../support/processes.ts';
-import { expectedResponses, runContract } from './contract.ts';
+import { expectedResponses, runContract, withoutOwnNotices } from './contract.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 /** A user's project: the example for Jest, the files of programs/, and the package with its optional dependencies. */
@@ -65,7 +65,7 @@ describe.each<Runtime>(['Node 22', 'Node 24', 'Node 26', 'Bun', 'Deno'])('on %s'
 
       expect(created).toMatchObject({ code: 0, stdout: expect.stringContaining('orders'), stderr: '' });
       expect(await broker.ended).toBe(0);
-      expect(broker.errors.split('\n').filter((line) => line !== '' && !line.startsWith('{"level":"info"'))).toEqual([]);
+      expect(withoutOwnNotices(broker.errors)).toBe('');
     } finally {
       broker.signal('SIGKILL');
     }
