@@ -78,6 +78,10 @@ export async function readCredentialsIn({ settings, source }: ClientSettings): P
   const { readClientCredentials } = await import('#security');
   const user = settings.get('sasl.username');
   const complete = new Map(settings);
+  if (user === undefined && !settings.has('sasl.jaas.config') && /^SASL_/i.test(settings.get('security.protocol') ?? '')) {
+    const login = (await import('./container/logins.ts')).readClientLogin(process.env, nodePlatform().disk);
+    for (const [name, value] of login) complete.set(name, value);
+  }
   if (user !== undefined && !settings.has('sasl.password')) complete.set('sasl.password', await promptPassword(`Password of ${user}: `));
   try {
     return await readClientCredentials({ settings: complete, ...nodePlatform() });

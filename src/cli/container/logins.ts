@@ -1,5 +1,8 @@
-import { splitList } from '#notation';
+import { decodeText, splitList } from '#notation';
+import type { Disk } from '#platform';
 import { type JaasConfig, parseJaasFile } from '#security';
+import { CliError } from '../cli-error.ts';
+import { exitCodes } from '../exit-codes.ts';
 import { beforeBitnamiCopy, findBitnamiFile } from './certificates.ts';
 import type { SetUp } from './set-up.ts';
 
@@ -52,6 +55,18 @@ export function fillLogins(setUp: SetUp, { hasOtherUsers, allowsUnsignedTokens }
     for (const mechanism of listener.mechanisms) checkVerifier(setUp, listener, mechanism, allowsUnsignedTokens);
   }
   return listeners.some(({ mechanisms }) => mechanisms.some((mechanism) => mechanism.startsWith('SCRAM'))) ? users : new Map();
+}
+
+/** Returns the client settings for the section KafkaClient of the JAAS file in KAFKA_OPTS, if there is one. @throws CliError */
+export function readClientLogin(environment: NodeJS.ProcessEnv, disk: Disk): [name: string, value: string][] {
+  const path = jaasFilePattern.exec(environment['KAFKA_OPTS'] ?? '')?.[1];
+  if (path === undefined) return [];
+  try {
+    const options = parseJaasFile(decodeText(disk.readFile(path))).get('KafkaClient')?.[0]?.options ?? [];
+    return [...options].flatMap(([name, value]) => (name === 'username' || name === 'password' ? [[`sasl.${name}`, value]] : []));
+  } catch (error) {
+    throw new CliError(`KAFKA_OPTS: ${path}: ${(error as Error).message}`, exitCodes.usage, { cause: error });
+  }
 }
 
 function saslListeners(setUp: SetUp): SaslListener[] {

@@ -13,6 +13,7 @@ import { fillDataDirectory, refuseDataOfKafka } from './data-directory.ts';
 import { fillListeners, fillNodeId, refuseCommands } from './defaults.ts';
 import { fillLogins, jaasFilePattern } from './logins.ts';
 import { SetUp } from './set-up.ts';
+import { readFormattedUsers } from './status.ts';
 import { checkZooKeeperBroker, type ZooKeeperBroker } from './zookeeper.ts';
 
 /** The directories in which other images look for a server.properties of the user. */
@@ -68,7 +69,7 @@ export function readContainerSettings(flags: BrokerFlags, { environment, hostNam
     variables: new Map([...own.variables, ...filled.map(([name, { source }]) => [name, source] as const)]),
     notes: [...own.notes, ...setUp.notes],
     choosesOpenListeners: hasChosenListeners,
-    users,
+    users: new Map([...users, ...(isContainer ? readFormattedUsers(disk) : [])]),
   };
   return { variables, refusal: setUp.refusal(), zooKeeper };
 }

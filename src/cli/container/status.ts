@@ -6,6 +6,7 @@ import { hasSecureListener } from '../security/security-choice.ts';
 /** Files in /dev/shm are writable in a read-only container, and disappear when it restarts. deploy/docker/healthcheck.sh reads the first. */
 const healthFile = '/dev/shm/kafka-lite-cluster.health';
 const addressFile = '/dev/shm/kafka-lite-cluster.address';
+const usersFile = '/dev/shm/kafka-lite-cluster.users';
 
 const healthIntervalMs = 1_000;
 const startIntervalMs = 50;
@@ -56,4 +57,14 @@ export async function saveBrokerAddress({ disk }: Pick<Platform, 'disk'>, addres
 /** Returns the address of {@link saveBrokerAddress}, if there is one. */
 export function readBrokerAddress(disk: Disk): string | undefined {
   return ifExists(() => disk.readFile(addressFile).toString());
+}
+
+/** Leaves passwords by user name for the broker that starts next in this container. */
+export async function saveFormattedUsers(disk: Disk, users: ReadonlyMap<string, string>): Promise<void> {
+  await disk.replace(usersFile, Buffer.from(JSON.stringify([...readFormattedUsers(disk), ...users])), 'create-private');
+}
+
+/** Returns the users of {@link saveFormattedUsers}. */
+export function readFormattedUsers(disk: Disk): Map<string, string> {
+  return new Map(JSON.parse(ifExists(() => disk.readFile(usersFile).toString()) ?? '[]'));
 }

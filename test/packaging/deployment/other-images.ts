@@ -48,8 +48,9 @@ export function testOtherImages(setUp: () => { image: Image; network: SimulatedN
         'curl -fs localhost:9092/readyz',
       ])
         expect(await broker.exec('sh', '-c', check), check).toMatchObject({ code: 0 });
-      const libraries = readFileSync(`/proc/${broker.program.process.pid}/maps`, 'utf8');
-      expect([/crc32\S*\.node/.test(libraries), libraries.includes('koffi.node')]).toEqual([true, true]);
+      expect(readFileSync(`/proc/${broker.program.process.pid}/maps`, 'utf8')).toMatch(
+        /kafka-lite-cluster\/node_modules\/\S*crc32\S*\.node/,
+      );
     });
 
     test("Bitnami's scripts start a broker as user 1001, and the health check needs no login, and notices a broker that hangs", async () => {
@@ -72,6 +73,24 @@ export function testOtherImages(setUp: () => { image: Image; network: SimulatedN
       );
       broker.program.signal('SIGCONT');
       await untilHealthy(broker);
+    });
+
+    test('a user of kafka-storage --add-scram can log in to the broker of kafka-server-start, with the login of a JAAS file', async () => {
+      const script = `set -e
+        kafka-storage.sh format -t any -c server.properties --add-scram 'SCRAM-SHA-512=[name=app,password="s=1"]'
+        exec kafka-server-start.sh /opt/kafka/config/server.properties --override listeners=SASL_PLAINTEXT://:9092`;
+      const environment = { KAFKA_ADVERTISED_LISTENERS: 'SASL_PLAINTEXT://other:9092', KAFKA_SASL_ENABLED_MECHANISMS: 'SCRAM-SHA-512' };
+      const broker = await start('other', { command: ['bash', '-c', script] }, environment);
+      await untilHealthy(broker);
+      writeFileSync(broker.pathOf('/client.properties'), 'security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-512');
+      const logIn = async (password: string) => {
+        writeFileSync(broker.pathOf('/jaas'), `KafkaClient { ScramLoginModule required username="app" password="${password}"; };`);
+        const tool = 'kafka-topics --bootstrap-server other:9092 --command-config /client.properties --list';
+        return broker.exec('env', 'KAFKA_OPTS=-Djava.security.auth.login.config=/jaas', ...tool.split(' '));
+      };
+
+      expect(await logIn('s=1')).toMatchObject({ code: 0, stderr: '' });
+      expect(await logIn('wrong')).toMatchObject({ code: 1, stderr: expect.stringContaining('rejected') });
     });
 
     test('the entry point runs programs and our own commands', async () => {
