@@ -16,7 +16,18 @@ for (const { published, host, port } of ports) {
   await once(server.listen(published), 'listening');
 }
 
+/** Asks one port for the topics, with HTTP and with a Metadata request. kafkajs would go on to the advertised addresses. */
+async function requestMetadata(address) {
+  if (await fetch(`http://${address}/list-topics`).catch(() => false)) return 'served with HTTP';
+  const [host, port] = address.split(':');
+  const socket = connect(Number(port), host);
+  socket.write(Buffer.from('0000000e0003000100000001ffffffffffff', 'hex'));
+  for await (const _ of socket) return 'served';
+  throw new Error('the broker closed the connection');
+}
+
 async function roundTrip({ address, sasl, ssl, isRejected, onlyMetadata }, topic) {
+  if (onlyMetadata) return requestMetadata(address);
   const retry = { retries: isRejected ? 0 : 12, initialRetryTime: 50 };
   const tls = ssl && { ...ssl, checkServerIdentity: () => undefined };
   const kafka = new Kafka({ brokers: [address], sasl, ssl: tls, logLevel: logLevel.NOTHING, retry, connectionTimeout: 10_000 });
@@ -24,7 +35,6 @@ async function roundTrip({ address, sasl, ssl, isRejected, onlyMetadata }, topic
   await admin.connect();
   let brokers = [];
   while ((brokers = (await admin.describeCluster()).brokers).length < brokerCount) await sleep(50);
-  if (onlyMetadata) return 'metadata';
   await admin.createTopics({ topics: [{ topic, numPartitions: 1, replicationFactor: brokerCount }] });
   const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
   await producer.connect();
