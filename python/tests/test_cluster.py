@@ -1,4 +1,5 @@
 import multiprocessing
+import os
 import socket
 import threading
 from pathlib import Path
@@ -133,3 +134,29 @@ def test_init_as_a_dict_has_seed_records_and_users(kafka: KafkaCluster) -> None:
 
     assert kafka.http_url.startswith("https://")
     assert [record.value for record in kafka.records("prices", user="alice")] == [b"3", b"4"]
+
+
+def test_seed_records_can_be_bytes() -> None:
+    with KafkaCluster(init={"topics": {"images": {"records": [{"key": b"\x00", "value": b"\xff"}]}}}) as kafka:
+        assert [(record.key, record.value) for record in kafka.records("images")] == [(b"\x00", b"\xff")]
+
+
+if hasattr(os, "fork"):
+
+    def test_a_forked_process_uses_the_cluster_but_cannot_control_or_stop_it(kafka: KafkaCluster) -> None:
+        config = kafka.client_config()
+
+        def use() -> None:
+            assert kafka.client_config() == config
+            kafka.produce("orders", "paid")
+            with pytest.raises(ClusterError, match="forked process"):
+                kafka.reset()
+            kafka.close()
+
+        child = multiprocessing.get_context("fork").Process(target=use)
+        child.start()
+        child.join()
+
+        assert child.exitcode == 0
+        kafka.create_topics(["bills"])
+        assert len(kafka.records("orders")) == 1

@@ -1,3 +1,4 @@
+import os
 import socket
 import subprocess
 import sys
@@ -47,8 +48,31 @@ def test_the_cluster_ends_when_pytest_is_killed(pytester: pytest.Pytester) -> No
 
         child.kill()
 
+    wait_until_closed(host, int(port))
+
+
+if hasattr(os, "fork"):
+
+    def test_the_cluster_ends_with_its_parent_while_a_forked_process_lives() -> None:
+        script = """
+import os, sys
+from kafka_lite_cluster import KafkaCluster
+kafka = KafkaCluster().start()
+if os.fork() == 0:
+    print(kafka.bootstrap_servers, flush=True)
+    sys.stdin.read()
+os._exit(0)
+"""
+        with subprocess.Popen([sys.executable, "-c", script], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as parent:
+            assert parent.stdout is not None
+            host, port = parent.stdout.readline().decode().split(":")
+
+            wait_until_closed(host, int(port))
+
+
+def wait_until_closed(host: str, port: int) -> None:
     deadline = time.monotonic() + 30
-    while is_listening(host, int(port)):
+    while is_listening(host, port):
         assert time.monotonic() < deadline, "the cluster is still running"
         time.sleep(0.02)
 

@@ -59,6 +59,7 @@ class KafkaCluster:
         self._addresses: list[str] = []
         self._scheme = "http"
         self._stopped: set[int] = set()
+        self._settings: dict[str | None, Any] = {}
 
     def __enter__(self) -> Self:
         return self.start()
@@ -84,6 +85,7 @@ class KafkaCluster:
         """Stops the cluster, and waits until its process has exited. Does nothing if the cluster is not running."""
         process, self._process = self._process, None
         self._stopped.clear()
+        self._settings.clear()
         if process is not None:
             process.close()
 
@@ -100,7 +102,7 @@ class KafkaCluster:
 
     def client_config(self, user: str | None = None) -> dict[str, Any]:
         """The settings for confluent-kafka. With the option `security`, they include the CA and the user's login."""
-        return dict(self._running().call("clientSettings", user=user)["librdkafka"])
+        return dict(self._client_settings(user)["librdkafka"])
 
     def reset(self, topics: Topics = ()) -> None:
         """Restores the state after the start: restarts brokers, and deletes all other topics, records and groups.
@@ -174,7 +176,7 @@ class KafkaCluster:
     def request(self, method: str, path: str, body: object = None, *, user: str | None = None) -> Any:
         """Calls the HTTP API, as in `request("GET", "/v1/groups")`. Sends and returns JSON. Never uses a proxy."""
         is_secured = user is not None or "security" in self._options
-        settings = self._running().call("clientSettings", user=user)["http"] if is_secured else {}
+        settings = self._client_settings(user)["http"] if is_secured else {}
         headers = {} if body is None else {"content-type": "application/json"}
         if "authorization" in settings:
             headers["authorization"] = settings["authorization"]
@@ -189,6 +191,12 @@ class KafkaCluster:
         problem = result if isinstance(result, dict) else {}
         message = problem.get("detail") or problem.get("error") or f"HTTP status {response.status}: {result}"
         raise ClusterError(message, problem.get("code"))
+
+    def _client_settings(self, user: str | None) -> Any:
+        """Asks once for each user, so that a forked process can use the settings too."""
+        if user not in self._settings:
+            self._settings[user] = self._running().call("clientSettings", user=user)
+        return self._settings[user]
 
     def _http_address(self) -> str:
         self._running()
