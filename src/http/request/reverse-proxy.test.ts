@@ -65,6 +65,16 @@ describe('behind a proxy that replaces the Host header', () => {
     expect((await listener.inject({ url: '/list-topics', headers })).statusCode).toBe(status);
   });
 
+  test.each([
+    ['example.org:81', 200],
+    ['evil.example', 403],
+    ['example.org, evil.example', 403],
+  ])('a GET request without Origin that was sent to %s gets status %i', async (forwarded, status) => {
+    const headers = { host: '127.0.0.1:8080', 'x-forwarded-host': forwarded };
+
+    expect((await listener.inject({ url: '/list-topics', headers })).statusCode).toBe(status);
+  });
+
   test('X-Forwarded-Host does not replace the check of the Host header', async () => {
     const response = await listener.inject({ url: '/list-topics', headers: { host: 'evil.example', 'x-forwarded-host': 'localhost' } });
 

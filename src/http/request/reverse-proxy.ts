@@ -31,14 +31,14 @@ export function linkToRoot({ url, headers }: ProxiedRequest): string {
   return '../'.repeat(Math.max(0, depth)) || './';
 }
 
-/** The host and port that the client has sent its request to, if a proxy has replaced the Host header and names the original. */
-export function forwardedHostOf(headers: IncomingHttpHeaders): string | undefined {
-  return valuesOf(headers['x-forwarded-host'])[0];
+/** The Host headers that proxies have replaced. The client's comes first, unless the client has sent X-Forwarded-Host itself. */
+export function forwardedHostsOf(headers: IncomingHttpHeaders): string[] {
+  return valuesOf(headers['x-forwarded-host']);
 }
 
 /** The URL of the API for this client, such as `https://example.org/kafka`. Undefined if the request has no valid host. */
 export function baseUrlOf({ protocol, headers }: ProxiedRequest): string | undefined {
-  const host = forwardedHostOf(headers) ?? headers.host ?? '';
+  const host = forwardedHostsOf(headers)[0] ?? headers.host ?? '';
   const isSecure = (valuesOf(headers['x-forwarded-proto'])[0] ?? protocol) === 'https';
   return hostPattern.test(host) ? `${isSecure ? 'https' : 'http'}://${host}${pathPrefixOf(headers)}` : undefined;
 }

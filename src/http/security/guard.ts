@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { HttpProblem } from '../errors/problem.ts';
-import { forwardedHostOf } from '../request/reverse-proxy.ts';
+import { forwardedHostsOf } from '../request/reverse-proxy.ts';
 import type { HttpAccess } from './access.ts';
 import { AllowedHosts, hostNameOf } from './host-names.ts';
 
@@ -21,6 +21,8 @@ export type BrowserBodies = 'json' | 'all except forms';
 export class CrossSiteGuard {
   readonly #origins: readonly string[];
   readonly #hosts: AllowedHosts;
+  /** False until the operator has listed public names. Until then, a proxy that replaces the Host header may have any name. */
+  readonly #checksForwardedHosts: boolean;
   readonly #isBrokerOrigin: (origin: string, host: string) => boolean;
   /** Cache of allowed Host headers. */
   readonly #allowedHeaders = new Set<string>();
@@ -35,6 +37,7 @@ export class CrossSiteGuard {
   ) {
     this.#isBrokerOrigin = isBrokerOrigin;
     this.#origins = origins;
+    this.#checksForwardedHosts = hosts.length > 0;
     this.#hosts = new AllowedHosts(hosts, () => [...ownNames, ...brokerHosts()]);
   }
 
@@ -46,7 +49,9 @@ export class CrossSiteGuard {
    */
   checkOrigin(method: string, headers: IncomingHttpHeaders): string | undefined {
     const { host, origin } = headers;
-    if (host !== undefined && !this.#allowedHeaders.has(host)) this.#checkHost(host);
+    if (host !== undefined) this.#checkHost(host);
+    // After DNS rebinding, a GET request has no Origin. The page can send its own X-Forwarded-Host, to which the proxy adds the real one.
+    if (this.#checksForwardedHosts) for (const forwarded of forwardedHostsOf(headers)) this.#checkHost(forwarded);
     const site = headers['sec-fetch-site'];
     if (origin === undefined && site === undefined) return undefined;
 
@@ -65,12 +70,13 @@ export class CrossSiteGuard {
    */
   #isOwnProxy(origin: string, headers: IncomingHttpHeaders): boolean {
     const site = headers['sec-fetch-site'];
-    const isOwn = site === undefined ? isSameOrigin(origin, forwardedHostOf(headers)) : site === 'same-origin';
+    const isOwn = site === undefined ? isSameOrigin(origin, forwardedHostsOf(headers)[0]) : site === 'same-origin';
     const [, host] = /^https?:\/\/(.+)$/.exec(origin) ?? [];
     return isOwn && host !== undefined && this.#hosts.allows(hostNameOf(host));
   }
 
   #checkHost(header: string): void {
+    if (this.#allowedHeaders.has(header)) return;
     const name = hostNameOf(header);
     if (!this.#hosts.allows(name)) throw hostError(name);
     if (this.#allowedHeaders.size < maxCachedHosts) this.#allowedHeaders.add(header);
