@@ -10,10 +10,8 @@ import { hasSecureListener } from './security/security-choice.ts';
 export interface InitRun {
   readonly description: Description;
   readonly settings: BrokerSettings;
-  /** Resolves when this broker has done its part to create the admin of a secure cluster. */
+  /** Resolves when this broker has done its part to create the admin of a secure cluster. Undefined for other clusters. */
   readonly securing: Promise<void> | undefined;
-  /** True for the first start of a secure broker. Its cluster gets no admin if another user exists first. */
-  readonly awaitsAdmin: boolean;
 }
 
 /**
@@ -22,7 +20,7 @@ export interface InitRun {
  * @throws CliError if the cluster rejects a part of the description
  */
 export async function applyInit(broker: Broker, { clock, random }: Platform, run: InitRun): Promise<boolean> {
-  const { description, settings, securing, awaitsAdmin } = run;
+  const { description, settings, securing } = run;
   const { cluster, status } = broker;
   const isStopping = () => status.state === 'stopping';
   const warn = (message: string) => {
@@ -42,7 +40,9 @@ export async function applyInit(broker: Broker, { clock, random }: Platform, run
         topics.byName(name) === undefined && brokers.all().length < replicas && replicas <= maxBrokers,
     );
     if (waiting !== undefined) return `topic ${waiting.name} needs ${waiting.replicationFactor} brokers`;
-    return awaitsAdmin && description.users.length > 0 && credentials().users().length === 0 ? 'the admin does not exist yet' : undefined;
+    // A new cluster gets no admin if another user exists first. This broker's data does not show that it is new: it may have restarted.
+    const isNew = topics.size === 0 && credentials().users().length === 0;
+    return securing !== undefined && isNew && description.users.length > 0 ? 'the admin does not exist yet' : undefined;
   };
   await broker.whenRunning();
   await securing;

@@ -24,7 +24,6 @@ import { connectOnLoopback, connectToSelfDirectly, warnIfUnknown } from './adver
 import type { BrokerSettings } from './broker-options.ts';
 import { CliError } from './cli-error.ts';
 import { localAddressOf, reportStatus } from './container/status.ts';
-import { hasBrokerData } from './data-directories.ts';
 import { type ExitCode, exitCodes } from './exit-codes.ts';
 import { saveSettings } from './graduate/saved-settings.ts';
 import { httpAccessOf } from './http-access.ts';
@@ -69,7 +68,6 @@ export async function runBroker(
   const releaseProcess = keepProcessAlive();
   releaseIdleMemory();
   returnLargeBuffers();
-  const awaitsAdmin = init !== undefined && certificates !== undefined && !hasBrokerData(platform.disk, settings.directory!);
   const unhandled = Promise.withResolvers<never>();
   const onRejection = createRejectionListener(logger, unhandled.reject);
   process.on('unhandledRejection', onRejection);
@@ -112,7 +110,7 @@ export async function runBroker(
         const securing = certificates?.handleStart(broker, platform);
         if (init !== undefined) {
           const { applyInit } = await import('./apply-init.ts');
-          ready = await applyInit(broker, platform, { description: init, settings, securing, awaitsAdmin }).catch((error: unknown) => {
+          ready = await applyInit(broker, platform, { description: init, settings, securing }).catch((error: unknown) => {
             void broker.stop().finally(() => reject(error));
             return false;
           });

@@ -121,3 +121,27 @@ test('a node that is only a controller does not wait for the file, and its broke
   const response = await fetch(`http://localhost:${ports[2]}/v1/topics/orders/records?from=earliest`);
   expect(await response.json()).toMatchObject({ records: [{ offset: 0, value: 'a' }] });
 });
+
+test('a secure cluster gets its admin, although a broker restarts before the first broker has started', { timeout: 180_000 }, async () => {
+  const ports = await freePorts(3);
+  writeFileSync(join(cwd, 'init.yaml'), 'users: { alice: secret }');
+  await run(['cluster', 'certificates', 'localhost', 'localhost', 'localhost', '--out=files']).ended;
+  const start = (id: number) => {
+    const peers = ports.filter((_, index) => index !== id - 1).map((port) => `localhost:${port}`);
+    const args = ['broker', `--id=${id}`, `--port=${ports[id - 1]}`, `--peers=${peers}`, '--secure', '--init=init.yaml'];
+    return run(args, { KAFKA_LITE_CA: `files/broker-${id}` });
+  };
+  start(3);
+  const interrupted = start(2);
+  await interrupted.untilError('the admin does not exist yet', timeoutMs);
+  interrupted.signal('SIGTERM');
+  await interrupted.ended;
+  const second = start(2);
+  await until(() => /running|the admin does not exist yet/.test(second.output + second.errors), { forMs: timeoutMs });
+
+  await start(1).until('running', { timeoutMs });
+
+  const list = run(['user', 'list', '--command-config=files/client.properties', `--meta=localhost:${ports[0]}`]);
+  expect(await list.ended, list.errors).toBe(0);
+  expect(list.output).toContain('alice');
+});
