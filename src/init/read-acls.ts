@@ -4,9 +4,11 @@ import {
   type Acl,
   type AclResource,
   type AclRule,
+  aclHostRule,
   aclOperationsByType,
   findAclOperation,
   findMissingResource,
+  parseAclHost,
   parseAclPattern,
   rulesOfRole,
   toUserPrincipal,
@@ -46,7 +48,9 @@ export function readAcl(acl: AclOptions, place: Place, users: KnownUsers): Acl[]
       checkOperation(rule, resource, place);
       allowed.push({ ...resource, ...rule });
     }
-  return names.flatMap((name) => allowed.map((rule) => ({ ...rule, principal: toUserPrincipal(name), host: acl.host ?? '*' })));
+  const host = parseAclHost(acl.host ?? '*') ?? place.at('host').report(acl.host, aclHostRule, 'Use the address of the client');
+  if (host === undefined) return [];
+  return names.flatMap((name) => allowed.map((rule) => ({ ...rule, principal: toUserPrincipal(name), host })));
 }
 
 /** Finds misspelled names. `User:carol` is not checked. */

@@ -6,6 +6,7 @@ import {
   findMisspelledBrokerConfig,
   findSimilarNames,
   ignoredConfigs,
+  isInternalTopic,
   topicConfigs,
 } from '#metadata';
 import { pluralize } from '#notation';
@@ -76,6 +77,8 @@ function readTopic(name: string, given: number | TopicOptions | null, place: Pla
   const [partitions, replicationFactor] = [options.partitions, options.replicationFactor].map((count) => count && Number(count));
   const problem = explainInvalidTopicName(name);
   if (problem !== undefined) place.report(undefined, `${JSON.stringify(name)} is not a valid topic name: ${problem}`, undefined, 'key');
+  // With more partitions, groups would lose their offsets. As a new topic, it would not be compacted.
+  if (isInternalTopic(name)) place.report(undefined, 'the brokers create this internal topic themselves', 'Remove it', 'key');
   if (replicationFactor !== undefined && brokers !== undefined && replicationFactor > brokers)
     place
       .at('replicationFactor')
@@ -120,15 +123,18 @@ function readUser(
   name: string,
   given: string | { readonly password?: string; readonly passwordEnv?: string } | undefined,
   place: Place,
-  { environment }: ReadContext,
+  context: ReadContext,
 ): DescribedUser | undefined {
   if (given === undefined) return undefined;
   if (name === '') return place.report(undefined, 'a user name must not be empty', undefined, 'key');
-  if (typeof given === 'string') return { name, password: given, place };
+  if (typeof given === 'string') return readUser(name, { password: given }, place, context);
   if (Object.keys(given).length !== 1 && !Object.values<unknown>(given).includes(undefined))
     return place.report(undefined, 'needs either password or passwordEnv', 'Example: { passwordEnv: ALICE_PASSWORD }');
   const { passwordEnv } = given;
-  const password = passwordEnv === undefined ? given.password : environment[passwordEnv];
+  // Everyone who can read the file would know this password, and later starts would keep it.
+  const variable = /^\$\{(\w+).*\}$/.exec(given.password ?? '')?.[1];
+  if (variable !== undefined) return place.report(undefined, 'variables are not replaced', `Write { passwordEnv: ${variable} }`);
+  const password = passwordEnv === undefined ? given.password : context.environment[passwordEnv];
   if (password) return { name, password, place };
   if (passwordEnv === undefined) return undefined;
   return place.at('passwordEnv').report(undefined, `the environment variable ${passwordEnv} is not set`, 'Set it to the password');

@@ -139,3 +139,19 @@ test.each<[unknown, boolean]>([
   expect(matchesSchema(input)).toBe(isValid);
   (isValid ? expectation.not : expectation).toThrow();
 });
+
+test.each([
+  ['topics: [__consumer_offsets]', '1:10: topics[0]: the brokers create this internal topic themselves'],
+  ['topics: { __transaction_state: 70 }', '1:11: topics.__transaction_state: the brokers create'],
+  [`users: { alice: "$\{ALICE:-x}" }`, 'users.alice: variables are not replaced. Write { passwordEnv: ALICE }.'],
+  ['acls: [{ user: a, topic: t, deny: read, host: db.example.org }]', 'acls[0].host="db.example.org": an ACL can only contain IP'],
+  ['topics: { a: { records: [{ value: .inf }] } }', '1:35: YAML would change this number'],
+  ['topics: { a: { records: [{ value: { zip: 01234 } }] } }', '1:42: YAML would change this number'],
+  ['topics: { a: { records: [{ value: +4915112345 }] } }', '1:35: YAML would change this number'],
+])('%s is refused, because it would lose data or give access', async (content, message) => {
+  await expect(read(content)).rejects.toThrow(message);
+});
+
+test.each(['/dev/stdin', '/dev/fd/63'])('the pipe %s is refused, because the brokers of up could not read it again', async (file) => {
+  await expect(readInitFile(file, { disk: memoryDisk(), environment: {} })).rejects.toThrow('cannot be a pipe');
+});

@@ -11,6 +11,9 @@ const jsonNumber = /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/;
 
 /** Reads and validates an init file. JSON needs no parser of its own, because it is valid YAML. @throws InitError with all mistakes */
 export async function readInitFile(file: string, context: ReadContext): Promise<Description> {
+  // The second reader of a pipe would get an empty description.
+  if (/^\/(dev\/stdin$|dev\/fd\/|proc\/self\/fd\/)/.test(file))
+    throw new InitError([`${file}: the init file cannot be a pipe, because each start of a broker reads it again. Save it in a file.`]);
   let text: string;
   try {
     text = decodeText(context.disk.readFile(file));
@@ -42,7 +45,11 @@ function prepare({ visit }: Yaml, document: Document): { offset: number; problem
   visit(document, {
     Scalar(_, node) {
       const { value, source = '' } = node;
-      if (typeof value === 'number' && String(value) !== source && jsonNumber.test(source)) node.value = new ExactNumber(source);
+      if (typeof value !== 'number' || String(value) === source) return;
+      if (jsonNumber.test(source)) node.value = new ExactNumber(source);
+      // A zip code or a phone number would lose its start, and .inf would become null.
+      else if (!Number.isFinite(value) || /^(\+|-?0)\d+$/.test(source))
+        errors.push({ offset: node.range![0], problem: 'YAML would change this number. Put it in quotes, or write it as in JSON' });
     },
     Alias(_, node) {
       if (node.resolve(document) === undefined) errors.push({ offset: node.range![0], problem: `invalid YAML: ${explanations.BAD_ALIAS}` });

@@ -1,4 +1,5 @@
 import type { AccessControlEntry } from '#metadata';
+import { isIpAddress, parseIpNetwork } from '#platform';
 import {
   type AclOperation,
   type AclPatternType,
@@ -32,6 +33,16 @@ const clientRoles = {
   string,
   { requires: readonly AclResourceType[]; operations: Partial<Record<AclResourceType, readonly AclOperation[]>> }
 >;
+
+/** Why {@link parseAclHost} rejects a text. */
+export const aclHostRule = 'an ACL can only contain IP addresses, and networks such as 10.0.0.0/8';
+
+/** Returns the host of an ACL, or undefined for a host name. An ACL with a host name would match no client, so it could not deny anything. */
+export function parseAclHost(text: string): string | undefined {
+  // The broker removes this prefix from the addresses of its clients.
+  const host = text.replace(/^::ffff:(?=\d+\.)/i, '');
+  return host === '*' || isIpAddress(host) || parseIpNetwork(host) !== undefined ? host : undefined;
+}
 
 export type ClientRole = keyof typeof clientRoles;
 

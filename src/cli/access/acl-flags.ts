@@ -1,14 +1,15 @@
 import type { AclSelection } from '#client';
-import { isIpAddress, parseIpNetwork } from '#platform';
 import { type AclOperation, type AclPermission, type AclResourceType, clusterResourceName } from '#protocol';
 import {
   type Acl,
   type AclResource,
   type AclRule,
+  aclHostRule,
   aclOperations,
   aclOperationsByType,
   findAclOperation,
   findMissingResource,
+  parseAclHost,
   parseAclPattern,
   rulesOfRole,
   toUserPrincipal,
@@ -72,17 +73,11 @@ export function parseNewAcls(flags: AclFlags): Acl[] {
   return users.flatMap((user) => hosts.flatMap((host) => distinct.map((rule) => ({ ...rule, principal: toUserPrincipal(user), host }))));
 }
 
-/** Rejects host names. An ACL with a host name would match no client, so it could not deny anything. @throws UsageError */
+/** @throws UsageError */
 function parseHost(text: string): string {
-  // The broker removes this prefix from the addresses of its clients.
-  const host = text.replace(/^::ffff:(?=\d+\.)/i, '');
-  if (host === '*' || isIpAddress(host) || parseIpNetwork(host) !== undefined) return host;
-  throw new UsageError(
-    '--host',
-    text,
-    'an ACL can only contain IP addresses, and networks such as 10.0.0.0/8',
-    'Repeat --host for several addresses',
-  );
+  const host = parseAclHost(text);
+  if (host === undefined) throw new UsageError('--host', text, aclHostRule, 'Repeat --host for several addresses');
+  return host;
 }
 
 function checkRule(type: AclResourceType, rule: AclRule): AclRule {
