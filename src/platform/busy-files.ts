@@ -107,6 +107,12 @@ export class PendingChanges {
     return this.#changes.some((change) => overlaps(change, path));
   }
 
+  /** The oldest pending change in a directory, if it waits for another program. Later changes may only wait for that one. */
+  findBusyPath(directory: string): string | undefined {
+    const oldest = this.#changes.find(({ from }) => isWithin(from, directory));
+    return oldest === undefined || pathsOf(oldest).some((path) => this.system.isInUse(path)) ? undefined : oldest.from;
+  }
+
   /** Makes a change now if possible, and otherwise in the background. @throws DiskError unless the file is busy */
   make(change: NameChange): void {
     const paths = pathsOf(change);

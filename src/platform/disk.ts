@@ -67,6 +67,8 @@ export interface Disk {
   freeBytes(path: string): number | undefined;
   /** Size in bytes of the volume that contains the path; undefined if unknown. */
   totalBytes(path: string): number | undefined;
+  /** A path in the directory whose rename or deletion waits for another program; undefined if there is none. */
+  findBusyPath?(directory: string): string | undefined;
 }
 
 export interface DiskLock {

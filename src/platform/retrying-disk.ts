@@ -90,6 +90,10 @@ export abstract class RetryingDisk implements Disk {
     return this.#pending.waitFor(path, 'entries').then(sync);
   }
 
+  findBusyPath(directory: string): string | undefined {
+    return this.#pending.findBusyPath(directory);
+  }
+
   #delete(path: string, apply: () => void): void {
     if (!this.#pending.affects(path) || this.stat(path)) this.#pending.make({ from: path, apply });
   }

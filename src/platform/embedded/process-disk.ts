@@ -122,6 +122,10 @@ export class ProcessDisk implements Disk {
     return this.#disk.freeBytes(path);
   }
 
+  findBusyPath(directory: string): string | undefined {
+    return this.#disk.findBusyPath?.(directory);
+  }
+
   totalBytes(path: string): number | undefined {
     return this.#disk.totalBytes(path);
   }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { silentLogger } from '#platform';
+import { SimulatedDisk, silentLogger } from '#platform';
 import { defaultLogConfig } from '../format/log-config.ts';
 import { NoSpaceError } from '../index.ts';
 import { batchOf, contentOf, createLog, openDirectory, startWorld, topicId, type World, waitForDisk } from '../testing.ts';
@@ -16,8 +16,7 @@ function collectLogMessages(world: World): string[] {
 }
 
 describe('disk monitor: fsyncs that do not complete', () => {
-  function monitored() {
-    const world = startWorld();
+  function monitored(world = startWorld()) {
     const lines = collectLogMessages(world);
     const monitor = new DiskMonitor({ ...world, path: '/data', unwrittenBytes: () => 0, logger: world.log });
     const changes: string[] = [];
@@ -30,6 +29,19 @@ describe('disk monitor: fsyncs that do not complete', () => {
     };
     return { world, lines, monitor, changes, pass };
   }
+
+  test('a sync that waits for a file of another program names that file', async () => {
+    // This disk never ends the wait between two attempts.
+    const { world, monitor, pass } = monitored({ ...startWorld(), disk: new SimulatedDisk({ schedule: () => {} }) });
+    world.disk.makeDirectory('/data/orders-0');
+    world.disk.failNext('rename', 'EBUSY', { times: 10 });
+    world.disk.rename('/data/orders-0', '/data/deleted');
+    void monitor.trackSync(() => new Promise(() => {}));
+
+    await pass(3000);
+
+    expect(monitor.problem).toBe('the disk of /data hangs: another program has kept /data/orders-0 open for 3 s. Close it there');
+  });
 
   test('a disk is reported as slow when an fsync takes 1 s, and as hung after 2.5 s, until the fsync completes', async () => {
     const { lines, monitor, changes, pass } = monitored();

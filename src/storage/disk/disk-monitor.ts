@@ -91,15 +91,20 @@ export class DiskMonitor {
 
   /** Describes the problem of the disk, for log messages; undefined while there is no problem. The text does not end with a period. */
   get problem(): string | undefined {
-    const { path } = this.#options;
+    const { disk, path } = this.#options;
     const seconds = Math.round(this.#syncs.oldestMs / 1000);
+    const busy = disk.findBusyPath?.(path);
+    const wait =
+      busy === undefined
+        ? `an fsync has been pending for ${seconds} s`
+        : `another program has kept ${busy} open for ${seconds} s. Close it there`;
     const free = `${((this.#space.freeBytes ?? 0) / 1e6).toFixed(0)} MB free`;
     const problems: Record<DiskState, string | undefined> = {
       ok: undefined,
       low: `the disk of ${path} is almost full (${free})`,
-      slow: `the disk of ${path} is slow: an fsync has been pending for ${seconds} s`,
+      slow: `the disk of ${path} is slow: ${wait}`,
       full: `the disk of ${path} is full (${free}): new records are rejected until there is space`,
-      hung: `the disk of ${path} hangs: an fsync has been pending for ${seconds} s`,
+      hung: `the disk of ${path} hangs: ${wait}`,
     };
     return problems[this.#state];
   }
