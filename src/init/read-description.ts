@@ -133,7 +133,8 @@ function readUser(
   const { passwordEnv } = given;
   // Everyone who can read the file would know this password, and later starts would keep it.
   const variable = /^\$\{(\w+).*\}$/.exec(given.password ?? '')?.[1];
-  if (variable !== undefined) return place.report(undefined, 'variables are not replaced', `Write { passwordEnv: ${variable} }`);
+  if (variable !== undefined && place.source.file !== undefined)
+    return place.report(undefined, 'variables are not replaced', `Write { passwordEnv: ${variable} }`);
   const password = passwordEnv === undefined ? given.password : context.environment[passwordEnv];
   if (password) return { name, password, place };
   if (passwordEnv === undefined) return undefined;
