@@ -116,7 +116,7 @@ async function updateTopic(cluster: Cluster, topic: DescribedTopic, known: Known
     if (wanted === undefined || (wanted === current && source === 'topic')) continue;
     if (!mayDeleteRecords(setting, current ?? '', wanted)) changes[setting] = wanted;
     else {
-      const fix = `To apply it, run: kafka-lite-cluster config set topic ${name} ${setting}=${wanted}`;
+      const fix = `Run "kafka-lite-cluster config set topic ${name} ${setting}=${wanted}" to apply it`;
       warn(place.at('configs', setting).describe(wanted, `the topic keeps ${current}, because the change could delete records`, fix));
     }
   }
@@ -134,7 +134,7 @@ function mayDeleteRecords(setting: string, current: string, wanted: string): boo
 async function addUser(cluster: Cluster, user: DescribedUser, { credentials, random, warn }: ApplyOptions): Promise<void> {
   const { name, password, place } = user;
   if (await hasOtherPassword(credentials(), name, password)) {
-    const fix = `To change it, run: kafka-lite-cluster user add ${name}`;
+    const fix = `Run "kafka-lite-cluster user add ${name}" to change it`;
     return warn(place.describe(undefined, 'the user exists and keeps another password', fix));
   }
   // A crash can leave a user with only one mechanism.

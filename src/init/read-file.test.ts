@@ -94,6 +94,11 @@ acls:
 });
 
 test.each([
+  [
+    'topics:\n  a:\n    records: [{ item: tea }]',
+    '3:17: topics.a.records[0].item="tea": unknown key. Put the data of the record into value',
+  ],
+  ['acls: [{ user: a, topic: b, operation: read }]', '1:29: acls[0].operation="read": unknown key. Did you mean allow or deny?'],
   ['topics:\n\torders: 3', '2:1: invalid YAML: the line is indented with a tab. Use spaces.'],
   ['topics:\n  a: 1\n  a: 2', '3:3: invalid YAML: this key occurs twice.'],
   ['acls:\n  - user: *\n', '2:11: invalid YAML: a value cannot start with * or &. Put it in quotes.'],

@@ -14,6 +14,8 @@ interface Schema {
   readonly description?: string;
   /** Explains a value with a wrong type or size. Not published. */
   readonly rule?: string;
+  /** The fix for an unknown key that resembles no known one. Default: the list of keys. Not published. */
+  readonly unknownKeyFix?: string;
   readonly properties?: Readonly<Record<string, Schema>>;
   readonly additionalProperties?: Schema | false;
   readonly items?: Schema;
@@ -51,6 +53,7 @@ function settings(description: string, example: string, definitions: ReadonlyMap
 const record: Schema = {
   type: ['string', 'object'],
   rule: 'must be a string or an object. Example: { key: a, value: b }',
+  unknownKeyFix: 'Put the data of the record into value, as in { key: a, value: { id: 1 } }',
   required: ['value'],
   properties: {
     value: { description: 'Text, { base64: ... }, or null for a tombstone. Other values are written as JSON.' },
@@ -159,7 +162,7 @@ export const initSchema: Schema = {
 /** Returns the text of the published JSON Schema. */
 export function initJsonSchema(): string {
   const schema = { $schema: 'http://json-schema.org/draft-07/schema#', title: 'Init file of kafka-lite-cluster', ...initSchema };
-  return `${JSON.stringify(schema, (key, value: unknown) => (key === 'rule' ? undefined : value), 2)}\n`;
+  return `${JSON.stringify(schema, (key, value: unknown) => (key === 'rule' || key === 'unknownKeyFix' ? undefined : value), 2)}\n`;
 }
 
 /** Reports all parts of a value that violate a schema. Returns a copy in which they are undefined, so that the rest can be checked further. */
@@ -173,7 +176,7 @@ export function checkShape(schema: Schema, value: unknown, place: Place): unknow
     const known = Object.hasOwn(properties, key) ? properties[key]! : others;
     if (known !== false) return [key, checkShape(known, member, place.at(key))];
     const problem = place.source.file === undefined ? 'unknown option' : 'unknown key';
-    return [key, place.at(key).report(member, problem, suggestName(key, Object.keys(properties)), 'key')];
+    return [key, place.at(key).report(member, problem, suggestName(key, Object.keys(properties), schema.unknownKeyFix), 'key')];
   });
   return Object.fromEntries(entries);
 }
@@ -197,15 +200,18 @@ const synonyms: ReadonlyMap<string, readonly string[]> = new Map([
   ['settings', ['config', 'configs']],
   ['messages', ['records']],
   ['principal', ['user']],
+  ['operation', ['allow', 'deny']],
+  ['operations', ['allow', 'deny']],
 ]);
 
-/** Suggests similar names, or lists the valid ones. */
-export function suggestName(unknown: string, known: readonly string[]): string {
+/** Suggests similar names. If there are none, returns `otherwise`, or lists the valid names. */
+export function suggestName(unknown: string, known: readonly string[], otherwise?: string): string {
   const normalize = (name: string) => name.toLowerCase().replaceAll(/[_-]/g, '');
   const related = known.filter(
     (name) =>
       synonyms.get(unknown)?.includes(name) || normalize(name).includes(normalize(unknown)) || normalize(unknown).includes(normalize(name)),
   );
   const similar = [...new Set([...findSimilarNames(unknown, known), ...related])].slice(0, 3);
-  return similar.length === 0 ? `Use ${known.filter((name) => name !== '$schema').join(', ')}` : `Did you mean ${similar.join(' or ')}?`;
+  if (similar.length > 0) return `Did you mean ${similar.join(' or ')}?`;
+  return otherwise ?? `Use ${known.filter((name) => name !== '$schema').join(', ')}`;
 }

@@ -120,8 +120,10 @@ export class ClusterSecurity {
   ): ClientSettings {
     const { users = {}, login } = this.#options;
     const names = Object.keys(users);
-    if (user === undefined ? names.length > 0 : !Object.hasOwn(users, user))
-      throw new OptionError('user', user, 'not one of security.users', names.length === 0 ? undefined : suggestNames(user ?? '', names));
+    if (user === undefined && names.length > 0)
+      throw new OptionError(`The user is missing, and this cluster needs a login. Pass one of these users: ${names.join(', ')}.`);
+    if (user !== undefined && !Object.hasOwn(users, user))
+      throw new OptionError('user', user, 'not one of security.users', names.length === 0 ? undefined : suggestNames(user, names));
     if (!clientMechanisms.includes(mechanism))
       throw new OptionError('mechanism', mechanism, 'not supported', `Use ${clientMechanisms.join(', ')}`);
     return createClientSettings({
