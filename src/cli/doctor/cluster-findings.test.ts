@@ -103,3 +103,11 @@ test('doctor warns about partitions with 1 replica in a cluster of 3 brokers', (
 test('doctor omits the clock check if no broker serves HTTP', () => {
   expect(formatFindings({ ...healthyCluster, clocks: [] }).join()).not.toContain('Clock');
 });
+
+test('doctor warns about an observer next to one voter, unless that voter is only a controller', () => {
+  const brokers = [1, 2].map((id) => ({ id, address: `kafka-${id}:9092`, reached: true }));
+  const cluster = { ...healthyCluster, brokers, voters: voters.slice(0, 1), observers: [2] };
+
+  expect(formatFindings(cluster).join()).toContain('warn Observers');
+  expect(formatFindings({ ...cluster, brokers: brokers.slice(1) }).join()).not.toContain('Observers');
+});

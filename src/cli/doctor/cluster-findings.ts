@@ -57,10 +57,12 @@ export function clusterFindings({
   directories,
   partitions,
 }: ClusterStatus): Finding[] {
+  // If no voter is a broker, all brokers are meant to be observers.
+  const hasSeparateControllers = voters?.every((voter) => brokers.every(({ id }) => id !== voter.id));
   return [
     ...brokers.map(brokerFinding),
     mayDescribe ? controllerFinding(controller) : permissionFinding,
-    ...(voters === undefined ? [] : quorumFindings(voters, observers)),
+    ...(voters === undefined ? [] : quorumFindings(voters, hasSeparateControllers ? [] : observers)),
     ...clockFindings(clocks),
     ...certificateFindings(certificates),
     ...directoryFindings(directories),
