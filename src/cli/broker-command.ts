@@ -49,14 +49,17 @@ ${exitCodesHelp({ 0: 'clean shutdown (Ctrl-C, SIGTERM)', 3: null, 4: null, 130: 
       const host = hostEnvironment();
       const platform = nodePlatform();
       const plain = await loadEnvironment(host.environment, flags.config);
-      const { variables, lateRefusal } =
+      const { variables, lateRefusal, leave } =
         flags.supervised || (plain === emptyEnvironment && flags.properties === undefined)
-          ? { variables: plain, lateRefusal: undefined }
+          ? { variables: plain, lateRefusal: undefined, leave: undefined }
           : await (await import('./container/load.ts')).loadContainerSettings(flags, host, platform);
       const size = () => estimateClusterSize(flags, platform.disk, variables, host);
       const { init, environment } = await loadInit(flags.init, variables, { disk: platform.disk, environment: host.environment, size });
       const { settings, certificates } = await loadBrokerSettings(flags, platform, environment, host);
       if (!settings.isSupervised) (await import('./heap-limit.ts')).restartWithHeapLimit(settings.properties);
-      done(await (await import('./run-broker.ts')).runBroker(settings, { asJson: flags.json, certificates, init, lateRefusal }));
+      const { runBroker } = await import('./run-broker.ts');
+      const exitCode = await runBroker(settings, { asJson: flags.json, certificates, init, lateRefusal });
+      await leave?.();
+      done(exitCode);
     });
 }

@@ -5,6 +5,6 @@ export { durationExamples, parseDuration } from './duration.ts';
 export { endOfString, hasTooManyEscapes, hasTooManyValues, skipMatch, splitArray as splitJsonArray } from './json-source.ts';
 export { ascending, formatBrokerIds, splitList } from './lists.ts';
 export { type PositionSpec, parsePosition, positionSyntax } from './position.ts';
-export { parseProperties } from './properties.ts';
+export { parseProperties, parsePropertyValue } from './properties.ts';
 export { isJsonArray, type JsonRecord, RecordJson, RecordJsonError, type ValueFormat } from './record-json.ts';
 export { datetimeExamples, parseDatetime, parseTime } from './time.ts';

@@ -4,17 +4,22 @@
  */
 export function parseProperties(text: string): Map<string, string> {
   const settings = new Map<string, string>();
-  const lines = text
-    .replace(/\r\n?/g, '\n')
-    .replace(/(?<!\\)((?:\\\\)*)\\\n[ \t]*/g, '$1')
-    .split('\n');
-  for (const line of lines) {
+  for (const line of joinContinuedLines(text).split('\n')) {
     const trimmed = line.trim();
     if (trimmed === '' || trimmed.startsWith('#') || trimmed.startsWith('!')) continue;
     const [, name = '', value = ''] = /^((?:\\.|[^\s:=\\])+)\s*[:=\s]\s*(.*)$/.exec(trimmed) ?? [undefined, trimmed, ''];
     settings.set(unescapeProperty(name), unescapeProperty(value));
   }
   return settings;
+}
+
+/** Reads text as the value in a properties file, with its escapes and continued lines. Other line breaks stay. */
+export function parsePropertyValue(text: string): string {
+  return unescapeProperty(joinContinuedLines(text));
+}
+
+function joinContinuedLines(text: string): string {
+  return text.replace(/\r\n?/g, '\n').replace(/(?<!\\)((?:\\\\)*)\\\n[ \t]*/g, '$1');
 }
 
 function unescapeProperty(text: string): string {

@@ -1,4 +1,5 @@
 import { splitList } from '#notation';
+import { isLoopback } from '#platform';
 import type { SetUp } from './set-up.ts';
 
 const source = 'the default of the image';
@@ -58,6 +59,16 @@ export function fillListeners(setUp: SetUp): boolean {
     listeners.push(controller);
   setUp.fill('listeners', listeners.join(), hasDefaultPort ? source : setUp.sourceOf('advertised.listeners'));
   return isConfigured;
+}
+
+/** Explains why voters in several containers never form a cluster. Kafka starts with these settings, but cannot replicate. */
+export function warnAboutLocalAddress(setUp: SetUp): void {
+  const hosts = splitList(setUp.get('controller.quorum.voters')).map((voter) => voter.replace(/^\d+@|:\d+$/g, ''));
+  const { host, port } = setUp.interBrokerAddress();
+  if (hosts.length < 2 || hosts.some(isLoopback) || !isLoopback(host) || setUp.get('process.roles') === 'controller') return;
+  setUp.notes.push(
+    `brokers in other containers cannot reach ${host}:${port}. Add a listener with the name of this service to ${setUp.sourceOf('listeners')} and ${setUp.sourceOf('advertised.listeners')}, and name it in ${setUp.sourceOf('inter.broker.listener.name')}.`,
+  );
 }
 
 /** The listener at this node's address in `controller.quorum.voters`. */

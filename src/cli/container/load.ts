@@ -14,13 +14,20 @@ export interface LoadedEnvironment {
   readonly variables: EnvironmentSettings;
   /** Resolves if the running broker must stop, because ZooKeeper knows another broker. */
   readonly lateRefusal?: Promise<CliError> | undefined;
+  /** Call it after a clean stop. */
+  readonly leave?: () => Promise<void> | undefined;
 }
 
 /** Reads the environment of `broker`, and looks for other brokers in ZooKeeper. @throws CliError with all lines to change */
 export async function loadContainerSettings(flags: BrokerFlags, host: HostEnvironment, platform: Platform): Promise<LoadedEnvironment> {
   const { variables, refusal, zooKeeper } = readContainerSettings(flags, host, platform.disk);
   const presence = zooKeeper && new ZooKeeperPresence(platform, zooKeeper.connect, zooKeeper.name);
-  if (refusal === undefined) return { variables, lateRefusal: presence?.otherBroker.then(zooKeeper!.refuse) };
+  if (refusal === undefined)
+    return {
+      variables,
+      lateRefusal: presence?.otherBroker.then(zooKeeper!.refuse),
+      leave: () => presence?.leave().finally(keepProcessAlive()),
+    };
   if (zooKeeper?.hasSignOfOthers) await presence!.whenRegistered(zooKeeperTimeoutMs).finally(keepProcessAlive());
   throw refusal;
 }

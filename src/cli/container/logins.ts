@@ -1,6 +1,6 @@
 import { decodeText, splitList } from '#notation';
 import type { Disk } from '#platform';
-import { type JaasConfig, parseJaasFile } from '#security';
+import { type JaasConfig, parseJaasConfig, parseJaasFile } from '#security';
 import { CliError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { beforeBitnamiCopy, findBitnamiFile } from './certificates.ts';
@@ -52,7 +52,12 @@ export function fillLogins(setUp: SetUp, { hasOtherUsers, allowsUnsignedTokens }
     );
   for (const listener of listeners) {
     fillBitnamiLogins(setUp, listener, users);
-    for (const mechanism of listener.mechanisms) checkVerifier(setUp, listener, mechanism, allowsUnsignedTokens);
+    for (const mechanism of listener.mechanisms) {
+      checkVerifier(setUp, listener, mechanism, allowsUnsignedTokens);
+      const options = readJaasOptions(setUp, listener, mechanism);
+      const [name, password] = [options?.get('username'), options?.get('password')];
+      if (name && password && !users.has(name) && isStoredInZooKeeper(setUp, listener, mechanism)) users.set(name, password);
+    }
   }
   return listeners.some(({ mechanisms }) => mechanisms.some((mechanism) => mechanism.startsWith('SCRAM'))) ? users : new Map();
 }
@@ -135,6 +140,29 @@ function fillBitnamiLogins(setUp: SetUp, listener: SaslListener, clients: Readon
     if (options.length > 0 && mechanism !== 'OAUTHBEARER' && listener.find(mechanism, 'sasl.jaas.config') === undefined)
       setUp.fill(listener.settingName(mechanism, 'sasl.jaas.config'), formatJaas(mechanism, options), 'KAFKA_CLIENT_USERS');
   }
+}
+
+function readJaasOptions(setUp: SetUp, listener: SaslListener, mechanism: string): JaasConfig['options'] | undefined {
+  const setting = listener.find(mechanism, 'sasl.jaas.config');
+  try {
+    return setting === undefined ? undefined : parseJaasConfig(setUp.get(setting)!).options;
+  } catch (error) {
+    setUp.refuse(`${setUp.sourceOf(setting!)}: ${(error as Error).message}`);
+    return undefined;
+  }
+}
+
+/**
+ * Whether this is the SCRAM login of a broker with ZooKeeper. Such a broker works only after a script has written its user to ZooKeeper.
+ * Without the user, nobody could log in to create the others.
+ */
+function isStoredInZooKeeper(setUp: SetUp, listener: SaslListener, mechanism: string): boolean {
+  return (
+    setUp.zooKeeper !== undefined &&
+    mechanism.startsWith('SCRAM') &&
+    mechanism === setUp.get('sasl.mechanism.inter.broker.protocol') &&
+    listener.name === (setUp.get('inter.broker.listener.name') ?? setUp.get('security.inter.broker.protocol'))
+  );
 }
 
 /** Refuses logins that Java code would verify, and tokens that nothing verifies. */

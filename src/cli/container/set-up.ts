@@ -39,6 +39,11 @@ export class SetUp {
     return names.some((name) => this.variable(`KAFKA_CFG_${toVariableSuffix(name)}`)) || 'ALLOW_PLAINTEXT_LISTENER' in this.#environment;
   }
 
+  /** The value of `zookeeper.connect`, which is no setting of our brokers. */
+  get zooKeeper(): string | undefined {
+    return this.variable('KAFKA_ZOOKEEPER_CONNECT') ?? this.variable('KAFKA_CFG_ZOOKEEPER_CONNECT') ?? this.get('zookeeper.connect');
+  }
+
   /** The value of a variable; undefined if it is missing or empty. */
   variable(name: string): string | undefined {
     return this.#environment[name]?.trim() || undefined;
@@ -79,6 +84,15 @@ export class SetUp {
     const interBroker = this.get('security.inter.broker.protocol') ?? 'PLAINTEXT';
     const names = [...(own.length > 0 ? own : [interBroker]), ...splitList(this.get('controller.listener.names'))];
     return new Map(names.map((name) => [name, map.get(name) ?? (/^(SASL_)?(SSL|PLAINTEXT)$/.test(name) ? name : interBroker)]));
+  }
+
+  /** The advertised address of the inter-broker listener. The host is empty if the settings do not name one. */
+  interBrokerAddress(): { host: string; port: string } {
+    const name = this.get('inter.broker.listener.name') ?? this.get('security.inter.broker.protocol') ?? 'PLAINTEXT';
+    const entries = splitList(this.get('advertised.listeners') ?? this.get('listeners'));
+    const [, host = '', port = '9092'] =
+      /:\/\/(.*):(\d+)$/.exec(entries.find((entry) => entry.startsWith(`${name}:`)) ?? entries[0] ?? '') ?? [];
+    return { host: host === '0.0.0.0' ? '' : host, port };
   }
 
   /** The text of a file; undefined if there is no such file, or it cannot be read. */

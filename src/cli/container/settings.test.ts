@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
+import { memoryDisk } from '#platform';
 import { parseJaasConfig } from '#security';
+import { isolatedHost } from '../host-environment.ts';
+import { readContainerSettings } from './settings.ts';
 import { readContainer, type TestContainer } from './testing.ts';
 
 const read = (environment: Record<string, string>, container?: TestContainer) =>
@@ -64,7 +67,40 @@ test('a listener uses its own section of the JAAS file, and a variable overrides
   expect(await usersOf('other', { KAFKA_LISTENER_NAME_OTHER_PLAIN_SASL_JAAS_CONFIG: `${plain} user_c="v";` })).toEqual([['user_c', 'v']]);
 });
 
+test.each([
+  ['a folded line', `${plain} \\ user_a="x" \\ user_b="y";`],
+  ['continued lines', `${plain} \\\n  user_a="x" \\\n  user_b="y";\n`],
+  ['escaped quotes', `${plain} user_a=\\"x\\" user_b=\\"y\\";`],
+])('a variable with %s has the value that it has in a properties file', async (_, value) => {
+  const { properties } = await read({ ...sasl, KAFKA_SASL_JAAS_CONFIG: value });
+
+  expect(Object.fromEntries(parseJaasConfig(properties.get('sasl.jaas.config')!).options)).toEqual({ user_a: 'x', user_b: 'y' });
+});
+
+test('outside the image, a backslash in a variable stays', async () => {
+  const environment = { KAFKA_NODE_ID: '1', KAFKA_LISTENERS: 'PLAINTEXT://localhost:9092', KAFKA_LOG_DIRS: 'C:\\temp' };
+
+  expect((await readContainer(environment)).directory).toBe('C:\\temp');
+});
+
+test('the SCRAM login of a broker becomes a user only if the broker needed it in ZooKeeper', () => {
+  const scram = {
+    ...sasl,
+    KAFKA_INTER_BROKER_LISTENER_NAME: 'OTHER',
+    KAFKA_LISTENER_NAME_OTHER_SASL_JAAS_CONFIG: `${plain} username="admin" password="x";`,
+    KAFKA_LISTENER_NAME_SASL__PLAINTEXT_SASL_JAAS_CONFIG: `${plain} username="unused" password="unused";`,
+    KAFKA_SASL_MECHANISM_INTER_BROKER_PROTOCOL: 'SCRAM-SHA-256',
+  };
+  const usersOf = (environment: Record<string, string>) =>
+    Object.fromEntries(readContainerSettings({ logLevel: 'info' }, { ...isolatedHost, environment }, memoryDisk()).variables.users!);
+
+  expect(usersOf({ ...scram, KAFKA_ZOOKEEPER_CONNECT: 'keeper' })).toEqual({ admin: 'x' });
+  expect(usersOf({ ...scram, KAFKA_ZOOKEEPER_CONNECT: 'keeper', KAFKA_SASL_MECHANISM_INTER_BROKER_PROTOCOL: 'PLAIN' })).toEqual({});
+  expect(usersOf(scram)).toEqual({});
+});
+
 test.each<[string, Record<string, string>, string, TestContainer?]>([
+  ['an invalid JAAS setting', { ...sasl, KAFKA_SASL_JAAS_CONFIG: plain }, 'KAFKA_SASL_JAAS_CONFIG: not a JAAS configuration'],
   ['a missing JAAS file', { ...sasl, ...jaas }, 'KAFKA_OPTS: cannot read /jaas.conf'],
   ['an invalid JAAS file', { ...sasl, ...jaas }, '/jaas.conf: not a JAAS file', { files: { '/jaas.conf': 'KafkaServer {' } }],
   ['a JAAS file for clients', { ...sasl, ...jaas }, 'has no section KafkaServer', { files: { '/jaas.conf': 'Client {};' } }],
@@ -86,6 +122,15 @@ test.each<[string, Record<string, string>, string, TestContainer?]>([
   ['a broker without controllers', { ...open, KAFKA_NODE_ID: '1', KAFKA_PROCESS_ROLES: 'broker' }, 'knows no controller'],
 ])('%s is refused', async (_, environment, message, container) => {
   await expect(read(environment, container)).rejects.toThrow(message);
+});
+
+test('one of several voters that advertises only localhost says which lines to change', async () => {
+  const environment = { ...open, KAFKA_NODE_ID: '1', KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://localhost:19092' };
+  const notesWith = async (voters: string) => (await read({ ...environment, KAFKA_CONTROLLER_QUORUM_VOTERS: voters })).notes.join();
+
+  expect(await notesWith('1@a:9093,2@b:9093')).toMatch(/cannot reach localhost:19092.*KAFKA_INTER_BROKER_LISTENER_NAME/);
+  expect(await notesWith('1@a:9093')).not.toContain('cannot reach');
+  expect(await notesWith('1@localhost:9093,2@localhost:9094')).not.toContain('cannot reach');
 });
 
 test('one message lists all problems', async () => {

@@ -1,5 +1,5 @@
 import { brokerConfigs, checkConfig, listenerConfigDefinition } from '#metadata';
-import { decodeText, parseProperties } from '#notation';
+import { decodeText, parseProperties, parsePropertyValue } from '#notation';
 import type { Disk } from '#platform';
 import { KafkaError } from '#protocol';
 import { type BrokerFlags, replaceOldAuthorizer } from '../broker-options.ts';
@@ -10,7 +10,7 @@ import { readSecurityFlags } from '../security/security-choice.ts';
 import { type EnvironmentSettings, readSettings } from '../settings.ts';
 import { beforeBitnamiCopy, bitnamiDirectories, fillCertificates } from './certificates.ts';
 import { fillDataDirectory, refuseDataOfKafka } from './data-directory.ts';
-import { fillListeners, fillNodeId, refuseCommands } from './defaults.ts';
+import { fillListeners, fillNodeId, refuseCommands, warnAboutLocalAddress } from './defaults.ts';
 import { fillLogins, jaasFilePattern } from './logins.ts';
 import { SetUp } from './set-up.ts';
 import { readFormattedUsers } from './status.ts';
@@ -52,6 +52,7 @@ export function readContainerSettings(flags: BrokerFlags, { environment, hostNam
     refuseCommands(setUp);
     if (!joins) fillNodeId(setUp);
     hasChosenListeners = fillListeners(setUp) || /^(yes|true|1)$/i.test(setUp.variable('ALLOW_PLAINTEXT_LISTENER') ?? '');
+    warnAboutLocalAddress(setUp);
     fillDataDirectory(setUp);
     if (!flags.memory) refuseDataOfKafka(setUp, flags.data ?? setUp.get('log.dirs') ?? setUp.get('log.dir')!);
     if (disk.stat(bitnamiScripts) !== undefined) setUp.notes.push(`the scripts in ${bitnamiScripts} are not run. Use KAFKA_LITE_INIT.`);
@@ -89,7 +90,9 @@ function readOwnSettings(
   const paths = readsFile ? settingsDirectories.map((directory) => `${directory}/server.properties`) : [];
   const file = paths.find((path) => disk.stat(path) !== undefined);
   const inFile = file === undefined ? new Map<string, string>() : parseProperties(decodeText(disk.readFile(file)));
-  const all = new Map([...inFile, ...settings]);
+  const all = new Map(inFile);
+  // Other images copy the values into a properties file, so Compose files contain its escapes.
+  for (const [name, value] of settings) all.set(name, isContainer ? parsePropertyValue(value) : value);
   // With -1, ZooKeeper generated the id.
   if (all.get('broker.id')?.trim() === '-1') all.delete('broker.id');
   // Apache Kafka ignores this setting, so files have it in a form that was never checked.

@@ -4,17 +4,19 @@ import { ZooKeeperPresence } from './zookeeper-presence.ts';
 
 const sized = (bytes: Buffer) => Buffer.concat([Buffer.of(0, 0, bytes.length >> 8, bytes.length & 0xff), bytes]);
 
-/** Serves the three requests of ZooKeeperPresence. Nodes never expire. */
+/** Serves the requests of ZooKeeperPresence. Nodes never expire, but end with their session. */
 async function startZooKeeper(world: SimulatedWorld): Promise<void> {
   const nodes = new Set(['zookeeper']);
   await world.node('keeper').platform.network.listen({ hosts: ['0.0.0.0'], port: 2181 }, (connection) => {
     let received = Buffer.alloc(0);
+    let node = '';
     connection.onData((bytes) => {
       received = Buffer.concat([received, bytes]);
       while (received.length >= 4 && received.length >= 4 + received.readInt32BE()) {
         const request = received.subarray(4, 4 + received.readInt32BE());
         received = received.subarray(4 + request.length);
-        if (request.readInt32BE(4) === 1) nodes.add(request.toString('utf8', 13, 12 + request.readInt32BE(8)));
+        if (request.readInt32BE(4) === 1) nodes.add((node = request.toString('utf8', 13, 12 + request.readInt32BE(8))));
+        if (request.readInt32BE(4) === -11) nodes.delete(node);
         const names = request.readInt32BE(4) === 8 ? Array.from(nodes, (name) => sized(Buffer.from(name))) : [];
         connection.write([sized(Buffer.concat([request.subarray(0, 4), Buffer.alloc(15), Buffer.of(names.length), ...names]))]);
       }
@@ -36,4 +38,15 @@ test.each([
   await world.finish(second.whenRegistered(10_000));
 
   expect(await world.finish(resultWithin(clock, 5000, first.otherBroker))).toBe(found);
+});
+
+test('a broker that restarts with another address does not take its previous run for another broker', async () => {
+  const world = new SimulatedWorld({ seed: 1 });
+  await world.finish(startZooKeeper(world));
+  const first = new ZooKeeperPresence(world.node('first').platform, 'keeper', 'A://old:1');
+  await world.finish(first.whenRegistered(10_000).then(() => first.leave()));
+
+  const { otherBroker } = new ZooKeeperPresence(world.node('second').platform, 'keeper', 'A://new:1');
+
+  expect(await world.finish(resultWithin(world.node('keeper').platform.clock, 5000, otherBroker))).toBeUndefined();
 });

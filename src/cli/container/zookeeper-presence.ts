@@ -1,11 +1,11 @@
 import { unescape as unescapeName } from 'node:querystring';
 import { type Address, isLoopback, type Platform, sleep, waitUpTo } from '#platform';
 
-/** ZooKeeper keeps the node of a broker for this long after it has stopped, so that brokers that start a little later still see it. */
+/** ZooKeeper keeps the node of a refused broker for this long after it has stopped, so that brokers that start a little later still see it. */
 const sessionTimeoutMs = 20_000;
 const pollIntervalMs = 1000;
 const maxResponseBytes = 1024 * 1024;
-const [createOperation, getChildrenOperation] = [1, 8];
+const [createOperation, getChildrenOperation, closeOperation] = [1, 8, -11];
 const allPermissions = 31;
 const ephemeralFlag = 1;
 
@@ -22,6 +22,9 @@ export class ZooKeeperPresence {
   readonly #node: string;
   readonly #found = Promise.withResolvers<string>();
   readonly #registered = Promise.withResolvers<void>();
+  /** Ends the current session, and resolves when its connection is closed. */
+  #endSession: (() => Promise<void>) | undefined;
+  #hasLeft = false;
 
   /**
    * @param connect the value of `zookeeper.connect`. Brokers with different paths in it belong to different clusters
@@ -48,12 +51,25 @@ export class ZooKeeperPresence {
     await waitUpTo(clock, timeoutMs, wait());
   }
 
+  /** Removes the node of this broker. Its next run may have another name, and would take the node for another broker. */
+  async leave(): Promise<void> {
+    this.#hasLeft = true;
+    if (this.#endSession !== undefined) await waitUpTo(this.#platform.clock, pollIntervalMs, this.#endSession());
+  }
+
   #connect(): void {
+    if (this.#hasLeft) return;
     const { clock, network } = this.#platform;
     const connection = network.connect(this.#address, { timeoutMs: sessionTimeoutMs });
     const send = (...fields: Buffer[]) => connection.write([sized(Buffer.concat(fields))]);
+    const closed = Promise.withResolvers<void>();
     // The node of the previous run may still exist, so this broker tries to create its node again each time.
     const poll = () => {
+      if (this.#hasLeft) return;
+      this.#endSession = () => {
+        send(int(closeOperation), int(closeOperation));
+        return closed.promise;
+      };
       const everyone = [int(1), int(allPermissions), sized('world'), sized('anyone')];
       send(int(createOperation), int(createOperation), sized(`/${this.#node}`), sized(''), ...everyone, int(ephemeralFlag));
       send(int(getChildrenOperation), int(getChildrenOperation), sized('/'), Buffer.of(0));
@@ -74,7 +90,10 @@ export class ZooKeeperPresence {
       }
       if (received.length > maxResponseBytes) connection.destroy();
     });
-    connection.onClose(() => void sleep(clock, pollIntervalMs).then(() => this.#connect()));
+    connection.onClose(() => {
+      closed.resolve();
+      void sleep(clock, pollIntervalMs).then(() => this.#connect());
+    });
     // The protocol version, the last transaction, the timeout, and no previous session or password.
     send(int(0), Buffer.alloc(8), int(sessionTimeoutMs), Buffer.alloc(8), sized(Buffer.alloc(16)));
   }

@@ -1,4 +1,3 @@
-import { splitList } from '#notation';
 import type { CliError } from '../cli-error.ts';
 import type { SetUp } from './set-up.ts';
 
@@ -26,8 +25,7 @@ export interface ZooKeeperBroker {
  * @returns undefined if the broker has no ZooKeeper
  */
 export function checkZooKeeperBroker(setUp: SetUp, hostName: string, isContainer: boolean): ZooKeeperBroker | undefined {
-  const connect =
-    setUp.variable('KAFKA_ZOOKEEPER_CONNECT') ?? setUp.variable('KAFKA_CFG_ZOOKEEPER_CONNECT') ?? setUp.get('zookeeper.connect');
+  const connect = setUp.zooKeeper;
   const hasOldId = setUp.own.has('broker.id') && !setUp.own.has('node.id');
   // The old name of the id shows a file from which the user has only removed ZooKeeper.
   if (connect === undefined && !(isContainer && hasOldId)) return undefined;
@@ -44,7 +42,7 @@ export function checkZooKeeperBroker(setUp: SetUp, hostName: string, isContainer
 
 function refuseOneOfSeveral(setUp: SetUp, sign: string, hostName: string): void {
   const id = setUp.get('node.id') ?? setUp.get('broker.id') ?? '1';
-  const { host, port } = interBrokerAddress(setUp);
+  const { host, port } = setUp.interBrokerAddress();
   const own = `${id}@${host || hostName}:${port}`;
   const voters = setUp.sourceOf('controller.quorum.voters');
   setUp.refuse(
@@ -63,7 +61,7 @@ function findSignOfOthers(setUp: SetUp, hostName: string): string | undefined {
   // First brokers have ids such as 0, 1, 101 or 1001.
   const id = Number(setUp.get('node.id') ?? setUp.get('broker.id'));
   if (id % 100 > 1) return `its id is ${id}`;
-  const names = [interBrokerAddress(setUp).host, hostName];
+  const names = [setUp.interBrokerAddress().host, hostName];
   const numberOf = (name: string) => Number(/^[a-z_-]*(?:kafka|broker)[a-z_-]*(\d\d?)$/i.exec(name)?.[1]);
   const later = names.find((name) => numberOf(name) > 1);
   if (later !== undefined) return `its name is ${later}`;
@@ -73,12 +71,4 @@ function findSignOfOthers(setUp: SetUp, hostName: string): string | undefined {
   if (numbered !== undefined && isForConfluent && setUp.get('offsets.topic.replication.factor') === undefined)
     return `its name is ${numbered}, and ${setUp.sourceOf('offsets.topic.replication.factor')} has its default of 3`;
   return undefined;
-}
-
-function interBrokerAddress(setUp: SetUp): { host: string; port: string } {
-  const name = setUp.get('inter.broker.listener.name') ?? setUp.get('security.inter.broker.protocol') ?? 'PLAINTEXT';
-  const entries = splitList(setUp.get('advertised.listeners') ?? setUp.get('listeners'));
-  const [, host = '', port = '9092'] =
-    /:\/\/(.*):(\d+)$/.exec(entries.find((entry) => entry.startsWith(`${name}:`)) ?? entries[0] ?? '') ?? [];
-  return { host: host === '0.0.0.0' ? '' : host, port };
 }
