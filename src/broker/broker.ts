@@ -13,7 +13,7 @@ import { createCoordinatorMemory } from './coordination/coordinator-memory.ts';
 import { Features } from './features.ts';
 import { createHttpBackend } from './http-backend.ts';
 import { ClientAddresses } from './listeners/client-addresses.ts';
-import { listenersOnlyForBrokers } from './listeners/listeners.ts';
+import { findListenersOnlyForBrokers } from './listeners/listeners.ts';
 import { createAuthorizer } from './logins/create-authorizer.ts';
 import { createClientLogins } from './logins/create-client-logins.ts';
 import type { AdvertisedCluster } from './membership/advertised-controller.ts';
@@ -145,6 +145,7 @@ export class Broker {
     });
     this.#controller = controller;
     const isController = () => controller.isActive;
+    const isOnlyForBrokers = findListenersOnlyForBrokers(config, configs, image);
     const channel = new ControllerChannel({ client, clock, finder: { controllerAddress: () => raft.leader.address } });
     const catchUpGate = new CatchUpGate(clock);
     this.#catchUpGate = catchUpGate;
@@ -233,7 +234,7 @@ export class Broker {
       image,
       isController,
       isFormed: () => raft.isFormed,
-      listenersOnlyForBrokers: listenersOnlyForBrokers(config),
+      isOnlyForBrokers,
       catchUpGate,
       initGate: this.#initGate,
       forward: (frame, apiName, caller) => forwardToController(channel, frame, apiName, caller),
@@ -263,7 +264,7 @@ export class Broker {
       decompression: parts.memory.decompression,
     });
     this.#http = options.http?.(
-      createHttpBackend({ cluster: this.cluster, advertised: cluster, authorizer, status, telemetry, activity, client }),
+      createHttpBackend({ cluster: this.cluster, advertised: cluster, authorizer, status, telemetry, activity, client, isOnlyForBrokers }),
     );
 
     // Each part follows the metadata log.

@@ -19,12 +19,22 @@ interface BackendParts {
   readonly telemetry: Telemetry;
   readonly activity: BrokerActivity;
   readonly client: BrokerClient;
+  readonly isOnlyForBrokers: (listenerName: string) => boolean;
 }
 
 export type BrokerBackend = ReturnType<typeof createHttpBackend>;
 
 /** Everything that a broker gives its HTTP server. The members are described in `HttpBackend` and `BrokerInfo` (http/backend.ts). */
-export function createHttpBackend({ cluster, advertised, authorizer, status, telemetry, activity, client }: BackendParts) {
+export function createHttpBackend({
+  cluster,
+  advertised,
+  authorizer,
+  status,
+  telemetry,
+  activity,
+  client,
+  isOnlyForBrokers,
+}: BackendParts) {
   const { services } = telemetry;
   const hasSession = () => status.hasBrokerSession;
   const rightsOf = (identity: CallerIdentity) => new Caller(identity, authorizer);
@@ -42,6 +52,7 @@ export function createHttpBackend({ cluster, advertised, authorizer, status, tel
       audit: services.audit,
       metricsSource: { telemetry, cluster },
       rightsOf,
+      isOnlyForBrokers,
       addressOf: advertised.addressOf,
       hasController: () => status.hasController,
       health: () => status.health(),

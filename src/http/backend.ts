@@ -47,6 +47,8 @@ export interface BrokerInfo {
   readonly metricsSource: MetricsSource;
   /** Authorizes the actions of a client that do not go through its own {@link Cluster}. */
   rightsOf(client: CallerIdentity): ClientRights;
+  /** Whether a listener would let clients bypass the logins of the cluster. It then serves only health checks. Default: no listener would. */
+  readonly isOnlyForBrokers?: (listenerName: string) => boolean;
   /**
    * The advertised address of a broker.
    * @param local the address of this broker that the client connected to

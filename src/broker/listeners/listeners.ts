@@ -1,10 +1,12 @@
-import { emptyImage } from '#metadata';
+import { type EffectiveConfigs, emptyImage, type MetadataImage } from '#metadata';
 import { splitList } from '#notation';
 import { KafkaServer, type KafkaServerOptions } from '#transport';
 import { type BrokerConfig, defaultAdvertisedHost, defaultListenerName, type Endpoint, loopbackHosts } from '../config.ts';
 import { rolesOf } from '../roles.ts';
-import { ListenerCertificates, type ListenerCertificatesOptions } from './listener-certificates.ts';
-import { listenerSecurityOf } from './listener-protocol.ts';
+import { identifiesClients, ListenerCertificates, type ListenerCertificatesOptions } from './listener-certificates.ts';
+import { listenerSecurityOf, securityProtocolCode } from './listener-protocol.ts';
+
+const plaintextCode = securityProtocolCode('PLAINTEXT', undefined);
 
 /** All configured listeners. The first listener is the inter-broker listener. */
 export function listenersOf(config: BrokerConfig): readonly { name: string; hosts: readonly string[]; port: number }[] {
@@ -23,15 +25,24 @@ export function brokerListenerNames(config: BrokerConfig): string[] {
 }
 
 /**
- * Names of the controller listeners that must not serve clients: they are PLAINTEXT, but all other listeners use TLS or logins. Kafka's
+ * Returns a check for listeners that must not serve clients: controller listeners without logins, in a cluster with TLS or logins. Kafka's
  * controller listeners serve no records, so such settings are common.
+ * @param image a node that is only a controller knows the listeners of the brokers only from their registrations
  */
-export function listenersOnlyForBrokers(config: BrokerConfig): ReadonlySet<string> {
-  const controllers = brokerListenerNames(config).slice(1);
-  const open = listenersOf(config).flatMap(({ name }) =>
-    listenerSecurityOf(name, config.properties).protocol === 'PLAINTEXT' ? [name] : [],
-  );
-  return new Set(open.every((name) => controllers.includes(name)) ? open : []);
+export function findListenersOnlyForBrokers(
+  config: BrokerConfig,
+  configs: EffectiveConfigs,
+  image: () => MetadataImage,
+): (name: string) => boolean {
+  const protocolOf = (name: string) => listenerSecurityOf(name, config.properties).protocol;
+  const hasLogins = (name: string) => (protocolOf(name) === 'SSL' ? identifiesClients(configs, name) : protocolOf(name) !== 'PLAINTEXT');
+  const names = listenersOf(config).map(({ name }) => name);
+  const controllers = rolesOf(config.properties).isBroker ? brokerListenerNames(config).slice(1) : names;
+  const open = new Set(controllers.filter((name) => !hasLogins(name)));
+  const hasSecureListener = names.some((name) => protocolOf(name) !== 'PLAINTEXT');
+  const isSecure = ({ endpoints }: { endpoints: readonly { securityProtocol: number }[] }) =>
+    endpoints.some(({ securityProtocol }) => securityProtocol !== plaintextCode);
+  return (name) => open.has(name) && (hasSecureListener || image().brokers.all().some(isSecure));
 }
 
 /**
@@ -57,9 +68,7 @@ export async function openListeners(config: BrokerConfig, options: SharedOptions
     for (const { name, hosts, port } of listenersOf(config)) {
       const listener = listenerSecurityOf(name, config.properties);
       const tls = await ListenerCertificates.load({ ...options, listener });
-      const { onHttp: _, ...withoutHttp } = options;
-      const shared = listenersOnlyForBrokers(config).has(name) ? withoutHttp : options;
-      servers.push(await KafkaServer.listen({ ...shared, hosts, port, listener, tls, allowsPlaintext }));
+      servers.push(await KafkaServer.listen({ ...options, hosts, port, listener, tls, allowsPlaintext }));
     }
   } catch (error) {
     for (const server of servers) await server.close({ graceMs: 0 });

@@ -21,8 +21,8 @@ export interface StageDependencies {
   readonly catchUpGate: CatchUpGate;
   /** Closed until the broker has applied its init file. Undefined without one. */
   readonly initGate?: CatchUpGate | undefined;
-  /** Names of the listeners that serve clients only the state of the quorum. Default: none. */
-  readonly listenersOnlyForBrokers?: ReadonlySet<string>;
+  /** Whether a listener serves clients only the state of the quorum. Default: no listener does. */
+  readonly isOnlyForBrokers?: (listenerName: string) => boolean;
   /** Whether the cluster is formed. Until then, only handlers with `beforeFormed` respond. */
   isFormed(): boolean;
   isController(): boolean;
@@ -60,12 +60,12 @@ export function createPipeline(dependencies: StageDependencies): Serve {
 const quorumApis: ReadonlySet<string> = new Set(['ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'DescribeCluster', 'DescribeQuorum']);
 
 /** Closes the connection of a client that tries to bypass logins through a controller listener. */
-function rejectClients(next: Serve, { listenersOnlyForBrokers: listeners }: StageDependencies): Serve {
-  if (!listeners?.size) return next;
+function rejectClients(next: Serve, { isOnlyForBrokers }: StageDependencies): Serve {
+  if (isOnlyForBrokers === undefined) return next;
   return (request) => {
     const { connection, brokerId } = request.context.caller;
     const isClient = request.origin === 'connection' && brokerId === undefined;
-    return isClient && listeners.has(connection!.listener.name) && !quorumApis.has(request.handler.api.name) ? 'close' : next(request);
+    return isClient && isOnlyForBrokers(connection!.listener.name) && !quorumApis.has(request.handler.api.name) ? 'close' : next(request);
   };
 }
 

@@ -58,6 +58,7 @@ export async function loadServer(listenerOptions: HttpListenerOptions, closing: 
     audit: audit && { log: audit, hasWrongLogins: listenerOptions.logins === undefined },
     tickets: new Tickets({ clock, secret: () => access.ticketSecret ?? access.defaultTicketSecret?.() }),
     isReadOnly: access.isReadOnly ?? false,
+    isOnlyForBrokers: broker?.isOnlyForBrokers,
     controls: listenerOptions.controls,
     schemas: access.schemaRegistry && new SchemaRegistry(access.schemaRegistry),
   };

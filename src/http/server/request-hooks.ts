@@ -1,7 +1,10 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import type { FastifyInstance } from 'fastify';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { Clock, Logger } from '#platform';
 import type { MemoryAccount } from '#transport';
+import { connectionOf } from '#transport';
+import type { BrokerInfo } from '../backend.ts';
+import { healthRoutes } from '../cluster/health-routes.ts';
 import type { ClusterControls } from '../cluster-controls.ts';
 import { HttpProblem } from '../errors/problem.ts';
 import { securityHeaders } from '../errors/problem-format.ts';
@@ -34,6 +37,7 @@ export interface ApplicationOptions {
   readonly tickets: Tickets;
   /** Whether requests that would change something are rejected. */
   readonly isReadOnly: boolean;
+  readonly isOnlyForBrokers?: BrokerInfo['isOnlyForBrokers'] | undefined;
   readonly controls: ClusterControls | undefined;
   readonly schemas: SchemaRegistry | undefined;
 }
@@ -77,6 +81,7 @@ export function addRequestHooks(application: FastifyInstance, options: Applicati
     let foreignOrigin: string | undefined;
     try {
       if (headers.host === undefined && httpVersionMinor > 0) throw missingHostError();
+      if (bypassesLogins(request, options)) throw controllerListenerError();
       foreignOrigin = guard.checkOrigin(method, headers);
       // Without these headers, the browser would hide all later errors from the page.
       if (foreignOrigin !== undefined) reply.headers(corsHeaders(foreignOrigin, api));
@@ -101,6 +106,15 @@ export function addRequestHooks(application: FastifyInstance, options: Applicati
     if (reply.statusCode === 200 && (typeof payload === 'string' || Buffer.isBuffer(payload))) quota?.countResponse(payload);
     done();
   });
+}
+
+function bypassesLogins({ route, socket }: FastifyRequest, { isOnlyForBrokers }: ApplicationOptions): boolean {
+  const listener = connectionOf(socket)?.listener.name;
+  return listener !== undefined && isOnlyForBrokers?.(listener) === true && !healthRoutes.includes(route!);
+}
+
+function controllerListenerError(): HttpProblem {
+  return new HttpProblem(403, 'CLUSTER_AUTHORIZATION_FAILED', 'This listener is only for controllers. Connect to a listener for clients.');
 }
 
 function missingHostError(): HttpProblem {

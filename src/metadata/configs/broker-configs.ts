@@ -60,7 +60,7 @@ const identityConfigs: readonly ConfigDefinition[] = [
     'controller.listener.names',
     'list',
     'PLAINTEXT',
-    'Names of the controller listeners. They are not advertised to clients, but serve the same requests as the inter-broker listener. If only they are PLAINTEXT, they serve no clients.',
+    'Names of the controller listeners. They are not advertised to clients, but serve the same requests as the inter-broker listener. In a cluster with TLS or logins, those without logins serve no clients.',
   ),
   defineConfig(
     'controller.quorum.voters',
