@@ -119,7 +119,9 @@ export class SetUp {
 
   /** One error that lists all problems; undefined if there are none. */
   refusal(): CliError | undefined {
-    if (this.#problems.length === 0) return undefined;
+    const [first, ...others] = this.#problems;
+    if (first === undefined) return undefined;
+    if (others.length === 0 && first.lines.length === 0) return new CliError(first.text, exitCodes.usage);
     const help = this.#problems.map(({ text, lines }) => `\n${[`- ${text}`, ...lines.map((line) => `      ${line}`)].join('\n')}`);
     return new CliError('The broker cannot run with these settings. Change the following:', exitCodes.usage, { help: help.join('\n') });
   }
