@@ -1,6 +1,6 @@
 import type { InitOptions, Topics } from '#init';
 import { brokerConfigs, findSimilarNames } from '#metadata';
-import type { Logger } from '#platform';
+import { explainInvalidHost, type Logger } from '#platform';
 import {
   abortSignal,
   checkedElsewhere,
@@ -85,7 +85,10 @@ export const clusterOptionRules: Fields<ClusterOptions> = {
   directory: text,
   port: integer(0, maxPort),
   host: text,
-  advertise: text,
+  advertise: rule(
+    'a host without a port',
+    (value) => typeof value === 'string' && !/^[^:]*:\d+$/.test(value) && explainInvalidHost(value) === undefined,
+  ),
   seed: rule('a number or a string', (value) => typeof value === 'string' || Number.isFinite(value)),
   security: securityOptionsRule,
   config: mapOf(setting),

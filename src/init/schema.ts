@@ -1,4 +1,5 @@
 import { brokerConfigs, type ConfigDefinition, findSimilarNames, topicConfigs } from '#metadata';
+import { builtInTypeOf } from '#platform';
 import { aclOperations } from '#security';
 import type { AclOptions, InitOptions, TopicOptions } from './description.ts';
 import { ExactNumber, type Place } from './source.ts';
@@ -191,6 +192,8 @@ function hasTypeAndSize({ type, minimum = -Infinity, maximum = Infinity, minLeng
 function typeOf(value: unknown): string {
   if (typeof value === 'number' || typeof value === 'bigint' || value instanceof ExactNumber)
     return Number.isInteger(Number(value)) ? 'integer' : 'number';
+  // These have no keys, so they would pass as an empty object.
+  if (['Map', 'Set', 'Promise'].includes(builtInTypeOf(value))) return builtInTypeOf(value);
   return value === null ? 'null' : Array.isArray(value) ? 'array' : typeof value;
 }
 
