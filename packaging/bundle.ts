@@ -49,13 +49,20 @@ const reducedFiles: Readonly<Record<string, string>> = {
   '@opentelemetry/api/dist/index.cjs': 'module.exports = {};',
 };
 
-/** Bundled libraries get the real timers instead of these globals, so that a test's fake timers do not stop them. */
+/** Bundled libraries get the real timers instead of these globals, so that a test's fake timers or jsdom do not stop them. */
 const realTimersFile = moduleId('src/platform/node/tricks/real-timers.ts');
+const realGlobalsFile = moduleId('packaging/real-globals.ts');
 const realTimers: Record<string, [file: string, name: string]> = {
   ...Object.fromEntries(
     ['setTimeout', 'setInterval', 'setImmediate', 'clearTimeout', 'clearInterval', 'clearImmediate', 'queueMicrotask', 'performance'].map(
       (name) => [name, [realTimersFile, name]],
     ),
+  ),
+  ...Object.fromEntries(
+    ['AbortController', 'AbortSignal', 'TextDecoder', 'TextEncoder', 'crypto', 'structuredClone'].map((name) => [
+      name,
+      [realGlobalsFile, name],
+    ]),
   ),
   'process.nextTick': [realTimersFile, 'nextTick'],
   'process.hrtime': [realTimersFile, 'hrtime'],

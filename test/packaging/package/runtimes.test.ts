@@ -37,7 +37,12 @@ beforeAll(async () => {
   cpSync(join(import.meta.dirname, 'programs'), project, { recursive: true });
   const { devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { devDependencies: { vitest: string } };
   const manifest = JSON.parse(readFileSync(join(project, 'package.json'), 'utf8')) as { devDependencies: Record<string, string> };
-  const added = { 'kafka-lite-cluster': `file:${inject('tarball')}`, vitest: devDependencies.vitest, esbuild: '0.28.2' };
+  const added = {
+    'kafka-lite-cluster': `file:${inject('tarball')}`,
+    vitest: devDependencies.vitest,
+    esbuild: '0.28.2',
+    'jest-environment-jsdom': '30.2.0',
+  };
   Object.assign(manifest.devDependencies, added);
   writeFileSync(join(project, 'package.json'), JSON.stringify(manifest));
   await runSuccessfully('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund'], { cwd: project, timeoutMs: 300_000 });
@@ -103,6 +108,7 @@ describe('test runners', { timeout: 220_000 }, () => {
     ['the documented example for Jest', 'Node 24', jest(), {}, /Tests: +4 passed, 4 total/],
     ['Jest with fake timers', 'Node 24', jest({}), {}, /Tests: +3 passed, 3 total/],
     ['Jest with global fake timers', 'Node 22', jest({ fakeTimers: { enableGlobally: true } }), beforeImport, /Tests: +2 passed, 2 total/],
+    ['Jest with jsdom', 'Node 24', jest({ testEnvironment: 'jsdom' }), {}, /Tests: +3 passed, 3 total/],
     ['Vitest with fake timers', 'Node 24', vitest('vitest.mjs', 'threads'), {}, /Tests +5 passed \(5\)/],
     ['Vitest with fake timers before the import', 'Node 26', vitest('timers', 'threads'), beforeImport, /Tests +2 passed \(2\)/],
     ['node:test with fake timers and subtests', 'Node 24', nodeTest('timers.node.mjs', 'subtests.node.mjs'), {}, /# pass 8\n/],

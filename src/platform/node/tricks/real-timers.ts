@@ -26,7 +26,14 @@ export const { setTimeout, setInterval, setImmediate, clearTimeout, clearInterva
 export const queueMicrotask = originalOf(mainGlobals, 'queueMicrotask');
 export const nextTick = originalOf(mainProcess, 'nextTick');
 export const hrtime = originalOf(mainProcess, 'hrtime');
-export const { performance } = perfHooks;
+const sharedPerformance = perfHooks.performance;
+/** Tests spy on `performance.now`, which all code shares. A spy hides the method of the prototype, but does not change it. */
+export const performance = {
+  now: ((Object.getPrototypeOf(sharedPerformance) as Partial<typeof sharedPerformance>).now ?? sharedPerformance.now).bind(
+    sharedPerformance,
+  ),
+  eventLoopUtilization: sharedPerformance.eventLoopUtilization?.bind(sharedPerformance),
+};
 /** The real `Date.now`. A new context takes a millisecond to create, so it is only the fallback. */
 export const wallClockMs: () => number = String(mainGlobals.Date.now).startsWith('function now() { [native code]')
   ? mainGlobals.Date.now
