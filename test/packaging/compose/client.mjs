@@ -18,7 +18,8 @@ for (const { published, host, port } of ports) {
 
 /** Asks one port for the topics, with HTTP and with a Metadata request. kafkajs would go on to the advertised addresses. */
 async function requestMetadata(address) {
-  if (await fetch(`http://${address}/list-topics`).catch(() => false)) return 'served with HTTP';
+  const { status } = await fetch(`http://${address}/list-topics`).catch(() => ({}));
+  if (status !== 403) return `HTTP status ${status}`;
   const [host, port] = address.split(':');
   const socket = connect(Number(port), host);
   socket.write(Buffer.from('0000000e0003000100000001ffffffffffff', 'hex'));
