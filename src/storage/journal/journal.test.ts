@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest';
+import { DurationHistogram } from '#platform';
+import { KafkaError } from '#protocol';
 import { CorruptLogError } from '../index.ts';
 import { batchOf, createLog, openDirectory, startWorld, topicId, waitForDisk } from '../testing.ts';
 import { blockBytes } from './frame.ts';
+import { Journal } from './journal.ts';
+import { maxParallelSyncs } from './journal-file.ts';
 import { contentAfterPowerFailure, delaySyncs, journaledLog, produce, producer } from './testing.ts';
 
 const journalFiles = ['/data/journal.0', '/data/journal.1'];
@@ -257,4 +261,29 @@ test('on a small volume, the journal switches files when the active file reaches
   for (; world.disk.stat('/data/journal.1') === undefined; frames++) await produce(log, 'record');
 
   expect(frames - 1).toBe(100);
+});
+
+test('a commit that still waits for a slow fsync does not write to the removed journal', async () => {
+  const { disk, clock } = startWorld();
+  disk.makeDirectory('/data');
+  const slowSyncs = Promise.withResolvers<void>();
+  const journal = new Journal({
+    ...{ disk, clock, directory: '/data', fileBytes: 1 << 20, configuredBytes: 1 << 20, syncTimes: new DurationHistogram() },
+    track: (sync) => sync().then(() => slowSyncs.promise),
+    handleError: (error) => new KafkaError('KAFKA_STORAGE_ERROR', String(error)),
+  });
+  const log = { topicId, partition: 0, syncedOffset: 0n, journaled() {}, notJournaled() {}, async syncFiles() {} };
+  journal.start();
+  const commits: Promise<void>[] = [];
+  for (let offset = 0n; offset <= maxParallelSyncs; offset++) {
+    journal.add(log, offset, offset + 1n, Buffer.from('records'));
+    commits.push(journal.commit());
+    await waitForDisk();
+  }
+
+  await journal.remove();
+  slowSyncs.resolve();
+  await Promise.all(commits);
+
+  expect(disk.list('/data')).toEqual([]);
 });

@@ -179,6 +179,7 @@ export class Journal {
 
   /** Deletes the files after a clean shutdown. All logs must have been fsynced. */
   async remove(): Promise<void> {
+    this.#isStarted = false;
     this.#close();
     await removeJournal(this.#options.disk, this.#options.directory);
   }
@@ -274,6 +275,8 @@ export class Journal {
 
   /** Writes a frame without an fsync. @throws KafkaError KAFKA_STORAGE_ERROR */
   #write(frame: Buffer, logs: ReadonlyMap<JournaledLog, bigint>): void {
+    // A commit can still wait for a slow fsync when the journal is removed. Its records are then in the log files.
+    if (!this.#isStarted) return;
     const file = this.#active;
     // Add the logs before the write, because even a failed write may leave a complete frame on disk.
     for (const [log, to] of logs) if (to >= (file.logs.get(log) ?? 0n)) file.logs.set(log, to);
