@@ -1,5 +1,4 @@
 import { findSimilarNames } from '#metadata';
-import { clusterResourceName } from '#protocol';
 import {
   type Acl,
   type AclResource,
@@ -9,7 +8,7 @@ import {
   findAclOperation,
   findMissingResource,
   parseAclHost,
-  parseAclPattern,
+  parseAclResources,
   rulesOfRole,
   toUserPrincipal,
 } from '#security';
@@ -63,14 +62,7 @@ function checkUser(name: string, place: Place, { names, notes }: KnownUsers): vo
 }
 
 function readResources({ topic, group, transactionalId, cluster }: AclOptions): AclResource[] {
-  const read = (resourceType: AclResource['resourceType'], names: AclOptions['topic']) =>
-    listOf(names).map((name) => ({ resourceType, ...parseAclPattern(name) }));
-  return [
-    ...read('topic', topic),
-    ...read('group', group),
-    ...read('transactionalId', transactionalId),
-    ...(cluster ? [{ resourceType: 'cluster' as const, resourceName: clusterResourceName, patternType: 'literal' as const }] : []),
-  ];
+  return parseAclResources({ topic: listOf(topic), group: listOf(group), transactionalId: listOf(transactionalId), cluster });
 }
 
 function readRules(acl: AclOptions, permission: 'allow' | 'deny', place: Place): AclRule[] {

@@ -8,6 +8,7 @@ import {
   aclPatternTypeCodes,
   aclPermissionCodes,
   aclResourceTypeCodes,
+  clusterResourceName,
 } from '#protocol';
 import type { CreateAclsRequestInput } from '#protocol/apis/create-acls.ts';
 
@@ -93,4 +94,24 @@ export function toAclCreation(acl: Acl): CreateAclsRequestInput['creations'][num
 /** Returns the same text for equal ACLs. */
 export function aclKey({ resourceType, resourceName, patternType, principal, host, operation, permission }: Acl): string {
   return JSON.stringify([resourceType, resourceName, patternType, principal, host, operation, permission]);
+}
+
+/** The names of resources, as in flags and init files. A name may be a pattern: see {@link parseAclPattern}. */
+export interface AclResourceNames {
+  readonly topic?: readonly string[] | undefined;
+  readonly group?: readonly string[] | undefined;
+  readonly transactionalId?: readonly string[] | undefined;
+  readonly cluster?: boolean | undefined;
+}
+
+/** Returns the resources with these names: first topics, then groups, transactional ids and the cluster. */
+export function parseAclResources({ topic, group, transactionalId, cluster }: AclResourceNames): AclResource[] {
+  const named = (resourceType: AclResource['resourceType'], names: readonly string[] = []) =>
+    names.map((name) => ({ resourceType, ...parseAclPattern(name) }));
+  return [
+    ...named('topic', topic),
+    ...named('group', group),
+    ...named('transactionalId', transactionalId),
+    ...(cluster ? [{ resourceType: 'cluster' as const, resourceName: clusterResourceName, patternType: 'literal' as const }] : []),
+  ];
 }

@@ -11,6 +11,7 @@ export {
   findMissingResource,
   parseAclHost,
   parseAclPattern,
+  parseAclResources,
   rulesOfRole,
   toAclCreation,
   toUserPrincipal,

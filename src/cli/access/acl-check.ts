@@ -1,13 +1,13 @@
 import { findAcls, toAclFilters } from '#client';
 import { type Address, type Network, nodePlatform } from '#platform';
 import type { AclOperation, Resource } from '#protocol';
-import { type Acl, type DecidingRule, StandardAuthorizer, toUserPrincipal } from '#security';
+import { type Acl, type DecidingRule, parseAclResources, StandardAuthorizer, toUserPrincipal } from '#security';
 import { CliError, UsageError } from '../cli-error.ts';
 import { bootstrapServersOf } from '../common/admin-flags.ts';
 import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
-import { type AclResourceFlags, parseOperation, parseResources, parseSelection } from './acl-flags.ts';
+import { type AclResourceFlags, parseOperation, parseSelection } from './acl-flags.ts';
 import { formatAclGroup, formatResource, groupAcls } from './acl-format.ts';
 import { type AuthorizerSettings, readAuthorizerSettings } from './authorizer-settings.ts';
 
@@ -21,7 +21,7 @@ export interface AclCheckFlags extends AclResourceFlags {
 export async function aclCheck(user: string, operationName: string, flags: AclCheckFlags): Promise<ExitCode> {
   const operation = parseOperation('operation', operationName);
   if (operation === 'all') throw new UsageError('operation', operationName, 'choose one operation');
-  const [resource, another] = parseResources(flags);
+  const [resource, another] = parseAclResources(flags);
   if (resource === undefined || another !== undefined)
     throw new CliError('Choose one resource: --topic, --group, --transactional-id or --cluster.', exitCodes.usage);
   const { host: givenHost, ...resourceFlags } = flags;

@@ -1,5 +1,5 @@
 import type { AclSelection } from '#client';
-import { type AclOperation, type AclPermission, type AclResourceType, clusterResourceName } from '#protocol';
+import type { AclOperation, AclPermission, AclResourceType } from '#protocol';
 import {
   type Acl,
   type AclResource,
@@ -10,7 +10,7 @@ import {
   findAclOperation,
   findMissingResource,
   parseAclHost,
-  parseAclPattern,
+  parseAclResources,
   rulesOfRole,
   toUserPrincipal,
 } from '#security';
@@ -55,7 +55,7 @@ export function parseNewAcls(flags: AclFlags): Acl[] {
   const hosts = (flags.host ?? ['*']).map(parseHost);
   if (users.length === 0)
     throw new CliError("--user is missing. Use for example --user=alice, or --user='*' for everyone.", exitCodes.usage);
-  const resources = parseResources(flags);
+  const resources = parseAclResources(flags);
   if (resources.length === 0) throw new CliError('Add a resource: --topic, --group, --transactional-id or --cluster.', exitCodes.usage);
   const rules = parseRules(flags);
   const roles = (['producer', 'consumer'] as const).filter((role) => flags[role]);
@@ -103,16 +103,5 @@ export function parseOperation(flag: string, text: string): AclOperation | 'all'
 
 /** Returns the selection of ACLs for all flags. @throws UsageError */
 export function parseSelection(flags: AclFilterFlags): AclSelection {
-  return { resources: parseResources(flags), rules: parseRules(flags), users: flags.user, hosts: flags.host };
-}
-
-export function parseResources({ topic, group, transactionalId, cluster }: AclResourceFlags): AclResource[] {
-  const named = (resourceType: AclResourceType, names: readonly string[] = []) =>
-    names.map((name) => ({ resourceType, ...parseAclPattern(name) }));
-  return [
-    ...named('topic', topic),
-    ...named('group', group),
-    ...named('transactionalId', transactionalId),
-    ...(cluster ? [{ resourceType: 'cluster' as const, resourceName: clusterResourceName, patternType: 'literal' as const }] : []),
-  ];
+  return { resources: parseAclResources(flags), rules: parseRules(flags), users: flags.user, hosts: flags.host };
 }
