@@ -1,14 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import {
-  type Address,
-  type Clock,
-  type Connection,
-  freeMemory,
-  type Logger,
-  type PeerCertificate,
-  queueMicrotask,
-  type Timer,
-} from '#platform';
+import { type Address, type Clock, type Connection, freeMemory, type Logger, type PeerCertificate, type Timer } from '#platform';
 import type { ClientConnection, HttpSocket, RawResponse, ResponseOrPromise } from './client-connection.ts';
 import { type ConnectionState, ConnectionTimeouts } from './connection-timeouts.ts';
 import { DecodedMemory } from './decoded-memory.ts';
@@ -515,7 +506,7 @@ export class ServerConnection implements ClientConnection, Stranger, Recipient {
     // Several responses may complete at the same time, for example after an fsync. Send them in one write.
     if (!isReady || this.#flushScheduled) return;
     this.#flushScheduled = true;
-    queueMicrotask(this.#flush);
+    void Promise.resolve().then(this.#flush);
   }
 
   readonly #flush = (): void => {

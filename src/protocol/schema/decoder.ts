@@ -140,8 +140,8 @@ function createArrayDecoder(field: Field, nullable: boolean, context: FieldConte
     const count = flexible ? reader.unsignedVarint() - 1 : reader.int32();
     if (count === -1 && nullable) return null;
     reader.checkElementCount(count, elementBytes, path);
-    const values: unknown[] = [];
-    for (let i = 0; i < count; i++) values.push(decode(reader));
+    const values = new Array<unknown>(count);
+    for (let i = 0; i < count; i++) values[i] = decode(reader);
     return deduplicate === undefined || count < 2 ? values : deduplicate(values);
   };
 }

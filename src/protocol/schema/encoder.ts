@@ -71,7 +71,9 @@ function createSteppedEncoder(fields: Fields, context: FieldContext): SteppedEnc
   }
   parts.push({ encodePlain: combineEncoders(plain) });
   return function* (writer, value: Record<string, never>) {
-    for (const { encodePlain, list } of parts) {
+    // In a generator, for-of allocates an object for each element.
+    for (let part = 0; part < parts.length; part++) {
+      const { encodePlain, list } = parts[part]!;
       encodePlain(writer, value as never);
       if (list === undefined) continue;
       const elements = value[list.name] as readonly never[] | null | undefined;
@@ -154,7 +156,7 @@ function rejectUnsupportedValue(field: Field, context: FieldContext): EncodeFunc
 const spareWriters: Writer[] = [];
 
 function encodeTaggedFields(writer: Writer, value: Record<string, never>, tagged: readonly TaggedField[]): void {
-  if (tagged.length === 0) {
+  if (tagged.every(({ name, isDefault }) => isDefault(value[name]))) {
     writer.unsignedVarint(0);
     return;
   }

@@ -274,11 +274,12 @@ export class BufferedFile implements DiskFile {
 /** Joins buffers that are next to each other in memory, so that fewer of them have to be written. */
 function mergeNeighbors(parts: readonly Unwritten[]): Buffer[] {
   const merged: Buffer[] = [];
-  for (const { bytes } of parts) {
-    const previous = merged.at(-1);
-    if (previous && previous.buffer === bytes.buffer && previous.byteOffset + previous.length === bytes.byteOffset)
-      merged[merged.length - 1] = Buffer.from(bytes.buffer, previous.byteOffset, previous.length + bytes.length);
-    else merged.push(bytes);
+  for (let next = 0; next < parts.length; ) {
+    const { bytes, memory } = parts[next]!;
+    const start = bytes.byteOffset;
+    let end = start;
+    for (; parts[next]?.memory === memory && parts[next]!.bytes.byteOffset === end; next++) end += parts[next]!.bytes.length;
+    merged.push(Buffer.from(bytes.buffer, start, end - start));
   }
   return merged;
 }

@@ -78,8 +78,8 @@ export class Flusher {
   /** @param isUrgent true for the metadata log. Leader elections must not wait for the syncs of thousands of logs */
   enqueue(log: LogFlusher, isUrgent: boolean): void {
     const sync = () => (this.#failure ? undefined : log.runSync());
-    // Start in a microtask, so that the other appends of the same request join this sync.
-    void Promise.resolve().then(() => (isUrgent ? sync() : this.#syncs.run(sync)));
+    // All appends of this tick join the sync.
+    void this.options.clock.nextTurn().then(() => (isUrgent ? sync() : this.#syncs.run(sync)));
   }
 }
 

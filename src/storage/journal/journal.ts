@@ -208,8 +208,8 @@ export class Journal {
     if (this.#isStartingCommits) return;
     this.#isStartingCommits = true;
     while (this.#waiting && this.#commits.length < maxParallelSyncs) {
-      // Appends that follow without a pause share one fsync. Waiting for more requests would leave both the disk and the producers idle.
-      await Promise.resolve();
+      // All appends of this tick share one fsync. Waiting for more requests would leave both the disk and the producers idle.
+      await this.#options.clock.nextTurn();
       if (!this.#waiting) break;
       const commit: Commit = { waiting: this.#waiting, logs: this.#added, deletions: this.#addedDeletions };
       const previous = this.#commits.at(-1);

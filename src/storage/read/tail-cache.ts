@@ -88,7 +88,7 @@ export class PartitionTail {
     if (!block || block.used + bytes.length > block.memory.buffer.length) block = this.#addBlock(bytes.length);
     this.#budget.markAsUsed(this);
     const copy = block.memory.buffer.subarray(block.used, block.used + bytes.length);
-    bytes.copy(copy);
+    copy.set(bytes);
     return copy;
   }
 
