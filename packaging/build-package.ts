@@ -6,19 +6,8 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
-import { bundle, root } from './bundle.ts';
+import { bundle, entryPoints, root } from './bundle.ts';
 import { Declarations } from './declarations.ts';
-
-/** The entry points by file name in dist/. */
-const entryPoints = {
-  main: 'src/main.ts',
-  index: 'src/index.ts',
-  http: 'src/http/client/index.ts',
-  vitest: 'src/embed/vitest.ts',
-  jest: 'src/embed/jest.ts',
-  'jest-teardown': 'src/embed/jest-teardown.ts',
-  'node-test': 'src/embed/node-test.ts',
-};
 
 const outDir = join(root, 'dist');
 // The package must not contain chunks of earlier builds.

@@ -7,6 +7,17 @@ import { cannotBeBundled } from './cannot-be-bundled.ts';
 
 export const root = join(import.meta.dirname, '..');
 
+/** The entry points of the npm package, by file name in dist/. */
+export const entryPoints = {
+  main: 'src/main.ts',
+  index: 'src/index.ts',
+  http: 'src/http/client/index.ts',
+  vitest: 'src/embed/vitest.ts',
+  jest: 'src/embed/jest.ts',
+  'jest-teardown': 'src/embed/jest-teardown.ts',
+  'node-test': 'src/embed/node-test.ts',
+};
+
 /** The id that Vite gives to a file of this repository. It has forward slashes, also on Windows. */
 const moduleId = (path: string) => normalizePath(join(root, path));
 

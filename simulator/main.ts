@@ -12,7 +12,7 @@ import { workloadKinds } from './plan/plan.ts';
 import { readPlan } from './plan/plan-file.ts';
 
 const usage = `npm run simulate -- [options]
-  --workload KIND        what the clients do: records (default), transactions, groups, queues, storage, operations or schemas
+  --workload KIND        what the clients do: records (default), transactions, groups, queues, storage, operations, schemas or backup
   --disk SYSTEM          whose rules the disks follow: linux, windows or macos (default: the seed chooses)
   --seeds N              run N seeds (default 100)
   --hours H              run seeds for H hours

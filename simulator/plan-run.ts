@@ -1,4 +1,5 @@
-import type { SimulatedWorld } from '#platform';
+import { SimulatedObjectServer, type SimulatedWorld } from '#platform';
+import type { Raft } from '#raft';
 import { FullOrHungDisk } from './checkers/full-or-hung-disk.ts';
 import { compareReplicas, findUnconvergedPartition } from './checkers/replica-sets.ts';
 import { RunningCheckers } from './checkers/running-checkers.ts';
@@ -10,6 +11,7 @@ import type { Plan } from './plan/plan.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 import type { Timeline } from './timeline.ts';
 import { Violation } from './violation.ts';
+import { BackupWorkload } from './workloads/backup-workload.ts';
 import { GroupsWorkload } from './workloads/groups-workload.ts';
 import { OperationsWorkload } from './workloads/operations-workload.ts';
 import { QueuesWorkload } from './workloads/queues-workload.ts';
@@ -32,6 +34,7 @@ export class PlanRun {
   readonly #runningClients: SimulatedClient[] = [];
   readonly #operator: ClusterAdmin;
   readonly #faultScheduler: FaultScheduler;
+  readonly #bucket: { readonly server: SimulatedObjectServer; readonly key: Buffer | undefined } | undefined;
   #clientLoops: readonly Promise<void>[] = [];
   #workloadFailure: unknown;
   /** True after the clients were stopped. Clients that are created later stop immediately. */
@@ -50,6 +53,12 @@ export class PlanRun {
       hasOlderHints: hasOlderHints(faults),
       cluster: () => this.#cluster,
     });
+    const bucket = configuration.bucket && {
+      server: new SimulatedObjectServer(world, configuration.bucket),
+      key: configuration.bucket.isEncrypted ? world.random.fork('bucket key').bytes(32) : undefined,
+      limits: configuration.bucket.limits,
+    };
+    this.#bucket = bucket;
     this.#cluster = new SimulatedCluster({
       world,
       brokers: topology.brokers,
@@ -57,6 +66,7 @@ export class PlanRun {
       properties: configuration.properties,
       memoryBytes: configuration.memoryBytes,
       observers: this.#checkers.observers,
+      bucket: bucket && ((name) => ({ store: bucket.server.connect(name), key: bucket.key, limits: bucket.limits })),
     });
     this.#operator = new ClusterAdmin(this.#createClient('operator'), this.#cluster);
     this.workload = this.#createWorkload(plan);
@@ -67,6 +77,7 @@ export class PlanRun {
       operator: this.#operator,
       workload: plan.workload.kind,
       clients: this.workload.restorable,
+      objectServer: bucket?.server,
     });
   }
 
@@ -90,6 +101,10 @@ export class PlanRun {
     // An fsync on a stalled disk can end several seconds after the fault. Wait for it, because the next check blocks the disk of another
     // broker, and a majority of the disks must accept writes.
     await this.#waitUntilReady();
+    // A broker stays ready while its vote waits for such an fsync.
+    const isFollowing = ({ raft }: { raft: Raft }) =>
+      raft.hasCaughtUp && this.#cluster.hostNameOf(raft.leader.leaderId) === this.#cluster.controller;
+    await this.#waitForCondition('L1', 'a broker does not follow the controller', () => this.#cluster.running.every(isFollowing));
     await this.#checkFullOrHungDisk();
     await this.workload.waitUntilStable();
     await this.#endWorkloads();
@@ -127,6 +142,7 @@ export class PlanRun {
       waitForPromise: (work, invariant, otherwise) => this.#waitForPromise(work, invariant, otherwise),
       waitForCondition: (invariant, otherwise, holds) => this.#waitForCondition(invariant, otherwise, holds),
       runForMs: (ms) => this.#run({ forMs: ms }),
+      stopClients: () => this.#stopClients(),
     };
     switch (plan.workload.kind) {
       case 'records':
@@ -136,6 +152,8 @@ export class PlanRun {
         return new OperationsWorkload(context, this.#checkers);
       case 'schemas':
         return new SchemasWorkload(context);
+      case 'backup':
+        return new BackupWorkload(context, this.#checkers, this.#bucket!);
       case 'transactions':
         return new TransactionsWorkload(context);
       case 'groups':
@@ -171,9 +189,13 @@ export class PlanRun {
     if (blocked.length > 0) throw new Violation('L6', `${name} accepts no writes, but still leads ${blocked.join(', ')}`);
   }
 
-  async #endWorkloads(): Promise<void> {
+  #stopClients(): void {
     this.#isOver = true;
     for (const client of this.#runningClients) client.stop();
+  }
+
+  async #endWorkloads(): Promise<void> {
+    this.#stopClients();
     await this.#waitForPromise(Promise.allSettled(this.#clientLoops), 'L2', 'a client request did not finish');
   }
 

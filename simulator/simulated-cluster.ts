@@ -1,4 +1,4 @@
-import { Broker } from '#broker';
+import { Broker, type BucketOptions } from '#broker';
 import { createHttpListener, type HttpListener } from '#http';
 import type { MetadataImage } from '#metadata';
 import type { Address, CrashMode, Logger, SimulatedWorld } from '#platform';
@@ -56,6 +56,8 @@ export interface SimulatedClusterOptions {
   /** The memory of each host. */
   readonly memoryBytes?: number | undefined;
   readonly observers?: readonly ClusterObserver[];
+  /** The bucket of a broker that starts on this host. */
+  readonly bucket?: ((name: string) => BucketOptions | undefined) | undefined;
 }
 
 interface HostState extends SimulatedHost {
@@ -243,6 +245,7 @@ export class SimulatedCluster {
         directory: dataDirectory,
         properties,
       },
+      bucket: this.#options.bucket?.(name),
       http: (backend) => {
         const listener = createHttpListener({ backend, clock: platform.clock, log: platform.log });
         if (member.incarnation === incarnation) member.listener = listener;

@@ -10,7 +10,7 @@ const mayImport = layers([
   ['storage'],
   ['raft'],
   ['metadata'],
-  ['replication', 'coordinators', 'security', 'schemas'],
+  ['replication', 'coordinators', 'security', 'schemas', 'bucket'],
   ['client'],
   ['broker', 'init'],
   ['metrics'],
@@ -30,7 +30,7 @@ const rootFiles = new Map([
  * it loads anything else.
  */
 const importedByFile =
-  /^#(protocol\/(apis|extensions|stored)\/[a-z0-9-]+|protocol\/records\/index|schemas\/(formats|json-text\/(numbers|times)|model\/[a-z]+)|client\/(admin\/quorum|filter\/record-filter|schemas\/decode-record|read-metadata|metadata|cluster|list-offsets|share\/share-offsets|retry|leader-link|producer\/partition-writer)|platform\/(steps|built-in-types|control-characters|node\/tricks\/(code-directory|heap-flags))|http\/cluster-controls|http\/client\/to-json|http\/gateway\/index)\.ts$/;
+  /^#(protocol\/(apis|extensions|stored)\/[a-z0-9-]+|protocol\/records\/index|schemas\/(formats|json-text\/(numbers|times)|model\/[a-z]+)|client\/(admin\/quorum|filter\/record-filter|schemas\/decode-record|read-metadata|metadata|cluster|list-offsets|share\/share-offsets|retry|leader-link|producer\/partition-writer)|platform\/(steps|built-in-types|control-characters|node\/tricks\/(code-directory|heap-flags))|http\/cluster-controls|http\/client\/to-json|http\/gateway\/index|broker\/restore\/index|storage\/format\/restore-marker)\.ts$/;
 
 /** Test helpers that tests of other folders may import. */
 const testHelperPattern = /\/testing\.ts$/;
@@ -44,6 +44,8 @@ const filesThatWaitForTick = [
   'broker/fetch/fetch.ts',
   'replication/replica-fetcher.ts',
   'storage/read/read-ahead.ts',
+  'storage/journal/journal.ts',
+  'storage/durability/flusher.ts',
   'http/server/listener.ts',
 ];
 
@@ -85,7 +87,8 @@ const reservedApis: { what: string; pattern: RegExp; folders: string[]; allowedI
     what: 'decompression',
     pattern:
       /\b(create(Gunzip|Unzip|Inflate\w*|\w+Decompress)|(gunzip|unzip|inflate(Raw)?|(zstd|brotli|lz4|snappy)Decompress)(Sync)?|DecompressionStream)\b/,
-    folders: ['protocol/compression/zlib.ts'],
+    // The entries in a bucket come from a broker, and are verified first.
+    folders: ['protocol/compression/zlib.ts', 'bucket/format.ts'],
   },
   {
     what: 'an internal of Node or V8',
@@ -128,7 +131,8 @@ const reservedModules: { pattern: RegExp; folders: string[] }[] = [
   { pattern: /^prom-client(\/.*)?$/, folders: ['metrics'] },
   { pattern: /^(node:)?child_process$/, folders: ['cli'] },
   // The interactive clients of the CLI use HTTP.
-  { pattern: /^(node:)?https?$/, folders: ['http', 'cli'] },
+  { pattern: /^(node:)?https?$/, folders: ['http', 'cli', 'platform/node/object-stores'] },
+  { pattern: /^aws4fetch$/, folders: ['platform/node/object-stores/s3-store.ts'] },
   // There is one HTTP application, so that its limits apply to all routes.
   { pattern: /^(node:http2|http2|fastify|@fastify\/.*)$/, folders: ['http/server/application.ts', 'http/server/listener.ts'] },
 ];
@@ -146,7 +150,7 @@ describe('import rules between the folders of src/', () => {
   });
 
   test('only the partition reader builds Fetch requests, apart from the folders that replicate logs or serve these requests', () => {
-    const exempt = /^(raft|replication|broker\/(fetch|replicas|requests))\/|(\.test|testing)\.ts$/;
+    const exempt = /^(raft|replication|broker\/(bucket|fetch|replicas|requests))\/|(\.test|testing)\.ts$/;
     const importsFetch = /^import \{[^}]*\} from '#protocol\/apis\/fetch\.ts'/m;
 
     const users = paths.filter((path) => !exempt.test(path) && importsFetch.test(readFileSync(join(root, path), 'utf8')));

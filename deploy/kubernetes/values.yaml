@@ -41,6 +41,15 @@ persistence:
   # Default: the default storage class.
   storageClass: ''
 
+# Continuous backup. See docs/operating/bucket-providers.md.
+bucket:
+  # Such as s3://name/prefix?region=eu-central-1. For file:///path, mount a shared volume with extraVolumes and extraVolumeMounts.
+  url: ''
+  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the role of serviceAccountName, or of the node.
+  credentialsSecret: ''
+  # A Secret with bucket.key, which encrypts the backup. Keep a copy outside of Kubernetes, because a restore needs it.
+  keySecret: ''
+
 # A broker derives its heap and its caches from the memory limit. Kubernetes also uses the limit as the request. A broker uses about one core.
 resources:
   requests:

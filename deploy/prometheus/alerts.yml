@@ -106,6 +106,24 @@ groups:
           summary: '{{ $labels.kafka_cluster }} has not reached its goal "{{ $labels.kind }}" for six hours'
           description: The goal is blocked, or its throttle is too low. Run kafka-lite-cluster cluster status.
 
+      # This also fires if the age is missing: without a restore point, without a controller, or if no broker reports.
+      - alert: KafkaLiteBackupStale
+        expr: |
+          max by (kafka_cluster) (max_over_time(kafkalite_backup_enabled[7d])) == 1
+          unless on (kafka_cluster) (kafkalite_backup_age_seconds <= kafkalite_backup_max_age_seconds)
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.kafka_cluster }} has no recent restore point'
+          description: New records are not in the backup, and the disks may fill up. Run kafka-lite-cluster backup status.
+
+      - alert: KafkaLiteBackupDamaged
+        expr: max by (kafka_cluster) (kafkalite_backup_damaged_objects) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} objects in the backup of {{ $labels.kafka_cluster }} are missing or damaged'
+          description: Some restore points are lost. Run kafka-lite-cluster backup verify to see which.
+
       - alert: KafkaLiteCertificateExpires
         expr: kafkalite_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         for: 30m

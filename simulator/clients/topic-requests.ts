@@ -31,12 +31,13 @@ export async function createTopicWithRetries(
   }
 }
 
-/** Deletes a topic and retries until it no longer exists. */
-export async function deleteTopicWithRetries(client: SimulatedClient, name: string): Promise<void> {
+/** Deletes a topic and retries until it no longer exists. @param topicId keeps a late request from deleting the next topic with this name */
+export async function deleteTopicWithRetries(client: SimulatedClient, name: string, topicId?: string): Promise<void> {
+  const topics = [topicId === undefined ? { name, topicId: zeroUuid } : { name: null, topicId }];
   for (;;) {
-    const response = await client.send(client.chooseBroker(), deleteTopics, { topics: [{ name, topicId: zeroUuid }], timeoutMs: 5000 });
+    const response = await client.send(client.chooseBroker(), deleteTopics, { topics, timeoutMs: 5000 });
     const errorCode = response?.responses[0]?.errorCode;
-    if (errorCode === 'NONE' || errorCode === 'UNKNOWN_TOPIC_OR_PARTITION') return;
+    if (errorCode === 'NONE' || errorCode === 'UNKNOWN_TOPIC_OR_PARTITION' || errorCode === 'UNKNOWN_TOPIC_ID') return;
     await client.pauseRandomly();
   }
 }

@@ -1,9 +1,17 @@
 import type { CrashMode, SeededRandom } from '#platform';
-import { type Fault, type FaultKind, type FaultTarget, nameFaultKinds, type OperatorFaultKind, type TriggeredFaultKind } from './fault.ts';
+import {
+  type BucketFaultKind,
+  type Fault,
+  type FaultKind,
+  type FaultTarget,
+  nameFaultKinds,
+  type OperatorFaultKind,
+  type TriggeredFaultKind,
+} from './fault.ts';
 
 type DrawFault = (generator: FaultGenerator) => Fault;
 /** Faults that start at a fixed time. Triggered faults wait for a specific situation instead. */
-export type TimedFaultKind = Exclude<FaultKind, TriggeredFaultKind | OperatorFaultKind>;
+export type TimedFaultKind = Exclude<FaultKind, TriggeredFaultKind | OperatorFaultKind | BucketFaultKind>;
 
 /** Chooses the parameters of faults at random. The same random sequence gives the same faults. */
 export class FaultGenerator {

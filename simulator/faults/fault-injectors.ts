@@ -1,3 +1,4 @@
+import { bucketFaultInjectors } from './bucket-faults.ts';
 import type { FaultKind, FaultOf } from './fault.ts';
 import { cutBothWays, cutOneWay, isolateHost } from './links.ts';
 import { nameFaultInjectors } from './name-faults.ts';
@@ -253,6 +254,7 @@ export const faultInjectors: FaultInjectors = {
     scheduler.runLater(forMs, () => void scheduler.operator.addVoter(broker));
   },
 
+  ...bucketFaultInjectors,
   ...nameFaultInjectors,
   ...triggeredFaultInjectors,
   ...operatorFaultInjectors,

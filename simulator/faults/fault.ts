@@ -94,6 +94,10 @@ export type Fault = { readonly atMs: number } & (
       readonly mode: CrashMode;
       readonly downMs: number;
     }
+  /** One broker, or all of them, cannot reach the bucket. */
+  | { readonly kind: 'bucket-outage'; readonly from: FaultTarget | null; readonly forMs: number }
+  /** Requests to the bucket or their responses are lost. Some requests take effect up to `maxLateMs` after their timeout. */
+  | { readonly kind: 'flaky-bucket'; readonly probability: number; readonly maxLateMs: number; readonly forMs: number }
   /** The page cache of all hosts is evicted again and again. */
   | { readonly kind: 'cold-page-cache'; readonly everyMs: number; readonly forMs: number }
   /**
@@ -151,6 +155,9 @@ export const damagingFaultKinds: readonly FaultKind[] = [...corruptingFaultKinds
 /** Faults of addresses and DNS. */
 export const nameFaultKinds = ['swap-addresses', 'missing-name', 'slow-dns'] as const satisfies readonly FaultKind[];
 export type NameFaultKind = (typeof nameFaultKinds)[number];
+
+/** The faults that only the backup workload has. */
+export type BucketFaultKind = 'bucket-outage' | 'flaky-bucket';
 
 /** The faults that only the storage workload has. */
 export type OperatorFaultKind = 'cold-page-cache' | 'lose-hints' | 'kafka-crash' | 'restore-broker' | 'restore-cluster';

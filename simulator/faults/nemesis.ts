@@ -1,3 +1,4 @@
+import type { SimulatedObjectServer } from '#platform';
 import type { ClusterAdmin } from '../clients/operator.ts';
 import type { WorkloadKind } from '../plan/plan.ts';
 import type { SimulatedCluster } from '../simulated-cluster.ts';
@@ -18,6 +19,7 @@ export interface FaultSchedulerOptions {
   readonly operator: ClusterAdmin;
   readonly workload: WorkloadKind;
   readonly clients: RestorableClients | undefined;
+  readonly objectServer: SimulatedObjectServer | undefined;
 }
 
 const pollMs = 10;
@@ -28,6 +30,7 @@ export class FaultScheduler {
   readonly cluster: SimulatedCluster;
   readonly operator: ClusterAdmin;
   readonly clients: RestorableClients | undefined;
+  readonly objectServer: SimulatedObjectServer | undefined;
   readonly activeFaults = new OverlappingFaults();
   /** Hosts whose disk has failed, or will fail at the next operation. */
   readonly failedDisks = new Set<string>();
@@ -48,6 +51,7 @@ export class FaultScheduler {
     this.cluster = options.cluster;
     this.operator = options.operator;
     this.clients = options.clients;
+    this.objectServer = options.objectServer;
     this.#timeline = options.timeline;
     this.#faults = options.faults;
     const has = (...kinds: readonly FaultKind[]) => options.faults.some(({ kind }) => kinds.includes(kind));

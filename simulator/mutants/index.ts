@@ -1,4 +1,5 @@
 import type { WorkloadKind } from '../plan/plan.ts';
+import { backupMutants } from './backup.ts';
 import { cleanerMutants } from './cleaner.ts';
 import { coordinatorMutants } from './coordinators.ts';
 import { dataLossMutants } from './data-loss.ts';
@@ -33,6 +34,7 @@ export const mutants: Readonly<Record<string, Mutant>> = {
   ...queueMutants,
   ...operationsMutants,
   ...schemasMutants,
+  ...backupMutants,
 };
 
 /** The mutants that each workload must detect. */
@@ -43,5 +45,6 @@ export const mutantsOfWorkload: Readonly<Record<WorkloadKind, readonly string[]>
   queues: Object.keys(queueMutants),
   operations: Object.keys(operationsMutants),
   schemas: Object.keys(schemasMutants),
+  backup: Object.keys(backupMutants),
   storage: Object.keys({ ...dataLossMutants, ...durabilityMutants }),
 };

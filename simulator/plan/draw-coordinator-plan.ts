@@ -34,7 +34,7 @@ const coordinatorFaultKinds: readonly TimedFaultKind[] = [
 ];
 
 /** Broker properties with few coordinator partitions, and with timeouts that expire within a short run. */
-const coordinatorProperties = {
+export const coordinatorProperties = {
   'log.message.timestamp.after.max.ms': String(Number.MAX_SAFE_INTEGER),
   'offsets.topic.num.partitions': '2',
   'transaction.state.log.num.partitions': '2',
@@ -54,7 +54,7 @@ const coordinatorProperties = {
  * Broker properties with which the coordinators' logs are compacted continuously and tombstones are deleted early. This tests that
  * coordinators and followers can read logs with offset gaps.
  */
-const continuousCompaction = {
+export const continuousCompaction = {
   'log.roll.ms': '300',
   'log.cleaner.backoff.ms': '100',
   'log.cleaner.min.cleanable.ratio': '0.01',

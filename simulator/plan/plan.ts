@@ -1,3 +1,4 @@
+import type { BucketLimits } from '#bucket';
 import type { DiskPersonalityName } from '#platform';
 import type { Fault } from '../faults/fault.ts';
 
@@ -40,6 +41,8 @@ export interface Configuration {
   readonly readMs?: number;
   /** The memory of each host. Brokers derive the size of their caches from it. Default: 1 GiB */
   readonly memoryBytes?: number;
+  /** Gives the brokers a bucket. */
+  readonly bucket?: { readonly limits: BucketLimits; readonly meanDelayMs: number; readonly isEncrypted: boolean };
 }
 
 /**
@@ -47,8 +50,9 @@ export interface Configuration {
  * topics. `transactions`: clients use transactions. `groups`: clients are members of consumer groups. `queues`: clients are members of
  * share groups. `storage`: like `records`, but with retention, compaction, cold caches, and an operator who changes the brokers' files.
  * `operations`: like `records`, but with an operator who adds, retires and balances brokers. `schemas`: clients use the schema registry.
+ * `backup`: clients write, copy and delete records, while the cluster uploads them to a bucket.
  */
-export const workloadKinds = ['records', 'transactions', 'groups', 'queues', 'storage', 'operations', 'schemas'] as const;
+export const workloadKinds = ['records', 'transactions', 'groups', 'queues', 'storage', 'operations', 'schemas', 'backup'] as const;
 export type WorkloadKind = (typeof workloadKinds)[number];
 
 export interface Workload {
@@ -59,6 +63,8 @@ export interface Workload {
   readonly acts: readonly AdminAction[];
   /** The steps of the operator in the operations workload, sorted by time. */
   readonly operations?: readonly Operation[];
+  /** Whether the backup workload also starts a new cluster from the bucket. */
+  readonly endsWithRestore?: boolean;
 }
 
 /**
@@ -130,7 +136,16 @@ export type QueueClientKind = (typeof queueClientKinds)[number];
 /** The clients that only the storage workload has. */
 export type StorageClientKind = 'idempotent-bulk' | 'log-start-reader';
 
-export type ClientKind = RecordsClientKind | StorageClientKind | TransactionClientKind | GroupClientKind | QueueClientKind;
+/** The clients that only the backup workload has. */
+export type BackupClientKind = 'keyed-producer' | 'restorer';
+
+export type ClientKind =
+  | RecordsClientKind
+  | BackupClientKind
+  | StorageClientKind
+  | TransactionClientKind
+  | GroupClientKind
+  | QueueClientKind;
 
 export interface ClientPlan {
   readonly name: string;

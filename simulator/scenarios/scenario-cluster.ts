@@ -1,5 +1,6 @@
+import type { BucketOptions } from '#broker';
 import { configResourceCodes, isInternalTopic } from '#metadata';
-import { type CrashMode, type DiskPersonalityName, SimulatedWorld } from '#platform';
+import { type CrashMode, type DiskPersonalityName, MemoryObjectStore, SimulatedWorld } from '#platform';
 import { buildRecordBatch, type ErrorName, zeroUuid } from '#protocol';
 import { alterPartitionReassignments } from '#protocol/apis/alter-partition-reassignments.ts';
 import { deleteTopics } from '#protocol/apis/delete-topics.ts';
@@ -30,6 +31,8 @@ export interface ScenarioOptions {
   /** The personality of each broker's disk. Default: linux */
   readonly disks?: readonly DiskPersonalityName[];
   readonly seeds?: number;
+  /** Gives the brokers a bucket: {@link ScenarioCluster.store}. */
+  readonly bucket?: Omit<BucketOptions, 'store'>;
   /** True if the scenario may lose acknowledged records. The remaining records are still checked. */
   readonly mayLose?: boolean;
   /** True if the cluster cannot recover completely, because the scenario deletes all replicas of a partition. */
@@ -52,6 +55,9 @@ export class ScenarioCluster {
   readonly timeline: Timeline;
   readonly cluster: SimulatedCluster;
   readonly history: RecordHistory;
+  readonly store = new MemoryObjectStore();
+  /** The hosts whose next broker starts without the bucket. */
+  readonly withoutBucket = new Set<string>();
   readonly #options: ScenarioOptions;
   readonly #client: SimulatedClient;
   readonly #randomReader: RandomReader;
@@ -71,6 +77,7 @@ export class ScenarioCluster {
       timeline: this.timeline,
       ...(options.properties === undefined ? {} : { properties: options.properties }),
       observers: watchers.observers,
+      bucket: options.bucket && ((name) => (this.withoutBucket.has(name) ? undefined : { ...options.bucket, store: this.store })),
     });
     for (const [index, disk] of options.disks?.entries() ?? []) this.world.node(this.names[index]!).replaceDisk(disk);
     this.#client = new SimulatedClient(this.world, 'client', this.cluster.addresses);
@@ -344,6 +351,7 @@ export class ScenarioCluster {
         transactionTimeoutMs: 0,
       });
       if (response?.errorCode === 'NONE') this.#producerId = response.producerId;
+      else await this.#client.pauseRandomly();
     }
     let acknowledgedBefore: bigint | undefined;
     for (;;) {

@@ -64,4 +64,6 @@ export interface WorkloadContext {
    */
   waitForCondition(invariant: string, otherwise: string | (() => string), holds: () => boolean): Promise<void>;
   runForMs(ms: number): Promise<void>;
+  /** Stops the clients earlier than the run would. */
+  stopClients(): void;
 }

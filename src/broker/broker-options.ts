@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import type { Address, Platform } from '#platform';
 import type { ClusterCertificates } from '#security';
+import type { BucketOptions } from './bucket/backup-service.ts';
 import type { BrokerConfig } from './config.ts';
 import type { BrokerBackend } from './http-backend.ts';
 import type { Interceptor } from './requests/interceptor.ts';
@@ -16,6 +17,8 @@ export interface BrokerOptions {
   readonly config: BrokerConfig;
   /** The certificates of a cluster that has its own CA (`--secure`). */
   readonly certificates?: ClusterCertificates | undefined;
+  /** The bucket for the backup and for tiered records. All brokers of a cluster need the same one. The caller closes its store. */
+  readonly bucket?: BucketOptions | undefined;
   /** Creates the HTTP listener. If undefined, the broker closes HTTP connections. */
   readonly http?: (backend: BrokerBackend) => HttpListener;
   /** Intercepts each client request before its handler runs, and decides how to respond. Used to inject faults in tests. */

@@ -1,5 +1,6 @@
 import { checkBrokerProperties, EffectiveConfigs, emptyImage, isInternalTopic } from '#metadata';
 import { ignoreError, type Logger, type Platform } from '#platform';
+import { KafkaError } from '#protocol';
 import { produce } from '#protocol/apis/produce.ts';
 import { metadataLogConfig, metadataTopicName, Raft } from '#raft';
 import type { AuditLog, BrokerCredentials } from '#security';
@@ -65,7 +66,11 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
   const log = platform.log.child({ broker: config.nodeId });
   const properties = new Map(config.properties);
   for (const warning of checkBrokerProperties(properties)) log.warn({}, warning);
+  const tieringSwitch = 'remote.log.storage.system.enable';
+  if (options.bucket !== undefined && !properties.has(tieringSwitch)) properties.set(tieringSwitch, 'true');
   const configs = new EffectiveConfigs({ nodeId: config.nodeId, properties });
+  if (options.bucket === undefined && configs.brokerBoolean(emptyImage, tieringSwitch))
+    throw new KafkaError('INVALID_CONFIG', `${tieringSwitch}=true: tiered storage needs a bucket. Add --bucket=URL`);
   const settings = readStartupSettings(configs, platform.memoryBytes);
   Identity.check(platform.disk, config.directory, config.nodeId);
   const incarnationId = platform.random.uuid();
@@ -74,7 +79,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
     { ...platform, log: log.child({ part: 'storage' }) },
     config,
     configs,
-    { ...settings.memory.storage, decompression: memory.decompression },
+    { ...settings.memory.storage, decompression: memory.decompression, hasBucket: options.bucket !== undefined },
     incarnationId,
   );
   const closing: Pick<BrokerParts, 'logDirectory'> & Partial<BrokerParts> = { logDirectory };
@@ -180,7 +185,7 @@ function openLogDirectory(
   platform: Platform,
   config: BrokerConfig,
   configs: EffectiveConfigs,
-  memory: MemoryLimits['storage'] & { decompression: MemoryAccount },
+  options: MemoryLimits['storage'] & { decompression: MemoryAccount; hasBucket: boolean },
   incarnationId: string,
 ): Promise<LogDirectory> {
   return LogDirectory.open({
@@ -194,7 +199,7 @@ function openLogDirectory(
     journalFileBytes: platform.disk.isPersistent ? Number(configs.broker(emptyImage, 'log.journal.file.bytes')) : 0,
     maxJournalAppendBytes: Number(configs.broker(emptyImage, 'log.journal.max.append.bytes')),
     setAsideBytes: Number(configs.broker(emptyImage, 'log.set.aside.bytes')),
-    ...memory,
+    ...options,
   });
 }
 

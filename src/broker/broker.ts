@@ -11,9 +11,11 @@ import { readBrokerCounters } from './activity/broker-metrics.ts';
 import { EventLog } from './activity/event-log.ts';
 import { GroupHistories } from './activity/group-histories.ts';
 import { HistorySampler } from './activity/history.ts';
-import { createReportReader } from './activity/report-request.ts';
+import { createReportReader, type ReportReader } from './activity/report-request.ts';
 import type { BrokerOptions, HttpListener } from './broker-options.ts';
 import { type BrokerParts, closeBrokerParts, openBrokerParts } from './broker-parts.ts';
+import { BackupService } from './bucket/backup-service.ts';
+import { sendTieredStart } from './bucket/tiering.ts';
 import { createCoordinatorMemory } from './coordination/coordinator-memory.ts';
 import { Features } from './features.ts';
 import { GoalService } from './goals/goal-runner.ts';
@@ -65,6 +67,7 @@ export class Broker {
   readonly cluster: LocalCluster;
   readonly telemetry: Telemetry;
   readonly schemas: SchemaService;
+  readonly backup: BackupService;
   /** Readiness and health of this broker and its cluster, with the reasons for problems. */
   readonly status: BrokerStatus;
   /** Public for tests. */
@@ -174,6 +177,12 @@ export class Broker {
       clock,
       logger: log.child({ part: 'replication' }),
       peers: createReplicationPeers({ client, channel, fetchMaxWaitMs: settings.fetcher.maxWaitMs, image }),
+      tiering: {
+        get storage() {
+          return backup.tieredStorage;
+        },
+        raiseStart: (request, timeoutMs) => sendTieredStart(channel, { ...request, brokerId: nodeId }, timeoutMs),
+      },
       brokerEpoch: () => this.#membership.brokerEpoch,
       isCurrentIncarnation: (applied) => this.#membership.isRegisteredIn(applied),
       onFatalError,
@@ -224,12 +233,28 @@ export class Broker {
       },
     });
     const shared = { clock, log, audit, configs, memory, quotas, logDirectory, raft, controller, authorizer, clientLogins };
+    const backup: BackupService = new BackupService({
+      ...shared,
+      nodeId,
+      bucket: options.bucket,
+      tieredCacheBytes: settings.memory.tieredCacheBytes,
+      random: random.fork('bucket'),
+      log: log.child({ part: 'bucket' }),
+      image,
+      replicaManager,
+      cluster: () => this.cluster,
+      readBacklog: (brokerId) => readReport(brokerId, 'backup', {}),
+      onFatalError,
+    });
+    this.backup = backup;
+    status.backupWarnings = () => backup.monitor.warnings();
     const features = new Features({
       ...shared,
       random,
       settings,
       cluster,
       goals,
+      backup,
       replicaManager,
       deadBrokerDetector: membership.deadBrokerDetector,
       newTopics,
@@ -268,7 +293,7 @@ export class Broker {
     // Metrics and HTTP
     const changes = new MetadataChangeCounter({ nodeId, isController });
     const telemetry = createTelemetry({
-      services: { ...shared, nodeId, partitions: this.partitions, groups: features.groups, clientMetrics: features.clientMetrics },
+      services: { ...shared, nodeId, backup, partitions: this.partitions, groups: features.groups, clientMetrics: features.clientMetrics },
       image,
       requestTimes: this.#dispatcher.times,
       changes,
@@ -297,7 +322,7 @@ export class Broker {
       isController,
       decompression: parts.memory.decompression,
     });
-    const readReport = createReportReader({ cluster: this.cluster, activity, client });
+    const readReport: ReportReader = createReportReader({ cluster: this.cluster, activity, client });
     this.#history = new HistorySampler({ telemetry, cluster: this.cluster, log, broker: history, groups: groupHistories, readReport });
     const safeToStop = new SafeToStop({ nodeId, cluster: this.cluster, raft, configs, maxSilenceMs: settings.raft.fetchTimeoutMs! });
     this.#http = options.http?.(
@@ -326,6 +351,7 @@ export class Broker {
       if (membership.isRegisteredIn(applied)) changes.note(delta);
     });
     loader.onImage(() => status.catchUp.update());
+    loader.onImage(() => backup.update());
     loader.onImage((_, delta) => events.addMetadataChange(delta));
     loader.onImage((_, delta) => clearBackoffOfRegisteredBrokers(client, delta));
     loader.onImage((applied, delta) => features.apply(applied, delta));
@@ -345,6 +371,7 @@ export class Broker {
       handleLeaderChange: ({ leaderId }) => {
         events.addController(leaderId);
         goals.handleLeaderChange();
+        backup.update();
         membership.handleControllerChange(leaderId);
       },
     });
@@ -359,6 +386,7 @@ export class Broker {
     this.raft.start();
     this.#membership.start();
     this.#history.start();
+    this.backup.monitor.start();
     logDirectory.startHousekeeping({
       retentionCheckMs: settings.retentionCheckMs,
       cleaner: () => readCleanerSettings(configs, this.#loader.image),
@@ -428,6 +456,7 @@ export class Broker {
     const { log, audit, servers, client, logDirectory } = this.#parts;
     log.info({}, 'broker is shutting down');
     this.#history.close();
+    await this.backup.close();
     await this.#membership.leave();
     this.#goals.close();
     await this.#controller.retire(controllerShutdownTimeoutMs);
@@ -440,6 +469,7 @@ export class Broker {
     this.#goals.close();
     this.#features.close();
     await this.replicaManager.close();
+    this.backup.tieredStorage.close();
     client.close();
     await logDirectory.close({ brokerEpoch: this.#membership.brokerEpoch });
     log.info({}, 'stopped');

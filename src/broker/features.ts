@@ -14,6 +14,7 @@ import type { MemoryBudget } from '#transport';
 import type { GroupHistories } from './activity/group-histories.ts';
 import { createActivityHandlers, type ReportSource } from './activity/handlers.ts';
 import { createAdminHandlers } from './admin/handlers.ts';
+import { type BackupDependencies, createBackupHandlers } from './bucket/handlers.ts';
 import { ClientMetrics } from './client-metrics/client-metrics.ts';
 import { createClientMetricsHandlers } from './client-metrics/handlers.ts';
 import { Coordinators } from './coordination/coordinators.ts';
@@ -63,6 +64,7 @@ export interface FeatureOptions extends Pick<GroupServiceOptions, 'onRebalance' 
   readonly raft: Raft;
   readonly controller: Pick<ControllerService, 'handle'>;
   readonly goals: Pick<GoalService, 'runner'>;
+  readonly backup: BackupDependencies;
   readonly replicaManager: ReplicaManager;
   readonly deadBrokerDetector: Pick<DeadBrokerDetector, 'heartbeatReceived'>;
   readonly newTopics: NewTopics;
@@ -198,6 +200,7 @@ export class Features {
       }),
       ...createAdminHandlers({ ...common, controller, partitions, localLogs, logDirectory, quotas, deadBrokerDetector }),
       ...createGoalHandlers(options.goals),
+      ...createBackupHandlers(options.backup),
       ...createMembershipHandlers({ ...cluster, raft, brokerAuthenticator }),
       ...createLoginHandlers({ audit, clientLogins, certificates }),
       ...createClientMetricsHandlers(clientMetrics),

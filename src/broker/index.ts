@@ -3,6 +3,7 @@
  * each Kafka API.
  */
 export { Broker } from './broker.ts';
+export type { BucketOptions } from './bucket/backup-service.ts';
 export type { MoreListener } from './config.ts';
 export { type CommittedPartition, listCommittedOffsets } from './groups/committed-offsets.ts';
 export { ListenerCertificates } from './listeners/listener-certificates.ts';

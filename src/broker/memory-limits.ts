@@ -11,6 +11,7 @@ const maxTailCacheBytes = 64 * MiB;
 /** Maximum memory for groups and transactions. It is enough for two million committed offsets. */
 const maxCoordinatorBytes = 512 * MiB;
 const maxSchemaBytes = 256 * MiB;
+const maxTieredCacheBytes = 128 * MiB;
 const maxSessionPartitions = 100_000;
 const maxProducers = 1_000_000;
 
@@ -29,6 +30,8 @@ export interface MemoryLimits {
   readonly coordinatorBytes: number;
   /** Memory for the state of the schema registry. */
   readonly schemaBytes: number;
+  /** Memory for records that were downloaded from the bucket. */
+  readonly tieredCacheBytes: number;
 }
 
 /**
@@ -48,5 +51,6 @@ export function readMemoryLimits(configs: EffectiveConfigs, availableBytes: numb
     sessionPartitions: Math.min(Math.floor(totalBytes / (8 * 1024)), maxSessionPartitions),
     coordinatorBytes: Math.min(totalBytes / 8, maxCoordinatorBytes),
     schemaBytes: Math.min(totalBytes / 16, maxSchemaBytes),
+    tieredCacheBytes: Math.min(totalBytes / 16, maxTieredCacheBytes),
   };
 }

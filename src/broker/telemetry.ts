@@ -5,6 +5,7 @@ import type { LocalPartitions } from '#replication';
 import type { AuditLog, ClientLogins } from '#security';
 import type { LogDirectory } from '#storage';
 import type { KafkaServer, MemoryBudget } from '#transport';
+import type { BackupService } from './bucket/backup-service.ts';
 import type { ClientMetrics } from './client-metrics/client-metrics.ts';
 import type { GroupService } from './groups/group-service.ts';
 import type { ClientQuotas } from './quotas/client-quotas.ts';
@@ -22,6 +23,7 @@ interface MeasuredServices {
   readonly controller: ControllerService;
   readonly partitions: LocalPartitions;
   readonly groups: GroupService;
+  readonly backup: Pick<BackupService, 'status' | 'monitor'>;
   readonly memory: MemoryBudget;
   readonly quotas: ClientQuotas;
   readonly audit: AuditLog;

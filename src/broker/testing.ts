@@ -46,6 +46,8 @@ import {
 } from '#transport';
 import { GroupHistories } from './activity/group-histories.ts';
 import type { ReportSource } from './activity/handlers.ts';
+import { BackupMonitor } from './bucket/backup-monitor.ts';
+import { CutParticipant } from './bucket/cut-participant.ts';
 import { CoordinatorPartition } from './coordination/coordinator-partition.ts';
 import { offsetsTopic } from './coordination/internal-topics.ts';
 import { Features } from './features.ts';
@@ -268,6 +270,31 @@ export class TestBroker {
         get runner(): never {
           throw new KafkaError('NOT_CONTROLLER');
         },
+      },
+      backup: {
+        uploadNow: async () => {},
+        monitor: new BackupMonitor({
+          clock,
+          log,
+          configs,
+          image,
+          cluster: () => ({ send: noResponse }),
+          replicaManager: this.replicaManager,
+          logDirectory,
+          location: undefined,
+          uploaderStatus: () => undefined,
+          readBacklog: async () => ({ hasBucket: false, pendingBytes: 0, diskFullInMs: null }),
+        }),
+        participant: new CutParticipant({
+          nodeId,
+          clock,
+          log,
+          hasBucket: false,
+          replicaManager: this.replicaManager,
+          image: () => ({ offset: -1n }),
+          controllerEpoch: () => 0,
+          retentionNow: () => clock.now(),
+        }),
       },
       replicaManager: this.replicaManager,
       deadBrokerDetector: { heartbeatReceived() {} },

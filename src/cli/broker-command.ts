@@ -46,6 +46,10 @@ ${exitCodesHelp({ 0: 'clean shutdown (Ctrl-C, SIGTERM)', 3: null, 4: null, 130: 
       const { loadBrokerSettings } = await import('./security/broker-settings.ts');
       const { estimateClusterSize } = await import('./broker-options.ts');
       const { loadInit } = await import('./load-init.ts');
+      const { checkBucket, checkBucketFlags, openBrokerBucket } = await import('./broker-bucket.ts');
+      await checkBucketFlags(flags);
+      const restore = flags.restoreIfEmpty ? await import('./backup/restore-if-empty.ts') : undefined;
+      restore?.checkRestoreIfEmpty(flags, flags.join !== undefined);
       const host = hostEnvironment();
       const platform = nodePlatform();
       const plain = await loadEnvironment(host.environment, flags.config);
@@ -57,9 +61,17 @@ ${exitCodesHelp({ 0: 'clean shutdown (Ctrl-C, SIGTERM)', 3: null, 4: null, 130: 
       const { init, environment } = await loadInit(flags.init, variables, { disk: platform.disk, environment: host.environment, size });
       const { settings, certificates } = await loadBrokerSettings(flags, platform, environment, host);
       if (!settings.isSupervised) (await import('./heap-limit.ts')).restartWithHeapLimit(settings.properties);
+      restore?.checkRestoreIfEmpty(flags, settings.peers.length > 0);
+      if (restore?.needsRestore(platform.disk, [settings.directory!])) await restore.restoreUnlessFirstStart(flags, [settings], platform);
       const { runBroker } = await import('./run-broker.ts');
-      const exitCode = await runBroker(settings, { asJson: flags.json, certificates, init, lateRefusal });
+      const { bucket, notes } = await openBrokerBucket(flags, settings.directory === undefined ? [] : [settings.directory], platform.disk);
+      try {
+        // `up` checks the bucket once for all of its brokers.
+        if (!settings.isSupervised) await checkBucket({ bucket, notes }, platform);
+        done(await runBroker(settings, { asJson: flags.json, certificates, init, lateRefusal, bucket }));
+      } finally {
+        bucket?.store.close();
+      }
       await leave?.();
-      done(exitCode);
     });
 }

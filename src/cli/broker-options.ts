@@ -3,6 +3,7 @@ import { splitList } from '#notation';
 import { type Address, type Disk, formatAddress, isLoopback, type LogLevel, logLevels } from '#platform';
 import { parseAddress, parseNodeId, parsePeers } from './addresses.ts';
 import { CliError, UsageError } from './cli-error.ts';
+import type { BucketFlags } from './common/bucket-flags.ts';
 import { checkBrokerDirectory, hasBrokerData } from './data-directories.ts';
 import { exitCodes } from './exit-codes.ts';
 import { type HostEnvironment, isolatedHost } from './host-environment.ts';
@@ -12,7 +13,7 @@ import { chooseAdvertisedAddress, reachableAddresses } from './own-address.ts';
 import { acknowledgesBeforeSync, type EnvironmentSettings, emptyEnvironment, readSettings } from './settings.ts';
 
 /** The flags of `broker` as parsed by commander. */
-export interface BrokerFlags {
+export interface BrokerFlags extends BucketFlags {
   id?: string;
   port?: string;
   peers?: string;
@@ -24,6 +25,7 @@ export interface BrokerFlags {
   properties?: string;
   init?: string;
   logLevel: string;
+  restoreIfEmpty?: boolean;
   supervised?: boolean;
   secure?: boolean;
   insecure?: boolean;

@@ -1,10 +1,19 @@
 import type { Disk } from '#platform';
+import { explainUnfinishedRestore } from '#storage/format/restore-marker.ts';
 import { parseInteger } from './addresses.ts';
 import { UsageError } from './cli-error.ts';
+
+/** The highest --count of `up` and `restore`. */
+export const maxBrokers = 100;
 
 /** True if a broker has used this data directory. */
 export function hasBrokerData(disk: Disk, directory: string): boolean {
   return disk.stat(`${directory}/meta.properties`) !== undefined;
+}
+
+/** True if a restore into this data directory is running, or was interrupted. */
+export function hasUnfinishedRestore(disk: Disk, directory: string): boolean {
+  return explainUnfinishedRestore(disk, directory) !== undefined;
 }
 
 /** Returns the ids of the brokers that have data in subdirectories, as `up` creates them. */
@@ -14,7 +23,7 @@ export function idsWithData(disk: Disk, parent: string): number[] {
     .list(parent)
     .map((name) => parseInteger(name))
     .filter((id) => id !== undefined)
-    .filter((id) => hasBrokerData(disk, `${parent}/${id}`))
+    .filter((id) => hasBrokerData(disk, `${parent}/${id}`) || hasUnfinishedRestore(disk, `${parent}/${id}`))
     .sort((a, b) => a - b);
 }
 
@@ -28,7 +37,7 @@ export function checkBrokerDirectory(disk: Disk, directory: string, id: number):
 
 /** Rejects the directory of one broker as --data of `up`, which would start an empty cluster there. @throws UsageError */
 export function checkClusterDirectory(disk: Disk, directory: string): void {
-  if (!hasBrokerData(disk, directory)) return;
+  if (!hasBrokerData(disk, directory) && !hasUnfinishedRestore(disk, directory)) return;
   throw new UsageError('--data', directory, 'contains the data of a single broker', 'Use its parent directory, or another directory');
 }
 

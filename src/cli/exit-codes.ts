@@ -10,6 +10,8 @@ export const exitCodes = {
   /** A schema conflicts with those of the registry. */
   incompatible: 5,
   invalidSchema: 6,
+  staleBackup: 7,
+  damagedBackup: 8,
   interrupted: 130,
   terminated: 143,
 } as const;

@@ -7,6 +7,7 @@ const commandsByHeading: Readonly<Record<string, readonly string[]>> = {
   'Manage topics, groups and schemas:': ['topic', 'group', 'transaction', 'schema', 'config'],
   'Control access:': ['user', 'acl', 'quota', 'join-token'],
   'Operate a cluster:': ['doctor', 'cluster', 'quorum'],
+  'Back up and restore:': ['backup', 'restore'],
   'Move to and from Apache Kafka:': ['graduate', 'adopt'],
 };
 

@@ -23,6 +23,7 @@ const jsonCases: { args: string; input?: string; response?: object; error?: { co
   { args: 'topic recover orders', response: { executed: false, partitions: [] } },
   { args: 'topic recover --execute', error: { code: 2, message: '--execute needs --plan' } },
   { args: 'topic copy orders copied', response: { source: 'orders', target: 'copied', copied: 0 } },
+  { args: 'topic export orders --output=orders.csv', error: { code: 2, message: 'Add --format' } },
   { args: 'topic resend orders', response: { topic: 'orders', executed: false, resent: [] } },
   { args: 'topic resend orders 0:5-3', error: { code: 2, message: 'selects no dead letters' } },
   { args: 'topic copy odrers copied', error: { code: 3, message: 'Did you mean "orders"?' } },
@@ -99,6 +100,9 @@ const jsonCases: { args: string; input?: string; response?: object; error?: { co
   { args: 'topic empty _schemas', error: { code: 2, message: 'is an internal topic' } },
   { args: 'topic empty orders', response: { name: 'orders', deleted: 1 } },
   { args: 'topic describe orders', response: [{ records: 0, partitions: [{ earliestOffset: 1, latestOffset: 1 }, { latestOffset: 0 }] }] },
+  { args: 'backup status', error: { code: 3, message: 'Start all brokers with --bucket' } },
+  { args: 'backup verify', error: { code: 2, message: '--bucket is missing' } },
+  { args: 'restore', error: { code: 2, message: '--bucket is missing' } },
   { args: 'doctor', response: { healthy: true } },
   { args: 'topic delete orders', response: { deleted: ['orders'] } },
 ];

@@ -2,6 +2,8 @@ import { type Command, CommanderError } from 'commander';
 import { DiskError, isError, programVersion } from '#platform';
 import { addAccessCommands } from './access/commands.ts';
 import { addAdminCommands } from './admin/commands.ts';
+import { addBackupCommands } from './backup/backup-command.ts';
+import { addRestoreCommand } from './backup/restore-command.ts';
 import { addBrokerCommand } from './broker-command.ts';
 import { CliError } from './cli-error.ts';
 import { addInteractiveClients } from './clients/commands.ts';
@@ -113,6 +115,8 @@ ${exitCodesHelp()}`,
   addJoinTokenCommand(program, done);
   addGatewayCommand(program, done);
   addTestClusterCommand(program, done);
+  addBackupCommands(program, done);
+  addRestoreCommand(program, done);
   addGraduateCommands(program, done);
   addCompletionCommand(program, done);
   groupCommands(program);

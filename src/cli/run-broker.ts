@@ -1,8 +1,10 @@
 import { hostname } from 'node:os';
 import { Broker, rolesOf } from '#broker';
+import type { BucketAccess } from '#bucket';
 import { createHttpListener } from '#http';
 import type { Description } from '#init';
 import {
+  background,
   createLeveledLogger,
   DiskError,
   formatAddress,
@@ -21,6 +23,7 @@ import { KafkaError } from '#protocol';
 import { ClusterMismatchError } from '#raft';
 import { LogDirectoryError } from '#storage';
 import { connectOnLoopback, connectToSelfDirectly, warnIfUnknown } from './advertised-host.ts';
+import { rememberBucket } from './broker-bucket.ts';
 import type { BrokerSettings } from './broker-options.ts';
 import { CliError } from './cli-error.ts';
 import { localAddressOf, reportStatus } from './container/status.ts';
@@ -48,6 +51,7 @@ export interface RunOptions {
   readonly certificates?: BrokerCertificateFiles | undefined;
   /** Applied before the broker is ready. */
   readonly init?: Description | undefined;
+  readonly bucket?: BucketAccess | undefined;
   /** Stops the broker with an error, if it resolves. */
   readonly lateRefusal?: Promise<CliError> | undefined;
 }
@@ -55,7 +59,7 @@ export interface RunOptions {
 /** Runs one broker until it is stopped by a signal, or by the `up` process that started it. */
 export async function runBroker(
   settings: BrokerSettings,
-  { asJson = false, certificates, init, lateRefusal }: RunOptions = {},
+  { asJson = false, certificates, init, lateRefusal, bucket }: RunOptions = {},
 ): Promise<ExitCode> {
   // A node that is only a controller serves no clients, and must not wait for the brokers that wait for it.
   if (!rolesOf(settings.properties).isBroker) init = undefined;
@@ -72,7 +76,7 @@ export async function runBroker(
   const onRejection = createRejectionListener(logger, unhandled.reject);
   process.on('unhandledRejection', onRejection);
   const ending = new Promise<ExitCode>((resolve, reject) => {
-    const starting = startBroker(platform, settings, { supervisor, certificates, init }, reject);
+    const starting = startBroker(platform, settings, { supervisor, certificates, init, bucket }, reject);
     const stopRequested = Promise.withResolvers<void>();
     stopRequested.promise
       .then(async () => (await starting).stop())
@@ -100,6 +104,8 @@ export async function runBroker(
           saveSettings(platform.disk, settings.directory, settings).catch((error: unknown) =>
             logger.warn({ error: String(error) }, 'could not save the settings of this broker for `graduate`'),
           );
+        if (settings.directory !== undefined && bucket !== undefined)
+          background(rememberBucket(bucket, settings.directory, platform.disk), logger, 'save the location of the bucket', 'debug');
         if (isContainer() && supervisor === undefined) {
           const announce = asJson ? printNotice : (line: string) => print(`${line}\n`);
           void reportStatus(nodePlatform(), broker.status, { id: settings.id, address: localAddressOf(settings) }, announce);
@@ -159,13 +165,14 @@ function createPlatform(
 function startBroker(
   platform: Platform,
   settings: BrokerSettings,
-  { supervisor, certificates, init }: RunOptions & { supervisor: SupervisorConnection | undefined },
+  { supervisor, certificates, init, bucket }: RunOptions & { supervisor: SupervisorConnection | undefined },
   onFatal: (error: unknown) => void,
 ): Promise<Broker> {
   const { id: nodeId, properties, hosts } = settings;
   return Broker.start({
     platform,
     certificates: certificates?.cluster,
+    bucket,
     awaitsInit: init !== undefined,
     config: {
       nodeId,

@@ -14,6 +14,7 @@ export {
   quotasToJson,
 } from './access/quotas.ts';
 export { findUsers, removeCredential, scramMechanisms, setPassword, type User } from './access/users.ts';
+export { type BackupStatus, readBackupStatus } from './admin/backup.ts';
 export { describeBrokers } from './admin/brokers.ts';
 export { addPartitions, createTopic, deleteRecordsBefore, deleteTopic } from './admin/change-topics.ts';
 export { type ClusterStatus, type NodeStatus, type RunningMove, readClusterStatus } from './admin/cluster-status.ts';
@@ -49,10 +50,11 @@ export {
 export { countRecords, readPartitionTotals, sumTotals, type TopicTotals } from './admin/topic-totals.ts';
 export { ByteParts } from './byte-parts.ts';
 export { CachingCluster } from './caching-cluster.ts';
-export { type Cluster, ClusterWithTimeouts, type Recipient, type SendOptions } from './cluster.ts';
+export { type Cluster, ClusterWithTimeouts, ifAvailable, type Recipient, type SendOptions } from './cluster.ts';
 export { type DecodeOptions, decodeBatches, maxDecompressedBytes, type OffsetSpan, type ReadBatch } from './committed-records.ts';
 export { GroupConsumer } from './consumer/group-consumer.ts';
 export { resolvePosition } from './consumer/resolve-position.ts';
+export { coordinatorOf } from './coordinator.ts';
 export { countOffsets, type LetterRange, type ResendResult, resendDeadLetters } from './dead-letters/resend.ts';
 export type { Diagnosis } from './diagnosis/diagnose-groups.ts';
 export { causeNames, type LagCause } from './diagnosis/facts.ts';
@@ -126,6 +128,8 @@ export { type ScanRecords, scanTopic } from './reader/scan.ts';
 export { type ReadRange, TopicReader } from './reader/topic-reader.ts';
 export { type ParsedRecord, recordJson } from './record-json.ts';
 export { RemoteCluster, type RemoteClusterOptions } from './remote-cluster.ts';
+export { TopicInUseError } from './restore/reserve-topic.ts';
+export { findUnfinishedRestore, restoreTopic, type TopicRestoreResult } from './restore/restore-topic.ts';
 export { isRetriableFailure, TopicDeletedError, withRetry } from './retry.ts';
 export { decodeRecord, namesSchema, type RecordSchemas, recordParts } from './schemas/decode-record.ts';
 export { RecordDecoder, type SchemaAccess } from './schemas/record-decoder.ts';

@@ -13,6 +13,7 @@ export type { ProducedRecord } from './produce-records.ts';
 export type { RecordsOptions } from './read-records.ts';
 export type { ProduceRecord, ReadRecord } from './record.ts';
 export type { RecordedRequest, RequestFilter } from './recorded-requests.ts';
+export type { RestoreOptions } from './restore-options.ts';
 export type { ClientMechanism, ClientSettings } from './security/client-settings.ts';
 export type { SecurityOptions } from './security/security-options.ts';
 export { startCluster } from './start-cluster.ts';

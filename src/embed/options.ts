@@ -16,6 +16,7 @@ import {
   text,
 } from './arguments/rules.ts';
 import { OptionError } from './option-error.ts';
+import { type RestoreOptions, restoreRule } from './restore-options.ts';
 import { type SecurityOptions, securityOptionsRule } from './security/security-options.ts';
 
 export interface ClusterOptions {
@@ -62,6 +63,8 @@ export interface ClusterOptions {
   readonly logger?: Logger;
   /** A directory written by {@link KafkaCluster.snapshot}. The cluster starts with its data and does not change the snapshot. */
   readonly fromSnapshot?: string;
+  /** A backup to start from: its URL, or more options. The cluster only reads the bucket, and makes no backup of its own. */
+  readonly restore?: string | RestoreOptions;
   /** Startup timeout in milliseconds. Default 30,000. */
   readonly timeout?: number;
   /** Aborts the startup, or closes the running cluster. */
@@ -105,6 +108,7 @@ export const clusterOptionRules: Fields<ClusterOptions> = {
     hasMethods(value, ['debug', 'info', 'warn', 'error', 'child']),
   ),
   fromSnapshot: text,
+  restore: restoreRule,
   timeout: rule('more than 0 milliseconds', (value) => typeof value === 'number' && value > 0),
   signal: abortSignal,
 };
@@ -115,6 +119,8 @@ export function checkOptions(given: ClusterOptions): void {
   const { brokers, port = 0, storage, directory, fromSnapshot } = given;
   if (brokers !== undefined && fromSnapshot !== undefined)
     throw new OptionError('brokers', brokers, 'fromSnapshot determines the number of brokers', 'Remove one of the two options');
+  if (given.restore !== undefined && fromSnapshot !== undefined)
+    throw new OptionError('fromSnapshot', fromSnapshot, 'cannot be combined with restore', 'Remove one of the two options');
   const last = maxPort - (brokers ?? 1) + 1;
   if (port > last) throw new OptionError('port', port, `must be an integer from 0 to ${last}, because the brokers use consecutive ports`);
   if (storage === 'memory' && directory !== undefined)

@@ -68,6 +68,10 @@ export async function startCluster(options: ClusterOptions = {}): Promise<KafkaC
     const security = await createSecurity(options);
     const { brokers, ...parts } = createBrokers(options, { clock, network, ports, manifest, security });
     cluster = new KafkaCluster({ brokers, clock, processKeepAlive: anchor, description, ...parts });
+    if (options.restore !== undefined) {
+      const platform = { clock, log: (options.logger ?? silentLogger) as Logger, random: new SystemRandom() };
+      await (await import('./restore.ts')).restoreBackup(options.restore, { platform, targets: parts.data, signal: options.signal });
+    }
     await startBrokers(brokers, parts.direct, description, options, clock.monotonic());
     const started = cluster;
     options.signal?.addEventListener('abort', () => void started.close(), { once: true });

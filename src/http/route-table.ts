@@ -1,4 +1,5 @@
 import { activityRoutes } from './cluster/activity-routes.ts';
+import { backupRoute } from './cluster/backup-route.ts';
 import { faultRoutes } from './cluster/fault-routes.ts';
 import { goalRoutes } from './cluster/goal-routes.ts';
 import { healthRoutes } from './cluster/health-routes.ts';
@@ -40,6 +41,7 @@ import { transactionRoutes } from './transactions/routes.ts';
 export const routes: readonly Route[] = [
   ...clusterRoutes,
   ...goalRoutes,
+  backupRoute,
   ...activityRoutes,
   historyRoute,
   ...faultRoutes,

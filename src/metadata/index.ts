@@ -22,7 +22,8 @@ export { isManagedByRegistry, managedByRegistry } from './configs/registry-topic
 export { schemaConfigs } from './configs/schema-configs.ts';
 export { type PartValidation, readSchemaValidation, type SchemaValidation } from './configs/schema-validation.ts';
 export { findSimilarNames } from './configs/similar-names.ts';
-export { topicConfigs } from './configs/topic-configs.ts';
+export { hasRemoteStorage } from './configs/tiering-rules.ts';
+export { restoreInProgress, topicConfigs } from './configs/topic-configs.ts';
 export {
   checkBrokerProperties,
   checkConfig,
@@ -37,9 +38,14 @@ export type { PartitionQuota } from './controller/controller-api.ts';
 export { ControllerService } from './controller/controller-service.ts';
 export { findOfflinePartition } from './controller/elect-designated-leaders.ts';
 export { fenceOtherBrokers } from './controller/fence-other-brokers.ts';
-export { applyToView } from './controller/fencing.ts';
-export { findOfflineReplicas, isDiskReplaced } from './controller/partition-change.ts';
+export { applyToView, fencingRecords } from './controller/fencing.ts';
+export { internalReplicationFactor } from './controller/missing-replicas.ts';
+export { findOfflineReplicas, isDiskReplaced, type MetadataView } from './controller/partition-change.ts';
+export { initialPartitionState } from './controller/partition-records.ts';
+export { chooseFirstLeader, choosePartitionReplicas } from './controller/placement.ts';
+export { PreferredLeaders } from './controller/preferred-leaders.ts';
 export { type ControllerState, isActive } from './controller/state.ts';
+export { type TieredStart, tieredStartRecord, tieringChangesOfConfigs } from './controller/tiered-start.ts';
 export {
   groupVersionFeature,
   kraftVersionFeature,
@@ -94,13 +100,15 @@ export {
   emptyImage,
   isUnderReplicated,
   type MetadataImage,
+  notTiered,
   type PartitionImage,
   replicationFactorOf,
   type TopicImage,
   toConfigResource,
 } from './image/image.ts';
+export { applyRecords } from './image/image-builder.ts';
 export { initialMetadataVersion, kafkaReleaseOf } from './image/metadata-versions.ts';
-export { encodeRecord, metadataVersionOf } from './image/records.ts';
+export { brokerRecord, encodeRecord, imageToRecords, metadataVersionOf } from './image/records.ts';
 export {
   isSharedPassword,
   markAsSharedPassword,

@@ -48,6 +48,7 @@ export { fetchText, type TextRequest, type TextResponse } from './node/fetch-tex
 export { findProgram } from './node/find-program.ts';
 export { NodeNetwork } from './node/network.ts';
 export { requiredNodeVersion } from './node/node-version.ts';
+export { directoryOfObjectStore, type Environment, type ObjectStoreOptions, openObjectStore } from './node/object-stores/open.ts';
 export { type LineDestination, pinoLogger, stderrAuditOutput } from './node/pino-logger.ts';
 export { nodePlatform } from './node/platform.ts';
 export { SystemRandom } from './node/random.ts';
@@ -60,6 +61,7 @@ export { freeMemory } from './node/tricks/free-memory.ts';
 export { keepProcessAlive, queueMicrotask, rejectFatalFakeTimers } from './node/tricks/real-timers.ts';
 export { releaseIdleMemory } from './node/tricks/release-idle-memory.ts';
 export { returnLargeBuffers } from './node/tricks/return-large-buffers.ts';
+export { type ByteRange, type ObjectStore, ObjectStoreError, type StoredObject } from './object-store.ts';
 export { directoryOf } from './paths.ts';
 export { PausedWorkLimit } from './paused-work-limit.ts';
 export type { Platform } from './platform.ts';
@@ -77,6 +79,8 @@ export { EventScheduler, type RunOptions, type RunOutcome } from './simulated/ev
 export type { LinkConditions } from './simulated/link.ts';
 export { SimulatedNetwork } from './simulated/network.ts';
 export { SimulatedNode } from './simulated/node.ts';
+export { SimulatedObjectServer } from './simulated/object-server.ts';
+export { MemoryObjectStore } from './simulated/object-store.ts';
 export { SeededRandom } from './simulated/random.ts';
 export type { DiskDelay, SimulatedDiskOptions } from './simulated/shared-disk-state.ts';
 export { SimulatedWorld, type SimulatedWorldOptions, simulatedPlatform } from './simulated/world.ts';

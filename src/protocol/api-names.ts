@@ -108,4 +108,9 @@ export type PrivateApiName =
   | 'SalvageReplica'
   | 'AlterClusterGoals'
   | 'DescribeClusterGoals'
-  | 'DescribeGroupHistory';
+  | 'DescribeBackup'
+  | 'DescribeGroupHistory'
+  | 'RestoreRecords'
+  | 'AwaitBackup'
+  | 'RaiseTieredStart'
+  | 'TakeBackupCut';

@@ -55,6 +55,7 @@ export {
   type EndTransactionMarker,
   readEndTransactionMarker,
 } from './records/control.ts';
+export { writeInt64 } from './records/int64.ts';
 export { recordBatchHeaderSize } from './records/layout.ts';
 export { maxOffset, minOffset } from './records/offsets.ts';
 export { type LogRecord, type RawRecord, type RecordReader, type RecordSummary, summarizeRecords } from './records/read-records.ts';
@@ -83,6 +84,7 @@ export {
   type RequestOf,
   type ResponseInput,
   type ResponseOf,
+  uuidWords,
   type VersionRange,
   withDefaults,
   zeroUuid,

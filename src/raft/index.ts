@@ -7,6 +7,7 @@ export { ClusterMismatchError } from './cluster-mismatch-error.ts';
 export type { RaftListener } from './commit-feed.ts';
 export { listenerName as controllerListenerName } from './control-records.ts';
 export { metadataLogConfig, metadataTopicId, metadataTopicName } from './metadata-log.ts';
+export { unknownAddress, writeNewQuorum } from './new-quorum.ts';
 export { Raft } from './raft.ts';
 export { recoverQuorum, type SurvivingLog } from './recover-quorum.ts';
 export { StoppedQuorum } from './stopped-quorum.ts';

@@ -13,7 +13,7 @@ import {
   sleep,
   type Timer,
 } from '#platform';
-import { KafkaError } from '#protocol';
+import { batchesIn, KafkaError, maxOffset } from '#protocol';
 import type { AddRaftVoterRequest, AddRaftVoterResponseInput } from '#protocol/apis/add-raft-voter.ts';
 import type { BeginQuorumEpochRequest, BeginQuorumEpochResponseInput } from '#protocol/apis/begin-quorum-epoch.ts';
 import type { DescribeQuorumRequest, DescribeQuorumResponseInput } from '#protocol/apis/describe-quorum.ts';
@@ -26,7 +26,7 @@ import type { VoteRequest, VoteResponseInput } from '#protocol/apis/vote.ts';
 import { type Log, type LogDirectory, NoSpaceError } from '#storage';
 import type { Peer, PeerClient } from '#transport';
 import { ClusterMismatchError } from './cluster-mismatch-error.ts';
-import { CommitFeed, type RaftListener } from './commit-feed.ts';
+import { CommitFeed, type CommittedRecords, type RaftListener } from './commit-feed.ts';
 import { writeFormation } from './formation-file.ts';
 import { isFullDisk, retryWhileDiskFull } from './full-disk.ts';
 import { PartitionLogView } from './log-view.ts';
@@ -259,6 +259,15 @@ export class Raft {
 
   get logEndOffset(): bigint {
     return this.#log.logEndOffset;
+  }
+
+  /** Describes the committed batch with this offset, or the first batch of the log if a snapshot has replaced that one. */
+  async findBatch(offset: bigint): Promise<Omit<CommittedRecords, 'records'> | undefined> {
+    const fetchOffset = maxOffset(offset, this.#log.logStartOffset);
+    const [batch] = batchesIn((await this.#log.read({ fetchOffset, upTo: this.highWatermark, maxBytes: 1 })).records);
+    if (batch === undefined) return undefined;
+    const { baseOffset, lastOffset, partitionLeaderEpoch: leaderEpoch, maxTimestamp } = batch;
+    return { baseOffset, lastOffset, leaderEpoch, appendTimestamp: Number(maxTimestamp) };
   }
 
   /** The latest voter set in the log, committed or not. */

@@ -1,6 +1,6 @@
 import type { Address, Platform } from '#platform';
 import { buildRecordBatch, KafkaError, zeroUuid } from '#protocol';
-import { defaultLogConfig, type Log, LogDirectory, type LogDirectoryOptions, readMetaProperties } from '#storage';
+import { defaultLogConfig, type Log, LogDirectory, type LogDirectoryOptions, type PartitionLog, readMetaProperties } from '#storage';
 import type { RaftListener } from './commit-feed.ts';
 import { buildRaftBatch, encodeControlRecord } from './control-records.ts';
 import { deliverLog } from './deliver-log.ts';
@@ -92,6 +92,11 @@ export class StoppedQuorum {
   /** The data directories, by broker id. */
   get directories(): ReadonlyMap<number, string> {
     return new Map(this.#voters.map(({ nodeId, files }) => [nodeId, files.root]));
+  }
+
+  /** The log of a replica; undefined if the broker has no records of the partition. */
+  logOf(nodeId: number, topic: string, partition: number): PartitionLog | undefined {
+    return this.#voters.find((voter) => voter.nodeId === nodeId)?.logDirectory.partition(topic, partition);
   }
 
   /** Passes the latest snapshot and the whole metadata log to a listener. */

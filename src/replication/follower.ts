@@ -162,6 +162,14 @@ export class Follower {
     return this.#log.truncateFullyAndStartAt(logStartOffset);
   }
 
+  /** Deletes all records, and restarts the log where the local log of the leader starts. The bucket has the earlier records (KIP-405). */
+  restartAfterTieredRecords({ offset, producerSnapshot }: { readonly offset: bigint; readonly producerSnapshot: Buffer }): Promise<void> {
+    this.#assertIsFollowing();
+    const message = 'the next records are only in the bucket, copying only the local log of the leader';
+    this.#logTruncation(message, { from: this.#log.logEndOffset, to: offset });
+    return this.#log.truncateFullyAndStartAt(offset, producerSnapshot);
+  }
+
   /**
    * Throws if a truncation would remove committed records (P1). Does not throw if the leader of the topic may lack committed records,
    * because unclean leader elections are enabled or flush.mode is os, or if this log is older than an operator's unclean election.

@@ -10,6 +10,7 @@ export type { IsolationLevel, ReadOptions, ReadResult } from './read-log.ts';
 export type { FetcherSettings } from './replica-fetcher.ts';
 export { ReplicaManager, type ReplicationPeers } from './replica-manager.ts';
 export type { ReplicationThrottle, ThrottleSettings } from './replication-throttle.ts';
+export type { TieredStorage } from './tiered-log.ts';
 export { TopicTraffic } from './topic-traffic.ts';
 export type { TransactionVerification } from './transactional-appends.ts';
 export { endOffsetForEpoch, findDivergingEpoch } from './truncation.ts';

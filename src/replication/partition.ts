@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
 import { type Clock, ignoreError, type Logger } from '#platform';
 import { KafkaError, RecordBatch } from '#protocol';
-import type { AppendInfo, AppendOptions, FlushListener, RecordsFor, ReplicaLog } from '#storage';
+import type { AppendInfo, AppendOptions, FlushListener, RecordsFor, ReplicaLog, TimestampedOffset } from '#storage';
 import { Follower } from './follower.ts';
+import type { HighWatermarkHold } from './high-watermark-hold.ts';
 import type { CommittedIsr, IsrProposal } from './isr-state.ts';
 import { type FollowerFetch, Leader, type LeaderContext, type Leadership } from './leader.ts';
 import { LogChanges } from './log-changes.ts';
 import { PendingWrites } from './pending-writes.ts';
 import { type FileReadOptions, type ReadResult, readLog } from './read-log.ts';
+import { TieredLog, type TieredStorage, type TieringState } from './tiered-log.ts';
 import type { TopicTraffic } from './topic-traffic.ts';
 import type { TransactionalProducer, TransactionVerification } from './transactional-appends.ts';
 import { findDivergingEpoch } from './truncation.ts';
@@ -33,12 +35,24 @@ export interface FollowedLeader {
   readonly uncleanLeaderEpoch?: number;
 }
 
+/** What partitions with remote.storage.enable need from their broker. */
+export interface TieringDependencies {
+  readonly storage: TieredStorage;
+  /** Sends RaiseTieredStart to the controller. @throws KafkaError */
+  raiseStart(
+    request: { topicId: string; partition: number; leaderEpoch: number; offset: bigint },
+    timeoutMs: number,
+  ): Promise<TieringState>;
+}
+
 /** Clock, settings and callbacks that a partition needs from its broker. */
 export interface PartitionDependencies extends LeaderContext {
   readonly clock: Clock;
   readonly logger: Logger;
   /** Traffic counters, shared by all partitions of the topic. */
   readonly traffic: TopicTraffic;
+  readonly highWatermarks?: HighWatermarkHold;
+  readonly tiering?: TieringDependencies | undefined;
   /** Whether `brokerEpoch` is the epoch of the current broker registration in the metadata. */
   isRegisteredEpoch(brokerId: number, brokerEpoch: bigint): boolean;
   /** Sends an ISR change to the controller, which responds through {@link Partition.handleIsrAccepted} or {@link Partition.handleIsrRejected}. */
@@ -68,6 +82,9 @@ export class Partition {
   #flushListener: FlushListener | undefined;
   #leader: Leader | undefined;
   #following: Follower | undefined;
+  #tier: TieredLog | undefined;
+  /** Number of DeleteRecords requests that have not raised the log start offset yet. */
+  #runningDeletions = 0;
   /**
    * Number of times that this replica has changed its role (leader, follower or neither). If this number changes while the broker prepares
    * to become the leader, the preparation is outdated, and the broker does not become the leader.
@@ -118,6 +135,24 @@ export class Partition {
     return this.#host.traffic;
   }
 
+  /** Undefined unless the topic has remote.storage.enable. */
+  get tier(): TieredLog | undefined {
+    return this.#tier;
+  }
+
+  /** The first offset that clients can read. For a tiered partition, `log.logStartOffset` is only the first offset on this disk. */
+  get logStartOffset(): bigint {
+    return (this.#tier ?? this.log).logStartOffset;
+  }
+
+  /**
+   * The partition epoch in which the controller may take {@link logStartOffset} as the start of the tiered log; -1 if there is none. Each later
+   * DeleteRecords request increments the partition epoch first.
+   */
+  get tieringEpoch(): number {
+    return this.#tier === undefined || this.#runningDeletions > 0 ? -1 : this.#tier.partitionEpoch;
+  }
+
   get highWatermark(): bigint {
     return this.log.highWatermark;
   }
@@ -156,13 +191,31 @@ export class Partition {
     const roleChange = ++this.#roleChanges;
     this.#stopFollowing();
     if (this.#leader === undefined) {
-      await this.log.flush();
+      await (this.#tier?.prepareToLead() ?? this.log.flush());
       if (roleChange !== this.#roleChanges || this.#closed) return;
+      // The log start offset of a tiered partition can be ahead of the high watermark that this replica knows.
+      if (this.highWatermark < this.logStartOffset) this.log.highWatermark = this.logStartOffset;
+      this.#tier?.deleteBelowStart();
     }
     this.#leader = new Leader(leadership, this.log.logEndOffset, this.#host, this.#now);
     this.#raiseHighWatermark();
     this.#host.leadershipChanged?.(this, leaderEpoch);
     this.changes.notifyAll();
+  }
+
+  /** Applies the metadata of tiering. Call it before a change of the role. @param state undefined without remote.storage.enable */
+  updateTiering(state: TieringState | undefined): void {
+    const { topic, index: partition, log, logStartOffset } = this;
+    const storage = this.#host.tiering?.storage;
+    if (state === undefined || storage === undefined) {
+      this.#tier = undefined;
+      log.tiering = 'off';
+    } else {
+      this.#tier ??= new TieredLog({ topic, partition, log, storage, onDownloaded: () => this.changes.notifyAll() });
+      this.#tier.update(state);
+      if (this.#leader !== undefined) this.#tier.deleteBelowStart();
+    }
+    if (this.logStartOffset !== logStartOffset) this.changes.notifyAll();
   }
 
   /** Becomes a follower. */
@@ -216,7 +269,7 @@ export class Partition {
    * appended.
    */
   append(records: ValidatedBatch, acks: number, timeoutMs: number): AppendResult {
-    return this.#append(records, acks, timeoutMs, { origin: 'client' });
+    return this.#append(records, acks, timeoutMs, 'client', 0);
   }
 
   /**
@@ -268,14 +321,31 @@ export class Partition {
    * @throws KafkaError as {@link append}
    */
   appendAsCoordinator(records: Buffer, options: { timeoutMs?: number; transactionVersion?: number } = {}): AppendResult {
-    const { timeoutMs, transactionVersion } = options;
-    const appended = this.#append(records, -1, timeoutMs, {
-      origin: 'coordinator',
-      ...(transactionVersion === undefined ? {} : { transactionVersion }),
-    });
+    const { timeoutMs, transactionVersion = 0 } = options;
+    const appended = this.#append(records, -1, timeoutMs, 'coordinator', transactionVersion);
     const batch = new RecordBatch(records, 0);
-    if (batch.isControl) this.#writes.transactional.handleTransactionEnd(batch, transactionVersion ?? 0);
+    if (batch.isControl) this.#writes.transactional.handleTransactionEnd(batch, transactionVersion);
     return appended;
+  }
+
+  /**
+   * Appends batches from a backup, which must start at the log end offset. {@link waitUntilLogIsCommitted} waits for them.
+   * @throws KafkaError as {@link append}
+   */
+  appendRestored(records: ValidatedBatch): void {
+    this.#append(records, -1, undefined, 'restore', 0);
+  }
+
+  /**
+   * Waits until all records that the log has now are committed.
+   * @returns their end offset
+   * @throws KafkaError NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS_AFTER_APPEND, REQUEST_TIMED_OUT
+   */
+  async waitUntilLogIsCommitted(timeoutMs: number): Promise<bigint> {
+    this.checkLeader();
+    const end = this.log.logEndOffset;
+    if (end > this.highWatermark) await this.#writes.producers.add(end - 1n, this.#now + timeoutMs);
+    return end;
   }
 
   /**
@@ -301,11 +371,21 @@ export class Partition {
         `this broker is a follower of ${this.name} and has not fetched offset ${options.fetchOffset} yet`,
       );
     try {
-      return await readLog(this.log, options);
+      if (this.#tier === undefined) return await readLog(this.log, options);
+      return (await this.#tier.read(options, (local) => readLog(this.log, local))) as ReadResult<RecordsFor<Options>>;
     } catch (error) {
       if (this.#closed) this.checkReplica();
       throw error;
     }
+  }
+
+  /** Finds the first record whose timestamp is at least `timestamp`; undefined if there is none. */
+  offsetForTimestamp(timestamp: bigint): Promise<TimestampedOffset | undefined> {
+    return (this.#tier ?? this.log.reader).offsetForTimestamp(timestamp);
+  }
+
+  offsetOfMaxTimestamp(): Promise<TimestampedOffset | undefined> {
+    return (this.#tier ?? this.log.reader).offsetOfMaxTimestamp();
   }
 
   /**
@@ -325,6 +405,7 @@ export class Partition {
       );
     const { fetchOffset, lastFetchedEpoch } = fetch;
     if (fetchOffset < this.log.logStartOffset || fetchOffset > this.log.logEndOffset) return;
+    if (this.#tier?.isMovedFor(fetchOffset, lastFetchedEpoch)) return;
     if (findDivergingEpoch(this, lastFetchedEpoch, fetchOffset) !== undefined) return;
     leader.recordFollowerFetch(fetch, this.log, this.#now);
     const expansion = leader.proposeExpansion(fetch.replicaId, this.log);
@@ -364,9 +445,15 @@ export class Partition {
         `${this.name}: records can be deleted up to the high watermark ${this.highWatermark}, not ${target}`,
       );
     }
-    await this.log.incrementLogStartOffset(target);
+    this.#runningDeletions++;
+    try {
+      await this.#raiseTieredStart(target, timeoutMs);
+      await this.log.incrementLogStartOffset(target);
+    } finally {
+      this.#runningDeletions--;
+    }
     if (this.#lowWatermark < target) await this.#writes.deletions.add(target - 1n, this.#now + timeoutMs);
-    return this.log.logStartOffset;
+    return this.logStartOffset;
   }
 
   /** Called when the controller has accepted an ISR change, or has returned the current ISR. */
@@ -383,6 +470,11 @@ export class Partition {
   /** Whether a produce request, a DeleteRecords request or an uncommitted record is waiting for a follower. */
   get isWaitingForFollowers(): boolean {
     return this.#createdWrites?.hasWaitingRequests === true || this.highWatermark < this.log.logEndOffset;
+  }
+
+  /** Called when the high watermarks of this broker are no longer held. */
+  handleRelease(): void {
+    this.#raiseHighWatermark();
   }
 
   /** Called periodically. Fails produce requests that have timed out, and removes lagging followers from the ISR. */
@@ -413,10 +505,14 @@ export class Partition {
     records: Buffer,
     acks: number,
     timeoutMs: number | undefined,
-    { origin, transactionVersion = 0 }: Pick<AppendOptions, 'origin' | 'transactionVersion'>,
+    origin: AppendOptions['origin'],
+    transactionVersion: number,
   ): AppendResult {
     this.checkLeader();
     const leader = this.#leader!;
+    // Even a transaction marker would take the offset of a restored record. Producers and coordinators retry after this error.
+    if (this.log.config.restoreId !== undefined && origin !== 'restore')
+      throw new KafkaError('NOT_ENOUGH_REPLICAS', `topic ${this.topic} is being restored, and accepts records when the restore is done`);
     if (acks === -1 && !leader.hasEnoughReplicas) {
       // If the disk of this broker is full, throw the disk error instead of NOT_ENOUGH_REPLICAS, so that the producer learns the cause.
       this.log.assertAcceptsRecords();
@@ -431,7 +527,16 @@ export class Partition {
     this.#flushListener ??= { flushed: () => this.#raiseHighWatermark(), failed: (error) => this.#handleFlushFailure(error) };
     this.log.flushInBackground(this.#flushListener);
     this.changes.notifyFollowers();
-    return { info, committed };
+    return { info: this.#tier === undefined ? info : { ...info, logStartOffset: this.logStartOffset }, committed };
+  }
+
+  /** The controller comes first. Otherwise, a failure would leave offsets that are neither deleted, nor local, nor in the bucket. */
+  async #raiseTieredStart(offset: bigint, timeoutMs: number): Promise<void> {
+    const { topicId, index: partition, tier, leaderEpoch = -1 } = this;
+    if (tier === undefined || offset <= tier.logStartOffset) return;
+    const state = await this.#host.tiering!.raiseStart({ topicId, partition, leaderEpoch, offset }, timeoutMs);
+    if (tier === this.#tier) this.updateTiering(state);
+    this.checkLeader(leaderEpoch);
   }
 
   #countTraffic({ firstOffset, lastOffset }: AppendInfo, bytes: number): void {
@@ -515,7 +620,7 @@ export class Partition {
       assert.fail(`${this.name}: flushed offset ${log.flushedOffset} is above the log end offset ${log.logEndOffset}`);
     if (this.highWatermark === log.logEndOffset) return;
     const offset = this.#leader?.committedOffset(this.log, this.#now);
-    if (offset === undefined || offset <= this.highWatermark) return;
+    if (offset === undefined || offset <= this.highWatermark || this.#host.highWatermarks?.defers(this)) return;
     log.highWatermark = offset;
     this.#createdWrites?.producers.release(offset);
     this.changes.notifyAll();

@@ -12,6 +12,8 @@ export interface ReadResult<Records = Buffer> {
   readonly abortedTransactions: AbortedTransactions | null;
   /** Whether the result has `minBytes`, or `maxBytes` has limited it. If so, the broker responds to the fetch immediately. */
   readonly isLimited: boolean;
+  /** Set if the records are being downloaded from the bucket. When it resolves, `Partition.changes` has notified its watchers. */
+  readonly download?: Promise<void>;
 }
 
 type AbortedTransactions = readonly { readonly producerId: bigint; readonly firstOffset: bigint }[];

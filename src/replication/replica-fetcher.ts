@@ -316,7 +316,8 @@ function fetchPositionOf(replica: Partition, follower: Follower): RequestedPosit
     partition: index,
     currentLeaderEpoch: follower.leaderEpoch,
     fetchOffset: log.logEndOffset,
-    lastFetchedEpoch: log.lastEpoch ?? -1,
+    // Local retention can empty a log whose history in the bucket still matters.
+    lastFetchedEpoch: log.lastEpoch ?? replica.tier?.range?.lastEpoch ?? -1,
     logStartOffset: log.logStartOffset,
     highWatermark: log.highWatermark,
   };
@@ -329,6 +330,8 @@ async function applyFetchResponse(
 ): Promise<void> {
   if (response.errorCode === 'OFFSET_OUT_OF_RANGE' && response.logStartOffset > fetchOffset)
     return follower.restartLogAt(response.logStartOffset);
+  if (response.errorCode === 'OFFSET_MOVED_TO_TIERED_STORAGE' && response.localLogStart.offset >= fetchOffset)
+    return follower.restartAfterTieredRecords(response.localLogStart);
   if (response.errorCode !== 'NONE') throw new KafkaError(response.errorCode);
   if (response.divergingEpoch.epoch >= 0)
     return follower.truncate(response.divergingEpoch, {

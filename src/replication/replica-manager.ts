@@ -1,16 +1,24 @@
 import { AssertionError } from 'node:assert/strict';
-import { areAllDirectoriesCordoned, type MetadataDelta, type MetadataImage, type PartitionImage, type TopicImage } from '#metadata';
-import { backoffMs, backoffs, type Clock, type Logger, Semaphore, type Timer } from '#platform';
+import {
+  areAllDirectoriesCordoned,
+  hasRemoteStorage,
+  type MetadataDelta,
+  type MetadataImage,
+  type PartitionImage,
+  type TopicImage,
+} from '#metadata';
+import { backoffMs, backoffs, type Clock, type Logger, LogLimiter, Semaphore, type Timer } from '#platform';
 import { asKafkaError, KafkaError } from '#protocol';
 import type { AlterPartitionRequestInput, AlterPartitionResponse } from '#protocol/apis/alter-partition.ts';
 import type { AssignReplicasToDirsRequestInput, AssignReplicasToDirsResponse } from '#protocol/apis/assign-replicas-to-dirs.ts';
 import type { FetchRequestInput, FetchResponse } from '#protocol/apis/fetch.ts';
 import { CorruptLogError, type LogConfig, type LogDirectory, NoSpaceError, PartitionNameError } from '#storage';
 import { DirectoryAssignments, mayReplaceCorruptLog } from './directory-assignments.ts';
+import { HighWatermarkHold } from './high-watermark-hold.ts';
 import { IsrChanges } from './isr-changes.ts';
 import { LocalLogs } from './local-logs.ts';
 import { LocalPartitions, replicaKey } from './local-partitions.ts';
-import { Partition, type PartitionDependencies } from './partition.ts';
+import { Partition, type PartitionDependencies, type TieringDependencies } from './partition.ts';
 import type { FetcherSettings } from './replica-fetcher.ts';
 import { ReplicaFetchers } from './replica-fetchers.ts';
 import { ReplicationThrottle, type ThrottleSettings } from './replication-throttle.ts';
@@ -43,6 +51,8 @@ export interface ReplicaManagerOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly peers: ReplicationPeers;
+  /** Without it, remote.storage.enable has no effect. */
+  readonly tiering?: TieringDependencies;
   readonly fetcherSettings: FetcherSettings;
   readonly replicaLagTimeMaxMs: number;
   /** Broker epoch of this broker process; -1 before the broker is registered. */
@@ -74,6 +84,7 @@ export type LeadershipListener = (partition: Partition, leaderEpoch: number | un
 export class ReplicaManager {
   readonly partitions: LocalPartitions;
   readonly logs: LocalLogs;
+  readonly highWatermarks = new HighWatermarkHold();
   readonly throttles: { readonly leader: ReplicationThrottle; readonly follower: ReplicationThrottle };
   readonly #options: ReplicaManagerOptions;
   readonly #fetchers: ReplicaFetchers;
@@ -82,6 +93,7 @@ export class ReplicaManager {
   /** The dependencies of the partitions of each topic. Shared, because there may be thousands of partitions. */
   readonly #dependencies = new Map<string, PartitionDependencies>();
   readonly #timers: Timer[];
+  readonly #warnings: LogLimiter;
   #image: MetadataImage | undefined;
   /** Values of min.insync.replicas in the current image, by topic and partition. Every append and every commit needs one. */
   readonly #minimums = new Map<string, number[]>();
@@ -101,6 +113,7 @@ export class ReplicaManager {
     const { nodeId, brokerEpoch, clock, logger, peers, logDirectory } = options;
     this.partitions = new LocalPartitions({ nodeId, logDirectory, image: () => this.#image });
     this.logs = new LocalLogs(options);
+    this.#warnings = new LogLimiter(clock, { intervalMs: 60_000 });
     const newThrottle = () => new ReplicationThrottle(() => clock.monotonic());
     this.throttles = { leader: newThrottle(), follower: newThrottle() };
     this.#isrChanges = new IsrChanges({ nodeId, brokerEpoch, clock, logger, send: (request) => peers.alterPartition(request) });
@@ -328,6 +341,8 @@ export class ReplicaManager {
       clock,
       logger,
       traffic,
+      highWatermarks: this.highWatermarks,
+      tiering: this.#options.tiering,
       mayJoinIsr: (brokerId, epoch) => this.#mayJoinIsr(brokerId, epoch),
       isRegisteredEpoch: (brokerId, epoch) => this.#image?.brokers.get(brokerId)?.epoch === epoch,
       minInsyncReplicas: (partition) => this.#minInsyncReplicas(topic, partition),
@@ -369,6 +384,7 @@ export class ReplicaManager {
     if (partition.isClosed) return;
     const { nodeId, logger } = this.#options;
     const now = this.#image?.topics.byId(partition.topicId)?.partitions[partition.index];
+    if (now !== undefined) this.#updateTiering(partition, now);
     if (now === undefined || now.leader === -1 || !now.replicas.includes(nodeId)) {
       this.#stopReplicating(partition);
       return;
@@ -390,6 +406,16 @@ export class ReplicaManager {
       partition.becomeFollower({ leaderId, leaderEpoch, uncleanLeaderEpoch, isInSync: now.isr.includes(nodeId) });
       this.#fetchers.fetchFromLeader(partition);
     }
+  }
+
+  #updateTiering(partition: Partition, image: PartitionImage): void {
+    const { topic, log } = partition;
+    partition.updateTiering(hasRemoteStorage(this.#image!, topic) ? image : undefined);
+    if (partition.tier === undefined || log.uploaded !== undefined || !this.#warnings.admit(topic)) return;
+    const { logger } = this.#options;
+    const problem = 'the topic has remote.storage.enable, but this broker was started without --bucket';
+    if (!partition.tier.isTiered) logger.warn({ topic }, `${problem}: all records stay on the disks`);
+    else logger.error({ topic }, `${problem}: it can neither read the tiered records nor delete local ones. Restart it with --bucket`);
   }
 
   async #deleteTopic(topic: TopicImage): Promise<void> {

@@ -6,10 +6,13 @@
 export type { CleanerSettings } from './cleaner/log-cleaner.ts';
 export { LogDirectory } from './directory/log-directory.ts';
 export type { LogDirectoryOptions } from './directory/log-directory-options.ts';
+export { type ClosedLog, forgetLogStart, prependSegment } from './directory/prepend-segments.ts';
 export { type AcceptedDamage, type LogSummary, summarizeLog } from './directory/salvage.ts';
 export type { DiskMonitor } from './disk/disk-monitor.ts';
-export { spaceForRecords } from './disk/free-space.ts';
+export { findFullVolume, spaceForRecords } from './disk/free-space.ts';
 export type { FlushListener } from './durability/flusher.ts';
+export { readCleanShutdownMarker } from './format/clean-shutdown.ts';
+export { EpochCache } from './format/epoch-cache.ts';
 export {
   CorruptLogError,
   LogDirectoryError,
@@ -18,13 +21,15 @@ export {
   OffsetGapError,
   PartitionNameError,
 } from './format/errors.ts';
+export { firstIndexWhere } from './format/first-index.ts';
 export { defaultLogConfig, type LogConfig } from './format/log-config.ts';
 export { checkMetaProperties, type MetaProperties, readMetaProperties, writeMetaProperties } from './format/meta-properties.ts';
+export { explainUnfinishedRestore, restoreMarkerFile } from './format/restore-marker.ts';
 export { checkBatchSize } from './log/append-checks.ts';
 export type { AppendInfo, AppendOptions, Log, ReplicaLog } from './log/log.ts';
 export { PartitionLog } from './log/partition-log.ts';
 export type { FileBatches } from './read/file-batches.ts';
-export type { RecordsFor } from './read/log-reader.ts';
+export { findTimestampInBatches, type RecordsFor, type TimestampedOffset } from './read/log-reader.ts';
 export { type Finding as RecoveryFinding, findingRows } from './recovery/findings.ts';
 export type { SetAsideItem } from './recovery/set-aside.ts';
 export { verifyDirectory } from './recovery/verify-directory.ts';

@@ -24,6 +24,14 @@ export const campaigns: NamedPrograms = {
     summary: 'read the oldest records while retention deletes them and a disk is replaced',
     command: ['test/campaigns/retention/main.ts'],
   },
+  tiering: {
+    summary: 'read a topic that is ten times the local retention from S3, while a leader is killed and a disk is replaced',
+    command: ['test/campaigns/tiering/main.ts'],
+  },
+  backup: {
+    summary: 'lose all disks under Kafka Streams, and restore the cluster from a bucket',
+    command: ['test/campaigns/backup/main.ts'],
+  },
   upgrade: { summary: 'upgrade a cluster broker by broker under load', command: ['test/campaigns/upgrade/main.ts'] },
   graduate: { summary: 'move a cluster to Apache Kafka and back under load', command: ['test/campaigns/graduate/main.ts'] },
   resize: {

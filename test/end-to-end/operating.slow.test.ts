@@ -93,10 +93,16 @@ test('without a majority of the voters, cluster status shows which brokers are d
     ({ body }) => body.includes('no controller'),
   );
 
-  const status = start('kafka-lite-cluster cluster status --json');
+  // Broker 1 may have won an election between the two kills. It is then not ready, but reports itself as the controller until it resigns.
+  const { output } = await eventually(
+    async () => {
+      const status = start('kafka-lite-cluster cluster status --json');
+      return { code: await status.ended, output: status.output };
+    },
+    ({ code }) => code === 4,
+  );
 
-  expect(await status.ended).toBe(4);
-  expect(JSON.parse(status.output).brokers).toMatchObject(['running', 'down', 'down', 'running'].map((state) => ({ state })));
+  expect(JSON.parse(output).brokers).toMatchObject(['running', 'down', 'down', 'running'].map((state) => ({ state })));
   await Promise.all([2, 3].map((id) => run(brokerCommand(id))));
   await run(commandsOf('docs/operating/upgrade.md')[0]!, 4);
 });

@@ -1,4 +1,4 @@
-import { Broker } from '#broker';
+import { Broker, type BucketOptions } from '#broker';
 import { createHttpListener } from '#http';
 import { memoryDisk, nodePlatform } from '#platform';
 import { freePorts } from './ports.ts';
@@ -15,8 +15,8 @@ export class BrokersInProcess {
   }
 
   /** Starts all brokers of a cluster, and waits until they are ready. */
-  static async start(count: number, properties: Readonly<Record<string, string>> = {}): Promise<BrokersInProcess> {
-    const cluster = await BrokersInProcess.startFirstBrokers(count, count, properties);
+  static async start(count: number, properties: Readonly<Record<string, string>> = {}, bucket?: BucketOptions): Promise<BrokersInProcess> {
+    const cluster = await BrokersInProcess.startFirstBrokers(count, count, properties, bucket);
     for (const broker of cluster.brokers) if (!(await broker.whenReady(30_000))) throw new Error(broker.status.readiness().why);
     return cluster;
   }
@@ -26,6 +26,7 @@ export class BrokersInProcess {
     some: number,
     count: number,
     properties: Readonly<Record<string, string>> = {},
+    bucket?: BucketOptions,
   ): Promise<BrokersInProcess> {
     const ports = await freePorts(count);
     const disks = ports.map(() => memoryDisk());
@@ -35,6 +36,7 @@ export class BrokersInProcess {
         const peers = ports.filter((other) => other !== port).map((other) => ({ host: 'localhost', port: other }));
         return Broker.start({
           platform,
+          bucket,
           config: { nodeId: index + 1, port, peers, directory: '/memory', properties: new Map(Object.entries(properties)) },
           http: (backend) => createHttpListener({ backend, clock: platform.clock, log: platform.log }),
         });

@@ -104,7 +104,17 @@ spec:
             {{- else }}
             - { name: KAFKA_LITE_INSECURE, value: 'true' }
             {{- end }}
+            {{- with .Values.bucket.url }}
+            - { name: KAFKA_LITE_BUCKET, value: {{ quote . }} }
+            {{- end }}
+            {{- if .Values.bucket.keySecret }}
+            - { name: KAFKA_LITE_BUCKET_KEY_FILE, value: /etc/bucket/bucket.key }
+            {{- end }}
             {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
+          {{- with .Values.bucket.credentialsSecret }}
+          envFrom:
+            - secretRef: { name: {{ quote . }} }
+          {{- end }}
           ports:
             - { name: kafka, containerPort: 9092 }
             {{- if $external.enabled }}
@@ -150,12 +160,18 @@ spec:
             {{- if $isSecure }}
             - { name: tls, mountPath: /etc/tls, readOnly: true }
             {{- end }}
+            {{- if .Values.bucket.keySecret }}
+            - { name: bucket-key, mountPath: /etc/bucket, readOnly: true }
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - { name: tmp, emptyDir: {} }
         - { name: config, configMap: { name: {{ $name }} } }
         {{- if $isSecure }}
         - { name: tls, secret: { secretName: {{ include "kafka-lite.tlsSecret" . | quote }} } }
+        {{- end }}
+        {{- with .Values.bucket.keySecret }}
+        - { name: bucket-key, secret: { secretName: {{ quote . }} } }
         {{- end }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   # Kubernetes keeps the volumes of removed pods. They may have the last copy of a partition after `kubectl scale`.

@@ -18,6 +18,14 @@
 {{- fail (printf "external.host=%s: each broker has its own load balancer. Add {id} to the name." .host) }}
 {{- end }}
 {{- end }}
+{{- with .Values.bucket }}
+{{- /* The schema's error would repeat the URL. */ -}}
+{{- if not (regexMatch "^(s3://[^@]+|file:///.+)?$" .url) }}
+{{- fail "bucket.url must look like s3://name/prefix or file:///path. Put credentials into bucket.credentialsSecret." }}
+{{- else if and (not .url) (or .credentialsSecret .keySecret) }}
+{{- fail "bucket.credentialsSecret and bucket.keySecret need a bucket. Set bucket.url." }}
+{{- end }}
+{{- end }}
 {{- with .Values.gateway }}
 {{- if and .enabled .bootstrapServers (not .clientSecret) (not .insecure) }}
 {{- fail "gateway.bootstrapServers needs client settings with logins. Set gateway.clientSecret, or gateway.insecure=true." }}

@@ -58,6 +58,8 @@ export class BrokerActivity {
         return history.describe((query as { periodMs: number }).periodMs);
       case 'throttled':
         return telemetry.services.quotas.throttledConsumers().map((each) => ({ ...each, brokerId: telemetry.services.nodeId }));
+      case 'backup':
+        return telemetry.services.backup.monitor.measureBacklog();
       case 'shareGroups':
         return shareSessions.groupsInUse();
       default:

@@ -130,14 +130,7 @@ export class CachedPartitions {
 
   /** Adds or updates the partitions in a fetch request, and removes the partitions in its `forgottenTopicsData`. */
   *update({ topics, forgottenTopicsData }: Pick<FetchRequest, 'topics' | 'forgottenTopicsData'>): Steps<void> {
-    for (const requested of listRequestedPartitions(topics)) {
-      const key = partitionKey(requested);
-      let target = this.#targets.get(key);
-      if (target !== undefined) target.update(requested);
-      else this.#targets.set(key, (target = new CachedPartition(key, requested, this.#onChange)));
-      this.#changed.add(target);
-      yield;
-    }
+    for (const topic of topics) for (const partition of topic.partitions) yield this.#set(toRequestedPartition(topic, partition));
     for (const { topic, topicId, partitions } of forgottenTopicsData) {
       for (const partition of partitions) yield this.#remove(partitionKey({ topic, topicId, partition }));
     }
@@ -183,6 +176,14 @@ export class CachedPartitions {
     this.onPartitionChanged();
   };
 
+  #set(requested: RequestedPartition): void {
+    const key = partitionKey(requested);
+    let target = this.#targets.get(key);
+    if (target !== undefined) target.update(requested);
+    else this.#targets.set(key, (target = new CachedPartition(key, requested, this.#onChange)));
+    this.#changed.add(target);
+  }
+
   #remove(key: string): void {
     const target = this.#targets.get(key);
     if (target === undefined) return;
@@ -192,20 +193,20 @@ export class CachedPartitions {
   }
 }
 
-function listRequestedPartitions(topics: FetchRequest['topics']): RequestedPartition[] {
-  return topics.flatMap(({ topic, topicId, partitions }) =>
-    partitions.map((requested) => ({
-      topic,
-      topicId,
-      partition: requested.partition,
-      currentLeaderEpoch: requested.currentLeaderEpoch,
-      fetchOffset: requested.fetchOffset,
-      lastFetchedEpoch: requested.lastFetchedEpoch,
-      maxBytes: requested.partitionMaxBytes,
-      logStartOffset: requested.logStartOffset,
-      highWatermark: requested.highWatermark,
-    })),
-  );
+type RequestedTopic = FetchRequest['topics'][number];
+
+function toRequestedPartition({ topic, topicId }: RequestedTopic, requested: RequestedTopic['partitions'][number]): RequestedPartition {
+  return {
+    topic,
+    topicId,
+    partition: requested.partition,
+    currentLeaderEpoch: requested.currentLeaderEpoch,
+    fetchOffset: requested.fetchOffset,
+    lastFetchedEpoch: requested.lastFetchedEpoch,
+    maxBytes: requested.partitionMaxBytes,
+    logStartOffset: requested.logStartOffset,
+    highWatermark: requested.highWatermark,
+  };
 }
 
 function partitionKey({ topic, topicId, partition }: Pick<RequestedPartition, 'topic' | 'topicId' | 'partition'>): string {

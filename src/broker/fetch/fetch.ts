@@ -1,6 +1,7 @@
+import { TieredReadError } from '#bucket';
 import type { MetadataImage } from '#metadata';
 import { awaitLater, sleep } from '#platform';
-import { asKafkaError, type ErrorName, type KafkaError, type ResponseInput } from '#protocol';
+import { asKafkaError, type ErrorName, KafkaError, type ResponseInput } from '#protocol';
 import { type FetchRequest, fetch } from '#protocol/apis/fetch.ts';
 import { metadataTopicId, metadataTopicName } from '#raft';
 import { findDivergingEpoch, type IsolationLevel, type Partition } from '#replication';
@@ -103,7 +104,8 @@ async function readUntilDue(
 ): Promise<FetchResponseInput> {
   const { caller } = context;
   const { clock, image } = dependencies;
-  let deadline = clock.monotonic() + request.maxWaitMs;
+  const startedAt = clock.monotonic();
+  let deadline = startedAt + request.maxWaitMs;
   const { acls } = image();
   const rejected = reader.type === 'follower' ? await updateFollowerProgress(reader, plan, context, dependencies) : [];
   for (;;) {
@@ -112,7 +114,10 @@ async function readUntilDue(
     const urgency = await reading.read(plan.isSuperseded ? [] : plan.targets.takeChangedPartitions());
     const now = clock.monotonic();
     if (urgency === 'soon') deadline = Math.min(deadline, now + maxHighWatermarkDelayMs);
-    const isOver = deadline <= now || plan.isSuperseded || plan.targets.size === 0 || caller.connection?.closed;
+    // This replaces fetch.max.wait.ms, because a client with a short one would ask again and again.
+    const bucketWaitMs = reading.awaitsBucket ? dependencies.configs.brokerNumber(image(), 'remote.fetch.max.wait.ms') : undefined;
+    const dueAt = bucketWaitMs === undefined ? deadline : startedAt + bucketWaitMs;
+    const isOver = dueAt <= now || plan.isSuperseded || plan.targets.size === 0 || caller.connection?.closed;
     if (urgency === 'now' || reading.hasEnough || isOver || reading.memory.isContended || !caller.hasValidLogin) {
       if (image().acls !== acls) await reading.removeForbidden();
       // Keep the connection open, because the client may be about to renew its session (KIP-368).
@@ -124,7 +129,7 @@ async function readUntilDue(
       return buildResponse(plan, reading.reads, context, dependencies);
     }
     const holdsRecords = reading.bytes > 0;
-    await waitForChange(plan, holdsRecords ? Math.min(deadline - now, maxHoldMs) : deadline - now, context, dependencies);
+    await waitForChange(plan, holdsRecords ? Math.min(dueAt - now, maxHoldMs) : dueAt - now, context, dependencies);
     // Pause before the next read. Otherwise, a fetch that waits for fetch.min.bytes would read all its records again after each append.
     if (holdsRecords) await sleep(clock, Math.min(minRereadIntervalMs, Math.max(0, deadline - clock.monotonic())));
   }
@@ -162,8 +167,10 @@ async function updateFollowerProgress(
     // While this loop was paused, the follower's next fetch may have removed the partition from the fetch session.
     if (!targets.has(target)) continue;
     const { requested } = target;
+    const { currentLeaderEpoch, fetchOffset, lastFetchedEpoch, logStartOffset } = requested;
+    const progress = { replicaId, brokerEpoch, session, currentLeaderEpoch, fetchOffset, lastFetchedEpoch, logStartOffset };
     try {
-      findPartition(requested, context, dependencies, 'leader').handleFollowerFetch({ replicaId, brokerEpoch, session, ...requested });
+      findPartition(requested, context, dependencies, 'leader').handleFollowerFetch(progress);
     } catch (error) {
       asKafkaError(error);
       rejected.push(target);
@@ -207,6 +214,8 @@ class PendingFetch {
   readonly #dependencies: FetchDependencies;
   /** The reads of the partitions after the one for which {@link read} waits. */
   readonly #earlyReads: Promise<ReadResult>[] = [];
+  /** The partitions whose records are being downloaded, or whose download has just failed. */
+  #inBucket: Set<CachedPartition> | undefined;
   #bytes = 0;
 
   constructor(reader: FetchSender, limits: ByteLimits, context: Context, dependencies: FetchDependencies) {
@@ -223,7 +232,12 @@ class PendingFetch {
   }
 
   get hasEnough(): boolean {
-    return this.#bytes >= this.#limits.minBytes;
+    return this.#bytes >= this.#limits.minBytes && !this.awaitsBucket;
+  }
+
+  /** Whether the response has no records yet, but the bucket has some. */
+  get awaitsBucket(): boolean {
+    return this.#bytes === 0 && this.#inBucket !== undefined && this.#inBucket.size > 0;
   }
 
   /** Returns an error instead of the records for topics that the caller may no longer read. ACLs can change while a fetch is pending. */
@@ -250,7 +264,8 @@ class PendingFetch {
     const { scheduler } = this.#dependencies.clock;
     let urgency: ResponseUrgency = 'none';
     for (const target of targets) this.#bytes -= this.#release(this.reads.get(target));
-    for (const [index, target] of targets.entries()) {
+    for (let index = 0; index < targets.length; index++) {
+      const target = targets[index]!;
       const reading = this.#earlyReads.shift() ?? this.#readPartition(target, true);
       this.#startEarlyReads(targets.slice(index, index + maxConcurrentReads));
       let result = await reading;
@@ -261,10 +276,12 @@ class PendingFetch {
         this.#release(result);
         result = await this.#readPartition(target, true);
       }
-      const { isLimited, mustReadAgain, isThrottled, found } = result;
+      const { isLimited, mustReadAgain, isThrottled, isInBucket, found } = result;
       this.#bytes += found.records?.length ?? 0;
       this.reads.set(target, { found, mustReadAgain });
-      if (isLimited || needsClientAction(found)) urgency = 'now';
+      if (isInBucket) (this.#inBucket ??= new Set()).add(target);
+      else this.#inBucket?.delete(target);
+      if (isLimited || (needsClientAction(found) && !isInBucket)) urgency = 'now';
       else if (urgency === 'none' && this.#reader.type === 'follower' && !isThrottled && hasNewOffsets(found, target.requested))
         urgency = 'soon';
       const pause = scheduler.pause();
@@ -338,8 +355,10 @@ function countTraffic(
 }
 
 /** Response for a partition without records: contains only the high watermark, the last stable offset and the log start offset. */
-function responseWithoutRecords(target: RequestedPartition, { highWatermark, lastStableOffset, log }: Partition): FetchedPartition {
-  const { logStartOffset } = log;
+function responseWithoutRecords(
+  target: RequestedPartition,
+  { highWatermark, lastStableOffset, logStartOffset }: Partition,
+): FetchedPartition {
   return {
     partitionIndex: target.partition,
     errorCode: 'NONE',
@@ -363,6 +382,8 @@ interface ReadResult extends PartitionResult {
   readonly isFirst: boolean;
   /** The replication quota is exhausted, so the follower got no records. */
   readonly isThrottled?: boolean;
+  /** The records are being downloaded, or their download has just failed. */
+  readonly isInBucket?: boolean;
 }
 
 async function readPartition(
@@ -388,6 +409,8 @@ async function readPartition(
     const which = reader.type === 'consumer' && reader.rack !== '' ? 'readable' : 'leader';
     const found = (partition = findPartition(requested, context, dependencies, which));
     if (reader.type === 'follower') partition.checkFollower(reader.replicaId);
+    if (reader.type === 'follower' && partition.tier?.isMovedFor(requested.fetchOffset, requested.lastFetchedEpoch))
+      throw new KafkaError('OFFSET_MOVED_TO_TIERED_STORAGE');
     // Register the callback before reading, so that no append is missed.
     target.watch((changed) => (reader.type === 'follower' ? found.changes.watchAppends(changed) : found.changes.watch(changed)));
     const divergingEpoch = findDivergingEpoch(partition, requested.lastFetchedEpoch, requested.fetchOffset);
@@ -415,15 +438,28 @@ async function readPartition(
     } as const;
     // A fetch of a follower never waits for memory, because producers with acks=all wait for the follower.
     // The memory stays limited, because a follower sends only one fetch at a time.
-    const { isLimited, ...read } = await (reader.type === 'follower'
+    const { isLimited, records, highWatermark, lastStableOffset, logStartOffset, abortedTransactions, download } = await (reader.type ===
+    'follower'
       ? partition.read(options)
       : memory.read(options, found.log.config.maxMessageBytes, (limited) => found.read(limited)));
     // The leader may have changed while the read waited for the disk or for memory.
     if (which === 'leader') partition.checkLeader(requested.currentLeaderEpoch);
-    const forgotten = reader.type === 'follower' ? purgedTombstonesField(requested.fetchOffset, partition) : {};
-    return result({ partitionIndex: requested.partition, errorCode: 'NONE', ...read, ...forgotten }, isLimited);
+    const partitionIndex = requested.partition;
+    const read = {
+      partitionIndex,
+      errorCode: 'NONE',
+      highWatermark,
+      lastStableOffset,
+      logStartOffset,
+      abortedTransactions,
+      records,
+    } as const;
+    if (download !== undefined) return { ...result({ ...read, isDownloading: true }), mustReadAgain: true, isInBucket: true };
+    const purgedTombstones = reader.type === 'follower' ? findPurgedTombstones(requested.fetchOffset, partition) : undefined;
+    return result(purgedTombstones === undefined ? read : { ...read, purgedTombstones }, isLimited);
   } catch (error) {
-    return result(partitionErrorResponse(requested, asKafkaError(error), partition, context, dependencies));
+    const failed = result(partitionErrorResponse(requested, asKafkaError(error), partition, context, dependencies));
+    return error instanceof TieredReadError ? { ...failed, isInBucket: true } : failed;
   }
 }
 
@@ -433,9 +469,9 @@ function isThrottled(partition: Partition, replicaId: number, { replicationThrot
 }
 
 /** Tells a follower that compaction has removed tombstones above its fetch offset. */
-function purgedTombstonesField(fetchOffset: bigint, { log }: Partition): Pick<FetchedPartition, 'purgedTombstones'> {
+function findPurgedTombstones(fetchOffset: bigint, { log }: Partition): FetchedPartition['purgedTombstones'] {
   const sequence = log.purgedTombstones.latestPurgeAbove(fetchOffset);
-  return sequence === 0 ? {} : { purgedTombstones: { endOffset: log.purgedTombstones.endOffset, sequence } };
+  return sequence === 0 ? undefined : { endOffset: log.purgedTombstones.endOffset, sequence };
 }
 
 function partitionErrorResponse(
@@ -453,11 +489,16 @@ function partitionErrorResponse(
     errorCode: error.errorName,
     highWatermark: known?.highWatermark ?? -1n,
     lastStableOffset: known?.lastStableOffset ?? -1n,
-    logStartOffset: known?.log.logStartOffset ?? -1n,
+    logStartOffset: known?.logStartOffset ?? -1n,
     abortedTransactions: null,
     records: noRecords,
     ...currentLeaderField(target, error, apiVersion, image()),
+    ...(error.errorName === 'OFFSET_MOVED_TO_TIERED_STORAGE' && { localLogStart: localLogStartOf(partition!) }),
   };
+}
+
+function localLogStartOf({ log: { segments } }: Partition): NonNullable<FetchedPartition['localLogStart']> {
+  return { offset: segments.localLogStartOffset, producerSnapshot: segments.readStartSnapshot() ?? noRecords };
 }
 
 /** Current leader of the partition, for a client that sent its fetch to the wrong broker. */
@@ -496,7 +537,7 @@ function buildResponse(
     errorCode: 'NONE',
     sessionId: plan.sessionId,
     responses: [...byTopic.values()],
-    ...(apiVersion >= 16 && leaders.size > 0 ? { nodeEndpoints: nodeEndpointsOf(leaders, dependencies) } : {}),
+    nodeEndpoints: apiVersion >= 16 && leaders.size > 0 ? nodeEndpointsOf(leaders, dependencies) : [],
   };
 }
 

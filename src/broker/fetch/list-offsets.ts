@@ -1,4 +1,4 @@
-import type { Scheduler } from '#platform';
+import { resultWithin } from '#platform';
 import { asKafkaError, KafkaError, type ResponseInput } from '#protocol';
 import { type ListOffsetsRequest, listOffsets } from '#protocol/apis/list-offsets.ts';
 import type { Partition } from '#replication';
@@ -37,7 +37,7 @@ export const handleListOffsets = handler(
     const { scheduler } = dependencies.clock;
     const topics = await scheduler.map(request.topics, async ({ name, partitions }) => ({
       name,
-      partitions: await findOffsets(name, partitions, { committedOnly: request.isolationLevel === 1, scheduler }, context, dependencies),
+      partitions: await findOffsets(name, partitions, request, context, dependencies),
     }));
     return { throttleTimeMs: 0, topics };
   },
@@ -47,27 +47,27 @@ export const handleListOffsets = handler(
 function findOffsets(
   topic: string,
   requested: readonly RequestedPartition[],
-  { committedOnly, scheduler }: { committedOnly: boolean; scheduler: Scheduler },
+  request: ListOffsetsRequest,
   context: Context,
   dependencies: FetchDependencies,
 ): Promise<PartitionResponse[]> {
   const byPartition = Map.groupBy(requested, ({ partitionIndex }) => partitionIndex);
-  return scheduler.map(byPartition.values(), async ([first, second]) => {
+  return dependencies.clock.scheduler.map(byPartition.values(), async ([first, second]) => {
     if (second !== undefined)
       return partitionErrorResponse(
         first!,
         new KafkaError('INVALID_REQUEST', `the ListOffsets request contains ${topic}-${first!.partitionIndex} twice`),
       );
-    return find(topic, first!, committedOnly, context, dependencies).catch((error: unknown) => partitionErrorResponse(first!, error));
+    return find(topic, first!, request, context, dependencies).catch((error: unknown) => partitionErrorResponse(first!, error));
   });
 }
 
 async function find(
   topic: string,
   requested: RequestedPartition,
-  committedOnly: boolean,
+  { isolationLevel, timeoutMs }: ListOffsetsRequest,
   { apiVersion, caller }: Context,
-  { partitions }: FetchDependencies,
+  { partitions, clock, configs, image }: FetchDependencies,
 ): Promise<PartitionResponse> {
   caller.authorize('describe', { topic });
   if (requested.timestamp < 0n && apiVersion < (firstSupportedVersions.get(requested.timestamp) ?? Number.POSITIVE_INFINITY)) {
@@ -88,7 +88,10 @@ async function find(
     await partition.waitUntilAcknowledgedRecordsAreCommitted(maxCommitWaitMs);
     partition.checkLeader(requested.currentLeaderEpoch);
   }
-  const found = await offsetFor(requested.timestamp, partition, committedOnly);
+  const search = offsetFor(requested.timestamp, partition, isolationLevel === 1);
+  const bucketTimeoutMs = () => (timeoutMs > 0 ? timeoutMs : configs.brokerNumber(image(), 'remote.list.offsets.request.timeout.ms'));
+  const found = await (partition.tier?.isTiered ? resultWithin(clock, bucketTimeoutMs(), search) : search);
+  if (found === undefined) throw new KafkaError('REQUEST_TIMED_OUT', `the search in the tiered records of ${partition.name} has timed out`);
   return {
     partitionIndex: requested.partitionIndex,
     errorCode: 'NONE',
@@ -118,23 +121,29 @@ const noOffset: OffsetAndTimestamp = { timestamp: -1n, offset: -1n };
 
 async function offsetFor(timestamp: bigint, partition: Partition, committedOnly: boolean): Promise<OffsetAndTimestamp> {
   const end = committedOnly ? partition.lastStableOffset : partition.highWatermark;
+  const { log, tier, logStartOffset } = partition;
   switch (timestamp) {
     case latestTimestamp:
       return { timestamp: -1n, offset: end, leaderEpoch: partition.leaderEpoch ?? -1 };
     case earliestTimestamp:
     case earliestLocalTimestamp: {
-      const { log } = partition;
-      const start = timestamp === earliestLocalTimestamp ? log.segments.localLogStartOffset : log.logStartOffset;
-      return { timestamp: -1n, offset: start, leaderEpoch: partition.log.epochs.epochOf(start) ?? partition.leaderEpoch ?? -1 };
+      const localStart = tier?.localStartOffset ?? log.segments.localLogStartOffset;
+      return describeOffset(timestamp === earliestLocalTimestamp ? localStart : logStartOffset, partition);
     }
     case latestTieredTimestamp:
+      return tier?.isTiered && tier.uploadedOffset > logStartOffset ? describeOffset(tier.uploadedOffset - 1n, partition) : noOffset;
     case earliestPendingUploadTimestamp:
-      return noOffset; // tiered storage is not supported
+      return tier?.isTiered ? describeOffset(tier.uploadedOffset, partition) : noOffset;
     case greatestTimestamp:
-      return omitUncommitted(end, await partition.log.reader.offsetOfMaxTimestamp());
+      return omitUncommitted(end, await partition.offsetOfMaxTimestamp());
     default:
-      return omitUncommitted(end, await partition.log.reader.offsetForTimestamp(timestamp));
+      return omitUncommitted(end, await partition.offsetForTimestamp(timestamp));
   }
+}
+
+/** The leader epoch of a record in the bucket is returned as unknown, so that the response needs no download. */
+function describeOffset(offset: bigint, { log, leaderEpoch = -1 }: Partition): OffsetAndTimestamp {
+  return { timestamp: -1n, offset, leaderEpoch: offset < log.logStartOffset ? -1 : (log.epochs.epochOf(offset) ?? leaderEpoch) };
 }
 
 /**

@@ -36,18 +36,28 @@ export class ResponseMemory {
    * Reads records, but fewer if there is not enough memory.
    * @param maxBatchBytes maximum size of a batch in this log. The first batch can exceed the limits of the request
    */
-  async read<Options extends ReadOptions, Result extends SizedResult>(
+  read<Options extends ReadOptions, Result extends SizedResult>(
     options: Options,
     maxBatchBytes: number,
     read: (options: Options) => Promise<Result>,
   ): Promise<Result> {
     const { atLeastOne } = options;
     const maxBytes = Math.min(options.maxBytes, this.#account.limitBytes / 4);
-    const limited = { ...options, maxBytes };
+    const limited = maxBytes === options.maxBytes ? options : { ...options, maxBytes };
     const neededBytes = atLeastOne ? Math.max(maxBytes, maxBatchBytes) : maxBytes;
     if (this.#account.tryReserve(neededBytes)) return this.#readReserved(limited, neededBytes, read);
+    return this.#readWithoutMemory(limited, neededBytes, read);
+  }
+
+  /** Reads a small part. If the first batch is larger, waits for the memory. */
+  async #readWithoutMemory<Options extends ReadOptions, Result extends SizedResult>(
+    limited: Options,
+    neededBytes: number,
+    read: (options: Options) => Promise<Result>,
+  ): Promise<Result> {
+    const { atLeastOne, maxBytes } = limited;
     const roomBytes = atLeastOne ? smallReadBytes : Math.max(0, smallReadBytes - this.#heldBytes);
-    const small = { ...options, maxBytes: Math.min(maxBytes, roomBytes), atLeastOne: false };
+    const small = { ...limited, maxBytes: Math.min(maxBytes, roomBytes), atLeastOne: false };
     this.#account.add(smallReadBytes);
     const result = await this.#readReserved(small, smallReadBytes, read);
     if (result.records.length > 0 || !result.isLimited || !atLeastOne) return result;

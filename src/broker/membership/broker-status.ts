@@ -57,6 +57,7 @@ export class BrokerStatus {
   awaitsInit = false;
   /** Why the init file cannot be applied at the moment. */
   initObstacle: string | undefined;
+  backupWarnings: () => readonly ClusterWarning[] = () => [];
   readonly catchUp: CatchUp;
   readonly #options: BrokerStatusOptions;
   readonly #countNotInSync = oncePerImage((image) => countPartitionsNotInSync(this.#options.nodeId, image));
@@ -110,7 +111,7 @@ export class BrokerStatus {
     const { raft } = this.#options;
     const image = this.#options.image();
     const ofQuorum = findQuorumWarnings(raft.committedVoters.length, findDownVoters(raft, image), image.brokers.all().length);
-    return [...ofQuorum, ...this.#findLayoutWarnings(image)];
+    return [...ofQuorum, ...this.#findLayoutWarnings(image), ...this.backupWarnings()];
   }
 
   #certificateWarnings(): Omit<ClusterWarning, 'kind'>[] {

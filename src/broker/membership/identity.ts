@@ -1,5 +1,12 @@
 import type { Disk, Random } from '#platform';
-import { checkMetaProperties, type MetaProperties, readMetaProperties, writeMetaProperties } from '#storage';
+import {
+  checkMetaProperties,
+  explainUnfinishedRestore,
+  LogDirectoryError,
+  type MetaProperties,
+  readMetaProperties,
+  writeMetaProperties,
+} from '#storage';
 
 /** Identity of a data directory, stored in `meta.properties`: the broker id, the directory id and the cluster id. */
 export class Identity {
@@ -17,9 +24,11 @@ export class Identity {
 
   /**
    * Checks that a data directory belongs to this broker. Does not lock or change the directory.
-   * @throws LogDirectoryError if the directory belongs to another broker
+   * @throws LogDirectoryError if the directory belongs to another broker, or is not completely restored
    */
   static check(disk: Disk, directory: string, nodeId: number): void {
+    const unfinished = explainUnfinishedRestore(disk, directory);
+    if (unfinished !== undefined) throw new LogDirectoryError(directory, unfinished);
     const found = readMetaProperties(disk, directory);
     if (found !== undefined) checkMetaProperties(directory, found, { nodeId });
   }

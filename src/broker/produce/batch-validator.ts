@@ -13,6 +13,7 @@ import {
 } from '#protocol';
 import type { ValidatedBatch } from '#replication';
 import { checkBatchSize, type LogConfig } from '#storage';
+import { prepareRestoredBatch, splitRestoredBatches } from './restored-batches.ts';
 import { checkHeader, checkRecords, type RuleContext } from './rules.ts';
 
 /** The Produce request that contains a batch. */
@@ -62,11 +63,29 @@ export class BatchValidator {
       throw error instanceof MalformedDataError ? new KafkaError('UNKNOWN_SERVER_ERROR', error.message, { cause: error }) : error;
     }
   }
+
+  /**
+   * Validates the batches of a RestoreRecords request with the rules in `restored-batches.ts`. Does not change `records`.
+   * @returns the batches to append
+   */
+  *validateRestored(records: Buffer, config: LogConfig): Task<ValidatedBatch> {
+    const context = { config, apiVersion: 0, now: this.#clock.now(), maxMemoryBytes: this.#maxMemoryBytes };
+    const copy = Buffer.from(records);
+    try {
+      for (const batch of splitRestoredBatches(copy, config)) {
+        yield* withMemory(this.#account, (memory) => prepareRestoredBatch(batch, memory, context));
+        yield;
+      }
+    } catch (error) {
+      throw error instanceof MalformedDataError ? new KafkaError('INVALID_RECORD', error.message, { cause: error }) : error;
+    }
+    return copy as ValidatedBatch;
+  }
 }
 
 /**
- * Applies the rules for the records, and builds the batch to append. This is the only place that creates a {@link ValidatedBatch}. Its header
- * contains the highest timestamp of the records, as in Kafka, because retention and searches by timestamp use this field.
+ * Applies the rules for the records, and builds the batch to append. Its header contains the highest timestamp of the records, as in Kafka,
+ * because retention and searches by timestamp use this field.
  */
 function* prepareBatch(batch: RecordBatch, memory: MemoryLease, context: RuleContext): Steps<ValidatedBatch> {
   const { config } = context;

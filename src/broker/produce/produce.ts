@@ -76,7 +76,7 @@ class Appends implements BatchSource, SchemaCheckSource {
   readonly #request: ProduceRequest;
   readonly #context: Context;
   readonly #dependencies: ProduceDependencies;
-  readonly #responses: ProduceResponseInput['responses'][number][] = [];
+  readonly #responses: { name: string; topicId: string; partitionResponses: PartitionResponse[] }[];
   readonly #commits: Promise<void>[] = [];
   readonly #failures: { readonly topic: RequestedTopic; readonly response: PartitionResponse }[] = [];
   #listedRecords = 0;
@@ -86,16 +86,24 @@ class Appends implements BatchSource, SchemaCheckSource {
     this.#request = request;
     this.#context = context;
     this.#dependencies = dependencies;
+    this.#responses = request.topicData.map(({ name, topicId, partitionData }) => ({
+      name,
+      topicId,
+      partitionResponses: new Array(partitionData.length),
+    }));
   }
 
   *appendAll(): Task<void> {
     const { batchValidator, schemaValidator } = this.#dependencies;
-    for (const topic of this.#request.topicData) {
-      const partitionResponses: PartitionResponse[] = [];
-      this.#responses.push({ name: topic.name, topicId: topic.topicId, partitionResponses });
-      for (const { index, records } of topic.partitionData) {
+    const { topicData } = this.#request;
+    // In a generator, for-of allocates an object for each element.
+    for (let topicAt = 0; topicAt < topicData.length; topicAt++) {
+      const topic = topicData[topicAt]!;
+      for (let at = 0; at < topic.partitionData.length; at++) {
+        if (topicAt + at > 0) yield;
+        const { index, records } = topic.partitionData[at]!;
         const response: PartitionResponse = { index, errorCode: 'NONE', baseOffset: -1n, logAppendTimeMs: -1n, logStartOffset: -1n };
-        partitionResponses.push(response);
+        this.#responses[topicAt]!.partitionResponses[at] = response;
         let partition: Partition | undefined;
         const fail = (error: unknown) => this.#fail(topic, partition, response, error);
         try {
@@ -109,7 +117,6 @@ class Appends implements BatchSource, SchemaCheckSource {
         } catch (error) {
           fail(error);
         }
-        yield;
       }
     }
   }
@@ -186,7 +193,7 @@ class Appends implements BatchSource, SchemaCheckSource {
   }
 
   #respond(): HandlerResult<typeof produce> {
-    const [failure] = this.#failures;
+    const failure = this.#failures[0];
     if (this.#request.acks !== 0) return { responses: this.#responses, nodeEndpoints: failure === undefined ? [] : this.#addLeaderHints() };
     if (failure === undefined) return null;
     // With acks=0 there is no response. As in Kafka, closing the connection tells the producer about the error.
@@ -224,7 +231,7 @@ function report({ info, committed }: AppendResult, response: PartitionResponse):
  * @throws KafkaError TOPIC_AUTHORIZATION_FAILED; NOT_ENOUGH_REPLICAS if the login has ended. All producers retry after this error, so a
  * session that is renewed late (KIP-368) loses no records
  */
-function authorizeAgain(topic: string, { caller }: Context): void {
+export function authorizeAgain(topic: string, { caller }: Context): void {
   if (!caller.hasValidLogin) throw new KafkaError('NOT_ENOUGH_REPLICAS', 'the login ended before the batch was appended; log in again');
   caller.authorize('write', { topic });
 }

@@ -69,17 +69,31 @@ export function checkHeader(batch: RecordBatch, context: RuleContext): void {
  * @throws KafkaError INVALID_RECORD, INVALID_TIMESTAMP, MESSAGE_TOO_LARGE
  */
 export function* checkRecords(batch: RecordBatch, memory: MemoryLease, context: RuleContext): Steps<RecordSummary> {
-  const content = batch.decompress(memory, context.config.maxMessageBytes * maxDecompressionRatio + 1024 * 1024);
+  const content = batch.decompress(memory, maxDecompressedBytes(context));
   const summary = yield* summarizeRecords(content, batch, context.observer);
   if (content.outputBytes > 0) content.close();
-  for (const rule of summaryRules) rule(batch, summary, context);
-  const checks: RecordCheck[] = [];
-  for (const rule of recordRules) {
-    const check = rule(summary, context);
-    if (check !== undefined) checks.push(check);
-  }
+  const checks = checkSummary(batch, summary, context);
   if (checks.length > 0) yield* checkEachRecord(batch.read(memory), checks);
   return summary;
+}
+
+/** Like {@link checkRecords}, for a batch that a log has accepted before. Only its format and the sizes of its records matter. */
+export function* checkStoredRecords(batch: RecordBatch, memory: MemoryLease, context: RuleContext): Steps<RecordSummary> {
+  const content = batch.decompress(memory, maxDecompressedBytes(context));
+  const summary = yield* summarizeRecords(content, batch);
+  content.close();
+  limitDecompressedRecordSize(batch, summary, context);
+  return summary;
+}
+
+function maxDecompressedBytes({ config }: RuleContext): number {
+  return config.maxMessageBytes * maxDecompressionRatio + 1024 * 1024;
+}
+
+/** Applies the summary rules. Returns the checks that each record must still pass. */
+function checkSummary(batch: RecordBatch, summary: RecordSummary, context: RuleContext): RecordCheck[] {
+  for (const rule of summaryRules) rule(batch, summary, context);
+  return recordRules.map((rule) => rule(summary, context)).filter((check) => check !== undefined);
 }
 
 /** Rejects the whole batch if any record is invalid. @throws InvalidRecordsError with the first violation of each record (KIP-467) */

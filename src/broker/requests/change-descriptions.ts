@@ -37,6 +37,7 @@ import { updateFeatures } from '#protocol/apis/update-features.ts';
 import { writeTxnMarkers } from '#protocol/apis/write-txn-markers.ts';
 import { alterClusterGoals } from '#protocol/extensions/cluster-goals.ts';
 import { electDesignatedLeaders, salvageReplica } from '#protocol/extensions/offline-partitions.ts';
+import { restoreRecords } from '#protocol/extensions/restore-records.ts';
 import type { Caller } from './caller.ts';
 
 /** Maximum length of a name. A longer name is cut, and followed by its hash. */
@@ -168,6 +169,10 @@ export const changesByApi: ReadonlyMap<number, Describe<Api>> = new Map([
   entry(salvageReplica, (request, response, image) => [
     { outcome: response, describe: () => `salvage the corrupt log of ${partitionName(request, image)}` },
   ]),
+  entry(restoreRecords, (request, response, image) => {
+    const describe = () => `restore ${request.records!.length} bytes of records in ${partitionName(request, image)}`;
+    return request.records === null ? [] : [{ outcome: response, describe }];
+  }),
   entry(deleteGroups, ({ groupsNames }, response) => {
     const outcomeOf = outcomes(response, response.results, ({ groupId }) => groupId);
     return groupsNames.map((name) => ({ outcome: outcomeOf(name), describe: () => `delete group ${cut(name)}` }));

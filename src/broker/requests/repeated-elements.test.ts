@@ -56,6 +56,7 @@ const allowed: Record<string, readonly string[]> = {
     'InitializeShareGroupState',
     'ReadShareGroupState',
     'ReadShareGroupStateSummary',
+    'TakeBackupCut',
     'UpdateRaftVoter',
     'Vote',
     'WriteShareGroupState',

@@ -1,3 +1,4 @@
+import { TieredReadError } from '#bucket';
 import type { AcquiredRecords, ReadBatch } from '#coordinators';
 import { AbortedBatches, asKafkaError, batchesIn, type ErrorName, KafkaError } from '#protocol';
 import type { ShareFetchRequest } from '#protocol/apis/share-fetch.ts';
@@ -39,7 +40,7 @@ export interface ShareGroupMember {
 export interface FetchedPartition {
   records: Buffer;
   acquired: readonly AcquiredRecords[];
-  error?: KafkaError;
+  error?: KafkaError | undefined;
   acknowledgeError?: KafkaError | undefined;
 }
 
@@ -67,10 +68,13 @@ export async function fetchUntilDue(
   context: Context,
   dependencies: ShareDependencies,
 ): Promise<void> {
-  const { clock, hasBrokerSession, responses, share } = dependencies;
+  const { clock, hasBrokerSession, responses, share, configs, image } = dependencies;
   const { caller } = context;
   const startedAt = clock.monotonic();
-  const deadline = startedAt + request.maxWaitMs;
+  let deadline = startedAt + request.maxWaitMs;
+  const awaitBucket = () => {
+    deadline = startedAt + configs.brokerNumber(image(), 'remote.fetch.max.wait.ms');
+  };
   const responseMemory = new ResponseMemory(responses, { clock, connection: caller.connection });
   // Start with a different partition each time, so that a busy one cannot starve the others.
   const first = targets.length === 0 ? 0 : request.shareSessionEpoch % targets.length;
@@ -96,8 +100,9 @@ export async function fetchUntilDue(
           const fetched = await opened.fetchInOrder(() =>
             fetchPartition(partition, opened, member, request, limits, responseMemory, context, dependencies),
           );
-          if (fetched.acquired.length === 0) continue;
-          Object.assign(resultOf(target), fetched);
+          if (fetched === 'downloading') awaitBucket();
+          if (fetched === 'downloading' || fetched.acquired.length === 0) continue;
+          Object.assign(resultOf(target), fetched, { error: undefined });
           isDue = true;
           limits.maxBytes -= fetched.records.length;
           for (const { firstOffset, lastOffset } of fetched.acquired) limits.maxRecords -= Number(lastOffset - firstOffset) + 1;
@@ -105,7 +110,9 @@ export async function fetchUntilDue(
           const error = asKafkaError(thrown);
           if (fetchErrors.has(error.errorName)) {
             resultOf(target).error = error;
-            isDue = true;
+            // Clients repeat a failed fetch immediately.
+            if (error instanceof TieredReadError) awaitBucket();
+            else isDue = true;
           } else changes.retrySoon();
         }
       }
@@ -136,7 +143,7 @@ async function fetchPartition(
   memory: ResponseMemory,
   { caller }: Context,
   { configs, image, responses }: ShareDependencies,
-): Promise<{ records: Buffer; acquired: readonly AcquiredRecords[] }> {
+): Promise<{ records: Buffer; acquired: readonly AcquiredRecords[] } | 'downloading'> {
   const isolationLevel =
     configs.group(image(), groupId, 'share.isolation.level') === 'read_committed' ? 'read_committed' : 'read_uncommitted';
   // If the member has already locked records of other partitions, do not wait for memory, because the locks could expire.
@@ -144,7 +151,7 @@ async function fetchPartition(
   let previousOffset: bigint | undefined;
   // Batches without records to deliver often follow each other, so each read is larger than the previous one.
   for (let factor = 1; ; factor *= 4) {
-    const fetchOffset = opened.nextOffset(partition.log.logStartOffset);
+    const fetchOffset = opened.nextOffset(partition.logStartOffset);
     const isAtEnd = fetchOffset === undefined || fetchOffset >= partition.highWatermark;
     if (isAtEnd || fetchOffset === previousOffset) return { records: noRecords, acquired: [] };
     const wantedBytes = factor * opened.readBytes(fetchOffset, maxRecords);
@@ -153,6 +160,7 @@ async function fetchPartition(
       partition.log.config.maxMessageBytes,
       (options) => partition.read(options),
     );
+    if (read.download !== undefined) return 'downloading';
     // The member would not get these records, so their locks would remain until they expire.
     if (!mayReceive(caller, groupId)) return { records: noRecords, acquired: [] };
     const batches = describeBatches(read);

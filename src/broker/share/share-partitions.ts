@@ -110,7 +110,11 @@ export class SharePartitions {
           isActive,
           read: async (fetchOffset) => {
             const options = { fetchOffset, maxBytes: deadLetterReadBytes, atLeastOne: true, isolationLevel: 'read_uncommitted' } as const;
-            return (await partition.read(options)).records;
+            for (;;) {
+              const { records, download } = await partition.read(options);
+              if (download === undefined) return records;
+              await download;
+            }
           },
         }),
       onFenced: () => this.closeUnused(key, opened),
@@ -146,10 +150,10 @@ export class SharePartitions {
   /** Finds the first offset of a new group by its share.auto.offset.reset. */
   async #initialOffset(groupId: string, partition: Partition): Promise<bigint> {
     const reset = this.#options.configs.group(this.#options.image(), groupId, 'share.auto.offset.reset');
-    if (reset === 'earliest') return partition.log.logStartOffset;
+    if (reset === 'earliest') return partition.logStartOffset;
     const durationMs = parseDuration(reset.replace('by_duration:', ''));
     if (durationMs === undefined) return partition.highWatermark;
-    const found = await partition.log.reader.offsetForTimestamp(BigInt(this.#options.clock.now() - durationMs));
+    const found = await partition.offsetForTimestamp(BigInt(this.#options.clock.now() - durationMs));
     return found === undefined || found.offset > partition.highWatermark ? partition.highWatermark : found.offset;
   }
 

@@ -3,7 +3,7 @@ import type { AdminFlags } from '../common/admin-flags.ts';
 import { addClusterOptions, collectValues, examplesHelp, yesOption } from '../common/command-help.ts';
 import { type ExitCode, exitCodesHelp } from '../exit-codes.ts';
 import { addGoalCommands, addGoalOptions, goalHelp } from '../goals/commands.ts';
-import { addTopicCopyCommand, addTopicResendCommand } from '../records/commands.ts';
+import { addTopicCopyCommand, addTopicExportCommand, addTopicResendCommand } from '../records/commands.ts';
 import type { TopicRecoverFlags } from '../recover/topic-recover.ts';
 import { addCertificateCommands } from '../security/commands.ts';
 import type { CheckShrinkFlags } from './check-shrink.ts';
@@ -116,6 +116,7 @@ ${examplesHelp('topic alter orders --partitions=12', 'topic alter orders --repli
     .addHelpText('after', examplesHelp('topic delete orders'))
     .action(async (names: string[], flags: AdminFlags) => done(await (await import('./topic-delete.ts')).topicDelete(names, flags)));
   addTopicCopyCommand(topic, done);
+  addTopicExportCommand(topic, done);
   addTopicResendCommand(topic, done);
   addClusterOptions(topic.command('recover [name]').description('bring back partitions that have no leader (default: of all topics)'))
     .option('-p, --partition <N>', 'recover only this partition')
@@ -127,6 +128,7 @@ ${examplesHelp('topic alter orders --partitions=12', 'topic alter orders --repli
       `
 The dry run shows each replica, how to bring the partition back without loss, and which offsets an election would lose.
 This command does not work with Apache Kafka. See docs/operating/lost-disks.md.
+To bring back a deleted topic from a backup, use: kafka-lite-cluster restore --bucket=URL --topic=NAME
 ${examplesHelp('topic recover', 'topic recover orders --partition=3 --elect=2', 'topic recover --execute --plan=5f0c2a91d7e4')}`,
     )
     .action(async (name: string | undefined, flags: TopicRecoverFlags) =>

@@ -9,6 +9,7 @@ import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printColoured, printExplanation } from '../print.ts';
 import { portProblem } from '../up/free-ports.ts';
+import { backupFindings } from './backup-findings.ts';
 import { clusterFindings } from './cluster-findings.ts';
 import type { Finding } from './finding.ts';
 import { groupFindings } from './group-findings.ts';
@@ -52,6 +53,7 @@ async function checkCluster(flags: DoctorFlags): Promise<Finding[]> {
         inspectCluster(cluster, credentials),
         groupFindings(cluster),
         transactionFindings(cluster),
+        backupFindings(cluster),
       ]);
       return [...clusterFindings(status), ...others.flat()];
     };

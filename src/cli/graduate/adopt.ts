@@ -11,6 +11,7 @@ import { clientEndpoints, replicationSettings, withoutBrokers } from './kafka-pr
 import { readListenHosts, readOwnSecuritySettings, settingsFromKafka } from './saved-settings.ts';
 import { securityAfterAdopt } from './security-settings.ts';
 import { type StoppedBroker, withStoppedCluster } from './stopped-cluster.ts';
+import { refuseTieredTopics } from './tiered-topics.ts';
 
 export interface AdoptFlags {
   readonly json?: boolean;
@@ -32,6 +33,7 @@ interface AdoptedBroker extends Address {
  */
 export async function adopt(paths: readonly string[], { json = false }: AdoptFlags): Promise<ExitCode> {
   const brokers = await withStoppedCluster(paths, async ({ quorum, image, disk, brokers: stopped }) => {
+    refuseTieredTopics(image);
     const addresses = new Map(stopped.map((broker) => [broker.id, clientEndpoints(broker)[0]!]));
     const goals = cancelGoals(image, 'kafka-lite-cluster');
     for (const notice of goals.notices) printNotice(`note: ${notice}`);

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { addBucketFlags } from '../common/bucket-flags.ts';
 import { type ExitCode, exitCodesHelp } from '../exit-codes.ts';
 import type { AdoptFlags } from './adopt.ts';
 import type { GraduateFlags } from './graduate.ts';
@@ -7,8 +8,7 @@ const notFound = { 3: null, 4: null };
 
 /** Adds `graduate` and `adopt`, which move a stopped cluster to Apache Kafka and back. */
 export function addGraduateCommands(program: Command, done: (code: ExitCode) => void): void {
-  program
-    .command('graduate [dir...]')
+  addBucketFlags(program.command('graduate [dir...]'), 'bucket from which to download the records of tiered topics')
     .description('prepare the data of a stopped cluster for Apache Kafka')
     .option(
       '--controller-port <port>',

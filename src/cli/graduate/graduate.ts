@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import {
   configResourceCodes,
@@ -18,6 +19,7 @@ import { parsePort } from '../addresses.ts';
 import { defaultDataDirectory } from '../broker-options.ts';
 import { CliError } from '../cli-error.ts';
 import { readCredentials } from '../client-settings.ts';
+import type { BucketFlags } from '../common/bucket-flags.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation, printNotice } from '../print.ts';
 import { quoteForShell } from '../quote-for-shell.ts';
@@ -29,8 +31,9 @@ import { runKafka } from './run-kafka.ts';
 import { kafkaFile, readListenHosts, readOwnSecuritySettings, settingsForKafka } from './saved-settings.ts';
 import { findTokenOnlySettings, hiddenValue, securityForKafka } from './security-settings.ts';
 import { type StoppedBroker, type StoppedCluster, withStoppedCluster } from './stopped-cluster.ts';
+import { applyTieredStarts, endTiering, findTieredPartitions, listTieredTopics, type TieredPartition } from './tiered-topics.ts';
 
-export interface GraduateFlags {
+export interface GraduateFlags extends BucketFlags {
   readonly controllerPort?: string;
   readonly kafka?: string;
   readonly json?: boolean;
@@ -45,10 +48,18 @@ interface PreparedData {
 }
 
 /** `graduate`: prepares the data of a stopped cluster for Apache Kafka. With --kafka, also starts Apache Kafka. */
-export async function graduate(paths: readonly string[], { controllerPort, kafka: path, json = false }: GraduateFlags): Promise<ExitCode> {
+export async function graduate(paths: readonly string[], flags: GraduateFlags): Promise<ExitCode> {
+  const { controllerPort, kafka: path, json = false } = flags;
   const firstPort = controllerPort === undefined ? undefined : parsePort('--controller-port', controllerPort);
   const kafka = path === undefined ? undefined : findKafka(path, nodePlatform().disk, process.env);
-  const prepared = await withStoppedCluster(paths, (cluster) => prepare(cluster, firstPort, kafka));
+  const tryToPrepare = () => withStoppedCluster(paths, (cluster) => prepare(cluster, firstPort, kafka));
+  let prepared = await tryToPrepare();
+  if ('tiered' in prepared) {
+    await (await import('./download-tiered.ts')).downloadTieredRecords(prepared.tiered, flags);
+    printNotice('Checking the records, and building their indexes.');
+    prepared = await tryToPrepare();
+  }
+  assert(!('tiered' in prepared), 'a replica still lacks tiered records after their download');
   const { brokers, clientSettings } = prepared;
   const directories = (paths.length === 0 ? [defaultDataDirectory] : paths).map((directory) => quoteForShell(resolve(directory))).join(' ');
   if (kafka === undefined) {
@@ -68,12 +79,13 @@ export async function graduate(paths: readonly string[], { controllerPort, kafka
   });
 }
 
-/** Prepares the data. First checks whether Apache Kafka can start, and changes nothing if it cannot. */
+/** Prepares the data. Changes nothing if Apache Kafka cannot start, or if tiered records must be downloaded first. */
 async function prepare(
-  { quorum, image, disk, brokers }: StoppedCluster,
+  cluster: StoppedCluster,
   firstPort: number | undefined,
   kafka: KafkaInstallation | undefined,
-): Promise<PreparedData> {
+): Promise<PreparedData | { readonly tiered: readonly TieredPartition[] }> {
+  const { quorum, image, disk, brokers } = cluster;
   const level = metadataVersionOf(image);
   const release = kafkaReleaseOf(level);
   const ownSecurity = brokers.map((broker) => convertSecurity(disk, broker));
@@ -87,6 +99,9 @@ async function prepare(
     checkMemory(kafka, brokers.length, process.availableMemory());
     await checkClientPorts(planned);
   }
+  const tiered = findTieredPartitions(cluster);
+  if (tiered.length > 0) return { tiered };
+  await applyTieredStarts(cluster);
   const records = recordsForKafka(image, level).map((record) => encodeRecord(record, level));
   await quorum.change((id) => planned.find((broker) => broker.id === id)!.controller, records);
   let clientSettings: string | undefined;
@@ -136,13 +151,15 @@ function convertSecurity(disk: Disk, broker: StoppedBroker): ReadonlyMap<string,
 }
 
 /**
- * Creates the records that Apache Kafka needs: cancels goals, removes unknown configs, and enables share groups and streams groups in clusters that have
+ * Creates the records that Apache Kafka needs: cancels goals, ends tiering, removes unknown configs, and enables share groups and streams groups in clusters that have
  * no feature levels for them.
  */
 function recordsForKafka(image: MetadataImage, level: number): MetadataRecord[] {
   const goals = cancelGoals(image, 'Apache Kafka');
   for (const notice of goals.notices) printNotice(`note: ${notice}`);
-  const records = [...goals.records];
+  for (const topic of listTieredTopics(image))
+    printNotice(`note: Turned off tiered storage for ${topic}. All of its records are now local.`);
+  const records = [...goals.records, ...endTiering(image)];
   for (const resource of ['broker', 'topic', 'group'] as const)
     for (const resourceName of image.configs.names(resource))
       for (const name of image.configs.of(resource, resourceName).keys()) {

@@ -13,9 +13,9 @@ const savedFile = 'broker.properties';
 /** The settings for Apache Kafka that `graduate` writes. */
 export const kafkaFile = 'server.properties';
 
-/** Settings of the machine and the network, which `graduate` and `adopt` choose, and security settings, which they convert. */
+/** Settings of the machine, the network and the bucket, which `graduate` and `adopt` choose, and security settings, which they convert. */
 const chosenSettings =
-  /^(advertised\.listeners|broker\.id|controller\.(listener\.names|quorum\.(auto\.join\.enable|bootstrap\.servers|voters))|early\.start\.listeners|inter\.broker\..*|listener.*|log\.dirs?|metadata\.log\.dir|node\.id|process\.roles|sasl\..*|security\..*|ssl\..*)$/;
+  /^(advertised\.listeners|broker\.id|controller\.(listener\.names|quorum\.(auto\.join\.enable|bootstrap\.servers|voters))|early\.start\.listeners|inter\.broker\..*|listener.*|log\.dirs?|metadata\.log\.dir|node\.id|process\.roles|remote\.log\.storage\.system\.enable|sasl\..*|security\..*|ssl\..*)$/;
 
 /**
  * Saves the settings of a broker in its data directory, so that `graduate` can pass them on. Otherwise Apache Kafka could delete records that

@@ -3,6 +3,7 @@ import { addClusterOptions, collectValues, examplesHelp } from '../common/comman
 import type { ExitCode } from '../exit-codes.ts';
 import type { ConsumeFlags } from './consume-flags.ts';
 import type { CopyFlags } from './copy-command.ts';
+import type { ExportFlags } from './export/export-command.ts';
 import type { ProduceFlags } from './produce-flags.ts';
 import type { ResendFlags } from './resend-command.ts';
 
@@ -14,6 +15,12 @@ export function addRecordCommands(program: Command, done: (code: ExitCode) => vo
 }
 
 const registryHelp = 'schema registry, such as https://USER:PASSWORD@HOST:8081 (default: the one in the brokers)';
+
+const isolationOption = [
+  '--isolation-level <level>',
+  'read_committed, or read_uncommitted to include records of open and aborted transactions',
+  'read_committed',
+] as const;
 
 const positionHelp = `
 Positions for --offset and --until:
@@ -53,11 +60,7 @@ function addOutputOptions(command: Command): Command {
     .option('--contains <text>', 'only records with this text in the key, the value or a header (repeatable)', collectValues)
     .option('--where <condition>', "only records whose JSON value meets a condition, such as '$.price>=5' (repeatable)", collectValues)
     .option('-c, --count <N>', 'exit after printing this many records')
-    .option(
-      '--isolation-level <level>',
-      'read_committed, or read_uncommitted to include records of open and aborted transactions',
-      'read_committed',
-    )
+    .option(...isolationOption)
     .option('--no-decode', 'print the bytes of keys and values that name a schema, instead of their JSON')
     .option('--schema-registry <url>', registryHelp);
 }
@@ -162,6 +165,32 @@ ${examplesHelp('topic copy orders --to=localhost:9092', 'topic copy orders --to=
     .action(async (name: string, as: string | undefined, flags: CopyFlags) =>
       done(await (await import('./copy-command.ts')).runCopy(name, as, flags)),
     );
+}
+
+/** Adds `topic export`. */
+export function addTopicExportCommand(topic: Command, done: (code: ExitCode) => void): void {
+  addClusterOptions(
+    topic.command('export <topic>').description('write the records to a Parquet or NDJSON file, with columns from the schema'),
+  )
+    .option('-o, --output <file>', 'file to write (default: NDJSON on stdout)')
+    .option('--format <format>', 'parquet or ndjson (default: by the extension of the file)')
+    .option('--overwrite', 'replace the file if it exists')
+    .option('-p, --partition <n,...>', 'only these partitions')
+    .option('--offset <position>', 'where to start, see below (default: beginning)')
+    .option('--until <position>', 'where to stop (default: end)')
+    .option('-c, --count <N>', 'stop after this many records')
+    .option('--resume <name>', 'continue after the last file that was exported with this name')
+    .option(...isolationOption)
+    .option('--no-decode', 'export the bytes of keys and values that name a schema, instead of typed columns')
+    .option('--schema-registry <url>', registryHelp)
+    .addHelpText(
+      'after',
+      `
+The file appears only when it is complete. --resume=NAME commits the end of each file as the offsets of the group NAME. With it, Ctrl-C
+completes the file with the records so far.
+${positionHelp}${examplesHelp('topic export orders --output=orders.parquet', 'topic export orders --offset=@2026-11-25T08:30:00', 'topic export orders --output=orders-1.parquet --resume=lake')}`,
+    )
+    .action(async (name: string, flags: ExportFlags) => done(await (await import('./export/export-command.ts')).runExport(name, flags)));
 }
 
 /** Adds `topic resend`. */

@@ -70,7 +70,7 @@ export async function consumeTopic(
 }
 
 /** Explains why ranges end before the high watermark. Undefined if they do not. */
-async function describeOpenTransactions(
+export async function describeOpenTransactions(
   cluster: Cluster,
   { name, partitions }: KnownTopic,
   ranges: readonly ReadRange[],

@@ -3,10 +3,15 @@ import { quoteForShell } from '../quote-for-shell.ts';
 import type { ClusterPlan } from './up-options.ts';
 
 /** The text that `up` prints when all brokers are ready. */
-export function readyMessage({ brokers, dataDirectory, isDurable, advertisedHost, securityFiles }: ClusterPlan): string {
+export function readyMessage({ brokers, dataDirectory, isDurable, advertisedHost, securityFiles, bucket }: ClusterPlan): string {
   const addresses = brokers.map(({ port }) => `localhost:${port}`);
   const url = `${securityFiles === undefined ? 'http' : 'https'}://${addresses[0]}`;
   const clientSettings = securityFiles?.path('clientSettings');
+  // A restored cluster already has its admin, whose password no broker knows.
+  const aboutSettings =
+    securityFiles?.find('clientSettings') === undefined
+      ? 'missing, because the admin existed before: copy the old file here, and restart'
+      : 'with the password of the admin';
   const durability =
     dataDirectory === undefined
       ? ['Data               IN MEMORY ONLY: ALL DATA IS LOST when the cluster stops (remove --memory to keep it)']
@@ -40,8 +45,9 @@ export function readyMessage({ brokers, dataDirectory, isDurable, advertisedHost
     `HTTP               ${url} (in a browser: the web console)`,
     `Schema registry    ${url}`,
     ...durability,
+    ...(bucket === undefined ? [] : [`Bucket             ${bucket}`]),
     '',
-    ...(clientSettings === undefined ? [] : [`Client settings    ${clientSettings} (with the password of the admin)`]),
+    ...(clientSettings === undefined ? [] : [`Client settings    ${clientSettings} (${aboutSettings})`]),
     ...firstCommands,
     'Stop               Ctrl-C',
   ];

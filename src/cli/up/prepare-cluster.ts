@@ -1,5 +1,8 @@
 import { type Disk, DiskError, type Platform } from '#platform';
+import { explainUnfinishedRestore } from '#storage/format/restore-marker.ts';
 import { warnIfUnknown } from '../advertised-host.ts';
+import { checkRestoreIfEmpty, needsRestore, restoreUnlessFirstStart } from '../backup/restore-if-empty.ts';
+import { checkBucket, checkBucketFlags, openBrokerBucket } from '../broker-bucket.ts';
 import { defaultDataDirectory } from '../broker-options.ts';
 import { CliError } from '../cli-error.ts';
 import { idsWithData } from '../data-directories.ts';
@@ -20,6 +23,8 @@ import { type ClusterPlan, planCluster, type UpFlags } from './up-options.ts';
  * @throws CliError if a flag is invalid, a data directory is in use, too few voters would start, or a broker cannot listen on its port
  */
 export async function prepareCluster(flags: UpFlags, platform: Platform): Promise<ClusterPlan> {
+  await checkBucketFlags(flags);
+  if (flags.restoreIfEmpty) checkRestoreIfEmpty(flags, false);
   // An invalid --count is reported below. With a smaller count than before, the cluster has more brokers than `up` starts.
   const count = Number(flags.count);
   const hasMore = () => !flags.memory && idsWithData(platform.disk, flags.data ?? defaultDataDirectory).some((id) => id > count);
@@ -30,13 +35,26 @@ export async function prepareCluster(flags: UpFlags, platform: Platform): Promis
   const security = readSecurityFlags(flags, host.environment);
   const plan = planCluster({ ...flags, ...security, port: await choosePort(flags, platform) }, platform.disk, environment);
   checkDataDirectories(plan, platform.disk);
-  await checkMajority(plan, platform.disk);
+  const used = (plan.dataDirectory === undefined ? [] : idsWithData(platform.disk, plan.dataDirectory)).map(
+    (id) => `${plan.dataDirectory}/${id}`,
+  );
+  const restores = flags.restoreIfEmpty === true && needsRestore(platform.disk, used);
+  if (!restores) {
+    // The brokers without such a directory could form an empty cluster.
+    const unfinished = used.map((directory) => explainUnfinishedRestore(platform.disk, directory)).find(Boolean);
+    if (unfinished !== undefined) throw new CliError(unfinished, exitCodes.usage);
+    await checkMajority(plan, platform.disk);
+  }
   const files = await secureCluster(plan.brokers, security.secure, platform, host.environment);
   if (files === undefined) requireSecurityChoice({ hosts: plan.hosts }, security, host.args);
   for (const note of plan.notes) printNotice(`note: ${note}`);
   await checkPorts(plan);
   if (plan.advertisedHost !== undefined) void warnIfUnknown(plan.advertisedHost);
-  return { ...plan, securityFiles: files };
+  if (restores) await restoreUnlessFirstStart(flags, plan.brokers, platform);
+  const directories = [plan.dataDirectory, ...plan.brokers.map(({ directory }) => directory)].filter((path) => path !== undefined);
+  const { bucket, notes } = await openBrokerBucket(flags, directories, platform.disk);
+  await checkBucket({ bucket, notes }, platform).finally(() => bucket?.store.close());
+  return { ...plan, securityFiles: files, bucket: bucket?.store.location };
 }
 
 /** @throws CliError if another cluster uses a data directory */

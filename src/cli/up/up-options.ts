@@ -3,13 +3,14 @@ import type { SecurityFiles } from '#security';
 import { loopbackHosts, maxPort, parseInteger, parsePort } from '../addresses.ts';
 import { defaultDataDirectory, parseLogLevel } from '../broker-options.ts';
 import { UsageError } from '../cli-error.ts';
-import { checkClusterDirectory, hasBrokerData, idsWithData, nameBrokers } from '../data-directories.ts';
+import type { BucketFlags } from '../common/bucket-flags.ts';
+import { checkClusterDirectory, hasBrokerData, idsWithData, maxBrokers, nameBrokers } from '../data-directories.ts';
 import { heapLimitEnvironment } from '../heap-limit.ts';
 import { parseAdvertise } from '../listeners.ts';
 import { acknowledgesBeforeSync, type EnvironmentSettings, emptyEnvironment, readSettings } from '../settings.ts';
 
 /** The flags of `up` as parsed by commander. */
-export interface UpFlags {
+export interface UpFlags extends BucketFlags {
   count: string;
   port: string;
   data?: string;
@@ -20,6 +21,7 @@ export interface UpFlags {
   properties?: string;
   init?: string;
   logLevel: string;
+  restoreIfEmpty?: boolean;
   json?: boolean;
   secure?: boolean;
   insecure?: boolean;
@@ -54,9 +56,9 @@ export interface ClusterPlan {
   notes: readonly string[];
   /** The CA and the client settings of a secure cluster. */
   securityFiles?: SecurityFiles | undefined;
+  /** The location of the bucket. */
+  bucket?: string | undefined;
 }
-
-const maxBrokers = 100;
 
 /** Determines from the flags of `up` which brokers to start, and with which arguments. @throws UsageError, CliError */
 export function planCluster(flags: UpFlags, disk: Disk, environment: EnvironmentSettings = emptyEnvironment): ClusterPlan {
@@ -127,6 +129,8 @@ function brokerArgs(
     ...(flags.config ?? []).map((setting) => `--config=${setting}`),
     ...(flags.properties === undefined ? [] : [`--properties=${flags.properties}`]),
     ...(flags.init === undefined ? [] : [`--init=${flags.init}`]),
+    ...(flags.bucket === undefined ? [] : [`--bucket=${flags.bucket}`]),
+    ...(flags.bucketKeyFile === undefined ? [] : [`--bucket-key-file=${flags.bucketKeyFile}`]),
   ];
 }
 

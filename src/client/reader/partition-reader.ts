@@ -159,7 +159,9 @@ async function readFromLeader(
     return positions.map((each) => failure(new KafkaError('LEADER_NOT_AVAILABLE', `partition ${nameOf(each)} has no leader`)));
   let responses: FetchedPartition[];
   try {
-    responses = await fetchFrom(cluster, leader, positions, settings);
+    const deadline = cluster.clock.monotonic() + (settings.timeoutMs ?? defaultTimeoutMs);
+    do responses = await fetchFrom(cluster, leader, positions, settings);
+    while (awaitsOnlyBucket(responses) && cluster.clock.monotonic() < deadline && !settings.signal?.aborted);
   } catch (error) {
     const outcome = failure(error, `broker ${leader}`);
     return positions.map(() => outcome);
@@ -167,6 +169,13 @@ async function readFromLeader(
   // Only a response without any records proves that no partition was omitted because of the size limit.
   const isEmpty = responses.every(({ records }) => records === null || records.length === 0);
   return Promise.all(positions.map((position, index) => interpret(cluster, position, responses[index]!, isEmpty, settings)));
+}
+
+/** Whether a response has nothing to report, because the leader is downloading tiered records. The leader has then waited for them. */
+function awaitsOnlyBucket(responses: readonly FetchedPartition[]): boolean {
+  const isQuiet = ({ records, errorCode, divergingEpoch }: FetchedPartition) =>
+    !records?.length && errorCode === 'NONE' && divergingEpoch.endOffset < 0n;
+  return responses.some(({ isDownloading }) => isDownloading) && responses.every(isQuiet);
 }
 
 /** @throws `error` itself if it is not temporary */
@@ -246,6 +255,11 @@ function interpret(
     if (divergingEpoch.endOffset < position.offset) return { type: 'gap', gap: moveTo(position, divergingEpoch.endOffset) };
     return { type: 'batches', fetched: { ...fetched, records: null }, isAtEnd: () => false };
   }
+  if (isEmpty && fetched.isDownloading)
+    return {
+      type: 'failure',
+      ...createPartitionError('OFFSET_NOT_AVAILABLE', position, 'the leader is still downloading the tiered records'),
+    };
   const end = isolation !== 'read_uncommitted' && lastStableOffset >= 0n ? lastStableOffset : highWatermark;
   return { type: 'batches', fetched, isAtEnd: (offset) => isEmpty || offset >= end };
 }

@@ -856,6 +856,41 @@ export interface RouteMethods {
     dryRun?: boolean;
   }, options?: RequestOptions): Promise<Plan>;
   /**
+   * Show the restore points and the problems of the backup.
+   *
+   * The status is 200 in every state of the backup. Not available in a gateway.
+   */
+  getBackup(input?: Record<string, never>, options?: RequestOptions): Promise<{
+    /** `off` without a bucket, `starting` before the first restore point, `stale` above `maxAgeMs` */
+    state: 'off' | 'starting' | 'current' | 'stale' | 'damaged';
+    /** URL of the bucket */
+    bucket: string | null;
+    /** Time of the oldest restore point, in milliseconds since 1970 */
+    oldestPointMs: number | null;
+    /** Time of the newest restore point, in milliseconds since 1970 */
+    latestPointMs: number | null;
+    /** The newest restore point has everything that was committed this long ago */
+    ageMs: number | null;
+    /** `bucket.upload.interval.ms` plus `bucket.stale.after.ms` */
+    maxAgeMs: number;
+    /** Size of the records in the bucket */
+    storedBytes: number | null;
+    /** Why the last attempt has not created a restore point */
+    problem: string | null;
+    /** Number of missing and damaged objects that the controller has found */
+    damageCount: number;
+    /** Describes the first of these objects */
+    damage: string[];
+    /** The running brokers */
+    brokers: {
+      id: number;
+      /** Size of its records that are not uploaded yet. `null` if the broker does not respond */
+      pendingBytes: number | null;
+      /** Time until its disk is full. `null` unless the backup is stale and the free space shrinks */
+      diskFullInMs: number | null;
+    }[];
+  }>;
+  /**
    * Read counters, memory and latencies of a broker.
    *
    * All counters start at 0 when the broker starts. Compare two responses to compute rates and quantiles. Not available in a gateway.
@@ -1933,6 +1968,7 @@ export const routes: Readonly<Record<string, RouteCall>> = {
   cancelBalance: {"method":"DELETE","path":"/v1/goals/balance","result":"json"},
   changeReplicas: {"method":"PUT","path":"/v1/goals/replicas/{topic}","body":"*","query":["dryRun"],"result":"json"},
   cancelReplicasChange: {"method":"DELETE","path":"/v1/goals/replicas/{topic}","result":"json"},
+  getBackup: {"method":"GET","path":"/v1/backup","result":"json"},
   getBrokerMetrics: {"method":"GET","path":"/v1/brokers/{broker}/metrics","result":"json"},
   listClients: {"method":"GET","path":"/v1/clients","result":"json"},
   listEvents: {"method":"GET","path":"/v1/events","result":"json"},

@@ -1,4 +1,5 @@
 import { authorizerConfigs } from './authorizer-configs.ts';
+import { bucketConfigs, tieredStorageConfigs } from './bucket-configs.ts';
 import { coordinatorConfigs } from './coordinator-configs.ts';
 import {
   anyRule,
@@ -585,13 +586,6 @@ const httpConfigs: readonly ConfigDefinition[] = [
   ),
 ];
 
-/** Configs of unsupported features. Defined because tools read them, or because Kafka's default server.properties sets them. */
-const unsupportedConfigs: readonly ConfigDefinition[] = [
-  defineConfig('remote.log.storage.system.enable', 'boolean', false, 'Enables tiered storage, which is not supported.', {
-    rule: onlyDefault(false, 'tiered storage is not supported'),
-  }),
-];
-
 /**
  * All broker configs, with Kafka's names and types. Some configs have no effect, and exist only because clients and tools read them. Some
  * defaults differ from Kafka's.
@@ -606,6 +600,8 @@ export const brokerConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName(
   ...requestConfigs,
   ...quotaConfigs,
   ...goalConfigs,
+  ...bucketConfigs,
+  ...tieredStorageConfigs,
   ...httpConfigs,
   ...authorizerConfigs,
   ...coordinatorConfigs,
@@ -615,5 +611,4 @@ export const brokerConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName(
   ...groupLimitConfigs,
   ...saslConfigs,
   ...tlsConfigs,
-  ...unsupportedConfigs,
 ]);

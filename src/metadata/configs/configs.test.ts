@@ -7,7 +7,7 @@ import { EffectiveConfigs } from './effective-configs.ts';
 import { groupConfigs } from './group-configs.ts';
 import { validateConfigValue } from './parse.ts';
 import { schemaConfigs } from './schema-configs.ts';
-import { topicConfigs } from './topic-configs.ts';
+import { topicConfigs, topicConfigsHiddenIfUnset } from './topic-configs.ts';
 import { checkBrokerProperties, checkChangedConfigs, checkConfig, checkTopicConfigs, findMisspelledBrokerConfig } from './validate.ts';
 
 const resourceTypes = { topic: 2, broker: 4, group: 32 };
@@ -66,9 +66,9 @@ const kafkaTopicConfigs: readonly (readonly [string, string, string])[] = [
   ['unclean.leader.election.enable', 'boolean', 'false'],
 ];
 
-test('topic configs have the same types and defaults as in Kafka 4.4, except flush.mode and the schema configs', () => {
+test('topic configs have the same types and defaults as in Kafka 4.4, except those that Kafka lacks', () => {
   const ours = [...topicConfigs.values()]
-    .filter(({ name }) => name !== 'flush.mode' && !schemaConfigs.has(name))
+    .filter(({ name }) => name !== 'flush.mode' && !topicConfigsHiddenIfUnset.has(name))
     .map(({ name, type, default: value }) => [name, type, value]);
 
   expect(ours.sort()).toEqual(kafkaTopicConfigs);
@@ -95,7 +95,6 @@ test.each([
   ['compression.type', 'lzma', 'must be one of'],
   ['preallocate', 'yes', 'preallocate=yes: must be true or false'],
   ['min.cleanable.dirty.ratio', '1.5', 'must be from 0 to 1'],
-  ['remote.storage.enable', 'true', 'tiered storage is not supported'],
   ['follower.replication.throttled.replicas', 'all', 'partition:broker'],
   ['no.such.config', '1', 'no.such.config: unknown topic config'],
   ['__proto__', '1', '__proto__: unknown topic config'],
@@ -237,7 +236,7 @@ test('DescribeConfigs for a topic returns each config once, with its source and 
 
   const described = createEffectiveConfigs({ 'log.retention.minutes': '1' }).describeTopic(image, 'orders');
 
-  expect(described.map(({ name }) => name)).toEqual([...topicConfigs.keys()].filter((name) => !schemaConfigs.has(name)).sort());
+  expect(described.map(({ name }) => name)).toEqual([...topicConfigs.keys()].filter((name) => !topicConfigsHiddenIfUnset.has(name)).sort());
   expect(described.find(({ name }) => name === 'retention.ms')).toMatchObject({
     value: '1',
     source: 'topic',

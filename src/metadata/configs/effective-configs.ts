@@ -6,8 +6,8 @@ import { type BrokerConfigSynonym, type ConfigDefinition, type ConfigType, defin
 import { groupConfigs } from './group-configs.ts';
 import { clampToGroupLimits } from './group-limits.ts';
 import { parseConfigValue, validateConfigValue } from './parse.ts';
-import { schemaConfigs } from './schema-configs.ts';
-import { topicConfigs } from './topic-configs.ts';
+import { sameAsTotalRetention } from './tiering-rules.ts';
+import { restoreInProgress, topicConfigs, topicConfigsHiddenIfUnset } from './topic-configs.ts';
 import { configTable, findConfigDefinition } from './validate.ts';
 
 /** Where the value of a config was set, in order of precedence. */
@@ -176,6 +176,11 @@ export class EffectiveConfigs {
     const text = (name: string) => this.topic(image, topic, name).trim();
     const number = (name: string) => this.topicNumber(image, topic, name);
     const choice = (name: string) => validOrDefault(topicConfigs.get(name)!, text(name));
+    const local = (name: string, totalName: string) => {
+      const value = text('remote.log.copy.disable').toLowerCase() === 'true' ? sameAsTotalRetention : number(name);
+      return value === sameAsTotalRetention ? number(totalName) : value;
+    };
+    const restoreId = text(restoreInProgress);
     const compressionType = choice('compression.type') as LogConfig['compressionType'];
     return {
       segmentBytes: number('segment.bytes'),
@@ -185,6 +190,8 @@ export class EffectiveConfigs {
       indexIntervalBytes: number('index.interval.bytes'),
       retentionMs: number('retention.ms'),
       retentionBytes: number('retention.bytes'),
+      localRetentionMs: local('local.retention.ms', 'retention.ms'),
+      localRetentionBytes: local('local.retention.bytes', 'retention.bytes'),
       cleanupPolicy: parseList(text('cleanup.policy')) as LogConfig['cleanupPolicy'],
       deleteRetentionMs: number('delete.retention.ms'),
       minCompactionLagMs: number('min.compaction.lag.ms'),
@@ -203,6 +210,8 @@ export class EffectiveConfigs {
       fileDeleteDelayMs: number('file.delete.delay.ms'),
       producerIdExpirationMs: this.brokerNumber(image, 'producer.id.expiration.ms'),
       flush: text('flush.mode') as LogConfig['flush'],
+      // A restore uses DeleteRecords to set the log start offset, which needs the policy "delete".
+      ...(restoreId !== '' && { restoreId, cleanupPolicy: ['delete'], retentionMs: -1, retentionBytes: -1 }),
     };
   }
 
@@ -318,9 +327,9 @@ function normalizeValue(type: ConfigType, value: string | null): string | null {
   return type === 'string' ? value : value.trim();
 }
 
-/** Lists the configs of a resource type by name, together with the ignored, unknown and schema configs that are set. */
+/** Lists the configs of a resource type by name, together with the ignored, unknown and hidden configs that are set. */
 function listDefinitions(resource: ConfigResource, setNames: Iterable<string>): ConfigDefinition[] {
-  const alwaysListed = [...configTable(resource).keys()].filter((name) => !schemaConfigs.has(name));
+  const alwaysListed = [...configTable(resource).keys()].filter((name) => !topicConfigsHiddenIfUnset.has(name));
   return [...new Set([...alwaysListed, ...setNames])]
     .sort()
     .map((name) => findConfigDefinition(resource, name) ?? defineConfig(name, 'unknown', null, 'Unknown config.', { effect: 'inert' }));

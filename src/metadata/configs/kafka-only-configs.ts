@@ -22,14 +22,13 @@ const namesByReason: readonly (readonly [reason: string, names: string])[] = [
     metrics.sample.window.ms`,
   ],
   [
-    'Tiered storage is not supported.',
-    `follower.fetch.last.tiered.offset.enable log.remote.copy.lag.bytes log.remote.copy.lag.ms remote.fetch.max.wait.ms
-    remote.list.offsets.request.timeout.ms
+    'Tiered storage is built in, and uses the objects of the backup. It has no plugins, thread pools or quotas.',
+    `follower.fetch.last.tiered.offset.enable log.remote.copy.lag.bytes log.remote.copy.lag.ms
     remote.log.index.file.cache.total.size.bytes remote.log.index.file.cache.ttl.ms remote.log.manager.copier.thread.pool.size
     remote.log.manager.copy.max.bytes.per.second remote.log.manager.copy.quota.window.num
     remote.log.manager.copy.quota.window.size.seconds remote.log.manager.expiration.thread.pool.size
     remote.log.manager.fetch.max.bytes.per.second remote.log.manager.fetch.quota.window.num
-    remote.log.manager.fetch.quota.window.size.seconds remote.log.manager.follower.thread.pool.size remote.log.manager.task.interval.ms
+    remote.log.manager.fetch.quota.window.size.seconds remote.log.manager.follower.thread.pool.size
     remote.log.manager.task.retry.backoff.max.ms remote.log.manager.task.retry.backoff.ms remote.log.manager.task.retry.jitter
     remote.log.manager.thread.pool.size remote.log.metadata.custom.metadata.max.bytes remote.log.metadata.manager.class.name
     remote.log.metadata.manager.class.path remote.log.metadata.manager.impl.prefix remote.log.metadata.manager.listener.name
@@ -122,13 +121,13 @@ const dynamicNamesByType: readonly (readonly [type: ConfigType, names: string])[
   ['short', 'sasl.login.refresh.buffer.seconds sasl.login.refresh.min.period.seconds'],
   [
     'int',
-    `group.coordinator.cached.buffer.max.bytes remote.fetch.max.wait.ms remote.log.manager.copier.thread.pool.size
+    `group.coordinator.cached.buffer.max.bytes remote.log.manager.copier.thread.pool.size
     remote.log.manager.expiration.thread.pool.size remote.log.manager.follower.thread.pool.size remote.log.reader.threads
     share.coordinator.cached.buffer.max.bytes`,
   ],
   [
     'long',
-    `log.remote.copy.lag.bytes log.remote.copy.lag.ms remote.list.offsets.request.timeout.ms remote.log.index.file.cache.total.size.bytes
+    `log.remote.copy.lag.bytes log.remote.copy.lag.ms remote.log.index.file.cache.total.size.bytes
     remote.log.manager.copy.max.bytes.per.second remote.log.manager.fetch.max.bytes.per.second sasl.kerberos.min.time.before.relogin`,
   ],
   [

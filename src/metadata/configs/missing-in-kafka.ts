@@ -1,4 +1,5 @@
 import type { ConfigResource } from '../image/image.ts';
+import { bucketConfigs } from './bucket-configs.ts';
 import { goalConfigs } from './goal-configs.ts';
 import { schemaConfigs } from './schema-configs.ts';
 
@@ -37,6 +38,7 @@ const ownConfigs: ReadonlySet<string> = new Set([
   'log.segment.check.interval.ms',
   'log.set.aside.bytes',
   'memory.max.bytes',
+  'restore.in.progress',
   'schema.registry.basic.auth.user.info',
   'schema.registry.url',
   'security.allow.plaintext',
@@ -50,6 +52,7 @@ const ownConfigs: ReadonlySet<string> = new Set([
  * @param metadataVersion finalized level of the feature metadata.version
  */
 export function isMissingInKafka(resource: ConfigResource, name: string, metadataVersion: number): boolean {
-  if (ownConfigs.has(name) || schemaConfigs.has(name) || goalConfigs.some((config) => config.name === name)) return true;
+  if (ownConfigs.has(name) || schemaConfigs.has(name) || [...goalConfigs, ...bucketConfigs].some((config) => config.name === name))
+    return true;
   return resource !== 'broker' && metadataVersion < kafka44 && newInKafka44.has(name);
 }

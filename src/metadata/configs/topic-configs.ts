@@ -12,6 +12,20 @@ import {
 } from './definition.ts';
 import { schemaConfigs } from './schema-configs.ts';
 
+/** The topic config that reserves a topic for `restore --topic`. */
+export const restoreInProgress = 'restore.in.progress';
+
+/** Apache Kafka has none of these configs, so DescribeConfigs returns them only while they are set. */
+export const topicConfigsHiddenIfUnset: ReadonlyMap<string, ConfigDefinition> = indexByName([
+  ...schemaConfigs.values(),
+  defineConfig(
+    restoreInProgress,
+    'string',
+    '',
+    'Names the source of an unfinished `restore --topic`, which sets and removes it. While it is set, producers wait, and retention and compaction pause.',
+  ),
+]);
+
 const hour = 3_600_000;
 const minuteMs = 60_000;
 const maxLong = 9_223_372_036_854_775_807n;
@@ -19,7 +33,7 @@ const throttledReplicasRule = anyRule(
   matchingPattern(/^(\*)$/, '* for all replicas'),
   matchingPattern(/^\d+:\d+$/, 'a list of partition:broker'),
 );
-const tieredStorageUnsupported = 'tiered storage is not supported';
+const noEffectNote = 'No effect: the backup uploads all records within bucket.upload.interval.ms.';
 
 /**
  * All topic configs of Kafka 4.4, with Kafka's types and defaults, `flush.mode`, and the configs of the schema registry. Configs with
@@ -94,7 +108,7 @@ export const topicConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName([
     'file.delete.delay.ms',
     'long',
     60_000,
-    'Delay before the files of a deleted segment are removed from disk, in milliseconds.',
+    'Delay before the files of a deleted segment are removed from disk, in milliseconds. A full disk ends the delay.',
     {
       rule: atLeast(0),
       synonyms: ['log.segment.delete.delay.ms'],
@@ -154,10 +168,9 @@ export const topicConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName([
     'local.retention.bytes',
     'long',
     -2,
-    `Maximum local size of a tiered partition; -2 means retention.bytes. No effect: ${tieredStorageUnsupported}.`,
+    'With remote.storage.enable: size of a partition on each disk above which uploaded segments are deleted from it; -2 means retention.bytes.',
     {
       rule: atLeast(-2),
-      effect: 'inert',
       synonyms: ['log.local.retention.bytes'],
     },
   ),
@@ -165,10 +178,9 @@ export const topicConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName([
     'local.retention.ms',
     'long',
     -2,
-    `Local retention time of a tiered topic; -2 means retention.ms. No effect: ${tieredStorageUnsupported}.`,
+    'With remote.storage.enable: how long uploaded segments stay on the disks, in milliseconds; -2 means retention.ms.',
     {
       rule: atLeast(-2),
-      effect: 'inert',
       synonyms: ['log.local.retention.ms'],
     },
   ),
@@ -248,47 +260,31 @@ export const topicConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName([
       synonyms: ['log.preallocate'],
     },
   ),
-  defineConfig(
-    'remote.copy.lag.bytes',
-    'long',
-    -1,
-    `Maximum size of data that is not yet copied to remote storage. No effect: ${tieredStorageUnsupported}.`,
-    {
-      rule: atLeast(-1),
-      effect: 'inert',
-    },
-  ),
-  defineConfig(
-    'remote.copy.lag.ms',
-    'long',
-    0,
-    `Delay before a segment is copied to remote storage, in milliseconds. No effect: ${tieredStorageUnsupported}.`,
-    { rule: atLeast(-1), effect: 'inert' },
-  ),
+  defineConfig('remote.copy.lag.bytes', 'long', -1, `Maximum size of data that is not yet copied to remote storage. ${noEffectNote}`, {
+    rule: atLeast(-1),
+    effect: 'inert',
+  }),
+  defineConfig('remote.copy.lag.ms', 'long', 0, `Delay before a segment is copied to remote storage, in milliseconds. ${noEffectNote}`, {
+    rule: atLeast(-1),
+    effect: 'inert',
+  }),
   defineConfig(
     'remote.log.copy.disable',
     'boolean',
     false,
-    `Stops copying a tiered topic to remote storage. No effect: ${tieredStorageUnsupported}.`,
-    {
-      effect: 'inert',
-    },
+    'Keeps new records of a tiered topic on the disks for its whole retention. The tiered records stay readable, and the backup continues.',
   ),
   defineConfig(
     'remote.log.delete.on.disable',
     'boolean',
     false,
-    `Deletes remote data when tiered storage is disabled for the topic. No effect: ${tieredStorageUnsupported}.`,
-    { effect: 'inert' },
+    'Allows setting remote.storage.enable to false, which deletes the records that are only in the bucket.',
   ),
   defineConfig(
     'remote.storage.enable',
     'boolean',
     false,
-    `Enables tiered storage for the topic. Must be false: ${tieredStorageUnsupported}.`,
-    {
-      rule: onlyDefault(false, tieredStorageUnsupported),
-    },
+    'Enables tiered storage: old records stay only in the bucket, and consumers read them from there. Needs --bucket.',
   ),
   defineConfig(
     'retention.bytes',
@@ -356,5 +352,5 @@ export const topicConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName([
       synonyms: ['unclean.leader.election.enable'],
     },
   ),
-  ...schemaConfigs.values(),
+  ...topicConfigsHiddenIfUnset.values(),
 ]);

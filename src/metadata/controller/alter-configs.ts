@@ -10,6 +10,7 @@ import { isGoalConfig } from '../configs/goals.ts';
 import { checkGroupLimits } from '../configs/group-limits.ts';
 import { escapeUserInput } from '../configs/parse.ts';
 import { checkRegistryTopicConfigs, managedByRegistry } from '../configs/registry-topic.ts';
+import { checkTieringConfigs, tieringWarnings } from '../configs/tiering-rules.ts';
 import { checkChangedConfigs, configTable, findConfigDefinition, splitListValue } from '../configs/validate.ts';
 import { brokerLoggerCode, type ConfigResource, configResourceCodes, replicationFactorOf, toConfigResource } from '../image/image.ts';
 import { explainInvalidTopicName } from '../topic-names.ts';
@@ -197,15 +198,16 @@ function validateChange(state: ControllerState, change: ResourceChange): void {
     throw new KafkaError('INVALID_CONFIG', 'controller.quorum.target.voters applies to the cluster; set it without a broker id');
   checkChangedConfigs(change.resource, change.after, changed);
   if (change.resource === 'topic') checkRegistryTopicConfigs(change.name, change.after);
+  if (change.resource === 'topic') checkTieringConfigs(state, change.name, change.before, change.after);
   if (change.resource === 'group') checkGroupLimits(change.after, (name) => state.configs.staticBrokerNumber(name));
 }
 
-function findWarnings({ image }: ControllerState, change: ResourceChange): Warning[] {
+function findWarnings(state: ControllerState, change: ResourceChange): Warning[] {
   const { resource, name } = change;
-  const [partition] = resource === 'topic' ? image.topics.byName(name)!.partitions : [];
+  const [partition] = resource === 'topic' ? state.image.topics.byName(name)!.partitions : [];
   return partition === undefined
     ? ineffectiveConfigWarnings(resource, name, changedValues(change))
-    : topicConfigWarnings(name, changedValues(change), replicationFactorOf(partition));
+    : [...topicConfigWarnings(name, changedValues(change), replicationFactorOf(partition)), ...tieringWarnings(state, name, change.after)];
 }
 
 function toConfigRecords(change: ResourceChange): MetadataRecord[] {

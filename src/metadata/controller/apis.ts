@@ -16,6 +16,7 @@ import { electDesignatedLeadersApi } from './elect-designated-leaders.ts';
 import { electLeadersApi } from './elect-leaders.ts';
 import { listPartitionReassignmentsApi } from './list-partition-reassignments.ts';
 import { brokerRegistrationApi } from './register-broker.ts';
+import { raiseTieredStartApi } from './tiered-start.ts';
 import { unregisterBrokerApi } from './unregister-broker.ts';
 import { unregisterControllerApi } from './unregister-controller.ts';
 import { updateFeaturesApi } from './update-features.ts';
@@ -41,6 +42,7 @@ export const controllerApis = [
   electLeadersApi,
   incrementalAlterConfigsApi,
   listPartitionReassignmentsApi,
+  raiseTieredStartApi,
   unregisterBrokerApi,
   unregisterControllerApi,
   updateFeaturesApi,

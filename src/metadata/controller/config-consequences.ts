@@ -4,6 +4,7 @@ import { type PartitionImage, replicationFactorOf, type TopicImage } from '../im
 import { isReassigning } from './alter-partition-reassignments.ts';
 import { applyToView } from './fencing.ts';
 import { changePartition, type MetadataView, partitionChange } from './partition-change.ts';
+import { tieringChangesOfConfigs } from './tiered-start.ts';
 
 /**
  * Creates the partition changes that result from config changes. These changes must be in the same batch as the config records.
@@ -11,14 +12,15 @@ import { changePartition, type MetadataView, partitionChange } from './partition
  *   the partition epoch, so that ISR changes from leaders with the old value are rejected. Such a leader could commit records that an
  *   eligible leader replica lacks (P4).
  * - unclean.leader.election.enable: elects leaders for partitions without one.
+ * - remote.storage.enable: see {@link tieringChangesOfConfigs}.
  */
 export function* partitionChangesOfConfigs(view: MetadataView, records: readonly MetadataRecord[]): Steps<MetadataRecord[]> {
   const names = new Set(records.flatMap((record) => (record.name === 'ConfigRecord' ? [record.value.name] : [])));
-  if (!names.has('min.insync.replicas') && !names.has('unclean.leader.election.enable')) return [];
+  const changes = names.has('remote.storage.enable') ? tieringChangesOfConfigs(view.image, applyToView(view, records).image) : [];
+  if (!names.has('min.insync.replicas') && !names.has('unclean.leader.election.enable')) return changes;
   const after = applyToView(view, records);
   const needed = ({ configs, image }: MetadataView, { name }: TopicImage, partition: PartitionImage) =>
     configs.minInsyncReplicasWith(image, name, replicationFactorOf(partition));
-  const changes: MetadataRecord[] = [];
   for (const topic of after.image.topics.all()) {
     for (const partition of topic.partitions) {
       yield;

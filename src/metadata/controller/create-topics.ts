@@ -4,6 +4,7 @@ import { createTopics as api, type CreateTopicsRequest, type CreateTopicsRespons
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { configSourceCodes } from '../configs/effective-configs.ts';
 import { escapeUserInput } from '../configs/parse.ts';
+import { checkTieringConfigs, tieringWarnings } from '../configs/tiering-rules.ts';
 import { configResourceCodes } from '../image/image.ts';
 import { applyRecords } from '../image/image-builder.ts';
 import { clusterMetadataTopic, collisionKey, explainInvalidTopicName, isInternalTopic } from '../topic-names.ts';
@@ -68,6 +69,7 @@ export function* createTopics(
       lowercaseNames.add(topic.name.toLowerCase());
       created.set(collisionKey(topic.name), topic.name);
       warnings.push(...topicConfigWarnings(topic.name, planned.configs, planned.replicationFactor));
+      warnings.push(...tieringWarnings(state, topic.name, planned.configs));
       topics.push(planned);
       rows.push(planned);
     } catch (thrown) {
@@ -145,6 +147,7 @@ function planTopic(state: ControllerState, requested: RequestedTopic, budget: Bu
   }
   const replicas = assignments ?? placeNewPartitions(state, 0, partitions, replicationFactor, leaders);
   const configs = newTopicConfigs(requested.name, requested.configs);
+  checkTieringConfigs(state, requested.name, new Map(), configs);
   budget.quota?.charge(partitions);
   const id = state.random.uuid();
   budget.left -= partitions;

@@ -4,7 +4,7 @@ import type { EffectiveConfigs } from '../configs/effective-configs.ts';
 import { eligibleLeaderReplicasFeature } from '../features.ts';
 import { isReservedDirectory, lostDirectory, unassignedDirectory } from '../image/directory-ids.ts';
 import { type BrokerImage, type MetadataImage, type PartitionImage, replicationFactorOf, type TopicImage } from '../image/image.ts';
-import { nextEpoch, noLeaderChange, noUncleanEpochChange } from '../image/image-builder.ts';
+import { nextEpoch, noLeaderChange, noTieredStartChange, noUncleanEpochChange } from '../image/image-builder.ts';
 import { supportsEligibleLeaders } from '../image/metadata-versions.ts';
 import { metadataVersionOf } from '../image/records.ts';
 import { canWriteTo, isActive } from './state.ts';
@@ -290,6 +290,7 @@ export function partitionChange(topicId: string, partitionId: number, change: Pa
       addingReplicas: null,
       leaderRecoveryState: -1,
       uncleanLeaderEpoch: noUncleanEpochChange,
+      tieredLogStartOffset: noTieredStartChange,
       directories: null,
       eligibleLeaderReplicas: null,
       lastKnownElr: null,

@@ -29,6 +29,7 @@ export function initialPartitionState(
     leader: isr[0]!,
     leaderRecoveryState: 0,
     uncleanLeaderEpoch: -1,
+    tieredLogStartOffset: -1n,
     leaderEpoch: 0,
     partitionEpoch: 0,
     directories: replicas.map((id) => directoryForNewReplicas(image.brokers.get(id))),

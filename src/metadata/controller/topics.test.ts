@@ -1,8 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { zeroUuid } from '#protocol';
-import { schemaConfigs } from '../configs/schema-configs.ts';
-import { topicConfigs } from '../configs/topic-configs.ts';
+import { topicConfigs, topicConfigsHiddenIfUnset } from '../configs/topic-configs.ts';
 import { configRecord, createUuid } from '../testing.ts';
 import { createPartitions } from './create-partitions.ts';
 import { createTopics } from './create-topics.ts';
@@ -30,6 +29,7 @@ test('partitions of a new topic are assigned round-robin to the brokers in id or
     elr: [],
     lastKnownElr: [],
     uncleanLeaderEpoch: -1,
+    tieredLogStartOffset: -1n,
     addingReplicas: [],
     removingReplicas: [],
     leader: 2,
@@ -360,7 +360,7 @@ test('since version 5, the CreateTopics response contains every config with its 
   const [row] = cluster.createTopics([createTopicRequest('test', { configs })], { version: 5 });
   const [old] = cluster.createTopics([createTopicRequest('old', { configs })], { version: 4 });
 
-  expect(row!.configs).toHaveLength(topicConfigs.size - schemaConfigs.size);
+  expect(row!.configs).toHaveLength(topicConfigs.size - topicConfigsHiddenIfUnset.size);
   expect(row!.configs!.find(({ name }) => name === 'retention.ms')).toEqual({
     name: 'retention.ms',
     value: '5',

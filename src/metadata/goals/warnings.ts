@@ -3,7 +3,7 @@ import { formatBrokerIds, pluralize } from '#notation';
 import type { Layout } from './layout.ts';
 import { countPoorlySpread, explainImbalance } from './loads.ts';
 
-export const warningKinds = ['no-spare-voter', 'shared-rack', 'unbalanced'] as const;
+export const warningKinds = ['no-spare-voter', 'shared-rack', 'unbalanced', 'backup-stale', 'backup-damaged'] as const;
 
 /** A risk and its fix. The texts contain no topic names. */
 export interface ClusterWarning {

@@ -126,6 +126,7 @@ function isSamePartition(a: PartitionImage, b: PartitionImage): boolean {
       a.partitionEpoch === b.partitionEpoch &&
       a.leaderRecoveryState === b.leaderRecoveryState &&
       a.uncleanLeaderEpoch === b.uncleanLeaderEpoch &&
+      a.tieredLogStartOffset === b.tieredLogStartOffset &&
       isSameList(a.replicas, b.replicas) &&
       isSameList(a.directories, b.directories) &&
       isSameList(a.isr, b.isr) &&

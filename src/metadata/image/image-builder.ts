@@ -293,6 +293,7 @@ export class ImageBuilder {
       partitionEpoch: value.partitionEpoch,
       leaderRecoveryState: value.leaderRecoveryState,
       uncleanLeaderEpoch: value.uncleanLeaderEpoch,
+      tieredLogStartOffset: value.tieredLogStartOffset,
     };
   }
 
@@ -369,6 +370,8 @@ export function applyPartitionChange(partition: PartitionImage, change: Partitio
     partitionEpoch: nextEpoch(partition.partitionEpoch),
     leaderRecoveryState: change.leaderRecoveryState === -1 ? partition.leaderRecoveryState : change.leaderRecoveryState,
     uncleanLeaderEpoch: change.uncleanLeaderEpoch === noUncleanEpochChange ? partition.uncleanLeaderEpoch : change.uncleanLeaderEpoch,
+    tieredLogStartOffset:
+      change.tieredLogStartOffset === noTieredStartChange ? partition.tieredLogStartOffset : change.tieredLogStartOffset,
   };
 }
 
@@ -381,6 +384,8 @@ export function nextEpoch(epoch: number): number {
 export const noLeaderChange = -2;
 /** Value of `uncleanLeaderEpoch` in a partition change record that does not change it. */
 export const noUncleanEpochChange = -2;
+/** Value of `tieredLogStartOffset` in a partition change record that does not change it. */
+export const noTieredStartChange = -2n;
 
 function directoriesAfterChange(replicas: readonly number[], partition: PartitionImage): readonly string[] {
   if (replicas === partition.replicas) return partition.directories;

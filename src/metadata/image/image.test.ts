@@ -1,4 +1,4 @@
-import { inspect } from 'node:util';
+import { inspect, isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { finishSteps } from '#platform';
@@ -80,9 +80,7 @@ test('a metadata delta contains exactly the topics and partitions that differ be
         .all()
         .flatMap((topic) =>
           topic.partitions
-            .filter(
-              (partition) => JSON.stringify(before.topics.byId(topic.id)?.partitions[partition.partition]) !== JSON.stringify(partition),
-            )
+            .filter((partition) => !isDeepStrictEqual(before.topics.byId(topic.id)?.partitions[partition.partition], partition))
             .map(({ partition }) => `${topic.name}-${partition}`),
         );
       expect(delta.topics.changedPartitions.map(({ topic, partition }) => `${topic.name}-${partition.partition}`).sort()).toEqual(
@@ -140,6 +138,7 @@ test('only partition changes that set the leader increment the leader epoch', ()
     addingReplicas: null,
     leaderRecoveryState: -1,
     uncleanLeaderEpoch: -2,
+    tieredLogStartOffset: -2n,
     directories: null,
     eligibleLeaderReplicas: null,
     lastKnownElr: null,
@@ -159,6 +158,7 @@ test('only partition changes that set the leader increment the leader epoch', ()
         leader: 1,
         leaderRecoveryState: 0,
         uncleanLeaderEpoch: -1,
+        tieredLogStartOffset: -1n,
         leaderEpoch: 4,
         partitionEpoch: 7,
         directories: [createUuid(21), createUuid(22)],

@@ -27,7 +27,11 @@ export interface PartitionImage {
    * earlier epochs. -1 if there was no such election, or if all replicas have been in sync since.
    */
   readonly uncleanLeaderEpoch: number;
+  /** The log start offset of a partition whose oldest records may be only in the bucket; otherwise {@link notTiered}. */
+  readonly tieredLogStartOffset: bigint;
 }
+
+export const notTiered = -1n;
 
 /** Replication factor of a partition. Does not count replicas that a reassignment is adding. */
 export function replicationFactorOf({ replicas, addingReplicas }: Pick<PartitionImage, 'replicas' | 'addingReplicas'>): number {

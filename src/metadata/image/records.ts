@@ -82,6 +82,7 @@ function partitionRecord(topicId: string, partition: PartitionImage): MetadataRe
       leader: partition.leader,
       leaderRecoveryState: partition.leaderRecoveryState,
       uncleanLeaderEpoch: partition.uncleanLeaderEpoch,
+      tieredLogStartOffset: partition.tieredLogStartOffset,
       leaderEpoch: partition.leaderEpoch,
       partitionEpoch: partition.partitionEpoch,
       directories: [...partition.directories],

@@ -58,7 +58,7 @@ const clusterWarning = defineGauge(
   'kafkalite_cluster_warning',
   'controller',
   ['kind'],
-  '1 while /readyz and `doctor` show this warning, else 0. The label kind is no-spare-voter, shared-rack or unbalanced.',
+  '1 while /readyz and `doctor` show this warning, else 0. The label kind is no-spare-voter, shared-rack, unbalanced, backup-stale or backup-damaged.',
 );
 const openGoals = defineGauge(
   'kafkalite_cluster_goals',

@@ -1,5 +1,6 @@
 import type { Cluster } from '#client';
 import type { Collector, MetricFamily } from '../metric-samples.ts';
+import { backupCollector } from './backup.ts';
 import { clientMetricsCollector } from './client-metrics.ts';
 import { clusterCollector } from './cluster.ts';
 import { groupCollector } from './groups.ts';
@@ -36,6 +37,7 @@ export function createCollectors({ cluster, http, process }: CollectorDependenci
     groupCollector(cluster),
     replicationCollector(),
     logCollector(),
+    backupCollector(),
     requestCollector(),
     quotaCollector(),
     clientMetricsCollector(),

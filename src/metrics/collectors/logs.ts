@@ -90,12 +90,12 @@ async function collectLogMetrics(scrape: ScrapeContext): Promise<void> {
   if (freeSpace !== null) samples.set(freeDiskBytes, freeSpace);
   if (!isOffline) samples.set(directoryState, 1, logDirectory.monitor.state);
   const sizes = new Map<string, number>();
-  for (const { topic, index, log } of partitions.all()) {
+  for (const { topic, index, log, logStartOffset: startOffset } of partitions.all()) {
     const bytes = log.segments.size;
     sizes.set(topic, (sizes.get(topic) ?? 0) + bytes);
     if (includesPartitions) {
       samples.set(logSize, bytes, topic, index);
-      samples.set(logStartOffset, log.logStartOffset, topic, index);
+      samples.set(logStartOffset, startOffset, topic, index);
       samples.set(logEndOffset, log.logEndOffset, topic, index);
       samples.set(segmentCount, log.segments.count, topic, index);
     }

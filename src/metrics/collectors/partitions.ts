@@ -110,5 +110,5 @@ function reportOffsets(
 ): void {
   if (partition?.topicId !== id || partition.leader === undefined || partition.mayHaveOldHighWatermark) return;
   samples.set(highWatermark, partition.highWatermark, name, index);
-  samples.set(logStartOffset, partition.log.logStartOffset, name, index);
+  samples.set(logStartOffset, partition.logStartOffset, name, index);
 }

@@ -28,7 +28,7 @@ const openFlags = {
   'append-or-create': O_RDWR | O_CREAT,
 } as const;
 /** Windows syncs only through a descriptor with write access. Other systems cannot open a directory that way. */
-const syncedDirectoryFlags = process.platform === 'win32' ? O_RDWR : O_RDONLY;
+export const syncedDirectoryFlags = process.platform === 'win32' ? O_RDWR : O_RDONLY;
 
 let pendingInThisProcess: PendingChanges | undefined;
 
@@ -188,7 +188,7 @@ function volumeBytes(path: string, which: 'bavail' | 'blocks'): number | undefin
  * Returns true if an error means that the file system cannot sync directories, like some network file systems. On these
  * file systems, a crash may undo a rename. Windows does not document its errors for this case.
  */
-function cannotSyncDirectories(error: unknown): boolean {
+export function cannotSyncDirectories(error: unknown): boolean {
   const code = errorCode(error);
   if (process.platform === 'win32') return !['ENOENT', 'EIO', 'ENOSPC'].includes(code ?? 'EIO');
   return ['EINVAL', 'ENOTSUP', 'EOPNOTSUPP', 'EPERM'].includes(code ?? 'EIO');

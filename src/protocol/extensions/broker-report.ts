@@ -31,7 +31,17 @@ export interface ActivityReports {
   readonly throttled: { readonly query: object; readonly result: readonly ThrottledConsumer[] };
   /** The ids of the share groups that have workers on this broker. */
   readonly shareGroups: { readonly query: object; readonly result: readonly string[] };
+  readonly backup: { readonly query: object; readonly result: BackupBacklog };
   readonly history: { readonly query: { readonly periodMs: number }; readonly result: HistoryReport };
+}
+
+/** The records of a broker that wait for the backup. */
+export interface BackupBacklog {
+  readonly hasBucket: boolean;
+  /** Approximate size of the records that are not uploaded yet, in leaders and followers. */
+  readonly pendingBytes: number;
+  /** Time until the disk is full, at the recent rate. Null unless the backup is stale and the free space shrinks. */
+  readonly diskFullInMs: number | null;
 }
 
 /** The values in each sample of a broker's history. Records and bytes are per second, and `cpu` is a number of cores. */

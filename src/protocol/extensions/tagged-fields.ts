@@ -2,7 +2,7 @@
  * Tagged fields that only this project adds to Kafka's messages. Apache Kafka and its clients skip unknown tags. See
  * docs/reference/protocol-extensions.md.
  */
-import { array, bool, type Fields, int32, int64, string, struct, uuid } from '../schema/index.ts';
+import { array, bool, bytes, type Fields, int32, int64, string, struct, uuid } from '../schema/index.ts';
 
 /** The lowest tag of a private field. Kafka numbers the tags of each struct from 0. */
 export const firstPrivateTag = 10_000;
@@ -36,7 +36,7 @@ export const brokerHeartbeatRequestExtensions = {
   mayVote: bool({ versions: '0+', tag: 10_000, default: false }),
 };
 
-/** Fields of a partition in a Fetch response. Only followers get them. */
+/** Fields of a partition in a Fetch response. Consumers get only `isDownloading`. */
 export const fetchPartitionExtensions = {
   /**
    * Set if compaction has removed tombstones above the fetch offset. The follower may still have records that these tombstones deleted
@@ -56,6 +56,17 @@ export const fetchPartitionExtensions = {
    * record. Otherwise -1.
    */
   compactionGapEnd: int64({ versions: '12+', tag: 10_001, default: -1n }),
+  /** Set with OFFSET_MOVED_TO_TIERED_STORAGE: where the follower restarts its log. */
+  localLogStart: struct(
+    {
+      offset: int64({ default: -1n }),
+      /** The content of the leader's `.snapshot` file for that offset; empty if it has none. */
+      producerSnapshot: bytes(),
+    },
+    { versions: '12+', tag: 10_002, ignorable: true },
+  ),
+  /** The response has no records only because the broker is still downloading them from the bucket. */
+  isDownloading: bool({ versions: '12+', tag: 10_003, default: false, ignorable: true }),
 };
 
 /** Fields of a directory in a DescribeLogDirs response. */
@@ -93,12 +104,16 @@ export const partitionRecordExtensions = {
    * earlier epochs. -1 if there was no such election, or if all replicas have been in sync since.
    */
   uncleanLeaderEpoch: int32({ tag: 10_000, default: -1 }),
+  /** The log start offset of a partition whose oldest records may be only in the bucket; -1 if it is not tiered. */
+  tieredLogStartOffset: int64({ tag: 10_001, default: -1n }),
 };
 
 /** Fields of a PartitionChangeRecord. */
 export const partitionChangeRecordExtensions = {
   /** See {@link partitionRecordExtensions}; -2 if unchanged. */
   uncleanLeaderEpoch: int32({ tag: 10_000, default: -2 }),
+  /** See {@link partitionRecordExtensions}; -2 if unchanged. */
+  tieredLogStartOffset: int64({ tag: 10_001, default: -2n }),
 };
 
 /** Fields of a VotersRecord. @param voter the fields of one voter */

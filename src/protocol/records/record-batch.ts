@@ -21,11 +21,17 @@ import { addToSequence } from './sequence.ts';
 /**
  * A view of a record batch (magic 2) in a buffer. The buffer may end after the header, so that a log can be scanned without reading its
  * records. Methods that need the missing records throw CORRUPT_MESSAGE.
+ *
+ * The view remembers the int64 fields that it has read, because each read allocates a bigint. Change the header only through this view.
  */
 export class RecordBatch {
   readonly #source: Buffer;
   /** Position in the buffer at which the batch starts. */
   readonly position: number;
+  #baseOffset: bigint | undefined;
+  #lastOffset: bigint | undefined;
+  #maxTimestamp: bigint | undefined;
+  #producerId: bigint | undefined;
 
   /** @throws KafkaError CORRUPT_MESSAGE if the header is incomplete */
   constructor(source: Buffer, position = 0) {
@@ -40,7 +46,7 @@ export class RecordBatch {
   }
 
   get baseOffset(): bigint {
-    return readInt64(this.#source, this.position + layout.baseOffset);
+    return (this.#baseOffset ??= readInt64(this.#source, this.position + layout.baseOffset));
   }
 
   /** Size of the batch in bytes, including its header. The buffer may contain only the beginning of the batch. */
@@ -87,7 +93,7 @@ export class RecordBatch {
   }
 
   get lastOffset(): bigint {
-    return this.baseOffset + BigInt(this.lastOffsetDelta);
+    return (this.#lastOffset ??= this.baseOffset + BigInt(this.lastOffsetDelta));
   }
 
   /** Base of the timestamp deltas: each record stores only the difference from this timestamp. */
@@ -96,7 +102,7 @@ export class RecordBatch {
   }
 
   get maxTimestamp(): bigint {
-    return readInt64(this.#source, this.position + layout.maxTimestamp);
+    return (this.#maxTimestamp ??= readInt64(this.#source, this.position + layout.maxTimestamp));
   }
 
   /**
@@ -109,7 +115,7 @@ export class RecordBatch {
 
   /** -1 for none. */
   get producerId(): bigint {
-    return readInt64(this.#source, this.position + layout.producerId);
+    return (this.#producerId ??= readInt64(this.#source, this.position + layout.producerId));
   }
 
   get producerEpoch(): number {
@@ -216,12 +222,24 @@ export class RecordBatch {
   /** Sets the base offset and the leader epoch in the header. The checksum does not cover these fields, so it remains valid. */
   assignOffsets(baseOffset: bigint, leaderEpoch: number): void {
     writeInt64(this.#source, this.position + layout.baseOffset, baseOffset);
+    this.#baseOffset = baseOffset;
+    this.#lastOffset = undefined;
     this.#source.writeInt32BE(leaderEpoch, this.position + layout.partitionLeaderEpoch);
   }
 
   /** Corrects the maximum timestamp in the header, and updates the checksum. */
   setMaxTimestamp(ms: bigint): void {
     writeInt64(this.#source, this.position + layout.maxTimestamp, ms);
+    this.#maxTimestamp = ms;
+    this.#source.writeUInt32BE(this.#computeCrc(), this.position + layout.crc);
+  }
+
+  /** Changes the producer in the header, and updates the checksum. */
+  setProducer({ producerId, producerEpoch, baseSequence }: Pick<RecordBatch, 'producerId' | 'producerEpoch' | 'baseSequence'>): void {
+    writeInt64(this.#source, this.position + layout.producerId, producerId);
+    this.#producerId = producerId;
+    this.#source.writeInt16BE(producerEpoch, this.position + layout.producerEpoch);
+    this.#source.writeInt32BE(baseSequence, this.position + layout.baseSequence);
     this.#source.writeUInt32BE(this.#computeCrc(), this.position + layout.crc);
   }
 

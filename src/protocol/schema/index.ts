@@ -45,7 +45,7 @@ export {
 export { ProtocolError } from './protocol-error.ts';
 export { Reader } from './reader.ts';
 export { maxBytesOfKind } from './string-kinds.ts';
-export { zeroUuid } from './uuid.ts';
+export { uuidWords, zeroUuid } from './uuid.ts';
 export { formatVersions, includesVersion, parseVersions, type VersionRange } from './versions.ts';
 export { withDefaults } from './with-defaults.ts';
 export { Writer } from './writer.ts';

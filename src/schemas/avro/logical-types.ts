@@ -12,6 +12,7 @@ import {
   timeOfDayToJson,
   timestampToJson,
 } from '../json-text/index.ts';
+import { jsonType, type ValueType } from '../model/value-type.ts';
 import { ByteReader, ByteWriter } from './binary.ts';
 import { Mismatch } from './mismatch.ts';
 
@@ -20,6 +21,7 @@ export interface LogicalType<Value> {
   readonly description: string;
   /** A value as JSON. */
   readonly example: string;
+  readonly valueType: ValueType;
   /** @throws Mismatch */
   toJson(value: Value): string;
   /** Returns undefined if the JSON is not a value of this type. */
@@ -56,12 +58,14 @@ export function findBytesType(attributes: Attributes, size: number | undefined):
 
 /** A date or time. Its number is accepted too. A short number in quotes is not, because "20260115" or "0830" means something else. */
 function timeType(
+  valueType: ValueType,
   description: string,
   example: string,
   toJson: (value: bigint) => string,
   parse: (text: string) => bigint | number | undefined,
 ): LogicalType<bigint> {
   return {
+    valueType,
     description,
     example: toJson(BigInt(parse(example)!)),
     toJson,
@@ -75,16 +79,17 @@ function timeType(
 
 function timeOfDay(digits: number): LogicalType<bigint> {
   const toJson = (value: bigint) => timeOfDayToJson(value, digits);
-  return timeType('a time', '08:30', toJson, (text) => parseTimeOfDay(text, digits));
+  return timeType({ kind: 'time', digits }, 'a time', '08:30', toJson, (text) => parseTimeOfDay(text, digits));
 }
 
 function timestamp(digits: number, zone: 'Z' | ''): LogicalType<bigint> {
   const toJson = (value: bigint) => timestampToJson(value, digits, zone);
-  return timeType('a timestamp', '2026-01-15T08:30', toJson, (text) => parseTimestamp(text, digits));
+  const kind = zone === 'Z' ? 'timestamp' : 'localTimestamp';
+  return timeType({ kind, digits }, 'a timestamp', '2026-01-15T08:30', toJson, (text) => parseTimestamp(text, digits));
 }
 
 const timeTypes = new Map([
-  ['int date', timeType('a date', '2026-01-15', (days) => dateToJson(Number(days)), parseDate)],
+  ['int date', timeType({ kind: 'date' }, 'a date', '2026-01-15', (days) => dateToJson(Number(days)), parseDate)],
   ['int time-millis', timeOfDay(3)],
   ['long time-micros', timeOfDay(6)],
   ['long timestamp-millis', timestamp(3, 'Z')],
@@ -100,6 +105,7 @@ const maxDecimalBytes = Math.floor(maxExactDigits / Math.log10(256));
 
 function decimal(precision: number, scale: number, size: number | undefined): LogicalType<Buffer> {
   return {
+    valueType: { kind: 'decimal', precision, scale },
     description: `a decimal with at most ${precision - scale} digits before the point and ${scale} after it`,
     get example() {
       return decimalToJson(BigInt('125'.padEnd(40, '0').slice(0, Math.min(precision, scale + 2))), scale);
@@ -114,6 +120,7 @@ function decimal(precision: number, scale: number, size: number | undefined): Lo
 
 /** Each value has its own scale: the bytes contain the unscaled number as `bytes`, and the scale as `int`. */
 const bigDecimal: LogicalType<Buffer> = {
+  valueType: { kind: 'string' },
   description: 'a decimal',
   example: '"12.50"',
   toJson(bytes) {
@@ -152,6 +159,7 @@ function toTwosComplement(value: bigint, size: number | undefined): Buffer | und
 }
 
 export const uuid: LogicalType<Buffer> = {
+  valueType: { kind: 'string' },
   description: 'a UUID',
   example: '"123e4567-e89b-42d3-a456-426614174000"',
   toJson: (bytes) => `"${bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')}"`,
@@ -165,6 +173,7 @@ const durationParts = ['months', 'days', 'millis'];
 
 /** Three unsigned little-endian integers. */
 export const duration: LogicalType<Buffer> = {
+  valueType: jsonType,
   description: 'a duration',
   example: '{"months":0,"days":1,"millis":0}',
   toJson: (bytes) => `{${durationParts.map((part, index) => `"${part}":${bytes.readUInt32LE(4 * index)}`).join(',')}}`,

@@ -5,12 +5,14 @@ import { type JsonNode, parsePayloadJson, printJson, printJsonInSteps } from '..
 import { PayloadError } from '../model/errors.ts';
 import type { ComparisonOptions, Incompatibility, ParsedSchema, ParseOptions, SchemaText } from '../model/format.ts';
 import { schemaLimits } from '../model/limits.ts';
+import type { ValueType } from '../model/value-type.ts';
 import { Budget } from './budget.ts';
 import { findIncompatibilities } from './comparison.ts';
 import { exampleOf } from './example.ts';
 import { readSchema } from './read-schema.ts';
 import type { Schema } from './schema.ts';
 import { toPayloadError, Validator } from './validator.ts';
+import { valueTypeOf } from './value-type.ts';
 
 /** Parses a JSON Schema. `$ref` can only name a part of it or of its references. @throws RegistryError INVALID_SCHEMA */
 export function* parseJsonSchema(text: SchemaText, options: ParseOptions = {}): Steps<ParsedSchema> {
@@ -50,6 +52,10 @@ class JsonSchema implements ParsedSchema {
 
   decode(payload: Buffer): string {
     return printJson(this.#read(textOf(payload)));
+  }
+
+  valueType(): ValueType {
+    return valueTypeOf(this.#root);
   }
 
   encode(json: string): Buffer {

@@ -1,5 +1,6 @@
 /** The interface between the registry and a format: Avro, Protobuf or JSON Schema. A format interprets a schema, and never generates code. */
 import type { Steps } from '#platform';
+import type { ValueType } from './value-type.ts';
 
 export const schemaTypes = ['AVRO', 'JSON', 'PROTOBUF'] as const;
 export type SchemaType = (typeof schemaTypes)[number];
@@ -67,6 +68,8 @@ export interface ParsedSchema {
    * @throws PayloadError
    */
   decode(payload: Buffer, recordName?: string): string;
+  /** The type of the JSON that {@link decode} returns. @param recordName only for Protobuf; undefined if the schema has no such message */
+  valueType(recordName?: string): ValueType | undefined;
   /** @param json may contain numbers that a double cannot hold @param recordName one of {@link recordNames} @throws PayloadError */
   encode(json: string, recordName?: string): Buffer;
   /** JSON that {@link encode} accepts, with a plausible value for each field. It is always the same for a schema. */

@@ -12,8 +12,8 @@ export class PlainServer implements SaslServer {
   }
 
   async step(bytes: Buffer): Promise<SaslStep> {
-    const tokens = bytes.toString().split('\0');
-    if (tokens.length !== 3) throw loginError(`Invalid SASL/PLAIN response: expected 3 tokens, got ${Math.min(tokens.length, 4)}`);
+    const tokens = bytes.toString().split('\0', 4);
+    if (tokens.length !== 3) throw loginError(`Invalid SASL/PLAIN response: expected 3 tokens, got ${tokens.length}`);
     const [authorizationId, user, password] = tokens as [string, string, string];
     if (user === '') throw loginError('Authentication failed: username not specified');
     if (password === '') throw loginError('Authentication failed: password not specified');

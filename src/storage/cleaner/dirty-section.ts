@@ -10,6 +10,7 @@ export interface CompactableLog {
   readonly logEndOffset: bigint;
   readonly lastStableOffset: bigint;
   readonly recoveryPoint: bigint;
+  readonly uploaded?: { readonly stableOffset: bigint } | undefined;
 }
 
 /** The dirty section of a log: the segments that can be compacted and were not compacted yet. */
@@ -26,7 +27,7 @@ export interface DirtySection {
 /**
  * Finds the dirty section of a log, which always consists of whole segments. Returns undefined if there is nothing to compact. The dirty
  * section never includes the active segment, records above the last stable offset or the recovery point, or records younger than
- * min.compaction.lag.ms.
+ * min.compaction.lag.ms. It also waits for the bucket: a restore point must not lack a value because a later one has replaced it.
  */
 export function findDirtySection(log: CompactableLog, now: number): DirtySection | undefined {
   const { config } = log;
@@ -34,7 +35,8 @@ export function findDirtySection(log: CompactableLog, now: number): DirtySection
   const from = firstDirtyOffset(log);
   const closed = segments.slice(0, -1);
   const endOf = (index: number) => segments[index + 1]!.baseOffset;
-  let count = closed.findIndex((_, index) => endOf(index) > log.lastStableOffset || endOf(index) > log.recoveryPoint);
+  const limits = [log.lastStableOffset, log.recoveryPoint, log.uploaded?.stableOffset ?? log.logEndOffset];
+  let count = closed.findIndex((_, index) => limits.some((limit) => endOf(index) > limit));
   if (count < 0) count = closed.length;
   if (config.minCompactionLagMs > 0) {
     const young = closed.findIndex((segment, index) => endOf(index) > from && segment.newestMs > now - config.minCompactionLagMs);

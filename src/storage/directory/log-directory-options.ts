@@ -22,6 +22,8 @@ export interface LogDirectoryOptions {
   decompression?: DecompressionAccount;
   /** Whether Apache Kafka opens the directory next; see {@link LogHost.savesRecentBatches}. */
   savesRecentBatches?: boolean;
+  /** Whether retention and compaction wait until records are in a bucket; see `ReplicaLog.uploaded`. */
+  hasBucket?: boolean;
   /** Maximum number of producer states. Above it, the states of idle producers expire before producer.id.expiration.ms. */
   maxProducers?: number;
   /** log.set.aside.bytes: size limit of the bytes that recovery has set aside. */

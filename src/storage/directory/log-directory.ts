@@ -162,6 +162,9 @@ export class LogDirectory {
     });
     const handleError = (error: unknown) => this.#health.handleDiskError(error, this.path);
     this.#removals = new DelayedRemovals({ disk, clock });
+    this.monitor.onChange(() => {
+      if (this.monitor.isFull) this.#removals.removeNow();
+    });
     this.setAside = new SetAside({
       disk,
       clock,
@@ -220,6 +223,7 @@ export class LogDirectory {
       indexCache: new IndexCache(indexBytes),
       decompression: options.decompression,
       savesRecentBatches: options.savesRecentBatches ?? false,
+      hasBucket: options.hasBucket ?? false,
       syncDataDirectory: () => this.#directorySync.run(),
     };
     this.#cleaner = new LogCleaner(this.#host, () => [...this.#usedLogs]);

@@ -44,6 +44,13 @@ export class DelayedRemovals {
     if (index === 0 && this.#running === undefined) this.#wait();
   }
 
+  /** Ends the delay of all waiting removals. */
+  removeNow(): void {
+    const dueAt = this.#clock.monotonic();
+    this.#waiting = this.#waiting.map((removal) => ({ ...removal, dueAt }));
+    if (this.#running === undefined) this.#wait();
+  }
+
   /** Stops removing files. Resolves when the removal that is in progress has finished. */
   async stop(): Promise<void> {
     this.#stopped = true;

@@ -167,6 +167,17 @@ describe('disk monitor: free space', () => {
     expect(world.disk.freeBytes('/data')).toBeGreaterThan(90 * kib);
   });
 
+  test('a disk that becomes full frees the space of earlier deletions, without waiting for file.delete.delay.ms', async () => {
+    const { world, directory } = await almostFull(15 * kib);
+    await directory.deletePartition('orders', 0);
+
+    world.disk.setFreeBytes(0);
+    directory.monitor.check();
+    await world.clock.advance(1);
+
+    expect(world.disk.list('/data').filter((name) => name.startsWith('orders'))).toEqual([]);
+  });
+
   test('closing a data directory on a full disk logs a warning and loses no record', async () => {
     const { world, lines, directory, log, append } = await almostFull(100 * kib);
     append();

@@ -1,4 +1,4 @@
-import type { Disk } from '#platform';
+import { type Disk, directoryOf } from '#platform';
 
 const mebibyte = 1024 * 1024;
 /**
@@ -36,6 +36,27 @@ export type SpaceLevel = 'ample' | 'low' | 'reserved' | 'exhausted';
 /** The free bytes that new records can take before the disk counts as full, or stays so. */
 export function spaceForRecords(freeBytes: number, totalBytes: number): number {
   return Math.max(0, freeBytes - reservedBytesOf(totalBytes) * recoveryFactor);
+}
+
+/** Finds a volume without room for the bytes that its directories will get. The directories do not have to exist. */
+export function findFullVolume(
+  needs: readonly { readonly disk: Disk; readonly path: string; readonly bytes: number }[],
+): { paths: string[]; neededBytes: number; availableBytes: number } | undefined {
+  const measured = needs.map((need) => {
+    const { disk } = need;
+    let existing = need.path;
+    while (disk.stat(existing) === undefined && directoryOf(existing) !== existing) existing = directoryOf(existing);
+    return { ...need, free: disk.freeBytes(existing), total: disk.totalBytes(existing) };
+  });
+  for (const { disk, free, total } of measured) {
+    if (free === undefined || total === undefined) continue;
+    // Volumes have no id here. Two of the same size count as one.
+    const neighbors = measured.filter((other) => other.disk === disk && other.total === total);
+    const neededBytes = neighbors.reduce((sum, { bytes }) => sum + bytes, 0);
+    const availableBytes = spaceForRecords(free, total);
+    if (neededBytes > availableBytes) return { paths: neighbors.map(({ path }) => path), neededBytes, availableBytes };
+  }
+  return undefined;
 }
 
 function reservedBytesOf(totalBytes: number): number {

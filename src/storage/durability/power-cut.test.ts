@@ -133,6 +133,40 @@ test('after a power failure has removed all records of a log, new records start 
   expect(restarted).toMatchObject({ logStartOffset: 7n, logEndOffset: 7n, highWatermark: 7n });
 });
 
+/** Leaves a log that ends at its recovery point 3, below its log start offset 7. */
+async function crashBelowLogStart(world: World): Promise<void> {
+  const { directory, log } = await createLog(world, { flush: 'os' });
+  appendRecords(log, 3);
+  await log.syncFiles();
+  await directory.checkpoint();
+  appendRecords(log, 7);
+  log.highWatermark = 10n;
+  await log.incrementLogStartOffset(7n);
+  world.disk = world.disk.crash('strict');
+}
+
+test('recovery clears the leader epochs of a log that ends below its log start offset (L3)', async () => {
+  const world = startWorld();
+  await crashBelowLogStart(world);
+
+  const restarted = await reopenLog(world, { flush: 'os' });
+
+  expect([restarted.logStartOffset, restarted.logEndOffset, restarted.lastEpoch]).toEqual([7n, 7n, undefined]);
+});
+
+test('a log that ends below its log start offset survives a power failure during recovery (L5)', async () => {
+  for (let turns = 0; turns < 150; turns++) {
+    const world = worldWithSlowFsyncs(turns);
+    await crashBelowLogStart(world);
+    const opening = openDirectory({ ...world }, { config: { flush: 'os' } }).catch(() => {});
+    for (let turn = 0; turn < turns; turn++) await null;
+    world.disk = world.disk.crash('strict');
+    await opening;
+
+    expect(await reopenLog(world, { flush: 'os' })).toMatchObject({ logStartOffset: 7n, logEndOffset: 7n });
+  }
+});
+
 test('after a crash during a truncation, truncated records do not reappear before newly appended records (S9)', async () => {
   for (let seed = 0; seed < 200; seed++) {
     const world = startWorld(seed);

@@ -14,6 +14,9 @@ export interface LogConfig {
   retentionMs: number;
   /** Maximum size of the log. While it is larger, the oldest segments are deleted. -1: no limit. */
   retentionBytes: number;
+  /** These two replace `retentionMs` and `retentionBytes` for the segments of a tiered log. */
+  localRetentionMs: number;
+  localRetentionBytes: number;
   cleanupPolicy: readonly ('delete' | 'compact')[];
   /** How long compaction keeps tombstones, so that slow consumers still see them. */
   deleteRetentionMs: number;
@@ -44,6 +47,8 @@ export interface LogConfig {
    * to write them.
    */
   flush: 'fsync' | 'os';
+  /** Set while a restore fills the log. Nobody else may append then. */
+  restoreId?: string;
 }
 
 const dayMs = 24 * 60 * 60 * 1000;
@@ -56,6 +61,8 @@ export const defaultLogConfig: LogConfig = {
   indexIntervalBytes: 4096,
   retentionMs: 7 * dayMs,
   retentionBytes: -1,
+  localRetentionMs: 7 * dayMs,
+  localRetentionBytes: -1,
   cleanupPolicy: ['delete'],
   deleteRetentionMs: dayMs,
   minCompactionLagMs: 0,

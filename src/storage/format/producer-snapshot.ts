@@ -70,6 +70,11 @@ export function readSnapshotStamp(disk: Disk, path: string): Stamp | undefined {
   }
 }
 
+/** The leader epoch in the stamp of a snapshot; -1 if it has none. */
+export function epochOfSnapshot(bytes: Buffer): number {
+  return (bytes.length - headerBytes) % entryBytes === stampBytes ? bytes.readInt32BE(bytes.length - 4) : -1;
+}
+
 /** Decodes a `.snapshot` file; undefined if it is corrupt. */
 export function decodeProducerSnapshot(bytes: Buffer): ProducerSnapshotEntry[] | undefined {
   if (bytes.length < headerBytes || bytes.readInt16BE(0) !== snapshotVersion) return undefined;

@@ -1,4 +1,5 @@
-import { batchesIn, crc32c, RecordBatch, recordBatchHeaderSize } from '#protocol';
+import { batchesIn, crc32c, recordBatchHeaderSize, uuidWords, writeInt64 } from '#protocol';
+import { batchSizeAt } from '../format/batch-scan.ts';
 
 /**
  * Frames start at multiples of this size. So a write never touches a block that contains an earlier frame, and a power failure during the
@@ -58,12 +59,12 @@ export class FrameBuilder {
     this.#length += entryHeaderBytes + records.length;
     this.#reserve(roundUpToBlocks(this.#length));
     const buffer = this.#buffer;
-    buffer.fill(0, at, at + partitionAt);
-    buffer.write(topicId, at, partitionAt, 'base64url');
+    const words = uuidWords(topicId);
+    for (let word = 0; word < words.length; word++) buffer.writeInt32BE(words[word]!, at + 4 * word);
     buffer.writeInt32BE(partition, at + partitionAt);
     buffer.writeInt32BE(records.length, at + recordsLengthAt);
-    buffer.writeBigInt64BE(from, at + fromAt);
-    buffer.writeBigInt64BE(to, at + toAt);
+    writeInt64(buffer, at + fromAt, from);
+    writeInt64(buffer, at + toAt, to);
     buffer.set(records, at + entryHeaderBytes);
   }
 
@@ -135,7 +136,7 @@ function checksumOf(frame: Buffer): number | undefined {
     at = batchAt + frame.readInt32BE(at + recordsLengthAt);
     if (at < batchAt || at > end) return undefined;
     while (batchAt < at) {
-      const size = at - batchAt < recordBatchHeaderSize ? 0 : new RecordBatch(frame, batchAt).sizeInBytes;
+      const size = at - batchAt < recordBatchHeaderSize ? 0 : batchSizeAt(frame, batchAt);
       if (size < recordBatchHeaderSize || size > at - batchAt) return undefined;
       covered.add(frame, batchAt, batchAt + batchPrefixBytes);
       batchAt += size;
@@ -156,8 +157,8 @@ class ChecksummedBytes {
 
   add(source: Buffer, from: number, to: number): void {
     if (this.#length + to - from > scratch.length) scratch = Buffer.concat([scratch], 2 * scratch.length);
-    source.copy(scratch, this.#length, from, to);
-    this.#length += to - from;
+    // For so few bytes, a loop is faster than a call of native code.
+    for (let at = from; at < to; at++) scratch[this.#length++] = source[at]!;
   }
 }
 

@@ -37,4 +37,6 @@ export interface LogHost extends SegmentsHost {
    * all these batches, not only of the last one.
    */
   readonly savesRecentBatches: boolean;
+  /** See LogDirectoryOptions.hasBucket. */
+  readonly hasBucket: boolean;
 }

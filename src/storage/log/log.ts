@@ -72,7 +72,16 @@ export interface ReplicaLog extends Log {
   readonly config: LogConfig;
   /** read_committed consumers read up to this offset. */
   readonly lastStableOffset: bigint;
-  readonly segments: Pick<Segments, 'size' | 'count' | 'localLogStartOffset'>;
+  /** What the bucket has of this log; undefined without a bucket. Retention and compaction leave later records alone. */
+  uploaded: UploadedOffsets | undefined;
+  /**
+   * Set by replication. 'on': {@link logStartOffset} is only the start of the local records, and retention uses the local limits. 'starting':
+   * retention waits, because the log start offset is about to be stored in the metadata.
+   */
+  tiering: 'off' | 'starting' | 'on';
+  /** Leader epoch of the deleted record before the first segment; -1 if unknown. */
+  readonly epochBeforeStart: number;
+  readonly segments: Pick<Segments, 'size' | 'sizeFrom' | 'count' | 'localLogStartOffset' | 'readStartSnapshot'>;
   /** The idempotent and transactional producers. */
   readonly producers: Pick<ProducerStates, 'get' | 'all' | 'duplicateOf' | 'hasOpenTransaction'>;
   readonly reader: Pick<LogReader, 'offsetForTimestamp' | 'offsetOfMaxTimestamp'>;
@@ -80,6 +89,10 @@ export interface ReplicaLog extends Log {
   readonly compaction: Pick<LogCompaction, 'allowOffsetGaps' | 'saveTombstonePurge'>;
 
   updateConfig(config: LogConfig): void;
+  /** @param producerSnapshot the producer states at `offset`, from `segments.readStartSnapshot` of another replica */
+  truncateFullyAndStartAt(offset: bigint, producerSnapshot?: Buffer): Promise<void>;
+  /** Deletes expired segments. @param now wall-clock time */
+  applyRetention(now: number): Promise<number>;
   /** Like {@link flush}, for a leader that calls it after each append. Retries on a full disk. */
   flushInBackground(listener: FlushListener): void;
   /** @throws KafkaError KAFKA_STORAGE_ERROR while the disk is full or hangs */
@@ -91,6 +104,12 @@ export interface ReplicaLog extends Log {
   assertLastEpochAtMost(leaderEpoch: number): void;
   /** Registers a callback for when records are deleted: at the start by retention or DeleteRecords, or at the end by a truncation. */
   onRecordsRemoved(callback: () => void): void;
+}
+
+export interface UploadedOffsets {
+  readonly endOffset: bigint;
+  /** All transactions with records below this offset have their marker in the bucket. */
+  readonly stableOffset: bigint;
 }
 
 export interface AppendOptions {

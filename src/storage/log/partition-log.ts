@@ -1,26 +1,26 @@
 import assert from 'node:assert/strict';
 import { background } from '#platform';
-import { buildEmptyBatch, KafkaError, type RecordBatch } from '#protocol';
+import { buildEmptyBatch, KafkaError, minOffset, RecordBatch } from '#protocol';
 import { type FlushListener, LogFlusher } from '../durability/flusher.ts';
 import { epochCheckpointFile } from '../format/checkpoint-files.ts';
 import { EpochCache } from '../format/epoch-cache.ts';
 import { CorruptLogError, NoSpaceError } from '../format/errors.ts';
 import { partitionDirectoryName } from '../format/file-names.ts';
 import { isCompacted, type LogConfig } from '../format/log-config.ts';
-import { encodeProducerSnapshot } from '../format/producer-snapshot.ts';
+import { decodeProducerSnapshot, encodeProducerSnapshot } from '../format/producer-snapshot.ts';
 import { reloadProducers } from '../producers/producer-reload.ts';
 import { type ProducerBatch, ProducerStates } from '../producers/producer-state.ts';
 import { type LogRead, LogReader, type ReadRequest, type RecordsFor } from '../read/log-reader.ts';
 import type { PartitionTail } from '../read/tail-cache.ts';
 import type { RecoveredLog } from '../recovery/recover-log.ts';
-import type { Segment } from '../segment/segment.ts';
+import { maxRelativeOffset, type Segment } from '../segment/segment.ts';
 import type { SegmentView } from '../segment/segment-view.ts';
 import { closedLogError, Segments } from '../segment/segments.ts';
 import { assertContiguousOffsets, checkBatchSize, splitBatches, splitFetchedBatches } from './append-checks.ts';
-import type { AppendInfo, AppendOptions, ReplicaLog } from './log.ts';
+import type { AppendInfo, AppendOptions, ReplicaLog, UploadedOffsets } from './log.ts';
 import { LogCompaction, type SavedCompaction } from './log-compaction.ts';
 import type { LogHost } from './log-host.ts';
-import { describeExpiredSegments, findExpiredSegments } from './retention.ts';
+import { describeExpiredSegments, findExpiredSegments, retentionOf } from './retention.ts';
 
 export interface PartitionLogOptions {
   readonly host: LogHost;
@@ -46,6 +46,8 @@ interface LogParts {
   readonly compaction: LogCompaction;
 }
 
+const nothingUploaded: UploadedOffsets = { endOffset: 0n, stableOffset: 0n };
+
 /** The parts that all unused logs of a data directory share. They are empty, and nothing changes them. */
 const unusedParts = new WeakMap<LogHost, LogParts>();
 
@@ -59,6 +61,8 @@ export class PartitionLog implements ReplicaLog {
   readonly partition: number;
   readonly topicId: string;
   readonly strict: boolean;
+  uploaded: UploadedOffsets | undefined;
+  tiering: ReplicaLog['tiering'] = 'off';
   readonly #host: LogHost;
   readonly #usesReserve: boolean;
   /** Undefined once the log has its own parts. Thousands of unused logs would need too much memory with them. */
@@ -81,6 +85,7 @@ export class PartitionLog implements ReplicaLog {
     this.partition = options.partition;
     this.topicId = options.topicId;
     this.strict = options.strict;
+    this.uploaded = host.hasBucket && !options.strict ? nothingUploaded : undefined;
     this.#host = host;
     this.#usesReserve = options.usesReserve;
     this.#config = options.config;
@@ -170,6 +175,11 @@ export class PartitionLog implements ReplicaLog {
     return unstable < logStartOffset ? logStartOffset : unstable;
   }
 
+  /** With offset gaps, replicas and the bucket can disagree about the leader epoch of an offset. */
+  get epochBeforeStart(): number {
+    return this.#parts.compaction.hasGaps ? -1 : this.segments.epochBeforeStart;
+  }
+
   get lastEpoch(): number | undefined {
     return this.epochs.latestEpoch;
   }
@@ -189,7 +199,7 @@ export class PartitionLog implements ReplicaLog {
     if (duplicate) return this.#duplicateInfo(duplicate);
     for (const batch of received) if (batch.producerId >= 0n) producers.check(batch, origin, transactionVersion);
     if (hasAssignedOffsets) assertContiguousOffsets(received, firstOffset);
-    if (origin === 'client') this.#admit(records.length);
+    if (origin === 'client' || origin === 'restore') this.#admit(records.length);
     if (origin === 'coordinator') for (const { sizeInBytes } of received) checkBatchSize(sizeInBytes, config);
     if (records.length > config.segmentBytes) {
       const message = `The record batches have ${records.length} bytes, but segment.bytes allows only ${config.segmentBytes}`;
@@ -200,9 +210,9 @@ export class PartitionLog implements ReplicaLog {
         `${this.name} already has leader epoch ${epochs.latestEpoch}, so records of leader epoch ${leaderEpoch} cannot be appended`,
       );
     const now = this.#host.clock.now();
-    const stampsTime = config.messageTimestampType === 'LogAppendTime' && origin !== 'raft-leader';
+    const stampsTime = config.messageTimestampType === 'LogAppendTime' && origin !== 'raft-leader' && origin !== 'restore';
     const staged = tail.stage(records);
-    const batches = splitBatches(staged);
+    const batches = received.map(({ position }) => new RecordBatch(staged, position));
     let offset = firstOffset;
     for (const batch of batches) {
       batch.assignOffsets(offset, leaderEpoch);
@@ -268,9 +278,12 @@ export class PartitionLog implements ReplicaLog {
     return this.segments.isTruncating ? this.syncFiles() : Promise.resolve();
   }
 
-  truncateFullyAndStartAt(offset: bigint): Promise<void> {
+  truncateFullyAndStartAt(offset: bigint, producerSnapshot?: Buffer): Promise<void> {
     return this.#truncate((segments) => {
-      segments.truncateFullyAndStartAt(offset);
+      const entries = producerSnapshot && decodeProducerSnapshot(producerSnapshot);
+      // The snapshot may be a part of a large response.
+      segments.truncateFullyAndStartAt(offset, entries && Buffer.from(producerSnapshot!));
+      if (entries) this.producers.reset(offset, this.#host.clock.now(), entries);
       this.#highWatermark = offset;
       return offset;
     });
@@ -329,6 +342,7 @@ export class PartitionLog implements ReplicaLog {
 
   /**
    * Deletes the segments that exceed retention.ms or retention.bytes and are completely below the high watermark. Expires idle producers.
+   * Segments that are not in the bucket yet stay until the disk is almost full. A tiered log always keeps them.
    * @param now wall-clock time in milliseconds since 1970
    * @returns the number of deleted segments
    */
@@ -336,7 +350,11 @@ export class PartitionLog implements ReplicaLog {
     if (this.failure || this.#used) return 0;
     const { segments, producers, config } = this;
     producers.expire(now, config.producerIdExpirationMs);
-    const expired = findExpiredSegments(segments, { now, highWatermark: this.#highWatermark });
+    const { monitor, logger } = this.#host;
+    const uploadedOffset = minOffset(this.#highWatermark, this.uploaded?.endOffset ?? this.#highWatermark);
+    const needsSpace = monitor.isFull || monitor.state === 'low';
+    const retention = retentionOf(config, this.tiering === 'on');
+    const expired = findExpiredSegments(segments, retention, { now, upTo: this.#findDeletableEnd(uploadedOffset, needsSpace) });
     // The active segment can be deleted only after a roll, which needs some space.
     if (expired.length === segments.count) await ignoreFullDisk((async () => this.roll(now))());
     const deleted = expired.filter((segment) => segment !== segments.active);
@@ -344,8 +362,10 @@ export class PartitionLog implements ReplicaLog {
     if (deleted.length === 0 || newStart <= this.logStartOffset) {
       segments.deleteUnusedSegments();
     } else {
-      const { details, message } = describeExpiredSegments(deleted, config, now);
-      this.#host.logger.info({ partition: this.name, ...details, from: String(this.logStartOffset), to: String(newStart) }, message);
+      const { details, message } = describeExpiredSegments(deleted, retention, now);
+      const fields = { partition: this.name, ...details, from: String(this.logStartOffset), to: String(newStart) };
+      if (newStart <= uploadedOffset) logger.info(fields, message);
+      else logger.warn(fields, `${message}, although they are not in the bucket yet, because the disk is almost full`);
       await ignoreFullDisk(this.incrementLogStartOffset(newStart));
     }
     return deleted.length;
@@ -423,6 +443,13 @@ export class PartitionLog implements ReplicaLog {
     this.#parts.flusher.deleted();
   }
 
+  #findDeletableEnd(uploadedOffset: bigint, needsSpace: boolean): bigint {
+    // Readers of the bucket must find the end of each transaction there.
+    if (this.tiering === 'on') return minOffset(this.uploaded?.stableOffset ?? 0n, this.lastStableOffset);
+    if (needsSpace) return this.#highWatermark;
+    return this.tiering === 'starting' && this.uploaded !== undefined ? 0n : uploadedOffset;
+  }
+
   #createParts(recovered?: RecoveredLog & SavedCompaction): LogParts {
     const host = this.#host;
     const { name, directory, topicId, partition, config } = this;
@@ -480,10 +507,12 @@ export class PartitionLog implements ReplicaLog {
     const { segments, tail } = this.#parts;
     const now = this.#host.clock.now();
     for (let next = 0; next < batches.length; ) {
-      const start = batches[next]!.position;
+      const { position: start, baseOffset } = batches[next]!;
       let bytes = 0;
+      const fits = ({ sizeInBytes, lastOffset }: RecordBatch) =>
+        segments.active.size + bytes + sizeInBytes <= this.#config.segmentBytes && lastOffset - baseOffset <= maxRelativeOffset;
       do bytes += batches[next++]!.sizeInBytes;
-      while (next < batches.length && segments.active.size + bytes + batches[next]!.sizeInBytes <= this.#config.segmentBytes);
+      while (next < batches.length && fits(batches[next]!));
       const staged = tail.stage(records.subarray(start, start + bytes));
       this.#write(staged, splitBatches(staged), now);
     }
@@ -558,6 +587,11 @@ export class PartitionLog implements ReplicaLog {
       const endOffset = truncate(segments);
       const leaderEpoch = epochs.epochOf(endOffset - 1n) ?? 0;
       const { logEndOffset } = segments;
+      // The bucket does not have the records that replace the truncated ones.
+      this.uploaded &&= {
+        endOffset: minOffset(this.uploaded.endOffset, logEndOffset),
+        stableOffset: minOffset(this.uploaded.stableOffset, logEndOffset),
+      };
       flusher.truncated();
       compaction.truncated();
       if (segments.size === 0) {

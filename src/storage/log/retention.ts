@@ -5,15 +5,26 @@ import type { Segments } from '../segment/segments.ts';
 /** The last date that JavaScript supports, in the year 275760. */
 const maxDateMs = 8.64e15;
 
-/** Finds the oldest segments that exceed retention.ms or retention.bytes, and end at or below the high watermark. May include the active one. */
-export function findExpiredSegments(segments: Segments, { now, highWatermark }: { now: number; highWatermark: bigint }): Segment[] {
+/** The limits for the segments of a log. */
+export interface Retention extends Pick<LogConfig, 'retentionMs' | 'retentionBytes'> {
+  /** The names of the settings start with this. */
+  readonly prefix: '' | 'local.';
+}
+
+export function retentionOf(config: LogConfig, isTiered: boolean): Retention {
+  if (isTiered) return { retentionMs: config.localRetentionMs, retentionBytes: config.localRetentionBytes, prefix: 'local.' };
+  return { retentionMs: config.retentionMs, retentionBytes: config.retentionBytes, prefix: '' };
+}
+
+/** Finds the oldest segments that exceed the retention, and end at or below `upTo`. May include the active one. */
+export function findExpiredSegments(segments: Segments, retention: Retention, { now, upTo }: { now: number; upTo: bigint }): Segment[] {
   const { list, config, logEndOffset } = segments;
   if (!config.cleanupPolicy.includes('delete')) return [];
-  let excessBytes = config.retentionBytes < 0 ? -1 : segments.size - config.retentionBytes;
+  let excessBytes = retention.retentionBytes < 0 ? -1 : segments.size - retention.retentionBytes;
   const expired: Segment[] = [];
   for (const [index, segment] of list.entries()) {
-    if ((list[index + 1]?.baseOffset ?? logEndOffset) > highWatermark || segment.size === 0) break;
-    if (!isTooOld(segment, config, now) && excessBytes < segment.size) break;
+    if ((list[index + 1]?.baseOffset ?? logEndOffset) > upTo || segment.size === 0) break;
+    if (!isTooOld(segment, retention, now) && excessBytes < segment.size) break;
     excessBytes -= segment.size;
     expired.push(segment);
   }
@@ -21,16 +32,20 @@ export function findExpiredSegments(segments: Segments, { now, highWatermark }: 
 }
 
 /** Describes the segments that retention deletes, and the setting that the oldest one exceeds, for a log message. */
-export function describeExpiredSegments(expired: readonly Segment[], config: LogConfig, now: number): { details: object; message: string } {
-  const [reason, setting] = isTooOld(expired[0]!, config, now)
-    ? ['retention.ms', config.retentionMs]
-    : ['retention.bytes', config.retentionBytes];
+export function describeExpiredSegments(
+  expired: readonly Segment[],
+  retention: Retention,
+  now: number,
+): { details: object; message: string } {
+  const [reason, setting] = isTooOld(expired[0]!, retention, now)
+    ? [`${retention.prefix}retention.ms`, retention.retentionMs]
+    : [`${retention.prefix}retention.bytes`, retention.retentionBytes];
   const newestMs = expired.reduce((ms, segment) => Math.max(ms, segment.newestMs), Number.NEGATIVE_INFINITY);
   // Producers can send any timestamp, even one that is not a valid date.
   const newestRecord = Math.abs(newestMs) > maxDateMs ? String(newestMs) : new Date(newestMs).toISOString();
   return { details: { [reason]: setting, segments: expired.length, newestRecord }, message: `deleting segments that exceed ${reason}` };
 }
 
-function isTooOld({ newestMs }: Segment, { retentionMs }: LogConfig, now: number): boolean {
+function isTooOld({ newestMs }: Segment, { retentionMs }: Retention, now: number): boolean {
   return retentionMs >= 0 && now - newestMs > retentionMs;
 }

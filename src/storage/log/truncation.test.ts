@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type CrashMode, SeededRandom, SimulatedDisk } from '#platform';
-import { buildEndTransactionMarker } from '#protocol';
+import { buildEmptyBatch, buildEndTransactionMarker } from '#protocol';
 import { defaultLogConfig, type LogDirectory, LogStartWithinBatchError, type PartitionLog } from '../index.ts';
 import {
   batchOf,
@@ -604,4 +604,17 @@ test('a log accepts no records after a truncation that could not reload its prod
   expect(() => log.truncateTo(3n)).toThrow('too many open files');
 
   expect(() => log.append(batchOf(['new']), producerAppend)).toThrow('is offline');
+});
+
+test('a follower appends a fetch response with more offsets than one segment can index', async () => {
+  const { world, log } = await createFollowerLog(0, 1000);
+  const step = 2n ** 30n;
+  const gaps = [0n, 1n, 2n, 3n, 4n].map((index) =>
+    buildEmptyBatch({ baseOffset: index * step, endOffset: (index + 1n) * step, leaderEpoch: 1, timestamp: -1n }),
+  );
+
+  log.appendAsFollower(Buffer.concat([...gaps, batchFromLeader(5n * step, ['last'])]));
+  await log.flush();
+
+  expect(await contentOf(await reopenAfterCrash(world))).toEqual([`${5n * step}:last`]);
 });

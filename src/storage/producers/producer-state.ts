@@ -9,7 +9,7 @@ const noSequence = -1;
 const noProducerEpoch = -1;
 
 /** Source of the appended records, which determines how they are validated. */
-export type AppendOrigin = 'client' | 'coordinator' | 'raft-leader' | 'replication';
+export type AppendOrigin = 'client' | 'coordinator' | 'raft-leader' | 'replication' | 'restore';
 
 export interface ProducerBatch {
   lastSequence: number;
@@ -89,7 +89,7 @@ export class ProducerStates {
    */
   check(batch: RecordBatch, origin: AppendOrigin, transactionVersion = 0): void {
     const state = this.#producers.get(batch.producerId);
-    if (!state || origin === 'replication') return;
+    if (!state || origin === 'replication' || origin === 'restore') return;
     if (batch.isControl) validateMarker(batch, state, transactionVersion);
     else validateDataBatch(batch, state, origin);
   }
@@ -124,6 +124,7 @@ export class ProducerStates {
    * none.
    */
   firstUnstableOffset(highWatermark: bigint): bigint | undefined {
+    if (this.#ongoing.size === 0 && this.#completed.length === 0) return undefined;
     this.#completed = this.#completed.filter((transaction) => transaction.lastOffset >= highWatermark);
     let first: bigint | undefined;
     for (const offset of this.#ongoing.keys()) if (first === undefined || offset < first) first = offset;

@@ -1,13 +1,6 @@
-import { type Clock, DiskError } from '#platform';
-import { type DecompressionAccount, KafkaError, RecordBatch, recordBatchHeaderSize, withMemory } from '#protocol';
-import {
-  baseOffsetAt,
-  batchSizeAt,
-  describeInvalidBatch,
-  describeInvalidHeader,
-  describeOverlap,
-  endOffsetOf,
-} from '../format/batch-scan.ts';
+import { type Clock, DiskError, type Task } from '#platform';
+import { batchesIn, type DecompressionAccount, KafkaError, RecordBatch, recordBatchHeaderSize, withMemory } from '#protocol';
+import { baseOffsetAt, describeInvalidBatch, describeInvalidHeader, describeOverlap, endOffsetOf } from '../format/batch-scan.ts';
 import type { EpochCache } from '../format/epoch-cache.ts';
 import { CorruptLogError } from '../format/errors.ts';
 import type { AbortedTransaction } from '../format/transaction-index.ts';
@@ -224,20 +217,9 @@ export class LogReader implements FileBatchesOwner {
       if (segment.maxTimestamp < timestamp) continue;
       const offset = await view.wait(() => segment.findTimestamp(timestamp));
       for await (const { bytes } of this.walk(view, segment, offset > logStartOffset ? offset : logStartOffset, searchBufferBytes)) {
-        for (let at = 0; at < bytes.length; at += batchSizeAt(bytes, at)) {
-          const batch = new RecordBatch(bytes, at);
-          if (batch.maxTimestamp < timestamp) continue;
-          const search = withMemory(decompression, function* (memory) {
-            const record = batch.read(memory);
-            while (yield* record.next()) {
-              if (record.timestamp >= timestamp && record.offset >= logStartOffset)
-                return { offset: record.offset, timestamp: record.timestamp, leaderEpoch: batch.partitionLeaderEpoch };
-            }
-            return undefined;
-          });
-          const found = await view.wait(async () => clock.scheduler.run(search));
-          if (found !== undefined) return found;
-        }
+        const search = findTimestampInBatches(bytes, { timestamp, startOffset: logStartOffset, decompression });
+        const found = await view.wait(async () => clock.scheduler.run(search));
+        if (found !== undefined) return found;
       }
     }
     return undefined;
@@ -310,6 +292,26 @@ export class LogReader implements FileBatchesOwner {
     if (epoch === undefined || partitionLeaderEpoch < 0 || partitionLeaderEpoch === epoch) return undefined;
     return `a batch with leader epoch ${partitionLeaderEpoch}, expected ${epoch}`;
   }
+}
+
+/** Finds the first record from `startOffset` on whose timestamp is at least `timestamp`. */
+export function* findTimestampInBatches(
+  records: Buffer,
+  { timestamp, startOffset, decompression }: { timestamp: bigint; startOffset: bigint; decompression: DecompressionAccount | undefined },
+): Task<TimestampedOffset | undefined> {
+  for (const batch of batchesIn(records)) {
+    if (batch.maxTimestamp < timestamp || batch.lastOffset < startOffset) continue;
+    const found = yield* withMemory(decompression, function* (memory) {
+      const record = batch.read(memory);
+      while (yield* record.next()) {
+        if (record.timestamp >= timestamp && record.offset >= startOffset)
+          return { offset: record.offset, timestamp: record.timestamp, leaderEpoch: batch.partitionLeaderEpoch };
+      }
+      return undefined;
+    });
+    if (found !== undefined) return found;
+  }
+  return undefined;
 }
 
 /** Collects the parts of one read. Each part is from one segment, or from one block of the tail cache. */

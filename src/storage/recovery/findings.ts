@@ -150,7 +150,7 @@ const rows = {
     mayLoseRecords: true,
   },
   corruptLog: {
-    found: 'any other invalid bytes, or no segment despite a recovery point',
+    found: 'any other invalid bytes, or no segment despite a recovery point above the log start offset',
     means: 'the log is corrupt',
     action: 'fail',
   },

@@ -114,9 +114,11 @@ class Inspection {
   run(): InspectedLog {
     const { directory, recoveryPoint = 0n, now } = this.#evidence;
     const segments = this.#segments;
-    if (segments.length + this.#truncated.length === 0 && recoveryPoint > 0n)
-      this.#add('corruptLog', directory, `${directory} has no segments, but all records below offset ${recoveryPoint} were on disk`);
+    const hasSegments = segments.length + this.#truncated.length > 0;
     const logStartOffset = this.#findLogStart();
+    // Records below the log start offset are not missing: an interrupted recovery may have removed the last segment that had them.
+    if (!hasSegments && recoveryPoint > logStartOffset)
+      this.#add('corruptLog', directory, `${directory} has no segments, but all records below offset ${recoveryPoint} were on disk`);
     let logEndOffset = this.#readSegments(this.#useHints(logStartOffset), logStartOffset);
     this.#classifyGaps();
     if (logEndOffset < recoveryPoint && this.#truncated.length === 0 && !this.#has('shortenedLog')) {
@@ -127,6 +129,8 @@ class Inspection {
       // A truncation was interrupted, or the page cache was lost.
       this.#removeBelowLogStart(segments.length, logStartOffset);
       logEndOffset = logStartOffset;
+      // The lost records may have had later leader epochs. With a stale epoch, a leader would keep reporting that its followers diverge.
+      this.#epochs.clear();
     }
     if (segments.length === 0) this.#producers.reset(logEndOffset, now);
     this.#producers.endOffset = logEndOffset;

@@ -13,7 +13,7 @@ import { deletedSuffix, freshSuffix, swapSuffix, truncatedSuffix } from '../form
 import { firstIndexWhere } from '../format/first-index.ts';
 import { type LogConfig, segmentMsOf } from '../format/log-config.ts';
 import { createPartitionMetadata } from '../format/partition-metadata.ts';
-import { stampProducerSnapshot } from '../format/producer-snapshot.ts';
+import { decodeProducerSnapshot, epochOfSnapshot, stampProducerSnapshot } from '../format/producer-snapshot.ts';
 import type { AbortedTransaction } from '../format/transaction-index.ts';
 import type { IndexCache } from './index-file.ts';
 import { maxRelativeOffset, Segment } from './segment.ts';
@@ -83,6 +83,8 @@ export class Segments {
   /** The open log file of the active segment; undefined if a new log has no files yet. */
   #activeFile: BufferedFile | undefined;
   #isClosed = false;
+  /** Saves reading the first snapshot for each read of a tiered log. */
+  #beforeStart: { readonly segment: Segment; readonly epoch: number } | undefined;
 
   // The changes that are not durable yet:
   #isPartitionUnsynced: boolean;
@@ -145,6 +147,23 @@ export class Segments {
     return baseOffset > this.#logStartOffset ? baseOffset : this.#logStartOffset;
   }
 
+  /** Leader epoch of the deleted record before {@link localLogStartOffset}; -1 if unknown. */
+  get epochBeforeStart(): number {
+    const segment = this.#list[this.#indexOf(this.#logStartOffset)]!;
+    if (segment.baseOffset !== this.localLogStartOffset) return -1;
+    if (this.#beforeStart?.segment !== segment) {
+      try {
+        const snapshot = this.readStartSnapshot();
+        this.#beforeStart = { segment, epoch: snapshot === undefined ? -1 : epochOfSnapshot(snapshot) };
+      } catch (error) {
+        // Either the directory is now offline, or too many files are open.
+        if (error instanceof KafkaError) return -1;
+        throw error;
+      }
+    }
+    return this.#beforeStart.epoch;
+  }
+
   /** The offset that the next appended record gets. */
   get logEndOffset(): bigint {
     return this.#logEndOffset;
@@ -157,6 +176,13 @@ export class Segments {
   /** Total size of all segments in bytes. */
   get size(): number {
     return this.#list.reduce((bytes, segment) => bytes + segment.size, 0);
+  }
+
+  /** Size of the batches from an offset on. It can include one index interval of earlier batches. */
+  sizeFrom(offset: bigint): number {
+    if (offset >= this.#logEndOffset) return 0;
+    const segments = this.#list.slice(this.#indexOf(offset));
+    return segments.reduce((bytes, segment) => bytes + segment.size, -segments[0]!.positionBefore(offset));
   }
 
   /** Whether the log has a directory with files. */
@@ -232,6 +258,14 @@ export class Segments {
   abortedTransactions(from: bigint, upTo: bigint): AbortedTransaction[] {
     const isBetween = ({ firstOffset, lastOffset }: AbortedTransaction) => lastOffset >= from && firstOffset < upTo;
     return this.#list.slice(this.#indexOf(from)).flatMap((segment) => segment.abortedTransactions.filter(isBetween));
+  }
+
+  /** Returns the producer snapshot for {@link localLogStartOffset}; undefined if there is no intact one. */
+  readStartSnapshot(): Buffer | undefined {
+    const offset = this.localLogStartOffset;
+    // The directory of a closed log may have been renamed.
+    const bytes = !this.#isClosed && this.#snapshots.has(offset) ? this.#run(() => this.#snapshots.read(offset)) : undefined;
+    return bytes && decodeProducerSnapshot(bytes) && bytes;
   }
 
   /** Returns the producer snapshots with their content, newest first. */
@@ -346,14 +380,15 @@ export class Segments {
     return baseOffset;
   }
 
-  /** Removes all segments, and starts an empty log at `offset`. */
-  truncateFullyAndStartAt(offset: bigint): void {
+  /** Removes all segments, and starts an empty log at `offset`. @param snapshot the producer snapshot for that offset */
+  truncateFullyAndStartAt(offset: bigint, snapshot?: Buffer): void {
     this.#assertNotReplacingAbove(-1n);
     const epoch = this.#epochBefore(this.#logEndOffset);
     this.#truncate(0, offset, () => {});
     this.#setLogStart(offset, epoch);
     this.#savedLogStartOffset = offset;
     this.#runOrGoOffline(() => this.#snapshots.remove(() => true));
+    if (snapshot !== undefined) this.#snapshots.add(offset, snapshot);
   }
 
   /** Hides all records below `offset` from readers. {@link saveLogStartOffset} makes this durable, and deletes their segments. */

@@ -32,6 +32,8 @@ export interface Failure {
 export interface FuzzClusterOptions {
   readonly program: BrokerProgram;
   readonly seed: number;
+  /** The CPU time that one tick of a broker's event loop may use. */
+  readonly maxTickMs: number;
   /** True to find the busiest functions of long ticks. The profiler needs memory. */
   readonly isProfiled: boolean;
   /** Gets the long ticks below the limit if `isProfiled`, and the requests that have raised the peak memory. */
@@ -40,7 +42,6 @@ export interface FuzzClusterOptions {
   count?(request: FuzzRequest, outcome: Outcome): void;
 }
 
-export const maxTickMs = 250;
 /** After such a tick, the other brokers may have fenced the broker. It may also never end. */
 const fatalTickMs = 5_000;
 const brokerCount = 3;
@@ -261,7 +262,7 @@ export class FuzzCluster {
   #checkTick(broker: number, { cpuMs, startedAt, endedAt, stack }: LongTick): Failure[] {
     const { suspects, culprit } = this.#history.findSuspects(startedAt, endedAt);
     if (cpuMs > this.worstTick.cpuMs) this.worstTick = { cpuMs, culprit };
-    if (cpuMs <= maxTickMs) {
+    if (cpuMs <= this.#options.maxTickMs) {
       if (stack !== undefined) this.#printWarning(`Tick of ${cpuMs} ms`, culprit, stack);
       return [];
     }

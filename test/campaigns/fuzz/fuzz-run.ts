@@ -1,7 +1,8 @@
 import { join } from 'node:path';
+import { noteForCi } from '../../support/ci-notes.ts';
 import type { BrokerProgram } from './broker-program.ts';
 import { saveFailure, signatureOf } from './failures.ts';
-import { type Failure, FuzzCluster, maxTickMs } from './fuzz-cluster.ts';
+import { type Failure, FuzzCluster } from './fuzz-cluster.ts';
 import { generateRequests } from './generate-request.ts';
 import { httpRoutes, nameOfRoute } from './http-routes.ts';
 import { limitMegabytes } from './memory-limit.ts';
@@ -24,6 +25,7 @@ export interface FuzzOptions {
   readonly shrinkMinutes: number;
   /** Sends only the attacks with a request whose description matches. */
   readonly only: RegExp | undefined;
+  readonly maxTickMs: number;
   readonly isProfiled: boolean;
   /** Directory for replay files. */
   readonly directory: string;
@@ -148,6 +150,7 @@ export class FuzzRun {
     saveFailure(path, { what, seed, requests: suspects.length > 0 ? suspects : sent });
     this.#failures.set(signature, { failure, sent: [...sent], path });
     print(`FAILURE: ${what.slice(0, 2_000)}`);
+    noteForCi('failed', what.slice(0, maxDescriptionLength));
     if (culprit !== undefined) print(`  ${describeRequest(culprit).slice(0, maxDescriptionLength)}`);
     if (suspects.length > 1) print(`  and ${suspects.length - 1} other requests`);
     for (const line of stack) print(`    ${line}`);
@@ -196,7 +199,7 @@ export class FuzzRun {
       '',
       `${this.#sentCount} requests; ${this.#acknowledged} records acknowledged to the background load`,
       ...neverSucceeded,
-      `Worst tick: ${cpuMs === 0 ? 'below 50' : cpuMs} ms of CPU time, limit ${maxTickMs} ms${culprit ? `; ${describeRequest(culprit).slice(0, 200)}` : ''}`,
+      `Worst tick: ${cpuMs === 0 ? 'below 50' : cpuMs} ms of CPU time, limit ${this.#options.maxTickMs} ms${culprit ? `; ${describeRequest(culprit).slice(0, 200)}` : ''}`,
       `Peak resident memory of a broker: ${Math.round(this.#highestMegabytes)} MiB, limit ${this.#describeLimit()}`,
     ].join('\n');
   }

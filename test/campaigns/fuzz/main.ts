@@ -16,6 +16,7 @@ Sends hostile requests to a cluster of three brokers under load, and reports wha
   --from N             number of the first request (0)
   --only REGEX         send only requests whose description matches, such as "nobody.*Fetch"
   --shrink-minutes N   maximum time to find the smallest requests for each failure; 0 to skip this (2)
+  --max-tick-ms N      CPU time that one tick of a broker's event loop may use; raise it on a slow machine (250)
   --profile            print the busiest functions of each long tick; the brokers need more memory
   --replay FILE        send the requests of a saved failure to a new cluster`;
 
@@ -25,6 +26,7 @@ const { values } = parseArgs({
     seed: { type: 'string', default: String(Math.floor(Math.random() * 1_000_000)) },
     from: { type: 'string', default: '0' },
     'shrink-minutes': { type: 'string', default: '2' },
+    'max-tick-ms': { type: 'string', default: '250' },
     profile: { type: 'boolean', default: false },
     only: { type: 'string' },
     replay: { type: 'string' },
@@ -35,10 +37,11 @@ const minutes = Number(values.minutes);
 const seed = Number(values.seed);
 const from = Number(values.from);
 const shrinkMinutes = Number(values['shrink-minutes']);
+const maxTickMs = Number(values['max-tick-ms']);
 
 if (values.help) console.log(usage);
 else if (values.replay !== undefined) process.exit(await replay(values.replay));
-else if (!(minutes > 0) || !(shrinkMinutes >= 0) || !Number.isSafeInteger(seed) || !Number.isSafeInteger(from)) {
+else if (!(minutes > 0) || !(maxTickMs > 0) || !(shrinkMinutes >= 0) || !Number.isSafeInteger(seed) || !Number.isSafeInteger(from)) {
   console.error(usage);
   process.exitCode = 2;
 } else process.exit(await fuzz());
@@ -54,6 +57,7 @@ async function fuzz(): Promise<number> {
     only,
     minutes,
     shrinkMinutes,
+    maxTickMs,
     isProfiled: values.profile,
     directory,
     print: (line) => console.log(line),
@@ -76,6 +80,7 @@ async function replay(path: string): Promise<number> {
   const cluster = await FuzzCluster.start({
     program: await buildBrokerProgram(),
     seed: saved.seed,
+    maxTickMs,
     isProfiled: values.profile,
     print: (line) => console.log(line),
     count: (request, { name }) => console.log(`${name}: ${describeRequest(request).slice(0, 300)}`),

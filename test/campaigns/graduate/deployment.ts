@@ -69,7 +69,7 @@ export class Deployment {
   }
 
   /** Starts a new cluster. */
-  async start(): Promise<void> {
+  async start(...flags: string[]): Promise<void> {
     const secure = this.isSecure ? ['--secure'] : [];
     const configs = settings.map((setting) => `--config=${setting}`);
     await this.#run([
@@ -79,6 +79,7 @@ export class Deployment {
       `--data=${this.data}`,
       ...secure,
       ...configs,
+      ...flags,
       '--json',
     ]);
   }

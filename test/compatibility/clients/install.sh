@@ -4,7 +4,9 @@
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 mkdir -p .cache
-missing=()
+: > .cache/missing
+
+missing() { echo "  $1" >> .cache/missing; }
 
 # debian_package PACKAGE PROGRAM [MORE ARGUMENTS OF APT] installs the package unless the program exists.
 debian_package() {
@@ -12,14 +14,8 @@ debian_package() {
   if command -v apt-get > /dev/null && [ "$(id -u)" = 0 ]; then
     { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "$1" "${@:3}"; } > ".cache/$1.log" 2>&1
   fi
-  command -v "$2" > /dev/null || missing+=("$2: apt-get install $1")
+  command -v "$2" > /dev/null || missing "$2: apt-get install $1"
 }
-for program in kcat zsh fish curl unzip; do debian_package "$program" "$program"; done
-debian_package chromium "${CHROMIUM:-chromium}"
-debian_package default-jdk-headless javac
-debian_package maven mvn
-[ "$(uname)" != Linux ] || debian_package iproute2 ip
-[ "$(uname)" != Linux ] || debian_package wine wine --no-install-recommends wine64
 
 # conda_package PACKAGE=VERSION PROGRAM installs a package that Debian lacks. If that fails, a program on PATH will do.
 # See test/support/installed-program.ts.
@@ -27,79 +23,99 @@ conda_package() {
   [ -x ".cache/$2/bin/$2" ] ||
     micromamba create -y -q -p "$PWD/.cache/$2" -c conda-forge "$1" > ".cache/$2.log" 2>&1 ||
     command -v "$2" > /dev/null ||
-    missing+=("$2: install it, or install micromamba (see .cache/$2.log)")
+    missing "$2: install it, or install micromamba (see .cache/$2.log)"
 }
-conda_package powershell=7.6.6 pwsh
-conda_package actionlint=1.7.12 actionlint
-conda_package libprotobuf=7.35.1 protoc
-if [ "$(uname)" = Linux ]; then
-  conda_package kubernetes-helm=4.2.0 helm
-  conda_package kubernetes-client=1.34.3 kubectl
-  conda_package kubernetes-server=1.34.3 kube-apiserver
-  conda_package etcd=3.4.16 etcd
-fi
 
 # Each mark contains the installed versions, so that a change installs them again.
 install_jars() { # folder with a pom.xml, description
   cmp -s "$1/pom.xml" ".cache/$1/.installed" && return
   rm -rf ".cache/$1" # Jars of an earlier version would stay on the class path.
   mvn -q -B -f "$1/pom.xml" dependency:copy-dependencies -DoutputDirectory="$PWD/.cache/$1" > ".cache/$1.log" 2>&1 &&
-    cp "$1/pom.xml" ".cache/$1/.installed" || missing+=("$2: need java 17 and mvn (see .cache/$1.log)")
+    cp "$1/pom.xml" ".cache/$1/.installed" || missing "$2: need java 17 and mvn (see .cache/$1.log)"
 }
-install_jars java "Apache Kafka's tools"
-install_jars mirror-maker "MirrorMaker 2's jars"
-if [ -f .cache/java/.installed ]; then
-  javac -cp '.cache/java/*' -d .cache/java-programs java/*.java > .cache/javac.log 2>&1 || missing+=("programs for Apache Kafka's clients: need a JDK (see .cache/javac.log)")
-fi
-install_jars avro 'Apache Avro for Java'
-if [ -f .cache/avro/.installed ]; then
-  javac -cp '.cache/avro/*' -d .cache/avro avro/*.java > .cache/avro.log 2>&1 || missing+=("the program for Apache Avro: need a JDK (see .cache/avro.log)")
-fi
 
-if ! cmp -s python/requirements.txt .cache/python/.installed; then
-  if command -v python3 > /dev/null; then
-    { python3 -m venv .cache/python && .cache/python/bin/pip install -q --disable-pip-version-check --only-binary :all: -r python/requirements.txt; } > .cache/python.log 2>&1 &&
-      cp python/requirements.txt .cache/python/.installed
+install_debian_java_and_python() {
+  for program in kcat zsh fish curl unzip; do debian_package "$program" "$program"; done
+  debian_package chromium "${CHROMIUM:-chromium}"
+  debian_package default-jdk-headless javac
+  debian_package maven mvn
+  [ "$(uname)" != Linux ] || debian_package iproute2 ip
+  [ "$(uname)" != Linux ] || debian_package wine wine --no-install-recommends wine64
+
+  install_jars java "Apache Kafka's tools"
+  install_jars mirror-maker "MirrorMaker 2's jars"
+  if [ -f .cache/java/.installed ]; then
+    javac -cp '.cache/java/*' -d .cache/java-programs java/*.java > .cache/javac.log 2>&1 || missing "programs for Apache Kafka's clients: need a JDK (see .cache/javac.log)"
   fi
-  [ -f .cache/python/.installed ] || missing+=("aiokafka and confluent-kafka: need python3 with venv (see .cache/python.log)")
-fi
-
-# Public schema files come in jars and wheels.
-install_jars schema-files 'jars with schema files'
-if ! cmp -s schema-files/requirements.txt .cache/schema-files/.wheels; then
-  rm -f .cache/schema-files/*.whl
-  .cache/python/bin/pip download -q --disable-pip-version-check --no-deps --only-binary :all: --ignore-requires-python -d .cache/schema-files -r schema-files/requirements.txt > .cache/wheels.log 2>&1 &&
-    cp schema-files/requirements.txt .cache/schema-files/.wheels || missing+=("wheels with schema files: see .cache/wheels.log")
-fi
-
-if ! cmp -s registry/npm/package.json .cache/registry/.installed; then
-  mkdir -p .cache/registry && cp registry/npm/package.json .cache/registry/ &&
-    npm install --prefix .cache/registry --ignore-scripts --no-audit --no-fund > .cache/registry.log 2>&1 &&
-    cp registry/npm/package.json .cache/registry/.installed || missing+=("schema registry clients for Node.js: see .cache/registry.log")
-fi
-
-if command -v go > /dev/null; then
-  mkdir -p .cache/go
-  # The last command builds franz-go's own tests.
-  (cd go && go mod download && go build -o ../.cache/go/ ./... && go test -c -o ../.cache/go/franz-tests github.com/twmb/franz-go/pkg/kgo) > .cache/go.log 2>&1 ||
-    missing+=("franz-go and sarama: see .cache/go.log")
-else
-  missing+=("franz-go and sarama: need go 1.26 or later")
-fi
-
-# Unpack the package without installing it, because that would start a service.
-if ! command -v prometheus > /dev/null && [ ! -x .cache/prometheus/usr/bin/prometheus ]; then
-  if command -v apt-get > /dev/null; then
-    mkdir -p .cache/prometheus
-    (cd .cache/prometheus && { [ "$(id -u)" != 0 ] || apt-get update -qq; } && apt-get download -qq prometheus && dpkg -x prometheus_*.deb . && rm prometheus_*.deb) > .cache/prometheus.log 2>&1 || true
+  install_jars avro 'Apache Avro for Java'
+  if [ -f .cache/avro/.installed ]; then
+    javac -cp '.cache/avro/*' -d .cache/avro avro/*.java > .cache/avro.log 2>&1 || missing "the program for Apache Avro: need a JDK (see .cache/avro.log)"
   fi
-  [ -x .cache/prometheus/usr/bin/prometheus ] || missing+=("Prometheus: apt-get install prometheus (see .cache/prometheus.log)")
-fi
 
-if [ ${#missing[@]} -gt 0 ]; then
-  printf 'not installed:\n'
-  printf '  %s\n' "${missing[@]}"
+  if ! cmp -s python/requirements.txt .cache/python/.installed; then
+    if command -v python3 > /dev/null; then
+      { python3 -m venv .cache/python && .cache/python/bin/pip install -q --disable-pip-version-check --only-binary :all: -r python/requirements.txt; } > .cache/python.log 2>&1 &&
+        cp python/requirements.txt .cache/python/.installed
+    fi
+    [ -f .cache/python/.installed ] || missing "aiokafka, confluent-kafka and DuckDB: need python3 with venv (see .cache/python.log)"
+  fi
+
+  # Public schema files come in jars and wheels.
+  install_jars schema-files 'jars with schema files'
+  if ! cmp -s schema-files/requirements.txt .cache/schema-files/.wheels; then
+    rm -f .cache/schema-files/*.whl
+    .cache/python/bin/pip download -q --disable-pip-version-check --no-deps --only-binary :all: --ignore-requires-python -d .cache/schema-files -r schema-files/requirements.txt > .cache/wheels.log 2>&1 &&
+      cp schema-files/requirements.txt .cache/schema-files/.wheels || missing "wheels with schema files: see .cache/wheels.log"
+  fi
+
+  # Unpack the package without installing it, because that would start a service.
+  if ! command -v prometheus > /dev/null && [ ! -x .cache/prometheus/usr/bin/prometheus ]; then
+    if command -v apt-get > /dev/null; then
+      mkdir -p .cache/prometheus
+      (cd .cache/prometheus && { [ "$(id -u)" != 0 ] || apt-get update -qq; } && apt-get download -qq prometheus && dpkg -x prometheus_*.deb . && rm prometheus_*.deb) > .cache/prometheus.log 2>&1 || true
+    fi
+    [ -x .cache/prometheus/usr/bin/prometheus ] || missing "Prometheus: apt-get install prometheus (see .cache/prometheus.log)"
+  fi
+}
+
+install_conda_npm_and_go() {
+  conda_package powershell=7.6.6 pwsh
+  conda_package actionlint=1.7.12 actionlint
+  conda_package libprotobuf=7.35.1 protoc
+  conda_package seaweedfs=4.18 weed
+  conda_package minio-server=2025.01.20.14.49.07 minio
+  conda_package rclone=1.73.3 rclone
+  if [ "$(uname)" = Linux ]; then
+    conda_package kubernetes-helm=4.2.0 helm
+    conda_package kubernetes-client=1.34.3 kubectl
+    conda_package kubernetes-server=1.34.3 kube-apiserver
+    conda_package etcd=3.4.16 etcd
+  fi
+
+  if ! cmp -s registry/npm/package.json .cache/registry/.installed; then
+    mkdir -p .cache/registry && cp registry/npm/package.json .cache/registry/ &&
+      npm install --prefix .cache/registry --ignore-scripts --no-audit --no-fund > .cache/registry.log 2>&1 &&
+      cp registry/npm/package.json .cache/registry/.installed || missing "schema registry clients for Node.js: see .cache/registry.log"
+  fi
+
+  if command -v go > /dev/null; then
+    mkdir -p .cache/go
+    # The last command builds franz-go's own tests.
+    (cd go && go mod download && go build -o ../.cache/go/ ./... && go test -c -o ../.cache/go/franz-tests github.com/twmb/franz-go/pkg/kgo) > .cache/go.log 2>&1 ||
+      missing "franz-go and sarama: see .cache/go.log"
+  else
+    missing "franz-go and sarama: need go 1.26 or later"
+  fi
+}
+
+# Both mostly wait for downloads, and neither needs the other.
+install_conda_npm_and_go &
+install_debian_java_and_python
+wait
+
+if [ -s .cache/missing ]; then
+  echo 'not installed:'
+  cat .cache/missing
   exit 1
-else
-  echo 'all third-party clients are installed'
 fi
+echo 'all third-party clients are installed'

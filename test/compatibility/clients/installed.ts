@@ -36,7 +36,7 @@ const programDescriptions: Record<ThirdPartyProgram, string> = {
   avro: 'Apache Avro for Java',
   schemaFiles: 'public schema files',
   javaPrograms: "programs for Apache Kafka's clients",
-  python: 'aiokafka and confluent-kafka (Python)',
+  python: 'aiokafka, confluent-kafka and DuckDB (Python)',
   franz: 'franz-go',
   franzTransactions: 'franz-go with transactions',
   franzLogin: 'franz-go with TLS and logins',

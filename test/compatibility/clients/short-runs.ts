@@ -15,34 +15,13 @@ interface ShortRun {
 
 /** The rules for the benchmarks in docs/internals/measurements.md. */
 export const shortenedBenchmarks: readonly ShortRun[] = [
+  { script: 'benchmark report', shorter: [], more: '--smoke', expectedOutput: /^(met|missed): small requests, CPU time: [\d.]+ /m },
+  { script: 'benchmark backup', shorter: [], more: '--smoke', expectedOutput: /^(met|missed): restore: [\d.]+ /m },
   {
-    script: 'benchmark kafka',
-    shorter: [
-      [/--brokers [\d,]+/, '--brokers 1'],
-      [/--records \d+/, '--records 2000'],
-      [/--rounds \d+/, ''],
-      [/--rate \d+/, '--rate 1000'],
-    ],
-    more: '--rounds 1',
-    expectedOutput: /^1 broker\(s\), replication factor 1, 1000 B: throughput [\d.]+ x Kafka's, CPU per GB [\d.]+ x$/m,
-  },
-  {
-    script: 'benchmark groups',
-    shorter: [[/--rounds \d+/, '--rounds 1']],
-    more: '--groups 5 --rate 100 --seconds 1',
-    expectedOutput: /^Apache Kafka.*, round 1: 5 groups of 3 formed in [\d.]+ s\n {2}commits: [1-9]\d* of 100\/s acknowledged/m,
-  },
-  {
-    script: 'benchmark embedded',
-    shorter: [[/--kafka/, '--kafka']],
-    more: '--rounds 1 --brokers 1',
-    expectedOutput: /^ {2}ratio: ready \d+ times faster/m,
-  },
-  {
-    script: 'benchmark consume',
+    script: 'benchmark load',
     shorter: [],
-    more: '--records 1000 --rounds 1',
-    expectedOutput: /^consume, 1000 B: throughput [\d.]+ x Kafka's/m,
+    more: '--seconds 0.2 --rounds 1',
+    expectedOutput: /^large, bare server: [1-9][\d,]*\/s/m,
   },
   { script: 'benchmark planner', shorter: [], more: '--partitions 5000', expectedOutput: /^skewed sizes +[\d.]+ s of CPU/m },
   {
@@ -79,7 +58,7 @@ export const shortenedBenchmarks: readonly ShortRun[] = [
     script: 'benchmark follow',
     shorter: [],
     more: '--readers 20 --seconds 1',
-    expectedOutput: /^bare node:http server: 200 of 200 deliveries, 0 wrong/m,
+    expectedOutput: /^bare node:http server: 200 of 200 deliveries, 0 sequence errors/m,
   },
   {
     script: 'benchmark guesses',

@@ -2,7 +2,11 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { createCommandClient } from '#cli/command-client.ts';
+import { RemoteCluster, restoreTopic } from '#client';
+import { fakePoint } from '#client/restore/testing.ts';
+import { NodeClock } from '#platform';
 import { buildRecordBatch, isRetriable } from '#protocol';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
@@ -25,7 +29,11 @@ function mountSmallFileSystem(): { directory: string; remove(): void } | undefin
   };
 }
 
-const disk = mountSmallFileSystem();
+const [disk, restoreDisk] = [mountSmallFileSystem(), mountSmallFileSystem()];
+
+afterAll(() => {
+  for (const each of [disk, restoreDisk]) each?.remove();
+});
 
 test.runIf(disk !== undefined)(
   'with a full disk producers get a retriable error and reads continue, and writes succeed again when there is free space',
@@ -74,7 +82,40 @@ test.runIf(disk !== undefined)(
     } finally {
       client.close();
       await cluster.stop({ keep: true });
-      disk!.remove();
     }
+  },
+);
+
+test.runIf(restoreDisk !== undefined)(
+  'restore --topic brings back a tiered topic that is three times as large as the disk',
+  { timeout: 90_000 },
+  async () => {
+    const bucket = mkdtempSync(join(tmpdir(), 'kafka-lite-'));
+    const args = [`--bucket=file://${bucket}`, '--config=bucket.upload.interval.ms=200'];
+    const brokers = await BrokerProcesses.start(1, { directory: restoreDisk!.directory, args });
+    const [client, reader] = [createCommandClient({ usesPrivateApis: true }), new KafkaClient(brokers.bootstrap)];
+    onTestFinished(async () => {
+      client.close();
+      reader.close();
+      await brokers.stop({ keep: true });
+      rmSync(bucket, { recursive: true });
+    });
+    const bootstrap = [{ host: 'localhost', port: brokers.port(1) }];
+    const cluster = new RemoteCluster({ client, clock: new NodeClock(), bootstrap, retryTimeoutMs: 15_000 });
+    const count = 150;
+    const batches = Array.from({ length: count }, (_, index) =>
+      buildRecordBatch({
+        baseOffset: BigInt(index),
+        timestamp: Date.now(),
+        records: [{ value: Buffer.alloc(Math.ceil((3 * size) / count), index) }],
+      }),
+    );
+    const settings = { 'remote.storage.enable': 'true', 'local.retention.bytes': '2097152', 'segment.bytes': '1048576' };
+
+    await restoreTopic(cluster, fakePoint([{ batches }], { settings }), { topic: 'orders' });
+
+    await reader.refresh();
+    const firstBytes = await Array.fromAsync(reader.records('orders', 0), ({ value }) => value![0]);
+    expect(firstBytes).toEqual([...batches.keys()]);
   },
 );

@@ -140,6 +140,7 @@ export const accessByRoute: Readonly<Record<string, RequiredAccess>> = {
   'GET /v1/cluster': describeCluster,
   'GET /v1/cluster/settings': { needs: ['describe-configs cluster'] },
   'PATCH /v1/cluster/settings': { needs: ['alter-configs cluster'] },
+  'GET /v1/backup': { needs: ['describe cluster'], note: 'Names the bucket, and the partitions that delay a restore point.' },
   'GET /v1/goals': { needs: ['describe cluster'], note: 'Names the topics of all moves, as ListPartitionReassignments does.' },
   'PUT /v1/goals/retire/{broker}': alterCluster,
   'DELETE /v1/goals/retire/{broker}': alterCluster,

@@ -89,6 +89,7 @@ describe('a client without permissions', () => {
     { path: '/v1/hanging-transactions', status: 200, body: { hanging: [], unchecked: [] } },
     { path: '/v1/hanging-transactions?topic=NAME', status: 403 },
     { path: '/v1/hanging-transactions/abort', init: post({ topic: 'NAME', partition: 0, startOffset: 0 }), status: 403 },
+    { path: '/v1/backup', status: 403 },
     { path: '/v1/goals', status: 403 },
     ...[
       { path: '/v1/goals/retire/2?dryRun=true', body: '{}' },

@@ -38,6 +38,8 @@ test.each([
   { values: 'external.enabled=true,external.hosts={a,b}', error: 'one host per broker' },
   { values: 'racks={a,b}', error: 'one rack per broker' },
   { values: 'gateway.enabled=true,gateway.bootstrapServers=kafka:9092', error: 'Set gateway.clientSecret' },
+  { values: 'bucket.url=s3://id:secret@name', error: 'Put credentials into' },
+  { values: 'bucket.keySecret=key', error: 'Set bucket.url' },
   { values: 'init.users.admin=secret', error: 'auth.existingSecret' },
 ])('the value $values is rejected', async ({ values, error }) => {
   const result = await run('helm', ['template', 'kafka', chart, '--set', values], { env });
@@ -63,6 +65,17 @@ test('each broker advertises its node port and has its rack, and more brokers do
   expect(four('Service').find(({ metadata }) => metadata.name === 'kafka-3-external').spec.ports).toMatchObject([{ nodePort: 30_095 }]);
   expect(four('ConfigMap')[0].data['broker-3.properties']).toContain('EXTERNAL://nodes:30095\nbroker.rack=d');
   expect(four('StatefulSet')[0].spec.template).toEqual(one('StatefulSet')[0].spec.template);
+});
+
+test('the brokers get the URL, the credentials and the key of a bucket', async () => {
+  const objects = await render('insecure=true,bucket.url=s3://name/p?region=a,bucket.credentialsSecret=aws,bucket.keySecret=key');
+
+  const { containers, volumes } = objects('StatefulSet')[0].spec.template.spec;
+  expect(containers[0].env).toContainEqual({ name: 'KAFKA_LITE_BUCKET', value: 's3://name/p?region=a' });
+  expect(containers[0].env).toContainEqual({ name: 'KAFKA_LITE_BUCKET_KEY_FILE', value: '/etc/bucket/bucket.key' });
+  expect(containers[0].envFrom).toEqual([{ secretRef: { name: 'aws' } }]);
+  expect(containers[0].volumeMounts).toContainEqual({ name: 'bucket-key', mountPath: '/etc/bucket', readOnly: true });
+  expect(volumes).toContainEqual({ name: 'bucket-key', secret: { secretName: 'key' } });
 });
 
 test.each(['1st', 'my.app'])('the release name %s is rejected, because a Service cannot have it', async (release) => {

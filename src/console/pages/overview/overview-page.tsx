@@ -13,6 +13,7 @@ import { useFeature, useMayChange, useServer } from '../../server.ts';
 import { ProblemText } from '../cluster/problem-text.tsx';
 import { useDisks } from '../cluster/use-disks.ts';
 import { FirstSteps } from '../topics/first-steps.tsx';
+import { BackupCard } from './backup-card.tsx';
 import { BusiestTopics, SampledTopics } from './busiest-topics.tsx';
 import { GroupsBehind, useGroupsByLag } from './groups-behind.tsx';
 import { listProblems, type Problem } from './health.ts';
@@ -72,6 +73,7 @@ export default function OverviewPage(): JSX.Element {
             </>
           )}
           <Brokers brokers={status.brokers} controller={cluster?.controller} />
+          {hasHistory && <BackupCard />}
         </>
       )}
     </>

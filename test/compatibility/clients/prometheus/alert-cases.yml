@@ -30,6 +30,12 @@ tests:
       - { series: 'kafkalite_cluster_warning{kafka_cluster="c", instance="a", kind="shared-rack"}', values: '0x200' }
       - { series: 'kafkalite_cluster_warning{kafka_cluster="c", instance="a", kind="unbalanced"}', values: '0x200' }
       - { series: 'kafkalite_cluster_goals{kafka_cluster="c", instance="a", kind="retire"}', values: '0x200' }
+      - { series: 'kafkalite_backup_enabled{kafka_cluster="c", instance="a"}', values: '1x200' }
+      - { series: 'kafkalite_backup_enabled{kafka_cluster="c", instance="b"}', values: '1x200' }
+      - { series: 'kafkalite_backup_enabled{kafka_cluster="without", instance="a"}', values: '0x200' }
+      - { series: 'kafkalite_backup_age_seconds{kafka_cluster="c", instance="a"}', values: '3x200' }
+      - { series: 'kafkalite_backup_max_age_seconds{kafka_cluster="c", instance="a"}', values: '65x200' }
+      - { series: 'kafkalite_backup_damaged_objects{kafka_cluster="c", instance="a"}', values: '0x200' }
       - { series: 'kafkalite_certificate_expiry_timestamp_seconds{kafka_cluster="c", instance="a", listener="SSL"}', values: '2700000x200' }
     promql_expr_test:
       - { expr: 'count(ALERTS)', eval_time: 45m, exp_samples: [] }
@@ -64,6 +70,16 @@ tests:
       - { series: 'kafkalite_cluster_warning{kafka_cluster="c", instance="a", kind="no-spare-voter"}', values: '0x4 1x200' }
       - { series: 'kafkalite_cluster_warning{kafka_cluster="c", instance="a", kind="shared-rack"}', values: '0x4 1x200' }
       - { series: 'kafkalite_cluster_warning{kafka_cluster="c", instance="a", kind="unbalanced"}', values: '0x4 1x200' }
+      - { series: 'kafkalite_backup_enabled{kafka_cluster="c", instance="a"}', values: '1x200' }
+      - { series: 'kafkalite_backup_age_seconds{kafka_cluster="c", instance="a"}', values: '0+15x200' }
+      - { series: 'kafkalite_backup_max_age_seconds{kafka_cluster="c", instance="a"}', values: '65x200' }
+      - { series: 'kafkalite_backup_damaged_objects{kafka_cluster="c", instance="a"}', values: '2x200' }
+      # One cluster has never had a restore point, and the brokers of another one no longer report.
+      - { series: 'kafkalite_backup_enabled{kafka_cluster="never", instance="a"}', values: '1x200' }
+      - { series: 'kafkalite_backup_max_age_seconds{kafka_cluster="never", instance="a"}', values: '65x200' }
+      - { series: 'kafkalite_backup_enabled{kafka_cluster="silent", instance="a"}', values: '1x4 stale' }
+      - { series: 'kafkalite_backup_age_seconds{kafka_cluster="silent", instance="a"}', values: '3x4 stale' }
+      - { series: 'kafkalite_backup_max_age_seconds{kafka_cluster="silent", instance="a"}', values: '65x4 stale' }
       - { series: 'kafkalite_certificate_expiry_timestamp_seconds{kafka_cluster="c", instance="a", listener="SSL"}', values: '2500000x200' }
     promql_expr_test:
       - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
@@ -91,6 +107,8 @@ tests:
           - { labels: '{alertname="KafkaLiteNoSpareVoter"}', value: 1 }
           - { labels: '{alertname="KafkaLiteReplicasShareRack"}', value: 1 }
           - { labels: '{alertname="KafkaLiteUnbalanced"}', value: 1 }
+          - { labels: '{alertname="KafkaLiteBackupStale"}', value: 3 }
+          - { labels: '{alertname="KafkaLiteBackupDamaged"}', value: 1 }
           - { labels: '{alertname="KafkaLiteCertificateExpires"}', value: 1 }
 
   - name: a goal stays open during a controller election

@@ -191,6 +191,9 @@ export const operations: readonly Operation[] = [
 /** Routes that wait only for a leader. A test cannot delay a real one, so src/http/security/live-caller.test.ts tests them. */
 export const readsThatWaitForLeader: readonly string[] = ['GET /consume', 'readRecord'];
 
+/** These APIs need ALTER on the cluster, which the users here lack. src/broker/produce/restore-records.test.ts tests their access. */
+export const writesOfAdmins: readonly string[] = ['RestoreRecords'];
+
 /** Routes and Kafka APIs without records in their requests and responses. Some of them wait, such as JoinGroup. */
 export const withoutRecords: readonly string[] = [
   ...Object.keys(accessByRegistryRoute),
@@ -199,6 +202,7 @@ export const withoutRecords: readonly string[] = [
     /,\s+/,
   ),
   'getHistory',
+  'getBackup',
   ...`getServer getCluster listBrokers getBroker getBrokerMetrics listClients listEvents listFaults injectFaults listTopics createTopic
     getTopic updateTopic deleteTopic listPartitions deleteRecords listTopicGroups getTopicSettings updateTopicSettings getGroupSettings
     updateGroupSettings getBrokerSettings updateBrokerSettings getClusterSettings updateClusterSettings decodeData listGroups getGroup

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { listHandlers } from '#broker/testing.ts';
 import { routes } from '#http/route-table.ts';
-import { operations, readsThatWaitForLeader, withoutRecords } from './operations.ts';
+import { operations, readsThatWaitForLeader, withoutRecords, writesOfAdmins } from './operations.ts';
 import { RevocationCluster } from './revocation-cluster.ts';
 
 const handlers = await listHandlers();
@@ -12,7 +12,7 @@ test('every route and Kafka API of clients is tested with revoked access, or dec
   const apis = handlers.filter(({ access, location }) => access !== 'broker' && location !== 'controller').map(({ api }) => api.name);
   const existing = [...routes.map(({ id, tag, method, path }) => (tag === undefined ? `${method} ${path}` : id)), ...apis];
 
-  const listed = [...new Set(operations.map(({ covers }) => covers)), ...readsThatWaitForLeader, ...withoutRecords];
+  const listed = [...new Set(operations.map(({ covers }) => covers)), ...readsThatWaitForLeader, ...writesOfAdmins, ...withoutRecords];
 
   expect(listed.sort()).toEqual(existing.sort());
 });

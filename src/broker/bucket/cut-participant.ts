@@ -1,0 +1,110 @@
+import { partitionKey } from '#bucket';
+import { background, type Clock, type Logger, type Steps, type Timer } from '#platform';
+import { KafkaError, minOffset, type RequestOf, type ResponseInput } from '#protocol';
+import { cutSteps, type takeBackupCut } from '#protocol/extensions/backup.ts';
+import type { ReplicaManager } from '#replication';
+import type { ReplicaLog } from '#storage';
+
+/** A hold ends by itself after this time, because producers wait for it. It usually takes one round trip. */
+export const maxHoldMs = 500;
+
+type Request = RequestOf<typeof takeBackupCut>;
+type Response = ResponseInput<typeof takeBackupCut>;
+
+export interface CutParticipantOptions {
+  readonly nodeId: number;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly hasBucket: boolean;
+  readonly replicaManager: Pick<ReplicaManager, 'partitions' | 'highWatermarks'>;
+  readonly image: () => { readonly offset: bigint };
+  /** The latest epoch of the metadata log that this broker knows. */
+  readonly controllerEpoch: () => number;
+  readonly retentionNow: () => number;
+}
+
+/** The part of each broker in a cut; see docs/internals/bucket.md. */
+export class CutParticipant {
+  readonly #options: CutParticipantOptions;
+  /** The newest request so far. A request that has timed out can still arrive after later ones. */
+  #last = { controllerEpoch: -1, cutId: 0, step: 0 };
+  #holdTimer: Timer | undefined;
+
+  constructor(options: CutParticipantOptions) {
+    this.#options = options;
+  }
+
+  /** @throws KafkaError STALE_CONTROLLER_EPOCH, INVALID_CONFIG, REQUEST_TIMED_OUT */
+  async handle(request: Request): Promise<Response> {
+    const { nodeId, clock, hasBucket, replicaManager, image, controllerEpoch: knownEpoch } = this.#options;
+    const { controllerEpoch, cutId, step } = request;
+    const last = this.#last;
+    if (!hasBucket) throw new KafkaError('INVALID_CONFIG', `broker ${nodeId} was started without --bucket`);
+    if (controllerEpoch < knownEpoch() || (controllerEpoch - last.controllerEpoch || cutId - last.cutId || step - last.step) <= 0)
+      throw new KafkaError('STALE_CONTROLLER_EPOCH', `broker ${nodeId} knows a newer controller or a newer cut`);
+    this.#last = { controllerEpoch, cutId, step };
+    const wasHeld = this.#holdTimer !== undefined && controllerEpoch === last.controllerEpoch && cutId === last.cutId;
+    this.#release();
+    if (step === cutSteps.release && !wasHeld) throw new KafkaError('REQUEST_TIMED_OUT', `the cut took more than ${maxHoldMs} ms`);
+    if (step === cutSteps.announce) await clock.scheduler.run(this.#storeUploaded(request));
+    if (step !== cutSteps.hold) return { errorCode: 'NONE', partitions: [] };
+    replicaManager.highWatermarks.hold();
+    this.#holdTimer = clock.after(maxHoldMs, () => this.#release());
+    const partitions = await clock.scheduler.run(this.#listLeaders());
+    return { errorCode: 'NONE', metadataOffset: image().offset, partitions };
+  }
+
+  #release(): void {
+    const { clock, log, replicaManager } = this.#options;
+    if (this.#holdTimer === undefined) return;
+    this.#holdTimer.cancel();
+    this.#holdTimer = undefined;
+    const advanced = clock.scheduler.forEach(replicaManager.highWatermarks.release(), (partition) => partition.handleRelease());
+    background(advanced, log, 'advance the high watermarks');
+  }
+
+  *#storeUploaded({ uploaded }: Request): Steps<void> {
+    const byKey = new Map(uploaded.map((range) => [partitionKey(range), range]));
+    for (const { topicId, index, log } of this.#options.replicaManager.partitions) {
+      const { endOffset = 0n, stableOffset = 0n, lastEpoch = -1 } = byKey.get(partitionKey({ topicId, partition: index })) ?? {};
+      // After an unclean election, the bucket can have other records at the same offsets.
+      const own = log.endOffsetForEpoch(lastEpoch);
+      // Only records of the same leader epoch prove the same history. A tiered log needs that proof, because it deletes its copy.
+      const isProven = log.tiering === 'off' || own?.leaderEpoch === lastEpoch;
+      const sharedEnd = minOffset(endOffset, isProven ? (own?.endOffset ?? log.logEndOffset) : (log.uploaded?.endOffset ?? 0n));
+      log.uploaded = { endOffset: sharedEnd, stableOffset: minOffset(stableOffset, sharedEnd) };
+      if (log.tiering === 'on') this.#applyLocalRetention(log);
+      yield;
+    }
+  }
+
+  /** The periodic retention check would let gigabytes pile up. */
+  #applyLocalRetention(log: ReplicaLog): void {
+    background(log.applyRetention(this.#options.retentionNow()), this.#options.log, `delete the tiered segments of ${log.name}`);
+  }
+
+  *#listLeaders(): Steps<Response['partitions']> {
+    const leaders: Response['partitions'][number][] = [];
+    for (const partition of this.#options.replicaManager.partitions) {
+      const { topicId, index, leaderEpoch, highWatermark, logStartOffset, tieringEpoch, log } = partition;
+      if (leaderEpoch === undefined) continue;
+      const remote = partition.tier?.range;
+      leaders.push({
+        topicId,
+        partition: index,
+        leaderEpoch,
+        logStartOffset,
+        highWatermark,
+        lastEpoch: log.epochs.epochOf(highWatermark - 1n) ?? -1,
+        isCatchingUp: partition.mayHaveOldHighWatermark,
+        compactedBytes: log.config.cleanupPolicy.includes('compact') ? BigInt(log.segments.size) : -1n,
+        purgedOffset: log.purgedTombstones.endOffset,
+        tieringEpoch,
+        remoteEndOffset: remote?.endOffset ?? -1n,
+        remoteLastEpoch: remote?.lastEpoch ?? -1,
+      });
+      yield;
+    }
+    return leaders;
+  }
+}

@@ -1,0 +1,185 @@
+/** Turns the metadata of a restore point into that of a new cluster after a clean shutdown. */
+import {
+  applyRecords,
+  applyToView,
+  type BrokerImage,
+  brokerRecord,
+  chooseFirstLeader,
+  choosePartitionReplicas,
+  clusterConfigRecords,
+  configResourceCodes,
+  EffectiveConfigs,
+  fencingRecords,
+  imageToRecords,
+  initialPartitionState,
+  internalReplicationFactor,
+  isGoalConfig,
+  type MetadataImage,
+  type MetadataView,
+  PreferredLeaders,
+  replicationFactorOf,
+  supportedFeatures,
+  type TopicImage,
+} from '#metadata';
+import { pluralize } from '#notation';
+import type { Random, Steps } from '#platform';
+import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { unknownAddress } from '#raft';
+import { RestoreError } from './restore-error.ts';
+
+/** The epoch of all brokers. Their first registration gets a higher one. */
+export const initialBrokerEpoch = 1n;
+
+/** Clients of the lost cluster may know leader epochs from after the restore point, and would ignore lower ones. */
+const skippedLeaderEpochs = 1000;
+/**
+ * Producers of the lost cluster may have ids from after the restore point. The lost cluster may itself be a restore of the same point, so
+ * the new ids start in a random block.
+ */
+const skippedProducerIds = 1_000_000_000n;
+const producerIdBlocks = { count: 1_000_000, size: 1_000_000n };
+
+/** The size of the new cluster, and its topics. */
+export interface ClusterShape {
+  /** Number of brokers. */
+  readonly count: number;
+  /** The id of the first broker. The others get the next ids. Default: 1. */
+  readonly firstId?: number | undefined;
+  /** For all topics except the internal ones. Default: that of each topic, at most `count`. */
+  readonly replicationFactor?: number | undefined;
+  readonly excludedTopics?: readonly string[] | undefined;
+}
+
+export interface NewMetadata {
+  readonly image: MetadataImage;
+  /** The first of the producer ids that are reserved for the transactional ids. */
+  readonly firstProducerId: bigint;
+  /** Describes the topics whose replication differs from what the user may expect. */
+  readonly notes: readonly string[];
+}
+
+interface RestoreInput {
+  readonly random: Random;
+  readonly takeOver: string;
+  /** The last value of bucket.retention.ms. */
+  readonly retentionMs: number;
+  readonly transactionCount: number;
+}
+
+/** The result depends only on the arguments. @throws RestoreError */
+export function* createMetadata(
+  old: MetadataImage,
+  shape: ClusterShape,
+  { random, takeOver, retentionMs, transactionCount }: RestoreInput,
+): Steps<NewMetadata> {
+  const { count, firstId = 1, replicationFactor = 1, excludedTopics = [] } = shape;
+  if (replicationFactor > count)
+    throw new RestoreError(
+      `a replication factor of ${replicationFactor} needs ${replicationFactor} brokers, but the cluster gets only ${count}`,
+    );
+  const unknown = excludedTopics.find((name) => old.topics.byName(name) === undefined);
+  if (unknown !== undefined) throw new RestoreError(`cannot exclude the topic ${unknown}, because the restore point has no such topic`);
+
+  const firstProducerId = old.nextProducerId + skippedProducerIds + BigInt(random.below(producerIdBlocks.count)) * producerIdBlocks.size;
+  const nextProducerId = firstProducerId + BigInt(transactionCount);
+  const brokers = Array.from({ length: count }, (_, index) => newBroker(firstId + index, random));
+  const configs = new EffectiveConfigs({ nodeId: -1 });
+  const image = applyRecords([
+    ...imageToRecords(old).filter((record) => isKept(record, excludedTopics)),
+    ...brokers.map(brokerRecord),
+    { name: 'ProducerIdsRecord', value: { brokerId: -1, brokerEpoch: -1n, nextProducerId } },
+    ...clusterConfigRecords(old, 'bucket.take.over', takeOver),
+    // The old cluster may have had it as a flag. With a shorter retention, the new one would delete restore points.
+    ...(retentionMs > configs.brokerNumber(old, 'bucket.retention.ms')
+      ? clusterConfigRecords(old, 'bucket.retention.ms', String(retentionMs))
+      : []),
+  ]);
+  const empty = { image, configs };
+  const topics = old.topics.all().filter(({ name }) => !excludedTopics.includes(name));
+  const factorOf = (topic: TopicImage) => chooseReplicationFactor(topic, old, empty, shape);
+  const running = applyToView(empty, yield* placeTopics(topics, factorOf, image));
+  const stopped = applyToView(running, yield* fencingRecords(running, brokers, { inControlledShutdown: 1 }));
+  return { image: stopped.image, firstProducerId, notes: describeReplication(topics, factorOf, old, shape) };
+}
+
+/** The controller must know the brokers. Otherwise it would take their start for an unclean shutdown, and add replicas to them. */
+function newBroker(id: number, random: Random): BrokerImage {
+  return {
+    id,
+    epoch: initialBrokerEpoch,
+    incarnationId: random.uuid(),
+    endpoints: [{ name: 'PLAINTEXT', securityProtocol: 0, ...unknownAddress }],
+    features: supportedFeatures.map(({ name, minVersion: min, maxVersion: max }) => ({ name, min, max })),
+    rack: null,
+    fenced: false,
+    inControlledShutdown: false,
+    isMigratingZkBroker: false,
+    directories: [random.uuid()],
+    cordonedDirectories: null,
+  };
+}
+
+/** False for all that refers to the old brokers. */
+function isKept({ name, value }: MetadataRecord, excludedTopics: readonly string[]): boolean {
+  if (name === 'RegisterBrokerRecord' || name === 'RegisterControllerRecord' || name === 'TopicRecord' || name === 'PartitionRecord')
+    return false;
+  if (name !== 'ConfigRecord') return true;
+  if (isGoalConfig(value.name) || value.name.includes('.replication.throttled.')) return false;
+  if (value.resourceType === configResourceCodes.broker) return value.resourceName === '';
+  return value.resourceType !== configResourceCodes.topic || !excludedTopics.includes(value.resourceName);
+}
+
+function chooseReplicationFactor(topic: TopicImage, old: MetadataImage, view: MetadataView, shape: ClusterShape): number {
+  const before = oldReplicationFactor(topic);
+  const internal = internalReplicationFactor(view, topic.name);
+  if (internal === undefined) return shape.replicationFactor ?? Math.min(before, shape.count);
+  const wasLimitedByBrokers = before === old.brokers.all().length;
+  return Math.min(wasLimitedByBrokers ? Math.max(before, internal) : before, shape.count);
+}
+
+function oldReplicationFactor({ partitions }: TopicImage): number {
+  return partitions.reduce((max, partition) => Math.max(max, replicationFactorOf(partition)), 1);
+}
+
+function* placeTopics(
+  topics: readonly TopicImage[],
+  factorOf: (topic: TopicImage) => number,
+  image: MetadataImage,
+): Steps<MetadataRecord[]> {
+  const brokers = image.brokers.all().map(({ id, rack }) => ({ id, rack, live: true }));
+  const leaders = new PreferredLeaders();
+  const records: MetadataRecord[] = [];
+  for (const topic of topics) {
+    const { id: topicId, name, partitions } = topic;
+    const factor = factorOf(topic);
+    const first = chooseFirstLeader(0, partitions.length, brokers, (id) => leaders.of(id));
+    records.push({ name: 'TopicRecord', value: { name, topicId } });
+    for (const { partition: partitionId, leaderEpoch } of partitions) {
+      const replicas = choosePartitionReplicas(first + partitionId, factor, brokers);
+      leaders.add(replicas);
+      const state = { ...initialPartitionState(replicas, replicas, image), leaderEpoch: leaderEpoch + skippedLeaderEpochs };
+      records.push({ name: 'PartitionRecord', value: { ...state, topicId, partitionId } });
+      yield;
+    }
+  }
+  return records;
+}
+
+function describeReplication(
+  topics: readonly TopicImage[],
+  factorOf: (topic: TopicImage) => number,
+  old: MetadataImage,
+  { count, replicationFactor }: ClusterShape,
+): string[] {
+  if (replicationFactor !== undefined) return [];
+  const lowered = topics.filter((topic) => factorOf(topic) < oldReplicationFactor(topic)).length;
+  if (lowered > 0)
+    return [
+      `The replication factor of ${pluralize(lowered, 'topic')} is lowered to ${count}, the number of brokers. A higher min.insync.replicas counts as ${count}.`,
+    ];
+  const single = topics.filter((topic) => factorOf(topic) === 1).length;
+  if (single === 0 || count === 1 || old.brokers.all().length > 1) return [];
+  return [
+    `The backup is of one broker, so the replication factor of ${pluralize(single, 'topic')} stays 1. Use --replication-factor for more.`,
+  ];
+}

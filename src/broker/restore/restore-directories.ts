@@ -1,0 +1,221 @@
+import { BucketError, type PointChoice, type RestoredPartition, type RestorePoint, type RestoreSource, takeOverToken } from '#bucket';
+import { EffectiveConfigs, encodeRecord, imageToRecords, type MetadataImage, metadataVersionOf } from '#metadata';
+import { background, type Platform } from '#platform';
+import { metadataLogConfig, metadataTopicName, writeNewQuorum } from '#raft';
+import { LogDirectory, type PartitionLog, readCleanShutdownMarker, writeMetaProperties } from '#storage';
+import { transactionsTopic } from '../coordination/internal-topics.ts';
+import { clusterIdOf, newOrigin, originOf, randomOf } from './cluster-id.ts';
+import { fenceProducers } from './fence-producers.ts';
+import { type ClusterShape, createMetadata, initialBrokerEpoch } from './new-metadata.ts';
+import { RestoreError } from './restore-error.ts';
+import { isRestored, type LogRestore, restoreLogs } from './restore-log.ts';
+import {
+  checkEmpty,
+  checkRoom,
+  isFinished,
+  markFinished,
+  markUnfinished,
+  type RestoreMarker,
+  type RestoreTarget,
+  readMarker,
+} from './targets.ts';
+
+const mib = 1024 * 1024;
+/** A large partition needs up to 24 MiB of memory while it is read. Small ones mostly wait for requests and fsyncs. */
+const parallelPartitions = { large: 4, small: 32 };
+const smallPartitionBytes = mib;
+/** Nobody reads the logs during a restore. */
+const tailCacheBytes = 8 * mib;
+/** After a crash, the next run downloads the partitions again that were finished within this time. */
+const checkpointIntervalMs = 2000;
+
+export interface RestoreOptions extends ClusterShape {
+  readonly platform: Pick<Platform, 'clock' | 'log' | 'random'>;
+  /** The caller closes it. */
+  readonly source: RestoreSource;
+  /** Default: the latest point. */
+  readonly choice?: PointChoice | undefined;
+  /** The directories to write: of all brokers, or of those on this server. */
+  readonly targets: readonly RestoreTarget[];
+  /** The id from the restore of another broker of the same cluster. The point and the other options must be the same too. */
+  readonly clusterId?: string | undefined;
+  /** Interrupts the restore. The next call with the same options continues it. */
+  readonly signal?: AbortSignal | undefined;
+  /** Called before the first write. */
+  onPlan?(plan: RestorePlan): void | Promise<void>;
+  /** @param bytes of {@link RestorePlan.bytes}, including those of an earlier run */
+  onProgress?(bytes: number): void;
+}
+
+export interface RestorePlan {
+  readonly point: RestorePoint;
+  readonly clusterId: string;
+  /** The metadata of the new cluster. */
+  readonly image: MetadataImage;
+  /** About the size of the download. */
+  readonly bytes: number;
+  /** Sentences for the user. */
+  readonly notes: readonly string[];
+}
+
+/** All that a restore writes. It is the same on all servers. */
+interface Content extends Omit<RestorePlan, 'bytes'> {
+  readonly records: readonly Buffer[];
+  readonly transactionRecords: ReadonlyMap<number, LogRestore['added']>;
+}
+
+/**
+ * Writes the data directories of a new cluster that has the content of a restore point, and was shut down cleanly. Its brokers can start at
+ * any addresses. No broker starts in a directory before all directories are complete.
+ * @throws RestoreError, BucketError, DamagedPointError, ObjectStoreError, DiskError, LogDirectoryError, KafkaError KAFKA_STORAGE_ERROR; the
+ * reason of the signal
+ */
+export async function restoreDirectories(options: RestoreOptions): Promise<RestorePlan> {
+  const marker = options.targets.map(readMarker).find((found) => found !== undefined);
+  if (marker === undefined) for (const target of options.targets) checkEmpty(target);
+  const choice = JSON.stringify(options.choice ?? {});
+  const content = await chooseContent(options, marker, choice);
+  const { point, clusterId, image } = content;
+  const isResumed = marker?.clusterId === clusterId;
+  const targets = options.targets.filter((target) => !(isResumed && isFinished(target, marker)));
+  for (const target of targets) checkEmpty(target);
+
+  const partitions = point.partitions().filter((partition) => targets.some(({ id }) => replicasOf(image, partition).includes(id)));
+  checkRoom(targets, (id) => sumBytes(partitions.filter((partition) => replicasOf(image, partition).includes(id))));
+  const resumeNote = isResumed
+    ? 'Continuing the interrupted restore.'
+    : 'Starting again, because the interrupted restore had another point or other options.';
+  const plan = {
+    point,
+    clusterId,
+    image,
+    bytes: sumBytes(partitions),
+    notes: [...(marker === undefined ? [] : [resumeNote]), ...content.notes],
+  };
+  await options.onPlan?.(plan);
+
+  for (const target of targets) await markUnfinished(target, { choice, sequence: point.sequence, clusterId });
+  await writeDirectories(content, partitions, { ...options, targets });
+  for (const target of targets) await markFinished(target);
+  return plan;
+}
+
+/** Prefers the point and the cluster id of an interrupted restore. */
+async function chooseContent(options: RestoreOptions, marker: RestoreMarker | undefined, choice: string): Promise<Content> {
+  const { source } = options;
+  const earlier =
+    marker?.choice === choice
+      ? await source.findPoint({ ...options.choice, sequence: marker.sequence }).catch(ignoreBucketError)
+      : undefined;
+  const point = earlier !== undefined && earlier.sequence === marker?.sequence ? earlier : await source.findPoint(options.choice);
+  if (options.clusterId !== undefined) {
+    const content = await createContent(point, options.clusterId, options);
+    if (content.clusterId === options.clusterId) return content;
+    throw new RestoreError(
+      `the cluster ${options.clusterId} was restored from another point, with other options or by another version. Use the command that the first restore printed`,
+    );
+  }
+  const resumed = marker?.sequence === point.sequence ? await createContent(point, marker.clusterId, options) : undefined;
+  return resumed !== undefined && resumed.clusterId === marker?.clusterId ? resumed : createContent(point, undefined, options);
+}
+
+async function createContent(point: RestorePoint, earlierId: string | undefined, options: RestoreOptions): Promise<Content> {
+  const { source, platform } = options;
+  const { catalog, bucket } = source;
+  const origin = earlierId === undefined ? newOrigin(platform.random, catalog.sequence) : originOf(earlierId, catalog.sequence);
+  const head = origin.headSequence === catalog.sequence ? catalog.head! : await bucket.readEntry(origin.headSequence);
+  const { image: old } = await point.readMetadata();
+  const transactions = await point.readTransactions();
+  const input = {
+    random: randomOf(origin),
+    takeOver: takeOverToken(head),
+    retentionMs: head.retentionMs,
+    transactionCount: transactions.length,
+  };
+  const { image, firstProducerId, notes } = await platform.clock.scheduler.run(createMetadata(old, options, input));
+  const records = await platform.clock.scheduler.map(imageToRecords(image), (record) => encodeRecord(record, metadataVersionOf(image)));
+  const partitions = old.topics.byName(transactionsTopic.name)?.partitions.length ?? 1;
+  const transactionRecords = fenceProducers(transactions, { partitions, firstProducerId, timeMs: point.timeMs });
+  return { point, clusterId: clusterIdOf(origin, point.sequence, records), image, notes, records, transactionRecords };
+}
+
+async function writeDirectories(content: Content, partitions: readonly RestoredPartition[], options: RestoreOptions): Promise<void> {
+  const { platform, targets } = options;
+  const { point, clusterId, image, records } = content;
+  const configs = new EffectiveConfigs({ nodeId: -1 });
+  const directories = new Map<number, LogDirectory>();
+  const checkpoints = platform.clock.every(checkpointIntervalMs, () => {
+    for (const directory of directories.values()) background(directory.checkpoint(), platform.log, 'save the checkpoints', 'debug');
+  });
+  try {
+    for (const { id, disk, path } of targets) {
+      const configFor = (topic: string) => (topic === metadataTopicName ? metadataLogConfig : configs.logConfig(image, topic));
+      // The room is checked already, and a slow fsync must not make the disk count as hung.
+      directories.set(
+        id,
+        await LogDirectory.open({ platform: { ...platform, disk }, path, configFor, tailCacheBytes, usesReserve: () => true }),
+      );
+    }
+    await writePartitions(content, partitions, directories, options);
+    const voters = image.brokers.all().map(({ id, directories }) => ({ id, directoryId: directories[0]! }));
+    const quorum = { voters, records, endOffset: initialBrokerEpoch + BigInt(records.length), timestamp: Math.floor(point.timeMs) };
+    for (const { id: nodeId, disk, path } of targets) {
+      await writeNewQuorum(directories.get(nodeId)!, quorum, { ...platform, disk });
+      await writeMetaProperties(disk, path, { clusterId, nodeId, directoryId: image.brokers.get(nodeId)!.directories[0] });
+    }
+  } finally {
+    checkpoints.cancel();
+    await platform.clock.scheduler.forEach(directories.values(), (directory) => directory.close({ brokerEpoch: initialBrokerEpoch }));
+  }
+  // A directory whose disk is full closes without an error.
+  const unclean = targets.find(({ disk, path }) => readCleanShutdownMarker(disk, path) === undefined);
+  if (unclean !== undefined) throw new RestoreError(`could not save ${unclean.path}. Free some space on its disk, and restore again`);
+}
+
+async function writePartitions(
+  { point, image, transactionRecords }: Content,
+  partitions: readonly RestoredPartition[],
+  directories: ReadonlyMap<number, LogDirectory>,
+  options: RestoreOptions,
+): Promise<void> {
+  const failed = new AbortController();
+  const signal = options.signal === undefined ? failed.signal : AbortSignal.any([options.signal, failed.signal]);
+  let doneBytes = 0;
+  const onDownload = (bytes: number) => options.onProgress?.((doneBytes += bytes));
+  const write = async (partition: RestoredPartition) => {
+    signal.throwIfAborted();
+    const own = replicasOf(image, partition).flatMap((id) => directories.get(id) ?? []);
+    const logs = (await Promise.all(own.map((directory) => openLog(directory, partition)))).filter((log) => !isRestored(log, partition));
+    if (logs.length === 0) return onDownload(partition.bytes);
+    const added = (partition.topic === transactionsTopic.name && transactionRecords.get(partition.partition)) || [];
+    await restoreLogs(logs, { point, partition, added, signal, onDownload });
+  };
+  const writeOrStopAll = (partition: RestoredPartition) => write(partition).catch((error: unknown) => failed.abort(error));
+  const { small = [], large = [] } = Object.groupBy(partitions, ({ bytes }) => (bytes < smallPartitionBytes ? 'small' : 'large'));
+  const { scheduler } = options.platform.clock;
+  await scheduler.forEach(small, writeOrStopAll, { parallel: parallelPartitions.small });
+  await scheduler.forEach(
+    large.sort((a, b) => b.bytes - a.bytes),
+    writeOrStopAll,
+    { parallel: parallelPartitions.large },
+  );
+  failed.signal.throwIfAborted();
+}
+
+async function openLog(directory: LogDirectory, { topic, partition, topicId }: RestoredPartition): Promise<PartitionLog> {
+  if (directory.failedPartition(topic, partition) !== undefined) await directory.deletePartition(topic, partition);
+  return directory.partition(topic, partition) ?? directory.createPartition(topic, partition, topicId);
+}
+
+/** Empty for an excluded topic. */
+function replicasOf({ topics }: MetadataImage, { topicId, partition }: RestoredPartition): readonly number[] {
+  return topics.byId(topicId)?.partitions[partition]?.replicas ?? [];
+}
+
+function sumBytes(partitions: readonly RestoredPartition[]): number {
+  return partitions.reduce((sum, { bytes }) => sum + bytes, 0);
+}
+
+function ignoreBucketError(error: unknown): undefined {
+  if (!(error instanceof BucketError)) throw error;
+}

@@ -1,0 +1,89 @@
+/** The data directories of a restore, before and after their logs are written. */
+import { formatBytes } from '#notation';
+import { type Disk, ifExists } from '#platform';
+import { findFullVolume, readMetaProperties, restoreMarkerFile } from '#storage';
+import { RestoreError } from './restore-error.ts';
+
+/** The data directory of one broker. */
+export interface RestoreTarget {
+  readonly id: number;
+  readonly disk: Disk;
+  readonly path: string;
+}
+
+/** Says how to continue an interrupted restore. */
+export interface RestoreMarker {
+  /** The options that have selected the point, as JSON. */
+  readonly choice: string;
+  readonly sequence: number;
+  readonly clusterId: string;
+  readonly brokerId: number;
+}
+
+export function readMarker({ disk, path }: RestoreTarget): RestoreMarker | undefined {
+  const text = ifExists(() => disk.readFile(`${path}/${restoreMarkerFile}`).toString());
+  return text === undefined ? undefined : (JSON.parse(text) as RestoreMarker);
+}
+
+/** Whether a restore was interrupted after it had finished this directory. */
+export function isFinished(target: RestoreTarget, { clusterId }: RestoreMarker): boolean {
+  return readMarker(target) === undefined && readMetaProperties(target.disk, target.path)?.clusterId === clusterId;
+}
+
+/** @throws RestoreError if the directory has files that are not from an interrupted restore */
+export function checkEmpty(target: RestoreTarget): void {
+  const [name] = readMarker(target) === undefined ? listContent(target) : [];
+  if (name !== undefined) throw new RestoreError(`${target.path} is not empty: it contains ${name}. Restore into an empty directory`);
+}
+
+/** @param bytesOf the size of the logs of a broker @throws RestoreError */
+export function checkRoom(targets: readonly RestoreTarget[], bytesOf: (brokerId: number) => number): void {
+  const full = findFullVolume(
+    targets.map((target) => {
+      const { id, disk, path } = target;
+      const usedBytes = listContent(target).reduce((sum, name) => sum + sizeOf(disk, `${path}/${name}`), 0);
+      return { disk, path, bytes: bytesOf(id) - usedBytes };
+    }),
+  );
+  if (full !== undefined)
+    throw new RestoreError(
+      `the restore needs ${formatBytes(full.neededBytes)} in ${full.paths.join(', ')}, but the disk has room for ${formatBytes(full.availableBytes)}. ` +
+        'Use a larger disk or fewer replicas, or exclude topics. You can add a large tiered topic later: see docs/operating/restore.md',
+    );
+}
+
+/** Keeps brokers from starting in the directory. Deletes the files of an interrupted restore with other content. @throws DiskError ELOCKED */
+export async function markUnfinished(target: RestoreTarget, content: Omit<RestoreMarker, 'brokerId'>): Promise<void> {
+  const { id: brokerId, disk, path } = target;
+  disk.makeDirectory(path);
+  const lock = disk.lock(path);
+  try {
+    // A broker may have used the directory since the first check.
+    checkEmpty(target);
+    const found = readMarker(target);
+    if (found?.clusterId !== content.clusterId || found.brokerId !== brokerId) {
+      for (const name of listContent(target)) await disk.removeInBackground(`${path}/${name}`);
+      await disk.syncDirectory(path);
+    }
+    await disk.replace(`${path}/${restoreMarkerFile}`, Buffer.from(JSON.stringify({ ...content, brokerId })));
+  } finally {
+    lock.release();
+  }
+}
+
+export async function markFinished({ disk, path }: RestoreTarget): Promise<void> {
+  disk.remove(`${path}/${restoreMarkerFile}`);
+  await disk.syncDirectory(path);
+}
+
+/** Leaves out what a new volume has, and the certificates that `--secure` creates before `--restore-if-empty` runs. */
+function listContent({ disk, path }: RestoreTarget): string[] {
+  const isContent = (name: string) =>
+    !['lost+found', 'security'].includes(name) && !name.startsWith('.lock') && !name.startsWith(restoreMarkerFile);
+  return (ifExists(() => disk.list(path)) ?? []).filter(isContent);
+}
+
+function sizeOf(disk: Disk, path: string): number {
+  const { kind, size = 0 } = disk.stat(path) ?? {};
+  return kind === 'directory' ? disk.list(path).reduce((sum, name) => sum + sizeOf(disk, `${path}/${name}`), 0) : size;
+}

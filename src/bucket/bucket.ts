@@ -1,0 +1,260 @@
+import { type Clock, ignoreError, type ObjectStore, ObjectStoreError, type Random } from '#platform';
+import { batchesIn } from '#protocol';
+import { Catalog } from './catalog.ts';
+import { BucketError, DamagedBackupError, isMissingObject } from './errors.ts';
+import { decodeEntry, type Entry, type Extent, encodeEntry } from './format.ts';
+import { folders, numberedName, sequenceOfNumbered } from './names.ts';
+import { Seal } from './seal.ts';
+
+/** A bucket as the user has named it. */
+export interface BucketAccess {
+  readonly store: ObjectStore;
+  /** Encrypts all objects. At least 32 random bytes. */
+  readonly key?: Buffer | undefined;
+}
+
+const parallelReads = 8;
+/** A listing asks for this many more names, so that a few foreign files need no second request. */
+const spareNames = 9;
+/** Extents of one pack are read with one request if at most this many bytes are between them. */
+const maxSkippedBytes = 128 * 1024;
+
+/**
+ * Reads and writes the objects of a backup. It returns only verified content.
+ *
+ * Methods throw ObjectStoreError, BucketError for a wrong key, and DamagedBackupError for a missing or damaged object.
+ */
+export class Bucket {
+  readonly store: ObjectStore;
+  readonly seal: Seal;
+  readonly clock: Clock;
+  readonly random: Random;
+
+  constructor({ store, key }: BucketAccess, { clock, random }: { readonly clock: Clock; readonly random: Random }) {
+    this.store = store;
+    this.seal = new Seal(key, random);
+    this.clock = clock;
+    this.random = random;
+  }
+
+  /** The full name of an object, for messages. */
+  locate(name: string): string {
+    return `${this.store.location}/${name}`;
+  }
+
+  /** Checks that a broker can use the store. Some servers ignore conditional writes without an error. */
+  async probe(): Promise<void> {
+    const { store } = this;
+    const name = folders.probes + this.random.bytes(8).toString('hex');
+    const lacks = (what: string) => new BucketError(`${store.location} ${what}. Use another server, or a directory (file:///path)`);
+    await store.put(name, [Buffer.from('first')], { ifAbsent: true });
+    try {
+      if (await this.#putIfAbsent(name, [Buffer.from('other')]))
+        throw lacks('ignores conditional writes (If-None-Match), so two brokers could overwrite each other');
+      if (String(await store.get(name, { position: 1, length: 2 })) !== 'ir') throw lacks('does not support reads of a range');
+      if (!(await Array.fromAsync(store.list(folders.probes))).some((object) => object.name === name))
+        throw lacks('does not list an object that was just written');
+    } catch (error) {
+      await store.delete(name).catch(ignoreError);
+      throw error;
+    }
+    await store.delete(name);
+  }
+
+  /**
+   * The sequence numbers of the stored entries or catalogs, newest first.
+   * @param options.below only lower ones
+   * @param options.limit does not count the files of other programs, such as `.DS_Store`
+   */
+  async *listSequences(folder: 'entries' | 'catalogs', { below, limit }: { below?: number; limit?: number } = {}): AsyncIterable<number> {
+    let after = below === undefined ? undefined : numberedName(folder, below);
+    let left = limit ?? Number.POSITIVE_INFINITY;
+    for (let isFull = true; isFull; ) {
+      const requested = left + spareNames;
+      const options = { ...(after !== undefined && { after }), ...(limit !== undefined && { limit: requested }) };
+      let listed = 0;
+      for await (const { name } of this.store.list(folders[folder], options)) {
+        after = name;
+        listed++;
+        const sequence = sequenceOfNumbered(name);
+        if (sequence === undefined) continue;
+        yield sequence;
+        if (--left <= 0) return;
+      }
+      isFull = listed === requested;
+    }
+  }
+
+  /** The sequence number of the newest entry; 0 for an empty bucket. */
+  async findHead(): Promise<number> {
+    for await (const sequence of this.listSequences('entries', { limit: 1 })) return sequence;
+    return 0;
+  }
+
+  /** Reads the newest intact catalog, and the entries after it. Skips damaged objects, and lists them in {@link Catalog.damage}. */
+  async loadCatalog(): Promise<Catalog> {
+    // A running cluster may delete a catalog and its entries while they are read. Its next catalog is then complete.
+    const first = await this.#loadCatalog();
+    return first.damage.length === 0 ? first : this.#loadCatalog();
+  }
+
+  /** Returns the current catalog. Usually, it only has to apply the new entries to `known`. */
+  async refreshCatalog(known: Catalog | undefined): Promise<Catalog> {
+    if (known === undefined) return this.loadCatalog();
+    const head = await this.findHead();
+    const damaged = known.damage.length;
+    if (head < known.sequence || head > known.sequence + 100) return this.loadCatalog();
+    await this.#applyEntries(known, head);
+    return known.damage.length === damaged ? known : this.loadCatalog();
+  }
+
+  /** Whether an object exists. A listing would cost ten times as much. */
+  async has(name: string): Promise<boolean> {
+    return Buffer.isBuffer(await this.#get(name, { position: 0, length: 1 }).catch(returnDamage));
+  }
+
+  async readEntry(sequence: number, folder: 'entries' | 'catalogs' = 'entries'): Promise<Entry> {
+    const object = numberedName(folder, sequence);
+    return this.clock.scheduler.run(decodeEntry(this.#open(await this.#get(object), { object, position: 0 })));
+  }
+
+  /** Writes an entry or a catalog. @returns false if its sequence number is taken */
+  async writeEntry(entry: Entry, folder: 'entries' | 'catalogs' = 'entries'): Promise<boolean> {
+    const object = numberedName(folder, entry.sequence);
+    const content = await this.clock.scheduler.run(encodeEntry(entry));
+    return this.#putIfAbsent(object, this.seal.seal(content, { object, position: 0 }));
+  }
+
+  /** Reads the record batches of an extent. */
+  async readExtent(extent: Extent): Promise<Buffer> {
+    const [records] = await this.readExtents([extent]);
+    if (records instanceof DamagedBackupError) throw records;
+    return records!;
+  }
+
+  /** Reads many extents with few requests. The caller limits their total size. @returns the batches or the damage of each */
+  async readExtents(extents: readonly Extent[]): Promise<(Buffer | DamagedBackupError)[]> {
+    const results = new Map<Extent, Buffer | DamagedBackupError>();
+    const read = async ({ object, position, end, members }: Span) => {
+      const bytes = await this.#get(object, { position, length: end - position }).catch(returnDamage);
+      for (const extent of members) {
+        const at = extent.position - position;
+        results.set(extent, bytes instanceof DamagedBackupError ? bytes : this.#openExtent(bytes.subarray(at, at + extent.bytes), extent));
+      }
+    };
+    await this.clock.scheduler.forEach(joinNeighbors(extents), read, { parallel: parallelReads });
+    return extents.map((extent) => results.get(extent)!);
+  }
+
+  async #loadCatalog(): Promise<Catalog> {
+    const catalog = new Catalog();
+    for await (const sequence of this.listSequences('catalogs')) {
+      const stored = await this.readEntry(sequence, 'catalogs').catch(returnDamage);
+      if (stored instanceof DamagedBackupError) {
+        catalog.skip(sequence, stored.message);
+        continue;
+      }
+      await this.clock.scheduler.run(catalog.apply(stored));
+      catalog.savedSequence = sequence;
+      break;
+    }
+    await this.#applyEntries(catalog, await this.findHead());
+    return catalog;
+  }
+
+  async #applyEntries(catalog: Catalog, head: number): Promise<void> {
+    const { scheduler } = this.clock;
+    if (head <= catalog.sequence) return;
+    const stored: number[] = [];
+    for await (const sequence of this.listSequences('entries', { below: head + 1, limit: head - catalog.sequence }))
+      if (sequence > catalog.sequence) stored.push(sequence);
+    let expected = catalog.sequence + 1;
+    for (stored.reverse(); stored.length > 0; ) {
+      const sequences = stored.splice(0, parallelReads);
+      const entries = await scheduler.map(sequences, (sequence) => this.readEntry(sequence).catch(returnDamage));
+      for (const [index, entry] of entries.entries()) {
+        const sequence = sequences[index]!;
+        if (sequence > expected) catalog.skip(sequence - 1, this.#describeMissing(expected, sequence));
+        expected = sequence + 1;
+        if (entry instanceof DamagedBackupError) catalog.skip(sequence, entry.message);
+        else await scheduler.run(catalog.apply(entry));
+      }
+    }
+  }
+
+  #describeMissing(from: number, end: number): string {
+    const first = this.locate(numberedName('entries', from));
+    return end === from + 1 ? `${first} is missing` : `${first} and the ${end - from - 1} entries after it are missing`;
+  }
+
+  async #get(name: string, range?: { position: number; length: number }): Promise<Buffer> {
+    try {
+      return await this.store.get(name, range);
+    } catch (error) {
+      throw isMissingObject(error) ? new DamagedBackupError(`${this.locate(name)} is missing`) : error;
+    }
+  }
+
+  async #putIfAbsent(name: string, parts: readonly Buffer[]): Promise<boolean> {
+    try {
+      await this.store.put(name, parts, { ifAbsent: true });
+      return true;
+    } catch (error) {
+      if (error instanceof ObjectStoreError && error.failure === 'exists') return false;
+      throw error;
+    }
+  }
+
+  #open(block: Buffer, place: { object: string; position: number }): Buffer {
+    const content = this.seal.open(block, place);
+    if (content === undefined) throw new DamagedBackupError(`${this.locate(place.object)} is damaged at byte ${place.position}`);
+    return content;
+  }
+
+  /** After a truncation, the last extent of a log shares its block with the previous log, and ends earlier than the block. */
+  #openExtent(block: Buffer, extent: Extent): Buffer | DamagedBackupError {
+    try {
+      return batchesBelow(this.#open(block, extent), extent.endOffset);
+    } catch (error) {
+      return returnDamage(error);
+    }
+  }
+}
+
+/** The complete batches that end below an offset. */
+export function batchesBelow(records: Buffer, endOffset: bigint): Buffer {
+  let end = 0;
+  for (const { lastOffset, sizeInBytes } of batchesIn(records)) {
+    if (lastOffset >= endOffset) break;
+    end += sizeInBytes;
+  }
+  return records.subarray(0, end);
+}
+
+/** For `.catch(returnDamage)`, where damage is a result. */
+export function returnDamage(error: unknown): DamagedBackupError {
+  if (error instanceof DamagedBackupError) return error;
+  throw error;
+}
+
+interface Span {
+  readonly object: string;
+  readonly position: number;
+  end: number;
+  readonly members: Extent[];
+}
+
+function joinNeighbors(extents: readonly Extent[]): Span[] {
+  const spans: Span[] = [];
+  for (const extent of extents.toSorted((a, b) => (a.object === b.object ? a.position - b.position : a.object < b.object ? -1 : 1))) {
+    const { object, position, bytes } = extent;
+    const last = spans.at(-1);
+    if (last?.object !== object || position > last.end + Math.min(maxSkippedBytes, 4 * bytes)) {
+      spans.push({ object, position, end: position + bytes, members: [extent] });
+    } else {
+      last.end = Math.max(last.end, position + bytes);
+      last.members.push(extent);
+    }
+  }
+  return spans;
+}

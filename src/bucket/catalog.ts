@@ -1,0 +1,178 @@
+import type { Steps } from '#platform';
+import { firstIndexWhere } from '#storage';
+import type { Entry, EntryHead, Extent, LogHeader, LogRange, PointReference } from './format.ts';
+
+/** A log in the bucket, with its extents in ascending order. */
+export interface StoredLog extends LogHeader {
+  readonly extents: readonly Extent[];
+}
+
+type MutableLog = LogHeader & { readonly extents: Extent[] };
+
+export function partitionKey({ topicId, partition }: { readonly topicId: string; readonly partition: number }): string {
+  return `${topicId}/${partition}`;
+}
+
+/** The index of the extent that contains `offset`, or of the next one. */
+export function extentIndexOf({ extents }: StoredLog, offset: bigint): number {
+  return firstIndexWhere(extents.length, (index) => extents[index]!.endOffset > offset);
+}
+
+/** The consecutive extents for one read from `offset` on; empty at a hole. The first one can exceed `maxBytes`. */
+export function nextExtents(
+  log: StoredLog,
+  offset: bigint,
+  endOffset: bigint,
+  maxBytes: number,
+  maxCount = Number.POSITIVE_INFINITY,
+): Extent[] {
+  const extents: Extent[] = [];
+  for (let index = extentIndexOf(log, offset), next = offset, bytes = 0; next < endOffset && extents.length < maxCount; index++) {
+    const extent = log.extents[index];
+    if (extent === undefined || extent.baseOffset > next || (bytes > 0 && bytes + extent.bytes > maxBytes)) break;
+    extents.push(extent);
+    bytes += extent.bytes;
+    next = extent.endOffset;
+  }
+  return extents;
+}
+
+/** The first offset from `startOffset` on that no extent covers; undefined if the range is complete. */
+export function findHole(log: StoredLog, { startOffset, endOffset }: { startOffset: bigint; endOffset: bigint }): bigint | undefined {
+  let offset = startOffset;
+  for (let index = extentIndexOf(log, offset); offset < endOffset; index++) {
+    const extent = log.extents[index];
+    if (extent === undefined || extent.baseOffset > offset) return offset;
+    offset = extent.endOffset;
+  }
+  return undefined;
+}
+
+/**
+ * Says where in the bucket the records of each log are. It is the result of all entries so far, and does no I/O.
+ *
+ * **Invariant: the catalog has an extent for each offset in each restore point from `oldestSequence` on.** A log only grows, so all restore
+ * points share its extents. Merging replaces extents by others with the same records.
+ */
+export class Catalog {
+  /** The last applied entry; undefined for an empty bucket. */
+  head: EntryHead | undefined;
+  /** The sequence number of the newest stored catalog. */
+  savedSequence = 0;
+  /** Describes the entries and stored catalogs that could not be read. */
+  readonly damage: string[] = [];
+  /** The highest sequence number of these objects. */
+  damagedSequence = 0;
+  readonly #logs = new Map<number, MutableLog>();
+  readonly #openIds = new Map<string, number>();
+  #marks: PointReference[] = [];
+  #maxLogId = 0;
+
+  get sequence(): number {
+    return this.head?.sequence ?? 0;
+  }
+
+  /** Restore points at regular intervals. The first one is the oldest restore point. */
+  get marks(): readonly PointReference[] {
+    return this.#marks;
+  }
+
+  get maxLogId(): number {
+    return this.#maxLogId;
+  }
+
+  logs(): Iterable<StoredLog> {
+    return this.#logs.values();
+  }
+
+  openLogs(): StoredLog[] {
+    return Array.from(this.#openIds.values(), (id) => this.#logs.get(id)!);
+  }
+
+  log(id: number): StoredLog | undefined {
+    return this.#logs.get(id);
+  }
+
+  openLog(partition: { readonly topicId: string; readonly partition: number }): StoredLog | undefined {
+    return this.#logs.get(this.#openIds.get(partitionKey(partition)) ?? 0);
+  }
+
+  /** Notes an entry or a stored catalog that cannot be read. */
+  skip(sequence: number, damage: string): void {
+    this.damage.push(damage);
+    this.damagedSequence = Math.max(this.damagedSequence, sequence);
+  }
+
+  /** Applies the next entry, or a stored catalog. */
+  *apply({ ranges, logs, extents, ...head }: Entry): Steps<void> {
+    for (const header of logs) yield this.#setHeader(header, head.sequence);
+    for (const extent of extents) yield this.#insert(extent, head.sequence);
+    if (this.damage.length > 0) for (const range of ranges) yield this.#reserve(range);
+    const hasExpired = head.oldestSequence > (this.head?.oldestSequence ?? 0);
+    this.head = head;
+    this.#marks = [...this.#marks, ...head.marks].filter(({ sequence }) => sequence >= head.oldestSequence);
+    if (hasExpired) for (const log of this.#logs.values()) yield this.#expire(log, head.oldestSequence);
+  }
+
+  /** The entry from which an empty catalog rebuilds this one. */
+  toEntry(): Entry {
+    const logs = [...this.#logs.values()];
+    return { ...this.head!, marks: this.#marks, ranges: [], logs, extents: logs.flatMap((log) => log.extents) };
+  }
+
+  /** The size of each pack, and how much of it the logs still need. */
+  *measurePacks(): Steps<Map<string, { bytes: number; usedBytes: number }>> {
+    const packs = new Map<string, { bytes: number; usedBytes: number }>();
+    for (const { extents } of [...this.#logs.values()]) {
+      for (const { object, objectBytes, bytes } of extents) {
+        const pack = packs.get(object);
+        if (pack === undefined) packs.set(object, { bytes: objectBytes, usedBytes: bytes });
+        else pack.usedBytes += bytes;
+      }
+      yield;
+    }
+    return packs;
+  }
+
+  #setHeader(header: LogHeader, sequence: number): void {
+    const previous = this.#logs.get(header.id);
+    const log = { ...header, extents: previous?.extents ?? [] };
+    this.#logs.set(log.id, log);
+    this.#maxLogId = Math.max(this.#maxLogId, log.id);
+    const key = partitionKey(log);
+    const openId = this.#openIds.get(key);
+    if (log.closedAt === 0) {
+      // The entry that has closed the previous log may be damaged.
+      if (openId !== undefined && openId !== log.id) this.#logs.set(openId, { ...this.#logs.get(openId)!, closedAt: sequence });
+      this.#openIds.set(key, log.id);
+    } else if (openId === log.id) this.#openIds.delete(key);
+    const { extents } = log;
+    for (let index = extentIndexOf(log, log.startOffset) - 1; extents[index]?.expiredAt === 0; index--)
+      extents[index] = { ...extents[index]!, expiredAt: sequence };
+  }
+
+  /** Keeps later entries from using a log id or offsets of a damaged entry again. Its restore points would then get other records. */
+  #reserve({ logId, endOffset }: LogRange): void {
+    this.#maxLogId = Math.max(this.#maxLogId, logId);
+    const log = this.#logs.get(logId);
+    if (log !== undefined && log.endOffset < endOffset) this.#logs.set(logId, { ...log, endOffset });
+  }
+
+  #insert(extent: Extent, sequence: number): void {
+    const log = this.#logs.get(extent.logId);
+    // The entry that has created the log is damaged.
+    if (log === undefined) return;
+    const first = extentIndexOf(log, extent.baseOffset);
+    let end = first;
+    while (end < log.extents.length && log.extents[end]!.baseOffset < extent.endOffset) end++;
+    const hasExpired = extent.expiredAt === 0 && extent.endOffset <= log.startOffset;
+    log.extents.splice(first, end - first, hasExpired ? { ...extent, expiredAt: sequence } : extent);
+  }
+
+  #expire({ id, closedAt, extents }: MutableLog, oldestSequence: number): void {
+    const isOver = (sequence: number) => sequence > 0 && sequence <= oldestSequence;
+    if (isOver(closedAt)) this.#logs.delete(id);
+    const kept = extents.findIndex(({ expiredAt }) => !isOver(expiredAt));
+    extents.splice(0, kept < 0 ? extents.length : kept);
+  }
+}

@@ -1,0 +1,158 @@
+import { type Clock, Semaphore, type Timer, waitUpTo } from '#platform';
+
+/** A new chunk is not evicted for this long, unless it was read to its end. Otherwise, many readers would only evict each other's chunks. */
+const protectedMs = 1000;
+/**
+ * A download leaves the queue if no reader has asked for it for this long. Otherwise, each fetch of a slow consumer would download a chunk of
+ * each of its partitions, and most of them would be evicted unread.
+ */
+const abandonedMs = 1000;
+const idleMs = 30_000;
+/** Smaller chunks count as this large, which limits their number. */
+const minChargedBytes = 32 * 1024;
+const parallelDownloads = 8;
+
+/** Consecutive batches of one log. A log only grows, so a chunk stays valid when its extents are merged. */
+export interface ChunkPlace {
+  readonly logId: number;
+  readonly baseOffset: bigint;
+  readonly endOffset: bigint;
+}
+
+export interface Chunk extends ChunkPlace {
+  readonly records: Buffer;
+  /** Where the last read has ended, so that the next one does not have to search. */
+  next: { readonly offset: bigint; readonly position: number };
+}
+
+type Download = () => Promise<{ records: Buffer; endOffset: bigint }>;
+
+interface Slot extends ChunkPlace {
+  readonly bytes: number;
+  chunk: Chunk | undefined;
+  loaded: Promise<Chunk | undefined> | undefined;
+  /** Monotonic times. */
+  protectedUntil: number;
+  usedAt: number;
+}
+
+/** The downloaded batches of tiered partitions. Its size limit includes the running downloads, so further ones wait in a queue. */
+export class ChunkCache {
+  readonly #clock: Clock;
+  readonly #maxBytes: number;
+  /** The least recently used slot comes first. */
+  readonly #slots = new Set<Slot>();
+  readonly #queue = new Semaphore(1);
+  readonly #downloads = new Semaphore(parallelDownloads);
+  #usedBytes = 0;
+  #queuedCount = 0;
+  #roomChanged: PromiseWithResolvers<void> | undefined;
+  #idleTimer: Timer | undefined;
+  #isClosed = false;
+
+  constructor(clock: Clock, maxBytes: number) {
+    this.#clock = clock;
+    this.#maxBytes = maxBytes;
+  }
+
+  /** Returns the chunk with this offset, or the result of {@link add} for it. */
+  get(logId: number, offset: bigint): Chunk | Promise<Chunk | undefined> | undefined {
+    const slot = this.#slots.values().find((each) => each.logId === logId && each.baseOffset <= offset && offset < each.endOffset);
+    if (slot === undefined) return undefined;
+    this.#slots.delete(slot);
+    this.#slots.add(slot);
+    slot.usedAt = this.#clock.monotonic();
+    return slot.chunk ?? slot.loaded;
+  }
+
+  /** Whether a download of this size would start now. */
+  hasRoomFor(bytes: number): boolean {
+    const now = this.#clock.monotonic();
+    const protectedBytes = this.#slots.values().reduce((sum, slot) => sum + (slot.protectedUntil > now ? slot.bytes : 0), 0);
+    return this.#queuedCount === 0 && protectedBytes + bytes <= this.#maxBytes;
+  }
+
+  /**
+   * Downloads a chunk when there is room for it.
+   * @param download may return fewer offsets than `place` has
+   * @param mayAbandon whether the reader keeps calling {@link get} while it still wants the chunk
+   * @returns undefined if the chunk was abandoned
+   */
+  add(place: ChunkPlace, bytes: number, download: Download, mayAbandon: boolean): Promise<Chunk | undefined> {
+    const charged = Math.max(bytes, minChargedBytes);
+    const slot: Slot = {
+      ...place,
+      bytes: charged,
+      chunk: undefined,
+      loaded: undefined,
+      protectedUntil: Number.POSITIVE_INFINITY,
+      usedAt: this.#clock.monotonic(),
+    };
+    this.#slots.add(slot);
+    slot.loaded = this.#load(slot, download, mayAbandon);
+    return slot.loaded;
+  }
+
+  /** Call this when a reader has reached the end of a chunk. */
+  release(chunk: Chunk): void {
+    for (const slot of this.#slots) if (slot.chunk === chunk) slot.protectedUntil = 0;
+    this.#roomChanged?.resolve();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#idleTimer?.cancel();
+    for (const slot of this.#slots) if (slot.chunk !== undefined) this.#remove(slot);
+  }
+
+  async #load(slot: Slot, download: Download, mayAbandon: boolean): Promise<Chunk | undefined> {
+    this.#queuedCount++;
+    await this.#queue.run(async () => {
+      if (mayAbandon && this.#clock.monotonic() - slot.usedAt > abandonedMs) this.#slots.delete(slot);
+      else await this.#reserve(slot.bytes);
+    });
+    this.#queuedCount--;
+    if (!this.#slots.has(slot)) return undefined;
+    try {
+      const { logId, baseOffset } = slot;
+      const chunk = { logId, baseOffset, ...(await this.#downloads.run(download)), next: { offset: baseOffset, position: 0 } };
+      const now = this.#clock.monotonic();
+      Object.assign(slot, { chunk, endOffset: chunk.endOffset, protectedUntil: now + protectedMs, usedAt: now });
+      if (this.#isClosed) this.#remove(slot);
+      else this.#idleTimer ??= this.#clock.after(idleMs, () => this.#removeIdle());
+      return chunk;
+    } catch (error) {
+      this.#remove(slot);
+      throw error;
+    } finally {
+      this.#roomChanged?.resolve();
+    }
+  }
+
+  /** A chunk that exceeds the limit is admitted alone. */
+  async #reserve(bytes: number): Promise<void> {
+    const fits = () => this.#usedBytes === 0 || this.#usedBytes + bytes <= this.#maxBytes;
+    while (!fits()) {
+      const now = this.#clock.monotonic();
+      const evictable = this.#slots.values().find(({ protectedUntil }) => protectedUntil <= now);
+      if (evictable !== undefined) this.#remove(evictable);
+      else {
+        const until = this.#slots.values().reduce((first, { protectedUntil }) => Math.min(first, protectedUntil), now + idleMs);
+        this.#roomChanged = Promise.withResolvers();
+        await waitUpTo(this.#clock, until - now + 1, this.#roomChanged.promise);
+      }
+    }
+    this.#usedBytes += bytes;
+  }
+
+  #remove(slot: Slot): void {
+    if (this.#slots.delete(slot)) this.#usedBytes -= slot.bytes;
+    this.#roomChanged?.resolve();
+  }
+
+  #removeIdle(): void {
+    const now = this.#clock.monotonic();
+    for (const slot of this.#slots) if (slot.chunk !== undefined && now - slot.usedAt >= idleMs) this.#remove(slot);
+    this.#idleTimer = this.#slots.size === 0 ? undefined : this.#clock.after(idleMs, () => this.#removeIdle());
+  }
+}

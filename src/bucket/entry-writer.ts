@@ -1,0 +1,108 @@
+import type { Bucket } from './bucket.ts';
+import { type Catalog, partitionKey } from './catalog.ts';
+import type { Entry, Extent, LogHeader, Writer } from './format.ts';
+import { PackWriter } from './pack-writer.ts';
+import type { PartitionId } from './source.ts';
+
+/** The oldest restore point advances in this many steps per retention time. */
+const marksPerRetention = 256;
+
+/** Another entry has taken the sequence number: one of another broker, or one of this broker whose response was lost. */
+export class EntryConflictError extends Error {}
+
+export interface EntryContext {
+  readonly writer: Writer;
+  /** Wall-clock time of the cut. */
+  readonly timeMs: number;
+  readonly retentionMs: number;
+  /** Wall-clock time without jumps into the future. */
+  readonly retentionNowMs: number;
+}
+
+/** Collects the changes of the next entry. Nothing counts until {@link commit} has written it. */
+export class EntryWriter {
+  readonly sequence: number;
+  readonly packs: PackWriter;
+  readonly #bucket: Bucket;
+  readonly #catalog: Catalog;
+  readonly #logs = new Map<number, LogHeader>();
+  /** The open logs that this entry changes. Undefined for a closed one. */
+  readonly #open = new Map<string, LogHeader | undefined>();
+  readonly #sharedExtents: Extent[] = [];
+  #maxLogId: number;
+
+  constructor(bucket: Bucket, catalog: Catalog, sequence: number, packBytes: number) {
+    this.#bucket = bucket;
+    this.#catalog = catalog;
+    this.sequence = sequence;
+    this.packs = new PackWriter(bucket, sequence, packBytes);
+    this.#maxLogId = catalog.maxLogId;
+  }
+
+  get hasChanges(): boolean {
+    return this.#logs.size > 0 || this.packs.bytes > 0;
+  }
+
+  newLogId(): number {
+    return ++this.#maxLogId;
+  }
+
+  /** The open log of a partition, with the changes of this entry. */
+  openLog(partition: PartitionId): LogHeader | undefined {
+    const key = partitionKey(partition);
+    return this.#open.has(key) ? this.#open.get(key) : this.#catalog.openLog(partition);
+  }
+
+  /** Adds or changes an open log. @param sharedExtents extents that are in the bucket already */
+  set(log: LogHeader, sharedExtents: readonly Extent[] = []): void {
+    if (log === this.openLog(log)) return;
+    this.#logs.set(log.id, log);
+    this.#open.set(partitionKey(log), log);
+    for (const extent of sharedExtents) this.#sharedExtents.push(extent);
+  }
+
+  close(log: LogHeader): void {
+    this.#logs.set(log.id, { ...log, closedAt: this.sequence });
+    this.#open.set(partitionKey(log), undefined);
+  }
+
+  /**
+   * Writes the packs, then the entry, and applies it to the catalog.
+   * @param problems with a list, the entry contains the offsets of all open logs. With an empty one, it is a restore point
+   * @throws EntryConflictError, ObjectStoreError
+   */
+  async commit(context: EntryContext, problems?: readonly string[]): Promise<void> {
+    const { sequence } = this;
+    const catalog = this.#catalog;
+    const { writer, timeMs, retentionMs, retentionNowMs } = context;
+    const extents = [...this.#sharedExtents, ...(await this.packs.finish())];
+    const isPoint = problems?.length === 0;
+    // A mark in the future would prevent further marks, and so the expiry of all later points.
+    const markMs = Math.min(timeMs, retentionNowMs);
+    const isMark = isPoint && markMs >= (catalog.marks.at(-1)?.timeMs ?? Number.NEGATIVE_INFINITY) + retentionMs / marksPerRetention;
+    const oldest = catalog.marks.findLast((mark) => mark.timeMs <= retentionNowMs - retentionMs);
+    const entry: Entry = {
+      sequence,
+      timeMs,
+      writtenAtMs: this.#bucket.clock.now(),
+      writer,
+      latestPoint: isPoint ? { sequence, timeMs } : (catalog.head?.latestPoint ?? { sequence: 0, timeMs: 0 }),
+      oldestSequence: oldest?.sequence ?? catalog.head?.oldestSequence ?? 0,
+      retentionMs,
+      marks: isMark ? [{ sequence, timeMs: markMs }] : [],
+      hasCut: problems !== undefined,
+      problems: [...(problems ?? [])],
+      ranges:
+        problems === undefined ? [] : this.#openLogs().map(({ id, startOffset, endOffset }) => ({ logId: id, startOffset, endOffset })),
+      logs: [...this.#logs.values()],
+      extents,
+    };
+    if (!(await this.#bucket.writeEntry(entry))) throw new EntryConflictError(`entry ${sequence} already exists`);
+    await this.#bucket.clock.scheduler.run(catalog.apply(entry));
+  }
+
+  #openLogs(): LogHeader[] {
+    const unchanged = this.#catalog.openLogs().filter((log) => !this.#open.has(partitionKey(log)));
+    return [...unchanged, ...[...this.#open.values()].filter((log) => log !== undefined)];
+  }
+}

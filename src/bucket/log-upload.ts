@@ -1,0 +1,86 @@
+import { batchesIn, minOffset } from '#protocol';
+import { EpochCache } from '#storage';
+import { extentIndexOf, type StoredLog } from './catalog.ts';
+import type { Extent, LogHeader } from './format.ts';
+import { OpenTransactions } from './open-transactions.ts';
+import type { NewExtent } from './pack-writer.ts';
+import type { UploadedRange } from './source.ts';
+
+export type LogName = Pick<LogHeader, 'id' | 'clusterId' | 'topicId' | 'topic' | 'partition'>;
+
+export function emptyLog(name: LogName, offset: bigint): LogHeader {
+  return { ...name, startOffset: offset, endOffset: offset, closedAt: 0, epochs: [], openTransactions: [] };
+}
+
+export function lastEpochOf({ epochs }: LogHeader): number {
+  return epochs.at(-1)?.epoch ?? -1;
+}
+
+/** After an unclean election, a partition can have other records up to the same offset. @param lastEpoch that of its last record, or -1 */
+export function isOtherHistory(log: LogHeader, lastEpoch: number): boolean {
+  return log.startOffset < log.endOffset && lastEpoch >= 0 && lastEpochOf(log) !== lastEpoch;
+}
+
+export function uploadedRangeOf(log: LogHeader): UploadedRange {
+  const { topicId, partition, endOffset, openTransactions } = log;
+  const stableOffset = openTransactions.reduce((lowest, { firstOffset }) => minOffset(lowest, firstOffset), endOffset);
+  return { topicId, partition, endOffset, lastEpoch: lastEpochOf(log), stableOffset };
+}
+
+/** The log after records below an offset were deleted. Records that were deleted before their upload are skipped. */
+export function withStartOffset(log: LogHeader, startOffset: bigint): LogHeader {
+  if (startOffset <= log.startOffset) return log;
+  const epochs = new EpochCache(log.epochs);
+  epochs.truncateFromStart(startOffset);
+  if (startOffset <= log.endOffset) return { ...log, startOffset, epochs: [...epochs.entries] };
+  // The markers of open transactions may be among the skipped records.
+  return { ...log, startOffset, endOffset: startOffset, epochs: [], openTransactions: [] };
+}
+
+/** Appends batches to a log. @param endOffset above the last batch only if compaction has removed the records in between */
+export function appendBatches(log: LogHeader, records: Buffer, endOffset?: bigint): { log: LogHeader; extent: NewExtent } {
+  const epochs = new EpochCache(log.epochs);
+  const transactions = new OpenTransactions(log.openTransactions);
+  const abortedTransactions: Extent['abortedTransactions'][number][] = [];
+  let end = log.endOffset;
+  let maxTimestamp = -1n;
+  for (const batch of batchesIn(records)) {
+    epochs.assign(batch.partitionLeaderEpoch, end);
+    const aborted = transactions.apply(batch);
+    if (aborted !== undefined) abortedTransactions.push(aborted);
+    if (batch.maxTimestamp > maxTimestamp && batch.recordCount > 0) maxTimestamp = batch.maxTimestamp;
+    end = batch.lastOffset + 1n;
+  }
+  end = endOffset ?? end;
+  return {
+    log: { ...log, endOffset: end, epochs: [...epochs.entries], openTransactions: transactions.list() },
+    extent: { logId: log.id, baseOffset: log.endOffset, endOffset: end, maxTimestamp, abortedTransactions, level: 0, expiredAt: 0 },
+  };
+}
+
+/** The offset from which a log differs from that of the leader, as for a follower (KIP-101). */
+export function divergenceOffset(log: LogHeader, leader: { readonly epoch: number; readonly endOffset: bigint }): bigint {
+  const own = new EpochCache(log.epochs).endOffsetFor(leader.epoch, log.endOffset);
+  return minOffset(own?.endOffset ?? log.endOffset, leader.endOffset);
+}
+
+/** Starts a new log with the records of `log` below an offset. The old log stays as it is, for the earlier restore points. */
+export function forkLog(log: StoredLog, id: number, endOffset: bigint): { log: LogHeader; extents: Extent[] } {
+  const { extents: all, ...header } = log;
+  if (endOffset <= log.startOffset) return { log: emptyLog({ ...header, id }, endOffset), extents: [] };
+  const extents = all
+    .slice(extentIndexOf(log, log.startOffset))
+    .filter(({ baseOffset }) => baseOffset < endOffset)
+    .map((extent) => ({
+      ...extent,
+      logId: id,
+      endOffset: minOffset(extent.endOffset, endOffset),
+      abortedTransactions: extent.abortedTransactions.filter(({ lastOffset }) => lastOffset < endOffset),
+    }));
+  const reopened = all
+    .flatMap((extent) => extent.abortedTransactions.filter(({ lastOffset }) => lastOffset >= endOffset))
+    .map(({ producerId, firstOffset }) => ({ producerId, producerEpoch: -1, firstOffset }));
+  const openTransactions = [...log.openTransactions, ...reopened].filter(({ firstOffset }) => firstOffset < endOffset);
+  const epochs = log.epochs.filter(({ startOffset }) => startOffset < endOffset);
+  return { log: { ...header, id, endOffset, epochs, openTransactions }, extents };
+}

@@ -1,0 +1,85 @@
+/** Merges small extents, and moves the last extents out of packs that are mostly unused. Restore points do not change. */
+import type { Steps } from '#platform';
+import { maxOffset } from '#protocol';
+import type { Bucket } from './bucket.ts';
+import type { Catalog, StoredLog } from './catalog.ts';
+import type { EntryWriter } from './entry-writer.ts';
+import { DamagedBackupError } from './errors.ts';
+import type { Extent } from './format.ts';
+import type { BucketLimits } from './limits.ts';
+
+/** Consecutive extents of one log, which become one. */
+export type Run = readonly Extent[];
+
+/** Finds the runs to rewrite. Skips damaged packs. */
+export function* planMerges(catalog: Catalog, limits: BucketLimits, damaged: ReadonlyMap<string, unknown>): Steps<Run[]> {
+  const packs = yield* catalog.measurePacks();
+  const isSparse = ({ object }: Extent) => packs.get(object)!.usedBytes < packs.get(object)!.bytes / 2;
+  const runs: Run[] = [];
+  for (const log of [...catalog.logs()]) {
+    const groups = groupExtents(log, limits, damaged);
+    for (const [index, group] of groups.entries()) {
+      const next = groups[index + 1]?.[0];
+      // New extents of the same level can still join the last group, and a group before lower levels.
+      const mayGrow = log.closedAt === 0 && (next === undefined || (next.level < group[0]!.level && next.bytes < limits.smallExtentBytes));
+      if (group.length >= (mayGrow ? limits.mergedExtents : 2)) runs.push(group);
+      else for (const extent of group) if (isSparse(extent) && !damaged.has(extent.object)) runs.push([extent]);
+    }
+    yield;
+  }
+  return runs;
+}
+
+/** Rewrites runs into an entry. @param onDamage called for a pack that cannot be read. Its run stays as it is */
+export async function mergeRuns(
+  runs: readonly Run[],
+  bucket: Bucket,
+  entry: EntryWriter,
+  onDamage: (extent: Extent, error: DamagedBackupError) => void,
+): Promise<void> {
+  const contents = await bucket.readExtents(runs.flat());
+  for (const run of runs) {
+    const parts = contents.splice(0, run.length);
+    for (const [index, part] of parts.entries()) if (part instanceof DamagedBackupError) onDamage(run[index]!, part);
+    if (!parts.every((part) => Buffer.isBuffer(part))) continue;
+    const { logId, baseOffset, level } = run[0]!;
+    const { endOffset, expiredAt } = run.at(-1)!;
+    const maxTimestamp = run.reduce((max, extent) => maxOffset(max, extent.maxTimestamp), -1n);
+    const abortedTransactions = run.flatMap((extent) => extent.abortedTransactions);
+    const merged = {
+      logId,
+      baseOffset,
+      endOffset,
+      maxTimestamp,
+      abortedTransactions,
+      expiredAt,
+      level: run.length > 1 ? level + 1 : level,
+    };
+    await entry.packs.add(merged, Buffer.concat(parts));
+  }
+}
+
+export function bytesOf(extents: readonly Extent[]): number {
+  return extents.reduce((sum, { bytes }) => sum + bytes, 0);
+}
+
+/** Splits the extents of a log into groups that may be merged. Only extents of the same level are, so each record is copied a few times. */
+function groupExtents(log: StoredLog, limits: BucketLimits, damaged: ReadonlyMap<string, unknown>): Extent[][] {
+  // Deleted records must not stay in the bucket because they share an extent with ever newer ones.
+  const isMergeable = ({ bytes, object, expiredAt, baseOffset }: Extent) =>
+    bytes < limits.smallExtentBytes && !damaged.has(object) && (expiredAt > 0 || baseOffset >= log.startOffset);
+  const groups: Extent[][] = [];
+  let bytes = 0;
+  for (const extent of log.extents) {
+    const last = groups.at(-1)?.at(-1);
+    const isAlike = last?.level === extent.level && last.expiredAt > 0 === extent.expiredAt > 0;
+    const continues = isAlike && last.endOffset === extent.baseOffset;
+    bytes += extent.bytes;
+    if (continues && isMergeable(last) && isMergeable(extent) && bytes <= limits.extentBytes) groups.at(-1)!.push(extent);
+    else {
+      groups.push([extent]);
+      bytes = extent.bytes;
+    }
+  }
+  return groups;
+}

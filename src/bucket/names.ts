@@ -1,0 +1,33 @@
+/** The names of the objects in a bucket; see docs/internals/bucket.md. No name is ever used for two different contents. */
+
+export const folders = { entries: 'entries/', catalogs: 'catalogs/', packs: 'packs/', leases: 'leases/', probes: 'probes/' } as const;
+
+const digits = 12;
+const maxSequence = 10 ** digits - 1;
+
+/** A store lists names only in ascending order. These names count down, so that the newest object comes first. */
+export function numberedName(folder: 'entries' | 'catalogs', sequence: number): string {
+  return folders[folder] + String(maxSequence - sequence).padStart(digits, '0');
+}
+
+/** The inverse of {@link numberedName}; undefined for an object that another program has written. */
+export function sequenceOfNumbered(name: string): number | undefined {
+  const match = /^\w+\/(\d{12})$/.exec(name);
+  return match === null ? undefined : maxSequence - Number(match[1]);
+}
+
+/** @param sequence the only entry that may add this pack to the catalog */
+export function packName(sequence: number, unique: Buffer): string {
+  return `${folders.packs}${String(sequence).padStart(digits, '0')}-${unique.toString('hex')}`;
+}
+
+/** @param expiresAtMs wall-clock time */
+export function leaseName(expiresAtMs: number, unique: Buffer): string {
+  return `${folders.leases}${Math.ceil(expiresAtMs)}-${unique.toString('hex')}`;
+}
+
+/** The sequence number of a pack, or the expiry of a lease; undefined for an object that another program has written. */
+export function numberOf(name: string): number | undefined {
+  const match = /^\w+\/(\d+)-[0-9a-f]+$/.exec(name);
+  return match === null ? undefined : Number(match[1]);
+}

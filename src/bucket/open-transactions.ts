@@ -1,0 +1,34 @@
+import { type RecordBatch, readEndTransactionMarker } from '#protocol';
+import type { Extent, LogHeader } from './format.ts';
+
+type OpenTransaction = LogHeader['openTransactions'][number];
+
+/** Follows the transactions in the batches of one log. */
+export class OpenTransactions {
+  readonly #byProducer: Map<bigint, OpenTransaction>;
+
+  constructor(open: readonly OpenTransaction[] = []) {
+    this.#byProducer = new Map(open.map((transaction) => [transaction.producerId, transaction]));
+  }
+
+  list(): OpenTransaction[] {
+    return [...this.#byProducer.values()];
+  }
+
+  /** @returns the transaction that this batch aborts */
+  apply(batch: RecordBatch): Extent['abortedTransactions'][number] | undefined {
+    if (!batch.isTransactional) return undefined;
+    const { producerId, producerEpoch, baseOffset } = batch;
+    const open = this.#byProducer.get(producerId);
+    if (!batch.isControl) {
+      if (open?.producerEpoch !== producerEpoch)
+        this.#byProducer.set(producerId, { producerId, producerEpoch, firstOffset: open?.firstOffset ?? baseOffset });
+      return undefined;
+    }
+    this.#byProducer.delete(producerId);
+    // Compaction removes the record of a marker only after all records of its transaction.
+    const [record] = batch.records();
+    const isAbort = record !== undefined && readEndTransactionMarker(record)?.type === 'ABORT';
+    return isAbort && open !== undefined ? { producerId, firstOffset: open.firstOffset, lastOffset: baseOffset } : undefined;
+  }
+}

@@ -1,0 +1,356 @@
+import { applyRecords, type MetadataImage } from '#metadata';
+import { awaitLater, ignoreError, ObjectStoreError } from '#platform';
+import { batchesIn, buildEndTransactionMarker, decodeMessageAt } from '#protocol';
+import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { transactionLogKey, transactionLogValue } from '#protocol/stored/transactions.ts';
+import { type Bucket, batchesBelow, returnDamage } from './bucket.ts';
+import { type Catalog, extentIndexOf, nextExtents } from './catalog.ts';
+import { BucketError, DamagedBackupError } from './errors.ts';
+import type { Entry, LogRange, PointReference } from './format.ts';
+import { bytesOf } from './merging.ts';
+import { decodeSnapshot, metadataPartition } from './metadata-log.ts';
+import { leaseName } from './names.ts';
+import { OpenTransactions } from './open-transactions.ts';
+
+/** A restore that was killed delays deletions for this long. */
+const leaseMs = 30 * 60_000;
+/** Limits the memory of one running read of a partition. */
+const readBytes = 4 * 1024 * 1024;
+const readsAhead = 3;
+const prepareCommitStatus = 2;
+const maxProducerEpoch = 0x7fff;
+
+/** Selects a restore point. Default: the latest one. */
+export interface PointChoice {
+  /** The latest point at or before this wall-clock time. */
+  readonly atMs?: number | undefined;
+  /** The latest point at or before this entry. */
+  readonly sequence?: number | undefined;
+  /** Also accept a cut that lacks the newest records of some partitions, and can therefore be inconsistent. */
+  readonly acceptsIncomplete?: boolean | undefined;
+}
+
+/** A partition in a restore point. Partitions that have never had records are not listed. */
+export interface RestoredPartition extends LogRange {
+  readonly topicId: string;
+  readonly topic: string;
+  readonly partition: number;
+  /** About the number of bytes that {@link RestorePoint.read} returns. */
+  readonly bytes: number;
+}
+
+/** The last state of a transactional id in a restore point. */
+export interface RestoredTransaction {
+  readonly transactionalId: string;
+  readonly producerId: bigint;
+  readonly timeoutMs: number;
+  /** Whether the coordinator had decided to commit the transaction, but had not written all of its markers. */
+  readonly isCommitting: boolean;
+}
+
+/** A restore point needs records that are missing or damaged. {@link RestoreSource.findPointBefore} finds a point that does not. */
+export class DamagedPointError extends DamagedBackupError {
+  readonly sequence: number;
+  readonly logId: number;
+  /** The records below this offset are intact. */
+  readonly offset: bigint;
+  /** Undefined for the metadata, and for a log that the catalog lacks. */
+  readonly topic: string | undefined;
+
+  constructor(message: string, at: { sequence: number; logId: number; offset: bigint; topic?: string | undefined }) {
+    super(message);
+    this.sequence = at.sequence;
+    this.logId = at.logId;
+    this.offset = at.offset;
+    this.topic = at.topic;
+  }
+}
+
+/** Finds and reads restore points. It writes nothing but its lease. Methods throw ObjectStoreError and BucketError. */
+export class RestoreSource {
+  readonly bucket: Bucket;
+  /** Describes the damaged entries that a search for a point has skipped. */
+  readonly skipped: string[] = [];
+  #catalog: Catalog;
+  #lease: Lease | undefined;
+
+  /**
+   * @param options.takesLease whether to keep a running cluster from deleting objects until {@link close}. Without a lease, or without the
+   * right to write one, a read fails if its point expires meanwhile
+   */
+  static async open(bucket: Bucket, { takesLease }: { readonly takesLease: boolean }): Promise<RestoreSource> {
+    const lease = takesLease && (await bucket.findHead()) > 0 ? await takeLease(bucket) : undefined;
+    try {
+      return new RestoreSource(bucket, await bucket.loadCatalog(), lease);
+    } catch (error) {
+      await releaseLease(bucket, lease);
+      throw error;
+    }
+  }
+
+  private constructor(bucket: Bucket, catalog: Catalog, lease: Lease | undefined) {
+    this.bucket = bucket;
+    this.#catalog = catalog;
+    this.#lease = lease;
+  }
+
+  get catalog(): Catalog {
+    return this.#catalog;
+  }
+
+  /** The oldest and the latest restore point; undefined if there is none. */
+  get range(): { readonly oldest: PointReference; readonly latest: PointReference } | undefined {
+    const latest = this.#catalog.head?.latestPoint;
+    return latest === undefined || latest.sequence === 0 ? undefined : { oldest: this.#catalog.marks[0] ?? latest, latest };
+  }
+
+  /** @throws BucketError if there is no such point. The message says which points there are */
+  async findPoint({ atMs = Number.POSITIVE_INFINITY, sequence = Number.POSITIVE_INFINITY, acceptsIncomplete }: PointChoice = {}) {
+    const last = Math.min(sequence, this.#catalog.sequence);
+    const entry = await this.#search(last, acceptsIncomplete === true, ({ timeMs }) => timeMs <= atMs);
+    if (entry !== undefined) return new RestorePoint(entry, this);
+    const { range } = this;
+    const { location } = this.bucket.store;
+    const [damage] = [...this.#catalog.damage, ...this.skipped];
+    if (range === undefined) throw new BucketError(`${location} has no restore point${damage === undefined ? '' : `: ${damage}`}`);
+    const [from, to] = [range.oldest, range.latest].map(({ timeMs }) => new Date(timeMs).toISOString());
+    throw new BucketError(
+      `${location} has no such restore point${damage === undefined ? '' : `: ${damage}`}. Its points are from ${from} to ${to}`,
+    );
+  }
+
+  /** The latest point before the damaged one that does not need the damaged records. */
+  async findPointBefore({ sequence, logId, offset }: DamagedPointError): Promise<RestorePoint | undefined> {
+    const isEarlier = ({ ranges }: Entry) => ranges.every((range) => range.logId !== logId || range.endOffset <= offset);
+    const entry = await this.#search(sequence - 1, false, isEarlier);
+    return entry && new RestorePoint(entry, this);
+  }
+
+  /** Reads extents of a log from `offset` on. A running cluster may have merged them since the catalog was read. */
+  async readFrom(sequence: number, logId: number, offset: bigint, endOffset: bigint): Promise<{ parts: Buffer[]; endOffset: bigint }> {
+    await this.renewLease();
+    for (;;) {
+      const catalog = this.#catalog;
+      const log = catalog.log(logId);
+      const extents = log === undefined ? [] : nextExtents(log, offset, endOffset, readBytes);
+      const results = await this.bucket.readExtents(extents);
+      const intact = results.findIndex((result) => result instanceof DamagedBackupError);
+      const count = intact < 0 ? results.length : intact;
+      if (count > 0) return { parts: results.slice(0, count) as Buffer[], endOffset: extents[count - 1]!.endOffset };
+      const current = await this.bucket.loadCatalog();
+      const isNewer = current.sequence > catalog.sequence;
+      if (isNewer && current.head!.oldestSequence > sequence) throw new BucketError('the restore point has expired. Choose a later one');
+      const moved = isNewer ? current.log(logId) : undefined;
+      const [extent] = moved === undefined ? [] : nextExtents(moved, offset, endOffset, readBytes);
+      if (extent !== undefined && extent.object !== extents[0]?.object) {
+        this.#catalog = current;
+        continue;
+      }
+      const reason = (results[0] as DamagedBackupError | undefined)?.message ?? catalog.damage[0] ?? 'the catalog lacks them';
+      const name = log === undefined ? 'a partition' : `${log.topic}-${log.partition}`;
+      const topic = log?.topicId === metadataPartition.topicId ? undefined : log?.topic;
+      const at = { sequence, logId, offset: extents[0]?.baseOffset ?? offset, topic };
+      throw new DamagedPointError(`cannot read the records of ${name} from offset ${offset} on: ${reason}`, at);
+    }
+  }
+
+  /** Reads the catalog again, with the entries that a running cluster has added. */
+  async reloadCatalog(): Promise<void> {
+    this.#catalog = await this.bucket.loadCatalog();
+  }
+
+  async close(): Promise<void> {
+    const lease = this.#lease;
+    this.#lease = undefined;
+    await releaseLease(this.bucket, lease);
+  }
+
+  /** Finds the last point up to an entry for which a condition holds. The condition must hold for all earlier points too. */
+  async #search(last: number, acceptsIncomplete: boolean, holds: (point: Entry) => boolean): Promise<Entry | undefined> {
+    let found: Entry | undefined;
+    let low = Math.max(1, this.#catalog.head?.oldestSequence ?? 0);
+    for (let high = last, probe = last; low <= high; probe = Math.floor((low + high) / 2)) {
+      const point = await this.#readPointAtOrBefore(probe, low, acceptsIncomplete);
+      if (point !== undefined && !holds(point)) high = point.sequence - 1;
+      else [found, low] = [point ?? found, probe + 1];
+    }
+    return found;
+  }
+
+  async #readPointAtOrBefore(sequence: number, lowest: number, acceptsIncomplete: boolean): Promise<Entry | undefined> {
+    for (let next = sequence; next >= lowest; ) {
+      const entry = await this.bucket.readEntry(next).catch(returnDamage);
+      if (entry instanceof DamagedBackupError) {
+        if (!this.skipped.includes(entry.message)) this.skipped.push(entry.message);
+        next--;
+      } else if (entry.hasCut && (acceptsIncomplete || entry.problems.length === 0)) return entry;
+      else next = acceptsIncomplete ? next - 1 : entry.latestPoint.sequence;
+    }
+    return undefined;
+  }
+
+  /** Renews the lease if it is due. Only callers that read from the bucket directly need this. */
+  async renewLease(): Promise<void> {
+    const old = this.#lease;
+    if (old === undefined || this.bucket.clock.now() < old.renewAtMs) return;
+    old.renewAtMs = Number.POSITIVE_INFINITY;
+    this.#lease = await takeLease(this.bucket);
+    await releaseLease(this.bucket, old);
+  }
+}
+
+/** The state of a cluster at one instant. Reads throw {@link DamagedPointError}. */
+export class RestorePoint {
+  readonly sequence: number;
+  readonly timeMs: number;
+  readonly clusterId: string;
+  /** Why the point may be inconsistent. Empty unless {@link PointChoice.acceptsIncomplete} was set. */
+  readonly problems: readonly string[];
+  readonly #ranges: readonly LogRange[];
+  readonly #source: RestoreSource;
+  #transactions: Promise<RestoredTransaction[]> | undefined;
+
+  constructor({ sequence, timeMs, writer, problems, ranges }: Entry, source: RestoreSource) {
+    this.sequence = sequence;
+    this.timeMs = timeMs;
+    this.clusterId = writer.clusterId;
+    this.problems = problems;
+    this.#ranges = ranges;
+    this.#source = source;
+  }
+
+  /** Includes the partitions of internal topics. */
+  partitions(): RestoredPartition[] {
+    return this.#allLogs().filter(({ topicId }) => topicId !== metadataPartition.topicId);
+  }
+
+  /** The metadata as the records of a snapshot, and as their image. */
+  async readMetadata(): Promise<{ readonly records: MetadataRecord[]; readonly image: MetadataImage }> {
+    const log = this.#allLogs().find(({ topicId }) => topicId === metadataPartition.topicId)!;
+    const records = (await Array.fromAsync(this.readStored(log))).flatMap((batches) => [...decodeSnapshot(batches)]);
+    return { records, image: applyRecords(records) };
+  }
+
+  readTransactions(): Promise<RestoredTransaction[]> {
+    return (this.#transactions ??= this.#readTransactions());
+  }
+
+  /**
+   * Reads the batches of a partition with their offsets and leader epochs, and ends its open transactions. A transaction commits if its
+   * coordinator had decided so, and otherwise aborts. The markers get the offsets from `endOffset` on.
+   *
+   * The first batch can start below `startOffset`. After compaction, offsets can be missing anywhere, even at the end.
+   */
+  async *read(partition: RestoredPartition): AsyncGenerator<Buffer> {
+    const transactions = new OpenTransactions();
+    let leaderEpoch = 0;
+    for await (const records of this.readStored(partition)) {
+      for (const batch of batchesIn(records)) {
+        transactions.apply(batch);
+        leaderEpoch = batch.partitionLeaderEpoch;
+      }
+      yield records;
+    }
+    const open = transactions.list();
+    if (open.length === 0) return;
+    const committing = new Set(
+      (await this.readTransactions()).filter(({ isCommitting }) => isCommitting).map(({ producerId }) => producerId),
+    );
+    const markers = open.map(({ producerId, producerEpoch }, index) =>
+      buildEndTransactionMarker({
+        type: committing.has(producerId) ? 'COMMIT' : 'ABORT',
+        coordinatorEpoch: 0,
+        producerId,
+        producerEpoch: Math.min(producerEpoch + 1, maxProducerEpoch),
+        timestamp: Math.floor(this.timeMs),
+        baseOffset: partition.endOffset + BigInt(index),
+        leaderEpoch,
+      }),
+    );
+    yield Buffer.concat(markers);
+  }
+
+  /** Reads the batches of a partition as the cluster had them. Several requests run ahead of the caller. */
+  async *readStored({ logId, startOffset, endOffset }: LogRange): AsyncGenerator<Buffer> {
+    const source = this.#source;
+    const read = (from: bigint) => awaitLater(source.readFrom(this.sequence, logId, from, endOffset));
+    const ahead = new Map<bigint, ReturnType<typeof read>>();
+    for (let offset = startOffset; offset < endOffset; ) {
+      const log = source.catalog.log(logId);
+      for (let from: bigint | undefined = offset, count = 0; from !== undefined && from < endOffset && count < readsAhead; count++) {
+        if (!ahead.has(from)) ahead.set(from, read(from));
+        from = log && nextExtents(log, from, endOffset, readBytes).at(-1)?.endOffset;
+      }
+      const result = await ahead.get(offset)!;
+      const records = batchesBelow(
+        dropBatchesBelow(result.parts.length === 1 ? result.parts[0]! : Buffer.concat(result.parts), offset),
+        endOffset,
+      );
+      offset = result.endOffset;
+      for (const from of ahead.keys()) if (from < offset) ahead.delete(from);
+      if (records.length > 0) yield records;
+    }
+  }
+
+  #allLogs(): RestoredPartition[] {
+    const { catalog } = this.#source;
+    return this.#ranges.map((range) => {
+      const log = catalog.log(range.logId);
+      if (log === undefined) {
+        const at = { sequence: this.sequence, logId: range.logId, offset: -1n };
+        throw new DamagedPointError(`the catalog lacks a partition: ${catalog.damage[0] ?? 'the restore point has expired'}`, at);
+      }
+      const extents = log.extents.slice(extentIndexOf(log, range.startOffset), extentIndexOf(log, range.endOffset - 1n) + 1);
+      return { ...range, topicId: log.topicId, topic: log.topic, partition: log.partition, bytes: bytesOf(extents) };
+    });
+  }
+
+  async #readTransactions(): Promise<RestoredTransaction[]> {
+    const byId = new Map<string, RestoredTransaction>();
+    for (const partition of this.partitions().filter(({ topic }) => topic === '__transaction_state'))
+      for await (const records of this.readStored(partition))
+        for (const batch of batchesIn(records))
+          for (const { key, value } of batch.records()) {
+            if (key === null || key.readInt16BE(0) !== 0) continue;
+            const { transactionalId } = decodeMessageAt(transactionLogKey, 0, key, 2).value;
+            if (value === null) {
+              byId.delete(transactionalId);
+              continue;
+            }
+            const state = decodeMessageAt(transactionLogValue, value.readInt16BE(0), value, 2).value;
+            const isCommitting = state.transactionStatus === prepareCommitStatus;
+            byId.set(transactionalId, {
+              transactionalId,
+              producerId: state.producerId,
+              timeoutMs: state.transactionTimeoutMs,
+              isCommitting,
+            });
+          }
+    return [...byId.values()];
+  }
+}
+
+function dropBatchesBelow(records: Buffer, offset: bigint): Buffer {
+  return records.subarray(batchesBelow(records, offset).length);
+}
+
+interface Lease {
+  readonly name: string;
+  renewAtMs: number;
+}
+
+/** @returns undefined if the credentials can only read */
+async function takeLease({ store, clock, random }: Bucket): Promise<Lease | undefined> {
+  const name = leaseName(clock.now() + leaseMs, random.bytes(8));
+  try {
+    await store.put(name, [Buffer.from('A restore is running.\n')]);
+    return { name, renewAtMs: clock.now() + leaseMs / 3 };
+  } catch (error) {
+    if (error instanceof ObjectStoreError && error.failure === 'refused') return undefined;
+    throw error;
+  }
+}
+
+async function releaseLease({ store }: Bucket, lease: Lease | undefined): Promise<void> {
+  if (lease !== undefined) await store.delete(lease.name).catch(ignoreError);
+}

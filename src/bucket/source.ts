@@ -1,0 +1,86 @@
+/** What the uploader needs from its cluster. `broker/bucket/` implements it. */
+import type { MetadataImage } from '#metadata';
+import type { ErrorName } from '#protocol';
+
+export interface PartitionId {
+  readonly topicId: string;
+  readonly partition: number;
+}
+
+/** How much of a partition is in the bucket. Replicas keep all later records. */
+export interface UploadedRange extends PartitionId {
+  readonly endOffset: bigint;
+  /** Leader epoch of the last uploaded batch. It tells a replica whether the bucket has the same history. */
+  readonly lastEpoch: number;
+  /** All transactions with records below this offset have their marker in the bucket. */
+  readonly stableOffset: bigint;
+}
+
+/** The end of the records that a replica has only in the bucket. */
+export interface RemoteEnd {
+  /** The local log start offset. */
+  readonly endOffset: bigint;
+  /** Leader epoch of the record before `endOffset`; -1 if unknown. */
+  readonly lastEpoch: number;
+}
+
+export interface CutPartition extends PartitionId {
+  readonly topic: string;
+  readonly leaderId: number;
+  readonly startOffset: bigint;
+  /** The high watermark. */
+  readonly endOffset: bigint;
+  /** Leader epoch of the record before `endOffset`; -1 if there is none. */
+  readonly lastEpoch: number;
+  /** The size of a compacted log on the leader; undefined for other logs. */
+  readonly compactedBytes: number | undefined;
+  /** Set if compaction on the leader has removed tombstones. They were below `endOffset`. */
+  readonly purge?: { readonly endOffset: bigint; readonly leaderEpoch: number } | undefined;
+  /** Set if the leader knows that the topic has remote.storage.enable. `partitionEpoch` is `Partition.tieringEpoch`. */
+  readonly tiering?: { readonly partitionEpoch: number; readonly remote: RemoteEnd | undefined } | undefined;
+}
+
+/** The high watermarks of all partitions at one instant. */
+export interface Cut {
+  /** Wall-clock time. */
+  readonly timeMs: number;
+  readonly image: MetadataImage;
+  readonly partitions: readonly CutPartition[];
+  /** Why partitions are missing, or their offsets are not from the same instant. If empty, the cut can become a restore point. */
+  readonly problems: readonly string[];
+}
+
+export interface FetchPosition extends PartitionId {
+  readonly fetchOffset: bigint;
+  readonly lastFetchedEpoch: number;
+}
+
+export interface FetchedRecords extends PartitionId {
+  readonly errorCode: ErrorName;
+  readonly records: Buffer;
+  readonly logStartOffset: bigint;
+  readonly highWatermark: bigint;
+  readonly divergingEpoch: { readonly epoch: number; readonly endOffset: bigint } | undefined;
+}
+
+export interface MetadataBatch {
+  readonly baseOffset: bigint;
+  readonly leaderEpoch: number;
+  /** Wall-clock time. */
+  readonly appendTimestamp: number;
+}
+
+export interface BackupSource {
+  readonly clusterId: string;
+  readonly controllerEpoch: number;
+  /** The committed metadata. */
+  image(): MetadataImage;
+  /** The committed batch of the metadata log with this offset, or the first one if a snapshot has replaced that batch. */
+  findMetadataBatch(offset: bigint): Promise<MetadataBatch | undefined>;
+  /** Tells all brokers what is uploaded. Partitions that are not in the list have nothing uploaded. */
+  announce(uploaded: readonly UploadedRange[]): Promise<void>;
+  /** Call {@link announce} first. */
+  takeCut(): Promise<Cut>;
+  /** Reads committed batches, in the order of `positions`. @throws KafkaError, NetworkError */
+  fetch(leaderId: number, positions: readonly FetchPosition[], maxBytes: number): Promise<FetchedRecords[]>;
+}

@@ -1,0 +1,58 @@
+import type { Bucket } from './bucket.ts';
+import { folders, numberedName, numberOf } from './names.ts';
+
+const parallelDeletions = 8;
+
+/** What a committed catalog needs. */
+export interface Needed {
+  readonly sequence: number;
+  readonly oldestSequence: number;
+  /** The newest stored catalog. */
+  readonly savedSequence: number;
+  readonly packs: ReadonlySet<string>;
+}
+
+/**
+ * Deletes the objects that nothing needs. This is the only code that deletes a part of a backup. It can run beside later uploads: a later
+ * entry can only add packs with its own sequence number, and never brings back a pack that the catalog has dropped.
+ * @param options.mayDelete false to only search for missing objects
+ * @param options.nowMs wall-clock time, for the expiry of leases
+ * @returns the missing objects that the latest restore point needs, and all other missing packs
+ */
+export async function sweep(
+  bucket: Bucket,
+  needed: Needed,
+  { mayDelete, nowMs }: { mayDelete: boolean; nowMs: number },
+): Promise<string[]> {
+  const { store, clock } = bucket;
+  const missing = new Set(needed.packs);
+  const unneeded: string[] = [];
+  for await (const { name } of store.list(folders.packs))
+    if (!missing.delete(name) && (numberOf(name) ?? Number.POSITIVE_INFINITY) <= needed.sequence) unneeded.push(name);
+  const catalogs = await Array.fromAsync(bucket.listSequences('catalogs'));
+  if (needed.savedSequence > (catalogs[0] ?? 0)) missing.add(numberedName('catalogs', needed.savedSequence));
+  for (const sequence of await findMissingEntries(bucket, needed)) missing.add(numberedName('entries', sequence));
+  // A restore takes its lease before it reads the catalog. So a later lease cannot need anything that `needed` lacks.
+  for await (const { name } of store.list(folders.leases)) {
+    const expiresAtMs = numberOf(name);
+    if (expiresAtMs !== undefined && expiresAtMs > nowMs) return [...missing];
+    if (expiresAtMs !== undefined) unneeded.push(name);
+  }
+  if (!mayDelete) return [...missing];
+  // The second newest catalog and the entries after it replace the newest one if it is damaged.
+  const [, spare, ...older] = catalogs;
+  unneeded.push(...older.map((sequence) => numberedName('catalogs', sequence)));
+  if (spare !== undefined)
+    for await (const sequence of bucket.listSequences('entries', { below: Math.min(spare, needed.oldestSequence) }))
+      unneeded.push(numberedName('entries', sequence));
+  await clock.scheduler.forEach(unneeded, (name) => store.delete(name), { parallel: parallelDeletions });
+  return [...missing];
+}
+
+/** A reader needs all entries after the newest catalog. */
+async function findMissingEntries(bucket: Bucket, { sequence, savedSequence }: Needed): Promise<number[]> {
+  const limit = sequence - savedSequence;
+  if (limit <= 0) return [];
+  const stored = new Set(await Array.fromAsync(bucket.listSequences('entries', { below: sequence + 1, limit })));
+  return Array.from({ length: limit }, (_, index) => sequence - index).filter((each) => !stored.has(each));
+}

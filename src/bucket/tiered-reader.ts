@@ -1,0 +1,252 @@
+import { BoundedMap, backoffs, InFlight, ignoreError, type Logger, LogLimiter, SingleFlight } from '#platform';
+import { type AbortedTransaction, batchesIn, type DecompressionAccount, maxOffset, minOffset } from '#protocol';
+import { findTimestampInBatches, type TimestampedOffset } from '#storage';
+import { type Bucket, returnDamage } from './bucket.ts';
+import { type Catalog, extentIndexOf, findHole, nextExtents, partitionKey, type StoredLog } from './catalog.ts';
+import { type Chunk, ChunkCache } from './chunk-cache.ts';
+import { DamagedBackupError, TieredReadError } from './errors.ts';
+import type { Extent } from './format.ts';
+import { uploadedRangeOf } from './log-upload.ts';
+import { bytesOf } from './merging.ts';
+import type { PartitionId, RemoteEnd } from './source.ts';
+import { reachesLocalLog } from './tiering.ts';
+
+/** Small extents need a request each, so a chunk has only this many. */
+const maxExtentsPerChunk = 16;
+const maxRememberedFailures = 1000;
+
+/** The offsets of a partition that only the bucket has. */
+interface Range extends PartitionId, RemoteEnd {
+  readonly topic: string;
+  readonly startOffset: bigint;
+}
+
+interface ReadRequest {
+  readonly fetchOffset: bigint;
+  readonly maxBytes: number;
+  readonly atLeastOne: boolean;
+  readonly isolationLevel: string;
+}
+
+interface TieredBatches {
+  readonly records: Buffer;
+  readonly abortedTransactions: readonly AbortedTransaction[] | null;
+}
+
+export interface TieredReaderOptions {
+  readonly bucket: Bucket;
+  readonly log: Logger;
+  /** Limits the downloaded batches in memory. */
+  readonly cacheBytes: number;
+  /** Small extents are downloaded together, up to this size. */
+  readonly chunkBytes: number;
+  readonly decompression?: DecompressionAccount | undefined;
+}
+
+/**
+ * Reads the records of tiered partitions that are no longer on the disk. It loads the catalog for the first such read, and refreshes it when
+ * it does not reach a local log, or names a pack that is gone. All methods throw {@link TieredReadError}.
+ */
+export class TieredReader {
+  readonly #options: TieredReaderOptions;
+  readonly #cache: ChunkCache;
+  readonly #errorLines: LogLimiter;
+  readonly #loads = new InFlight<void>();
+  /** The last failed loads, by partition and offset. Reads get the same error for a moment, so that clients cannot flood the bucket. */
+  readonly #failures = new BoundedMap<string, { error: unknown; until: number }>(maxRememberedFailures);
+  readonly #refresh = new SingleFlight(async () => {
+    this.#catalog = await this.#options.bucket.refreshCatalog(this.#catalog);
+  });
+  #catalog: Catalog | undefined;
+
+  constructor(options: TieredReaderOptions) {
+    this.#options = options;
+    this.#cache = new ChunkCache(options.bucket.clock, options.cacheBytes);
+    this.#errorLines = new LogLimiter(options.bucket.clock, { intervalMs: 60_000 });
+  }
+
+  /**
+   * Reads whole batches from the cache.
+   * @returns a promise for the end of their download, which never rejects; undefined if the range has no more batches
+   */
+  read(range: Range, request: ReadRequest): TieredBatches | Promise<void> | undefined {
+    const log = this.#findLog(range);
+    for (let offset = request.fetchOffset; offset < range.endOffset; ) {
+      const chunk = log && this.#cache.get(log.id, offset);
+      if (log === undefined || chunk === undefined || chunk instanceof Promise) return this.#loadInBackground(range, offset);
+      const found = selectBatches(chunk, range, { ...request, fetchOffset: offset });
+      if (found === undefined || found.endOffset >= minOffset(chunk.endOffset, range.endOffset)) this.#cache.release(chunk);
+      if (found !== undefined) {
+        if (found.isSequential) this.#readAhead(log, range, chunk.endOffset);
+        const isCommitted = request.isolationLevel === 'read_committed';
+        return { records: found.records, abortedTransactions: isCommitted ? findAborted(log, offset, found.endOffset) : null };
+      }
+      // Compaction has removed the rest of this chunk.
+      offset = chunk.endOffset;
+    }
+    return undefined;
+  }
+
+  /** Finds the first record whose timestamp is at least `timestamp`. */
+  async offsetForTimestamp(range: Range, timestamp: bigint): Promise<TimestampedOffset | undefined> {
+    const { bucket, decompression } = this.#options;
+    for (const { baseOffset, maxTimestamp } of await this.#listExtents(range)) {
+      if (maxTimestamp < timestamp) continue;
+      const chunk = await this.#load(range, maxOffset(baseOffset, range.startOffset));
+      const search = findTimestampInBatches(chunk.records, { timestamp, startOffset: range.startOffset, decompression });
+      const found = await bucket.clock.scheduler.run(search);
+      if (found !== undefined) return found.offset < range.endOffset ? found : undefined;
+      this.#cache.release(chunk);
+    }
+    return undefined;
+  }
+
+  /** The highest timestamp in the range; -1 if it is below `atLeast`. */
+  async findMaxTimestamp(range: Range, atLeast: bigint): Promise<bigint> {
+    const { startOffset, endOffset } = range;
+    const extents = await this.#listExtents(range);
+    const isWithin = (extent: Extent) => extent.baseOffset >= startOffset && extent.endOffset <= endOffset;
+    let max = extents.filter(isWithin).reduce((highest, { maxTimestamp }) => maxOffset(highest, maxTimestamp), -1n);
+    for (const extent of extents) {
+      if (extent.maxTimestamp <= max || extent.maxTimestamp < atLeast) continue;
+      const chunk = await this.#load(range, maxOffset(extent.baseOffset, startOffset));
+      for (const { baseOffset, lastOffset, maxTimestamp, recordCount } of batchesIn(chunk.records))
+        if (lastOffset >= startOffset && baseOffset < endOffset && recordCount > 0) max = maxOffset(max, maxTimestamp);
+    }
+    return max < atLeast ? -1n : max;
+  }
+
+  close(): void {
+    this.#cache.close();
+  }
+
+  /** The log of a range, if the known catalog is new enough: it has the same history, and the end of each transaction in the range. */
+  #findLog(range: Range): StoredLog | undefined {
+    const log = this.#catalog?.openLog(range);
+    return reachesLocalLog(log, range) && uploadedRangeOf(log!).stableOffset >= range.endOffset ? log : undefined;
+  }
+
+  #loadInBackground(range: Range, offset: bigint): Promise<void> {
+    const { clock } = this.#options.bucket;
+    const key = `${partitionKey(range)}/${offset}`;
+    const failure = this.#failures.get(key);
+    if (failure !== undefined && clock.monotonic() < failure.until) throw failure.error;
+    const load = async () => {
+      try {
+        await this.#withLog(range, offset, async (log) => ({ chunk: await this.#join(log, range, offset, true) }));
+      } catch (error) {
+        this.#failures.set(key, { error, until: clock.monotonic() + backoffs.external.initialMs });
+      }
+    };
+    return this.#loads.join(load, key);
+  }
+
+  #load(range: Range, offset: bigint): Promise<Chunk> {
+    return this.#withLog(range, offset, async (log) => (await this.#join(log, range, offset, false))!);
+  }
+
+  /** Joins or starts the download of an offset. @returns undefined only if `mayAbandon` is true */
+  async #join(log: StoredLog, range: Range, offset: bigint, mayAbandon: boolean): Promise<Chunk | undefined> {
+    // The download of another reader may be abandoned, or end before this offset.
+    for (let known = this.#cache.get(log.id, offset); known !== undefined; known = this.#cache.get(log.id, offset)) {
+      const chunk = await known;
+      if (chunk === undefined ? mayAbandon : offset < chunk.endOffset) return chunk;
+    }
+    const extents = this.#nextExtents(log, range, offset);
+    if (extents.length === 0) throw this.#missingOffsetError(offset);
+    return this.#download(log, extents, mayAbandon);
+  }
+
+  /** The extents with records of the range. */
+  #listExtents(range: Range): Promise<Extent[]> {
+    return this.#withLog(range, range.startOffset, async (log) => {
+      const hole = findHole(log, range);
+      if (hole !== undefined) throw this.#missingOffsetError(hole);
+      return log.extents.slice(extentIndexOf(log, range.startOffset), extentIndexOf(log, range.endOffset - 1n) + 1);
+    });
+  }
+
+  /** Calls `act` with the log of a range. If something is missing, calls it again with a new catalog, because merging moves extents. */
+  async #withLog<Result>(range: Range, offset: bigint, act: (log: StoredLog) => Promise<Result>): Promise<Result> {
+    try {
+      const known = this.#findLog(range);
+      const result = known && (await act(known).catch(returnDamage));
+      if (result !== undefined && !(result instanceof DamagedBackupError)) return result;
+      await this.#refresh.run();
+      const log = this.#findLog(range);
+      if (log === undefined) throw this.#missingOffsetError(range.endOffset - 1n);
+      return await act(log);
+    } catch (cause) {
+      ignoreError(cause);
+      const name = `${range.topic}-${range.partition}`;
+      const error = new TieredReadError(`could not read ${name} from the bucket at offset ${offset}: ${(cause as Error).message}`, {
+        cause,
+      });
+      if (this.#errorLines.admit(name)) this.#options.log.error({ partition: name }, error.message);
+      throw error;
+    }
+  }
+
+  #missingOffsetError(offset: bigint): DamagedBackupError {
+    const { location } = this.#options.bucket.store;
+    return new DamagedBackupError(this.#catalog?.damage[0] ?? `${location} does not have offset ${offset} of this partition`);
+  }
+
+  /** The extents of the chunk that starts with `offset`. */
+  #nextExtents(log: StoredLog, range: Range, offset: bigint): Extent[] {
+    return nextExtents(log, offset, range.endOffset, this.#options.chunkBytes, maxExtentsPerChunk);
+  }
+
+  /** The chunk ends before a damaged extent, so that the records before the damage stay readable. */
+  #download(log: StoredLog, extents: readonly Extent[], mayAbandon: boolean): Promise<Chunk | undefined> {
+    const place = { logId: log.id, baseOffset: extents[0]!.baseOffset, endOffset: extents.at(-1)!.endOffset };
+    const download = async () => {
+      const results = await this.#options.bucket.readExtents(extents);
+      const damaged = results.findIndex((result) => result instanceof DamagedBackupError);
+      if (damaged === 0) throw results[0];
+      const parts = (damaged < 0 ? results : results.slice(0, damaged)) as Buffer[];
+      return { records: extents.length === 1 ? parts[0]! : Buffer.concat(parts), endOffset: extents[parts.length - 1]!.endOffset };
+    };
+    return this.#cache.add(place, bytesOf(extents), download, mayAbandon);
+  }
+
+  #readAhead(log: StoredLog, range: Range, offset: bigint): void {
+    if (offset >= range.endOffset || this.#cache.get(log.id, offset) !== undefined) return;
+    const extents = this.#nextExtents(log, range, offset);
+    // The read that needs these records reports the error.
+    if (extents.length > 0 && this.#cache.hasRoomFor(bytesOf(extents))) this.#download(log, extents, true).catch(ignoreError);
+  }
+}
+
+/**
+ * Copies the batches for a read, so that a slow client does not keep the whole chunk in memory.
+ * @returns undefined if the chunk has no batch from the fetch offset on
+ */
+function selectBatches(chunk: Chunk, range: Range, { fetchOffset, maxBytes, atLeastOne }: ReadRequest) {
+  const { next } = chunk;
+  let start = next.offset <= fetchOffset ? next.position : 0;
+  let [end, endOffset, hasBatch] = [start, fetchOffset, false];
+  for (const { baseOffset, lastOffset, sizeInBytes } of batchesIn(chunk.records.subarray(start))) {
+    if (lastOffset < fetchOffset) {
+      end = start += sizeInBytes;
+      continue;
+    }
+    if (baseOffset >= range.endOffset) break;
+    hasBatch = true;
+    if (end - start + sizeInBytes > maxBytes && !(atLeastOne && end === start)) break;
+    end += sizeInBytes;
+    endOffset = lastOffset + 1n;
+  }
+  if (!hasBatch) return undefined;
+  chunk.next = { offset: endOffset, position: end };
+  return { records: Buffer.from(chunk.records.subarray(start, end)), endOffset, isSequential: end > start && next.position === start };
+}
+
+/** The aborted transactions with records between two offsets, oldest first. Their markers can be in any later extent. */
+function findAborted(log: StoredLog, from: bigint, upTo: bigint): AbortedTransaction[] {
+  const aborted: AbortedTransaction[] = [];
+  for (let index = extentIndexOf(log, from); index < log.extents.length; index++)
+    for (const { producerId, firstOffset, lastOffset } of log.extents[index]!.abortedTransactions)
+      if (lastOffset >= from && firstOffset < upTo) aborted.push({ producerId, firstOffset });
+  return aborted.sort((a, b) => (a.firstOffset < b.firstOffset ? -1 : 1));
+}

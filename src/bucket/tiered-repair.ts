@@ -1,0 +1,47 @@
+import { ignoreError } from '#platform';
+import { batchesIn } from '#protocol';
+import { EpochCache } from '#storage';
+import { batchesBelow } from './bucket.ts';
+import { extentIndexOf, type StoredLog } from './catalog.ts';
+import type { Extent } from './format.ts';
+import type { PackWriter } from './pack-writer.ts';
+import type { BackupSource, CutPartition } from './source.ts';
+
+/**
+ * Uploads the extents of damaged packs again while the leader still has their records. A tiered log cannot be replaced by a new one, and local
+ * retention would delete the last intact copy.
+ * @param log must have the same history as the partition
+ */
+export async function repairTieredLog(
+  log: StoredLog,
+  partition: CutPartition,
+  { source, packs, damagedPacks }: { source: BackupSource; packs: PackWriter; damagedPacks: ReadonlyMap<string, unknown> },
+): Promise<void> {
+  const localStart = partition.tiering?.remote?.endOffset ?? partition.startOffset;
+  for (const extent of log.extents.slice(extentIndexOf(log, localStart))) {
+    if (!damagedPacks.has(extent.object) || extent.baseOffset < localStart) continue;
+    // The next round tries again.
+    const records = await fetchExtent(log, extent, partition, source).catch(ignoreError);
+    if (records === undefined) return;
+    await packs.add(extent, records);
+  }
+}
+
+/** @returns undefined if the leader no longer has the same records */
+async function fetchExtent(log: StoredLog, extent: Extent, { leaderId }: CutPartition, source: BackupSource): Promise<Buffer | undefined> {
+  const { topicId, partition } = log;
+  const epochs = new EpochCache(log.epochs);
+  const parts: Buffer[] = [];
+  for (let fetchOffset = extent.baseOffset; fetchOffset < extent.endOffset; ) {
+    const [fetched] = await source.fetch(leaderId, [{ topicId, partition, fetchOffset, lastFetchedEpoch: -1 }], extent.bytes);
+    if (fetched?.errorCode !== 'NONE' || fetched.records.length === 0) return undefined;
+    const records = batchesBelow(fetched.records, extent.endOffset);
+    if (records.length === 0) break;
+    for (const { lastOffset, partitionLeaderEpoch } of batchesIn(records)) {
+      if (partitionLeaderEpoch !== epochs.epochOf(lastOffset)) return undefined;
+      fetchOffset = lastOffset + 1n;
+    }
+    parts.push(records);
+  }
+  return Buffer.concat(parts);
+}

@@ -1,0 +1,87 @@
+/** The decisions about tiered partitions that need the catalog. They do no I/O. See docs/internals/bucket.md. */
+import { hasRemoteStorage, notTiered, type TieredStart } from '#metadata';
+import type { Steps } from '#platform';
+import { EpochCache, type LogConfig } from '#storage';
+import { type Catalog, extentIndexOf, type StoredLog } from './catalog.ts';
+import type { LogHeader } from './format.ts';
+import { isOtherHistory } from './log-upload.ts';
+import { bytesOf } from './merging.ts';
+import type { Cut, CutPartition, RemoteEnd } from './source.ts';
+
+/** A new log start offset, with the reason for the log of the broker. */
+export interface PlannedStart extends TieredStart {
+  readonly name: string;
+  readonly reason: 'tiered' | 'retention.ms' | 'retention.bytes' | 'unclean election';
+}
+
+export interface TieringRound {
+  readonly catalog: Catalog;
+  readonly cut: Cut;
+  /** Whether a log has no hole and no damaged pack, as far as known. */
+  isIntact(log: StoredLog): boolean;
+}
+
+export interface TieringRules {
+  configOf(topic: string): Pick<LogConfig, 'cleanupPolicy' | 'retentionMs' | 'retentionBytes'>;
+  /** The time of the retention clock; undefined if no retention check is due. */
+  readonly nowMs: number | undefined;
+}
+
+/** Whether a log in the bucket reaches the local log of a replica, with the same history. */
+export function reachesLocalLog(log: LogHeader | undefined, { endOffset, lastEpoch }: RemoteEnd): boolean {
+  if (log === undefined || log.endOffset < endOffset) return false;
+  return lastEpoch < 0 || (new EpochCache(log.epochs).epochOf(endOffset - 1n) ?? lastEpoch) === lastEpoch;
+}
+
+/** Finds the partitions that become tiered, and those whose log start offset rises. */
+export function* planTieredStarts(round: TieringRound, rules: TieringRules): Steps<PlannedStart[]> {
+  const starts: PlannedStart[] = [];
+  for (const reported of round.cut.partitions) {
+    const { topicId, topic, partition, tiering } = reported;
+    if (tiering === undefined) continue;
+    const found = findStart(reported, round, rules);
+    const { leaderEpoch, tieredLogStartOffset } = round.cut.image.topics.byId(topicId)!.partitions[partition]!;
+    if (found !== undefined && found.offset > tieredLogStartOffset)
+      starts.push({ topicId, partition, name: `${topic}-${partition}`, leaderEpoch, partitionEpoch: tiering.partitionEpoch, ...found });
+    yield;
+  }
+  return starts;
+}
+
+type Start = Pick<PlannedStart, 'offset' | 'reason'>;
+
+function findStart(reported: CutPartition, { catalog, cut, isIntact }: TieringRound, { configOf, nowMs }: TieringRules): Start | undefined {
+  const { topicId, topic, partition, endOffset, lastEpoch } = reported;
+  const { tieredLogStartOffset, uncleanLeaderEpoch } = cut.image.topics.byId(topicId)!.partitions[partition]!;
+  const log = catalog.openLog(reported);
+  const { remote } = reported.tiering!;
+  if (remote !== undefined && !reachesLocalLog(log, remote)) {
+    // A wrong or incomplete bucket must not delete anything. A log that is long enough has other records at the same offset.
+    const isExplained = log !== undefined && (uncleanLeaderEpoch >= 0 || log.endOffset >= remote.endOffset);
+    return isExplained ? { offset: remote.endOffset, reason: 'unclean election' } : undefined;
+  }
+  // After a failed upload, the bucket may have records that the leader lacks.
+  if ((log?.endOffset ?? 0n) !== endOffset || (log !== undefined && isOtherHistory(log, lastEpoch))) return undefined;
+  const config = configOf(topic);
+  if (tieredLogStartOffset !== notTiered)
+    return log === undefined || nowMs === undefined ? undefined : findRetainedStart(log, config, nowMs);
+  const isAllowed = hasRemoteStorage(cut.image, topic) && !config.cleanupPolicy.includes('compact');
+  return isAllowed && (log === undefined || isIntact(log)) ? { offset: log?.startOffset ?? 0n, reason: 'tiered' } : undefined;
+}
+
+/** Applies retention.ms and retention.bytes. Each record counts once, and only if its upload is committed. */
+function findRetainedStart(log: StoredLog, config: ReturnType<TieringRules['configOf']>, nowMs: number): Start | undefined {
+  const { cleanupPolicy, retentionMs, retentionBytes } = config;
+  if (!cleanupPolicy.includes('delete') || (retentionMs < 0 && retentionBytes < 0)) return undefined;
+  const extents = log.extents.slice(extentIndexOf(log, log.startOffset));
+  let excessBytes = retentionBytes < 0 ? -1 : bytesOf(extents) - retentionBytes;
+  let start: Start | undefined;
+  for (const { endOffset: offset, bytes, maxTimestamp } of extents) {
+    const isTooOld = retentionMs >= 0 && maxTimestamp >= 0n && nowMs - Number(maxTimestamp) > retentionMs;
+    if (isTooOld || excessBytes >= bytes) start = { offset, reason: isTooOld ? 'retention.ms' : 'retention.bytes' };
+    // Records without a timestamp expire with the next ones.
+    else if (maxTimestamp >= 0n) break;
+    excessBytes -= bytes;
+  }
+  return start;
+}

@@ -1,0 +1,33 @@
+import { BucketError } from './errors.ts';
+import type { RestorePoint, RestoreSource } from './restore-source.ts';
+
+/** One of the topics that have had the same name. */
+export interface TopicIncarnation {
+  readonly topicId: string;
+  /** The latest restore point that has this topic. */
+  readonly point: RestorePoint;
+  readonly isDeleted: boolean;
+  /** About the size of its records in that point. */
+  readonly bytes: number;
+}
+
+/** Finds the restorable topics with a name, newest first. Omits those that have never had records. */
+export async function findIncarnations(source: RestoreSource, name: string): Promise<TopicIncarnation[]> {
+  const logs = [...source.catalog.logs()].filter(({ topic }) => topic === name);
+  const latest = await source.findPoint();
+  const incarnations: TopicIncarnation[] = [];
+  for (const [topicId, own] of Map.groupBy(logs, ({ topicId }) => topicId)) {
+    // Truncation and compaction also close logs, so only the last one tells when the topic was deleted.
+    const closedAt = own.reduce((last, log) => Math.max(last, log.closedAt || Number.POSITIVE_INFINITY), 0);
+    const point = closedAt > latest.sequence ? latest : await source.findPoint({ sequence: closedAt - 1 }).catch(ignoreMissingPoint);
+    const partitions = point?.partitions().filter((partition) => partition.topicId === topicId) ?? [];
+    if (point === undefined || partitions.length === 0) continue;
+    const bytes = partitions.reduce((sum, partition) => sum + partition.bytes, 0);
+    incarnations.push({ topicId, point, isDeleted: Number.isFinite(closedAt), bytes });
+  }
+  return incarnations.sort((a, b) => b.point.sequence - a.point.sequence);
+}
+
+function ignoreMissingPoint(error: unknown): undefined {
+  if (!(error instanceof BucketError)) throw error;
+}

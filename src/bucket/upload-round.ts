@@ -1,0 +1,214 @@
+import { NetworkError } from '#platform';
+import { KafkaError, minOffset } from '#protocol';
+import { batchesBelow } from './bucket.ts';
+import { type Catalog, partitionKey } from './catalog.ts';
+import type { EntryWriter } from './entry-writer.ts';
+import type { LogHeader } from './format.ts';
+import type { BucketLimits } from './limits.ts';
+import { appendBatches, divergenceOffset, emptyLog, forkLog, isOtherHistory, lastEpochOf, withStartOffset } from './log-upload.ts';
+import { encodeSnapshot, metadataPartition } from './metadata-log.ts';
+import type { BackupSource, Cut, CutPartition, FetchedRecords, PartitionId } from './source.ts';
+import { reachesLocalLog } from './tiering.ts';
+
+const maxFetchedPartitions = 1000;
+
+export interface UploadRoundOptions {
+  readonly source: BackupSource;
+  readonly catalog: Catalog;
+  readonly limits: BucketLimits;
+  /** The leader epoch in which each log with purged tombstones has got its first records, by log id. The round adds new logs. */
+  readonly copiedInEpoch: Map<number, number>;
+  /** Whether the metadata in the bucket differs from that of the cut. */
+  readonly hasNewMetadata: boolean;
+  /** The entry that collects the changes. */
+  entry(): EntryWriter;
+  /** Writes that entry without a restore point, and starts the next one. */
+  commit(): Promise<void>;
+  pause(): Promise<void> | undefined;
+}
+
+/** Brings the logs in the bucket to the offsets of one cut. It reads the partitions like a consumer, from their leaders. */
+export class UploadRound {
+  readonly #cut: Cut;
+  readonly #options: UploadRoundOptions;
+  readonly #problems: string[];
+
+  constructor(cut: Cut, options: UploadRoundOptions) {
+    this.#cut = cut;
+    this.#options = options;
+    this.#problems = [...cut.problems];
+  }
+
+  /** @returns why the last entry is no restore point; empty if it is one */
+  async run(): Promise<string[]> {
+    const { catalog, source, entry, pause } = this.#options;
+    const { image, partitions } = this.#cut;
+    for (const log of catalog.openLogs()) {
+      const exists = log.topicId === metadataPartition.topicId || image.topics.byId(log.topicId) !== undefined;
+      if (!exists || log.clusterId !== source.clusterId) entry().close(log);
+    }
+    const behind: CutPartition[] = [];
+    for (const partition of partitions) {
+      if (this.#start(partition)) behind.push(partition);
+      await pause();
+    }
+    for (const [leaderId, led] of Map.groupBy(behind, ({ leaderId }) => leaderId)) await this.#copyFrom(leaderId, led);
+    await this.#copyMetadata();
+    return this.#problems;
+  }
+
+  /** Opens the log of a partition, and raises its start offset. @returns whether the log differs from the partition */
+  #start(partition: CutPartition): boolean {
+    const entry = this.#options.entry();
+    this.#closeIfTombstonesAreMissing(partition);
+    this.#reopenTieredLog(partition);
+    const known = entry.openLog(partition);
+    if (known === undefined && partition.endOffset === 0n) return false;
+    const remote = partition.tiering?.remote;
+    if (remote !== undefined && !reachesLocalLog(known, remote)) {
+      const advice = 'Use the bucket that has them, or delete the records before that offset';
+      return !this.#fail(partition, `has tiered records before offset ${remote.endOffset} that this bucket lacks. ${advice}`);
+    }
+    const log = withStartOffset(known ?? this.#newLog(partition, partition.startOffset), partition.startOffset);
+    entry.set(log);
+    if (partition.purge !== undefined && log.startOffset === log.endOffset)
+      this.#options.copiedInEpoch.set(log.id, partition.purge.leaderEpoch);
+    return log.endOffset !== partition.endOffset || isOtherHistory(log, partition.lastEpoch);
+  }
+
+  /**
+   * After a take-over or an unclean election, only a closed log may have the records that the leader has deleted from its disk. A new log
+   * then shares them.
+   */
+  #reopenTieredLog(partition: CutPartition): void {
+    const { catalog, source, entry } = this.#options;
+    const remote = partition.tiering?.remote;
+    const open = entry().openLog(partition);
+    if (remote === undefined || reachesLocalLog(open, remote)) return;
+    const old = [...catalog.logs()].findLast(
+      (log) =>
+        log.topicId === partition.topicId &&
+        log.partition === partition.partition &&
+        log.clusterId === source.clusterId &&
+        reachesLocalLog(log, remote),
+    );
+    if (old === undefined) return;
+    if (open !== undefined) entry().close(open);
+    const { log, extents } = forkLog({ ...old, closedAt: 0 }, entry().newLogId(), remote.endOffset);
+    entry().set(log, extents);
+  }
+
+  /**
+   * A log cannot continue if the leader has removed tombstones above its end, because it may have the deleted values. That happens if a new
+   * upload is interrupted by an election, or if the cluster has run without the bucket.
+   */
+  #closeIfTombstonesAreMissing({ purge, ...partition }: CutPartition): void {
+    const { entry, copiedInEpoch } = this.#options;
+    const log = purge && entry().openLog(partition);
+    if (purge === undefined || log === undefined || log.startOffset === log.endOffset || log.endOffset >= purge.endOffset) return;
+    if (copiedInEpoch.get(log.id) !== purge.leaderEpoch) entry().close(log);
+  }
+
+  #newLog({ topicId, topic, partition }: PartitionId & { readonly topic: string }, offset: bigint): LogHeader {
+    const { source, entry } = this.#options;
+    return emptyLog({ id: entry().newLogId(), clusterId: source.clusterId, topicId, topic, partition }, offset);
+  }
+
+  async #copyFrom(leaderId: number, partitions: readonly CutPartition[]): Promise<void> {
+    const { source, limits, entry, commit } = this.#options;
+    const pending = new Map(partitions.map((partition) => [partitionKey(partition), partition]));
+    // A partition that needs several responses gets them alone. Otherwise, the leader would read each other one for the last few bytes.
+    let unfinished: CutPartition | undefined;
+    while (pending.size > 0) {
+      const requested = unfinished === undefined ? pending.values().take(maxFetchedPartitions) : [unfinished];
+      unfinished = undefined;
+      const positions = Array.from(requested, ({ topicId, partition }) => {
+        const log = entry().openLog({ topicId, partition })!;
+        return {
+          topicId,
+          partition,
+          fetchOffset: log.endOffset,
+          lastFetchedEpoch: log.startOffset < log.endOffset ? lastEpochOf(log) : -1,
+        };
+      });
+      let responses: FetchedRecords[];
+      try {
+        responses = await source.fetch(leaderId, positions, limits.extentBytes);
+        if (responses.length !== positions.length) throw new KafkaError('UNKNOWN_SERVER_ERROR', 'the response lacks partitions');
+      } catch (error) {
+        if (!(error instanceof KafkaError || error instanceof NetworkError)) throw error;
+        this.#problems.push(`could not read from broker ${leaderId}: ${error.message}`);
+        return;
+      }
+      let isFirst = true;
+      for (const fetched of responses) {
+        const key = partitionKey(fetched);
+        const partition = pending.get(key)!;
+        if (await this.#apply(partition, fetched, isFirst)) pending.delete(key);
+        else if (isFirst) unfinished = partition;
+        isFirst &&= fetched.records.length === 0;
+      }
+      if (entry().packs.bytes >= limits.entryBytes) await commit();
+    }
+  }
+
+  /**
+   * @param isFirst whether the size limit of the response cannot have cut off the first batch
+   * @returns true if the round is done with this partition
+   */
+  async #apply(partition: CutPartition, fetched: FetchedRecords, isFirst: boolean): Promise<boolean> {
+    const entry = this.#options.entry();
+    const log = entry.openLog(partition)!;
+    const { errorCode, divergingEpoch, logStartOffset, highWatermark } = fetched;
+    if (divergingEpoch !== undefined) return this.#fork(partition, divergenceOffset(log, divergingEpoch));
+    // A leader without any record of the last epoch has lost its log.
+    if (errorCode === 'OFFSET_OUT_OF_RANGE' && highWatermark >= 0n && logStartOffset <= log.endOffset)
+      return this.#fork(partition, minOffset(highWatermark, log.endOffset - 1n));
+    // This includes records that were deleted since the cut. A committed offset of the cut may still point to them.
+    if (errorCode !== 'NONE') return this.#fail(partition, `could not be read: ${errorCode}`);
+    if (log.endOffset > partition.endOffset) return this.#fail(partition, 'has a leader that has not caught up yet');
+    if (log.endOffset === partition.endOffset) return true;
+    if (fetched.records.length === 0) return isFirst && this.#fail(partition, `has no records at offset ${log.endOffset}`);
+    const records = batchesBelow(fetched.records, partition.endOffset);
+    const appended = appendBatches(log, records, records.length === 0 ? partition.endOffset : undefined);
+    const isDone = appended.log.endOffset === partition.endOffset;
+    // This partition has got only the rest of the response. The next fetch gives it a whole extent.
+    if (!isDone && !isFirst) return false;
+    if (isDone && records.length > 0 && partition.lastEpoch >= 0 && lastEpochOf(appended.log) > partition.lastEpoch)
+      this.#fail(partition, 'was truncated during the upload');
+    entry.set(appended.log);
+    await entry.packs.add(appended.extent, records);
+    return isDone;
+  }
+
+  async #fork(partition: CutPartition, offset: bigint): Promise<boolean> {
+    const { catalog, entry, commit } = this.#options;
+    if (offset >= entry().openLog(partition)!.endOffset) return this.#fail(partition, 'has a leader that has not caught up yet');
+    // The new log shares extents of the old one, which must be in the catalog.
+    if (entry().openLog(partition) !== catalog.openLog(partition)) await commit();
+    const old = catalog.openLog(partition)!;
+    const { log, extents } = forkLog(old, entry().newLogId(), offset);
+    entry().close(old);
+    entry().set(log, extents);
+    // The truncation may be newer than the cut.
+    return this.#fail(partition, `was truncated to offset ${offset}`);
+  }
+
+  #fail({ topic, partition }: CutPartition, problem: string): true {
+    this.#problems.push(`${topic}-${partition} ${problem}`);
+    return true;
+  }
+
+  async #copyMetadata(): Promise<void> {
+    const entry = this.#options.entry();
+    const known = entry.openLog(metadataPartition);
+    if (known !== undefined && !this.#options.hasNewMetadata) return;
+    let log = known === undefined ? this.#newLog(metadataPartition, 0n) : withStartOffset(known, known.endOffset);
+    for (const batch of encodeSnapshot(this.#cut.image, log.endOffset)) {
+      const appended = appendBatches(log, batch);
+      log = appended.log;
+      await entry.packs.add(appended.extent, batch);
+    }
+    entry.set(log);
+  }
+}

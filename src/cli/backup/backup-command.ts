@@ -1,0 +1,51 @@
+import type { Command } from 'commander';
+import { addBucketFlags } from '../common/bucket-flags.ts';
+import { addClusterOptions } from '../common/command-help.ts';
+import { type ExitCode, exitCodesHelp } from '../exit-codes.ts';
+import type { BackupStatusFlags } from './backup-status.ts';
+import type { BackupVerifyFlags } from './backup-verify.ts';
+
+/** Adds `backup status` and `backup verify`. */
+export function addBackupCommands(program: Command, done: (code: ExitCode) => void): void {
+  const backup = program.command('backup').description('check the backup in a bucket');
+  backup.addHelpText(
+    'after',
+    `
+To start a backup, start the brokers with --bucket. See docs/operating/backup.md.
+To restore a cluster or a topic, see: kafka-lite-cluster restore --help`,
+  );
+  const status = backup.command('status').description('show the restore points, their age and the problems of the backup');
+  addBucketFlags(addClusterOptions(status), 'read this bucket instead of asking a cluster')
+    .option('--max-age <duration>', 'age above which the backup is stale (default: as set in the cluster, or 5m for a bucket)')
+    .addHelpText(
+      'after',
+      `
+A cluster also shows the backlog of each broker. A bucket also shows its owner, and the deleted topics that you can restore.
+To start a backup, start the brokers with --bucket. See docs/operating/backup.md.
+
+Examples:
+  kafka-lite-cluster backup status --meta=localhost:8080
+  kafka-lite-cluster backup status --bucket=s3://backups/kafka --max-age=1h
+${exitCodesHelp({
+  0: 'the backup is current',
+  3: 'the cluster has no bucket, or the bucket has no backup',
+  4: 'not ready: no response in time, or the first restore point is not written yet',
+  7: 'the backup is stale',
+  8: 'the backup is damaged',
+})}`,
+    )
+    .action(async (flags: BackupStatusFlags) => done(await (await import('./backup-status.ts')).backupStatus(flags)));
+  addBucketFlags(backup.command('verify').description('read the whole backup, and check that every restore point is complete'))
+    .option('--resume <position>', 'continue at the position that an interrupted run has printed')
+    .option('--json', 'print one line of JSON, for scripts')
+    .addHelpText(
+      'after',
+      `
+The cluster may be running. The command downloads all records, so your provider may charge for the traffic.
+
+Examples:
+  kafka-lite-cluster backup verify --bucket=s3://backups/kafka
+${exitCodesHelp({ 0: 'the backup is intact', 3: 'the bucket has no restore point', 4: 'the bucket does not respond', 8: 'the backup is damaged' })}`,
+    )
+    .action(async (flags: BackupVerifyFlags) => done(await (await import('./backup-verify.ts')).backupVerify(flags)));
+}

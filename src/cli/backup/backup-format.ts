@@ -1,0 +1,35 @@
+/** The texts that `backup status` and `backup verify` share. */
+import type { PointReference } from '#bucket';
+import { escapeControlCharacters } from '#platform/control-characters.ts';
+
+const maxListed = 20;
+/** The last millisecond of the year 9999. A long retention can end after the range of a Date. */
+const maxTimeMs = 253_402_300_799_999;
+
+/** Formats a time as `restore --at` takes it. It rounds up, so that the time selects the point that it describes. */
+export function formatPointTime(timeMs: number): string {
+  return new Date(Math.min(Math.ceil(timeMs), maxTimeMs)).toISOString();
+}
+
+export function formatPoint({ sequence, timeMs }: PointReference): string {
+  return `${formatPointTime(timeMs)} (point ${sequence})`;
+}
+
+/** Formats labelled values, one per line. Omits those that are undefined. */
+export function formatFacts(facts: Readonly<Record<string, string | undefined>>): string {
+  const known = Object.entries(facts).filter(([, value]) => value !== undefined);
+  const width = Math.max(...known.map(([label]) => label.length)) + 3;
+  return known.map(([label, value]) => `${`${label}:`.padEnd(width)}${escapeControlCharacters(value!)}\n`).join('');
+}
+
+/** Formats the first items below a heading. Empty without items. @param total if `items` are only the first ones */
+export function formatList(heading: string, items: readonly string[], total = items.length): string {
+  if (total === 0) return '';
+  const listed = items.slice(0, maxListed);
+  const lines = total > listed.length ? [...listed, `and ${total - listed.length} more`] : listed;
+  return `${heading}:\n${lines.map((line) => `  ${escapeControlCharacters(line)}\n`).join('')}`;
+}
+
+export function joinSections(sections: readonly string[]): string {
+  return sections.filter((section) => section !== '').join('\n');
+}

@@ -1,0 +1,145 @@
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { TestCluster } from '#broker/restore/testing.ts';
+import { RestorePoint } from '#bucket';
+import { createTopic } from '#client';
+import { startCluster } from '#embed';
+import { SimulatedWorld } from '#platform';
+import { runInProcess } from '../testing-in-process.ts';
+
+const root = mkdtempSync(join(tmpdir(), 'kafka-lite-restore-'));
+const original = join(root, 'bucket');
+const key = 'ab'.repeat(32);
+let betweenRecords: Date;
+let lastPack: string;
+
+/** Writes a backup of three brokers with two records. After them, one partition has no leader, and a third record follows. */
+beforeAll(async () => {
+  const old = new TestCluster(3, new SimulatedWorld({ seed: 1, wallStartMs: Date.now() - 60_000 }));
+  old.key = Buffer.from(key, 'hex');
+  await old.run(async () => {
+    await old.start();
+    await createTopic(old.client, { name: 'orders' });
+    await createTopic(old.client, { name: 'unreplicated', partitions: 3, replicationFactor: 1 });
+    await old.produce('orders', ['first']);
+    await old.wait(600);
+    betweenRecords = new Date(old.client.clock.now());
+    await old.produce('orders', ['second']);
+    await old.wait(600);
+    lastPack = [...old.store.objects.keys()].findLast((name) => name.startsWith('packs/'))!;
+    old.hosts[old.brokers[0]!.raft.leader.leaderId === 3 ? 1 : 2]!.kill();
+    await old.wait(5000);
+    await old.produce('orders', ['third']);
+    await old.lose();
+  });
+  for (const [name, bytes] of old.store.objects) {
+    mkdirSync(join(original, name, '..'), { recursive: true });
+    writeFileSync(join(original, name), bytes);
+  }
+  writeFileSync(join(root, 'key'), `${key}\n`);
+});
+
+afterAll(() => rmSync(root, { recursive: true }));
+
+/** A copy of the backup, and an empty data directory. */
+function prepare() {
+  const directory = mkdtempSync(join(root, 'test-'));
+  const [bucket, data] = [join(directory, 'bucket'), join(directory, 'data')];
+  cpSync(original, bucket, { recursive: true });
+  const flags = [`--bucket=${pathToFileURL(bucket).href}`, `--bucket-key-file=${join(root, 'key')}`, `--data=${data}`];
+  return { bucket, data, flags, restore: (...more: string[]) => runInProcess(['restore', '--count=1', ...flags, ...more]) };
+}
+
+async function readOrders(options: Parameters<typeof startCluster>[0]): Promise<unknown[]> {
+  await using cluster = await startCluster(options);
+  return (await cluster.records('orders')).map(({ value }) => String(value));
+}
+
+test('restore uses the latest complete point, and mentions the newer incomplete one and the lower replication', async () => {
+  const { data, restore } = prepare();
+
+  const { code, output, errors } = await restore();
+
+  expect(code).toBe(0);
+  expect(errors).toMatch(/The newer point \d+ of \S+ is incomplete: unreplicated-\d has no leader. .* --incomplete/);
+  expect(errors).toContain('The replication factor of 1 topic is lowered to 1');
+  expect(output).toContain(`up --count=1 --data=${data}`);
+  expect(output).toContain('once the original has been silent for 2 min 30 s');
+  expect(await readOrders({ directory: data })).toEqual(['first', 'second']);
+  expect(await restore()).toMatchObject({ code: 2, errors: expect.stringContaining('is not empty') });
+});
+
+test('restore --incomplete has the newest records, and warns', async () => {
+  const { data, restore } = prepare();
+
+  expect((await restore('--incomplete')).errors).toContain('warning: This point is incomplete');
+
+  expect(await readOrders({ directory: data })).toEqual(['first', 'second', 'third']);
+});
+
+test('restore names a damaged object, and the point that it offers works in the same directory', async () => {
+  const { bucket, data, restore } = prepare();
+  writeFileSync(join(bucket, lastPack), readFileSync(join(bucket, lastPack)).reverse());
+
+  const { code, errors } = await restore();
+
+  expect([code, errors]).toEqual([1, expect.stringContaining(`${lastPack} is damaged`)]);
+  expect(await restore(/--point=\d+/.exec(errors)![0])).toMatchObject({ code: 0, errors: expect.stringContaining('Starting again') });
+  expect(await readOrders({ directory: data })).toEqual(['first']);
+});
+
+test('restore reports a damaged entry that it skips', async () => {
+  const { bucket, restore } = prepare();
+  const newest = `entries/${readdirSync(join(bucket, 'entries'))[0]}`;
+  writeFileSync(join(bucket, newest), readFileSync(join(bucket, newest)).subarray(0, -1));
+
+  const { code, errors } = await restore(`--at=${betweenRecords.toISOString()}`);
+
+  expect([code, errors]).toEqual([0, expect.stringMatching(`Skipped a damaged part of the backup: .*${newest}`)]);
+});
+
+test('after Ctrl-C, up refuses the directories, and the same restore continues', async () => {
+  const { bucket, data, restore } = prepare();
+  const { read } = RestorePoint.prototype;
+  const spy = vi.spyOn(RestorePoint.prototype, 'read').mockImplementationOnce(function (this: RestorePoint, partition) {
+    process.emit('SIGINT', 'SIGINT');
+    return read.call(this, partition);
+  });
+  onTestFinished(() => spy.mockRestore());
+
+  expect(await restore()).toMatchObject({ code: 130, errors: expect.stringContaining('Run the same command again') });
+
+  expect(readdirSync(join(bucket, 'leases'))).toEqual([]);
+  expect(await runInProcess(['up', '--port=0', `--data=${data}`])).toMatchObject({
+    code: 2,
+    errors: expect.stringContaining('has not finished'),
+  });
+  expect(await restore()).toMatchObject({ code: 0, errors: expect.stringContaining('Continuing the interrupted restore') });
+});
+
+test.each([
+  { args: ['broker', '--id=1', '--port=1', '--peers=localhost:2'], message: 'is only for a broker without --peers' },
+  { args: ['broker', '--id=1', '--port=1'], message: 'bucket' },
+  { args: ['up', '--port=0'], message: 'bucket' },
+])('$args with --restore-if-empty does not start empty if the bucket is gone', async ({ args, message }) => {
+  const { bucket, data, flags } = prepare();
+  rmSync(bucket, { recursive: true });
+
+  const { code, errors } = await runInProcess([...args, ...flags, '--restore-if-empty']);
+
+  expect([code > 0, errors]).toEqual([true, expect.stringContaining(message)]);
+  expect([existsSync(data), existsSync(bucket)]).toEqual([false, false]);
+});
+
+test('startCluster starts from a backup at a time, and writes nothing to the bucket', async () => {
+  const bucket = pathToFileURL(original).href;
+  const before = readdirSync(original, { recursive: true });
+
+  expect(await readOrders({ restore: { bucket, key, at: betweenRecords }, brokers: 3 })).toEqual(['first']);
+
+  expect(readdirSync(original, { recursive: true })).toEqual(before);
+  await expect(startCluster({ restore: bucket })).rejects.toMatchObject({ name: 'OptionError', message: expect.stringContaining('key') });
+});

@@ -1,0 +1,127 @@
+import type { RestorePlan } from '#broker/restore/index.ts';
+import type { PointChoice } from '#bucket';
+import { datetimeExamples, formatBytes, parseTime, pluralize } from '#notation';
+import { nodePlatform } from '#platform';
+import { parseInteger } from '../addresses.ts';
+import { defaultDataDirectory } from '../broker-options.ts';
+import { CliError, UsageError } from '../cli-error.ts';
+import { type BucketFlags, openBucket } from '../common/bucket-flags.ts';
+import { checkBrokerDirectory, checkClusterDirectory, maxBrokers } from '../data-directories.ts';
+import { type ExitCode, exitCodes } from '../exit-codes.ts';
+import { printExplanation, printJson } from '../print.ts';
+import { quoteForShell } from '../quote-for-shell.ts';
+import { explainTakeOver, restoreWithProgress, withRestoreSource } from './restore-with-progress.ts';
+
+/** The flags of `restore` that select a point. */
+export interface PointFlags {
+  readonly at?: string;
+  readonly point?: string;
+  readonly incomplete?: boolean;
+}
+
+export interface RestoreFlags extends BucketFlags, PointFlags {
+  readonly count?: string;
+  readonly data?: string;
+  readonly id?: string;
+  readonly clusterId?: string;
+  readonly replicationFactor?: string;
+  readonly excludeTopic?: string[];
+  readonly json?: boolean;
+}
+
+/** `restore`: writes the data directories of a new cluster. */
+export async function restoreCluster(flags: RestoreFlags): Promise<ExitCode> {
+  const platform = nodePlatform();
+  const { disk } = platform;
+  const choice = readPointChoice(flags);
+  const count = readNumber('--count', flags.count, maxBrokers) ?? 3;
+  const id = readNumber('--id', flags.id, count);
+  const replicationFactor = readNumber('--replication-factor', flags.replicationFactor, count);
+  if (flags.clusterId !== undefined && id === undefined) throw new UsageError('--cluster-id', flags.clusterId, 'needs --id');
+  const data = flags.data ?? (id === undefined ? defaultDataDirectory : `${defaultDataDirectory}/${id}`);
+  if (id === undefined) checkClusterDirectory(disk, data);
+  else checkBrokerDirectory(disk, data, id);
+  const targets =
+    id === undefined ? idsUpTo(count).map((each) => ({ id: each, disk, path: `${data}/${each}` })) : [{ id, disk, path: data }];
+
+  const access = await openBucket(flags);
+  const options = { platform, choice, count, targets, replicationFactor, excludedTopics: flags.excludeTopic, clusterId: flags.clusterId };
+  const plan = await withRestoreSource(access, platform, (source) => restoreWithProgress({ ...options, source }));
+
+  const { point, clusterId, image, bytes } = plan;
+  const bucket = repeatBucketFlags(flags);
+  const start = startCommand({ count, id, data }, bucket);
+  const others = id === undefined || flags.clusterId !== undefined ? [] : idsUpTo(count).filter((other) => other !== id);
+  const otherCommands = others.map((other) => restoreCommand({ ...flags, id: String(other), count: String(count) }, plan, bucket));
+  const time = new Date(point.timeMs).toISOString();
+  if (flags.json) {
+    const brokers = targets.map(({ id, path }) => ({ id, directory: path }));
+    printJson({ clusterId, point: point.sequence, time, topics: image.topics.size, bytes, brokers, commands: [...otherCommands, start] });
+    return exitCodes.ok;
+  }
+  const hasAccessRules = image.acls.size > 0 || image.scramCredentials.users().length > 0;
+  const paragraphs = [
+    `Restored ${pluralize(image.topics.size, 'topic')} (${formatBytes(bytes)}) as of ${time} into ${data}.`,
+    ...(others.length === 0 ? [] : ['Restore each other broker on its own server:', otherCommands.map((line) => `  ${line}`).join('\n')]),
+    id === undefined || count === 1 ? 'Start the cluster:' : 'Start this broker with the addresses of the others:',
+    `  ${start}`,
+    ...(hasAccessRules
+      ? ['The cluster has users or ACLs. To enforce them, add --secure or your own security settings. All passwords are as before.']
+      : []),
+    explainTakeOver(plan),
+  ];
+  printExplanation(`${paragraphs.join('\n\n')}\n`);
+  return exitCodes.ok;
+}
+
+/** @throws CliError */
+export function readPointChoice({ at, point, incomplete }: PointFlags): PointChoice {
+  if (at !== undefined && point !== undefined)
+    throw new CliError('--at cannot be combined with --point. Remove one of the two.', exitCodes.usage);
+  const time = at === undefined ? undefined : parseTime(at.replace(/^@/, ''));
+  if (at !== undefined && time === undefined) throw new UsageError('--at', at, 'not a time', `Use a time such as ${datetimeExamples}`);
+  return {
+    atMs: time === undefined ? undefined : Number(time),
+    sequence: readNumber('--point', point, Number.MAX_SAFE_INTEGER),
+    acceptsIncomplete: incomplete,
+  };
+}
+
+function readNumber(flag: string, text: string | undefined, max: number): number | undefined {
+  if (text === undefined) return undefined;
+  const number = parseInteger(text);
+  if (number !== undefined && number >= 1 && number <= max) return number;
+  throw new UsageError(flag, text, max === Number.MAX_SAFE_INTEGER ? 'must be a positive integer' : `must be an integer from 1 to ${max}`);
+}
+
+function idsUpTo(count: number): number[] {
+  return Array.from({ length: count }, (_, index) => index + 1);
+}
+
+/** The URL is safe to print, because a store does not open with a secret in it. */
+function repeatBucketFlags({ bucket, bucketKeyFile }: BucketFlags): string[] {
+  return [
+    ...(bucket === undefined ? [] : [`--bucket=${quoteForShell(bucket)}`]),
+    ...(bucketKeyFile === undefined ? [] : [`--bucket-key-file=${quoteForShell(bucketKeyFile)}`]),
+  ];
+}
+
+function startCommand({ count, id, data }: { count: number; id: number | undefined; data: string }, bucket: readonly string[]): string {
+  const command = id === undefined ? `up --count=${count}` : `broker --id=${id} --port=8080${count === 1 ? '' : ' --peers=HOST:PORT,...'}`;
+  return [`kafka-lite-cluster ${command} --data=${quoteForShell(data)}`, ...bucket].join(' ');
+}
+
+function restoreCommand(flags: RestoreFlags, { point, clusterId }: RestorePlan, bucket: readonly string[]): string {
+  const { count, id, data, replicationFactor, excludeTopic = [] } = flags;
+  return [
+    'kafka-lite-cluster restore',
+    ...bucket,
+    `--point=${point.sequence}`,
+    ...(point.problems.length === 0 ? [] : ['--incomplete']),
+    `--count=${count}`,
+    ...(replicationFactor === undefined ? [] : [`--replication-factor=${replicationFactor}`]),
+    ...excludeTopic.map((name) => `--exclude-topic=${name}`),
+    `--cluster-id=${clusterId} --id=${id}`,
+    ...(data === undefined ? [] : [`--data=${quoteForShell(data)}`]),
+  ].join(' ');
+}

@@ -1,0 +1,88 @@
+/** The bucket of `broker` and `up`: opens it, and checks it before the start. */
+import { isAbsolute, relative, sep } from 'node:path';
+import type { BucketAccess } from '#bucket';
+import { type Disk, directoryOfObjectStore, ObjectStoreError, type Platform, resultWithin } from '#platform';
+import { CliError, UsageError } from './cli-error.ts';
+import { type BucketFlags, explainBucketError, findBucketUrl, openBucket } from './common/bucket-flags.ts';
+import { printNotice } from './print.ts';
+
+/** A bucket that does not respond delays the start by this time. */
+const checkTimeoutMs = 4000;
+/** The file in a data directory that names the bucket of the last start. */
+const locationFile = 'bucket.location';
+
+export interface BrokerBucket {
+  /** Undefined without --bucket. The caller closes its store. */
+  readonly bucket: BucketAccess | undefined;
+  /** Warnings that {@link checkBucket} prints. */
+  readonly notes: readonly string[];
+}
+
+/** Call it before other checks, whose errors may repeat the command line with a secret in the URL. @throws CliError */
+export async function checkBucketFlags(flags: BucketFlags): Promise<void> {
+  if (findBucketUrl(flags) !== undefined) (await openBucket(flags, { retries: false })).store.close();
+  else if (flags.bucketKeyFile !== undefined)
+    throw new UsageError('--bucket-key-file', flags.bucketKeyFile, 'there is no bucket', 'Add --bucket, or remove this flag');
+}
+
+/**
+ * Opens the bucket of one or several brokers. It creates the directory of a `file:` URL only if none of them has used it before. Otherwise
+ * a broker that starts before its NAS is mounted would begin a new backup on the local disk.
+ * @param directories the data directories of the brokers
+ */
+export async function openBrokerBucket(flags: BucketFlags, directories: readonly string[], disk: Disk): Promise<BrokerBucket> {
+  const files = directories.map((directory) => `${directory}/${locationFile}`).filter((path) => disk.stat(path) !== undefined);
+  const earlier = files.map((path) => String(disk.readFile(path)).trim());
+  const url = findBucketUrl(flags);
+  if (url === undefined) {
+    const note = `--bucket is missing, so the backup in ${earlier[0]} has stopped. If you want that, delete ${files.join(', ')}.`;
+    return { bucket: undefined, notes: files.length === 0 ? [] : [note] };
+  }
+  const root = directoryOfObjectStore(url);
+  const wasUsed = root !== undefined && earlier.some((location) => directoryOfObjectStore(location) === root);
+  const bucket = await openBucket(flags, { create: true, wasUsed, retries: false });
+  const parent = root === undefined ? undefined : directories.find((directory) => isInside(root, directory));
+  const note = `the bucket is inside the data directory ${parent}, so both would be lost together. Put it on another disk.`;
+  return { bucket, notes: parent === undefined ? [] : [note] };
+}
+
+function isInside(path: string, directory: string): boolean {
+  const way = relative(directory, path);
+  return !isAbsolute(way) && way.split(sep)[0] !== '..';
+}
+
+/**
+ * Checks the rights, conditional writes and the key. A bucket that is only unreachable causes a warning, because producers must not
+ * depend on it.
+ * @throws CliError if an operator must act
+ */
+export async function checkBucket({ bucket: access, notes }: BrokerBucket, platform: Platform): Promise<void> {
+  for (const note of notes) printNotice(`note: ${note}`);
+  if (access === undefined) return;
+  const { Bucket, DamagedBackupError } = await import('#bucket');
+  const bucket = new Bucket(access, platform);
+  const check = async () => {
+    await bucket.probe();
+    const head = await bucket.findHead();
+    if (head > 0) await bucket.readEntry(head);
+    return true;
+  };
+  const warn = (problem: string) => printNotice(`note: ${problem}. Starting anyway; the backup continues when the bucket is available.`);
+  try {
+    if (!(await resultWithin(platform.clock, checkTimeoutMs, check())))
+      warn(`${access.store.location} has not responded within ${checkTimeoutMs / 1000} s`);
+  } catch (error) {
+    // The uploader continues after a damaged entry, and reports it.
+    if (error instanceof DamagedBackupError) return;
+    if (error instanceof ObjectStoreError && error.failure !== 'refused') return warn(error.message);
+    const explained = explainBucketError(error);
+    if (!(explained instanceof CliError)) throw error;
+    throw new CliError(`Cannot use the bucket: ${explained.message}`, explained.exitCode, { cause: error });
+  }
+}
+
+/** Saves the location of the bucket in a data directory, if the bucket responds. See {@link openBrokerBucket}. */
+export async function rememberBucket({ store }: BucketAccess, directory: string, disk: Disk): Promise<void> {
+  await Array.fromAsync(store.list('probes/', { limit: 1 }));
+  await disk.replace(`${directory}/${locationFile}`, Buffer.from(`${store.location}\n`));
+}

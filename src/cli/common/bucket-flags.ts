@@ -1,0 +1,71 @@
+/** The flags that name a bucket. Every --help loads this file, so it imports `#bucket` only on demand. */
+import type { Command } from 'commander';
+import type { BucketAccess } from '#bucket';
+import { DiskError, type Environment, NodeDisk, ObjectStoreError, type ObjectStoreOptions, openObjectStore } from '#platform';
+import { CliError, UsageError } from '../cli-error.ts';
+import { exitCodes } from '../exit-codes.ts';
+
+const urlVariable = 'KAFKA_LITE_BUCKET';
+const keyVariable = 'KAFKA_LITE_BUCKET_KEY_FILE';
+
+export interface BucketFlags {
+  bucket?: string | undefined;
+  bucketKeyFile?: string | undefined;
+}
+
+/** Adds --bucket and --bucket-key-file. @param purpose starts the help text of --bucket */
+export function addBucketFlags(command: Command, purpose = 'bucket of the backup'): Command {
+  return command
+    .option('--bucket <url>', `${purpose}: s3://name/prefix or file:///path (or ${urlVariable})`)
+    .option('--bucket-key-file <file>', `file with the key of an encrypted backup (or ${keyVariable})`);
+}
+
+/** The URL in --bucket or its variable. Never print it, because it may contain a secret: print the `location` of the store. */
+export function findBucketUrl(flags: BucketFlags, environment: Environment = process.env): string | undefined {
+  return flags.bucket ?? (environment[urlVariable] || undefined);
+}
+
+/**
+ * Opens the bucket of a command, without sending a request. By default, the store repeats requests after a short outage. The caller closes it.
+ * @throws CliError if --bucket is missing or invalid, or the key is
+ */
+export async function openBucket(
+  flags: BucketFlags,
+  { environment = process.env, ...options }: ObjectStoreOptions & { readonly environment?: Environment } = {},
+): Promise<BucketAccess> {
+  const url = findBucketUrl(flags, environment);
+  if (url === undefined)
+    throw new CliError(`--bucket is missing. Use for example --bucket=s3://name/prefix, or set ${urlVariable}.`, exitCodes.usage);
+  const keyFile = flags.bucketKeyFile ?? (environment[keyVariable] || undefined);
+  const key =
+    keyFile === undefined ? undefined : await readKey(keyFile, flags.bucketKeyFile === undefined ? keyVariable : '--bucket-key-file');
+  try {
+    return { store: await openObjectStore(url, environment, { retries: true, ...options }), key };
+  } catch (error) {
+    if (!(error instanceof ObjectStoreError)) throw error;
+    throw new CliError(`${flags.bucket === undefined ? urlVariable : '--bucket'}: ${error.message}.`, exitCodes.usage, { cause: error });
+  }
+}
+
+/** Converts an ObjectStoreError or a BucketError to a CliError. Returns other errors unchanged. */
+export function explainBucketError(error: unknown): unknown {
+  const { name, message } = (error ?? {}) as Partial<Error>;
+  if (error instanceof ObjectStoreError)
+    return new CliError(`${message}.`, error.failure === 'unavailable' ? exitCodes.notReady : exitCodes.failed, { cause: error });
+  if (name === 'BucketError') return new CliError(`${message}.`, exitCodes.usage, { cause: error });
+  if (name === 'DamagedBackupError') return new CliError(`${message}.`, exitCodes.failed, { cause: error });
+  return error;
+}
+
+async function readKey(path: string, source: string): Promise<Buffer> {
+  const { decodeBucketKey, minKeyBytes } = await import('#bucket');
+  const fix = `Create a key with: openssl rand -hex ${minKeyBytes} > FILE. Keep a copy elsewhere, because a restore needs it`;
+  try {
+    const key = decodeBucketKey(new NodeDisk().readFile(path));
+    if (key !== undefined) return key;
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    throw new UsageError(source, path, `cannot read the file (${error.code})`, error.code === 'ENOENT' ? fix : undefined);
+  }
+  throw new UsageError(source, path, `the file must contain at least ${minKeyBytes} random bytes: raw, as hex or as base64`, fix);
+}

@@ -1,0 +1,45 @@
+import { errorSentence, KafkaError } from '#protocol';
+import { type BackupState, describeBackup } from '#protocol/extensions/describe-backup.ts';
+import type { Cluster } from '../cluster.ts';
+import { withRetry } from '../retry.ts';
+
+/** The backup as the controller knows it. DescribeBackup describes the fields. Unknown values are null. */
+export interface BackupStatus {
+  readonly state: BackupState;
+  readonly bucket: string | null;
+  readonly oldestPointMs: number | null;
+  readonly latestPointMs: number | null;
+  readonly ageMs: number | null;
+  readonly maxAgeMs: number;
+  readonly storedBytes: number | null;
+  readonly problem: string | null;
+  readonly damageCount: number;
+  readonly damage: string[];
+  readonly brokers: { readonly id: number; readonly pendingBytes: number | null; readonly diskFullInMs: number | null }[];
+}
+
+/**
+ * Requests the state of the backup from the controller, and retries while there is none.
+ * @throws KafkaError, such as UNSUPPORTED_VERSION in Apache Kafka; NetworkError
+ */
+export function readBackupStatus(cluster: Cluster): Promise<BackupStatus> {
+  const known = (amount: number) => (amount < 0 ? null : Math.round(amount));
+  return withRetry(cluster, 'read', async () => {
+    const { errorCode, errorMessage, ...response } = await cluster.send('controller', describeBackup, { includeBrokers: true });
+    if (errorCode !== 'NONE') throw new KafkaError(errorCode, errorMessage || errorSentence(errorCode));
+    return {
+      ...response,
+      state: response.state as BackupState,
+      oldestPointMs: known(response.oldestPointMs),
+      latestPointMs: known(response.latestPointMs),
+      ageMs: known(response.ageMs),
+      storedBytes: known(response.storedBytes),
+      damage: [...response.damage],
+      brokers: response.brokers.map(({ brokerId, pendingBytes, diskFullInMs }) => ({
+        id: brokerId,
+        pendingBytes: known(pendingBytes),
+        diskFullInMs: known(diskFullInMs),
+      })),
+    };
+  });
+}

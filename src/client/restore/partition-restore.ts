@@ -1,0 +1,111 @@
+import type { RestoredPartition, RestorePoint } from '#bucket';
+import { batchesIn, buildEmptyBatch, errorSentence, KafkaError, maxOffset, minOffset, RecordBatch, type ResponseOf } from '#protocol';
+import { restoreLimits, restoreRecords } from '#protocol/extensions/restore-records.ts';
+import type { Cluster } from '../cluster.ts';
+import { findLeader, refreshLeaders } from '../leaders.ts';
+import type { KnownTopic } from '../metadata.ts';
+import { withRetry } from '../retry.ts';
+
+const commitTimeoutMs = 10_000;
+const responseTimeoutMs = 30_000;
+
+/** A partition of a topic that is reserved for a restore. */
+export interface RestoreTarget {
+  readonly cluster: Cluster;
+  readonly topic: Pick<KnownTopic, 'name' | 'id'>;
+  readonly partition: number;
+  readonly restoreId: string;
+}
+
+export interface PartitionRestoreOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** Called with the bytes that are done since the last call. */
+  onBytes(bytes: number): void;
+}
+
+/** Sends RestoreRecords to the leader, with retries. The response says where the log ends, whether or not this request has appended. */
+export function sendRestoredRecords(target: RestoreTarget, records: Buffer | null): Promise<ResponseOf<typeof restoreRecords>> {
+  const { cluster, topic, partition, restoreId } = target;
+  const request = { topicId: topic.id, partition, restoreId, timeoutMs: commitTimeoutMs, records };
+  let attempts = 0;
+  return withRetry(cluster, 'read', async () => {
+    if (attempts++ > 0 || cluster.metadata.topics.byId(topic.id) === undefined) await refreshLeaders(cluster, [topic.name]);
+    const current = findLeader(cluster, topic, partition);
+    if (current instanceof KafkaError) throw current;
+    const response = await cluster.send(current.leader, restoreRecords, request, { timeoutMs: responseTimeoutMs });
+    const { errorCode, errorMessage } = response;
+    if (errorCode === 'NONE' || errorCode === 'OFFSET_OUT_OF_RANGE') return response;
+    throw new KafkaError(errorCode, `cannot restore ${topic.name}-${partition}: ${errorMessage ?? errorSentence(errorCode)}`);
+  });
+}
+
+/**
+ * Appends the batches of a restore point that the partition lacks.
+ * @returns the lowest maximum timestamp of the batches that were read; undefined if none has one
+ */
+export async function restorePartition(
+  target: RestoreTarget,
+  point: Pick<RestorePoint, 'read'>,
+  stored: RestoredPartition,
+  { signal, onBytes }: PartitionRestoreOptions,
+): Promise<number | undefined> {
+  const state = await sendRestoredRecords(target, null);
+  let end = state.endOffset;
+  const send = async (batches: readonly RecordBatch[]) => {
+    for (let request = nextRequest(batches, end); request.length > 0; request = nextRequest(batches, end)) {
+      signal?.throwIfAborted();
+      const { endOffset } = await sendRestoredRecords(target, Buffer.concat(request.map(({ buffer }) => buffer)));
+      // A higher offset is the result of a retry, or of a second process with the same restore.
+      if (endOffset <= end || request[0]!.baseOffset !== end) throw unexpectedEnd(target, endOffset);
+      end = endOffset;
+    }
+  };
+  // `read` must see all open transactions, to end them. The offsets of its markers also depend on those that it has already ended.
+  const isWithinMarkers = end > stored.endOffset && state.lastStableOffset < end;
+  const startOffset = isWithinMarkers ? stored.startOffset : maxOffset(stored.startOffset, state.lastStableOffset);
+  let doneBytes = Math.floor(stored.bytes * shareBelow(stored, startOffset));
+  onBytes(doneBytes);
+  let oldestMs: number | undefined;
+  for await (const records of point.read({ ...stored, startOffset })) {
+    const batches = [...batchesIn(records)];
+    for (const { maxTimestamp, recordCount } of batches)
+      if (recordCount > 0 && maxTimestamp >= 0n) oldestMs = Math.min(oldestMs ?? Number.POSITIVE_INFINITY, Number(maxTimestamp));
+    await send(batches);
+    const bytes = Math.min(records.length, stored.bytes - doneBytes);
+    doneBytes += bytes;
+    onBytes(bytes);
+  }
+  // Compaction or retention may have removed the last records.
+  if (end < stored.endOffset) await send([emptyBatch(stored.endOffset - 1n, stored.endOffset)]);
+  onBytes(stored.bytes - doneBytes);
+  return oldestMs;
+}
+
+/** The batches from offset `end` on that fit into one request. Empty batches fill the gaps, because a log cannot skip offsets. */
+function nextRequest(batches: readonly RecordBatch[], end: bigint): RecordBatch[] {
+  const request: RecordBatch[] = [];
+  let [next, bytes] = [end, 0];
+  for (let index = batches.findIndex(({ lastOffset }) => lastOffset >= end); batches[index] !== undefined; ) {
+    const { baseOffset } = batches[index]!;
+    const batch = baseOffset > next ? emptyBatch(next, minOffset(baseOffset, next + restoreLimits.offsets)) : batches[index++]!;
+    bytes += batch.sizeInBytes;
+    const isFull = bytes > restoreLimits.bytes || batch.lastOffset - end >= restoreLimits.offsets;
+    if (request.length === restoreLimits.batches || (isFull && request.length > 0)) break;
+    request.push(batch);
+    next = batch.lastOffset + 1n;
+  }
+  return request;
+}
+
+function emptyBatch(baseOffset: bigint, endOffset: bigint): RecordBatch {
+  return new RecordBatch(buildEmptyBatch({ baseOffset, endOffset, leaderEpoch: -1, timestamp: -1n }));
+}
+
+function shareBelow({ startOffset, endOffset }: RestoredPartition, offset: bigint): number {
+  return offset >= endOffset ? 1 : Number(offset - startOffset) / Number(endOffset - startOffset);
+}
+
+function unexpectedEnd({ topic, partition }: RestoreTarget, endOffset: bigint): KafkaError {
+  const message = `${topic.name}-${partition} unexpectedly ends at offset ${endOffset}, for example after an unclean election`;
+  return new KafkaError('OFFSET_OUT_OF_RANGE', message);
+}

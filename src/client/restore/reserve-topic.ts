@@ -1,0 +1,95 @@
+import { restoreInProgress } from '#metadata';
+import { KafkaError } from '#protocol';
+import { addPartitions, createTopic } from '../admin/change-topics.ts';
+import { alterSettings, describeSettings, readTopicSettings } from '../admin/settings.ts';
+import type { Cluster } from '../cluster.ts';
+import { lookUpTopic } from '../leaders.ts';
+import { findOffsetsOrThrow, latestTimestamp } from '../list-offsets.ts';
+import type { KnownTopic } from '../metadata.ts';
+import { withRetry } from '../retry.ts';
+import { sendRestoredRecords } from './partition-restore.ts';
+
+/** Keeps producers out of an existing topic until all leaders have confirmed that it is empty. Records under this id are not ours. */
+const checkingId = 'checking';
+
+/** A restore cannot use a topic, and has not changed it. */
+export class TopicInUseError extends Error {
+  override readonly name = 'TopicInUseError';
+}
+
+export interface TopicLayout {
+  readonly name: string;
+  readonly partitions: number;
+  readonly replicationFactor: number;
+  readonly settings: Readonly<Record<string, string>>;
+}
+
+/** The id of the unfinished restore of a topic; undefined if there is none. */
+export async function readRestoreId(cluster: Cluster, name: string): Promise<string | undefined> {
+  const id = (await readTopicSettings(cluster, [name], [restoreInProgress])).get(name)?.get(restoreInProgress);
+  return id && id !== checkingId ? id : undefined;
+}
+
+/** Sets the id of the running restore. With null, opens the topic for producers, retention and compaction. */
+export function setRestoreId(cluster: Cluster, name: string, restoreId: string | null, settings: TopicLayout['settings'] = {}) {
+  return alterSettings(cluster, { kind: 'topic', name }, { ...settings, [restoreInProgress]: restoreId });
+}
+
+/**
+ * Returns a topic that has only records of this restore, and that no producer can write to. Clients often create a deleted topic again
+ * at once, so this also accepts an existing topic that has never had records. Such a topic keeps its replicas and its own settings.
+ * @throws TopicInUseError; KafkaError; NetworkError
+ */
+export async function reserveTopic(cluster: Cluster, layout: TopicLayout, restoreId: string): Promise<KnownTopic> {
+  const { name, partitions, settings } = layout;
+  const isNew =
+    (await lookUpTopic(cluster, name)) === undefined &&
+    (await createTopic(cluster, { ...layout, settings: { ...settings, [restoreInProgress]: restoreId } }).then(Boolean, falseIfItExists));
+  const topic = await awaitTopic(cluster, name, 1);
+  const runningId = isNew ? restoreId : await readRestoreId(cluster, name);
+  if (runningId === undefined) await reserveEmptyTopic(cluster, topic, layout, restoreId);
+  else if (runningId !== restoreId) throw new TopicInUseError(`topic ${name} has an unfinished restore of ${runningId}`);
+  if (topic.partitions.length < partitions) await addPartitions(cluster, name, partitions);
+  return awaitTopic(cluster, name, partitions);
+}
+
+async function reserveEmptyTopic(cluster: Cluster, topic: KnownTopic, layout: TopicLayout, restoreId: string): Promise<void> {
+  const { name } = topic;
+  const current = await describeSettings(cluster, { kind: 'topic', name });
+  const places = topic.partitions.map(({ partition }) => ({ topic: name, partition }));
+  const hasRecords = new TopicInUseError(`topic ${name} exists and has had records`);
+  const refuse = async (error: TopicInUseError, isReserved: boolean): Promise<never> => {
+    if (isReserved) await setRestoreId(cluster, name, null);
+    throw error;
+  };
+  const wasChecking = current.some((setting) => setting.name === restoreInProgress && setting.value === checkingId);
+  if ((await findOffsetsOrThrow(cluster, places, latestTimestamp)).some(({ offset }) => offset > 0n)) await refuse(hasRecords, wasChecking);
+  if (places.length > layout.partitions)
+    await refuse(new TopicInUseError(`topic ${name} exists with ${places.length} partitions instead of ${layout.partitions}`), wasChecking);
+  const own = new Set(current.filter(({ source }) => source === 'topic').map((setting) => setting.name));
+  const added = Object.fromEntries(Object.entries(layout.settings).filter(([setting]) => !own.has(setting)));
+  await setRestoreId(cluster, name, checkingId);
+  try {
+    await cluster.clock.scheduler.forEach(places, async ({ partition }) => {
+      if ((await sendRestoredRecords({ cluster, topic, partition, restoreId: checkingId }, null)).endOffset > 0n) throw hasRecords;
+    });
+    await setRestoreId(cluster, name, restoreId, added);
+  } catch (error) {
+    await setRestoreId(cluster, name, null);
+    throw error;
+  }
+}
+
+/** Waits until the broker that responds knows the partitions. */
+function awaitTopic(cluster: Cluster, name: string, partitions: number): Promise<KnownTopic> {
+  return withRetry(cluster, 'read', async () => {
+    const topic = await lookUpTopic(cluster, name);
+    if (topic !== undefined && topic.partitions.length >= partitions) return topic;
+    throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} was deleted during the restore`);
+  });
+}
+
+function falseIfItExists(error: unknown): false {
+  if (error instanceof KafkaError && error.errorName === 'TOPIC_ALREADY_EXISTS') return false;
+  throw error;
+}

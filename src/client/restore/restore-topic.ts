@@ -1,0 +1,133 @@
+/** Brings one topic of a restore point back into a running cluster. */
+import type { RestoredPartition, RestorePoint } from '#bucket';
+import { type MetadataImage, managedByRegistry, replicationFactorOf, restoreInProgress, type TopicImage } from '#metadata';
+import { formatBytes, formatSetting, pluralize } from '#notation';
+import { KafkaError } from '#protocol';
+import { deleteRecordsBefore } from '../admin/change-topics.ts';
+import { isSystemTopic } from '../admin/list-topics.ts';
+import { readTopicSettings } from '../admin/settings.ts';
+import type { Cluster } from '../cluster.ts';
+import { readMetadata } from '../read-metadata.ts';
+import { restorePartition } from './partition-restore.ts';
+import { readRestoreId, reserveTopic, setRestoreId, type TopicLayout } from './reserve-topic.ts';
+import { commitStoredOffsets, type RestoredGroups, readStoredOffsets } from './restored-offsets.ts';
+
+/** Each partition holds several reads of the bucket in memory. */
+const parallelPartitions = 4;
+const tieredSetting = 'remote.storage.enable';
+
+/** These settings describe the old cluster, not the topic. */
+const omittedSettings: ReadonlySet<string> = new Set([
+  restoreInProgress,
+  managedByRegistry,
+  'leader.replication.throttled.replicas',
+  'follower.replication.throttled.replicas',
+]);
+
+export interface TopicRestoreOptions {
+  /** The name of the topic in the restore point. */
+  readonly topic: string;
+  /** The name in the cluster. Default: the same name. */
+  readonly as?: string | undefined;
+  /** Whether to restore the committed offsets of groups. Default: true. */
+  readonly restoresOffsets?: boolean | undefined;
+  readonly signal?: AbortSignal | undefined;
+  readonly onProgress?: (doneBytes: number) => void;
+}
+
+export interface TopicRestoreResult {
+  readonly partitions: number;
+  readonly bytes: number;
+  readonly groups: RestoredGroups;
+  readonly warnings: readonly string[];
+}
+
+type Point = Pick<RestorePoint, 'sequence' | 'timeMs' | 'partitions' | 'read' | 'readMetadata'>;
+
+/** The source of the unfinished restore into a topic; undefined if there is none. */
+export async function findUnfinishedRestore(cluster: Cluster, name: string): Promise<{ topic: string; sequence: number } | undefined> {
+  const [, topic, sequence] = /^(\S+) from point (\d+) /.exec((await readRestoreId(cluster, name)) ?? '') ?? [];
+  return topic === undefined ? undefined : { topic, sequence: Number(sequence) };
+}
+
+/**
+ * Restores a topic with its offsets, timestamps and settings. After a failure, the topic stays closed to producers, and a call with the
+ * same point continues the restore.
+ * @throws TopicInUseError; DamagedPointError; KafkaError; NetworkError; the reason of the signal
+ */
+export async function restoreTopic(cluster: Cluster, point: Point, options: TopicRestoreOptions): Promise<TopicRestoreResult> {
+  const { topic: sourceName, as: name = sourceName, restoresOffsets = true, signal, onProgress } = options;
+  const internal = [sourceName, name].find(isSystemTopic);
+  if (internal !== undefined)
+    throw new KafkaError('INVALID_TOPIC_EXCEPTION', `${internal} is an internal topic, which can only be restored with its cluster`);
+  const { image } = await point.readMetadata();
+  const source = image.topics.byName(sourceName);
+  if (source === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `the restore point has no topic ${sourceName}`);
+  const stored = point.partitions().filter(({ topicId }) => topicId === source.id);
+  const offsets = restoresOffsets ? await readStoredOffsets(point, source) : [];
+  const restoreId = `${sourceName} from point ${point.sequence} at ${new Date(point.timeMs).toISOString()}`;
+  const layout = await planLayout(cluster, name, source, image);
+  signal?.throwIfAborted();
+
+  const warnings: string[] = [];
+  const topic = await reserveTopic(cluster, layout, restoreId).catch((error: unknown) => {
+    const { [tieredSetting]: isTiered, ...settings } = layout.settings;
+    const isRefused = error instanceof KafkaError && error.errorName === 'INVALID_CONFIG' && error.message.includes(tieredSetting);
+    if (isTiered === undefined || !isRefused) throw error;
+    warnings.push(`${name} keeps all records on the disks, because this cluster does not accept ${tieredSetting}.`);
+    return reserveTopic(cluster, { ...layout, settings }, restoreId);
+  });
+  let bytes = 0;
+  const onBytes = (count: number) => {
+    bytes += count;
+    onProgress?.(bytes);
+  };
+  const oldestTimes = await cluster.clock.scheduler.map(
+    stored,
+    (range) => restorePartition({ cluster, topic, partition: range.partition, restoreId }, point, range, { signal, onBytes }),
+    { parallel: parallelPartitions },
+  );
+  await raiseStartOffsets(cluster, name, stored);
+  const groups = await commitStoredOffsets(cluster, name, offsets);
+  warnings.push(...(await findRetentionWarnings(cluster, name, stored, oldestTimes)));
+  await setRestoreId(cluster, name, null);
+
+  const [replicas, oldReplicas] = [topic.partitions[0]!.replicas.length, replicationFactorOf(source.partitions[0]!)];
+  if (replicas < oldReplicas) warnings.push(`${name} has ${pluralize(replicas, 'replica')} instead of ${oldReplicas}.`);
+  if (image.configs.of('topic', sourceName).has(restoreInProgress))
+    warnings.push(`${sourceName} was itself being restored at that time, so it may lack records.`);
+  return { partitions: layout.partitions, bytes, groups, warnings };
+}
+
+async function planLayout(cluster: Cluster, name: string, source: TopicImage, { configs }: MetadataImage): Promise<TopicLayout> {
+  const { brokers } = await readMetadata(cluster, []);
+  const replicationFactor = Math.min(replicationFactorOf(source.partitions[0]!), brokers.size);
+  const settings = Object.fromEntries([...configs.of('topic', source.name)].filter(([setting]) => !omittedSettings.has(setting)));
+  return { name, partitions: source.partitions.length, replicationFactor, settings };
+}
+
+/** Removes the empty batches before the first records. */
+async function raiseStartOffsets(cluster: Cluster, topic: string, stored: readonly RestoredPartition[]): Promise<void> {
+  const starts = stored.flatMap(({ partition, startOffset: offset }) => (offset > 0n ? [{ topic, partition, offset }] : []));
+  for (const result of await deleteRecordsBefore(cluster, starts)) if ('error' in result) throw result.error;
+}
+
+async function findRetentionWarnings(
+  cluster: Cluster,
+  name: string,
+  stored: readonly RestoredPartition[],
+  oldestTimes: readonly (number | undefined)[],
+): Promise<string[]> {
+  const settings = (await readTopicSettings(cluster, [name], ['cleanup.policy', 'retention.ms', 'retention.bytes'])).get(name);
+  if (!settings?.get('cleanup.policy')?.includes('delete')) return [];
+  const [retentionMs, retentionBytes] = [Number(settings.get('retention.ms')), Number(settings.get('retention.bytes'))];
+  const now = cluster.clock.now();
+  const warn = (setting: string, limit: string) =>
+    `Retention will soon delete restored records, because they exceed ${setting}=${limit}. To keep them, run now: kafka-lite-cluster config set topic ${name} ${setting}=-1`;
+  const isTooOld = retentionMs >= 0 && oldestTimes.some((oldestMs = now) => now - oldestMs > retentionMs);
+  const isTooLarge = retentionBytes >= 0 && stored.some(({ bytes }) => bytes > retentionBytes);
+  return [
+    ...(isTooOld ? [warn('retention.ms', formatSetting('retention.ms', String(retentionMs)))] : []),
+    ...(isTooLarge ? [warn('retention.bytes', formatBytes(retentionBytes))] : []),
+  ];
+}

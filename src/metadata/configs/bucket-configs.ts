@@ -1,0 +1,71 @@
+import { atLeast, type ConfigDefinition, defineConfig } from './definition.ts';
+
+/** The settings of the backup to a bucket. Apache Kafka has none of them. */
+export const bucketConfigs: readonly ConfigDefinition[] = [
+  defineConfig(
+    'bucket.upload.interval.ms',
+    'int',
+    5000,
+    'Time between two restore points. A lost cluster loses about this much of its newest records. Each point needs two PUT requests.',
+    { rule: atLeast(50), dynamic: true },
+  ),
+  defineConfig(
+    'bucket.idle.interval.ms',
+    'int',
+    60_000,
+    'Time between two restore points while nothing changes. They show that the cluster still owns the bucket.',
+    { rule: atLeast(50), dynamic: true },
+  ),
+  defineConfig(
+    'bucket.stale.after.ms',
+    'int',
+    60_000,
+    'The backup is stale if a restore point is overdue by this time. Warnings, alerts and `backup status` then report it.',
+    { rule: atLeast(300), dynamic: true },
+  ),
+  defineConfig(
+    'bucket.retention.ms',
+    'long',
+    7 * 24 * 60 * 60 * 1000,
+    'How long restore points, and so deleted topics and records, stay in the bucket. The latest point never expires.',
+    { rule: atLeast(1000), dynamic: true },
+  ),
+  defineConfig(
+    'bucket.take.over',
+    'string',
+    '',
+    'Lets this cluster continue the backup of another one, if that has stopped writing. `restore` sets it. Otherwise, `backup status` shows the value to set.',
+    { dynamic: true },
+  ),
+];
+
+/** The broker settings of tiered storage that have an effect here. */
+export const tieredStorageConfigs: readonly ConfigDefinition[] = [
+  defineConfig(
+    'remote.log.storage.system.enable',
+    'boolean',
+    false,
+    'Whether topics may set remote.storage.enable. With --bucket, the default is true. Without it, the value must be false.',
+  ),
+  defineConfig(
+    'remote.log.manager.task.interval.ms',
+    'long',
+    30_000,
+    'How often the controller applies retention.ms and retention.bytes to tiered partitions.',
+    { rule: atLeast(1) },
+  ),
+  defineConfig(
+    'remote.fetch.max.wait.ms',
+    'int',
+    500,
+    'How long a fetch without records waits for the bucket, in place of its own wait time. The download continues for the next fetch.',
+    { rule: atLeast(1), dynamic: true },
+  ),
+  defineConfig(
+    'remote.list.offsets.request.timeout.ms',
+    'long',
+    30_000,
+    'How long a search by timestamp in a tiered partition may take, unless the request has its own timeout.',
+    { rule: atLeast(1), dynamic: true },
+  ),
+];

@@ -1,0 +1,274 @@
+import { createHash, randomBytes } from 'node:crypto';
+import fs from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { ignoreError } from '../../background.ts';
+import { backoffs, retry } from '../../backoff.ts';
+import type { Clock } from '../../clock.ts';
+import { type ByteRange, type ObjectStore, ObjectStoreError, type StoredObject } from '../../object-store.ts';
+import { Semaphore } from '../../semaphore.ts';
+import { cannotSyncDirectories, syncedDirectoryFlags } from '../disk.ts';
+import { errorCode } from '../disk-error.ts';
+import type { ObjectStoreOptions } from './open.ts';
+import { Requests } from './requests.ts';
+
+/** Node has four threads for all files. A hanging NAS must leave some of them to the fsyncs of the logs. */
+const maxThreads = 2;
+/** A request also gets 1 ms per KiB that it transfers. */
+const timeoutMs = 30_000;
+const namesPerPage = 100;
+/** Temporary files of this age belong to a writer that has crashed. */
+const abandonedAfterMs = 3_600_000;
+/** A backup contains password hashes and secret settings. */
+const fileMode = 0o600;
+const directoryMode = 0o700;
+const markerName = '.kafka-lite-bucket';
+const temporaryFolder = '.incomplete';
+/** The errors of link() on a file system without hard links, such as exFAT. Windows reports EISDIR. */
+const lacksHardLinks = ['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EINVAL', 'EISDIR'];
+
+/**
+ * A directory as an object store, usually on a second disk or a NAS. Each request makes one asynchronous system call at a time.
+ *
+ * An unmounted disk looks like an empty directory. So the root has a marker file, and nothing counts as missing unless the marker exists.
+ * Names that start with a dot are not objects.
+ */
+export class FileObjectStore implements ObjectStore {
+  readonly location: string;
+  readonly #root: string;
+  readonly #clock: Clock;
+  readonly #mayCreate: boolean;
+  readonly #threads = new Semaphore(maxThreads);
+  readonly #requests = new Requests();
+  /** False until the marker was seen. A directory that was downloaded from S3 has none. */
+  #needsMarker: boolean;
+  #hasCheckedRoot = false;
+  #cleanUpAt = Number.NEGATIVE_INFINITY;
+
+  constructor(root: string, clock: Clock, { create = false, wasUsed = false }: ObjectStoreOptions) {
+    this.location = pathToFileURL(root).href;
+    this.#root = root;
+    this.#clock = clock;
+    this.#mayCreate = create;
+    this.#needsMarker = wasUsed;
+  }
+
+  put(name: string, parts: readonly Uint8Array[], { ifAbsent = false } = {}): Promise<void> {
+    const path = join(this.#root, name);
+    const bytes = parts.reduce((sum, part) => sum + part.length, 0);
+    return this.#request('write', name, bytes, async (signal) => {
+      await this.#deleteAbandonedFiles();
+      const temporary = join(this.#root, temporaryFolder, temporaryPrefixOf(name) + randomBytes(8).toString('hex'));
+      try {
+        await this.#createFolderOf(temporary);
+        await this.#createFolderOf(path);
+        await writeDurably(temporary, parts, bytes);
+        signal.throwIfAborted();
+        if (!ifAbsent) await this.#whileBusy(() => fs.promises.rename(temporary, path));
+        else if (!(await this.#publishIfAbsent(temporary, name))) throw this.#error('exists', name, 'already exists');
+        await syncDirectory(dirname(path));
+      } finally {
+        await fs.promises.unlink(temporary).catch(ignoreError);
+      }
+    });
+  }
+
+  get(name: string, range?: ByteRange): Promise<Buffer> {
+    return this.#request('read', name, range?.length ?? 0, async () => {
+      const file = await this.#ifExists(fs.promises.open(join(this.#root, name), 'r'));
+      if (file === undefined) throw this.#error('missing', name, 'does not exist');
+      try {
+        const { size } = await file.stat();
+        const { position, length } = range ?? { position: 0, length: size };
+        const bytes = Buffer.allocUnsafe(Math.max(0, Math.min(length, size - position)));
+        for (let filled = 0; filled < bytes.length; ) {
+          const { bytesRead } = await file.read(bytes, filled, bytes.length - filled, position + filled);
+          if (bytesRead === 0) throw this.#error('unavailable', name, 'was truncated during the read');
+          filled += bytesRead;
+        }
+        return bytes;
+      } finally {
+        await file.close();
+      }
+    });
+  }
+
+  async *list(folder: string, { after = '', limit = Number.POSITIVE_INFINITY } = {}): AsyncIterable<StoredObject> {
+    const names = (await this.#request('list', folder, 0, () => this.#findNames(folder))).filter((name) => name > after).sort();
+    for (let next = 0, left = limit; next < names.length && left > 0; ) {
+      const page = names.slice(next, next + Math.min(left, namesPerPage));
+      const objects = await this.#request('list', folder, 0, () => this.#measure(page));
+      next += page.length;
+      left -= objects.length;
+      yield* objects;
+    }
+  }
+
+  delete(name: string): Promise<void> {
+    return this.#request('delete', name, 0, () => this.#ifExists(this.#whileBusy(() => fs.promises.unlink(join(this.#root, name)))));
+  }
+
+  close(): void {
+    this.#requests.close();
+  }
+
+  /** A system call cannot be cancelled. After a timeout, it keeps its permit until it returns. */
+  async #request<Result>(action: string, name: string, bytes: number, work: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
+    const what = `could not ${action} ${this.location}/${name}`;
+    const timeout = { clock: this.#clock, afterMs: timeoutMs + bytes / 1024 };
+    const withRoot = async (signal: AbortSignal) => {
+      if (!this.#hasCheckedRoot) await this.#checkRoot();
+      return work(signal);
+    };
+    try {
+      return await this.#requests.run(what, (signal) => this.#threads.run(() => withRoot(signal), signal), timeout);
+    } catch (error) {
+      const code = errorCode(error);
+      if (code === undefined) throw error;
+      if (!['EACCES', 'EPERM', 'EROFS', 'ENOTDIR'].includes(code))
+        throw new ObjectStoreError('unavailable', `${what}: ${(error as Error).message}`, { cause: error });
+      const fix = code === 'ENOTDIR' ? 'Choose a directory' : 'Give this user access to the directory, and mount its disk for writing';
+      throw new ObjectStoreError('refused', `${what}: ${(error as Error).message}. ${fix}`, { cause: error });
+    }
+  }
+
+  /** @throws ObjectStoreError if the directory is not there */
+  async #checkRoot(): Promise<void> {
+    const marker = join(this.#root, markerName);
+    if (await exists(marker)) {
+      this.#needsMarker = true;
+    } else if (this.#needsMarker) {
+      throw new ObjectStoreError(
+        'unavailable',
+        `${this.location} has vanished. Mount its disk. To start a new backup there instead, create the empty file ${marker}`,
+      );
+    } else if (this.#mayCreate) {
+      await createDirectories(this.#root);
+      await fs.promises.writeFile(marker, '', { mode: fileMode });
+      await syncDirectory(this.#root);
+      this.#needsMarker = true;
+    } else if (!(await exists(this.#root))) {
+      throw new ObjectStoreError('refused', `${this.location} does not exist. Check the path, and mount its disk`);
+    }
+    this.#hasCheckedRoot = true;
+  }
+
+  /** @returns undefined if the file of `operation` does not exist, although the root does */
+  async #ifExists<Result>(operation: Promise<Result>): Promise<Result | undefined> {
+    const result = await operation.catch(ignoreMissing);
+    if (result === undefined) await this.#checkRoot();
+    return result;
+  }
+
+  async #createFolderOf(path: string): Promise<void> {
+    if ((await this.#ifExists(fs.promises.stat(dirname(path)))) === undefined) await createDirectories(dirname(path));
+  }
+
+  /** @returns false if the object exists */
+  async #publishIfAbsent(temporary: string, name: string): Promise<boolean> {
+    const path = join(this.#root, name);
+    try {
+      await this.#whileBusy(() => fs.promises.link(temporary, path), ['EBUSY']);
+      return true;
+    } catch (error) {
+      if (errorCode(error) === 'EEXIST') return false;
+      if (!lacksHardLinks.includes(errorCode(error) ?? '')) throw error;
+    }
+    // A rename would replace a rival's object. So delete the rivals' temporary files first: each rival has then either published its
+    // object, or never will. Two writers can both fail this way. But unlike a lock file, it needs no timeout for a writer that has crashed.
+    const folder = dirname(temporary);
+    const prefix = temporaryPrefixOf(name);
+    for (const other of await fs.promises.readdir(folder))
+      if (other.startsWith(prefix) && other !== basename(temporary))
+        await this.#whileBusy(() => fs.promises.unlink(join(folder, other))).catch(ignoreMissing);
+    if (await exists(path)) return false;
+    await this.#whileBusy(() => fs.promises.rename(temporary, path));
+    return true;
+  }
+
+  /** Waits for a file that another program has open, such as a virus scanner on Windows. */
+  #whileBusy(operation: () => Promise<void>, codes = process.platform === 'win32' ? ['EBUSY', 'EPERM'] : ['EBUSY']): Promise<void> {
+    const isRetriable = (error: unknown) => codes.includes(errorCode(error) ?? '');
+    return retry(this.#clock, { backoff: backoffs.busyFile, timeoutMs: 2000, isRetriable }, operation);
+  }
+
+  async #findNames(folder: string): Promise<string[]> {
+    const names: string[] = [];
+    for (const entry of (await this.#ifExists(fs.promises.readdir(join(this.#root, folder), { withFileTypes: true }))) ?? []) {
+      if (entry.name.startsWith('.')) continue;
+      if (entry.isDirectory()) for (const name of await this.#findNames(`${folder}${entry.name}/`)) names.push(name);
+      else names.push(folder + entry.name);
+    }
+    return names;
+  }
+
+  /** Leaves out the objects that were deleted in the meantime. */
+  async #measure(names: readonly string[]): Promise<StoredObject[]> {
+    const objects: StoredObject[] = [];
+    for (const name of names) {
+      const found = await this.#ifExists(fs.promises.stat(join(this.#root, name)));
+      if (found !== undefined) objects.push({ name, bytes: found.size });
+    }
+    return objects;
+  }
+
+  async #deleteAbandonedFiles(): Promise<void> {
+    if (this.#clock.monotonic() < this.#cleanUpAt) return;
+    this.#cleanUpAt = this.#clock.monotonic() + abandonedAfterMs;
+    const folder = join(this.#root, temporaryFolder);
+    for (const name of (await fs.promises.readdir(folder).catch(ignoreError)) ?? []) {
+      const found = await fs.promises.stat(join(folder, name)).catch(ignoreError);
+      if (found !== undefined && found.mtimeMs < this.#clock.now() - abandonedAfterMs)
+        await fs.promises.unlink(join(folder, name)).catch(ignoreError);
+    }
+  }
+
+  #error(failure: ObjectStoreError['failure'], name: string, problem: string): ObjectStoreError {
+    return new ObjectStoreError(failure, `${this.location}/${name} ${problem}`);
+  }
+}
+
+/** The temporary files of one object start with the same text. */
+function temporaryPrefixOf(name: string): string {
+  return `${createHash('sha256').update(name).digest('hex').slice(0, 32)}-`;
+}
+
+async function writeDurably(path: string, parts: readonly Uint8Array[], bytes: number): Promise<void> {
+  const file = await fs.promises.open(path, 'wx', fileMode);
+  try {
+    const { bytesWritten } = await file.writev(parts);
+    // A full disk ends a write early. Only the next write reports the reason.
+    if (bytesWritten < bytes) await file.writeFile(Buffer.concat(parts).subarray(bytesWritten));
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+}
+
+async function syncDirectory(path: string): Promise<void> {
+  try {
+    const directory = await fs.promises.open(path, syncedDirectoryFlags);
+    await directory.sync().finally(() => directory.close());
+  } catch (error) {
+    if (!cannotSyncDirectories(error)) throw error;
+  }
+}
+
+/** Creates a directory and its parents durably. */
+async function createDirectories(path: string): Promise<void> {
+  if (await exists(path)) return;
+  const parent = dirname(path);
+  if (parent !== path) await createDirectories(parent);
+  await fs.promises.mkdir(path, { mode: directoryMode }).catch((error: unknown) => {
+    if (errorCode(error) !== 'EEXIST') throw error;
+  });
+  await syncDirectory(parent);
+}
+
+async function exists(path: string): Promise<boolean> {
+  return (await fs.promises.stat(path).catch(ignoreMissing)) !== undefined;
+}
+
+function ignoreMissing(error: unknown): undefined {
+  if (errorCode(error) !== 'ENOENT') throw error;
+}

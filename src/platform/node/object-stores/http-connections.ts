@@ -1,0 +1,136 @@
+import http from 'node:http';
+import type { ByteRange } from '../../object-store.ts';
+import { errorCode } from '../disk-error.ts';
+
+/** S3 closes an idle connection after about 20 s. */
+const keepAliveMs = 15_000;
+/** TLS encrypts each write on the event loop, into a copy. */
+const maxWriteBytes = 1024 * 1024;
+const maxErrorBytes = 64 * 1024;
+const maxBodyBytes = 2 ** 31;
+
+export interface HttpRequest {
+  readonly method: string;
+  readonly url: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: readonly Uint8Array[] | undefined;
+  readonly range?: ByteRange | undefined;
+  readonly signal: AbortSignal;
+}
+
+export interface HttpResponse {
+  readonly status: number;
+  readonly headers: http.IncomingHttpHeaders;
+  /** After a success, only the requested range. After an error, only the start. */
+  readonly body: Buffer;
+  /** The request was sent again on another connection. The server may have executed it twice. */
+  readonly wasRepeated: boolean;
+}
+
+/** Kept-alive connections to one server. Unlike `fetch`, it sends bodies without a copy, and copies a response only once. */
+export class HttpConnections {
+  readonly #protocol: Pick<typeof http, 'request' | 'Agent'>;
+  readonly #agent: http.Agent;
+  readonly #idleTimeoutMs: number;
+
+  /** @param idleTimeoutMs a request fails if no byte moves for this time. A large object can take longer */
+  constructor(url: string, idleTimeoutMs: number) {
+    this.#protocol = url.startsWith('https:') ? process.getBuiltinModule('node:https') : http;
+    this.#agent = new this.#protocol.Agent({ keepAlive: true, timeout: keepAliveMs });
+    this.#idleTimeoutMs = idleTimeoutMs;
+  }
+
+  /** @throws Error if there is no complete response */
+  async send(request: HttpRequest): Promise<HttpResponse> {
+    // Each attempt without a response uses up one old connection, so this loop ends.
+    for (let wasRepeated = false; ; wasRepeated = true) {
+      const response = await this.#attempt(request);
+      if (response !== undefined) return { ...response, wasRepeated };
+    }
+  }
+
+  close(): void {
+    this.#agent.destroy();
+  }
+
+  /** @returns undefined if the server had closed the kept-alive connection */
+  #attempt({ method, url, headers, body, range, signal }: HttpRequest): Promise<Omit<HttpResponse, 'wasRepeated'> | undefined> {
+    signal.throwIfAborted();
+    const allHeaders = {
+      ...headers,
+      ...(body && { 'content-length': body.reduce((sum, part) => sum + part.length, 0) }),
+      // HTTP has no empty range.
+      ...(range && { range: `bytes=${range.position}-${range.position + Math.max(1, range.length) - 1}` }),
+    };
+    return new Promise((resolve, reject) => {
+      const request = this.#protocol.request(url, { method, headers: allHeaders, agent: this.#agent, timeout: this.#idleTimeoutMs });
+      let hasResponse = false;
+      request.on('timeout', () => {
+        reject(new Error(`no response within ${this.#idleTimeoutMs / 1000} s`));
+        request.destroy();
+      });
+      request.on('error', (error) => {
+        // After the headers, the response reports whether it is complete.
+        if (hasResponse) return;
+        if (request.reusedSocket && ['ECONNRESET', 'EPIPE', 'ECONNABORTED'].includes(errorCode(error) ?? '')) resolve(undefined);
+        else reject(error);
+      });
+      request.on('response', (response) => {
+        hasResponse = true;
+        readBody(response, range).then((content) => {
+          // A server can refuse a request before it has read the body.
+          if (!request.writableEnded) request.destroy();
+          resolve({ status: response.statusCode!, headers: response.headers, body: content });
+        }, reject);
+      });
+      writeBody(request, body ?? [], 0);
+    });
+  }
+}
+
+function writeBody(request: http.ClientRequest, parts: readonly Uint8Array[], first: number): void {
+  for (let index = first, bytes = 0; index < parts.length; index++) {
+    const part = parts[index]!;
+    bytes += part.length;
+    if (bytes >= maxWriteBytes && index + 1 < parts.length) {
+      request.write(part, (error) => error || writeBody(request, parts, index + 1));
+      return;
+    }
+    request.write(part);
+  }
+  request.end();
+}
+
+async function readBody(response: http.IncomingMessage, range: ByteRange | undefined): Promise<Buffer> {
+  const { statusCode = 0, headers } = response;
+  const declared = headers['content-length'] === undefined ? undefined : Number(headers['content-length']);
+  if (statusCode >= 300) return readPart(response, { position: 0, length: maxErrorBytes }, declared);
+  if (range === undefined && (declared ?? 0) <= maxBodyBytes) return readPart(response, { position: 0, length: maxBodyBytes }, declared);
+  // The status says little: some servers send a range with 200, and others ignore the range.
+  const start = Number(/^bytes (\d+)-/.exec(headers['content-range'] ?? '')?.[1] ?? (statusCode === 206 ? range?.position : 0));
+  if (range !== undefined && start <= range.position) return readPart(response, { ...range, position: range.position - start }, declared);
+  response.destroy();
+  throw new Error(range === undefined ? 'the object is larger than 2 GiB' : 'the server has sent another range');
+}
+
+/** Reads a part of the body. Closes the connection if more bytes follow it. */
+function readPart(response: http.IncomingMessage, { position, length }: ByteRange, declaredBytes: number | undefined): Promise<Buffer> {
+  const target = declaredBytes === undefined ? undefined : Buffer.allocUnsafe(Math.max(0, Math.min(length, declaredBytes - position)));
+  const chunks: Buffer[] = [];
+  let received = 0;
+  let filled = 0;
+  return new Promise((resolve, reject) => {
+    const finish = () => resolve(target?.subarray(0, filled) ?? Buffer.concat(chunks));
+    response.on('data', (chunk: Buffer) => {
+      const wanted = chunk.subarray(Math.max(0, position - received), Math.max(0, position + length - received));
+      received += chunk.length;
+      if (target === undefined) chunks.push(wanted);
+      else filled += wanted.copy(target, filled);
+      if (received <= position + length) return;
+      finish();
+      response.destroy();
+    });
+    response.on('end', finish);
+    response.on('error', (cause) => reject(new Error(`the response has ended after ${received} bytes`, { cause })));
+  });
+}

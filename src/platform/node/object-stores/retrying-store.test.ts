@@ -1,0 +1,57 @@
+import { expect, test, vi } from 'vitest';
+import { ObjectStoreError } from '../../object-store.ts';
+import { MemoryObjectStore } from '../../simulated/object-store.ts';
+import { NodeClock } from '../clock.ts';
+import { RetryingObjectStore } from './retrying-store.ts';
+
+const outage = new ObjectStoreError('unavailable', 'outage');
+
+/** Each wait advances the clock at once. */
+function setUp() {
+  const clock = new NodeClock();
+  const after = clock.after.bind(clock);
+  let nowMs = 0;
+  clock.monotonic = () => nowMs;
+  clock.after = (delayMs, callback) => {
+    nowMs += delayMs;
+    return after(0, callback);
+  };
+  const inner = new MemoryObjectStore();
+  for (const name of ['a/1', 'a/2', 'a/3', 'a/4']) inner.objects.set(name, Buffer.from(name));
+  return { clock, inner, store: new RetryingObjectStore(inner, clock) };
+}
+
+test('a read survives a short outage, but gives up soon if the store has never responded', async () => {
+  const { clock, inner, store } = setUp();
+  const get = vi.spyOn(inner, 'get').mockRejectedValue(outage);
+
+  await expect(store.get('a/1')).rejects.toBe(outage);
+  expect(clock.monotonic()).toBeLessThan(5000);
+
+  get.mockReset().mockRejectedValueOnce(outage);
+  expect(String(await store.get('a/1'))).toBe('a/1');
+
+  get.mockRejectedValue(outage);
+  await expect(store.get('a/1')).rejects.toBe(outage);
+  expect(clock.monotonic()).toBeGreaterThan(60_000);
+});
+
+test('a listing continues after an outage without repeating an object', async () => {
+  const { inner, store } = setUp();
+  vi.spyOn(inner, 'list').mockImplementationOnce(async function* () {
+    yield { name: 'a/1', bytes: 3 };
+    throw outage;
+  });
+
+  expect((await Array.fromAsync(store.list('a/', { limit: 3 }))).map(({ name }) => name)).toEqual(['a/1', 'a/2', 'a/3']);
+});
+
+test('a conditional write and a read of a missing object are not repeated', async () => {
+  const { clock, inner, store } = setUp();
+  vi.spyOn(inner, 'put').mockRejectedValueOnce(outage);
+
+  await expect(store.put('a/5', [], { ifAbsent: true })).rejects.toBe(outage);
+  await expect(store.get('a/5')).rejects.toMatchObject({ failure: 'missing' });
+
+  expect(clock.monotonic()).toBe(0);
+});

@@ -1,0 +1,70 @@
+import { backoffs, retry } from '../../backoff.ts';
+import type { Clock } from '../../clock.ts';
+import { type ByteRange, type ObjectStore, ObjectStoreError, type StoredObject } from '../../object-store.ts';
+import { Requests } from './requests.ts';
+
+/** A store that has never responded probably has a wrong address. The user should not wait long for that error. */
+const firstContactTimeoutMs = 4000;
+const outageTimeoutMs = 90_000;
+
+/** Lets a long command survive a short outage. It repeats all requests except conditional writes, whose first attempt may have succeeded. */
+export class RetryingObjectStore implements ObjectStore {
+  readonly location: string;
+  readonly #store: ObjectStore;
+  readonly #clock: Clock;
+  readonly #requests = new Requests();
+  #hasResponded = false;
+
+  constructor(store: ObjectStore, clock: Clock) {
+    this.location = store.location;
+    this.#store = store;
+    this.#clock = clock;
+  }
+
+  put(name: string, parts: readonly Uint8Array[], options: { readonly ifAbsent?: boolean } = {}): Promise<void> {
+    const put = () => this.#store.put(name, parts, options);
+    return options.ifAbsent ? put() : this.#retry(`write ${this.location}/${name}`, put);
+  }
+
+  get(name: string, range?: ByteRange): Promise<Buffer> {
+    return this.#retry(`read ${this.location}/${name}`, () => this.#store.get(name, range));
+  }
+
+  /** After a failure, the listing continues behind its last object. */
+  async *list(folder: string, { after = '', limit = Number.POSITIVE_INFINITY } = {}): AsyncIterable<StoredObject> {
+    let listing: AsyncIterator<StoredObject> | undefined;
+    const next = async () => {
+      const current = listing ?? this.#store.list(folder, { after, limit })[Symbol.asyncIterator]();
+      listing = undefined;
+      const result = await current.next();
+      listing = current;
+      return result;
+    };
+    for (; limit > 0; limit--) {
+      const { done, value } = await this.#retry(`list ${this.location}/${folder}`, next);
+      if (done) return;
+      after = value.name;
+      yield value;
+    }
+  }
+
+  delete(name: string): Promise<void> {
+    return this.#retry(`delete ${this.location}/${name}`, () => this.#store.delete(name));
+  }
+
+  close(): void {
+    this.#requests.close();
+    this.#store.close();
+  }
+
+  async #retry<Result>(action: string, request: () => Promise<Result>): Promise<Result> {
+    const options = {
+      backoff: backoffs.external,
+      timeoutMs: this.#hasResponded ? outageTimeoutMs : firstContactTimeoutMs,
+      isRetriable: (error: unknown) => error instanceof ObjectStoreError && error.failure === 'unavailable',
+    };
+    const result = await this.#requests.run(`could not ${action}`, (signal) => retry(this.#clock, { ...options, signal }, request));
+    this.#hasResponded = true;
+    return result;
+  }
+}

@@ -1,0 +1,143 @@
+import { AwsV4Signer } from 'aws4fetch';
+import type { Clock } from '../../clock.ts';
+import { type ByteRange, type ObjectStore, ObjectStoreError, type StoredObject } from '../../object-store.ts';
+import { AwsCredentials, type Credentials } from './aws-credentials.ts';
+import { readProfile } from './aws-profile.ts';
+import { HttpConnections, type HttpRequest } from './http-connections.ts';
+import type { Environment } from './open.ts';
+import { Requests } from './requests.ts';
+import { encodeStrictly, parseS3Address, type S3Address } from './s3-address.ts';
+import { explainError, explainResponse, type S3Action } from './s3-errors.ts';
+import { elementsOf, textOf } from './xml.ts';
+
+const defaultIdleTimeoutMs = 30_000;
+const maxKeysPerPage = 1000;
+const methods = { read: 'GET', write: 'PUT', list: 'GET', delete: 'DELETE' } as const;
+
+type S3Request = Partial<Pick<HttpRequest, 'url' | 'headers' | 'body' | 'range'>>;
+
+/**
+ * A prefix of an S3-compatible bucket. Signatures do not cover the bodies (UNSIGNED-PAYLOAD): SHA-256 would cost more CPU time than the rest
+ * of an upload, and the objects have their own checksums.
+ */
+export class S3ObjectStore implements ObjectStore {
+  readonly location: string;
+  readonly #address: S3Address;
+  readonly #clock: Pick<Clock, 'now'>;
+  readonly #credentials: AwsCredentials;
+  readonly #connections: HttpConnections;
+  readonly #requests = new Requests();
+  readonly #signingKeys = new Map<string, ArrayBuffer>();
+
+  /** @throws ObjectStoreError for an invalid URL, endpoint or profile */
+  static async open(url: string, environment: Environment, clock: Pick<Clock, 'now'>, idleTimeoutMs = defaultIdleTimeoutMs) {
+    return new S3ObjectStore(parseS3Address(url, environment, await readProfile(environment)), environment, clock, idleTimeoutMs);
+  }
+
+  private constructor(address: S3Address, environment: Environment, clock: Pick<Clock, 'now'>, idleTimeoutMs: number) {
+    this.location = `s3://${address.bucket}/${address.prefix.replaceAll(/[%?@]/g, encodeURIComponent)}`.slice(0, -1);
+    this.#address = address;
+    this.#clock = clock;
+    this.#credentials = new AwsCredentials(environment, address.region, clock);
+    this.#connections = new HttpConnections(address.bucketUrl, idleTimeoutMs);
+  }
+
+  async put(name: string, parts: readonly Uint8Array[], { ifAbsent = false } = {}): Promise<void> {
+    const headers = { 'content-type': 'application/octet-stream', ...(ifAbsent && { 'if-none-match': '*' }) };
+    await this.#request('write', name, { headers, body: parts });
+  }
+
+  get(name: string, range?: ByteRange): Promise<Buffer> {
+    return this.#request('read', name, { range });
+  }
+
+  async *list(folder: string, { after = '', limit = Number.POSITIVE_INFINITY } = {}): AsyncIterable<StoredObject> {
+    const { prefix, bucketUrl } = this.#address;
+    const failure = (kind: 'refused' | 'unavailable', reason: string) =>
+      new ObjectStoreError(kind, `could not list ${this.location}/${folder}: ${reason}`);
+    let start: Record<string, string> = after === '' ? {} : { 'start-after': prefix + after };
+    let previous = '';
+    while (limit > 0) {
+      const parameters = { 'list-type': '2', prefix: prefix + folder, 'max-keys': String(Math.min(limit, maxKeysPerPage)), ...start };
+      const query = Object.entries(parameters).map(([name, value]) => `${name}=${encodeStrictly(value)}`);
+      const [page] = elementsOf(
+        String(await this.#request('list', folder, { url: `${bucketUrl}/?${query.join('&')}` })),
+        'ListBucketResult',
+      );
+      // The page of a proxy must not count as an empty bucket.
+      if (page === undefined) throw failure('unavailable', 'the response is not a listing. Check the endpoint');
+      const objects: StoredObject[] = [];
+      for (const element of elementsOf(page, 'Contents')) {
+        const key = textOf(element, 'Key') ?? '';
+        if (!key.startsWith(prefix + folder)) throw failure('refused', 'the server lists objects of another prefix');
+        const name = key.slice(prefix.length);
+        // Some tools create an empty object for each folder.
+        if (name.endsWith('/')) continue;
+        if (name < previous) throw failure('refused', 'the server does not sort its listings. Use another kind of bucket');
+        if (name > after && name > previous) objects.push({ name, bytes: Number(textOf(element, 'Size')) });
+        previous = name;
+      }
+      yield* objects.slice(0, limit);
+      limit -= objects.length;
+      if (limit <= 0 || textOf(page, 'IsTruncated') !== 'true') return;
+      const token = textOf(page, 'NextContinuationToken');
+      if (!token || token === start['continuation-token']) throw failure('refused', 'the server does not support ListObjectsV2');
+      start = { 'continuation-token': token };
+    }
+  }
+
+  async delete(name: string): Promise<void> {
+    await this.#request('delete', name, {}).catch((error: ObjectStoreError) => {
+      if (error.failure !== 'missing') throw error;
+    });
+  }
+
+  close(): void {
+    this.#requests.close();
+    this.#connections.close();
+  }
+
+  /** @returns the body of the response */
+  #request(action: S3Action, name: string, request: S3Request): Promise<Buffer> {
+    const address = this.#address;
+    const { url = `${address.bucketUrl}/${(address.prefix + name).split('/').map(encodeStrictly).join('/')}` } = request;
+    const what = `could not ${action} ${this.location}/${name}`;
+    const method = methods[action];
+    const exchange = async (signal: AbortSignal) => {
+      const credentials = await this.#credentials.get();
+      const headers = await this.#sign({ method, url, headers: request.headers ?? {} }, credentials);
+      return { credentials, response: await this.#connections.send({ ...request, method, url, headers, signal }) };
+    };
+    return this.#requests.run(what, async (signal) => {
+      const { credentials, response } = await exchange(signal).catch((cause: unknown) => {
+        const [failure, reason] = explainError(cause, address);
+        throw new ObjectStoreError(failure, `${what}: ${reason}`, { cause });
+      });
+      if (response.status < 300) return response.body;
+      // The range starts behind the end of the object.
+      if (response.status === 416) return Buffer.alloc(0);
+      if ([400, 401, 403].includes(response.status)) this.#credentials.forget();
+      const [failure, reason] = explainResponse(response, { action, address, credentials, nowMs: this.#clock.now() });
+      throw new ObjectStoreError(failure, `${what}: ${reason}`);
+    });
+  }
+
+  async #sign(
+    request: Pick<HttpRequest, 'method' | 'url' | 'headers'>,
+    { accessKeyId, secretAccessKey, sessionToken }: Credentials,
+  ): Promise<Record<string, string>> {
+    // Each day and each refresh adds a key.
+    if (this.#signingKeys.size > 8) this.#signingKeys.clear();
+    const signer = new AwsV4Signer({
+      ...request,
+      accessKeyId,
+      secretAccessKey,
+      ...(sessionToken !== undefined && { sessionToken }),
+      service: 's3',
+      region: this.#address.region,
+      datetime: new Date(this.#clock.now()).toISOString().replaceAll(/[:-]|\.\d+/g, ''),
+      cache: this.#signingKeys,
+    });
+    return Object.fromEntries((await signer.sign()).headers);
+  }
+}

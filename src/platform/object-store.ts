@@ -1,0 +1,58 @@
+/** An object in a listing. */
+export interface StoredObject {
+  readonly name: string;
+  readonly bytes: number;
+}
+
+export interface ByteRange {
+  readonly position: number;
+  readonly length: number;
+}
+
+/**
+ * A prefix of an S3-compatible bucket, or a directory. Names are relative to it, and consist of letters, digits, `-`, `.` and `/`. An object
+ * appears completely or not at all, and reads and listings see every completed write.
+ *
+ * All methods throw {@link ObjectStoreError}. They have their own timeouts, and never repeat a request that has failed.
+ */
+export interface ObjectStore {
+  /** The URL without credentials, such as `s3://name/prefix`. */
+  readonly location: string;
+  /**
+   * Writes an object durably. The caller must not change `parts` afterwards.
+   * @param options.ifAbsent fail with 'exists' instead of replacing an object. Of several concurrent calls, at most one succeeds
+   */
+  put(name: string, parts: readonly Uint8Array[], options?: { readonly ifAbsent?: boolean }): Promise<void>;
+  /** Reads an object or a part of it. Returns fewer bytes than the range has only if the object ends earlier. */
+  get(name: string, range?: ByteRange): Promise<Buffer>;
+  /**
+   * Lists the objects in a folder, in ascending order of their names.
+   * @param folder ends with a slash
+   * @param options.after only names above this one
+   */
+  list(folder: string, options?: { readonly after?: string; readonly limit?: number }): AsyncIterable<StoredObject>;
+  /** Deletes an object. Succeeds if it does not exist. */
+  delete(name: string): Promise<void>;
+  /** Ends all running requests with 'unavailable', and closes the connections. */
+  close(): void;
+}
+
+/**
+ * Why a request has failed.
+ * - `missing`: the object does not exist.
+ * - `exists`: a conditional write has found an object.
+ * - `refused`: the store has refused the request, and an operator must act: the credentials, the rights or the bucket are missing.
+ * - `unavailable`: a timeout, or an error of the network or the server. A write may have taken effect, or may still take effect later.
+ */
+export type ObjectStoreFailure = 'missing' | 'exists' | 'refused' | 'unavailable';
+
+/** The message names the object, and says what an operator can do. It never contains credentials. */
+export class ObjectStoreError extends Error {
+  readonly failure: ObjectStoreFailure;
+
+  constructor(failure: ObjectStoreFailure, message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.name = 'ObjectStoreError';
+    this.failure = failure;
+  }
+}

@@ -1,0 +1,81 @@
+/** The content of the entries and catalogs in a bucket; see docs/internals/bucket.md. Tagged fields can extend it. */
+import { array, bool, defineMessage, float64, int8, int16, int32, int64, string, struct, uuid } from '../schema/index.ts';
+
+/** Sequence numbers and times are exact in a double. */
+const number = () => float64();
+const pointReference = () => ({ sequence: number(), timeMs: number() });
+
+export const bucketEntryHead = defineMessage({
+  name: 'BucketEntry',
+  versions: '0',
+  flexible: '0+',
+  fields: {
+    sequence: number(),
+    /** Wall-clock time of the last cut. */
+    timeMs: number(),
+    writtenAtMs: number(),
+    /** The last batch of the metadata log that the writer has seen identifies its history. */
+    writer: struct({
+      clusterId: string(),
+      controllerEpoch: int32(),
+      metadataOffset: int64(),
+      metadataEpoch: int32(),
+      metadataTimeMs: number(),
+    }),
+    /** The newest restore point, which may be this entry; 0 if there is none. */
+    latestPoint: struct(pointReference()),
+    /** All restore points below this one have expired. */
+    oldestSequence: number(),
+    /** `bucket.retention.ms`, for readers that have only the bucket. */
+    retentionMs: number(),
+    /** Restore points to which the oldest one can advance. An entry adds at most one. */
+    marks: array(pointReference()),
+    /** Whether the entry has the offsets of a cut. */
+    hasCut: bool(),
+    /** Why the cut is no restore point. */
+    problems: array(string()),
+  },
+});
+
+export const bucketEntryItems = defineMessage({
+  name: 'BucketItems',
+  versions: '0',
+  flexible: '0+',
+  fields: {
+    /** The offsets of each log at the time of the cut. */
+    ranges: array({ logId: int32(), startOffset: int64(), endOffset: int64() }),
+    logs: array({
+      id: int32(),
+      clusterId: string(),
+      topicId: uuid(),
+      topic: string(),
+      partition: int32(),
+      /** New restore points need no records below this offset. */
+      startOffset: int64(),
+      endOffset: int64(),
+      /** The first entry whose cut no longer has this log; 0 while the log is open. */
+      closedAt: number(),
+      epochs: array({ epoch: int32(), startOffset: int64() }),
+      /** The transactions without a marker below `endOffset`. */
+      openTransactions: array({ producerId: int64(), producerEpoch: int16(), firstOffset: int64() }),
+    }),
+    /** Each replaces the extents of its log that it overlaps. */
+    extents: array({
+      logId: int32(),
+      /** Compaction may have removed the first records. Within the range of a restore point, a hole between extents means damage. */
+      baseOffset: int64(),
+      endOffset: int64(),
+      maxTimestamp: int64(),
+      /** The transactions whose abort markers are in this extent. */
+      abortedTransactions: array({ producerId: int64(), firstOffset: int64(), lastOffset: int64() }),
+      object: string(),
+      position: int32(),
+      bytes: int32(),
+      objectBytes: int32(),
+      /** How often the records were merged. */
+      level: int8(),
+      /** The first entry whose cut no longer needs this extent; 0 if the newest one does. */
+      expiredAt: number(),
+    }),
+  },
+});

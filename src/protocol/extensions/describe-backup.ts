@@ -1,0 +1,50 @@
+import { array, bool, defineApi, errorCode, float64, int32, string } from '../schema/index.ts';
+
+/**
+ * - `off`: no broker has a bucket.
+ * - `starting`: the first restore point is not known yet, and not overdue.
+ * - `stale`: the newest restore point is older than `bucket.upload.interval.ms` plus `bucket.stale.after.ms`.
+ * - `damaged`: the backup is current, but objects are missing or damaged.
+ */
+export const backupStates = ['off', 'starting', 'current', 'stale', 'damaged'] as const;
+export type BackupState = (typeof backupStates)[number];
+
+/** Milliseconds or bytes; -1 if unknown. */
+const amount = () => float64({ default: -1 });
+const optionalText = () => string({ nullable: '0+', default: null });
+
+/** DescribeBackup: returns the restore points and the problems of the backup, as the active controller knows them. */
+export const describeBackup = defineApi({
+  key: 10_013,
+  name: 'DescribeBackup',
+  versions: '0',
+  flexible: '0+',
+  listeners: ['broker'],
+  request: {
+    /** Whether the controller asks each running broker for its backlog. */
+    includeBrokers: bool(),
+  },
+  response: {
+    errorCode: errorCode(),
+    errorMessage: optionalText(),
+    /** One of {@link backupStates}. */
+    state: string(),
+    /** The URL of the controller's bucket, without credentials. */
+    bucket: optionalText(),
+    oldestPointMs: amount(),
+    latestPointMs: amount(),
+    /** The latest point has everything that was committed this long ago. In an idle cluster, the point itself is older. */
+    ageMs: amount(),
+    /** The age above which the backup is stale. */
+    maxAgeMs: amount(),
+    /** Size of the records in the bucket. */
+    storedBytes: amount(),
+    /** Why the last attempt has not created a restore point. It can name topics. */
+    problem: optionalText(),
+    /** Number of missing and damaged objects. `damage` describes the first ones. */
+    damageCount: int32(),
+    damage: array(string()),
+    /** The fields are those of `BackupBacklog`. Both amounts are unknown if the broker has not responded. */
+    brokers: array({ brokerId: int32(), pendingBytes: amount(), diskFullInMs: amount() }),
+  },
+});

@@ -1,0 +1,89 @@
+/** The checks of `broker` and `up` before they use a bucket. See docs/operating/bucket-providers.md. */
+import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { runMain } from '#cli/testing.ts';
+import { fakeEndpoint } from '#platform/node/object-stores/testing.ts';
+import { startObjectServer } from '../support/object-servers.ts';
+import { codeBlocksOf, hasShellCommands } from '../support/pages.ts';
+import { freePorts } from '../support/ports.ts';
+import { runSuccessfully } from '../support/processes.ts';
+import { until } from '../support/until.ts';
+
+const cwd = mkdtempSync(join(tmpdir(), 'bucket-start-'));
+const keys = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret', HOME: cwd };
+afterAll(() => rmSync(cwd, { recursive: true }));
+
+async function start(command: 'broker' | 'up', args: readonly string[], env: NodeJS.ProcessEnv = {}) {
+  const [port] = await freePorts(1);
+  const program = runMain([command, command === 'up' ? '--count=1' : '--id=1', `--port=${port}`, ...args], { cwd, env });
+  const stop = () => {
+    program.signal('SIGTERM');
+    return program.ended;
+  };
+  onTestFinished(async () => void (await stop()));
+  return Object.assign(program, { stop });
+}
+
+test('an encrypted backup needs its key, belongs to one cluster, and is not replaced while its disk is away', async () => {
+  const [createKey] = codeBlocksOf('docs/operating/bucket-providers.md').filter(hasShellCommands);
+  await runSuccessfully('sh', ['-c', `${createKey!.code}\n${createKey!.code.replace('bucket.key', 'other.key')}`], { cwd });
+  const root = join(cwd, 'nas');
+  const bucket = `--bucket=${pathToFileURL(root)}`;
+  const first = await start('up', ['--data=first', bucket, '--bucket-key-file=bucket.key']);
+  await first.until(`Bucket             ${pathToFileURL(root)}`);
+  await until(() => existsSync(join(root, 'catalogs')), { forMs: 20_000 });
+  expect([await first.stop(), readdirSync(join(root, 'probes'))]).toEqual([0, []]);
+
+  const wrongKey = await start('up', ['--data=first', bucket], { KAFKA_LITE_BUCKET_KEY_FILE: 'other.key' });
+  const other = await start('up', ['--data=other', bucket, '--bucket-key-file=bucket.key']);
+  expect([await wrongKey.ended, wrongKey.errors]).toEqual([2, expect.stringContaining('encrypted with another key')]);
+  await other.untilError('the bucket belongs to cluster');
+  await other.stop();
+
+  renameSync(root, `${root}-away`);
+  const unmounted = await start('broker', ['--data=first/1', bucket, '--bucket-key-file=bucket.key']);
+  const forgotten = await start('broker', ['--data=other/1']);
+  await unmounted.until('running on');
+  expect([unmounted.errors, existsSync(root)]).toEqual([expect.stringContaining('has vanished. Mount its disk'), false]);
+  await forgotten.untilError('--bucket is missing, so the backup in file:');
+}, 90_000);
+
+test('a server that ignores conditional writes stops the start', async () => {
+  const server = await startObjectServer('rclone');
+  onTestFinished(server.stop);
+
+  const broker = await start('broker', ['--memory'], { ...server.environment, KAFKA_LITE_BUCKET: `${server.url}/prefix` });
+
+  expect([await broker.ended, broker.errors]).toEqual([2, expect.stringContaining('ignores conditional writes')]);
+});
+
+test('a missing permission stops the start, and the error names it', async () => {
+  const { url } = await fakeEndpoint((response) => response.writeHead(403).end('<Error><Code>AccessDenied</Code></Error>'));
+
+  const up = await start('up', ['--memory', `--bucket=s3://name/prefix?endpoint=${url}`], keys);
+
+  expect([await up.ended, up.errors]).toEqual([1, expect.stringContaining('s3:PutObject on arn:aws:s3:::name/prefix/*')]);
+});
+
+test('a bucket that never responds only causes a warning', async () => {
+  const { url } = await fakeEndpoint(() => {});
+
+  const broker = await start('broker', ['--memory', `--bucket=s3://name?endpoint=${url}`], keys);
+
+  await broker.until('running on');
+  expect(broker.errors).toContain('note: s3://name has not responded');
+  broker.signal('SIGKILL');
+});
+
+test('no error repeats the credentials in a URL, and a bucket in the data directory causes a warning', async () => {
+  // Without --insecure, the next error would suggest the same command line with that flag.
+  const secret = await start('broker', ['--memory', '--listen=0.0.0.0', '--bucket=s3://id:hunter2@name']);
+  const inside = await start('up', ['--data=same', `--bucket=${pathToFileURL(join(cwd, 'same', 'backup'))}`]);
+
+  expect([await secret.ended, secret.errors]).toEqual([2, expect.stringContaining('--bucket: the URL must not contain credentials')]);
+  expect(secret.errors).not.toContain('hunter2');
+  await inside.untilError('the bucket is inside the data directory same');
+});
