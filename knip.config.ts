@@ -16,7 +16,7 @@ export default {
     ...[...Object.values(campaigns), ...Object.values(benchmarks)].flatMap(({ command: [file] }) => (file.endsWith('.ts') ? [file] : [])),
     'test/compatibility/golden/our-batches.ts',
     // Programs that tests and benchmarks start.
-    'benchmarks/{bare-event-server,embedded-process}.ts',
+    'benchmarks/{bare-event-server,build-bundle,embedded-process,load/bare-server}.ts',
     'test/campaigns/chaos/dial-through-links.ts',
     'test/campaigns/fuzz/event-loop-monitor.ts',
     'test/campaigns/windows/scenarios.ts',

@@ -2,14 +2,10 @@ import type { NamedPrograms } from '../test/support/named-programs.ts';
 
 /** The benchmarks, by their name in `npm run benchmark NAME`. */
 export const benchmarks: NamedPrograms = {
-  kafka: {
-    summary: 'produce throughput and latency, compared with Apache Kafka; --report writes performance.md',
-    command: ['benchmarks/compare-with-kafka.ts'],
-  },
-  consume: { summary: 'consume throughput, compared with Apache Kafka', command: ['benchmarks/consume.ts'] },
-  groups: { summary: 'rebalances and offset commits of many groups, compared with Apache Kafka', command: ['benchmarks/groups.ts'] },
-  embedded: { summary: 'start time and idle memory of an embedded cluster', command: ['benchmarks/embedded.ts'] },
-  python: { summary: 'time until a cluster is ready, from Python', command: ['benchmarks/python.ts'] },
+  load: { summary: 'rate and CPU time of one load of prepared requests', command: ['benchmarks/load/main.ts'] },
+  report: { summary: 'the comparison with Apache Kafka; writes performance.md', command: ['benchmarks/report/main.ts'] },
+  'cpu-ratio': { summary: "CI's check of the CPU time per request, relative to a bare server", command: ['benchmarks/check-cpu-ratio.ts'] },
+  backup: { summary: 'CPU time, PUTs and read rates of a bucket; writes backup-costs.md', command: ['benchmarks/backup/main.ts'] },
   partitions: { summary: 'creating, restarting and deleting thousands of partitions', command: ['benchmarks/many-partitions.ts'] },
   memory: { summary: 'resident memory of a broker under hostile load', command: ['benchmarks/memory.ts'] },
   guesses: { summary: 'how many passwords an attacker with 1,000 connections can try', command: ['benchmarks/guesses.ts'] },
@@ -17,7 +13,6 @@ export const benchmarks: NamedPrograms = {
   'http-batches': { summary: 'producing arrays of records over HTTP', command: ['benchmarks/http-batches.ts'] },
   follow: { summary: 'delivery to many HTTP clients with Server-Sent Events', command: ['benchmarks/http-follow.ts'] },
   console: { summary: 'searches and lists of the web console', command: ['benchmarks/console.ts'] },
-  'console-tail': { summary: 'the live tail of the web console in Chromium', command: ['benchmarks/console-tail.ts'] },
   validation: { summary: 'CPU time to validate record batches, for each codec', command: ['benchmarks/validation.ts'] },
   schemas: { summary: 'CPU time and memory of schema validation and of the schema registry', command: ['benchmarks/schemas.ts'] },
   planner: { summary: 'CPU time to plan a balance of 10,000 partitions', command: ['benchmarks/planner.ts'] },

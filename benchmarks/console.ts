@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util';
 import { BrokerProcesses } from '../test/support/broker-processes.ts';
 import { measureLists } from './console-lists.ts';
 import { measureSearch } from './console-search.ts';
-import { findMeasuredProgram } from './program.ts';
+import { freshBundle } from './program.ts';
 import { readProcessUsage } from './usage.ts';
 
 const usage = `npm run benchmark console -- [--records N] [--compression CODEC] [--topics N] [--groups N]
@@ -27,8 +27,7 @@ const records = Number(values.records ?? 10_000_000);
 const topics = Number(values.topics ?? 10_000);
 const codecs = (values.compression?.split(',') ?? ['lz4', 'none']) as ('lz4' | 'none')[];
 
-const { name, ...options } = findMeasuredProgram();
-console.log(name);
+const options = { program: freshBundle() };
 for (const compression of records === 0 ? [] : codecs) {
   await using cluster = await BrokerProcesses.start(3, options);
   await measureSearch(cluster, records, compression);

@@ -1,5 +1,5 @@
 /**
- * A child process of benchmarks/embedded.ts. Starts a cluster with the given number of brokers (0 starts no cluster), leaves it idle, and
+ * A child process of embedded-cluster.ts. Starts a cluster with the given number of brokers (0 starts no cluster), leaves it idle, and
  * prints the measurements to stdout.
  */
 const brokers = Number(process.argv[2]);

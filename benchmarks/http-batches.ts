@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { parseArgs } from 'node:util';
 import { BrokerProcesses } from '../test/support/broker-processes.ts';
 import { runHttpLoad } from './http-load.ts';
-import { findMeasuredProgram } from './program.ts';
+import { freshBundle } from './program.ts';
 import { readProcessUsage } from './usage.ts';
 
 const usage = `npm run benchmark http-batches -- [--connections N] [--seconds N] [--records N] [--rounds N] [--keys]
@@ -78,12 +78,11 @@ try {
   bare.kill();
 }
 
-const { name: program, ...options } = findMeasuredProgram();
-const cluster = await BrokerProcesses.start(1, options);
+const cluster = await BrokerProcesses.start(1, { program: freshBundle() });
 try {
   const response = await fetch(cluster.url(1, '/create-topic'), { method: 'POST', body: JSON.stringify({ topic: 'http', partitions: 3 }) });
   if (response.status !== 200) throw new Error(`could not create the topic: ${await response.text()}`);
-  await measure(program, cluster.port(1), '/v1/topics/http/records', cluster.pid(1));
+  await measure('kafka-lite-cluster', cluster.port(1), '/v1/topics/http/records', cluster.pid(1));
 } finally {
   await cluster.stop();
 }

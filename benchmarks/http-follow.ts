@@ -6,7 +6,7 @@ import { parseArgs } from 'node:util';
 import { BrokerProcesses } from '../test/support/broker-processes.ts';
 import { freePorts } from '../test/support/ports.ts';
 import { EventReaders } from './event-readers.ts';
-import { findMeasuredProgram } from './program.ts';
+import { freshBundle } from './program.ts';
 import { readProcessUsage } from './usage.ts';
 
 const usage = `npm run benchmark follow -- [--readers N] [--rate N] [--seconds N]
@@ -34,8 +34,7 @@ interface MeasuredServer {
   write(value: string): Promise<void>;
 }
 
-const { name: program, ...options } = findMeasuredProgram();
-const cluster = await BrokerProcesses.start(1, options);
+const cluster = await BrokerProcesses.start(1, { program: freshBundle() });
 try {
   const post = async (route: string, body: unknown) => {
     const response = await fetch(cluster.url(1, route), { method: 'POST', body: JSON.stringify(body) });
@@ -43,7 +42,7 @@ try {
   };
   await post('/create-topic', { topic: 'orders', partitions: 1 });
   const write = (value: string) => post('/produce', { topic: 'orders', partition: 0, message: value });
-  await measure({ name: program, pid: cluster.pid(1), port: cluster.port(1), write });
+  await measure({ name: 'kafka-lite-cluster', pid: cluster.pid(1), port: cluster.port(1), write });
 } finally {
   await cluster.stop();
 }

@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util';
 import { BrokerProcesses } from '../test/support/broker-processes.ts';
 import { runHttpLoad } from './http-load.ts';
-import { findMeasuredProgram } from './program.ts';
+import { freshBundle } from './program.ts';
 import { readProcessUsage } from './usage.ts';
 
 const usage = `npm run benchmark http -- [--connections N] [--seconds N]
@@ -20,9 +20,7 @@ const seconds = Number(values.seconds ?? 5);
 const topic = 'http';
 const message = 'm'.repeat(100);
 
-const { name: program, ...options } = findMeasuredProgram();
-console.log(program);
-const cluster = await BrokerProcesses.start(2, { ...options, args: ['--config', 'default.replication.factor=1'] });
+const cluster = await BrokerProcesses.start(2, { program: freshBundle(), args: ['--config', 'default.replication.factor=1'] });
 try {
   await postJson(cluster.url(1, '/create-topic'), { topic, partitions: 2 });
   const { topic_partitions } = (await (await fetch(cluster.url(1, '/metadata'))).json()) as {

@@ -8,9 +8,9 @@ import { zeroUuid } from '#protocol';
 import { deleteTopics } from '#protocol/apis/delete-topics.ts';
 import { BrokerProcesses } from '../test/support/broker-processes.ts';
 import { type BenchmarkedCluster, firstAddressOf, newClient } from './benchmarked-clusters.ts';
+import { measureIdle } from './idle.ts';
 import { runProducerLoad } from './producer-load.ts';
-import { findMeasuredProgram } from './program.ts';
-import { measureIdle } from './report/idle.ts';
+import { freshBundle } from './program.ts';
 import { createTopic } from './topics.ts';
 
 const { values } = parseArgs({
@@ -26,11 +26,10 @@ const partitions = Number(values.partitions);
 const records = Number(values.records);
 const idleSeconds = Number(values['idle-seconds']);
 
-const { name, ...options } = findMeasuredProgram();
-const processes = await BrokerProcesses.start(3, options);
+const processes = await BrokerProcesses.start(3, { program: freshBundle() });
 process.once('SIGINT', () => void processes.stop().finally(() => process.exit(130)));
 const cluster: BenchmarkedCluster = {
-  name,
+  name: 'kafka-lite-cluster',
   bootstrap: processes.bootstrap,
   startMs: 0,
   processes,
@@ -41,7 +40,7 @@ const cluster: BenchmarkedCluster = {
 };
 
 try {
-  console.log(`${name}: 3 brokers, ${partitions} partitions with 3 replicas`);
+  console.log(`3 brokers, ${partitions} partitions with 3 replicas`);
   await createTopic(cluster, { name: 'other', partitions: 1, replicationFactor: 3 });
   const topic = { name: 'many', partitions, replicationFactor: 3 };
 

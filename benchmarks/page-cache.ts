@@ -7,9 +7,3 @@ import { runSuccessfully } from '../test/support/processes.ts';
 export async function flushPageCache(): Promise<void> {
   if (process.platform !== 'win32') await runSuccessfully('sync', [], { timeoutMs: 600_000 });
 }
-
-/** Evicts the log files below a directory from the page cache, so that the next reads go to the disk. Needs GNU dd. */
-export async function evictLogFiles(directory: string): Promise<void> {
-  await flushPageCache();
-  await runSuccessfully('find', [directory, '-name', '*.log', '-exec', 'dd', 'if={}', 'iflag=nocache', 'count=0', 'status=none', ';']);
-}

@@ -8,7 +8,6 @@ export interface ProducerLoad {
   readonly records: number;
   /** Size of each record's value. The values are random letters. */
   readonly recordBytes: number;
-  readonly codec?: string;
   /** Limits the rate, to measure latency. */
   readonly recordsPerSecond?: number;
   /** Leaves the first records out of rate and latency. They are sent while the JVM of the producer still compiles its code. */
@@ -25,17 +24,16 @@ export interface ProducerResult {
 }
 
 /** Runs Kafka's producer-perf with acks=all and idempotence against an existing topic. */
-export async function runProducerLoad(cluster: BenchmarkedCluster, load: ProducerLoad, signal?: AbortSignal): Promise<ProducerResult> {
-  const { topic, records, recordBytes, codec = 'none', recordsPerSecond = -1, warmupRecords = 0 } = load;
+export async function runProducerLoad(cluster: BenchmarkedCluster, load: ProducerLoad): Promise<ProducerResult> {
+  const { topic, records, recordBytes, recordsPerSecond = -1, warmupRecords = 0 } = load;
   const { command, args } = kafkaTool('org.apache.kafka.tools.ProducerPerformance', [
     ...['--topic', topic, '--num-records', `${records}`, '--record-size', `${recordBytes}`],
     ...['--throughput', `${recordsPerSecond}`, '--warmup-records', `${warmupRecords}`],
-    ...(cluster.clientFile === undefined ? [] : ['--command-config', cluster.clientFile]),
-    ...['--producer-props', `bootstrap.servers=${cluster.bootstrap}`, 'acks=all', 'enable.idempotence=true', `compression.type=${codec}`],
+    ...['--producer-props', `bootstrap.servers=${cluster.bootstrap}`, 'acks=all', 'enable.idempotence=true'],
   ]);
   await flushPageCache();
   const before = readProcessUsage(cluster.pids).cpuSeconds;
-  const printed = await runSuccessfully(command, args, { timeoutMs: 600_000, ...(signal && { signal }) });
+  const printed = await runSuccessfully(command, args, { timeoutMs: 600_000 });
   const cpuSeconds = readProcessUsage(cluster.pids).cpuSeconds - before;
   return { ...parseSummary(printed), cpuPerGb: cpuSeconds / ((records * recordBytes) / 1e9) };
 }

@@ -1,12 +1,20 @@
-import { existsSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-const bundle = join(import.meta.dirname, '..', 'dist', 'main.js');
+let directory: string | undefined;
 
 /**
- * Finds the program to measure: the bundle that users install, if `npm run prepack` has created it, and otherwise the source files. A broker
- * that runs from the source files needs 40 MB more memory.
+ * Returns the path of an entry point of the bundle that users install. The first call builds the bundle from the current sources in a
+ * temporary directory, so that no benchmark measures an old build.
  */
-export function findMeasuredProgram(): { readonly name: string; readonly program?: string } {
-  return existsSync(bundle) ? { name: 'kafka-lite-cluster (bundle)', program: bundle } : { name: 'kafka-lite-cluster (sources)' };
+export function freshBundle(entryPoint: 'main' | 'index' = 'main'): string {
+  if (directory === undefined) {
+    const created = mkdtempSync(join(tmpdir(), 'kafka-lite-bundle-'));
+    process.once('exit', () => rmSync(created, { recursive: true, force: true }));
+    execFileSync(process.execPath, [join(import.meta.dirname, 'build-bundle.ts'), created], { stdio: 'inherit' });
+    directory = created;
+  }
+  return join(directory, 'dist', `${entryPoint}.js`);
 }

@@ -13,8 +13,8 @@ import { produce } from '#protocol/apis/produce.ts';
 import { addIdPrefix, parseSchema } from '#schemas';
 import { BrokerProcesses } from '../test/support/broker-processes.ts';
 import { type BenchmarkedCluster, firstAddressOf, measureStartTime, newClient, startLiteCluster } from './benchmarked-clusters.ts';
-import { findMeasuredProgram } from './program.ts';
-import { restart } from './report/idle.ts';
+import { restart } from './idle.ts';
+import { freshBundle } from './program.ts';
 import { readProcessUsage } from './usage.ts';
 
 const { values } = parseArgs({
@@ -42,7 +42,7 @@ const parts: Record<string, () => Promise<void>> = {
   load: () => withBroker(measureLoad),
   start: measureStarts,
 };
-console.log(`${findMeasuredProgram().name}, one broker`);
+console.log('one broker');
 for (const name of values.only.split(',')) await parts[name]!();
 
 async function withBroker(measure: (cluster: BenchmarkedCluster) => Promise<void>): Promise<void> {
@@ -120,7 +120,10 @@ async function readLiveMb({ bootstrap, pids }: BenchmarkedCluster): Promise<numb
 
 async function measureStarts(): Promise<void> {
   console.log('start until the first record is acknowledged, without using the registry (goal: as before)');
-  const programs = [findMeasuredProgram(), ...(values.baseline === undefined ? [] : [{ name: 'baseline', program: values.baseline }])];
+  const programs = [
+    { name: 'this version', program: freshBundle() },
+    ...(values.baseline === undefined ? [] : [{ name: 'baseline', program: values.baseline }]),
+  ];
   const samples = programs.map(() => [] as Awaited<ReturnType<typeof measureStart>>[]);
   for (let round = 0; round < rounds; round++)
     for (const [index, each] of programs.entries()) samples[index]!.push(await measureStart(each));

@@ -13,7 +13,7 @@ const timeoutMs = 240_000;
  * @returns the id of the topic
  */
 export async function createTopic(
-  { name: cluster, bootstrap, credentials }: Pick<BenchmarkedCluster, 'name' | 'bootstrap' | 'credentials'>,
+  { name: cluster, bootstrap }: Pick<BenchmarkedCluster, 'name' | 'bootstrap'>,
   {
     name,
     partitions,
@@ -22,7 +22,7 @@ export async function createTopic(
   }: { name: string; partitions: number; replicationFactor?: number; configs?: Readonly<Record<string, string>> },
 ): Promise<string> {
   const to = firstAddressOf(bootstrap);
-  const client = newClient(credentials);
+  const client = newClient();
   try {
     const wanted = {
       name,

@@ -1,109 +1,73 @@
-import { chartHeight, chartWidth, drawLineChart, type Line } from '../../packaging/line-charts.ts';
 import { type Colours, type Picture, text } from '../../packaging/svg.ts';
-import { type MeasurementName, type MetricName, medianOf, metrics, type Program, programNames, type Results, valuesOf } from './results.ts';
+import { formatNumber, medianOf } from '../statistics.ts';
+import { programNames, type Results, valuesOf } from './results.ts';
+import { type Row, rows, units } from './rows.ts';
 
-interface Panel {
-  readonly measurement: MeasurementName;
-  readonly metric: MetricName;
-  /** Replaces the usual name of the metric. */
-  readonly title?: string;
-}
-
-interface ChartDefinition {
+export interface Chart {
   readonly name: string;
-  readonly xLabel: string;
-  readonly panels: readonly Panel[];
+  readonly title: string;
+  readonly panels: readonly Row[];
 }
 
-const restarted = 'partitions after a restart';
+const asCpuTime = (row: Row): Row => ({ ...row, metric: 'cpuUs', limit: 'bare' });
 
-/** No chart shows throughput. These measurements warm up for seconds only, so Apache Kafka's first points would be those of a cold JVM. */
-export const chartDefinitions: readonly ChartDefinition[] = [
-  {
-    name: 'partitions',
-    xLabel: 'partitions',
-    panels: [
-      { measurement: 'partitions', metric: 'p99Ms', title: 'p99 at 5,000 records/s, ms' },
-      { measurement: restarted, metric: 'residentMb' },
-      { measurement: restarted, metric: 'idleCpuPercent' },
-      { measurement: restarted, metric: 'startMs' },
-      { measurement: restarted, metric: 'stopMs' },
-    ],
+export const charts = {
+  rate: {
+    name: 'performance-rate',
+    title: 'Rate: longer is better',
+    panels: [rows.small, rows.large, rows.replicatedSmall, rows.replicatedLarge, rows.commit, rows.backlog],
   },
-  {
-    name: 'connections',
-    xLabel: 'connections',
-    panels: [{ measurement: 'connections', metric: 'p99Ms', title: 'p99 at 5,000 records/s, ms' }, ...idlePanels('connections')],
+  cpu: {
+    name: 'performance-cpu',
+    title: 'CPU time per request: shorter is better',
+    panels: [...[rows.small, rows.large, rows.replicatedSmall, rows.replicatedLarge, rows.commit].map(asCpuTime), rows.tail],
   },
-  {
-    name: 'retained',
-    xLabel: 'MB retained',
-    panels: [
-      { measurement: 'retained MB', metric: 'startMs' },
-      { measurement: 'retained MB', metric: 'stopMs' },
-      ...idlePanels('retained MB'),
-    ],
-  },
-  {
-    name: 'groups',
-    xLabel: 'groups',
-    panels: [
-      { measurement: 'groups', metric: 'formedMs' },
-      { measurement: 'groups', metric: 'p99Ms', title: 'p99 of 1,000 commits/s, ms' },
-      { measurement: 'groups', metric: 'residentMb' },
-      { measurement: 'groups', metric: 'idleCpuPercent', title: 'CPU for heartbeats, %' },
-    ],
-  },
-];
-
-/** Memory and CPU time of idle brokers. */
-function idlePanels(measurement: MeasurementName): Panel[] {
-  return [
-    { measurement, metric: 'residentMb' },
-    { measurement, metric: 'idleCpuPercent' },
-  ];
-}
+} as const satisfies Readonly<Record<string, Chart>>;
 
 const columns = 2;
-const legendHeight = 34;
+const panelWidth = 430;
+const panelHeight = 112;
+const titleHeight = 34;
+const labelWidth = 136;
+const maxBarWidth = 190;
+export const chartWidth = columns * panelWidth;
 
-/** Draws the panels of a chart below a legend, two in a row. */
-export function chartPicture({ name, xLabel, panels }: ChartDefinition, read: () => Results): Picture {
+/** Draws the panels of a chart below its title, two in a row. */
+export function chartPicture({ name, title, panels }: Chart, read: () => Results): Picture {
   return {
-    name: `performance-${name}`,
-    title: `${panels.map(({ metric }) => metrics[metric].label).join(', ')} by number of ${xLabel}, for ${programNames.ours} and ${programNames.kafka}`,
-    width: columns * chartWidth,
-    height: legendHeight + Math.ceil(panels.length / columns) * chartHeight,
-    draw: (colours) => {
-      const results = read();
-      const drawPanel = (panel: Panel, index: number) => {
-        const [x, y] = [(index % columns) * chartWidth, legendHeight + Math.floor(index / columns) * chartHeight];
-        const lines = [lineOf(results, panel, 'ours'), lineOf(results, panel, 'kafka')].filter(({ points }) => points.length > 0);
-        if (lines.length === 0) return [];
-        const { label, unit } = metrics[panel.metric];
-        const title = panel.title ?? (unit === '/s' ? label : `${label}, ${unit}`);
-        return drawLineChart(x, y, { title, xLabel, lines }, colours);
-      };
-      return [...drawLegend(colours), ...panels.flatMap(drawPanel)];
-    },
+    name,
+    title,
+    width: chartWidth,
+    height: titleHeight + Math.ceil(panels.length / columns) * panelHeight,
+    draw: (colours) => [
+      text(0, 18, `${title}. Bars show the median, and lines the range.`, colours.muted),
+      ...panels.flatMap((row, index) =>
+        drawPanel((index % columns) * panelWidth, titleHeight + Math.floor(index / columns) * panelHeight, row, read(), colours),
+      ),
+    ],
   };
 }
 
-function lineOf(results: Results, { measurement, metric }: Panel, program: Program): Line {
-  const points = results.cases
-    .filter((each) => each.measurement === measurement)
-    .flatMap((each) => {
-      const value = medianOf(valuesOf(each, program, metric));
-      // Logarithmic axes cannot show zero.
-      return value === undefined ? [] : [[Number(each.parameters['size']), Math.max(value, metrics[metric].resolution)] as const];
-    });
-  return { colour: program === 'ours' ? 'accent' : 'other', points };
-}
-
-function drawLegend(colours: Colours): string[] {
-  const entry = (x: number, colour: string, name: string) => [
-    `<path d="M${x} 17h26" stroke="${colour}" stroke-width="2.5"/><circle cx="${x + 13}" cy="17" r="3.5" fill="${colour}"/>`,
-    text(x + 34, 22, name, colours.text),
+/** Draws one bar per subject. Each panel has its own scale, which starts at zero. */
+function drawPanel(x: number, y: number, { label, name, metric, limit }: Row, { cases }: Results, colours: Colours): string[] {
+  const fills = { ours: colours.accent, kafka: colours.other, bare: colours.line, disk: colours.line };
+  const bars = (['ours', 'kafka', ...(limit === undefined ? [] : [limit])] as const)
+    .map((subject) => ({ subject, values: valuesOf(cases[name], subject, metric) }))
+    .filter(({ values }) => values.length > 0);
+  const longest = Math.max(...bars.flatMap(({ values }) => values));
+  const widthOf = (value: number) => Math.round((value / longest) * maxBarWidth);
+  const left = x + labelWidth;
+  return [
+    text(x, y + 14, label, colours.text, 'start', true),
+    ...bars.flatMap(({ subject, values }, index) => {
+      const top = y + 24 + index * 24;
+      const [median, from, to] = [medianOf(values), left + widthOf(Math.min(...values)), left + widthOf(Math.max(...values))];
+      return [
+        text(x, top + 14, programNames[subject], colours.muted),
+        `<rect x="${left}" y="${top}" width="${widthOf(median)}" height="18" fill="${fills[subject]}"/>`,
+        `<path d="M${from} ${top + 9}H${to}" stroke="${colours.text}" stroke-width="1.5"/>`,
+        text(to + 6, top + 14, `${formatNumber(median)}${units[metric]}`, colours.text),
+      ];
+    }),
   ];
-  return [...entry(58, colours.accent, programNames.ours), ...entry(240, colours.other, programNames.kafka)];
 }

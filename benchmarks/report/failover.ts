@@ -5,33 +5,17 @@ import { metadata } from '#protocol/apis/metadata.ts';
 import { produce } from '#protocol/apis/produce.ts';
 import type { BrokerClient } from '#transport';
 import { type BenchmarkedCluster, newClient } from '../benchmarked-clusters.ts';
-import { LoadedCluster } from './loaded-cluster.ts';
-import type { Measurement, Scale } from './measurement.ts';
+import { createTopic } from '../topics.ts';
 
 const replicas = 3;
 const pollMs = 10;
 
 /** Kills the leader of a partition with three replicas, and measures how long no record is acknowledged. */
-export function killLeaders(scale: Scale): Measurement<LoadedCluster> {
-  return {
-    expectedStartSeconds: 20,
-    start: (program, signal) => LoadedCluster.start(program, replicas, signal),
-    cases: [
-      {
-        measurement: 'failover',
-        parameters: { brokers: replicas },
-        rounds: scale.rounds(3),
-        expectedSeconds: 30,
-        measure: async (loaded, signal) => {
-          const { name } = await loaded.createTopic(1, replicas);
-          return { waitMs: await measureFailover(loaded.cluster, name, signal) };
-        },
-      },
-    ],
-  };
-}
-
-async function measureFailover({ bootstrap, processes }: BenchmarkedCluster, topic: string, signal: AbortSignal): Promise<number> {
+export async function measureFailover(cluster: BenchmarkedCluster): Promise<{ waitMs: number }> {
+  const { bootstrap, processes } = cluster;
+  const topic = `failover-${Date.now()}`;
+  const signal = AbortSignal.timeout(120_000);
+  await createTopic(cluster, { name: topic, partitions: 1, replicationFactor: replicas });
   const addresses = bootstrap.split(',').map((each): Address => {
     const [host, port] = each.split(':') as [string, string];
     return { host, port: Number(port) };
@@ -53,7 +37,7 @@ async function measureFailover({ bootstrap, processes }: BenchmarkedCluster, top
     const waitMs = performance.now() - killed;
     processes.startBroker(leader);
     await rest.waitFor((partition) => partition.isrNodes.length === replicas, signal);
-    return waitMs;
+    return { waitMs };
   } finally {
     rest.close();
   }
