@@ -156,7 +156,7 @@ test('every benchmark command in docs/internals/measurements.md has a rule that 
   for (const command of benchmarkCommands) {
     const rule = findBenchmarkRule(command);
     expect(rule, `no rule shortens ${command}`).toBeDefined();
-    const flags = [...command.matchAll(/--\S+ [\d,]+/g)].map(([flag]) => flag).filter((flag) => !flag.startsWith('--sizes'));
+    const flags = [...command.matchAll(/--\S+ [\d,]+/g)].map(([flag]) => flag);
     expect(
       flags.filter((flag) => !rule!.shorter.some(([shown]) => shown.test(flag))),
       command,

@@ -6,6 +6,7 @@ import { initJsonSchema } from '#init';
 import { brokerConfigs, type ConfigDefinition, ignoredConfigs, topicConfigs } from '#metadata';
 import { createCollectors, type MetricDefinition, type MetricSource, scrapeMetrics } from '#metrics';
 import { privateApis } from '#protocol';
+import { backupCostsPage } from '../benchmarks/backup/page.ts';
 import { performancePages } from '../benchmarks/report/pages.ts';
 import { httpClient } from '../packaging/http-client.ts';
 import { pictures } from '../packaging/pictures.ts';
@@ -28,7 +29,8 @@ export const generatedPages: readonly { readonly path: string; render(): string 
   clientsPage,
   httpClient,
   ...pictures,
-  ...performancePages,
+  ...performancePages(),
+  backupCostsPage(),
 ];
 
 function renderConfiguration(): string {
@@ -85,7 +87,7 @@ function renderDifferences(): string {
     'not in this table, and for every row that it does not observe. A request that Apache Kafka accepts is refused only to protect data or security.',
     'Messages, ids, addresses and sizes are not compared, nor are [unsupported APIs](apis.md).',
     '',
-    'Brokers also use [protocol extensions](protocol-extensions.md) and [limits](limits.md) that Apache Kafka does not have.',
+    'Brokers also use [protocol extensions](protocol-extensions.md) and [limits](limits.md) that Apache Kafka does not have. [Tiered storage](../operating/tiering.md#differences-from-apache-kafka) has its own list.',
     '',
     'On a disk that ignores case, as on Windows and macOS, a topic whose name differs from another only in case is refused with INVALID_TOPIC_EXCEPTION. So is a name that the disk [cannot store](../internals/storage.md#names). A Metadata request that cannot auto-create a topic because of its name also returns this error.',
     '',
