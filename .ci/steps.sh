@@ -8,6 +8,15 @@ step() { step_names+=("$1") step_limits+=("$2") step_commands+=("$3") step_place
 # speed. The background steps run one after the other, and their output follows that of the other steps.
 background_step() { step "$@" background; }
 
+# shard_argument COUNT prints the argument with which Vitest runs one of COUNT shards. The commit hash selects the shard, so a
+# run can be repeated, and different commits run different shards. With CI_FULL=true it prints nothing, and Vitest runs all files.
+shard_argument() {
+  [[ ${CI_FULL:-} != true ]] || return 0
+  local commit
+  commit=$(git rev-parse HEAD 2> /dev/null) || commit=0
+  echo "--shard=$((16#${commit:0:7} % $1 + 1))/$1"
+}
+
 # run_steps [NAME...] runs the named steps, or all of them, and prints a table. It continues after a failed step.
 # A step fails if it exits with an error, exceeds its time limit, or skips a test. Returns 1 if a step failed, and 2 for an unknown name.
 run_steps() {
@@ -40,7 +49,9 @@ run_steps() {
   fi
 
   printf '\n%s\n' "$(table_row step result time)"
-  for index in "${selected[@]}"; do cat "$results/$index.row"; done
+  # Failed steps come last, because the end of a long log may be all that is kept.
+  for index in "${selected[@]}"; do [[ ! -e $results/$index.passed ]] || cat "$results/$index.row"; done
+  for index in "${selected[@]}"; do [[ -e $results/$index.passed ]] || cat "$results/$index.row"; done
   # Counts the steps that did not pass, so that a step without a result also fails.
   failed=$((${#selected[@]} - $(find "$results" -name '*.passed' | wc -l)))
   printf '\n%s of %s steps failed, in %s\n' "$failed" "${#selected[@]}" "$(format_time $((SECONDS - started)))"

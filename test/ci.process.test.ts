@@ -32,10 +32,10 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
     expect([code, table]).toEqual([0, ['a passed', 'b passed', '0 of 2 steps failed']]);
   });
 
-  test('continues after a failed step, and exits with 1', async () => {
+  test('continues after a failed step, lists it last, and exits with 1', async () => {
     const { code, table } = await runSteps("step a 1m 'exit 3'; step b 1m true");
 
-    expect([code, table]).toEqual([1, ['a FAILED', 'failed: exit code 3', 'b passed', '1 of 2 steps failed']]);
+    expect([code, table]).toEqual([1, ['b passed', 'a FAILED', 'failed: exit code 3', '1 of 2 steps failed']]);
   });
 
   test('runs background steps beside the later steps, waits for them, and reports their failures', async () => {
@@ -45,7 +45,7 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
 
     const { code, table } = await runSteps(`${first}; background_step b 1m 'sleep 0.2; exit 3'; step c 1m 'touch ${file}'`);
 
-    expect([code, table]).toEqual([1, ['a passed', 'b FAILED', 'failed: exit code 3', 'c passed', '1 of 3 steps failed']]);
+    expect([code, table]).toEqual([1, ['a passed', 'c passed', 'b FAILED', 'failed: exit code 3', '1 of 3 steps failed']]);
   });
 
   test('fails a step that exceeds its time limit', async () => {
@@ -76,6 +76,18 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
 
     expect(await runSteps(steps, 'a-b')).toMatchObject({ code: 0, table: ['a-b passed', '0 of 1 steps failed'] });
     expect(await runSteps(steps, 'b')).toMatchObject({ code: 2, stderr: 'There is no step "b". The steps are: a a-b\n' });
+  });
+
+  test('derives the shard from the commit hash, and uses no shard in a full run', async () => {
+    const part = async (setup: string) =>
+      (await run('bash', ['-c', `source .ci/steps.sh; ${setup}; shard_argument 3`], { cwd: root })).stdout;
+    const commits = ['0000000ff', '000000aff', '000000bff'];
+
+    const parts = await Promise.all(commits.map((commit) => part(`CI_FULL=; git() { echo ${commit}; }`)));
+
+    expect(parts).toEqual(['--shard=1/3\n', '--shard=2/3\n', '--shard=3/3\n']);
+    expect(await part('CI_FULL=; git() { return 1; }')).toBe('--shard=1/3\n');
+    expect(await part('CI_FULL=true')).toBe('');
   });
 
   test('names flaky, skipped and failed tests, and only a flaky test does not fail its step', async () => {

@@ -3,13 +3,15 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: '17 3 * * *'
   workflow_call:
 permissions:
   contents: read
 jobs:
   linux:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
         with:
@@ -24,6 +26,8 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       # Ubuntu has Chromium only as a snap, so the tests use the runner's Chrome.
       - run: sudo --preserve-env env "PATH=$PATH" CHROMIUM=/usr/bin/google-chrome bash .ci/run
+        env:
+          CI_FULL: ${{ github.event_name == 'schedule' || github.ref_type == 'tag' }}
 
   portable:
     strategy:
