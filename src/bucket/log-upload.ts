@@ -1,5 +1,6 @@
 import { batchesIn, minOffset } from '#protocol';
 import { EpochCache } from '#storage';
+import { type Bucket, batchesBelow } from './bucket.ts';
 import { extentIndexOf, type StoredLog } from './catalog.ts';
 import type { Extent, LogHeader } from './format.ts';
 import { OpenTransactions } from './open-transactions.ts';
@@ -54,7 +55,16 @@ export function appendBatches(log: LogHeader, records: Buffer, endOffset?: bigin
   end = endOffset ?? end;
   return {
     log: { ...log, endOffset: end, epochs: [...epochs.entries], openTransactions: transactions.list() },
-    extent: { logId: log.id, baseOffset: log.endOffset, endOffset: end, maxTimestamp, abortedTransactions, level: 0, expiredAt: 0 },
+    extent: {
+      logId: log.id,
+      baseOffset: log.endOffset,
+      endOffset: end,
+      maxTimestamp,
+      openTransactions: log.openTransactions,
+      abortedTransactions,
+      level: 0,
+      expiredAt: 0,
+    },
   };
 }
 
@@ -65,7 +75,12 @@ export function divergenceOffset(log: LogHeader, leader: { readonly epoch: numbe
 }
 
 /** Starts a new log with the records of `log` below an offset. The old log stays as it is, for the earlier restore points. */
-export function forkLog(log: StoredLog, id: number, endOffset: bigint): { log: LogHeader; extents: Extent[] } {
+export async function forkLog(
+  log: StoredLog,
+  id: number,
+  endOffset: bigint,
+  bucket: Bucket,
+): Promise<{ log: LogHeader; extents: Extent[] }> {
   const { extents: all, ...header } = log;
   if (endOffset <= log.startOffset) return { log: emptyLog({ ...header, id }, endOffset), extents: [] };
   const extents = all
@@ -77,10 +92,23 @@ export function forkLog(log: StoredLog, id: number, endOffset: bigint): { log: L
       endOffset: minOffset(extent.endOffset, endOffset),
       abortedTransactions: extent.abortedTransactions.filter(({ lastOffset }) => lastOffset < endOffset),
     }));
-  const reopened = all
-    .flatMap((extent) => extent.abortedTransactions.filter(({ lastOffset }) => lastOffset >= endOffset))
-    .map(({ producerId, firstOffset }) => ({ producerId, producerEpoch: -1, firstOffset }));
-  const openTransactions = [...log.openTransactions, ...reopened].filter(({ firstOffset }) => firstOffset < endOffset);
+  const openTransactions = await findOpenTransactions(log, endOffset, bucket);
   const epochs = log.epochs.filter(({ startOffset }) => startOffset < endOffset);
   return { log: { ...header, id, endOffset, epochs, openTransactions }, extents };
+}
+
+/** The transactions that have records below an offset, but no marker. */
+async function findOpenTransactions(log: StoredLog, offset: bigint, bucket: Bucket): Promise<LogHeader['openTransactions']> {
+  const extent = log.extents[extentIndexOf(log, offset)];
+  const [records] = extent === undefined || extent.baseOffset > offset ? [] : await bucket.readExtents([extent]);
+  if (Buffer.isBuffer(records)) {
+    const transactions = new OpenTransactions(extent!.openTransactions);
+    for (const batch of batchesIn(batchesBelow(records, offset))) transactions.apply(batch);
+    return transactions.list();
+  }
+  // The offset is the end of the log, or its extent is damaged. The catalog lists all transactions except the committed ones.
+  const aborted = log.extents
+    .flatMap(({ abortedTransactions }) => abortedTransactions.filter(({ lastOffset }) => lastOffset >= offset))
+    .map(({ producerId, firstOffset }) => ({ producerId, producerEpoch: -1, firstOffset }));
+  return [...log.openTransactions, ...aborted].filter(({ firstOffset }) => firstOffset < offset);
 }

@@ -42,7 +42,7 @@ export async function mergeRuns(
     const parts = contents.splice(0, run.length);
     for (const [index, part] of parts.entries()) if (part instanceof DamagedBackupError) onDamage(run[index]!, part);
     if (!parts.every((part) => Buffer.isBuffer(part))) continue;
-    const { logId, baseOffset, level } = run[0]!;
+    const { logId, baseOffset, openTransactions, level } = run[0]!;
     const { endOffset, expiredAt } = run.at(-1)!;
     const maxTimestamp = run.reduce((max, extent) => maxOffset(max, extent.maxTimestamp), -1n);
     const abortedTransactions = run.flatMap((extent) => extent.abortedTransactions);
@@ -51,6 +51,7 @@ export async function mergeRuns(
       baseOffset,
       endOffset,
       maxTimestamp,
+      openTransactions,
       abortedTransactions,
       expiredAt,
       level: run.length > 1 ? level + 1 : level,

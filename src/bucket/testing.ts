@@ -2,7 +2,7 @@
 import { applyRecords, emptyImage, type MetadataImage } from '#metadata';
 import { createUuid, removeTopicRecord, topicRecords } from '#metadata/testing.ts';
 import { type Clock, SimulatedObjectServer, SimulatedWorld, silentLogger } from '#platform';
-import { batchesIn, buildRecordBatch, RecordBatch, type RecordBatchInput } from '#protocol';
+import { batchesIn, buildEndTransactionMarker, buildRecordBatch, RecordBatch, type RecordBatchInput } from '#protocol';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { Bucket } from './bucket.ts';
 import { type BucketLimits, defaultBucketLimits } from './limits.ts';
@@ -89,6 +89,21 @@ export class TestCluster implements BackupSource {
     partition.endOffset = built.lastOffset + 1n;
   }
 
+  /** Appends a transaction marker to `orders`. */
+  endTransaction(type: 'COMMIT' | 'ABORT', producer: { producerId: bigint; producerEpoch: number }): void {
+    const marker = new RecordBatch(buildEndTransactionMarker({ type, coordinatorEpoch: 0, ...producer, timestamp: 0 }));
+    const records = Array.from(marker.records(), ({ key, value }) => ({ key, value }));
+    this.append({ records, ...producer, isControl: true, isTransactional: true });
+  }
+
+  /** Elects a leader of `orders` whose log ends at an offset. */
+  electUncleanly(endOffset: bigint): void {
+    const partition = this.partition();
+    partition.batches = partition.batches.filter(({ baseOffset }) => baseOffset < endOffset);
+    partition.endOffset = endOffset;
+    partition.leaderEpoch++;
+  }
+
   /** Deletes the local records of `orders` below an offset. */
   tier(endOffset: bigint): void {
     const partition = this.partition();
@@ -129,7 +144,7 @@ export class TestCluster implements BackupSource {
       const fitting = batches
         .filter(({ lastOffset }) => lastOffset >= fetchOffset)
         .filter(({ sizeInBytes }, index) => (bytes += sizeInBytes) <= maxBytes || index === 0);
-      const errorCode = fetchOffset < logStartOffset ? 'OFFSET_OUT_OF_RANGE' : 'NONE';
+      const errorCode = fetchOffset < logStartOffset || fetchOffset > highWatermark ? 'OFFSET_OUT_OF_RANGE' : 'NONE';
       const records = Buffer.concat(errorCode === 'NONE' ? fitting.map(({ buffer }) => buffer) : []);
       return { topicId, partition, errorCode, records, logStartOffset, highWatermark, divergingEpoch: undefined };
     });

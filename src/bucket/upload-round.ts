@@ -1,6 +1,6 @@
 import { NetworkError } from '#platform';
 import { KafkaError, minOffset } from '#protocol';
-import { batchesBelow } from './bucket.ts';
+import { type Bucket, batchesBelow } from './bucket.ts';
 import { type Catalog, partitionKey } from './catalog.ts';
 import type { EntryWriter } from './entry-writer.ts';
 import type { LogHeader } from './format.ts';
@@ -13,6 +13,7 @@ import { reachesLocalLog } from './tiering.ts';
 const maxFetchedPartitions = 1000;
 
 export interface UploadRoundOptions {
+  readonly bucket: Bucket;
   readonly source: BackupSource;
   readonly catalog: Catalog;
   readonly limits: BucketLimits;
@@ -49,7 +50,7 @@ export class UploadRound {
     }
     const behind: CutPartition[] = [];
     for (const partition of partitions) {
-      if (this.#start(partition)) behind.push(partition);
+      if (await this.#start(partition)) behind.push(partition);
       await pause();
     }
     for (const [leaderId, led] of Map.groupBy(behind, ({ leaderId }) => leaderId)) await this.#copyFrom(leaderId, led);
@@ -58,10 +59,10 @@ export class UploadRound {
   }
 
   /** Opens the log of a partition, and raises its start offset. @returns whether the log differs from the partition */
-  #start(partition: CutPartition): boolean {
+  async #start(partition: CutPartition): Promise<boolean> {
     const entry = this.#options.entry();
     this.#closeIfTombstonesAreMissing(partition);
-    this.#reopenTieredLog(partition);
+    await this.#reopenTieredLog(partition);
     const known = entry.openLog(partition);
     if (known === undefined && partition.endOffset === 0n) return false;
     const remote = partition.tiering?.remote;
@@ -80,8 +81,8 @@ export class UploadRound {
    * After a take-over or an unclean election, only a closed log may have the records that the leader has deleted from its disk. A new log
    * then shares them.
    */
-  #reopenTieredLog(partition: CutPartition): void {
-    const { catalog, source, entry } = this.#options;
+  async #reopenTieredLog(partition: CutPartition): Promise<void> {
+    const { bucket, catalog, source, entry } = this.#options;
     const remote = partition.tiering?.remote;
     const open = entry().openLog(partition);
     if (remote === undefined || reachesLocalLog(open, remote)) return;
@@ -94,7 +95,7 @@ export class UploadRound {
     );
     if (old === undefined) return;
     if (open !== undefined) entry().close(open);
-    const { log, extents } = forkLog({ ...old, closedAt: 0 }, entry().newLogId(), remote.endOffset);
+    const { log, extents } = await forkLog({ ...old, closedAt: 0 }, entry().newLogId(), remote.endOffset, bucket);
     entry().set(log, extents);
   }
 
@@ -182,12 +183,12 @@ export class UploadRound {
   }
 
   async #fork(partition: CutPartition, offset: bigint): Promise<boolean> {
-    const { catalog, entry, commit } = this.#options;
+    const { bucket, catalog, entry, commit } = this.#options;
     if (offset >= entry().openLog(partition)!.endOffset) return this.#fail(partition, 'has a leader that has not caught up yet');
     // The new log shares extents of the old one, which must be in the catalog.
     if (entry().openLog(partition) !== catalog.openLog(partition)) await commit();
     const old = catalog.openLog(partition)!;
-    const { log, extents } = forkLog(old, entry().newLogId(), offset);
+    const { log, extents } = await forkLog(old, entry().newLogId(), offset, bucket);
     entry().close(old);
     entry().set(log, extents);
     // The truncation may be newer than the cut.

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { buildEndTransactionMarker, KafkaError, RecordBatch, readEndTransactionMarker } from '#protocol';
+import { KafkaError, readEndTransactionMarker } from '#protocol';
 import { numberedName } from './names.ts';
 import { takeOverToken } from './ownership.ts';
 import { TestBackup, TestCluster } from './testing.ts';
@@ -78,13 +78,7 @@ describe('restore points', () => {
     const producer = { producerId: 7n, producerEpoch: 3 };
     backup.cluster.append({ records: [{ value: 'a' }], ...producer, baseSequence: 0, isTransactional: true });
     await backup.write('b');
-    const marker = new RecordBatch(buildEndTransactionMarker({ type: 'ABORT', coordinatorEpoch: 0, ...producer, timestamp: 0 }));
-    backup.cluster.append({
-      records: [...marker.records()].map(({ key, value }) => ({ key, value })),
-      ...producer,
-      isControl: true,
-      isTransactional: true,
-    });
+    backup.cluster.endTransaction('ABORT', producer);
     await backup.runForMs(1000);
 
     const log = (await backup.open()).catalog.openLogs().find(({ topic }) => topic === 'orders')!;
@@ -94,6 +88,34 @@ describe('restore points', () => {
       [{ producerId: 7n, firstOffset: 0n, lastOffset: 2n }],
     ]);
     expect(log.openTransactions).toEqual([]);
+  });
+
+  describe.each([
+    { layout: 'one extent', limits: {} },
+    { layout: 'an extent per batch', limits: { extentBytes: 1 } },
+    { layout: 'merged extents', limits: { ...busy, mergedExtents: 2 } },
+  ])('with $layout', ({ limits }) => {
+    test.each(['COMMIT', 'ABORT'] as const)('a transaction is open again after an unclean election truncates its %s', async (type) => {
+      const backup = new TestBackup(limits);
+      const { cluster } = backup;
+      const ended = { producerId: 6n, producerEpoch: 0 };
+      const reopened = { producerId: 7n, producerEpoch: 3 };
+      for (const producer of [ended, reopened])
+        cluster.append({ records: [{ value: 'a' }], ...producer, baseSequence: 0, isTransactional: true });
+      if ('mergedExtents' in limits) await backup.runForMs(1000);
+      cluster.endTransaction('COMMIT', ended);
+      cluster.endTransaction(type, reopened);
+      await backup.runForMs(5000);
+
+      cluster.electUncleanly(3n);
+      await backup.runForMs(2000);
+      expect(cluster.uploaded).toMatchObject([{ endOffset: 3n, stableOffset: 1n }]);
+      cluster.endTransaction('ABORT', reopened);
+      await backup.runForMs(2000);
+
+      const log = (await backup.open()).catalog.openLogs().find(({ topic }) => topic === 'orders')!;
+      expect(log.extents.flatMap((extent) => extent.abortedTransactions)).toEqual([{ producerId: 7n, firstOffset: 1n, lastOffset: 3n }]);
+    });
   });
 });
 

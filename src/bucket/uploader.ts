@@ -171,6 +171,7 @@ export class Uploader {
     const cut = await source.takeCut();
     this.#cut = cut;
     const problems = await new UploadRound(cut, {
+      bucket,
       source,
       catalog,
       limits,

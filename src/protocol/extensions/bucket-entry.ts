@@ -4,6 +4,7 @@ import { array, bool, defineMessage, float64, int8, int16, int32, int64, string,
 /** Sequence numbers and times are exact in a double. */
 const number = () => float64();
 const pointReference = () => ({ sequence: number(), timeMs: number() });
+const openTransactions = () => array({ producerId: int64(), producerEpoch: int16(), firstOffset: int64() });
 
 export const bucketEntryHead = defineMessage({
   name: 'BucketEntry',
@@ -57,7 +58,7 @@ export const bucketEntryItems = defineMessage({
       closedAt: number(),
       epochs: array({ epoch: int32(), startOffset: int64() }),
       /** The transactions without a marker below `endOffset`. */
-      openTransactions: array({ producerId: int64(), producerEpoch: int16(), firstOffset: int64() }),
+      openTransactions: openTransactions(),
     }),
     /** Each replaces the extents of its log that it overlaps. */
     extents: array({
@@ -66,6 +67,8 @@ export const bucketEntryItems = defineMessage({
       baseOffset: int64(),
       endOffset: int64(),
       maxTimestamp: int64(),
+      /** The transactions without a marker below `baseOffset`. */
+      openTransactions: openTransactions(),
       /** The transactions whose abort markers are in this extent. */
       abortedTransactions: array({ producerId: int64(), firstOffset: int64(), lastOffset: int64() }),
       object: string(),
