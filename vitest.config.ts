@@ -58,6 +58,8 @@ export default defineConfig({
     hookTimeout: 60_000,
     pool: 'forks',
     maxWorkers: 2,
+    // The table of .ci/run shows only the message of an assertion. By default, it has 40 characters of each value.
+    chaiConfig: { truncateThreshold: 300 },
     reporters: [...configDefaults.reporters, new BlockedFiles(), new CiNotes()],
     // With this variable, brokers check their HTTP responses against the schemas of the API.
     // Messages depend on the second one: commands start with `npx` if the user ran the program with npx.

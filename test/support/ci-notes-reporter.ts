@@ -16,7 +16,7 @@ export class CiNotes implements Reporter {
       for (const test of tests) {
         const { state, errors } = test.result();
         // The table may be the only part of a long log that is kept, so it includes the error of the first attempt.
-        const error = errors?.[0] === undefined ? '' : `: ${errors[0].message.slice(0, 400)}`;
+        const error = errors?.[0] === undefined ? '' : `: ${errors[0].message.slice(0, 700)}`;
         if (state === 'failed' || state === 'skipped') noteForCi(state, `${file} > ${test.fullName}${error}`);
         else if (test.diagnostic()?.flaky) noteForCi('flaky', `${file} > ${test.fullName}${error}`);
       }

@@ -7,6 +7,7 @@ export interface ClusterUnderTest {
   readonly bootstrap: string;
   /** Our broker processes. Undefined for an external cluster. */
   readonly brokers: BrokerProcesses | undefined;
+  /** @returns the name of the topic. It has a suffix if the name may be taken, for example by the first attempt of a retried test */
   createTopic(name: string, partitions: number): Promise<string>;
   stop(): Promise<void>;
 }
@@ -26,13 +27,14 @@ export async function startClusterUnderTest(configs: Readonly<Record<string, str
   const { Kafka, logLevel } = (await import('kafkajs')).default;
   const admin = new Kafka({ brokers: bootstrap.split(','), logLevel: logLevel.ERROR }).admin();
   await admin.connect();
-  // An external cluster may still have topics of earlier runs, so add a unique suffix.
-  const suffix = external === undefined ? '' : `-${Date.now().toString(36)}`;
+  const usedNames = new Set<string>();
   return {
     bootstrap,
     brokers,
     async createTopic(name, numPartitions) {
-      const topic = `${name}${suffix}`;
+      // An external cluster may still have topics of earlier runs.
+      const topic = external !== undefined || usedNames.has(name) ? `${name}-${Date.now().toString(36)}` : name;
+      usedNames.add(name);
       if (!(await admin.createTopics({ topics: [{ topic, numPartitions }], waitForLeaders: external === undefined })))
         throw new Error(`the topic ${topic} was not created`);
       if (external !== undefined) await waitForLeaders(bootstrap, topic, numPartitions);

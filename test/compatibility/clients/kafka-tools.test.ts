@@ -37,6 +37,13 @@ describe.runIf(thirdParty.kafkaTools !== undefined)("Kafka's command line tools 
     return join(directory, name);
   };
   const fresh = (name: string) => `${name}-${Date.now().toString(36)}`;
+  /** Writes to given partitions. The sticky partitioner of producer-perf can leave a partition empty. */
+  const produce = async (topic: string, messages: (kafkajs.Message & { partition: number })[]) => {
+    const producer = new kafkajs.Kafka({ brokers: cluster.bootstrap.split(','), logLevel: kafkajs.logLevel.ERROR }).producer();
+    await producer.connect();
+    await producer.send({ topic, messages, acks: -1 });
+    await producer.disconnect();
+  };
 
   test('kafka-topics creates, lists, describes and deletes topics, and adds partitions', async () => {
     const topic = fresh('orders');
@@ -121,11 +128,8 @@ describe.runIf(thirdParty.kafkaTools !== undefined)("Kafka's command line tools 
   test('kafka-get-offsets returns the earliest and the latest offset, and the offsets for a timestamp and for the maximum timestamp', async () => {
     const topic = await cluster.createTopic('timed', 1);
     const start = Date.now() - 60_000;
-    const producer = new kafkajs.Kafka({ brokers: cluster.bootstrap.split(','), logLevel: kafkajs.logLevel.ERROR }).producer();
-    await producer.connect();
     const messages = [0, 10, 30, 20].map((after) => ({ value: `after ${after}`, partition: 0, timestamp: String(start + after) }));
-    await producer.send({ topic, messages, acks: -1 });
-    await producer.disconnect();
+    await produce(topic, messages);
 
     const offsets = (...time: string[]) => tool('offsets', '--topic', topic, ...time);
     expect(await offsets('--time', 'earliest')).toBe(`${topic}:0:0\n`);
@@ -231,8 +235,9 @@ describe.runIf(thirdParty.kafkaTools !== undefined)("Kafka's command line tools 
 
   test('kafka-delete-records raises the log start offset of a partition to the requested offset', async () => {
     const topic = await cluster.createTopic('shortened', 2);
-    await tool('producerPerf', '--topic', topic, '--num-records', '2000', '--record-size', '100', '--throughput', '-1');
-    const [end] = /(?<=:1:)\d+/.exec(await tool('offsets', '--topic', topic))!;
+    const end = 20;
+    const messages = Array.from({ length: 2 * end }, (_, index) => ({ value: `record ${index}`, partition: index % 2 }));
+    await produce(topic, messages);
     const upTo = (partition: number, offset: number) => ({ topic, partition, offset });
 
     const printed = await tool(
