@@ -207,6 +207,21 @@ scenario('a missing pack is uploaded again while its records are still local', s
 
 const lossy = tieringOptions({ brokers: 5, mayLose: true });
 
+/** Crashes the leader, and starts a stopped replica in its place. */
+async function electUncleanly(cluster: ScenarioCluster, bench: TieringBench, host: string): Promise<void> {
+  cluster.crash(cluster.leaderOf('orders'));
+  cluster.start(host);
+  await cluster.waitUntil(() => cluster.leaderOf('orders') === host && bench.leader()?.leader !== undefined);
+}
+
+/** Writes each character as a record, in one attempt. */
+async function produceDirectly(cluster: ScenarioCluster, values: string): Promise<void> {
+  for (const value of values) {
+    await cluster.produceOnce(cluster.leaderOf('orders'), 'orders', value);
+    await cluster.runForMs(5);
+  }
+}
+
 /** Lets the follower miss `xyz`, elects it, and writes `123` at the same offsets. Returns both hosts. The old leader is down. */
 async function diverge(cluster: ScenarioCluster, bench: TieringBench): Promise<{ old: string; elected: string }> {
   const [old, elected] = [cluster.leaderOf('orders'), cluster.followersOf('orders')[0]!];
@@ -214,13 +229,8 @@ async function diverge(cluster: ScenarioCluster, bench: TieringBench): Promise<{
   cluster.crash(elected);
   await bench.produceAndTier('xyz');
   expect(await bench.readAll()).toBe('abxyz');
-  cluster.crash(old);
-  cluster.start(elected);
-  await cluster.waitUntil(() => cluster.leaderOf('orders') === elected && bench.leader()?.leader !== undefined);
-  for (const value of '12345') {
-    await cluster.produceOnce(elected, 'orders', value);
-    await cluster.runForMs(5);
-  }
+  await electUncleanly(cluster, bench, elected);
+  await produceDirectly(cluster, '12345');
   await bench.waitForLocalStart(6n);
   return { old, elected };
 }
@@ -247,6 +257,28 @@ scenario('a second unclean election brings back the tiered records of the first 
   await cluster.waitUntil(() => cluster.leaderOf('orders') === old);
 
   expect(await bench.readAll()).toBe('abxyz');
+});
+
+scenario('a follower rejoins the ISR if its log diverges from the leader below its own local start', lossy, async (cluster) => {
+  const bench = await TieringBench.create(cluster, unclean);
+  const [old, elected] = [cluster.leaderOf('orders'), cluster.followersOf('orders')[0]!];
+  await bench.produceAndTier('ab');
+  cluster.crash(elected);
+  bench.faults.put = true;
+  await bench.produce('vwxyz');
+  await electUncleanly(cluster, bench, elected);
+  bench.faults.put = false;
+  await produceDirectly(cluster, '123');
+  await bench.waitForLocalStart(4n);
+  // The first leader keeps its records local, so it cannot respond with OFFSET_MOVED_TO_TIERED_STORAGE.
+  bench.faults.put = true;
+  await electUncleanly(cluster, bench, old);
+
+  cluster.start(elected);
+  await cluster.waitUntil(() => cluster.partitionImage('orders').isr.length === 2);
+  cluster.crash(old);
+
+  expect(await bench.readAll()).toBe('abvwxyz');
 });
 
 const lossyShortBackup = tieringOptions({ brokers: 5, mayLose: true, properties: shortBackupProperties });

@@ -115,13 +115,16 @@ export class Follower {
    * Exception: compaction can leave an offset gap in the leader's log. The leader does not know where an epoch ended within such a gap. If
    * the logs diverge in a gap below the high watermark, this replica copies the whole log again.
    * @param isInGap whether the leader has no batch at the offset where the logs diverge
-   * @throws CommittedRecordsMissingError
+   * @throws CommittedRecordsMissingError; KafkaError OFFSET_OUT_OF_RANGE if there is nothing to truncate
    */
   async truncate(epochEnd: EpochEnd, { isInGap, logStartOffset }: { isInGap: boolean; logStartOffset: bigint }): Promise<void> {
     this.#assertIsFollowing();
     const log = this.#log;
-    const offset = truncationOffset(log, epochEnd);
-    if (offset >= log.logEndOffset) return;
+    // An empty log can diverge only in its tiered records. It has no leader epochs that tell where.
+    const offset = log.logStartOffset === log.logEndOffset ? logStartOffset : truncationOffset(log, epochEnd);
+    // The next fetch would get the same response. An error makes the fetcher back off and warn.
+    if (offset >= log.logEndOffset)
+      throw new KafkaError('OFFSET_OUT_OF_RANGE', `${log.name} diverges from its leader, but has no records to truncate`);
     if (isInGap && offset < log.highWatermark) return this.restartLogAt(logStartOffset);
     this.#checkTruncation(offset);
     this.#logTruncation('the log diverged from the leader, truncating it', { from: log.logEndOffset, to: offset });

@@ -141,6 +141,17 @@ describe('truncation of a diverging follower log', () => {
     expect(leader.requests[1]?.topics[0]?.partitions[0]).toMatchObject({ fetchOffset: 1n, lastFetchedEpoch: 1 });
   });
 
+  test('a follower backs off if its leader reports a divergence that no truncation resolves', async () => {
+    const { leader, host, partition } = await startFetcher({}, { written: [buildLogBatch(['same'], 0n, 1)] });
+
+    leader.send({ divergingEpoch: { epoch: 1, endOffset: 1n } });
+    await host.advance(50);
+    const early = leader.requests.length;
+    await host.advance(1000);
+
+    expect([early, leader.requests.length, partition.log.logEndOffset]).toEqual([1, 2, 1n]);
+  });
+
   test('if the leader lacks committed records, a follower truncates nothing and goes offline with an error that names the leader', async () => {
     const { leader, host, partition, failed } = await startFetcher(
       {},
