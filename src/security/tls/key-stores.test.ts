@@ -38,7 +38,7 @@ beforeAll(async () => {
     'pass:secret',
   );
   openssl('pkcs12', '-export', '-nokeys', '-in', 'ca.pem', '-out', 'ca.p12', '-passout', 'pass:secret');
-  openssl('pkcs8', '-topk8', '-in', 'key.pem', '-out', 'encrypted.pem', '-passout', 'pass:secret');
+  openssl('pkcs8', '-topk8', '-iter', '1', '-in', 'key.pem', '-out', 'encrypted.pem', '-passout', 'pass:secret');
   writeFileSync(path('old.jks'), Buffer.from('feedfeed00000002', 'hex'));
 });
 
@@ -137,13 +137,18 @@ test('the explanation of a wrong key password names the setting', async () => {
   };
   const tls = await readServerTls((name) => settings[name as keyof typeof settings], 'none', platform);
 
-  expect(() => {
+  // The error of OpenSSL depends on the password and on the random salt.
+  const messages = Array.from({ length: 1000 }, (_, index) => {
     try {
-      new TlsServer(tls!);
+      new TlsServer({ ...tls!, passphrase: `wrong-${index}` });
+      return 'accepted';
     } catch (error) {
-      throw explainTlsFault(error);
+      return explainTlsFault(error).message;
     }
-  }).toThrow('ssl.key.password: the password of the private key is wrong');
+  });
+
+  expect(messages).toContain('ssl.key.password: the password of the private key is wrong');
+  expect(messages.filter((message) => !message.includes('ssl.key.password'))).toEqual([]);
 });
 
 test.each([
