@@ -91,7 +91,7 @@ function toScalar(type: ValueType, node: JsonNode): Cell | undefined {
     case 'float':
     case 'double': {
       const value = doubleFromJson(node);
-      const isRoundedInteger = node.type === 'number' && /^-?\d{16,21}$/.test(node.text) && String(value) !== node.text;
+      const isRoundedInteger = node.type === 'number' && /^-?\d{16,}$/.test(node.text) && String(value) !== node.text;
       return isRoundedInteger ? undefined : value;
     }
     case 'decimal': {

@@ -3,6 +3,7 @@ import {
   type Cluster,
   commitAsNonMember,
   committedOffsets,
+  findUnfinishedRestore,
   type KnownTopic,
   type ReadBatch,
   type ReadRange,
@@ -10,7 +11,7 @@ import {
   TopicReader,
 } from '#client';
 import { pluralize } from '#notation';
-import { nodePlatform } from '#platform';
+import { ignoreError, nodePlatform } from '#platform';
 import { type LogRecord, minOffset } from '#protocol';
 import { UsageError } from '../../cli-error.ts';
 import { progressBar } from '../../common/progress.ts';
@@ -60,6 +61,9 @@ export async function runExport(name: string, flags: ExportFlags): Promise<ExitC
     opened = destination;
     return await withCluster(flags, async (cluster, credentials) => {
       const topic = await requireTopic(cluster, name);
+      // An export does not need the right to read configs.
+      if (await findUnfinishedRestore(cluster, name).catch(ignoreError))
+        printNotice(`warning: the restore of ${name} has not finished, so the export lacks records.`);
       const access: SchemaAccess = connectToSchemas(cluster, credentials, flags);
       const schemas = new ExportSchemas(name, flags.decode === false ? { ...access, hasRegistry: () => false } : access);
       const writer = new RowWriter({ format, destination, findTypes: (records) => schemas.findTypes(records) });

@@ -45,6 +45,7 @@ test.each([
 test.each([
   { schema: { type: 'integer' }, json: '9223372036854775808', path: 'value.field' },
   { schema: { type: 'number' }, json: '9007199254740993', path: 'value.field' },
+  { schema: { type: 'number' }, json: '12345678901234567890123', path: 'value.field' },
   { schema: { type: 'string', format: 'date-time' }, json: '"yesterday"', path: 'value.field' },
   { schema: { type: 'array', items: { properties: { a: { type: 'string' } } } }, json: '[{"b":1}]', path: 'value.field[0].b' },
 ])('$json fits no column for $schema, so the row has the whole JSON', ({ schema, json, path }) => {
