@@ -56,7 +56,7 @@ test('the commands of the page restore a lost cluster as one broker, with up, an
   expect(await (await fetch(`${url}/schemas/ids/1`)).json()).toMatchObject({ schema: '"string"' });
   await stopAndLose(second);
 
-  expect(await finish(run(restoreAll))).toContain('add --secure');
+  expect(await finish(run(restoreAll))).toMatch(/Restored 1 topic .* up --count=3 \S+ --secure /s);
   const secure = run(upAll, `--port=${ports[0]}`, '--secure');
   await secure.until('3 brokers are ready', { timeoutMs: 60_000 });
   const settings = '--command-config=kafka-lite-data/1/security/client.properties';

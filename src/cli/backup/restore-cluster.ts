@@ -1,5 +1,6 @@
 import type { RestorePlan } from '#broker/restore/index.ts';
 import type { PointChoice } from '#bucket';
+import { isSystemTopic } from '#client';
 import { datetimeExamples, formatBytes, parseTime, pluralize } from '#notation';
 import { nodePlatform } from '#platform';
 import { parseInteger } from '../addresses.ts';
@@ -50,23 +51,26 @@ export async function restoreCluster(flags: RestoreFlags): Promise<ExitCode> {
 
   const { point, clusterId, image, bytes } = plan;
   const bucket = repeatBucketFlags(flags);
-  const start = startCommand({ count, id, data }, bucket);
+  const hasAccessRules = image.acls.size > 0 || image.scramCredentials.users().length > 0;
+  const topics = image.topics.all().filter(({ name }) => !isSystemTopic(name)).length;
+  const start = startCommand({ count, id, data }, hasAccessRules ? ['--secure', ...bucket] : bucket);
   const others = id === undefined || flags.clusterId !== undefined ? [] : idsUpTo(count).filter((other) => other !== id);
   const otherCommands = others.map((other) => restoreCommand({ ...flags, id: String(other), count: String(count) }, plan, bucket));
   const time = new Date(point.timeMs).toISOString();
   if (flags.json) {
     const brokers = targets.map(({ id, path }) => ({ id, directory: path }));
-    printJson({ clusterId, point: point.sequence, time, topics: image.topics.size, bytes, brokers, commands: [...otherCommands, start] });
+    printJson({ clusterId, point: point.sequence, time, topics, bytes, brokers, commands: [...otherCommands, start] });
     return exitCodes.ok;
   }
-  const hasAccessRules = image.acls.size > 0 || image.scramCredentials.users().length > 0;
   const paragraphs = [
-    `Restored ${pluralize(image.topics.size, 'topic')} (${formatBytes(bytes)}) as of ${time} into ${data}.`,
+    `Restored ${pluralize(topics, 'topic')} (${formatBytes(bytes)}) as of ${time} into ${data}.`,
     ...(others.length === 0 ? [] : ['Restore each other broker on its own server:', otherCommands.map((line) => `  ${line}`).join('\n')]),
     id === undefined || count === 1 ? 'Start the cluster:' : 'Start this broker with the addresses of the others:',
     `  ${start}`,
     ...(hasAccessRules
-      ? ['The cluster has users or ACLs. To enforce them, add --secure or your own security settings. All passwords are as before.']
+      ? [
+          'The cluster has users or ACLs, so it needs --secure or your own security settings. All passwords are as before. The backup has no certificates and no client.properties: see docs/operating/restore.md.',
+        ]
       : []),
     explainTakeOver(plan),
   ];
@@ -106,9 +110,9 @@ function repeatBucketFlags({ bucket, bucketKeyFile }: BucketFlags): string[] {
   ];
 }
 
-function startCommand({ count, id, data }: { count: number; id: number | undefined; data: string }, bucket: readonly string[]): string {
+function startCommand({ count, id, data }: { count: number; id: number | undefined; data: string }, flags: readonly string[]): string {
   const command = id === undefined ? `up --count=${count}` : `broker --id=${id} --port=8080${count === 1 ? '' : ' --peers=HOST:PORT,...'}`;
-  return [`kafka-lite-cluster ${command} --data=${quoteForShell(data)}`, ...bucket].join(' ');
+  return [`kafka-lite-cluster ${command} --data=${quoteForShell(data)}`, ...flags].join(' ');
 }
 
 function restoreCommand(flags: RestoreFlags, { point, clusterId }: RestorePlan, bucket: readonly string[]): string {
