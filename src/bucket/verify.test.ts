@@ -78,8 +78,8 @@ class TestBackup {
   async interrupt(inPhase: string) {
     const interrupted = new AbortController();
     const observe = async (phase: string) => ({ at: () => phase === inPhase && interrupted.abort(new Error('Ctrl-C')), end() {} });
-    const verification = new Verification(await this.open(), { signal: interrupted.signal, observe });
-    await expect(verification.run()).rejects.toThrow('Ctrl-C');
+    const verification = new Verification(await this.open(), { observe });
+    await expect(verification.run(interrupted.signal)).rejects.toThrow('Ctrl-C');
     return verification.position;
   }
 

@@ -25,7 +25,6 @@ export interface VerifyPosition {
 
 export interface VerifyOptions {
   readonly from?: VerifyPosition | undefined;
-  readonly signal?: AbortSignal | undefined;
   /** Called at the start of each phase. @param total bytes of packs, or number of entries */
   observe?(phase: 'packs' | 'entries', total: number): Promise<{ at(done: number): void; end(): void }>;
 }
@@ -65,6 +64,7 @@ export class Verification {
   readonly #lostPoints: { first: PointReference; last: PointReference; count: number }[] = [];
   readonly #checked = { packs: 0, bytes: 0, entries: 0, points: 0 };
   #lastGoodPoint: PointReference | undefined;
+  #signal: AbortSignal | undefined;
   #nextEntry: number;
 
   /** @param source should have a lease. Without one, a running cluster can make the verification repeat some work */
@@ -93,7 +93,8 @@ export class Verification {
   }
 
   /** @throws ObjectStoreError, BucketError for a wrong key, the reason of the signal */
-  async run(): Promise<VerifyReport> {
+  async run(signal?: AbortSignal): Promise<VerifyReport> {
+    this.#signal = signal;
     await this.#checkAllPacks();
     const firstNeeded = await this.#checkCatalogs();
     // The skipped points may need the damaged packs.
@@ -279,7 +280,7 @@ export class Verification {
   }
 
   async #keepGoing(): Promise<void> {
-    this.#options.signal?.throwIfAborted();
+    this.#signal?.throwIfAborted();
     await this.#source.renewLease();
   }
 }

@@ -7,8 +7,8 @@ import { type BucketFlags, explainBucketError, openBucket } from '../common/buck
 import { progressBar } from '../common/progress.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation } from '../print.ts';
-import { onStopSignals } from '../signals.ts';
 import { formatList, formatPoint, joinSections } from './backup-format.ts';
+import { withInterruption } from './interruption.ts';
 import { withRestoreSource } from './restore-with-progress.ts';
 
 const progressLines = { lineIntervalMs: 10_000 };
@@ -38,27 +38,21 @@ function parsePosition(text: string): VerifyPosition {
 
 /** @throws CliError, which says how to continue after Ctrl-C or an outage */
 async function verifyWithProgress(source: RestoreSource, from: VerifyPosition | undefined): Promise<VerifyReport> {
-  const { clock, store } = source.bucket;
+  const { store } = source.bucket;
   if (source.range === undefined && source.catalog.damage.length === 0)
     throw new CliError(
       `${store.location} has no restore point. Check the prefix, or start the brokers with this --bucket.`,
       exitCodes.notFound,
     );
-  const interrupted = new AbortController();
-  const removeSignalHandlers = onStopSignals(clock, {
-    onFirstSignal: (code) => interrupted.abort(new CliError('The verification was interrupted.', code)),
-    onRepeatedSignal: (code) => process.exit(code),
-  });
   const verification = new Verification(source, {
     from,
-    signal: interrupted.signal,
     observe: (phase, total) =>
       phase === 'packs'
         ? progressBar('Reading records', total, formatBytes, progressLines)
         : progressBar('Checking points', total, undefined, progressLines),
   });
   try {
-    return await verification.run();
+    return await withInterruption(source.bucket, 'The verification was interrupted.', (signal) => verification.run(signal));
   } catch (error) {
     if (!(error instanceof ObjectStoreError || error instanceof CliError)) throw error;
     const { message, exitCode } = explainBucketError(error) as CliError;
@@ -68,8 +62,6 @@ async function verifyWithProgress(source: RestoreSource, from: VerifyPosition | 
       cause: error,
       help: `${damage}To continue, repeat the command with --resume=${pack}:${entry}`,
     });
-  } finally {
-    removeSignalHandlers();
   }
 }
 

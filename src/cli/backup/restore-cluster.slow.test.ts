@@ -7,7 +7,7 @@ import { TestCluster } from '#broker/restore/testing.ts';
 import { RestorePoint } from '#bucket';
 import { createTopic } from '#client';
 import { startCluster } from '#embed';
-import { SimulatedWorld } from '#platform';
+import { type ObjectStore, openObjectStore, SimulatedWorld } from '#platform';
 import { runInProcess } from '../testing-in-process.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'kafka-lite-restore-'));
@@ -118,6 +118,24 @@ test('after Ctrl-C, up refuses the directories, and the same restore continues',
     errors: expect.stringContaining('has not finished'),
   });
   expect(await restore()).toMatchObject({ code: 0, errors: expect.stringContaining('Continuing the interrupted restore') });
+});
+
+test.each(['restore', 'backup verify'])('Ctrl-C ends %s while the bucket hangs', async (command) => {
+  const { bucket, flags } = prepare();
+  const fileStores: ObjectStore = Object.getPrototypeOf(await openObjectStore(pathToFileURL(bucket).href, {}));
+  const { get } = fileStores;
+  const spy = vi.spyOn(fileStores, 'get');
+  onTestFinished(() => spy.mockRestore());
+  const interrupt = vi.fn().mockImplementationOnce(() => process.emit('SIGINT', 'SIGINT'));
+  spy.mockImplementation(function (this: ObjectStore, name, range) {
+    if (!name.startsWith('packs/')) return get.call(this, name, range);
+    interrupt();
+    return new Promise(() => {});
+  });
+
+  const result = await runInProcess([...command.split(' '), ...(command === 'restore' ? flags : flags.slice(0, 2))]);
+
+  expect(result).toMatchObject({ code: 130, errors: expect.stringContaining('was interrupted') });
 });
 
 test.each([

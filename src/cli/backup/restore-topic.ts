@@ -18,7 +18,7 @@ import { progressBar } from '../common/progress.ts';
 import { asCliError, withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printJson, printNotice } from '../print.ts';
-import { onStopSignals } from '../signals.ts';
+import { withInterruption } from './interruption.ts';
 import { type PointFlags, readPointChoice } from './restore-cluster.ts';
 import { describePoint, findWarnings, progressLineIntervalMs, withRestoreSource } from './restore-with-progress.ts';
 
@@ -34,7 +34,8 @@ export async function restoreOneTopic(flags: RestoreTopicFlags): Promise<ExitCod
   const run = async (cluster: Cluster, source: RestoreSource) => {
     const point = await choosePoint(cluster, source, flags, choice);
     for (const warning of await findWarnings(source, point, { ...choice, sequence: point.sequence })) printNotice(`warning: ${warning}`);
-    const result = await restoreWithProgress(cluster, point, flags).catch(async (error: unknown) => {
+    const restore = (signal: AbortSignal) => restoreWithProgress(cluster, point, flags, signal);
+    const result = await withInterruption(source.bucket, 'The restore was interrupted.', restore).catch(async (error: unknown) => {
       throw await explainFailure(cluster, source, flags, error);
     });
     printResult(flags, point, result);
@@ -88,19 +89,18 @@ function describeIncarnation({ point, isDeleted, bytes }: TopicIncarnation): str
   return `  --point=${point.sequence}  ${formatBytes(bytes)} at ${new Date(point.timeMs).toISOString()}, ${isDeleted ? 'then deleted' : 'not deleted'}`;
 }
 
-async function restoreWithProgress(cluster: Cluster, point: RestorePoint, flags: RestoreTopicFlags): Promise<TopicRestoreResult> {
+async function restoreWithProgress(
+  cluster: Cluster,
+  point: RestorePoint,
+  flags: RestoreTopicFlags,
+  signal: AbortSignal,
+): Promise<TopicRestoreResult> {
   const { topic, as, offsets: restoresOffsets } = flags;
   const total = point.partitions().reduce((sum, partition) => sum + (partition.topic === topic ? partition.bytes : 0), 0);
   const progress = await progressBar(`Restoring ${as ?? topic}`, total, formatBytes, { lineIntervalMs: progressLineIntervalMs });
-  const stop = new AbortController();
-  const removeHandlers = onStopSignals(cluster.clock, {
-    onFirstSignal: (code) => stop.abort(new CliError('The restore was interrupted.', code)),
-    onRepeatedSignal: (code) => process.exit(code),
-  });
   try {
-    return await restoreTopic(cluster, point, { topic, as, restoresOffsets, signal: stop.signal, onProgress: (done) => progress.at(done) });
+    return await restoreTopic(cluster, point, { topic, as, restoresOffsets, signal, onProgress: (done) => progress.at(done) });
   } finally {
-    removeHandlers();
     progress.end();
   }
 }

@@ -11,7 +11,8 @@ import { explainBucketError } from '../common/bucket-flags.ts';
 import { type Progress, progressBar } from '../common/progress.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { printNotice } from '../print.ts';
-import { keepProcessAlive, onStopSignals } from '../signals.ts';
+import { keepProcessAlive } from '../signals.ts';
+import { withInterruption } from './interruption.ts';
 
 export const progressLineIntervalMs = 10_000;
 const howToContinue = 'Run the same command again to continue.';
@@ -39,18 +40,13 @@ export async function withRestoreSource<Result>(
 
 /** @throws CliError, also after Ctrl-C; errors of the bucket */
 export async function restoreWithProgress(options: RestoreOptions): Promise<RestorePlan> {
-  const { source, platform, choice = {} } = options;
-  const interrupted = new AbortController();
-  const removeSignalHandlers = onStopSignals(platform.clock, {
-    onFirstSignal: (code) => interrupted.abort(new CliError(`The restore was interrupted. ${howToContinue}`, code)),
-    onRepeatedSignal: (code) => process.exit(code),
-  });
+  const { source, choice = {} } = options;
   let progress: Progress | undefined;
   let totalBytes = 0;
-  try {
+  const restore = async (signal: AbortSignal) => {
     const plan = await restoreDirectories({
       ...options,
-      signal: interrupted.signal,
+      signal,
       onPlan: async ({ point, bytes, notes }) => {
         printNotice(`Restoring ${describePoint(point)} from ${source.bucket.store.location}: ${formatBytes(bytes)}.`);
         for (const warning of await findWarnings(source, point, choice)) printNotice(`warning: ${warning}`);
@@ -61,14 +57,16 @@ export async function restoreWithProgress(options: RestoreOptions): Promise<Rest
       onProgress: (bytes) => progress?.at(Math.min(bytes, totalBytes)),
     });
     // A broker must not start after the user has asked it to stop.
-    const { aborted, reason } = interrupted.signal;
+    const { aborted, reason } = signal;
     if (aborted) throw new CliError('The command was interrupted, but the restore is complete.', (reason as CliError).exitCode);
     return plan;
+  };
+  try {
+    return await withInterruption(source.bucket, `The restore was interrupted. ${howToContinue}`, restore);
   } catch (error) {
     throw await explainRestoreError(error, source);
   } finally {
     progress?.end();
-    removeSignalHandlers();
   }
 }
 
