@@ -47,9 +47,10 @@ export function testObjectStore(open: () => Promise<ObjectStore>, { racesCanFail
     expect(String(await store.get('entries/1'))).toBe('second');
   });
 
-  test('of eight concurrent conditional writes, one wins and its content stays', async () => {
+  // SeaweedFS makes the losers wait for a lock with a growing backoff. A race can last until the request timeout of 30 s.
+  test('of eight concurrent conditional writes, one wins and its content stays', { timeout: 90_000 }, async () => {
     const store = await withObjects();
-    for (const name of ['entries/1', 'entries/2', 'entries/3']) {
+    const race = async (name: string) => {
       const writes = Array.from({ length: 8 }, (_, writer) => store.put(name, [Buffer.from(String(writer))], { ifAbsent: true }));
 
       const results = await Promise.allSettled(writes);
@@ -57,7 +58,8 @@ export function testObjectStore(open: () => Promise<ObjectStore>, { racesCanFail
       const winners = results.flatMap(({ status }, writer) => (status === 'fulfilled' ? [String(writer)] : []));
       if (winners.length > 0 || !racesCanFail) expect(winners).toEqual([String(await store.get(name))]);
       for (const result of results) if (result.status === 'rejected') expect(['exists', 'unavailable']).toContain(result.reason.failure);
-    }
+    };
+    await Promise.all(['entries/1', 'entries/2', 'entries/3'].map(race));
   });
 
   test('a deleted object is missing, can be deleted again, and can be written conditionally', async () => {
