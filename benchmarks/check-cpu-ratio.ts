@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -20,8 +21,10 @@ if (values.help) {
 }
 const file = join(import.meta.dirname, 'cpu-ratio.json');
 const warmupSeconds = 8;
-const pairCount = 13;
+/** The speed of a shared machine changes from second to second. Many short runs average that out. */
+const pairCount = 61;
 
+pinToOneCore();
 const ratio = cpuRatioOf(await measurePairs());
 if (values.update) writeFileSync(file, `{ "ratio": ${Number(ratio.toFixed(2))} }\n`);
 const committed = (JSON.parse(readFileSync(file, 'utf8')) as { ratio: number }).ratio;
@@ -31,6 +34,12 @@ if (!isAcceptableRatio(ratio, committed)) {
     'That is at least 30 % worse. Profile the broker under `npm run benchmark load -- small`, or accept the cost with --update.',
   );
   process.exitCode = 1;
+}
+
+/** Child processes inherit the core. With two cores, the ratio varies much more between runs. */
+function pinToOneCore(): void {
+  const [, core] = /^Cpus_allowed_list:\s*(\d+)/m.exec(readFileSync('/proc/self/status', 'utf8'))!;
+  execFileSync('taskset', ['--all-tasks', '--cpu-list', '--pid', core!, String(process.pid)]);
 }
 
 async function measurePairs(): Promise<CpuPair[]> {
@@ -44,7 +53,7 @@ async function measurePairs(): Promise<CpuPair[]> {
     await runBare(1);
     const pairs: CpuPair[] = [];
     while (pairs.length < pairCount) {
-      const pair = { brokerUs: (await runLoad(sessions, cluster.pids, 1)).cpuUs, bareUs: (await runBare(0.7)).cpuUs };
+      const pair = { brokerUs: (await runLoad(sessions, cluster.pids, 0.5)).cpuUs, bareUs: (await runBare(0.4)).cpuUs };
       console.log(`broker ${formatNumber(pair.brokerUs)} µs, bare server ${formatNumber(pair.bareUs)} µs`);
       pairs.push(pair);
     }
