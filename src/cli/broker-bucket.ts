@@ -1,7 +1,7 @@
 /** The bucket of `broker` and `up`: opens it, and checks it before the start. */
 import { isAbsolute, relative, sep } from 'node:path';
 import type { BucketAccess } from '#bucket';
-import { type Disk, directoryOfObjectStore, ObjectStoreError, type Platform, resultWithin } from '#platform';
+import { type Disk, directoryOfObjectStore, ObjectStoreError, type Platform, readTextIfExists, resultWithin } from '#platform';
 import { CliError, UsageError } from './cli-error.ts';
 import { type BucketFlags, explainBucketError, findBucketUrl, openBucket } from './common/bucket-flags.ts';
 import { printNotice } from './print.ts';
@@ -32,11 +32,11 @@ export async function checkBucketFlags(flags: BucketFlags): Promise<void> {
  */
 export async function openBrokerBucket(flags: BucketFlags, directories: readonly string[], disk: Disk): Promise<BrokerBucket> {
   const files = directories.map((directory) => `${directory}/${locationFile}`).filter((path) => disk.stat(path) !== undefined);
-  const earlier = files.map((path) => String(disk.readFile(path)).trim());
+  const earlier = files.flatMap((path) => readTextIfExists(disk, path)?.trim() ?? []);
   const url = findBucketUrl(flags);
   if (url === undefined) {
     const note = `--bucket is missing, so the backup in ${earlier[0]} has stopped. If you want that, delete ${files.join(', ')}.`;
-    return { bucket: undefined, notes: files.length === 0 ? [] : [note] };
+    return { bucket: undefined, notes: earlier.length === 0 ? [] : [note] };
   }
   const root = directoryOfObjectStore(url);
   const wasUsed = root !== undefined && earlier.some((location) => directoryOfObjectStore(location) === root);

@@ -1,4 +1,4 @@
-import { type Address, type Disk, NodeDisk } from '#platform';
+import { type Address, type Disk, NodeDisk, readTextIfExists } from '#platform';
 import { OptionError } from './option-error.ts';
 
 const manifestFile = 'cluster.json';
@@ -50,9 +50,10 @@ export function writeSnapshot(directory: string, manifest: SnapshotManifest, bro
 export function readManifest(directory: string): SnapshotManifest {
   const host = new NodeDisk();
   const path = `${directory}/${manifestFile}`;
-  if (host.stat(path) === undefined)
+  const text = readTextIfExists(host, path);
+  if (text === undefined)
     throw new OptionError('fromSnapshot', directory, `not a snapshot, ${manifestFile} is missing`, 'Create one with snapshot(directory)');
-  const { format: found, ...manifest } = JSON.parse(host.readFile(path).toString()) as SnapshotManifest & { format: number };
+  const { format: found, ...manifest } = JSON.parse(text) as SnapshotManifest & { format: number };
   if (found !== snapshotFormat)
     throw new OptionError(
       'fromSnapshot',

@@ -188,3 +188,18 @@ export function ifExists<Result>(operation: () => Result): Result | undefined {
     throw error;
   }
 }
+
+/**
+ * Reads a small UTF-8 file that may be missing. Use this instead of {@link Disk.stat} followed by a read: another process may delete the
+ * file between the two.
+ * @returns undefined for the same paths as {@link Disk.stat}
+ * @throws DiskError EACCES, EISDIR, EIO, ...
+ */
+export function readTextIfExists(disk: Pick<Disk, 'readFile'>, path: string): string | undefined {
+  try {
+    return disk.readFile(path).toString('utf8');
+  } catch (error) {
+    if (error instanceof DiskError && (error.code === 'ENOENT' || error.code === 'ENOTDIR')) return undefined;
+    throw error;
+  }
+}

@@ -11,7 +11,16 @@ export { BoundedMap } from './bounded-map.ts';
 export { builtInTypeOf, isBytes, isError } from './built-in-types.ts';
 export { type Clock, resultWithin, sleep, type Timer, waitUpTo } from './clock.ts';
 export { escapeControlCharacters, escapeTerminalSequences } from './control-characters.ts';
-export { type Disk, DiskError, type DiskFile, type DiskLock, type FileRange, ifExists, type PlatformFile } from './disk.ts';
+export {
+  type Disk,
+  DiskError,
+  type DiskFile,
+  type DiskLock,
+  type FileRange,
+  ifExists,
+  type PlatformFile,
+  readTextIfExists,
+} from './disk.ts';
 export { type BucketCounts, bucketBoundsMs, DurationHistogram, durationQuantile } from './duration-histogram.ts';
 export { ClusterClock } from './embedded/cluster-clock.ts';
 export { LocalNetwork } from './embedded/local-network.ts';

@@ -1,4 +1,4 @@
-import { type Disk, ifExists } from '#platform';
+import { type Disk, readTextIfExists } from '#platform';
 import { crc32c } from '#protocol';
 
 /** Creates the error for a state file with invalid content. */
@@ -13,7 +13,7 @@ export function malformedFileError(path: string, why: string): Error {
  * @throws Error naming the file if it does not contain a JSON object
  */
 export function readJson(disk: Disk, path: string): Record<string, unknown> | undefined {
-  const text = ifExists(() => disk.readFile(path).toString('utf8'));
+  const text = readTextIfExists(disk, path);
   if (text === undefined) return undefined;
   try {
     const value: unknown = JSON.parse(text);

@@ -1,6 +1,6 @@
 /** The data directories of a restore, before and after their logs are written. */
 import { formatBytes } from '#notation';
-import { type Disk, ifExists } from '#platform';
+import { type Disk, ifExists, readTextIfExists } from '#platform';
 import { findFullVolume, readMetaProperties, restoreMarkerFile } from '#storage';
 import { RestoreError } from './restore-error.ts';
 
@@ -21,7 +21,7 @@ export interface RestoreMarker {
 }
 
 export function readMarker({ disk, path }: RestoreTarget): RestoreMarker | undefined {
-  const text = ifExists(() => disk.readFile(`${path}/${restoreMarkerFile}`).toString());
+  const text = readTextIfExists(disk, `${path}/${restoreMarkerFile}`);
   return text === undefined ? undefined : (JSON.parse(text) as RestoreMarker);
 }
 

@@ -1,4 +1,4 @@
-import { type Disk, formatAddress, ifExists, ignoreError, type Platform, sleep } from '#platform';
+import { type Disk, formatAddress, ignoreError, type Platform, readTextIfExists, sleep } from '#platform';
 import type { BrokerSettings } from '../broker-options.ts';
 import { findSpecificHost } from '../listeners.ts';
 import { hasSecureListener } from '../security/security-choice.ts';
@@ -59,7 +59,7 @@ export async function saveBrokerAddress({ disk }: Pick<Platform, 'disk'>, addres
 
 /** Returns the address of {@link saveBrokerAddress}, if there is one. */
 export function readBrokerAddress(disk: Disk): string | undefined {
-  return ifExists(() => disk.readFile(addressFile).toString());
+  return readTextIfExists(disk, addressFile);
 }
 
 /** Leaves passwords by user name for the broker that starts next in this container. */
@@ -69,5 +69,5 @@ export async function saveFormattedUsers(disk: Disk, users: ReadonlyMap<string, 
 
 /** Returns the users of {@link saveFormattedUsers}. */
 export function readFormattedUsers(disk: Disk): Map<string, string> {
-  return new Map(JSON.parse(ifExists(() => disk.readFile(usersFile).toString()) ?? '[]'));
+  return new Map(JSON.parse(readTextIfExists(disk, usersFile) ?? '[]'));
 }

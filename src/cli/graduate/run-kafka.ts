@@ -8,6 +8,7 @@ import {
   ignoreError,
   NetworkError,
   nodePlatform,
+  readTextIfExists,
   securityErrorOf,
   sleep,
 } from '#platform';
@@ -120,7 +121,7 @@ async function stopBrokers(running: readonly RunningBroker[], clock: Clock): Pro
 
 function exitError({ id, directory }: KafkaBroker, disk: Disk): CliError {
   const path = `${directory}/${logFile}`;
-  const log = disk.stat(path) === undefined ? '' : disk.readFile(path).toString('utf8');
+  const log = readTextIfExists(disk, path) ?? '';
   return new CliError(`Apache Kafka broker ${id} exited. The end of its log ${path}:`, exitCodes.failed, {
     help: log.slice(-printedLogBytes),
   });

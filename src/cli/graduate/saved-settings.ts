@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { brokerConfigs, isMissingInKafka, listenerConfigDefinition } from '#metadata';
 import { parseProperties } from '#notation';
-import type { Disk } from '#platform';
+import { type Disk, readTextIfExists } from '#platform';
 import { formatProperties } from '#security';
 import type { BrokerSettings } from '../broker-options.ts';
 import { clientEndpoints, securitySettings } from './kafka-properties.ts';
@@ -68,9 +68,8 @@ export function readOwnSecuritySettings(disk: Disk, broker: StoppedBroker): Map<
 /** Reads a properties file. A missing file is empty, and older than all others. */
 function readFile(disk: Disk, directory: string, name: string): { settings: ReadonlyMap<string, string>; modifiedMs: number } {
   const path = `${directory}/${name}`;
-  const modifiedMs = disk.stat(path)?.modifiedMs;
-  if (modifiedMs === undefined) return { settings: new Map(), modifiedMs: Number.NEGATIVE_INFINITY };
-  return { settings: parseProperties(disk.readFile(path).toString('utf8')), modifiedMs };
+  const modifiedMs = disk.stat(path)?.modifiedMs ?? Number.NEGATIVE_INFINITY;
+  return { settings: parseProperties(readTextIfExists(disk, path) ?? ''), modifiedMs };
 }
 
 /**

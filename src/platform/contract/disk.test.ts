@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type Disk, DiskError, ifExists } from '../index.ts';
+import { type Disk, DiskError, ifExists, readTextIfExists } from '../index.ts';
 import { disksUnderTest, type TestContext } from './harness.ts';
 
 const text = (value: string): Buffer => Buffer.from(value);
@@ -73,6 +73,16 @@ describe.each(disksUnderTest)('disk of the $name platform', ({ run, keepsDeleted
     expect(file.readNow(0, 100_000).subarray(5).equals(Buffer.alloc(69_995))).toBe(true);
     file.truncate(0);
     expect(disk.stat(`${directory}/log`)?.size).toBe(0);
+  });
+
+  testDisk('readTextIfExists tells a missing file from an empty or unreadable one', async (disk, directory) => {
+    disk.append(`${directory}/file`, text('größe'));
+    disk.open(`${directory}/empty`, 'create').close();
+    const read = (name: string) => readTextIfExists(disk, `${directory}/${name}`);
+
+    expect(['file', 'empty'].map(read)).toEqual(['größe', '']);
+    expect(['missing', 'missing/below', 'file/below'].map(read)).toEqual([undefined, undefined, undefined]);
+    expect(diskErrorCodeOf(() => readTextIfExists(disk, directory))).toBe('EISDIR');
   });
 
   testDisk('append creates a missing file, also after the file was renamed', async (disk, directory) => {

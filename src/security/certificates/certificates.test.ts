@@ -34,6 +34,19 @@ test('the certificate of a broker contains its id, names and addresses, and the 
   );
 });
 
+test('a file that another process deletes just before it is read counts as missing', async () => {
+  const disk = memoryDisk();
+  const shared = new SecurityFiles({ disk, clock: { now: () => now }, dataDirectory: '/data' });
+  await shared.write('newAdmin', '{}');
+  const readFile = disk.readFile.bind(disk);
+  disk.readFile = (path) => {
+    disk.remove(path);
+    return readFile(path);
+  };
+
+  expect(shared.find('newAdmin')).toBeUndefined();
+});
+
 test.each([
   { change: 'nothing changes', days: 0, id: 1, wanted: hosts, reason: undefined },
   { change: 'a name is no longer used', days: 0, id: 1, wanted: ['localhost'], reason: undefined },

@@ -1,5 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
-import { type Clock, type Disk, isIpAddress } from '#platform';
+import { type Clock, type Disk, isIpAddress, readTextIfExists } from '#platform';
 import { KafkaError } from '#protocol';
 import type { CertificateRequest } from './authority.ts';
 import type { TokenIssuer } from './join-token.ts';
@@ -276,7 +276,7 @@ export class SecurityFiles {
 
   /** Returns the text of a file; undefined if it does not exist. */
   find(file: FileName): string | undefined {
-    return this.#disk.stat(this.path(file)) === undefined ? undefined : this.#disk.readFile(this.path(file)).toString('utf8');
+    return readTextIfExists(this.#disk, this.path(file));
   }
 
   async write(file: FileName, text: string): Promise<void> {

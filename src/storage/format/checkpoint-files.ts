@@ -1,4 +1,4 @@
-import { type Disk, ifExists } from '#platform';
+import { type Disk, readTextIfExists } from '#platform';
 
 /**
  * An entry of one of Kafka's checkpoint files. A checkpoint file is a text file with a version, the number of entries, and one entry per
@@ -91,7 +91,7 @@ function writeCheckpoint(disk: Disk, path: string, lines: readonly string[]): Pr
 }
 
 function readCheckpoint<Entry>(disk: Disk, path: string, parse: (line: string) => Entry | undefined): Entry[] | undefined {
-  const text = ifExists(() => disk.readFile(path).toString('utf8'));
+  const text = readTextIfExists(disk, path);
   if (text === undefined) return undefined;
   const [version, count, ...rest] = text.split('\n');
   const lines = rest.filter((line) => line !== '');

@@ -1,4 +1,4 @@
-import type { Disk } from '#platform';
+import { type Disk, readTextIfExists } from '#platform';
 
 const markerFileName = '.kafka_cleanshutdown';
 
@@ -10,8 +10,8 @@ export interface CleanShutdown {
 
 /** Reads the clean shutdown marker. Returns undefined after an unclean shutdown. */
 export function readCleanShutdownMarker(disk: Disk, directory: string): CleanShutdown | undefined {
-  const path = `${directory}/${markerFileName}`;
-  return disk.stat(path) && { brokerEpoch: parseBrokerEpoch(disk.readFile(path).toString('utf8')) };
+  const text = readTextIfExists(disk, `${directory}/${markerFileName}`);
+  return text === undefined ? undefined : { brokerEpoch: parseBrokerEpoch(text) };
 }
 
 /**

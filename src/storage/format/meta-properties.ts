@@ -1,5 +1,5 @@
 import { parseProperties } from '#notation';
-import { type Disk, ifExists } from '#platform';
+import { type Disk, readTextIfExists } from '#platform';
 import { LogDirectoryError } from './errors.ts';
 
 /** Content of `meta.properties`, which says to which cluster and broker a data directory belongs. */
@@ -20,7 +20,7 @@ const metaPropertiesFileName = 'meta.properties';
  */
 export function readMetaProperties(disk: Disk, directory: string): MetaProperties | undefined {
   const path = `${directory}/${metaPropertiesFileName}`;
-  const text = ifExists(() => disk.readFile(path).toString('utf8'));
+  const text = readTextIfExists(disk, path);
   if (text === undefined) return undefined;
   const properties = parseProperties(text);
   const version = properties.get('version');

@@ -1,5 +1,5 @@
 import { parseProperties } from '#notation';
-import { type Disk, ifExists } from '#platform';
+import { type Disk, readTextIfExists } from '#platform';
 
 export const partitionMetadataFileName = 'partition.metadata';
 /** The file of a new partition ends with this line until its first flush. Apache Kafka reads only the two lines before it. */
@@ -7,7 +7,7 @@ export const unflushedLine = '\nflushed: no';
 
 /** Reads the topic id from `partition.metadata`; undefined if the file is missing or invalid. */
 export function readPartitionMetadata(disk: Disk, directory: string): string | undefined {
-  const lines = ifExists(() => disk.readFile(`${directory}/${partitionMetadataFileName}`).toString('utf8')) ?? '';
+  const lines = readTextIfExists(disk, `${directory}/${partitionMetadataFileName}`) ?? '';
   const properties = parseProperties(lines);
   const topicId = properties.get('topic_id');
   return properties.get('version') === '0' && topicId !== undefined && /^[A-Za-z0-9_-]{22}$/.test(topicId) ? topicId : undefined;

@@ -1,4 +1,4 @@
-import { type Disk, DiskError } from '#platform';
+import { type Disk, DiskError, readTextIfExists } from '#platform';
 
 const fileName = '.broker-epoch';
 /** The file always has this size, so that it can be overwritten on a full disk. */
@@ -25,9 +25,9 @@ export interface RunMarker {
  * @returns undefined if there is no such file
  */
 export function readRunMarker(disk: Disk, directory: string): RunMarker | undefined {
-  const path = `${directory}/${fileName}`;
-  if (disk.stat(path) === undefined) return undefined;
-  const [epoch = '', ...ids] = disk.readFile(path).toString('latin1').trim().split(' ');
+  const text = readTextIfExists(disk, `${directory}/${fileName}`);
+  if (text === undefined) return undefined;
+  const [epoch = '', ...ids] = text.trim().split(' ');
   return {
     brokerEpoch: /^\d{1,19}$/.test(epoch) ? BigInt(epoch) : -1n,
     laterIncarnationIds: ids.filter((id) => /^[\w-]{21}[AQgw]$/.test(id)),
