@@ -202,21 +202,32 @@ test('recovery detects a wrong leader epoch checkpoint even if it must also rebu
 });
 
 test('recovery deletes no segment if the log start offset is only in the page cache (S9)', async () => {
-  for (let seed = 0; seed < 40; seed++) {
+  for (let seed = 0; seed < 200; seed++) {
     const world = startWorld(seed);
     const { log } = await createLog(world, { segmentBytes: 200 });
     appendRecords(log, 20);
     await log.flush();
     log.highWatermark = 20n;
+    // The process ends in the fsync that would make the new checkpoint durable.
     world.disk.loseSyncs({ path: /^\/data$/ });
-    await log.incrementLogStartOffset(15n);
+    const syncDirectory = world.disk.syncDirectory.bind(world.disk);
+    await new Promise<void>((endProcess) => {
+      world.disk.syncDirectory = async (path) => {
+        await syncDirectory(path);
+        if (path === '/data') await new Promise(() => endProcess());
+      };
+      void log.incrementLogStartOffset(15n);
+    });
     world.disk = world.disk.restart();
+    expect(world.disk.readFile('/data/log-start-offset-checkpoint').toString()).toContain('orders 0 15');
     const opening = openDirectory({ ...world }).catch(() => {});
     for (let turn = 0; turn < seed; turn++) await null;
     world.disk = world.disk.crash('hostile');
     await opening;
 
-    expect((await reopenLog(world)).logEndOffset).toBe(20n);
+    const restarted = await reopenLog(world);
+    expect(restarted.logEndOffset).toBe(20n);
+    expect([0n, 15n]).toContain(restarted.logStartOffset);
   }
 });
 
