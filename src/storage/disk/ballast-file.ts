@@ -13,17 +13,23 @@ export class BallastFile {
   readonly #disk: Disk;
   readonly #random: Random;
   readonly #path: string;
-  #exists: boolean;
+  /** Size of the file; undefined if it does not exist. */
+  #bytes: number | undefined;
 
   constructor(disk: Disk, random: Random, directory: string) {
     this.#disk = disk;
     this.#random = random;
     this.#path = `${directory}/${ballastFileName}`;
-    this.#exists = disk.stat(this.#path) !== undefined;
+    this.#bytes = disk.stat(this.#path)?.size;
   }
 
   get exists(): boolean {
-    return this.#exists;
+    return this.#bytes !== undefined;
+  }
+
+  /** The space that {@link remove} frees. */
+  get bytes(): number {
+    return this.#bytes ?? 0;
   }
 
   /** Size of the ballast file on a volume with `totalBytes`. */
@@ -32,7 +38,7 @@ export class BallastFile {
   }
 
   create(bytes: number): void {
-    this.#exists = true;
+    this.#bytes = bytes;
     try {
       const file = this.#disk.open(this.#path, 'create');
       // Write random bytes, because some file systems use no space for zeros.
@@ -45,8 +51,8 @@ export class BallastFile {
 
   /** Deletes the ballast file. @returns whether it existed */
   remove(): boolean {
-    if (!this.#exists) return false;
-    this.#exists = false;
+    if (!this.exists) return false;
+    this.#bytes = undefined;
     try {
       this.#disk.remove(this.#path);
     } catch {

@@ -139,8 +139,7 @@ export class DiskMonitor {
 
   /** Call this when a write has failed because the disk is full (ENOSPC). */
   reportDiskFull(): void {
-    const hasFreedSome = this.#ballast.remove();
-    this.#space.markAsFull(this.#options.clock.monotonic(), hasFreedSome);
+    this.#space.markAsFull(this.#options.clock.monotonic(), this.#ballast);
     this.#updateState();
   }
 

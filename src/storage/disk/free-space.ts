@@ -1,4 +1,5 @@
 import { type Disk, directoryOf } from '#platform';
+import type { BallastFile } from './ballast-file.ts';
 
 const mebibyte = 1024 * 1024;
 /**
@@ -142,13 +143,13 @@ export class FreeSpace {
     return true;
   }
 
-  /**
-   * Call this when a write has failed with ENOSPC.
-   * @param hasFreedSome whether the deletion of the ballast file has freed space for small writes
-   */
-  markAsFull(now: number, hasFreedSome: boolean): void {
-    this.#level = hasFreedSome ? 'reserved' : 'exhausted';
-    this.#lastWriteFailure = { at: now, freeBytes: this.#disk.freeBytes(this.#path) ?? 0, level: this.#level };
+  /** Call this when a write has failed with ENOSPC. Deletes the ballast file, which frees space for small writes. */
+  markAsFull(now: number, ballast: BallastFile): void {
+    const measure = () => this.#disk.freeBytes(this.#path) ?? 0;
+    // A busy file frees its space later. That must not look like a recovery of the disk.
+    const expectedBytes = measure() + ballast.bytes;
+    this.#level = ballast.remove() ? 'reserved' : 'exhausted';
+    this.#lastWriteFailure = { at: now, freeBytes: Math.max(expectedBytes, measure()), level: this.#level };
   }
 
   get #reservedBytes(): number {

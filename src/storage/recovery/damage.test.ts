@@ -286,6 +286,19 @@ describe('failed disk operations', () => {
     expect(directory.state).toBe('online');
   });
 
+  test('a disk stays full if its ballast file is busy, and frees its space only later', async () => {
+    const world = startWorld();
+    const { directory, log } = await createLog(world);
+    world.disk.setCapacity(1_000_000);
+    directory.monitor.check();
+    world.disk.failNext('remove', 'EBUSY', { path: 'ballast' });
+
+    directory.monitor.reportDiskFull();
+    await world.disk.syncDirectory('/data');
+
+    expect(() => log.append(batchOf(['a']), producer)).toThrow(NoSpaceError);
+  });
+
   test('if the disk is full when appended records reach the log file, they are written again later, and new ones are rejected', async () => {
     const world = startWorld();
     const { directory, log } = await createLog(world);
