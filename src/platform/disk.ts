@@ -191,8 +191,8 @@ export function ifExists<Result>(operation: () => Result): Result | undefined {
 
 /**
  * Reads a small UTF-8 file that may be missing. Use this instead of {@link Disk.stat} followed by a read: another process may delete the
- * file between the two.
- * @returns undefined for the same paths as {@link Disk.stat}
+ * file after the check.
+ * @returns undefined if the path does not exist
  * @throws DiskError EACCES, EISDIR, EIO, ...
  */
 export function readTextIfExists(disk: Pick<Disk, 'readFile'>, path: string): string | undefined {

@@ -27,7 +27,7 @@ export class BallastFile {
     return this.#bytes !== undefined;
   }
 
-  /** The space that {@link remove} frees. */
+  /** Size of the file; 0 if it does not exist. */
   get bytes(): number {
     return this.#bytes ?? 0;
   }

@@ -146,7 +146,7 @@ export class FreeSpace {
   /** Call this when a write has failed with ENOSPC. Deletes the ballast file, which frees space for small writes. */
   markAsFull(now: number, ballast: BallastFile): void {
     const measure = () => this.#disk.freeBytes(this.#path) ?? 0;
-    // A busy file frees its space later. That must not look like a recovery of the disk.
+    // The deletion may be delayed. Count its space now, or the disk would seem to recover when the deletion finishes.
     const expectedBytes = measure() + ballast.bytes;
     this.#level = ballast.remove() ? 'reserved' : 'exhausted';
     this.#lastWriteFailure = { at: now, freeBytes: Math.max(expectedBytes, measure()), level: this.#level };

@@ -208,7 +208,7 @@ test('recovery deletes no segment if the log start offset is only in the page ca
     appendRecords(log, 20);
     await log.flush();
     log.highWatermark = 20n;
-    // The process ends in the fsync that would make the new checkpoint durable.
+    // Kill the broker during the directory fsync, before the new checkpoint is durable.
     world.disk.loseSyncs({ path: /^\/data$/ });
     const syncDirectory = world.disk.syncDirectory.bind(world.disk);
     await new Promise<void>((endProcess) => {

@@ -286,7 +286,7 @@ describe('failed disk operations', () => {
     expect(directory.state).toBe('online');
   });
 
-  test('a disk stays full if its ballast file is busy, and frees its space only later', async () => {
+  test('a disk stays full if the deletion of its ballast file is delayed', async () => {
     const world = startWorld();
     const { directory, log } = await createLog(world);
     world.disk.setCapacity(1_000_000);
