@@ -1,16 +1,18 @@
 import { Admin, Consumer, type MessagesStream, stringDeserializers } from '@platformatic/kafka';
 import kafkajs from 'kafkajs';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { runMain } from '#cli/testing.ts';
 import { until } from '../../support/until.ts';
 import { type ClusterUnderTest, startClusterUnderTest } from './cluster-under-test.ts';
+import { closeGroupMember } from './node/platformatic-close.ts';
 
 /** Consumer groups of the npm clients. Three members share twelve partitions while members join and leave and a broker crashes. */
 const partitions = 12;
 let cluster: ClusterUnderTest;
 
 beforeAll(async () => {
-  cluster = await startClusterUnderTest();
+  // Otherwise coordinators move back to the restarted broker during later tests, and the admin client of kafkajs does not retry.
+  cluster = await startClusterUnderTest({ 'auto.leader.rebalance.enable': 'false' });
 });
 afterAll(() => cluster?.stop());
 
@@ -52,6 +54,7 @@ class ReceivedRecords {
 
 async function kafkajsMember(name: string, groupId: string, topic: string, seen: ReceivedRecords): Promise<kafkajs.Consumer> {
   const consumer = kafkaOf().consumer({ groupId, sessionTimeout: 6000, heartbeatInterval: 500, rebalanceTimeout: 10_000 });
+  onTestFinished(() => consumer.disconnect());
   consumer.on('consumer.group_join', ({ payload }) => {
     seen.assignments.set(name, payload.memberAssignment[topic] ?? []);
   });
@@ -118,6 +121,8 @@ async function platformaticMember(name: string, groupId: string, topic: string, 
       ? { sessionTimeout: 6000, heartbeatInterval: 500, rebalanceTimeout: 10_000 }
       : { groupProtocol: 'consumer' }),
   });
+  const stop = () => closeGroupMember(consumer);
+  onTestFinished(stop);
   const stream: MessagesStream<string, string, string, string> = await consumer.consume({
     topics: [topic],
     mode: 'committed',
@@ -125,7 +130,7 @@ async function platformaticMember(name: string, groupId: string, topic: string, 
   });
   stream.on('data', ({ value }) => seen.add(name, Number(value)));
   stream.on('error', () => {});
-  return { consumer, stream, stop: () => consumer.close(true) };
+  return { stop };
 }
 
 test.each([

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { Consumer, stringDeserializers } from '@platformatic/kafka';
 import { formatPartitions, printEvent } from './lines.ts';
+import { closeGroupMember } from './platformatic-close.ts';
 
 /** A consumer group member with @platformatic/kafka. Arguments: bootstrap, topic, group, and the protocol: classic or consumer. */
 const [bootstrap, topic, groupId, protocol] = process.argv.slice(2) as [string, string, string, 'classic' | 'consumer'];
@@ -51,5 +52,5 @@ stream.on('data', async (message) => {
 });
 process.stdin.resume();
 await once(process.stdin, 'end');
-await consumer.close(true);
+await closeGroupMember(consumer);
 process.exit(0);

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as kafka from '@platformatic/kafka';
+import { closeGroupMember } from './platformatic-close.ts';
 import { runTransactionalProgram } from './transactional-program.ts';
 
 /** The @platformatic/kafka program for test/compatibility/clients/transactions. The README there describes its commands and output. */
@@ -80,7 +81,7 @@ await runTransactionalProgram({
     return async () => {
       isStopped = true;
       await copying;
-      await consumer.close(true);
+      await closeGroupMember(consumer);
       await producer.close();
     };
   },
