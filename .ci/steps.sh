@@ -48,8 +48,13 @@ run_steps() {
     cat "$results/output"
   fi
 
+  # Failed steps are repeated here and come last in the table, because the end of a long log may be all that is kept.
+  for index in "${selected[@]}"; do
+    [[ ! -e $results/$index.passed ]] || continue
+    printf '\n== the last lines of %s\n' "${step_names[index]}"
+    tail -n 60 "$results/$index.output"
+  done
   printf '\n%s\n' "$(table_row step result time)"
-  # Failed steps come last, because the end of a long log may be all that is kept.
   for index in "${selected[@]}"; do [[ ! -e $results/$index.passed ]] || cat "$results/$index.row"; done
   for index in "${selected[@]}"; do [[ -e $results/$index.passed ]] || cat "$results/$index.row"; done
   # Counts the steps that did not pass, so that a step without a result also fails.
@@ -65,7 +70,7 @@ run_step() {
   # Tests add lines such as "flaky: NAME" to this file: see test/support/ci-notes.ts.
   export CI_NOTES="$results/$index.notes"
   : > "$CI_NOTES"
-  run_with_limit "${step_limits[index]}" "$2" "${step_commands[index]}"
+  run_with_limit "${step_limits[index]}" "$2" "${step_commands[index]}" "$results/$index.output"
   case $? in
     0) ;;
     124) echo "failed: exceeded its time limit of ${step_limits[index]}" >> "$CI_NOTES" ;;
@@ -76,14 +81,19 @@ run_step() {
   { table_row "${step_names[index]}" "$result" "$(format_time $((SECONDS - started)))" && sed 's/^/    /' "$CI_NOTES"; } > "$results/$index.row"
 }
 
-# run_with_limit TIME_LIMIT NICENESS COMMAND returns the exit code of the command, or 124 after the time limit.
+# run_with_limit TIME_LIMIT NICENESS COMMAND FILE prints the output of the command and saves it in the file.
+# It returns the exit code of the command, or 124 after the time limit.
 run_with_limit() {
+  : > "$4"
   # `timeout` starts its own process group, which Ctrl-C in the terminal does not reach.
-  timeout --kill-after=30 "$1" nice -n "$2" bash -c "$3" < /dev/null &
+  timeout --kill-after=30 "$1" nice -n "$2" bash -c "$3" < /dev/null >> "$4" 2>&1 &
   local group=$! code
   trap 'kill "$group"; wait "$group"; exit 130' INT TERM
+  # `tee` would wait for the processes that the command leaves behind.
+  tail --lines=+1 --follow --sleep-interval=0.1 --pid="$group" "$4" &
   wait "$group"
   code=$?
+  wait $!
   trap - INT TERM
   # Brokers that the step left behind would slow down the next steps.
   kill -KILL -- "-$group" 2> /dev/null

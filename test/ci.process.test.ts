@@ -38,6 +38,12 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
     expect([code, table]).toEqual([1, ['b passed', 'a FAILED', 'failed: exit code 3', '1 of 2 steps failed']]);
   });
 
+  test('prints the output of each step, and repeats that of a failed step before the table', async () => {
+    const { stdout } = await runSteps("step a 1m 'echo reason >&2; exit 3'; step b 1m 'echo fine'");
+
+    expect(stdout).toMatch(/\nreason\n\n== b: echo fine\nfine\n\n== the last lines of a\nreason\n\nstep /);
+  });
+
   test('runs background steps beside the later steps, waits for them, and reports their failures', async () => {
     const file = join(mkdtempSync(join(tmpdir(), 'ci-steps-')), 'started');
     onTestFinished(() => rmSync(join(file, '..'), { recursive: true }));
@@ -55,14 +61,16 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
   });
 
   test('kills the processes that a step leaves behind', async () => {
-    // A surviving process would keep the output open, and `run` would time out.
-    const { code } = await runSteps("step a 1m 'sleep 100 &'");
+    // A surviving process would keep the output open as descriptor 3, and `run` would time out.
+    const { code } = await runSteps("exec 3>&1; step a 1m 'sleep 100 &'");
 
     expect(code).toBe(0);
   });
 
   test('stops the current step and starts no other after Ctrl-C', async () => {
-    const child = spawn('bash', bashArguments("step a 1m 'sleep 0.2; echo started >&2; sleep 100'; step b 1m true"), { cwd: root });
+    const child = spawn('bash', bashArguments("exec 3>&2; step a 1m 'sleep 0.2; echo started >&3; sleep 100'; step b 1m true"), {
+      cwd: root,
+    });
     child.stdout.resume();
     await once(child.stderr, 'data');
 
@@ -90,7 +98,7 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
     expect(await part('CI_FULL=true')).toBe('');
   });
 
-  test('names flaky, skipped and failed tests, and only a flaky test does not fail its step', async () => {
+  test('names flaky, skipped and failed tests and errors outside tests, and only a flaky test does not fail its step', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'ci-steps-'));
     onTestFinished(() => rmSync(directory, { recursive: true }));
     symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
@@ -102,15 +110,22 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
     writeFileSync(join(directory, 'a.test.ts'), "let runs = 0; test('races', () => expect(++runs).toBe(2)); test('passes', () => {});");
     writeFileSync(join(directory, 'b.test.ts'), "describe.runIf(false)('Java', () => test('writes', () => {}));");
     writeFileSync(join(directory, 'c.test.ts'), "test('is wrong', () => expect(1).toBe(2));");
+    writeFileSync(
+      join(directory, 'd.test.ts'),
+      `test('leaks', () => new Promise((resolve) => { Promise.reject(new Error('late')); setTimeout(resolve, 10); }));
+      describe('cluster', () => { beforeAll(() => { throw new Error('no port'); }); test('starts', () => {}); });`,
+    );
     const vitest = `'${process.execPath}' node_modules/vitest/vitest.mjs run --root '${directory}'`;
 
-    const { table } = await runSteps(['a', 'b', 'c'].map((name) => `step ${name} 1m "${vitest} ${name}.test.ts"`).join('\n'));
+    const { table } = await runSteps(['a', 'b', 'c', 'd'].map((name) => `step ${name} 1m "${vitest} ${name}.test.ts"`).join('\n'));
 
     expect(table).toEqual([
       ...['a flaky', 'flaky: a.test.ts > races: expected 1 to be 2 // Object.is equality'],
       ...['b FAILED', 'skipped: b.test.ts > Java > writes'],
       ...['c FAILED', 'failed: c.test.ts > is wrong: expected 1 to be 2 // Object.is equality', 'failed: exit code 1'],
-      '2 of 3 steps failed',
+      ...['d FAILED', expect.stringMatching(/^failed: unhandled error in \S*d\.test\.ts: Error: late at /)],
+      ...['failed: d.test.ts: no port', 'failed: exit code 1'],
+      '3 of 4 steps failed',
     ]);
   });
 });
