@@ -1,31 +1,30 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { MetadataImage } from '#metadata';
 import { type Clock, NodeClock } from '#platform';
 import { TopicMatcher } from './topic-matcher.ts';
 
-/** A clock that stands still, so that a slow machine does not use up the budget of a tick. */
-const stoppedClock = Object.assign(new NodeClock(), { monotonic: () => 0 });
+/** A clock that stands still, so that the budget of a tick does not depend on the speed of the machine. */
+const createStoppedClock = () => Object.assign(new NodeClock(), { monotonic: () => 0 });
 
-function matcherFor(count: number, clock: Clock = new NodeClock()): TopicMatcher {
+function matcherFor(count: number, clock: Clock = createStoppedClock()): TopicMatcher {
   const all = Array.from({ length: count }, (_, index) => ({ name: `orders-${index}` }));
   const topics = { all: () => all } as unknown as MetadataImage['topics'];
   return new TopicMatcher(clock, () => topics);
 }
 
 test('match returns the matching topics immediately if there are few topics', () => {
-  expect(matcherFor(10, stoppedClock).match('.*-[12]')).toEqual(['orders-1', 'orders-2']);
+  expect(matcherFor(10).match('.*-[12]')).toEqual(['orders-1', 'orders-2']);
 });
 
 test('a search through 20,000 topics does not block the event loop', async () => {
-  const matcher = matcherFor(20_000);
-  let turns = 0;
-  const counting = setInterval(() => turns++);
+  const clock = createStoppedClock();
+  const turns = vi.spyOn(clock, 'nextTurn');
+  const matcher = matcherFor(20_000, clock);
 
   expect(matcher.match('.*-1999.')).toBeUndefined();
   await matcher.prepare('.*-1999.');
-  clearInterval(counting);
 
-  expect(turns).toBeGreaterThan(3);
+  expect(turns.mock.calls.length).toBeGreaterThan(100);
   expect(matcher.match('.*-1999.')).toHaveLength(10);
 });
 
