@@ -11,12 +11,20 @@ export interface ProgramResult {
 
 /**
  * Runs a program until it exits. Writes `input` to its standard input. Kills the program when `signal` aborts.
+ * @param options.killAfterBytes kills the program when its standard output has reached this size
  * @throws after `timeoutMs`, after killing the program
  */
 export async function run(
   command: string,
   args: readonly string[],
-  options: { input?: string | Buffer; timeoutMs?: number; env?: NodeJS.ProcessEnv; cwd?: string; signal?: AbortSignal } = {},
+  options: {
+    input?: string | Buffer;
+    timeoutMs?: number;
+    env?: NodeJS.ProcessEnv;
+    cwd?: string;
+    signal?: AbortSignal;
+    killAfterBytes?: number;
+  } = {},
 ): Promise<ProgramResult> {
   const child = spawn(command, args, { stdio: ['pipe', 'pipe', 'pipe'], env: { ...process.env, ...options.env }, cwd: options.cwd });
   const stdout = collectOutput(child, 'stdout');
@@ -32,6 +40,11 @@ export async function run(
   const kill = () => child.kill('SIGKILL');
   options.signal?.addEventListener('abort', kill);
   if (options.signal?.aborted) kill();
+  let remainingBytes = options.killAfterBytes ?? Number.POSITIVE_INFINITY;
+  child.stdout.on('data', (chunk: Buffer) => {
+    remainingBytes -= chunk.length;
+    if (remainingBytes <= 0) kill();
+  });
   const [code, signal] = (await once(child, 'close')) as [number | null, NodeJS.Signals | null];
   clearTimeout(timer);
   options.signal?.removeEventListener('abort', kill);

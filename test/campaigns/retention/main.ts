@@ -126,10 +126,11 @@ async function readOverHttp(): Promise<number> {
 
 /** Reads some megabytes from the oldest offset, again and again. @returns the number of records */
 async function readWithKcat(): Promise<number> {
-  const args = ['-C', ...kcatArguments, '-o', 'beginning', '-c', '100000', '-e', '-f', '.', '-X', 'auto.offset.reset=earliest'];
+  const args = ['-C', ...kcatArguments, '-o', 'beginning', '-e', '-f', '.', '-X', 'auto.offset.reset=earliest'];
   let count = 0;
   while (isRunning()) {
-    count += (await run('kcat', [...args, '-X', 'check.crcs=true'])).stdout.length;
+    // With `-c`, kcat would exit by itself. But it can hang if it exits during an offset reset (librdkafka issue 4514).
+    count += (await run('kcat', [...args, '-X', 'check.crcs=true'], { killAfterBytes: 100_000 })).stdout.length;
     await sleep(200);
   }
   return count;
