@@ -3,7 +3,7 @@ import { noteForCi } from './ci-notes.ts';
 
 const formatError = (text: string | undefined) => (text === undefined ? '' : `: ${text.slice(0, 700)}`);
 
-/** Names the failed, flaky and skipped tests in the table of .ci/run, with their errors: the table may be all that is kept of a long log. */
+/** Lists failed, flaky and skipped tests in the .ci/run summary. Includes their errors, because long logs may be truncated. */
 export class CiNotes implements Reporter {
   onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly SerializedError[]): void {
     for (const error of unhandledErrors)

@@ -3,7 +3,7 @@ import type { MetadataImage } from '#metadata';
 import { type Clock, NodeClock } from '#platform';
 import { TopicMatcher } from './topic-matcher.ts';
 
-/** A clock that stands still, so that the budget of a tick does not depend on the speed of the machine. */
+/** With a stopped clock, the tick budget does not depend on machine speed. */
 const createStoppedClock = () => Object.assign(new NodeClock(), { monotonic: () => 0 });
 
 function matcherFor(count: number, clock: Clock = createStoppedClock()): TopicMatcher {

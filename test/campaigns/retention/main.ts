@@ -129,7 +129,7 @@ async function readWithKcat(): Promise<number> {
   const args = ['-C', ...kcatArguments, '-o', 'beginning', '-e', '-f', '.', '-X', 'auto.offset.reset=earliest'];
   let count = 0;
   while (isRunning()) {
-    // With `-c`, kcat would exit by itself. But it can hang if it exits during an offset reset (librdkafka issue 4514).
+    // Kill kcat instead of using `-c`, because it can hang on exit (probably librdkafka issue 4514).
     count += (await run('kcat', [...args, '-X', 'check.crcs=true'], { killAfterBytes: 100_000 })).stdout.length;
     await sleep(200);
   }

@@ -11,7 +11,7 @@ const partitions = 12;
 let cluster: ClusterUnderTest;
 
 beforeAll(async () => {
-  // Otherwise coordinators move back to the restarted broker during later tests, and the admin client of kafkajs does not retry.
+  // Keep coordinators in place after a broker restart. The kafkajs admin client does not retry COORDINATOR_LOAD_IN_PROGRESS.
   cluster = await startClusterUnderTest({ 'auto.leader.rebalance.enable': 'false' });
 });
 afterAll(() => cluster?.stop());
