@@ -8,7 +8,11 @@ const probeTimeoutMs = 2_000;
  * not readable, so an outage behind a proxy remains an outage.
  * @returns undefined outside a browser, and if the server is down or allows the origin
  */
-export async function findRefusedOrigin(address: string, send: typeof fetch, signal?: AbortSignal): Promise<KafkaHttpError | undefined> {
+export async function findRefusedOrigin(
+  address: string,
+  send: typeof globalThis.fetch,
+  signal?: AbortSignal,
+): Promise<KafkaHttpError | undefined> {
   const { origin } = globalThis as { origin?: unknown };
   if (typeof origin !== 'string' || !URL.canParse(address) || new URL(address).origin === origin) return undefined;
   const timeout = AbortSignal.timeout(probeTimeoutMs);

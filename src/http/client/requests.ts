@@ -10,7 +10,7 @@ export interface ClientOptions {
   /** Headers of all requests. */
   readonly headers?: Readonly<Record<string, string>>;
   /** Replaces the global function `fetch`. */
-  readonly fetch?: typeof fetch;
+  readonly fetch?: typeof globalThis.fetch;
   /** How long a request is retried after temporary errors, in milliseconds (default 10,000). Counts only the pauses between attempts. */
   readonly retryTimeoutMs?: number;
 }

@@ -1,3 +1,5 @@
+// biome-ignore-all lint/style/noRestrictedGlobals: the client also runs in browsers, so it cannot use the platform's clock
+
 /** Waits for a time, or until the signal is aborted. @throws the reason of the signal */
 export function wait(ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {

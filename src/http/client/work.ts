@@ -122,6 +122,8 @@ export function work(api: Api, topic: string, handler: JobHandler, options: Work
 }
 
 function logError(error: unknown, job?: Job): void {
+  // biome-ignore-start lint/style/noRestrictedGlobals: a worker runs in the user's program, and logs the errors of the user's handler
   if (job === undefined) console.error('Worker will continue after an error:', error);
   else console.error(`Job at offset ${job.offset} of ${job.topic}-${job.partition} failed in delivery ${job.deliveryCount}:`, error);
+  // biome-ignore-end lint/style/noRestrictedGlobals: see above
 }

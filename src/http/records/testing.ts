@@ -45,6 +45,7 @@ export async function startRecordServer(options: Partial<HttpListenerOptions> = 
     /** Starts to read a stream. */
     async read(path: string, accept: string, headers: Record<string, string> = {}) {
       const controller = new AbortController();
+      // biome-ignore lint/style/noRestrictedGlobals: a test sends real requests
       const response = await fetch(url + path, { headers: { accept, ...headers }, signal: controller.signal });
       const stream = { status: response.status, headers: response.headers, text: '', isClosed: false, stop: () => controller.abort() };
       const receive = async () => {

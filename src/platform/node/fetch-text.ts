@@ -53,6 +53,7 @@ async function send(
 ): Promise<{ status: number; body: AsyncIterable<Uint8Array> | null; location: string | null | undefined }> {
   const options = { method, headers, signal: AbortSignal.timeout(timeoutMs) };
   if (tls === undefined || url.protocol !== 'https:') {
+    // biome-ignore lint/style/noRestrictedGlobals: this is the platform's wrapper of fetch
     const response = await fetch(url, { ...options, body: body ?? null, redirect });
     return { status: response.status, body: response.body, location: response.headers.get('location') };
   }
