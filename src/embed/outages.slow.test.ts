@@ -237,7 +237,8 @@ test('reset restores brokers, topics, groups, faults and the clock', async () =>
   expect((await admin.listGroups()).groups).toEqual([]);
   await admin.disconnect();
   expect(await cluster.records('orders')).toEqual([]);
-  expect(Math.abs(cluster.now() - Date.now())).toBeLessThan(1000);
+  const times = [Date.now(), cluster.now(), Date.now()];
+  expect(times).toEqual(times.toSorted((a, b) => a - b));
   expect([1, 2, 3].map((id) => cluster.broker(id).state)).toEqual(['running', 'running', 'running']);
 });
 

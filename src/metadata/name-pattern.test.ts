@@ -33,9 +33,7 @@ test.each([
 
 test('a regular expression that causes catastrophic backtracking in other engines matches in linear time', () => {
   const matches = compileNamePattern('(a+)+(a+)+(a+)+b');
-  const start = process.cpuUsage().user;
 
+  // A backtracking engine would need more than 2^249 steps.
   expect(matches('a'.repeat(249))).toBe(false);
-
-  expect((process.cpuUsage().user - start) / 1000).toBeLessThan(1000);
 });

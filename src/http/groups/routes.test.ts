@@ -120,6 +120,7 @@ function respondToListGroups(names: readonly string[]): NonNullable<FakeBackend[
 
 describe('GET /v1/groups/{group}', () => {
   test('GET /v1/groups/{group} returns committed offsets and the lag in records and seconds', async () => {
+    const before = Date.now();
     appendRecords(0, 60_000, 3);
     appendRecords(0, 20_000, 2);
     appendRecords(1, 5_000);
@@ -131,7 +132,6 @@ describe('GET /v1/groups/{group}', () => {
       ]),
     );
 
-    const before = Date.now();
     const { status, body } = await send('GET', '/v1/groups/readers');
 
     expect(status).toBe(200);

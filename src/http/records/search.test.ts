@@ -1,5 +1,7 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { partitionForRecordKey } from '#client';
+import { BackgroundThread } from '#platform';
+import { RecordBatch } from '#protocol';
 import { MemoryBudget } from '#transport';
 import { createClient, type SearchProgress } from '../client/index.ts';
 import { eventsIn, type RecordServer, startRecordServer } from './testing.ts';
@@ -58,20 +60,21 @@ test.each([
   expect(await find('where=$.n>=2998&where=$.city!=Berlin')).toEqual([2_998, 2_999, 3_000]);
 });
 
-test('another thread does most of the work of a search', async () => {
-  const records = Array.from({ length: 5_000 }, (_, index) => ({
-    value: Buffer.from(JSON.stringify({ n: index, text: 'x'.repeat(100) })),
-  }));
+test('another thread searches the records, so the event loop decodes no batch without a match', async () => {
+  const records = Array.from({ length: 500 }, (_, index) => ({ value: Buffer.from(JSON.stringify({ n: index })) }));
   for (let batch = 0; batch < 10; batch++) server.cluster.append('orders', 0, { records, compression: 'lz4' });
-  const search = (condition: string) => fetch(`${server.url}${orders}?where=${condition}&limit=1`);
+  using run = vi.spyOn(BackgroundThread.prototype, 'run');
+  using decode = vi.spyOn(RecordBatch.prototype, 'read');
+  const search = async (condition: string) => (await fetch(`${server.url}${orders}?where=${condition}&limit=1`)).json();
+
+  expect(await search('$.n<0')).toMatchObject({ records: [], atEnd: true });
+
+  expect(run).toHaveBeenCalled();
+  expect(decode).not.toHaveBeenCalled();
+  // The spy sees a batch that is decoded.
   await search('$.n=1');
-  const [ownBefore, before] = [process.threadCpuUsage(), process.cpuUsage()];
-
-  const response = await search('$.n<0');
-
-  expect(await response.json()).toMatchObject({ records: [], atEnd: true });
-  expect(process.threadCpuUsage(ownBefore).user).toBeLessThan(process.cpuUsage(before).user / 2);
-}, 30_000);
+  expect(decode).toHaveBeenCalled();
+});
 
 test('a search skips the records of aborted transactions', async () => {
   append(0, 'tea 1');

@@ -64,13 +64,13 @@ test('a persistent map with 5,000 entries finds every key', () => {
   expect(map.has('topic-5000')).toBe(false);
 });
 
-test('finding a long key in a persistent map takes no more time than finding a short key', () => {
-  const key = 'x'.repeat(32_000);
+test('a persistent map finds a long key without reading all its characters each time', () => {
+  const key = 'x'.repeat(20_000_000);
   const map = PersistentMap.of([[key, 1]]);
-  const before = process.threadCpuUsage().user;
+  let found = 0;
 
-  for (let count = 0; count < 100_000; count++) map.get(key);
+  // Reading all characters would take at least a quarter of an hour.
+  for (let count = 0; count < 100_000; count++) found += map.get(key)!;
 
-  // Reading all characters would take several seconds.
-  expect((process.threadCpuUsage().user - before) / 1000).toBeLessThan(1000);
+  expect(found).toBe(100_000);
 });

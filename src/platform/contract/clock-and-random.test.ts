@@ -41,23 +41,26 @@ describe.each(platformsUnderTest)('clock of the $name platform', ({ run }) => {
     run(async ({ platform: { clock } }) => {
       let fired = false;
       clock.after(1, () => (fired = true));
-      const start = clock.monotonic();
-      while (!fired && clock.monotonic() - start < 5000) await clock.nextTurn();
+      for (let turn = 0; !fired && turn < 1_000_000; turn++) await clock.nextTurn();
 
       expect(fired).toBe(true);
     }));
 
   test('monotonic time never goes back, and wall-clock time advances at the same rate', () =>
     run(async ({ platform: { clock } }) => {
-      const [wall, monotonic] = [clock.now(), clock.monotonic()];
-      let last = monotonic;
+      const [hostStart, beforeStart, wall, afterStart] = [performance.now(), clock.monotonic(), clock.now(), clock.monotonic()];
+      let last = afterStart;
       for (let step = 0; step < 20; step++) {
         await sleep(clock, 1);
         expect(clock.monotonic()).toBeGreaterThanOrEqual(last + 1);
         last = clock.monotonic();
       }
       expect(Number.isInteger(clock.now())).toBe(true);
-      expect(Math.abs(clock.now() - wall - (last - monotonic))).toBeLessThan(50);
+      // Monotonic reads surround each wall-clock read, so a stall only widens the limits. The wall clock rounds to milliseconds.
+      const wallMs = clock.now() - wall;
+      expect(wallMs).toBeGreaterThan(last - afterStart - 2);
+      // The monotonic time of an embedded cluster omits stalls, but that of the host does not.
+      expect(wallMs).toBeLessThan(Math.max(clock.monotonic() - beforeStart, performance.now() - hostStart) + 2);
     }));
 });
 

@@ -1,28 +1,30 @@
 import { afterEach, expect, test } from 'vitest';
 import { BackgroundThread } from './background-thread.ts';
 
-/** Returns the number, after as many milliseconds. Fails if it is negative. */
+/** Returns the number, after as many milliseconds and after a notification on `gate`. Fails if it is negative. */
 const program = `
   const { parentPort } = require('node:worker_threads');
-  parentPort.on('message', ({ number, bytes }) => {
+  parentPort.on('message', ({ number, bytes, gate }) => {
     if (number < 0) throw new Error('negative');
-    const end = performance.now() + number;
+    if (gate) Atomics.wait(gate, 0, 0);
+  const end = performance.now() + number;
     while (performance.now() < end);
     parentPort.postMessage(number + (bytes?.byteLength ?? 0));
   });`;
 
-const thread = new BackgroundThread<{ number: number; bytes?: ArrayBuffer }, number>(program);
+const thread = new BackgroundThread<{ number: number; bytes?: ArrayBuffer; gate?: Int32Array }, number>(program);
 afterEach(() => thread.stop());
 
 test('a background thread runs tasks in order, while the event loop continues', async () => {
-  let turns = 0;
-  const timer = setInterval(() => turns++, 1);
+  const gate = new Int32Array(new SharedArrayBuffer(4));
+  const results: number[] = [];
+  const tasks = [{ number: 2, gate }, { number: 1 }].map(async (task) => results.push(await thread.run(task)));
 
-  const results = await Promise.all([thread.run({ number: 100 }), thread.run({ number: 1 })]);
+  // Atomics.notify() returns how many threads it woke. So the event loop runs here while the first task blocks its thread.
+  await expect.poll(() => Atomics.notify(gate, 0)).toBe(1);
+  await Promise.all(tasks);
 
-  clearInterval(timer);
-  expect(results).toEqual([100, 1]);
-  expect(turns).toBeGreaterThan(10);
+  expect(results).toEqual([2, 1]);
 });
 
 test('a background thread that was started in advance runs its first task', async () => {

@@ -49,7 +49,7 @@ test('only two large schemas are parsed at a time, and small schemas and changes
 test('a comparison with many slow versions ends after 20 s, and the next change runs', async () => {
   const clock = new NodeClock();
   let [skippedMs, parseMs] = [0, 0];
-  vi.spyOn(clock, 'monotonic').mockImplementation(() => performance.now() + skippedMs);
+  vi.spyOn(clock, 'monotonic').mockImplementation(() => skippedMs);
   const parse: Core['parse'] = (text, options) => {
     skippedMs += parseMs;
     return parseSchema(text, options);
