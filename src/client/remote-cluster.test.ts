@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
-import { type Address, NetworkError, NodeClock } from '#platform';
+import { type Address, NetworkError } from '#platform';
 import { type Api, withDefaults } from '#protocol';
 import { listGroups } from '#protocol/apis/list-groups.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
 import type { BrokerClient } from '#transport';
 import type { Recipient } from './cluster.ts';
 import { RemoteCluster, unreachableMessage } from './remote-cluster.ts';
+import { TickClock } from './testing.ts';
 
 /** Creates a client for a cluster of fake brokers. Connections to the brokers in `down` fail. */
 function createTestClient(options: { down?: number[]; brokers?: Record<number, number> } = {}) {
@@ -20,7 +21,7 @@ function createTestClient(options: { down?: number[]; brokers?: Record<number, n
     },
   } as unknown as BrokerClient;
   const bootstrap = [9001, 9002].map((port) => ({ host: 'localhost', port }));
-  return { cluster: new RemoteCluster({ client, clock: new NodeClock(), bootstrap, retryTimeoutMs: 100 }), asked: requests, down, brokers };
+  return { cluster: new RemoteCluster({ client, clock: new TickClock(), bootstrap, retryTimeoutMs: 100 }), asked: requests, down, brokers };
 }
 
 const groups = (cluster: RemoteCluster, to: Recipient) => cluster.send(to, listGroups, { statesFilter: [], typesFilter: [] });

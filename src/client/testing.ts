@@ -1,5 +1,5 @@
 /** An in-memory Kafka cluster for unit tests. */
-import { type Clock, NodeClock, sleep } from '#platform';
+import { type Clock, NodeClock, sleep, type Timer } from '#platform';
 import {
   type Api,
   batchesIn,
@@ -39,6 +39,53 @@ export interface Sent {
   to: Recipient;
   api: string;
   request: unknown;
+}
+
+/** Maximum time by which a {@link TickClock} advances in one turn of the event loop. */
+const maxTickMs = 10;
+
+/**
+ * A clock for tests with short timeouts and real sockets or threads. Monotonic time advances only between turns of the event loop, and
+ * timers fire in order. So slow code and stalls of the process do not use up a timeout. The clock is never faster than real time.
+ */
+export class TickClock extends NodeClock {
+  readonly #timers = new Set<{ at: number; readonly fire: () => void }>();
+  #nowMs = super.monotonic();
+  #nextTick: { readonly at: number; readonly timer: Timer } | undefined;
+
+  override monotonic(): number {
+    return this.#nowMs;
+  }
+
+  override after(delayMs: number, callback: () => void): Timer {
+    const timer = { at: this.#nowMs + Math.max(0, delayMs), fire: callback };
+    this.#timers.add(timer);
+    this.#tickBy(timer.at);
+    return { cancel: () => void this.#timers.delete(timer) };
+  }
+
+  override every(intervalMs: number, callback: () => void): Timer {
+    const repeat = () => {
+      timer = this.after(intervalMs, repeat);
+      callback();
+    };
+    let timer = this.after(intervalMs, repeat);
+    return { cancel: () => timer.cancel() };
+  }
+
+  #tickBy(deadline: number): void {
+    const at = Math.min(deadline, this.#nowMs + maxTickMs);
+    if (this.#nextTick !== undefined && this.#nextTick.at <= at) return;
+    this.#nextTick?.timer.cancel();
+    this.#nextTick = { at, timer: super.after(at - this.#nowMs, () => this.#tick(at)) };
+  }
+
+  #tick(at: number): void {
+    this.#nowMs = at;
+    this.#nextTick = undefined;
+    for (const timer of [...this.#timers]) if (timer.at <= at && this.#timers.delete(timer)) timer.fire();
+    for (const timer of this.#timers) this.#tickBy(timer.at);
+  }
 }
 
 /** A fake cluster with brokers 1 to 3. Broker 1 coordinates all groups, which are classic groups. */

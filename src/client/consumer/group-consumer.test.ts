@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { NetworkError } from '#platform';
+import { NetworkError, sleep } from '#platform';
 import type { ConsumerGroupHeartbeatRequest } from '#protocol/apis/consumer-group-heartbeat.ts';
 import type { OffsetCommitRequest } from '#protocol/apis/offset-commit.ts';
-import { FakeCluster, idOf, type Sent } from '../testing.ts';
+import { FakeCluster, idOf, type Sent, TickClock } from '../testing.ts';
 import { GroupConsumer } from './group-consumer.ts';
 
 /** Partitions that the fake coordinator assigns to the member with its next heartbeat response. */
@@ -16,7 +16,7 @@ let consumer: GroupConsumer;
 let finished: Promise<void>;
 
 beforeEach(() => {
-  cluster = new FakeCluster();
+  cluster = new FakeCluster(new TickClock());
   cluster.addTopic('orders', 2);
   for (const partition of [0, 1])
     for (let i = 0; i < 3; i++) cluster.append('orders', partition, { records: [{ value: Buffer.from(`${partition}/${i}`) }] });
@@ -59,7 +59,7 @@ const until = (expectations: () => void) =>
         expectations();
         return true;
       },
-      { timeout: 5_000, interval: 5 },
+      { interval: 5 },
     )
     .toBe(true);
 
@@ -157,7 +157,7 @@ test('a fenced group member does not commit offsets, because other members may o
 
   [heartbeatError, assignment, epoch] = [undefined, [1], 5];
   await until(() => expect(committed()['orders-1']).toBe(3n));
-  await new Promise((resolve) => setTimeout(resolve, 1_100));
+  await sleep(cluster.clock, 1_100);
 
   expect(committed()).toEqual({ 'orders-1': 3n });
 });
@@ -184,7 +184,7 @@ test('if a partition is revoked in the middle of a batch, the member does not co
   await until(() => expect(finishDelivery).toBeDefined());
 
   assignment = [1];
-  await new Promise((resolve) => setTimeout(resolve, 100));
+  await until(() => expect(assignment).toBeUndefined());
   finishDelivery!();
   await until(() => expect(notes).toContain('Group readers revoked orders-0 from this consumer.'));
 
@@ -291,7 +291,7 @@ test('after a leader election a group member continues with the new leader and c
     if (sent.api === 'Fetch' && sent.to === 2) throw new NetworkError('ECONNRESET', 'reset');
     return respond(sent);
   };
-  await new Promise((resolve) => setTimeout(resolve, 300));
+  await sleep(cluster.clock, 300);
   expect(delivered).toHaveLength(6);
   log!.leader = 3;
 

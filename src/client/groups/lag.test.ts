@@ -3,23 +3,20 @@ import { NodeClock } from '#platform';
 import { buildEndTransactionMarker, type RequestOf } from '#protocol';
 import type { fetch } from '#protocol/apis/fetch.ts';
 import { ClusterWithTimeouts } from '../cluster.ts';
-import { FakeCluster } from '../testing.ts';
+import { FakeCluster, TickClock } from '../testing.ts';
 import { lagOf, UnreadRecordCache } from './lag.ts';
 
+const nowMs = Date.UTC(2026, 0, 1);
+/** Creates a cluster whose wall clock stands still. */
+const createCluster = () => new FakeCluster(Object.assign(new TickClock(), { now: () => nowMs }));
 const recordsWithAge = (ageMs: number, ...texts: string[]) => ({
-  records: texts.map((text) => ({ value: Buffer.from(text), timestamp: BigInt(Date.now() - ageMs) })),
+  records: texts.map((text) => ({ value: Buffer.from(text), timestamp: BigInt(nowMs - ageMs) })),
 });
 const producer = { producerId: 7n, producerEpoch: 0 };
 const at = (offset: bigint | null, partition = 0) => [{ topic: 'orders', partition, offset }];
 
-/** Allows a difference of 5 s, because test machines can be slow. */
-function expectApproximately(ms: number | null, expected: number): void {
-  expect(ms).toBeGreaterThanOrEqual(expected);
-  expect(ms).toBeLessThan(expected + 5_000);
-}
-
 test('lag is the log end offset minus the committed offset, and lagMs is the age of the first unread record', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   cluster.addTopic('orders', 2);
   cluster.append('orders', 0, recordsWithAge(60_000, 'a', 'b'));
   cluster.append('orders', 0, recordsWithAge(20_000, 'c'));
@@ -29,14 +26,14 @@ test('lag is the log end offset minus the committed offset, and lagMs is the age
   const [done] = await lagOf(cluster, at(3n));
 
   expect(one).toMatchObject({ logEndOffset: 3n, lag: 2n });
-  expectApproximately(one!.lagMs, 60_000);
+  expect(one!.lagMs).toBe(60_000);
   expect(two).toMatchObject({ lag: 1n });
-  expectApproximately(two!.lagMs, 20_000);
+  expect(two!.lagMs).toBe(20_000);
   expect(done).toMatchObject({ logEndOffset: 3n, lag: 0n, lagMs: 0 });
 });
 
 test('the lag of many partitions is computed in several turns of the event loop', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   cluster.addTopic('orders', 1_000);
   let turns = 0;
   const nextTurn = async () => {
@@ -52,7 +49,7 @@ test('the lag of many partitions is computed in several turns of the event loop'
 });
 
 test('lag is null for a partition without a committed offset', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   cluster.addTopic('orders', 1);
   cluster.append('orders', 0, recordsWithAge(60_000, 'a'));
 
@@ -60,7 +57,7 @@ test('lag is null for a partition without a committed offset', async () => {
 });
 
 test('a group without a committed offset waits for a transaction only if the partition starts with it', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   const [log] = cluster.addTopic('orders', 1);
   expect(await lagOf(cluster, at(null))).toMatchObject([{ waitsForTransaction: false }]);
   cluster.append('orders', 0, recordsWithAge(0, 'a', 'b'));
@@ -72,7 +69,7 @@ test('a group without a committed offset waits for a transaction only if the par
 });
 
 test('if unread records were deleted, lag counts them, but lagMs is the age of the first remaining record', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   const [log] = cluster.addTopic('orders', 1);
   cluster.append('orders', 0, recordsWithAge(60_000, 'a'));
   cluster.append('orders', 0, recordsWithAge(20_000, 'b'));
@@ -81,11 +78,11 @@ test('if unread records were deleted, lag counts them, but lagMs is the age of t
   const [lag] = await lagOf(cluster, at(0n));
 
   expect(lag).toMatchObject({ lag: 2n });
-  expectApproximately(lag!.lagMs, 20_000);
+  expect(lag!.lagMs).toBe(20_000);
 });
 
 test('lagMs ignores transaction markers and aborted records, but not records that wait for a transaction', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   const [log] = cluster.addTopic('orders', 1);
   cluster.append('orders', 0, { ...recordsWithAge(60_000, 'aborted'), ...producer, isTransactional: true, baseSequence: 0 });
   cluster.append('orders', 0, buildEndTransactionMarker({ ...producer, type: 'ABORT', coordinatorEpoch: 0, timestamp: 0 }));
@@ -102,15 +99,15 @@ test('lagMs ignores transaction markers and aborted records, but not records tha
   log!.lastStableOffset = 2n;
   const [blocked] = await lagOf(cluster, at(0n));
   expect(blocked).toMatchObject({ lag: 3n, lastStableOffset: 2n, waitsForTransaction: true });
-  expectApproximately(blocked!.lagMs, 40_000);
+  expect(blocked!.lagMs).toBe(40_000);
 
   log!.lastStableOffset = 3n;
   const [lag] = await lagOf(cluster, at(0n));
-  expectApproximately(lag!.lagMs, 40_000);
+  expect(lag!.lagMs).toBe(40_000);
 });
 
 test('lag is null for a partition without a leader, and known for all other partitions', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   const [, second] = cluster.addTopic('orders', 2);
   second!.leader = -1;
 
@@ -122,7 +119,7 @@ test('lag is null for a partition without a leader, and known for all other part
 });
 
 test('after a leader election, the lag is read from the new leader', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   const [log] = cluster.addTopic('orders', 1);
   cluster.append('orders', 0, recordsWithAge(60_000, 'a'));
   let metadataRequests = 0;
@@ -139,7 +136,7 @@ test('after a leader election, the lag is read from the new leader', async () =>
 });
 
 test('lagMs is null when the first unread record has no timestamp', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   cluster.addTopic('orders', 1);
   cluster.append('orders', 0, { records: [{ value: Buffer.from('a'), timestamp: -1n }] });
 
@@ -147,7 +144,7 @@ test('lagMs is null when the first unread record has no timestamp', async () => 
 });
 
 test('the log end offset of a partition is requested only once, even if several groups consume the partition', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   cluster.addTopic('orders', 1);
   cluster.append('orders', 0, recordsWithAge(60_000, 'a', 'b'));
 
@@ -162,7 +159,7 @@ test('the log end offset of a partition is requested only once, even if several 
 });
 
 test('the first unread records of many partitions are fetched with one request to each leader', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   cluster.addTopic('orders', 6).forEach((log, index) => {
     log.leader = 1 + (index % 2);
     cluster.append('orders', index, recordsWithAge(60_000, 'a', 'b'));
@@ -173,12 +170,12 @@ test('the first unread records of many partitions are fetched with one request t
     [0, 1, 2, 3, 4, 5].flatMap((partition) => at(1n, partition)),
   );
 
-  for (const { lagMs } of lags) expectApproximately(lagMs, 60_000);
+  for (const { lagMs } of lags) expect(lagMs).toBe(60_000);
   expect(cluster.sent.filter(({ api }) => api === 'Fetch')).toHaveLength(2);
 });
 
 test('a partition is fetched again on its own if its first batch does not fit into the shared response', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   cluster.addTopic('orders', 2);
   for (const partition of [0, 1]) cluster.append('orders', partition, recordsWithAge(60_000, 'a'));
   cluster.intercept = ({ api, request }) => {
@@ -190,11 +187,11 @@ test('a partition is fetched again on its own if its first batch does not fit in
 
   const lags = await lagOf(cluster, [...at(0n, 0), ...at(0n, 1)]);
 
-  for (const { lagMs } of lags) expectApproximately(lagMs, 60_000);
+  for (const { lagMs } of lags) expect(lagMs).toBe(60_000);
 });
 
 test('while a group makes no progress, lagMs grows, but the first unread record is fetched only once', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   cluster.addTopic('orders', 1);
   cluster.append('orders', 0, recordsWithAge(60_000, 'a'));
   cluster.append('orders', 0, recordsWithAge(20_000, 'b'));
@@ -203,16 +200,17 @@ test('while a group makes no progress, lagMs grows, but the first unread record 
 
   const [first] = await lagOf(cluster, at(0n), { cache });
   expect(fetchCount()).toBe(1);
+  cluster.clock.now = () => nowMs + 1_000;
   const [second] = await lagOf(cluster, at(0n), { cache });
   expect(fetchCount()).toBe(1);
-  expect(second!.lagMs).toBeGreaterThanOrEqual(first!.lagMs!);
+  expect([first!.lagMs, second!.lagMs]).toEqual([60_000, 61_000]);
   const [moved] = await lagOf(cluster, at(1n), { cache });
   expect(fetchCount()).toBe(2);
-  expectApproximately(moved!.lagMs, 20_000);
+  expect(moved!.lagMs).toBe(21_000);
 });
 
 test('lagOf() finds a new record even if its previous call found only a transaction marker', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   cluster.addTopic('orders', 1);
   cluster.append('orders', 0, buildEndTransactionMarker({ ...producer, type: 'ABORT', coordinatorEpoch: 0, timestamp: 0 }));
   const cache = new UnreadRecordCache();
@@ -221,11 +219,11 @@ test('lagOf() finds a new record even if its previous call found only a transact
   cluster.append('orders', 0, recordsWithAge(30_000, 'a'));
 
   const [lag] = await lagOf(cluster, at(0n), { cache });
-  expectApproximately(lag!.lagMs, 30_000);
+  expect(lag!.lagMs).toBe(30_000);
 });
 
 test('for a partition that could not be read within timeLimitMs, lagMs is null, but lag is known', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   cluster.addTopic('orders', 1);
   cluster.append('orders', 0, recordsWithAge(60_000, 'a'));
 

@@ -1,5 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
-import { NodeClock, SecurityError, SystemRandom } from '#platform';
+import { TickClock } from '#client/testing.ts';
+import { SecurityError, SystemRandom } from '#platform';
 import { type Api, KafkaError, withDefaults } from '#protocol';
 import { type BrokerClient, type ClientConnection, MemoryBudget } from '#transport';
 import { UserLogins } from './user-logins.ts';
@@ -12,15 +13,17 @@ let logins: UserLogins;
 
 const connect = () => ({ remote: { host: '10.0.0.1', port: 50_000 } }) as ClientConnection;
 
+const startMs = Date.UTC(2026, 0, 1);
+
 beforeEach(() => {
   isPasswordValid = () => true;
   attempts = 0;
   closed = [];
   elapsedMs = 0;
-  const clock = new NodeClock();
+  const clock = new TickClock();
   const monotonic = clock.monotonic.bind(clock);
   clock.monotonic = () => monotonic() + elapsedMs;
-  clock.now = () => Date.now() + elapsedMs;
+  clock.now = () => startMs + elapsedMs;
   logins = new UserLogins({
     decompression: new MemoryBudget(0).decompression,
     clock,
@@ -70,7 +73,7 @@ test('a login ends after 10 s if the user was removed, although the cluster keep
 });
 
 test('an access token is rejected as soon as it expires, although the cluster keeps its connections open', async () => {
-  const token = `e30.${Buffer.from(JSON.stringify({ sub: 'alice', exp: Date.now() / 1000 + 5 })).toString('base64url')}.`;
+  const token = `e30.${Buffer.from(JSON.stringify({ sub: 'alice', exp: startMs / 1000 + 5 })).toString('base64url')}.`;
   const login = await logins.verifyToken(token, connect());
   const cluster = logins.clusterOf({ principal: login.principal, clientId: 'http' })!;
 

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
+import { TickClock } from '#client/testing.ts';
 import { createHttpListener } from '#http';
-import { NetworkError, NodeClock, silentLogger } from '#platform';
+import { NetworkError, silentLogger } from '#platform';
 import { FakeBackend } from '../testing.ts';
 import { encodeClaim } from './claim-token.ts';
 
@@ -12,13 +13,14 @@ test.each([
   { path: 'claims/acknowledge', body: { claim, type: 'accept' }, status: 504, retriable: false },
 ])('if a broker restarts during POST $path, the status is $status, and retriable is $retriable', async ({ path, body, ...expected }) => {
   const backend = new FakeBackend();
+  backend.clock = new TickClock();
   backend.addTopic('orders', 1);
   backend.intercept = ({ api }) => {
     if (api !== 'Metadata') throw new NetworkError('ECONNRESET', 'the connection was lost');
   };
   const listener = createHttpListener({
     backend,
-    clock: new NodeClock(),
+    clock: backend.clock,
     log: silentLogger,
     retryTimeouts: { leaderMs: 50, outcomeMs: 50 },
   });

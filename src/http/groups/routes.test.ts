@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { FakeCluster } from '#client/testing.ts';
-import { NetworkError, NodeClock, silentLogger } from '#platform';
+import { FakeCluster, TickClock } from '#client/testing.ts';
+import { NetworkError, silentLogger } from '#platform';
 import { allApis, privateApis } from '#protocol';
 import { createHttpListener, type HttpListener } from '../server/listener.ts';
 import { FakeBackend } from '../testing.ts';
@@ -10,9 +10,10 @@ let backend: FakeBackend;
 let listener: HttpListener;
 
 beforeEach(() => {
-  cluster = new FakeCluster();
+  cluster = new FakeCluster(new TickClock());
   cluster.addTopic('orders', 2);
   backend = new FakeBackend();
+  backend.clock = cluster.clock;
   backend.remote = cluster;
   backend.intercept = ({ api, request, to }) => {
     const known = [...allApis.values(), ...privateApis.values()].find(({ name }) => name === api)!;
@@ -20,7 +21,7 @@ beforeEach(() => {
   };
   listener = createHttpListener({
     backend,
-    clock: new NodeClock(),
+    clock: backend.clock,
     log: silentLogger,
     readyWaitMs: 10,
     retryTimeouts: { leaderMs: 300, outcomeMs: 600 },

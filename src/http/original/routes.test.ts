@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { NetworkError, NodeClock, silentLogger, sleep } from '#platform';
+import { TickClock } from '#client/testing.ts';
+import { NetworkError, silentLogger, sleep } from '#platform';
 import { buildRecordBatch, KafkaError } from '#protocol';
 import { createHttpListener, type HttpListener } from '../server/listener.ts';
 import { FakeBackend } from '../testing.ts';
@@ -9,9 +10,10 @@ let listener: HttpListener;
 
 beforeEach(() => {
   backend = new FakeBackend();
+  backend.clock = new TickClock();
   listener = createHttpListener({
     backend,
-    clock: new NodeClock(),
+    clock: backend.clock,
     log: silentLogger,
     readyWaitMs: 10,
     retryTimeouts: { leaderMs: 120, outcomeMs: 240 },
@@ -304,8 +306,7 @@ describe('POST /produce', () => {
 
   test('POST /produce batches messages that arrive during a write and keeps their order', async () => {
     const messages = Array.from({ length: 50 }, (_, i) => `message ${i}`);
-    const clock = new NodeClock();
-    backend.intercept = ({ api }) => (api === 'Produce' ? sleep(clock, 10) : undefined);
+    backend.intercept = ({ api }) => (api === 'Produce' ? sleep(backend.clock, 10) : undefined);
 
     const responses = await Promise.all(messages.map((message) => post('/produce', { topic: 'test', partition: 0, message })));
 

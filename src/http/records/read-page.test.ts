@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { FakeCluster } from '#client/testing.ts';
-import { NodeClock, silentLogger } from '#platform';
+import { FakeCluster, TickClock } from '#client/testing.ts';
+import { silentLogger } from '#platform';
 import { allApis } from '#protocol';
 import { MemoryBudget } from '#transport';
 import { createHttpListener, type HttpListener } from '../server/listener.ts';
@@ -11,15 +11,16 @@ let backend: FakeBackend;
 let listener: HttpListener;
 
 beforeEach(() => {
-  cluster = new FakeCluster();
+  cluster = new FakeCluster(new TickClock());
   cluster.addTopic('orders', 2);
   backend = new FakeBackend();
+  backend.clock = cluster.clock;
   backend.remote = cluster;
   backend.intercept = ({ api, request, to }) => {
     const known = [...allApis.values()].find(({ name }) => name === api)!;
     return cluster.send(to, known, request as never);
   };
-  listener = createHttpListener({ backend, clock: new NodeClock(), log: silentLogger, retryTimeouts: { leaderMs: 300, outcomeMs: 600 } });
+  listener = createHttpListener({ backend, clock: backend.clock, log: silentLogger, retryTimeouts: { leaderMs: 300, outcomeMs: 600 } });
 });
 
 afterEach(() => listener.close({ graceMs: 0 }));
@@ -83,7 +84,7 @@ test.each(['', '&header=type:paid'])('a batch with many small records is decoded
 
 test('a page ends early when the memory for HTTP is used up', async () => {
   const memory = new MemoryBudget(4 * 1024 * 1024);
-  listener = createHttpListener({ backend, memory, clock: new NodeClock(), log: silentLogger });
+  listener = createHttpListener({ backend, memory, clock: backend.clock, log: silentLogger });
   for (let index = 0; index < 200; index++) append(0, 'x'.repeat(10_000));
 
   const page = await get('/v1/topics/orders/records?limit=200&maxBytes=8000000');

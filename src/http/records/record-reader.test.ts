@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import { type KnownTopic, readMetadata } from '#client';
 import { createRecordFilter } from '#client/filter/record-filter.ts';
-import { FakeCluster } from '#client/testing.ts';
+import { FakeCluster, TickClock } from '#client/testing.ts';
 import { sleep } from '#platform';
 import { batchesIn, type RequestOf } from '#protocol';
 import type { fetch } from '#protocol/apis/fetch.ts';
@@ -18,7 +18,7 @@ let known: KnownTopic;
 const memory = new MemoryBudget(64 * 1024 * 1024).http;
 
 beforeEach(async () => {
-  cluster = new FakeCluster();
+  cluster = new FakeCluster(new TickClock());
   cluster.addTopic('orders', 1);
   tails = new TopicTails({ cluster, memory, closing: new AbortController().signal });
   known = (await readMetadata(cluster, ['orders'])).topics.get('orders')!;

@@ -1,7 +1,8 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { NodeClock } from '#platform';
+import { TickClock } from '#client/testing.ts';
+import { sleep } from '#platform';
 import { KafkaError } from '#protocol';
 import { MemoryBudget } from '#transport';
 import { eventsIn, type RecordServer, startRecordServer } from './testing.ts';
@@ -167,7 +168,7 @@ test('clients that follow the same topic share their requests to the brokers', a
   const streams = await Promise.all(Array.from({ length: 20 }, () => server.read(orders, events)));
   const fetches = () => server.cluster.sent.filter(({ api }) => api === 'Fetch').length;
   await expect.poll(() => streams.every(({ text }) => text.includes('id'))).toBe(true);
-  await new Promise((resolve) => setTimeout(resolve, 100));
+  await sleep(server.cluster.clock, 100);
   const before = fetches();
 
   for (let i = 0; i < 10; i++) {
@@ -249,7 +250,7 @@ describe('an event stream that stays open', () => {
 });
 
 /** A clock on which time passes 50 times as fast. */
-class FastClock extends NodeClock {
+class FastClock extends TickClock {
   override monotonic(): number {
     return super.monotonic() * 50;
   }

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { partitionForRecordKey } from '#client';
-import { BackgroundThread } from '#platform';
+import { BackgroundThread, sleep } from '#platform';
 import { RecordBatch } from '#protocol';
 import { MemoryBudget } from '#transport';
 import { createClient, type SearchProgress } from '../client/index.ts';
@@ -190,7 +190,7 @@ test('a search whose client disconnects while it waits for memory reads no recor
   await expect.poll(() => http.waitingCount).toBe(1);
   stream.stop();
   await expect.poll(() => stream.isClosed).toBe(true);
-  await new Promise((resolve) => setTimeout(resolve, 100));
+  await sleep(server.cluster.clock, 100);
   http.release(http.limitBytes);
 
   await expect.poll(() => http.usedBytes).toBe(0);

@@ -2,8 +2,8 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { FakeCluster } from '#client/testing.ts';
-import { NodeClock, silentLogger } from '#platform';
+import { FakeCluster, TickClock } from '#client/testing.ts';
+import { silentLogger } from '#platform';
 import { allApis } from '#protocol';
 import { createHttpListener } from '../server/listener.ts';
 import type { HttpListenerOptions } from '../server/listener-options.ts';
@@ -11,18 +11,19 @@ import { FakeBackend } from '../testing.ts';
 
 /** Starts an HTTP server in front of an in-memory Kafka cluster. */
 export async function startRecordServer(options: Partial<HttpListenerOptions> = {}) {
-  const cluster = new FakeCluster();
+  const cluster = new FakeCluster(new TickClock());
+  const { clock = cluster.clock } = options;
   let timestamp = 0n;
   const backend = new FakeBackend();
   backend.remote = cluster;
-  if (options.clock !== undefined) backend.clock = options.clock;
+  backend.clock = clock;
   backend.intercept = ({ api, request, to }) => {
     const known = [...allApis.values()].find(({ name }) => name === api)!;
     return cluster.send(to, known, request as never);
   };
   const listener = createHttpListener({
     backend,
-    clock: new NodeClock(),
+    clock,
     log: silentLogger,
     readyWaitMs: 10,
     retryTimeouts: { leaderMs: 300, outcomeMs: 600 },

@@ -2,8 +2,9 @@ import { once } from 'node:events';
 import http from 'node:http';
 import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { TickClock } from '#client/testing.ts';
 import { createHttpListener, type HttpListener } from '#http';
-import { NodeClock, silentLogger } from '#platform';
+import { silentLogger } from '#platform';
 import { batchesIn, type ErrorName, type LogRecord } from '#protocol';
 import type { ProduceRequest } from '#protocol/apis/produce.ts';
 import { MemoryBudget } from '#transport';
@@ -16,13 +17,14 @@ let servers: Server[];
 
 beforeEach(() => {
   backend = new FakeBackend();
+  backend.clock = new TickClock();
   backend.addTopic('orders', 1);
   memory = new MemoryBudget(64 * 1024 * 1024);
   servers = [];
   listener = createHttpListener({
     backend,
     memory,
-    clock: new NodeClock(),
+    clock: backend.clock,
     log: silentLogger,
     retryTimeouts: { leaderMs: 120, outcomeMs: 240 },
   });
@@ -519,7 +521,7 @@ describe('a stream of records', () => {
   test('the timeout for receiving a request does not apply to a stream of records', async () => {
     await listener.close();
     const limits = { requestTimeoutMs: 50, headersTimeoutMs: 50, checkIntervalMs: 10 };
-    listener = createHttpListener({ backend, memory, clock: new NodeClock(), log: silentLogger, limits });
+    listener = createHttpListener({ backend, memory, clock: backend.clock, log: silentLogger, limits });
     // Load the application before the timeouts start.
     await listener.inject({ url: '/v1/nothing', headers: { host: 'localhost' } });
     const { request, ended, results } = await startStream();

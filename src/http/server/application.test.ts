@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
+import { TickClock } from '#client/testing.ts';
 import { silentLogger } from '#platform';
 import { FakeBackend } from '../testing.ts';
 import { createHttpListener, type HttpListener } from './listener.ts';
@@ -8,6 +9,7 @@ let listener: HttpListener;
 
 beforeEach(() => {
   backend = new FakeBackend();
+  backend.clock = new TickClock();
   listener = createHttpListener({
     backend,
     clock: backend.clock,

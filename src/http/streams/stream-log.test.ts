@@ -1,16 +1,19 @@
 import { expect, test } from 'vitest';
 import { UnknownOutcomeError } from '#client';
-import { NetworkError, NodeClock } from '#platform';
+import { TickClock } from '#client/testing.ts';
+import { NetworkError } from '#platform';
 import { buildRecordBatch, KafkaError, RecordBatch, type RecordInput } from '#protocol';
 import { SharedStreams } from './shared-streams.ts';
 import { StreamLog, type Tail } from './stream-log.ts';
 import type { StreamTopic } from './stream-topic.ts';
 
+const clock = new TickClock();
+
 /** A topic in memory. Each append takes the next outcome: the response arrives, or is lost before or after the append. */
 class FakeTopic {
   readonly id = 'topic-id';
   readonly name = 'stream-test';
-  readonly cluster = { clock: new NodeClock() };
+  readonly cluster = { clock };
   readonly batches: RecordBatch[] = [];
   outcomes: ('written' | 'lost request' | 'lost response')[] = [];
   end = 0;
@@ -42,7 +45,7 @@ class FakeTopic {
 
 function logOf(topic: FakeTopic, outcomeMs = 5_000): StreamLog {
   const retryTimeouts = { leaderMs: outcomeMs, outcomeMs };
-  const options = { clock: new NodeClock(), retryTimeouts, shared: new SharedStreams(), findTopic: async () => undefined };
+  const options = { clock, retryTimeouts, shared: new SharedStreams(), findTopic: async () => undefined };
   return new StreamLog(topic as unknown as StreamTopic, options);
 }
 
