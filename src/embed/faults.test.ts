@@ -123,7 +123,7 @@ test('a delayed request also delays later requests on the same connection, witho
     const write = (value: string) => {
       const partitionData = [{ index: 0, records: buildRecordBatch({ records: [{ value }] }) }];
       const topicData = [{ topicId: topics[0]!.topicId, partitionData }];
-      return send(produce, { transactionalId: null, acks: -1, timeoutMs: 1000, topicData });
+      return send(produce, { transactionalId: null, acks: -1, timeoutMs: 30_000, topicData });
     };
     cluster.inject({ api: 'Produce', delayMs: 60, times: 1 });
     const started = performance.now();

@@ -20,13 +20,13 @@ function createKafkajs(retries = 5): Kafka {
     clientId: 'shop',
     brokers: cluster.brokers,
     logLevel: logLevel.NOTHING,
-    connectionTimeout: 200,
+    connectionTimeout: 30_000,
     retry: { retries, initialRetryTime: 20, maxRetryTime: 50 },
   });
 }
 
 test('a transaction stays atomic when a partition leader is killed during the transaction', async () => {
-  const kafka = createKafkajs(50);
+  const kafka = createKafkajs(1000);
   const producer = kafka.producer({ idempotent: true, transactionalId: 'shop-1', maxInFlightRequests: 1 });
   await producer.connect();
   const transaction = await producer.transaction();

@@ -1,6 +1,6 @@
 import { tmpdir } from 'node:os';
 import { expect, test } from 'vitest';
-import { nodePlatform, sleep } from '#platform';
+import { nodePlatform } from '#platform';
 import { zeroUuid } from '#protocol';
 import { ClusterMismatchError } from './cluster-mismatch-error.ts';
 import { readFormation } from './formation-file.ts';
@@ -396,10 +396,7 @@ test('a voter with a full disk grants no votes until there is free space again (
 test('three brokers form a cluster, replicate and restart on real sockets and disks', async () => {
   const platform = nodePlatform();
   const root = `${tmpdir()}/raft-test-${platform.random.bytes(6).toString('hex')}`;
-  const until = async (holds: () => boolean) => {
-    for (let waited = 0; waited < 10_000 && !holds(); waited += 5) await sleep(platform.clock, 5);
-    expect(holds()).toBe(true);
-  };
+  const until = (holds: () => boolean) => expect.poll(holds, { interval: 5 }).toBe(true);
   // Below the ports of other tests and of outgoing connections.
   const firstPort = 15_000 + platform.random.below(4000);
   const addresses = [1, 2, 3].map((id) => ({ host: '127.0.0.1', port: firstPort + id }));

@@ -69,9 +69,9 @@ test('a client that does not read its responses gets backpressure, and later get
   socket.pause();
 
   socket.write(Buffer.concat(Array.from({ length: 100 }, (_, id) => requestFrame(id))));
+  await expect.poll(() => taken).toBeGreaterThan(0);
   await new Promise((resolve) => setTimeout(resolve, 200));
   // Backpressure starts only when the socket buffers of client and server are full.
-  expect(taken).toBeGreaterThan(0);
   expect(taken).toBeLessThan(60);
   const bytes = await receiveBytes(socket, 100 * 1_000_000);
 

@@ -3,7 +3,7 @@ import http from 'node:http';
 import https from 'node:https';
 import net from 'node:net';
 import tls from 'node:tls';
-import { afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { afterEach, beforeAll, expect, test } from 'vitest';
 import { type ClientTls, NodeClock, NodeNetwork, type ServerTls, TlsServer } from '#platform';
 import { TestAuthority, type TestCertificate } from '#platform/testing.ts';
 import type { ClientConnection } from './client-connection.ts';
@@ -145,7 +145,7 @@ test.each([
 
   expect(outcome).toBe(accepted);
   if (accepted) expect(seen[0]!.peerCertificate).toBeUndefined();
-  if (log !== undefined) await vi.waitFor(() => expect(lines.join('\n')).toContain(log));
+  if (log !== undefined) await expect.poll(() => lines.join('\n')).toContain(log);
 });
 
 test('a client rejects a certificate of an unknown authority', async () => {
@@ -236,7 +236,7 @@ test('a client that does not complete its TLS handshake in time is disconnected,
   await new Promise((resolve) => socket.once('close', resolve));
   clearInterval(sending);
 
-  await vi.waitFor(() => expect(kafka.connectionCount).toBe(0));
+  await expect.poll(() => kafka.connectionCount).toBe(0);
 });
 
 test('new connections use the new certificate after an update, and open connections stay open', async () => {
@@ -260,7 +260,7 @@ test('closing the server ends connections that are in the middle of a TLS handsh
   const { port, kafka } = await startServer();
   const socket = net.connect(port, '127.0.0.1', () => socket.write(Buffer.from([0x16, 3, 1, 0x3f, 0xff])));
   socket.on('error', () => {});
-  await vi.waitFor(() => expect(kafka.connectionCount).toBe(1));
+  await expect.poll(() => kafka.connectionCount).toBe(1);
 
   await kafka.close({ graceMs: 50 });
 

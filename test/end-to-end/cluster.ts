@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { mainFile, Program } from '#cli/testing.ts';
 import { freePorts } from '../support/ports.ts';
+import { hangTimeoutMs } from '../support/until.ts';
 
 /** The script that npm installs as the command `kafka-lite-cluster`. */
 export const launcher = fileURLToPath(new URL('../../kafka-lite-cluster', import.meta.url));
@@ -48,7 +49,7 @@ export function temporaryDirectory(): string {
 }
 
 /** Repeats a request until `holds` returns true for the response. @throws Error after a timeout, with the last response */
-export async function eventually<T>(ask: () => Promise<T>, holds: (seen: T) => boolean, timeoutMs = 30_000): Promise<T> {
+export async function eventually<T>(ask: () => Promise<T>, holds: (seen: T) => boolean, timeoutMs = hangTimeoutMs): Promise<T> {
   const deadline = Date.now() + timeoutMs;
   for (;;) {
     const seen = await ask();

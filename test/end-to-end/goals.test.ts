@@ -12,10 +12,10 @@ test('three brokers shrink to one, which has all partitions and the only vote', 
 
   await expect(alterGoals(cluster, { retire: [1, 2] })).rejects.toThrow('1 broker would stay, but topic orders has 3 replicas');
   const plan = await alterGoals(cluster, { retire: [1, 2], allowFewerReplicas: true });
-  await expect.poll(async () => (await readGoalProgress(cluster)).retired.toSorted(), { timeout: 30_000 }).toEqual([1, 2]);
+  await expect.poll(async () => (await readGoalProgress(cluster)).retired.toSorted()).toEqual([1, 2]);
 
   expect(plan).toMatchObject({ remainingMoves: 6, fewerReplicas: [{ topic: 'orders', from: 3, to: 1 }], votersAfter: [3] });
   expect(staying!.raft.voters.map(({ id }) => id)).toEqual([3]);
   expect(cluster.metadata.topics.byName('orders')!.partitions.map(({ replicas }) => replicas.join())).toEqual(Array(6).fill('3'));
-  await expect.poll(() => retiring!.status.readiness().why, { timeout: 30_000 }).toContain('broker 1 is retired');
+  await expect.poll(() => retiring!.status.readiness().why).toContain('broker 1 is retired');
 });

@@ -57,7 +57,7 @@ describe('consumer --group with three brokers', { timeout: 120_000 }, () => {
     await write('continued', 3, 0, 4);
 
     const first = consumer('continued', 'one-by-one');
-    await until(() => linesOf(first).length === 12, { forMs: 20_000, details: () => first.output + first.errors });
+    await until(() => linesOf(first).length === 12, { details: () => first.output + first.errors });
     first.signal('SIGINT');
     expect(await first.ended).toBe(130);
     const partitions = cluster.ids.map((id) => `  ${id - 1} on ${cluster.address(id)}\n`).join('');
@@ -66,9 +66,9 @@ describe('consumer --group with three brokers', { timeout: 120_000 }, () => {
 
     await write('continued', 3, 4, 6, 2);
     const second = consumer('continued', 'one-by-one', 3);
-    await until(() => linesOf(second).length === 6, { forMs: 20_000, details: () => second.output + second.errors });
+    await until(() => linesOf(second).length === 6, { details: () => second.output + second.errors });
     await write('continued', 3, 6, 7, 2);
-    await until(() => linesOf(second).length >= 9, { forMs: 20_000, details: () => second.output + second.errors });
+    await until(() => linesOf(second).length >= 9, { details: () => second.output + second.errors });
     expect(linesOf(second).sort()).toEqual(expectedLines(3, 4, 7).sort());
   });
 
@@ -79,24 +79,23 @@ describe('consumer --group with three brokers', { timeout: 120_000 }, () => {
     const details = () => both.map(({ output, errors }) => output + errors).join('\n');
     // Wait until each consumer has three partitions according to its last assignment.
     const has = (member: Program) => new Set(member.errors.split('\n').flatMap((line) => line.match(/shared-\d/g) ?? [])).size;
-    await until(() => has(one) >= 3 && has(two) >= 3, { forMs: 30_000, details });
+    await until(() => has(one) >= 3 && has(two) >= 3, { details });
     await until(
       async () => (await stateOf('together')).members.every((member: { partitions: unknown[] }) => member.partitions.length === 3),
       {
-        forMs: 30_000,
         details,
       },
     );
 
     await write('shared', 6, 0, 5);
-    await until(() => linesOf(...both).length >= 30, { forMs: 30_000, details });
+    await until(() => linesOf(...both).length >= 30, { details });
     expect(linesOf(...both).sort()).toEqual(expectedLines(6, 0, 5).sort());
     expect([linesOf(one).length, linesOf(two).length]).toEqual([15, 15]);
 
     one.signal('SIGTERM');
     expect(await one.ended).toBe(143);
     await write('shared', 6, 5, 7);
-    await until(() => linesOf(...both).length >= 42, { forMs: 30_000, details });
+    await until(() => linesOf(...both).length >= 42, { details });
     expect(linesOf(...both).sort()).toEqual(expectedLines(6, 0, 7).sort());
   });
 
@@ -105,7 +104,7 @@ describe('consumer --group with three brokers', { timeout: 120_000 }, () => {
     await write('lasting', 3, 0, 3);
     const member = consumer('lasting', 'survivors', 1);
     const details = () => member.output + member.errors;
-    await until(() => linesOf(member).length >= 9, { forMs: 20_000, details });
+    await until(() => linesOf(member).length >= 9, { details });
 
     let written = 3;
     for (const id of cluster.ids) {
@@ -113,7 +112,7 @@ describe('consumer --group with three brokers', { timeout: 120_000 }, () => {
       const other = (id % 3) + 1;
       await write('lasting', 3, written, written + 3, other);
       written += 3;
-      await until(() => new Set(linesOf(member)).size === written * 3, { forMs: 60_000, details });
+      await until(() => new Set(linesOf(member)).size === written * 3, { details });
       await cluster.startBroker(id);
       await cluster.untilReady();
     }
@@ -123,7 +122,7 @@ describe('consumer --group with three brokers', { timeout: 120_000 }, () => {
 
     const next = consumer('lasting', 'survivors', 2);
     await write('lasting', 3, written, written + 1);
-    await until(() => linesOf(next).length >= 3, { forMs: 20_000, details: () => details() + next.output + next.errors });
+    await until(() => linesOf(next).length >= 3, { details: () => details() + next.output + next.errors });
     expect(linesOf(next).sort()).toEqual(expectedLines(3, written, written + 1).sort());
   });
 
@@ -132,20 +131,20 @@ describe('consumer --group with three brokers', { timeout: 120_000 }, () => {
     await write('hanging', 3, 0, 2);
     const member = consumer('hanging', 'patient', 1);
     const details = () => member.output + member.errors;
-    await until(() => linesOf(member).length >= 6, { forMs: 20_000, details });
+    await until(() => linesOf(member).length >= 6, { details });
 
     // Suspend broker 1, to which the consumer connected first (--meta). It also leads partition 0.
     const hung = cluster.brokers.get(1)!;
     hung.signal('SIGSTOP');
     try {
       await write('hanging', 3, 2, 4, 2);
-      await until(() => new Set(linesOf(member)).size === 12, { forMs: 60_000, details });
+      await until(() => new Set(linesOf(member)).size === 12, { details });
     } finally {
       hung.signal('SIGCONT');
     }
     await cluster.untilReady();
     await write('hanging', 3, 4, 5, 3);
-    await until(() => new Set(linesOf(member)).size === 15, { forMs: 60_000, details });
+    await until(() => new Set(linesOf(member)).size === 15, { details });
     expect([...new Set(linesOf(member))].sort()).toEqual(expectedLines(3, 0, 5).sort());
     member.signal('SIGINT');
     expect(await member.ended).toBe(130);

@@ -92,7 +92,7 @@ test('the documented worker gets each record once, acknowledges records beside a
   const program = new Program(process.execPath, [file]);
   onTestFinished(() => program.signal('SIGKILL'));
   await program.until('packed item-24');
-  await expect.poll(lag, { timeout: 20_000 }).toBe(1);
+  await expect.poll(lag).toBe(1);
   program.signal('SIGTERM');
   await program.ended;
 

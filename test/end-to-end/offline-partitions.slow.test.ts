@@ -50,7 +50,7 @@ const describePartition = (topic: string) =>
   withCluster(flags(), async (cluster) => (await describeTopics(cluster, [topic]))[0]!.partitions[0]!);
 
 async function untilPartition(topic: string, expected: object): Promise<void> {
-  await expect.poll(() => describePartition(topic), { timeout: 30_000 }).toMatchObject(expected);
+  await expect.poll(() => describePartition(topic)).toMatchObject(expected);
 }
 
 async function start(id: number): Promise<void> {
@@ -119,7 +119,7 @@ describe('topic recover', { timeout: 120_000 }, () => {
     await untilPartition('single', { leader: 1 });
     await client.refresh();
     const fetchDamaged = () => client.fetchFrom('single', { partition: 0, offset: 10n, broker: 1 });
-    await expect.poll(fetchDamaged, { timeout: 10_000 }).toMatchObject({ errorCode: 'KAFKA_STORAGE_ERROR' });
+    await expect.poll(fetchDamaged).toMatchObject({ errorCode: 'KAFKA_STORAGE_ERROR' });
     await untilPartition('single', { leader: -1, offlineReplicas: [1] });
     await untilPartition('damaged', { leader: -1, offlineReplicas: [1] });
 

@@ -129,9 +129,7 @@ describe('the schema commands', { timeout: 60_000 }, () => {
     expect(JSON.parse((await schema('list --deleted --json')).output)).toEqual([
       { subject: 'orders-value', version: 1, id: 1, schemaType: 'AVRO' },
     ]);
-    await expect
-      .poll(async () => (await runInProcess(['complete', '--', 'schema', 'get', 'o'])).output, { timeout: 30_000 })
-      .toBe('orders-value\n');
+    await expect.poll(async () => (await runInProcess(['complete', '--', 'schema', 'get', 'o'])).output).toBe('orders-value\n');
   });
 
   test('import writes nothing if ids conflict, and restores the mode after Ctrl-C', async () => {

@@ -55,10 +55,10 @@ export async function trySasl({ port, from }: Pick<Attempt, 'port' | 'from'>, me
   const connection = await RawConnection.open(port, from);
   try {
     connection.send(...encodeRequest(saslHandshake, 1, header, { mechanism }));
-    if ((await connection.next(30_000)) === 'closed') return 'retry';
+    if ((await connection.next()) === 'closed') return 'retry';
     for (let authBytes = await exchange.next(undefined); authBytes !== undefined; ) {
       connection.send(...encodeRequest(saslAuthenticate, 1, header, { authBytes }));
-      const frame = await connection.next(30_000);
+      const frame = await connection.next();
       if (frame === 'closed') return 'retry';
       const { response } = decodeResponse(saslAuthenticate, 1, frame);
       if (response.errorCode !== 'NONE') return outcomeOfError(response.errorMessage ?? '');

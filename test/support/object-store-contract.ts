@@ -1,7 +1,9 @@
 /** The guarantees of `ObjectStore`, as tests that run against every implementation. */
+
 import { randomBytes } from 'node:crypto';
 import { expect, onTestFinished, test } from 'vitest';
 import type { ObjectStore } from '#platform';
+import { hangTimeoutMs } from './until.ts';
 
 const failsWith = (failure: string) => expect.objectContaining({ name: 'ObjectStoreError', failure });
 const namesIn = async (listing: ReturnType<ObjectStore['list']>) => (await Array.fromAsync(listing)).map(({ name }) => name);
@@ -48,7 +50,8 @@ export function testObjectStore(open: () => Promise<ObjectStore>, { racesCanFail
   });
 
   // SeaweedFS makes the losers wait for a lock with a growing backoff. A race can last until the request timeout of 30 s.
-  test('of eight concurrent conditional writes, one wins and its content stays', { timeout: 90_000 }, async () => {
+  // The test does not check the duration: its timeout only ends a hang.
+  test('of eight concurrent conditional writes, one wins and its content stays', { timeout: 2 * hangTimeoutMs }, async () => {
     const store = await withObjects();
     const race = async (name: string) => {
       const writes = Array.from({ length: 8 }, (_, writer) => store.put(name, [Buffer.from(String(writer))], { ifAbsent: true }));

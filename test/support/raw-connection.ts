@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
+import { hangTimeoutMs } from './until.ts';
 
 /** A TCP connection for tests that sends arbitrary bytes, and returns the frames that the broker sends. */
 export class RawConnection {
@@ -43,7 +44,7 @@ export class RawConnection {
   }
 
   /** Returns the next frame from the broker without its length, or 'closed' if the broker closes the connection. @throws after a timeout */
-  async next(timeoutMs = 5_000): Promise<Buffer | 'closed'> {
+  async next(timeoutMs = hangTimeoutMs): Promise<Buffer | 'closed'> {
     const deadline = performance.now() + timeoutMs;
     for (;;) {
       const frame = this.#take();

@@ -14,7 +14,7 @@ test('the quota of a host name applies to its addresses that have no quota of th
   const ofAddress = [{ ip: '10.0.0.2' }, 7] as const;
 
   quotas.apply(createQuotasImage(name, [[{ ip: 'client.example.org' }, 5], ofAddress]));
-  await vi.waitFor(() => expect(warn).toHaveBeenCalledOnce());
+  await expect.poll(() => warn.mock.calls).toHaveLength(1);
   expect(limits()).toEqual([5, 7, undefined]);
 
   quotas.apply(createQuotasImage(name, [ofAddress]));

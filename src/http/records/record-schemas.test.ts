@@ -249,7 +249,7 @@ describe('reading with a schema', () => {
 
     server.append('orders', 0, ...[teaBytes, '000000000202'].map((hex) => Buffer.from(hex, 'hex').toString()));
 
-    for (const stream of streams) await expect.poll(() => stream.isClosed, { timeout: 20_000 }).toBe(true);
+    for (const stream of streams) await expect.poll(() => stream.isClosed).toBe(true);
     const [admin, other] = streams.map(({ text }) =>
       eventsIn(text)
         .slice(0, 2)

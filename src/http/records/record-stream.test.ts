@@ -110,7 +110,7 @@ describe('a stream of Server-Sent Events', () => {
     server.cluster.topics.delete('orders');
     server.cluster.intercept = ({ api }) => (api === 'Fetch' ? { errorCode: 'UNKNOWN_TOPIC_ID', responses: [] } : undefined);
 
-    await expect.poll(() => eventsIn(stream.text), { timeout: 5_000 }).toMatchObject([{ event: 'error', data: { status: 404 } }]);
+    await expect.poll(() => eventsIn(stream.text)).toMatchObject([{ event: 'error', data: { status: 404 } }]);
   });
 
   test('an event stream includes partitions that are added to the topic later', async () => {
@@ -120,7 +120,7 @@ describe('a stream of Server-Sent Events', () => {
     server.cluster.topics.get('orders')!.push(server.cluster.addTopic('other', 1)[0]!);
     server.append('orders', 3, 'first in partition 3');
 
-    await expect.poll(() => valuesIn(stream.text), { timeout: 5_000 }).toEqual(['first in partition 3']);
+    await expect.poll(() => valuesIn(stream.text)).toEqual(['first in partition 3']);
   });
 
   test('an event stream can contain the records of several topics', async () => {
@@ -199,13 +199,13 @@ describe('a client that reads slowly', () => {
     }
 
     // Only the text that is being sent remains in memory.
-    await expect.poll(() => http.usedBytes, { timeout: 10_000 }).toBeLessThan(1024 * 1024);
+    await expect.poll(() => http.usedBytes).toBeLessThan(1024 * 1024);
     let text = '';
     socket.on('data', (bytes) => {
       text += bytes.toString('latin1').replaceAll('x', '');
     });
     socket.resume();
-    await expect.poll(() => text, { timeout: 20_000 }).toContain('"value":"79 ');
+    await expect.poll(() => text).toContain('"value":"79 ');
     expect([...text.matchAll(/"value":"(\d+) /g)].map(([, value]) => Number(value))).toEqual(Array.from({ length: 80 }, (_, i) => i));
     socket.destroy();
   });
@@ -224,7 +224,7 @@ describe('an event stream that stays open', () => {
     await expect.poll(() => stream.text).toContain('id');
     fast.append('orders', 0, 'skipped by the filter');
 
-    await expect.poll(() => stream.text, { timeout: 5_000 }).toMatch(/:\nid: 1\..*\n\n/);
+    await expect.poll(() => stream.text).toMatch(/:\nid: 1\..*\n\n/);
   });
 
   test('an event stream ends when the client is no longer authorized to read the topic', async () => {
@@ -235,7 +235,7 @@ describe('an event stream that stays open', () => {
       throw new KafkaError('TOPIC_AUTHORIZATION_FAILED');
     };
 
-    await expect.poll(() => eventsIn(stream.text), { timeout: 5_000 }).toMatchObject([{ event: 'error', data: { status: 403 } }]);
+    await expect.poll(() => eventsIn(stream.text)).toMatchObject([{ event: 'error', data: { status: 403 } }]);
   });
 
   test('an event stream ends when its broker loses contact with the controller, so that the client tries another broker', async () => {
@@ -244,7 +244,7 @@ describe('an event stream that stays open', () => {
 
     fast.backend.hasBrokerSession = false;
 
-    await expect.poll(() => stream.isClosed, { timeout: 5_000 }).toBe(true);
+    await expect.poll(() => stream.isClosed).toBe(true);
     expect(stream.text).toMatch(/retry: \d+\n\n$/);
   });
 });

@@ -29,7 +29,7 @@ test('a search returns the matching records that existed at its start, and then 
 
   const stream = await server.read(`${orders}?contains=tea&from=earliest&until=latest`, 'text/event-stream');
 
-  await expect.poll(() => stream.isClosed, { timeout: 20_000 }).toBe(true);
+  await expect.poll(() => stream.isClosed).toBe(true);
   const events = eventsIn(stream.text);
   expect(events.slice(0, -1).map(({ data }) => data['value'])).toEqual(expect.arrayContaining(['Tea 1', 'tea 2', 'tea 3']));
   expect(events).toHaveLength(4);

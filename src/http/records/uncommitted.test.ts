@@ -98,9 +98,9 @@ test('a stream with read_uncommitted follows new records of an open transaction,
   const received = () => eventsIn(stream.text).map(({ data }) => data);
 
   write('new', 1n);
-  await expect.poll(received, { timeout: 20_000 }).toMatchObject([{ value: 'new', transaction: { state: 'open' } }]);
+  await expect.poll(received).toMatchObject([{ value: 'new', transaction: { state: 'open' } }]);
   end(1n, 'ABORT');
 
-  await expect.poll(() => received()[1], { timeout: 20_000 }).toMatchObject({ key: null, transaction: { state: 'abortMarker' } });
+  await expect.poll(() => received()[1]).toMatchObject({ key: null, transaction: { state: 'abortMarker' } });
   stream.stop();
 });

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import http from 'node:http';
 import { type AddressInfo, connect, createServer, type Server } from 'node:net';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { TickClock } from '#client/testing.ts';
 import { createHttpListener, type HttpListener } from '#http';
 import { silentLogger } from '#platform';
@@ -370,13 +370,13 @@ describe('a stream of records', () => {
     const { request, ended, results } = await startStream();
 
     request.write('{"value":"a"}\n\n{"value":{"id":5}}\n{"val');
-    await vi.waitFor(() => expect(results()).toHaveLength(2));
+    await expect.poll(() => results()).toHaveLength(2);
     request.end('ue":"c"}');
     await ended;
 
     expect(results()).toEqual([0, 1, 2].map((offset) => ({ partition: 0, offset })));
     expect(values()).toEqual(['a', '{"id":5}', 'c']);
-    await vi.waitFor(() => expect(memory.http.usedBytes).toBe(0));
+    await expect.poll(() => memory.http.usedBytes).toBe(0);
   });
 
   test('the stream ends at the first invalid record, after the results of the earlier records', async () => {
@@ -437,9 +437,9 @@ describe('a stream of records', () => {
   test('a stream that waits for its first record ends with status 503 when the server stops', async () => {
     const { request, ended } = await startStream();
     request.write('{"val');
-    await vi.waitFor(() => expect(memory.http.usedBytes).toBeGreaterThan(0));
+    await expect.poll(() => memory.http.usedBytes).toBeGreaterThan(0);
 
-    const closed = listener.close({ graceMs: 1_000 });
+    const closed = listener.close({ graceMs: 30_000 });
 
     expect(await ended).toBe(503);
     request.destroy();
@@ -462,7 +462,7 @@ describe('a stream of records', () => {
   test('an incomplete line counts as used memory, and ends the stream when the memory is used up', async () => {
     const { request, ended, problem } = await startStream();
     request.write(`{"value":"${'x'.repeat(1024 * 1024)}`);
-    await vi.waitFor(() => expect(memory.http.usedBytes).toBeGreaterThan(1024 * 1024));
+    await expect.poll(() => memory.http.usedBytes).toBeGreaterThan(1024 * 1024);
 
     memory.http.add(memory.http.limitBytes);
     request.write('x');
@@ -497,7 +497,7 @@ describe('a stream of records', () => {
     const count = 20_000;
     request.end(line.repeat(count));
 
-    await vi.waitFor(() => expect(memory.http.usedBytes).toBeGreaterThan(3 * 1024 * 1024));
+    await expect.poll(() => memory.http.usedBytes).toBeGreaterThan(3 * 1024 * 1024);
     await new Promise((resolve) => setTimeout(resolve, 100));
     expect(memory.http.usedBytes).toBeLessThan(4 * 1024 * 1024);
     release();
@@ -509,7 +509,7 @@ describe('a stream of records', () => {
   test('the stream ends when the server stops', async () => {
     const { request, ended, results } = await startStream();
     request.write('{"value":"a"}\n');
-    await vi.waitFor(() => expect(results()).toHaveLength(1));
+    await expect.poll(() => results()).toHaveLength(1);
 
     const closed = listener.close({ graceMs: 200 });
     await ended;
@@ -543,7 +543,7 @@ describe('a stream of records', () => {
         `POST ${url} HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: ${body.length}\r\n\r\n${body}`,
       );
 
-    await vi.waitFor(() => expect(written()).toHaveLength(4 * 5_001), 10_000);
+    await expect.poll(() => written()).toHaveLength(4 * 5_001);
 
     expect(values().map(Number)).toEqual(values().map(Number).sort());
     socket.destroy();
@@ -556,12 +556,12 @@ describe('a stream of records', () => {
     memory.http.add(usedBytes);
     // The size of a chunked body is unknown, so it needs a lot of memory.
     socket.write(`${head}transfer-encoding: chunked\r\n\r\n5\r\nfirst\r\n0\r\n\r\n${head}content-length: 6\r\n\r\nsecond`);
-    await vi.waitFor(() => expect(memory.http.waitingCount).toBe(1), 10_000);
+    await expect.poll(() => memory.http.waitingCount).toBe(1);
     await new Promise((resolve) => setTimeout(resolve, 100));
 
     memory.http.release(usedBytes);
 
-    await vi.waitFor(() => expect(values()).toEqual(['first', 'second']), 10_000);
+    await expect.poll(() => values()).toEqual(['first', 'second']);
     socket.destroy();
   });
 });

@@ -165,19 +165,15 @@ test('a client that closes its connection during the login still has its address
   servers.push(kafka);
   const client = tls.connect({ host: '127.0.0.1', port: kafka.port, rejectUnauthorized: false });
   await once(client, 'secureConnect');
-  const handled = new Promise<void>((resolve) => {
-    whileVerifying = async () => {
-      const closed = new Promise<void>((done) => accepted[0]!.once('close', done));
-      client.destroy();
-      await closed;
-      setTimeout(resolve, 50);
-    };
-  });
+  whileVerifying = async () => {
+    const closed = new Promise<void>((done) => accepted[0]!.once('close', done));
+    client.destroy();
+    await closed;
+  };
 
   client.write(`GET /list-topics HTTP/1.1\r\nHost: localhost\r\nAuthorization: ${basic('alice:secret')}\r\n\r\n`);
-  await handled;
 
-  expect([users, hosts]).toEqual([['alice'], ['127.0.0.1']]);
+  await expect.poll(() => [users, hosts]).toEqual([['alice'], ['127.0.0.1']]);
 });
 
 test('a browser without a login gets from / to the console, but other clients need a login there', async () => {

@@ -52,7 +52,7 @@ test('a search ends with an error event if the access is revoked during its fetc
 
   const stream = await server.read('/v1/topics/orders/records?from=earliest&until=latest&contains=secret', 'text/event-stream');
 
-  await expect.poll(() => stream.isClosed, { timeout: 10_000 }).toBe(true);
+  await expect.poll(() => stream.isClosed).toBe(true);
   expect(eventsIn(stream.text)).toMatchObject([{ event: 'error', data: { status: 403 } }]);
 });
 

@@ -59,12 +59,12 @@ test('only five pipelined requests of a connection are handled at the same time'
   const socket = connect(port, '127.0.0.1');
   socket.write('GET /consume?topic=test&partition=0&offset=0 HTTP/1.1\r\nHost: localhost\r\n\r\n'.repeat(25));
 
-  await vi.waitFor(() => expect(memory.http.usedBytes).toBeGreaterThan(0));
+  await expect.poll(() => memory.http.usedBytes).toBeGreaterThan(0);
   const waiting = memory.http.usedBytes;
   expect(finish).toHaveLength(5);
   socket.destroy();
 
-  await vi.waitFor(() => expect(memory.http.usedBytes).toBe(0));
+  await expect.poll(() => memory.http.usedBytes).toBe(0);
   expect(waiting).toBe(20 * 4096);
 });
 
@@ -82,7 +82,7 @@ test('while the memory for HTTP is used up, small requests are served and large 
 
   memory.http.release(memory.http.limitBytes);
   expect((await produce(100_000)).statusCode).toBe(200);
-  await vi.waitFor(() => expect(memory.http.usedBytes).toBe(0));
+  await expect.poll(() => memory.http.usedBytes).toBe(0);
 });
 
 test('a client that does not read its response is disconnected', async () => {
@@ -90,15 +90,16 @@ test('a client that does not read its response is disconnected', async () => {
   backend.addTopic('test', 1);
   const payload = { topic: 'test', partition: 0, message: 'x'.repeat(3_000_000) };
   expect((await listener.inject({ method: 'POST', url: '/produce', payload })).statusCode).toBe(200);
+  const { server } = startedServers[0]!;
+  const accepted = once(server, 'connection');
   const socket = connect(port, '127.0.0.1');
   socket.on('error', () => {});
   socket.pause();
   socket.write('GET /consume?topic=test&partition=0&offset=0 HTTP/1.1\r\nHost: localhost\r\n\r\n'.repeat(8));
-  const { server } = startedServers[0]!;
   const countConnections = () => new Promise((resolve) => server.getConnections((_, count) => resolve(count)));
 
-  await vi.waitFor(async () => expect(await countConnections()).toBe(1));
-  await vi.waitFor(async () => expect(await countConnections()).toBe(0), 20_000);
+  await accepted;
+  await expect.poll(countConnections).toBe(0);
   socket.destroy();
 });
 

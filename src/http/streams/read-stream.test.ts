@@ -33,7 +33,7 @@ test('a broker that has lost contact with the controller does not reject the lat
   Object.assign(log!, { highWatermark: 1n, lastStableOffset: 1n });
   server.backend.hasBrokerSession = false;
   const reading = readFrom(2);
-  await expect.poll(() => server.cluster.sent.filter(({ api }) => api === 'Fetch').length, { timeout: 10_000 }).toBeGreaterThan(0);
+  await expect.poll(() => server.cluster.sent.filter(({ api }) => api === 'Fetch').length).toBeGreaterThan(0);
   Object.assign(log!, { highWatermark: 2n, lastStableOffset: 2n });
   server.backend.hasBrokerSession = true;
 

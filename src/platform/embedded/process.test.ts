@@ -7,12 +7,13 @@ function startProcess(port?: ReservedPort) {
   const real = nodePlatform();
   const disk = memoryDisk();
   disk.makeDirectory('/data');
-  const process = new EmbeddedProcess({ ...real, clock: new ClusterClock(new NodeClock()), disk, port });
+  const sharedClock = new ClusterClock(new NodeClock());
+  const process = new EmbeddedProcess({ ...real, clock: sharedClock, disk, port });
   const { clock, network } = process.platform;
-  return { process, real, disk, clock, network };
+  return { process, real, disk, clock, sharedClock, network };
 }
 
-/** Waits long enough for pending events to be processed. */
+/** Gives events time to happen. One call does not prove that they have happened. */
 const waitForEvents = (ms = 40) => new Promise<void>((resolve) => setTimeout(resolve, ms));
 
 test('after a process is killed, its timers and disk callbacks no longer run, and its connections are closed', async () => {
@@ -26,7 +27,7 @@ test('after a process is killed, its timers and disk callbacks no longer run, an
   peer.onClose(() => events.push('closed at the peer'));
   peer.onEnd(() => events.push('end at the peer'));
   peer.write([Buffer.from('hello')]);
-  await waitForEvents();
+  await expect.poll(() => events).toEqual(['data in the process']);
   clock.after(10, () => events.push('timer'));
   const file = process.platform.disk.open('/data/log', 'create');
   file.write([Buffer.from('written')], 0);
@@ -34,10 +35,10 @@ test('after a process is killed, its timers and disk callbacks no longer run, an
   void file.sync().then(() => events.push('synced'));
 
   await process.kill();
+  await expect.poll(() => events.some((event) => event.endsWith('at the peer'))).toBe(true);
   await waitForEvents();
 
   expect(events.filter((event) => !event.endsWith('at the peer'))).toEqual(['data in the process']);
-  expect(events.some((event) => event.endsWith('at the peer'))).toBe(true);
   expect(disk.readFile('/data/log').toString()).toBe('written');
   disk.lock('/data').release();
   expect(() => process.platform.disk.open('/data/log', 'read')).toThrow('killed');
@@ -66,13 +67,14 @@ test('a killed process keeps its lock until its running write has ended, so that
 });
 
 test('timers that expire while the process is stopped fire once when it resumes', async () => {
-  const { process, clock } = startProcess();
+  const { process, clock, sharedClock } = startProcess();
   const events: string[] = [];
   clock.after(5, () => events.push('once'));
   clock.every(5, () => events.push('again'));
 
   process.stop();
-  await waitForEvents();
+  // The timers of the shared clock expire in order, even after a stall.
+  await sleep(sharedClock, 40);
   expect(events).toEqual([]);
   process.resume();
 

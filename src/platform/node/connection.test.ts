@@ -112,7 +112,7 @@ test('connections to a name share one DNS query, and their timeout starts after 
   const onClose = vi.fn();
   impatient.onClose(onClose);
 
-  await vi.waitUntil(() => impatient.lookup!.elapsedMs > 20);
+  await expect.poll(() => impatient.lookup!.elapsedMs).toBeGreaterThan(20);
 
   expect(onClose).not.toHaveBeenCalled();
   expect(lookup).toHaveBeenCalledOnce();

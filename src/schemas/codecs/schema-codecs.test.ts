@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { NodeClock } from '#platform';
 import { RegistryError } from '../model/errors.ts';
 import type { ParsedSchema } from '../model/format.ts';
@@ -83,7 +83,7 @@ test('an old entry is read again in the background, so a deletion is noticed', a
   clock.time += 5_000;
 
   expect(codecs.cached(1, 'a-value')).toBeDefined();
-  await vi.waitFor(() => expect(codecs.cached(1, 'a-value')).toBeUndefined());
+  await expect.poll(() => codecs.cached(1, 'a-value')).toBeUndefined();
 });
 
 test('the latest version is current for rare callers, and read once a second for frequent ones', async () => {

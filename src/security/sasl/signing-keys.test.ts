@@ -1,7 +1,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
 import { SignJWT } from 'jose';
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, expect, test } from 'vitest';
 import { memoryDisk, silentLogger } from '#platform';
 import { TestAuthority } from '#platform/testing.ts';
 import { FakeClock } from '#transport/testing.ts';
@@ -74,7 +74,7 @@ test('logins wait at most 0.5 s for an identity provider that does not respond',
   await clock.advance(refreshMs);
 
   const first = accepts(current.sign());
-  await vi.waitUntil(() => provider.requests === 2, 4_000);
+  await expect.poll(() => provider.requests).toBe(2);
   await clock.advance(500);
 
   expect([await first, await accepts(current.sign()), provider.requests]).toEqual([true, true, 2]);
@@ -88,7 +88,7 @@ test('after a long time without logins, a withdrawn key does not work while a sl
   await clock.advance(2 * refreshMs);
 
   const isAccepted = accepts(current.sign());
-  await vi.waitUntil(() => provider.requests === 2, 4_000);
+  await expect.poll(() => provider.requests).toBe(2);
   await clock.advance(1_000);
   slow.resolve(keySet(next.jwk));
 

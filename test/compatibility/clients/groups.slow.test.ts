@@ -82,19 +82,19 @@ test('G1, G2, G9: kafkajs members read all records while one leaves, one joins a
   await write(topic, 0, 600);
 
   const members = await Promise.all(['a', 'b', 'c'].map((name) => kafkajsMember(name, groupId, topic, seen)));
-  await until(() => seen.isShared && seen.missing(600).length === 0, { forMs: 30_000 });
+  await until(() => seen.isShared && seen.missing(600).length === 0);
   await members[0]!.disconnect();
   seen.assignments.delete('a');
   await write(topic, 600, 600);
-  await until(() => seen.isShared && seen.missing(1200).length === 0, { forMs: 30_000 });
+  await until(() => seen.isShared && seen.missing(1200).length === 0);
   members.push(await kafkajsMember('d', groupId, topic, seen));
-  await until(() => seen.isShared && seen.assignments.size === 3, { forMs: 30_000 });
-  await until(async () => (await fetchCommittedOffsets(groupId, topic)) === 1200, { forMs: 20_000 });
+  await until(() => seen.isShared && seen.assignments.size === 3);
+  await until(async () => (await fetchCommittedOffsets(groupId, topic)) === 1200);
 
   if (cluster.brokers !== undefined) {
     await cluster.brokers.kill(2);
     await write(topic, 1200, 600);
-    await until(() => seen.missing(1800).length === 0, { forMs: 60_000 });
+    await until(() => seen.missing(1800).length === 0);
     cluster.brokers.startBroker(2);
     await cluster.brokers.waitUntilReady([2]);
   }
@@ -103,7 +103,7 @@ test('G1, G2, G9: kafkajs members read all records while one leaves, one joins a
   const late = new ReceivedRecords();
   const continued = await kafkajsMember('e', groupId, topic, late);
   await write(topic, before, 12);
-  await until(() => late.values.size >= 12, { forMs: 30_000 });
+  await until(() => late.values.size >= 12);
   await continued.disconnect();
 
   // The new member continues at the committed offsets, so it reads only the last twelve records.
@@ -145,17 +145,17 @@ test.each([
   await write(topic, 0, 600);
 
   const members = await Promise.all(['a', 'b', 'c'].map((name) => platformaticMember(name, groupId, topic, seen, protocol)));
-  await until(() => seen.missing(600).length === 0, { forMs: 30_000 });
+  await until(() => seen.missing(600).length === 0);
   await members[0]!.stop();
   await write(topic, 600, 600);
-  await until(() => seen.missing(1200).length === 0, { forMs: 30_000 });
-  await until(async () => (await fetchCommittedOffsets(groupId, topic)) === 1200, { forMs: 20_000 });
+  await until(() => seen.missing(1200).length === 0);
+  await until(async () => (await fetchCommittedOffsets(groupId, topic)) === 1200);
   await Promise.all(members.slice(1).map(({ stop }) => stop()));
 
   const late = new ReceivedRecords();
   const continued = await platformaticMember('d', groupId, topic, late, protocol);
   await write(topic, 1200, 12);
-  await until(() => late.missing(1212).length === 1200, { forMs: 30_000 });
+  await until(() => late.missing(1212).length === 1200);
   await continued.stop();
 });
 
@@ -167,8 +167,8 @@ test("G1, G9: this project's consumer --group shares the partitions with a kafka
   const seen = new ReceivedRecords();
   await write(topic, 0, 120);
   const member = await kafkajsMember('kafkajs', groupId, topic, seen);
-  await until(() => seen.missing(120).length === 0, { forMs: 30_000 });
-  await until(async () => (await fetchCommittedOffsets(groupId, topic)) === 120, { forMs: 20_000 });
+  await until(() => seen.missing(120).length === 0);
+  await until(async () => (await fetchCommittedOffsets(groupId, topic)) === 120);
 
   const ours = runMain(['consumer', `--meta=${cluster.bootstrap.split(',')[0]}`, `--group=${groupId}`]);
   const printed = () => [...ours.output.matchAll(/^\[Offset \d+\] (\d+)$/gm)].map(([, value]) => Number(value));
@@ -177,7 +177,7 @@ test("G1, G9: this project's consumer --group shares the partitions with a kafka
   await ours.untilError('to this consumer', 60_000);
   for (let next = 120; printed().length === 0 && next < 1200; next += 12) {
     await write(topic, next, 12);
-    await until(() => both().size === next + 12, { forMs: 60_000, details: () => `${both().size} of ${next + 12}\n${ours.errors}` });
+    await until(() => both().size === next + 12, { details: () => `${both().size} of ${next + 12}\n${ours.errors}` });
   }
   expect(printed().length).toBeGreaterThan(0);
   // Records below the group's committed offset are not read again.
@@ -187,7 +187,7 @@ test("G1, G9: this project's consumer --group shares the partitions with a kafka
   ours.signal('SIGINT');
   expect(await ours.ended).toBe(130);
   await write(topic, before, 12);
-  await until(() => Array.from({ length: 12 }, (_, i) => before + i).every((value) => seen.values.has(value)), { forMs: 60_000 });
+  await until(() => Array.from({ length: 12 }, (_, i) => before + i).every((value) => seen.values.has(value)));
   await member.disconnect();
 });
 
@@ -197,7 +197,7 @@ test('@platformatic/kafka lists, describes and deletes groups', { timeout: 60_00
   const seen = new ReceivedRecords();
   const member = await kafkajsMember('a', groupId, topic, seen);
   const admin = new Admin({ clientId: 'admin', bootstrapBrokers: cluster.bootstrap.split(',') });
-  await until(() => seen.isShared, { forMs: 30_000 });
+  await until(() => seen.isShared);
 
   const listed = (await admin.listGroups()).get(groupId);
   const described = (await admin.describeGroups({ groups: [groupId] })).get(groupId);

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { buildRecordBatch, type Codec } from '#protocol';
 import { checkFiles } from '../../campaigns/crash/check-files.ts';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
@@ -108,7 +108,7 @@ async function writeSecurityMetadata(cluster: BrokerProcesses, tools: KafkaTools
   for (const name of ['a', 'b']) expect(await client.createTopic(name, 20)).toBe('NONE');
   client.close();
   // A broker writes its snapshot after the response.
-  await vi.waitFor(() => expect(metadataSnapshotsOf(cluster).at(-1)).not.toBe(before.at(-1)), { timeout: 20_000 });
+  await expect.poll(() => metadataSnapshotsOf(cluster).at(-1)).not.toBe(before.at(-1));
 }
 
 /** Returns the sorted paths of the metadata snapshots of broker 1. */

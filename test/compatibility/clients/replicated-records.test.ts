@@ -76,7 +76,7 @@ describe.runIf(thirdParty.kafkaTools !== undefined)("replicated topics with Apac
     const contentsOf = (file: string) => brokers.ids.map((id) => readFileSync(join(brokers.dataDirectoryOf(id), 'mirrored-0', file)));
     const areIdentical = (file: string) => contentsOf(file).every((content, _, [first]) => content.equals(first!));
     // The last records reach their files a moment after they were acknowledged.
-    await until(() => segments(1).every(areIdentical), { forMs: 10_000 });
+    await until(() => segments(1).every(areIdentical));
     const dumped = await tools.succeed('dumpLog', [
       '--files',
       join(brokers.dataDirectoryOf(3), 'mirrored-0', segments(3)[0]!),

@@ -57,7 +57,7 @@ async function sendRequestAfter(change: 'the user was removed' | 'the password w
   const plain: SaslExchange = { next: (challenge) => (challenge === undefined ? Buffer.from('\0admin\0secret') : undefined) };
   expect(await logIn(admin, 'PLAIN', plain)).toBe(true);
   await admin.ask(alterUserScramCredentials, 0, { deletions: [], upsertions: [await credential('old')] });
-  await expect.poll(() => logInAsUser(client), { timeout: 20_000 }).toBe(true);
+  await expect.poll(() => logInAsUser(client)).toBe(true);
 
   await admin.ask(
     alterUserScramCredentials,
@@ -66,7 +66,7 @@ async function sendRequestAfter(change: 'the user was removed' | 'the password w
       ? { deletions: [{ name: user, mechanism: 1 }], upsertions: [] }
       : { deletions: [], upsertions: [await credential('new')] },
   );
-  await expect.poll(() => logInAsUser(probe), { timeout: 20_000 }).toBe(false);
+  await expect.poll(() => logInAsUser(probe)).toBe(false);
 
   const outcome = await client.ask(describeCluster, 0, { includeClusterAuthorizedOperations: false });
   for (const side of [admin, client, probe]) side.close();

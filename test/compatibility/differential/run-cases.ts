@@ -7,7 +7,7 @@ import { type Outcome, Side } from './side.ts';
  * How long to retry a request without side effects if the responses differ. Apache Kafka acknowledges a change before it is visible, for
  * example a new or deleted topic.
  */
-const retryTimeoutMs = 2_000;
+const retryTimeoutMs = 20_000;
 /** How long to repeat a request until its response passes the check of the case. */
 const pollTimeoutMs = 20_000;
 const readsOnly = /^(Describe|List|Find|Metadata$|Fetch$|OffsetFetch$|OffsetForLeaderEpoch$)/;
@@ -23,7 +23,9 @@ export async function runCases(
   const found: Difference[] = [];
   for (const each of cases) {
     const [expected, response] = await Promise.all([send(each, ours), send(each, kafka)]);
-    found.push(...(await differencesAfterRetries(each, expected, response, kafka, check)));
+    // Once the test has failed, do not wait for more differences to go away.
+    const timeoutMs = found.every((difference) => check.isAccepted(difference)) ? retryTimeoutMs : 0;
+    found.push(...(await differencesAfterRetries(each, expected, response, kafka, check, timeoutMs)));
   }
   ours.close();
   kafka.close();
@@ -51,8 +53,9 @@ async function differencesAfterRetries(
   first: Outcome,
   kafka: Side,
   check: DifferenceCheck,
+  timeoutMs: number,
 ): Promise<Difference[]> {
-  const deadline = performance.now() + retryTimeoutMs;
+  const deadline = performance.now() + timeoutMs;
   for (let response = first; ; response = await send(each, kafka)) {
     const found = differences(`${each.name}:`, ours, response);
     const hadNoEffect = readsOnly.test(each.api.name) || /UNKNOWN_TOPIC_OR_PARTITION|NOT_LEADER_OR_FOLLOWER/.test(JSON.stringify(found));

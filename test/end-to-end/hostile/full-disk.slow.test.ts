@@ -67,7 +67,7 @@ test.runIf(disk !== undefined)(
       expect(read).toBe(written);
 
       rmSync(ballast);
-      await expect.poll(async () => (await client.produce('logs', 0, batch())).errorCode, { timeout: 15_000, interval: 200 }).toBe('NONE');
+      await expect.poll(async () => (await client.produce('logs', 0, batch())).errorCode, { interval: 200 }).toBe('NONE');
       written++;
       expect((await client.produce('logs', 0, batch())).baseOffset).toBe(written++);
 

@@ -194,7 +194,7 @@ test('random frames, malformed requests and incomplete large frames do not incre
       connection.send(bytes);
     }
     connection.finish();
-    await connection.next(10_000);
+    await connection.next();
     connection.close();
   }
 

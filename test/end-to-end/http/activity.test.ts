@@ -30,7 +30,7 @@ test('a broker returns the metrics of all brokers', async () => {
 });
 
 test('a broker returns the history of all brokers, and the busiest topics', async () => {
-  await until(async () => (await api.getHistory()).topics.length > 0, { forMs: 20_000 });
+  await until(async () => (await api.getHistory()).topics.length > 0);
 
   const { timestamps, brokers, topics, unreachable } = await api.getHistory();
 
@@ -71,7 +71,7 @@ test('the events contain the new leaders after a broker has stopped', async () =
         texts.includes(`Broker ${stopped} is fenced: it has shut down.`)
       );
     },
-    { forMs: 20_000, details: () => texts.join('\n') },
+    { details: () => texts.join('\n') },
   );
   expect(new Set(texts).size).toBe(texts.length);
 });

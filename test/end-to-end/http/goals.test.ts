@@ -19,7 +19,7 @@ afterAll(async () => {
 });
 
 const replicasOfOrders = async () => (await api.listPartitions({ topic: 'orders' })).partitions.map(({ replicas }) => replicas);
-const untilDone = () => until(async () => (await api.getGoals()).done, { forMs: 50_000 });
+const untilDone = () => until(async () => (await api.getGoals()).done);
 
 // The tests use the cluster as the previous ones have left it.
 describe('the routes in /v1/goals', { timeout: 60_000 }, () => {
@@ -44,7 +44,7 @@ describe('the routes in /v1/goals', { timeout: 60_000 }, () => {
     await api.changeReplicas({ topic: 'orders', replicas: 2, throttledRate: 1_024 });
     await api.retireBroker({ broker: 3 });
     await api.balanceCluster({});
-    await until(async () => (await api.getGoals()).runningMoves.length > 0, { forMs: 30_000 });
+    await until(async () => (await api.getGoals()).runningMoves.length > 0);
     expect(await api.getGoals()).toMatchObject({
       done: false,
       retiring: [3],
@@ -58,14 +58,14 @@ describe('the routes in /v1/goals', { timeout: 60_000 }, () => {
     await api.cancelReplicasChange({ topic: 'orders' });
 
     expect(await api.getGoals()).toMatchObject({ done: true, retiring: [], balance: false, replicas: [] });
-    await expect.poll(replicasOfOrders, { timeout: 30_000 }).toEqual(before);
+    await expect.poll(replicasOfOrders).toEqual(before);
   });
 
   test('a topic gets more replicas', async () => {
     await api.changeReplicas({ topic: 'orders', replicas: 3 });
     await untilDone();
 
-    await expect.poll(async () => (await replicasOfOrders()).map(({ length }) => length), { timeout: 30_000 }).toEqual([3, 3, 3]);
+    await expect.poll(async () => (await replicasOfOrders()).map(({ length }) => length)).toEqual([3, 3, 3]);
   });
 
   test('a retirement that lowers a replication factor needs consent', async () => {
@@ -81,6 +81,6 @@ describe('the routes in /v1/goals', { timeout: 60_000 }, () => {
     await untilDone();
 
     expect(await api.getGoals()).toMatchObject({ retired: [3] });
-    await expect.poll(async () => (await api.listBrokers()).brokers.map(({ id }) => id), { timeout: 30_000 }).toEqual([1, 2]);
+    await expect.poll(async () => (await api.listBrokers()).brokers.map(({ id }) => id)).toEqual([1, 2]);
   });
 });

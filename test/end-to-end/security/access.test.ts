@@ -46,7 +46,7 @@ beforeAll(async () => {
     await local.send('anyone', findCoordinator, { keyType: 0, coordinatorKeys: ['orders'] });
     return (await local.send('anyone', offsetFetch, { groups, requireStable: false })).groups[0]!.errorCode === 'NONE';
   };
-  await until(isCoordinatorReady, { forMs: 30_000 });
+  await until(isCoordinatorReady);
   // Broker 77 does not exist, so that no request can unregister the broker of this test.
   ids = { topic: 'orders', topicId: topics[0]!.topicId, group: 'orders', transactionalId: 'orders', brokerId: 77 };
 }, 60_000);
@@ -82,7 +82,7 @@ async function send({ api }: (typeof handlers)[number], version: number): Promis
   const connection = await RawConnection.open(cluster.brokers[0]!.port);
   try {
     connection.send(...encodeRequest(api, version, { correlationId: 1, clientId: 'test' }, typicalRequest(api, version, ids)));
-    const frame = await connection.next(20_000);
+    const frame = await connection.next();
     if (frame === 'closed') return frame;
     return JSON.stringify(decodeResponse(api, version, frame).response, (_, value) => (typeof value === 'bigint' ? String(value) : value));
   } finally {

@@ -229,6 +229,6 @@ test('a broker with ACLs prints every change, even after its log was turned off'
   await client.send({ host: 'localhost', port: processes.port(1) }, incrementalAlterConfigs, { resources, validateOnly: false });
   await send(processes.url(1, '/v1/acls'), { method: 'POST' }, { acls });
 
-  await expect.poll(() => processes.stderr(1).match(/allow User:u\d+ from/g)?.length, { timeout: 10_000 }).toBe(300);
+  await expect.poll(() => processes.stderr(1).match(/allow User:u\d+ from/g)?.length).toBe(300);
   expect(processes.stderr(1)).toContain('change the configs of the loggers of broker 1: set root=OFF');
 });

@@ -9,6 +9,7 @@ import { fetch } from '#protocol/apis/fetch.ts';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
 import { BrokerCredentials, plainClient } from '#security';
+import { hangTimeoutMs } from '../../support/until.ts';
 import { type Certificate, createCertificate, keyStores } from './broker-certificates.ts';
 import { acls, createClient, host, listenAsBroker, login, platform, type Settings, startBrokers, strangerId } from './broker-fixtures.ts';
 
@@ -27,7 +28,7 @@ describe('the certificate CN=admin', () => {
   /** Claims to be a broker with a certificate, and without a login or a call-back. */
   async function claimWith({ cert, key }: Certificate, protocol: string, settings: Settings): Promise<string> {
     const [broker] = await startBrokers(1, { BROKERS: protocol }, () => ({ ...certificates, ...settings }));
-    await broker!.broker.whenReady(20_000);
+    await broker!.broker.whenReady(hangTimeoutMs);
     const credentials = new BrokerCredentials({ brokerId: strangerId, random: platform.random });
     credentials.advertise({ host, port: 1 });
     return fetchAs(credentials, broker!.BROKERS, { ca: authority.cert, cert, key });
@@ -104,7 +105,7 @@ test('a claim that a call-back has proven on a PLAINTEXT listener is rejected on
 test('a program at the address of a peer cannot send the claim of a broker back to this broker', async () => {
   const impostor = await listenAsBroker();
   const [broker] = await startBrokers(1, { BROKERS: 'SASL_PLAINTEXT' }, () => login('BROKERS', 'PLAIN'), { peers: [impostor.address] });
-  await expect.poll(() => impostor.received.length, { timeout: 10_000 }).toBeGreaterThan(0);
+  await expect.poll(() => impostor.received.length).toBeGreaterThan(0);
   const claim = { ...JSON.parse(impostor.received[0]!), logins: {} };
 
   expect(await claimOn(broker!.BROKERS, Buffer.from(JSON.stringify(claim)))).toContain('requires a login');
@@ -225,13 +226,13 @@ test.each<{ name: string; protocols: Settings; settings: (id: number) => Setting
     return { ...acls, ...own, 'super.users': `User:ANONYMOUS;${own['super.users'] ?? ''}` };
   });
 
-  expect(await Promise.all(brokers.map(({ broker }) => broker.whenReady(20_000)))).toEqual([true, true]);
+  expect(await Promise.all(brokers.map(({ broker }) => broker.whenReady(hangTimeoutMs)))).toEqual([true, true]);
 });
 
 test('a single broker becomes ready on a SASL_PLAINTEXT listener without a login of its own', async () => {
   const [single] = await startBrokers(1, { BROKERS: 'SASL_PLAINTEXT' }, () => acls);
 
-  expect(await single!.broker.whenReady(20_000)).toBe(true);
+  expect(await single!.broker.whenReady(hangTimeoutMs)).toBe(true);
 });
 
 test.each<{ listener: string; settings: Settings; fix: string }>([

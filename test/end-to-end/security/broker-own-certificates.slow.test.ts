@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { createTopics } from '#protocol/apis/create-topics.ts';
+import { hangTimeoutMs } from '../../support/until.ts';
 import { createCertificate, keyStores } from './broker-certificates.ts';
 import { acls, login, type Settings, startBrokers } from './broker-fixtures.ts';
 
@@ -65,8 +66,8 @@ function onlyForTlsListeners(settings: Settings, protocols: Settings): Settings 
 /** Starts brokers, and checks that they become ready and create a topic with a replica on each. */
 async function expectCluster(count: number, protocols: Settings, settings: (id: number) => Settings): Promise<void> {
   const brokers = (await startBrokers(count, protocols, settings)).map(({ broker }) => broker);
-  expect(await Promise.all(brokers.map((broker) => broker.whenReady(15_000)))).not.toContain(false);
+  expect(await Promise.all(brokers.map((broker) => broker.whenReady(hangTimeoutMs)))).not.toContain(false);
   const topics = [{ name: 'orders', numPartitions: count, replicationFactor: count, assignments: [], configs: [] }];
-  const response = await brokers[0]!.cluster.send('controller', createTopics, { topics, timeoutMs: 10_000, validateOnly: false });
+  const response = await brokers[0]!.cluster.send('controller', createTopics, { topics, timeoutMs: hangTimeoutMs, validateOnly: false });
   expect(response.topics[0]!.errorCode).toBe('NONE');
 }

@@ -1,4 +1,5 @@
 /** What clients, gateways and brokers see while strangers guess passwords. */
+
 import { Agent } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterEach, expect, test, vi } from 'vitest';
@@ -9,6 +10,7 @@ import { memoryDisk, nodePlatform } from '#platform';
 import { BrokerCredentials, plainClient } from '#security';
 import { type Attempt, type Outcome, tryHttp, tryPlain, trySasl, tryScram, tryWrongProof } from '../../support/login-attempts.ts';
 import { freePorts } from '../../support/ports.ts';
+import { hangTimeoutMs } from '../../support/until.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 
@@ -36,7 +38,7 @@ async function startBroker(nodeId = 1, port = 0, peers: readonly number[] = []):
     http: (backend) => createHttpListener({ backend, clock: platform.clock, log: platform.log }),
   });
   cleanups.push(() => broker.stop());
-  if (peers.length === 0) expect(await broker.whenReady(20_000)).toBe(true);
+  if (peers.length === 0) expect(await broker.whenReady(hangTimeoutMs)).toBe(true);
   return broker;
 }
 
@@ -54,7 +56,7 @@ async function attack(connections: number, guess: (password: string, connection:
     isOver = true;
     return Promise.all(running);
   });
-  await expect.poll(() => outcomes, { timeout: 20_000 }).toContain('retry');
+  await expect.poll(() => outcomes).toContain('retry');
   return outcomes;
 }
 
@@ -132,5 +134,5 @@ test('brokers form a cluster while a stranger at their address claims to be one 
 
   const other = await startBroker(2, second, [first]);
 
-  expect(await Promise.all([broker.whenReady(20_000), other.whenReady(20_000)])).toEqual([true, true]);
+  expect(await Promise.all([broker.whenReady(hangTimeoutMs), other.whenReady(hangTimeoutMs)])).toEqual([true, true]);
 });

@@ -22,6 +22,7 @@ import { isolatedHost } from '../../../src/cli/host-environment.ts';
 import { loadBrokerSettings } from '../../../src/cli/security/broker-settings.ts';
 import { emptyEnvironment } from '../../../src/cli/settings.ts';
 import { freePorts } from '../../support/ports.ts';
+import { hangTimeoutMs } from '../../support/until.ts';
 import { type Certificate, createCertificate, keyStores } from './broker-certificates.ts';
 import { acls, createClient, host, listenAsBroker, platform, type Settings } from './broker-fixtures.ts';
 
@@ -127,7 +128,7 @@ async function startTarget(listeners: readonly Listener[], access: Settings) {
     platform: nodePlatform(),
     config: { nodeId: ownId, port, hosts, listenerName, moreListeners, properties, advertisedHost: host, peers: [], directory: data },
   });
-  expect(await broker.whenReady(20_000)).toBe(true);
+  expect(await broker.whenReady(hangTimeoutMs)).toBe(true);
   const read = (setting: string) => readFileSync(properties.get(setting)!, 'utf8');
   const [ca, cert] = isSecure ? [read('ssl.truststore.location'), read('ssl.keystore.location')] : [authority.cert, brokerCertificate.cert];
   // The forged certificates have the same subject as the real one.
@@ -210,7 +211,7 @@ interface Attack {
 
 /** Sends the requests of all attacks. Returns the names of those that have read something. */
 async function attack(client: BrokerClient, to: Address, { broker, brokerId, address, topics }: Attack): Promise<string[]> {
-  const deletion = (name: string) => ({ topics: [], topicNames: [name], timeoutMs: 5_000 });
+  const deletion = (name: string) => ({ topics: [], topicNames: [name], timeoutMs: hangTimeoutMs });
   const frame = encodeRequest(deleteTopics, 5, { correlationId: 1, clientId: 'stranger' }, deletion(topics.deletedInEnvelope));
   const principal = encodeMessage(defaultPrincipalData, 0, { type: 'User', name: 'admin', tokenAuthenticated: false });
   const forwarded = {
@@ -242,10 +243,10 @@ async function attack(client: BrokerClient, to: Address, { broker, brokerId, add
 async function createTopicsWithSecret({ cluster: local }: Broker, id: number) {
   const names = { read: `read-${id}`, deleted: `deleted-${id}`, deletedInEnvelope: `deleted-in-envelope-${id}` };
   const topics = Object.values(names).map((name) => ({ name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }));
-  const created = await local.send('anyone', createTopics, { topics, timeoutMs: 10_000, validateOnly: false });
+  const created = await local.send('anyone', createTopics, { topics, timeoutMs: hangTimeoutMs, validateOnly: false });
   const partitionData = [{ index: 0, records: buildRecordBatch({ records: [{ value: secret }], timestamp: Date.now() }) }];
   const topicData = [{ topicId: created.topics[0]!.topicId, partitionData }];
-  const { responses } = await local.send('anyone', produce, { transactionalId: null, acks: -1, timeoutMs: 10_000, topicData });
+  const { responses } = await local.send('anyone', produce, { transactionalId: null, acks: -1, timeoutMs: hangTimeoutMs, topicData });
   expect(responses[0]!.partitionResponses[0]!.errorCode).toBe('NONE');
   return names;
 }

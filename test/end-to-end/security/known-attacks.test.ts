@@ -32,7 +32,7 @@ async function ask<A extends Api>(api: A, version: number, request: RequestInput
   const connection = await RawConnection.open(denyAll.brokers.brokers[0]!.port);
   try {
     connection.send(...encodeRequest(api, version, { correlationId: 1, clientId: 'broker-1' }, request));
-    const frame = await connection.next(10_000);
+    const frame = await connection.next();
     if (frame === 'closed') throw new Error('the broker closed the connection');
     return decodeResponse(api, version, frame).response;
   } finally {

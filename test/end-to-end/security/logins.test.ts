@@ -10,6 +10,7 @@ import { nodePlatform } from '#platform';
 import { alterUserScramCredentials } from '#protocol/apis/alter-user-scram-credentials.ts';
 import { createScramUpsertion } from '#security';
 import { BrokerClient, type SaslClient } from '#transport';
+import { hangTimeoutMs } from '../../support/until.ts';
 
 /** Logs in to a broker with SASL_PLAINTEXT, as kafkajs and HTTP clients do. */
 const directory = mkdtempSync(join(tmpdir(), 'logins-'));
@@ -49,7 +50,7 @@ beforeAll(async () => {
     },
     http: (backend) => createHttpListener({ backend, clock: platform.clock, log: platform.log }),
   });
-  expect(await broker.whenReady(20_000)).toBe(true);
+  expect(await broker.whenReady(hangTimeoutMs)).toBe(true);
   const address = { host: '127.0.0.1', port: broker.port };
   const admin = new BrokerClient({ ...platform, clientId: 'admin', requestTimeoutMs: 20_000, sasl: plainClient('admin', 'root') });
   for (const user of ['alice', 'bob'])

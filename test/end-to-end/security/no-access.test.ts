@@ -40,7 +40,7 @@ async function send(port: number, handler: (typeof handlers)[number], version: n
   try {
     const request = typicalRequest(handler.api, version, ids);
     connection.send(...encodeRequest(handler.api, version, { correlationId: 1, clientId: 'test' }, request));
-    const frame = await connection.next(10_000);
+    const frame = await connection.next();
     return frame === 'closed' ? frame : JSON.stringify(decodeResponse(handler.api, version, frame).response, jsonValue);
   } finally {
     connection.close();

@@ -16,7 +16,7 @@ test('a program that joins an open cluster as a new broker cannot change the epo
     const { errorCode, leaderEpoch, leaderId, currentVoters = [] } = topics[0]?.partitions[0] ?? {};
     return { errorCode, leaderEpoch, leaderId, voters: currentVoters.length };
   };
-  await expect.poll(() => describeLeader().catch(() => undefined), { timeout: 20_000 }).toMatchObject({ errorCode: 'NONE', voters: 3 });
+  await expect.poll(() => describeLeader().catch(() => undefined)).toMatchObject({ errorCode: 'NONE', voters: 3 });
   const before = await describeLeader();
   const clusterId = null;
   const leaderEndpoints = [{ name: 'CONTROLLER', ...stranger.address }];

@@ -34,7 +34,7 @@ test('topic recover needs DESCRIBE for the dry run and ALTER for the salvage of 
   await cluster.broker(1).start();
   // This read finds the damage.
   void cluster.records('orders').catch(() => {});
-  await expect.poll(async () => (await runAs('admin', 'topic describe orders')).output, { timeout: 10_000 }).toContain('NO LEADER');
+  await expect.poll(async () => (await runAs('admin', 'topic describe orders')).output).toContain('NO LEADER');
 
   const { plan, partitions } = JSON.parse((await runAs('viewer', 'topic recover --json')).output);
   const execute = `topic recover --execute --plan=${plan}`;

@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { LazyList, type Part } from './lazy-list.ts';
 
 /** A list of the numbers from 0 to 9999. `requests` contains the index of the first row of each request. */
@@ -15,7 +15,7 @@ test('only the rows in view are loaded, and only once', async () => {
   const { requests, list } = numbers();
 
   list.show(5_010, 5_060);
-  await vi.waitUntil(() => list.at(5_059) !== undefined);
+  await expect.poll(() => list.at(5_059)).toBeDefined();
   list.show(5_020, 5_050);
   await list.refresh();
 
@@ -27,7 +27,7 @@ test('rows that are scrolled past quickly are not loaded', async () => {
   const { requests, list } = numbers();
 
   for (let row = 0; row < 9_000; row += 100) list.show(row, row + 30);
-  await vi.waitUntil(() => list.at(8_900) !== undefined);
+  await expect.poll(() => list.at(8_900)).toBeDefined();
 
   expect(requests).toEqual([8_900]);
 });

@@ -1,6 +1,6 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { AwsCredentials } from './aws-credentials.ts';
 import { readProfile } from './aws-profile.ts';
 import { type Environment, openObjectStore } from './open.ts';
@@ -106,7 +106,7 @@ test("a container's credentials are refreshed before they expire, and stay in us
   expect(requests).toMatchObject([{ headers: { authorization: 'pod' } }]);
   expect(await idAt(hourMs - 200_000)).toBe('first');
 
-  await vi.waitFor(async () => expect(await idAt(hourMs - 100_000)).toBe('second'), { interval: 5, timeout: 10_000 });
+  await expect.poll(() => idAt(hourMs - 100_000), { interval: 5 }).toBe('second');
   expect(requests).toHaveLength(3);
 });
 

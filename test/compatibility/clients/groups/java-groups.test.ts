@@ -56,7 +56,7 @@ describe.runIf(consumerProtocol !== undefined)("consumer groups of Apache Kafka'
     await readMore();
 
     clientGroup.join(1, consumerProtocol);
-    await until(() => isOfType('Consumer'), { forMs: 60_000 });
+    await until(() => isOfType('Consumer'));
     await clientGroup.waitUntilShared(3);
     await readMore();
     await Promise.all(clientGroup.members.slice(0, 2).map((member) => member.stop()));
@@ -66,7 +66,7 @@ describe.runIf(consumerProtocol !== undefined)("consumer groups of Apache Kafka'
     await clientGroup.waitUntilShared(2);
     await readMore();
     await clientGroup.members[2]!.stop();
-    await until(() => isOfType('Classic'), { forMs: 60_000 });
+    await until(() => isOfType('Classic'));
     await clientGroup.waitUntilShared(1);
     await readMore();
 

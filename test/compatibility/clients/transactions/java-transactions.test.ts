@@ -79,7 +79,7 @@ describe.runIf(thirdParty.kafkaTools !== undefined)("transactions with Apache Ka
     const running = await tool('transactions', 'list');
 
     await tool('transactions', 'forceTerminateTransaction', '--transactionalId', 'first');
-    await until(async () => !(await isOpen(reader, 'left')), { forMs: 10_000 });
+    await until(async () => !(await isOpen(reader, 'left')));
     const late = await first.sendCommand('commit');
     const second = await startOpenTransaction(brokers.bootstrap, 'left', 'second');
     const { lastStableOffset } = await reader.readCommitted('left', 0);
@@ -152,7 +152,7 @@ describe.runIf(thirdParty.kafkaTools !== undefined)("transactions with Apache Ka
       // A commit returns before its markers are written, so the end of a partition can still be hidden.
       let written = -1n;
       for await (const { offset } of reader.records(topic, partition)) written = offset;
-      await until(async () => (await reader.readCommitted(topic, partition)).lastStableOffset > written, { forMs: 30_000 });
+      await until(async () => (await reader.readCommitted(topic, partition)).lastStableOffset > written);
       found += (await reader.readCommitted(topic, partition)).records.length;
     }
     expect(found).toBe(records);
