@@ -10,7 +10,7 @@ import { until } from '../../support/until.ts';
 import { thirdParty } from './installed.ts';
 import { type KafkaToolName, KafkaTools, spawnKafkaTool } from './kafka-tools.ts';
 
-describe.runIf(thirdParty.kafkaTools !== undefined)("replicated topics with Apache Kafka's tools", () => {
+describe.runIf(thirdParty.kafkaTools !== undefined)("replicated topics with Apache Kafka's tools", { timeout: 120_000 }, () => {
   let brokers: BrokerProcesses;
   let tools: KafkaTools;
   let directory: string;
@@ -99,11 +99,9 @@ describe.runIf(thirdParty.kafkaTools !== undefined)("replicated topics with Apac
     );
     const printed = collectOutput(verification, 'stdout');
 
-    const deadline = Date.now() + 25_000;
-    while (!/max lag is 0 for partition/.test(printed()) && Date.now() < deadline) await new Promise((resolve) => setTimeout(resolve, 100));
+    await until(() => /max lag is 0 for partition/.test(printed()), { details: printed });
     verification.kill();
 
-    expect(printed()).toMatch(/max lag is 0 for partition/);
     expect(printed()).not.toMatch(/doesn't match|checksum/i);
   });
 
@@ -132,7 +130,7 @@ describe.runIf(thirdParty.kafkaTools !== undefined)("replicated topics with Apac
     );
     const printed = collectOutput(producer, 'stdout');
     const ended = once(producer, 'close');
-    await new Promise((resolve) => setTimeout(resolve, 2000));
+    await until(() => printed().includes('producer_send_success'), { details: printed });
 
     for (const id of brokers.ids) {
       expect(await brokers.kill(id, 'SIGTERM')).toBe(0);
@@ -149,7 +147,7 @@ describe.runIf(thirdParty.kafkaTools !== undefined)("replicated topics with Apac
     expect(events.filter(({ name }) => name === 'producer_send_error')).toEqual([]);
     expect(events.filter(({ name }) => name === 'producer_send_success')).toHaveLength(messages);
     expect(await tool('offsets', '--topic', 'rolled').then(sumEndOffsets)).toBe(messages);
-  }, 120_000);
+  });
 });
 
 /** Adds up the end offsets in the output of kafka-get-offsets, whose lines have the format `topic:partition:end`. */

@@ -3,6 +3,7 @@ import kafkajs from 'kafkajs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
+import { until } from '../../support/until.ts';
 
 /**
  * Tests transactions of the npm clients on three brokers: read_committed consumers must receive exactly the records of committed
@@ -159,12 +160,26 @@ test('a second kafkajs producer with the same transactional id fences the first 
   expect(await readCommittedValues(topic)).toEqual(expectedInAllPartitions(['committed']));
 });
 
+/** Writes to each partition in a transaction with a short timeout. If it expires before the last write, repeats with a longer one. */
+async function leaveTransactionOpen(topic: string) {
+  for (let timeoutMs = 1000; ; timeoutMs *= 2) {
+    const producer = kafkajsProducer('slow', timeoutMs);
+    await producer.connect();
+    const transaction = await producer.transaction();
+    const startedAt = performance.now();
+    try {
+      await sendOneByOne(transaction, topic, messageForEachPartition('left open'));
+      return { producer, transaction };
+    } catch (error) {
+      await producer.disconnect();
+      if (performance.now() - startedAt < timeoutMs) throw error;
+    }
+  }
+}
+
 test('an open kafkajs transaction is aborted after its timeout, which unblocks consumers (T7)', { timeout: 60_000 }, async () => {
   const topic = await createTopic('timeout');
-  const producer = kafkajsProducer('slow', 1000);
-  await producer.connect();
-  const slow = await producer.transaction();
-  await sendOneByOne(slow, topic, messageForEachPartition('left open'));
+  const { producer, transaction: slow } = await leaveTransactionOpen(topic);
   const other = kafka.producer({ createPartitioner: kafkajs.Partitioners.DefaultPartitioner });
   await other.connect();
   await sendOneByOne(other, topic, messageForEachPartition('plain'));
@@ -280,16 +295,25 @@ test('read_committed consumers see only complete transactions while partition le
     await producer.disconnect().catch(() => {});
   };
 
+  const count = (outcome: string) => [...outcomes.values()].filter((one) => one === outcome).length;
+  const untilMoreTransactions = () => {
+    const [committed, aborted] = [count('committed'), count('aborted')];
+    return until(() => count('committed') > committed + 5 && count('aborted') > aborted + 1);
+  };
+
   const writers = ['a', 'b', 'c', 'd'].map(write);
-  for (const id of brokers.ids) {
-    await new Promise((resolve) => setTimeout(resolve, 1500));
-    await brokers.kill(id);
-    await new Promise((resolve) => setTimeout(resolve, 2500));
-    brokers.startBroker(id);
-    await brokers.waitUntilReady([id]);
+  try {
+    for (const id of brokers.ids) {
+      await untilMoreTransactions();
+      await brokers.kill(id);
+      await new Promise((resolve) => setTimeout(resolve, 2500));
+      brokers.startBroker(id);
+      await brokers.waitUntilReady([id]);
+    }
+    await untilMoreTransactions();
+  } finally {
+    isOver.now = true;
   }
-  await new Promise((resolve) => setTimeout(resolve, 1500));
-  isOver.now = true;
   await Promise.all(writers);
 
   const found = await readCommittedValues(topic);
@@ -300,7 +324,4 @@ test('read_committed consumers see only complete transactions while partition le
     const expected = outcome === 'committed' ? [whole] : outcome === 'aborted' ? [0] : [0, whole];
     expect(expected, `${value}: ${outcome}`).toContain(times.get(value) ?? 0);
   }
-  const count = (outcome: string) => [...outcomes.values()].filter((one) => one === outcome).length;
-  expect(count('committed')).toBeGreaterThan(20);
-  expect(count('aborted')).toBeGreaterThan(5);
 });

@@ -1,6 +1,7 @@
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import type { RecordBatch } from '#protocol';
 import { BrokerProcesses } from '../../../support/broker-processes.ts';
 import { KafkaClient } from '../../../support/kafka-client.ts';
 import { until } from '../../../support/until.ts';
@@ -28,6 +29,14 @@ describe.runIf(thirdParty.kafkaTools !== undefined)("transactions with Apache Ka
 
   const tool = (name: KafkaToolName, ...args: string[]) => tools.succeed(name, ['--bootstrap-server', brokers.bootstrap, ...args]);
 
+  async function countCommitted(topic: string, partition: number): Promise<number> {
+    // A commit returns before its markers are written, so the end of a partition can still be hidden.
+    let written = -1n;
+    for await (const { offset } of reader.records(topic, partition)) written = offset;
+    await until(async () => (await reader.readCommitted(topic, partition)).lastStableOffset > written);
+    return (await reader.readCommitted(topic, partition)).records.length;
+  }
+
   test('a Java producer with transaction version 2 gets a new producer epoch for each transaction', { timeout: 120_000 }, async () => {
     const records = 3000;
 
@@ -38,16 +47,20 @@ describe.runIf(thirdParty.kafkaTools !== undefined)("transactions with Apache Ka
     ]);
 
     let found = 0;
-    const epochs = new Set<number>();
     for (let partition = 0; partition < 3; partition++) {
-      found += (await reader.readCommitted('paid', partition)).records.length;
+      found += await countCommitted('paid', partition);
+      let previous: RecordBatch | undefined;
       for (let batches = await reader.fetchBatches('paid', partition, 0n); batches.length > 0; ) {
-        for (const { producerEpoch } of batches) epochs.add(producerEpoch);
+        for (const batch of batches) {
+          // A marker has the epoch of the next transaction.
+          if (batch.isControl) expect(batch.producerEpoch).toBeGreaterThan(previous!.producerEpoch);
+          else expect(batch.producerEpoch).toBeGreaterThanOrEqual(previous?.producerEpoch ?? 0);
+          previous = batch;
+        }
         batches = await reader.fetchBatches('paid', partition, batches.at(-1)!.lastOffset + 1n);
       }
     }
     expect(found).toBe(records);
-    expect(epochs.size).toBeGreaterThan(3); // on a busy machine the producer completes only a few transactions
   });
 
   test('kafka-transactions lists and describes transactions, and reports no hanging ones', { timeout: 60_000 }, async () => {
@@ -148,13 +161,7 @@ describe.runIf(thirdParty.kafkaTools !== undefined)("transactions with Apache Ka
     expect(await produced).toContain(`${records} records sent`);
 
     let found = 0;
-    for (let partition = 0; partition < 3; partition++) {
-      // A commit returns before its markers are written, so the end of a partition can still be hidden.
-      let written = -1n;
-      for await (const { offset } of reader.records(topic, partition)) written = offset;
-      await until(async () => (await reader.readCommitted(topic, partition)).lastStableOffset > written);
-      found += (await reader.readCommitted(topic, partition)).records.length;
-    }
+    for (let partition = 0; partition < 3; partition++) found += await countCommitted(topic, partition);
     expect(found).toBe(records);
   });
 
