@@ -15,12 +15,12 @@ const endOfHeaders = Buffer.from('\r\n\r\n');
 export function sendHttpRequest(
   { network, clock }: { network: Network; clock: Clock },
   to: Address,
-  request: { method: 'GET' | 'POST' | 'PUT' | 'DELETE'; path: string; body?: string; host?: string },
+  request: { method: 'GET' | 'POST' | 'PUT' | 'DELETE'; path: string; body?: string; host?: string; timeoutMs?: number },
 ): Promise<HttpResponse | undefined> {
   return new Promise((resolve) => {
     const connection = network.connect(to);
     let received = Buffer.alloc(0);
-    const timer = clock.after(responseTimeoutMs, () => connection.destroy());
+    const timer = clock.after(request.timeoutMs ?? responseTimeoutMs, () => connection.destroy());
     const finish = (response: HttpResponse | undefined): void => {
       timer.cancel();
       resolve(response);

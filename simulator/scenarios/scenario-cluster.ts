@@ -282,7 +282,10 @@ export class ScenarioCluster {
     return this.waitFor(this.#readAll(topic, partition));
   }
 
-  sendHttpRequest(to: string, request: { method: 'GET' | 'POST'; path: string; body?: string }): Promise<HttpResponse | undefined> {
+  sendHttpRequest(
+    to: string,
+    request: { method: 'GET' | 'POST'; path: string; body?: string; timeoutMs?: number },
+  ): Promise<HttpResponse | undefined> {
     return sendHttpRequest(this.#client.platform, { host: to, port: brokerPort }, request);
   }
 

@@ -1,6 +1,6 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { availableParallelism, loadavg, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { mainFile, Program } from '#cli/testing.ts';
@@ -57,11 +57,6 @@ export async function eventually<T>(ask: () => Promise<T>, holds: (seen: T) => b
     if (Date.now() > deadline) throw new Error(`timed out after ${timeoutMs} ms; last response: ${JSON.stringify(seen)}`);
     await new Promise((resolve) => setTimeout(resolve, 100));
   }
-}
-
-/** The maximum duration of a request during a failover: 3 s, or more on a busy machine. */
-export function longestPauseMs(): number {
-  return 3_000 * Math.max(1, loadavg()[0]! / availableParallelism());
 }
 
 /** Runs brokers 1 to n as processes with the documented command, and with their data in a temporary directory. */

@@ -1,7 +1,7 @@
 /** Tests of the documented HTTP API while brokers are down or restart. */
 import { isDeepStrictEqual } from 'node:util';
 import { afterEach, expect, test } from 'vitest';
-import { Cluster, eventually, longestPauseMs } from './cluster.ts';
+import { Cluster, eventually } from './cluster.ts';
 import { message, offset, ok } from './contract-responses.ts';
 
 let cluster: Cluster;
@@ -53,9 +53,7 @@ test('produce succeeds through another broker when the partition leader is down,
   expect(await cluster.post(1, '/produce', { topic: 'test', partition: 1, message: 'before' })).toEqual(offset(0));
   await cluster.end(2, 'SIGKILL');
 
-  const start = performance.now();
   expect(await cluster.post(1, '/produce', { topic: 'test', partition: 1, message: 'after' })).toEqual(offset(1));
-  expect(performance.now() - start).toBeLessThan(longestPauseMs());
 
   expect(await cluster.post(3, '/produce', { topic: 'test', partition: 0, message: 'others work' })).toEqual(offset(0));
   expect(await cluster.get(1, '/consume?topic=test&partition=1&offset=0')).toEqual(message(0, 'before'));

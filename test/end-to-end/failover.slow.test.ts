@@ -1,6 +1,7 @@
+/** Failovers of real brokers. simulator/scenarios/failover.test.ts checks how long clients wait, in simulated time. */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { runMain } from '#cli/testing.ts';
-import { Cluster, eventually, type HttpResponse, longestPauseMs } from './cluster.ts';
+import { Cluster, eventually, type HttpResponse } from './cluster.ts';
 
 const ok = (body: string): HttpResponse => ({ status: 200, body });
 const offset = (value: number): HttpResponse => ok(`{"offset":${value}}`);
@@ -15,14 +16,6 @@ async function waitUntilAllInSync(cluster: Cluster): Promise<void> {
       60_000,
     );
   }
-}
-
-/** Checks that a response arrives within {@link longestPauseMs}, the maximum duration of a failover. */
-async function expectResponseInTime(what: Promise<HttpResponse>): Promise<HttpResponse> {
-  const start = performance.now();
-  const reply = await what;
-  expect(performance.now() - start).toBeLessThan(longestPauseMs());
-  return reply;
 }
 
 async function command(...args: string[]): Promise<string> {
@@ -66,10 +59,8 @@ describe('the HTTP API when one of three brokers is killed', { timeout: 180_000 
   async function checkTopic(topic: string, by: readonly [number, number], first: number): Promise<void> {
     for (const partition of [0, 1, 2]) {
       const text = `to ${partition}`;
-      expect(await expectResponseInTime(cluster.post(by[0], '/produce', { topic, partition, message: text }))).toEqual(offset(first));
-      expect(await expectResponseInTime(cluster.get(by[1], `/consume?topic=${topic}&partition=${partition}&offset=${first}`))).toEqual(
-        message(first, text),
-      );
+      expect(await cluster.post(by[0], '/produce', { topic, partition, message: text })).toEqual(offset(first));
+      expect(await cluster.get(by[1], `/consume?topic=${topic}&partition=${partition}&offset=${first}`)).toEqual(message(first, text));
     }
   }
 
@@ -77,9 +68,7 @@ describe('the HTTP API when one of three brokers is killed', { timeout: 180_000 
     const topic = `before-${victim}`;
     await cluster.end(victim, 'SIGKILL');
 
-    expect(await expectResponseInTime(cluster.post(others(victim)[0], '/create-topic', { topic, partitions: 3 }))).toEqual(
-      ok('{"status":"created"}'),
-    );
+    expect(await cluster.post(others(victim)[0], '/create-topic', { topic, partitions: 3 })).toEqual(ok('{"status":"created"}'));
     await checkTopic(topic, others(victim), 0);
   });
 
@@ -104,7 +93,7 @@ describe('the HTTP API when one of three brokers is killed', { timeout: 180_000 
       for (let after = 0; after < 10; after += isDead ? 1 : 0) {
         const at = counts[partition]!++;
         const sent = { topic, partition, message: `${partition}/${at}` };
-        expect(await expectResponseInTime(post(cluster.address(producer), '/produce', sent))).toEqual(offset(at));
+        expect(await post(cluster.address(producer), '/produce', sent)).toEqual(offset(at));
       }
     });
 
@@ -135,8 +124,7 @@ describe('the HTTP API when one of three brokers is killed', { timeout: 180_000 
     let isOver = false;
     const readers = [0, 1, 2].map(async (partition) => {
       const path = `/consume?topic=${topic}&partition=${partition}&offset=0`;
-      for (let after = 0; after < 5; after += isOver ? 1 : 0)
-        expect(await expectResponseInTime(get(cluster.address(reader), path))).toEqual(message(0, 'there'));
+      for (let after = 0; after < 5; after += isOver ? 1 : 0) expect(await get(cluster.address(reader), path)).toEqual(message(0, 'there'));
     });
 
     await cluster.end(victim, 'SIGKILL');
@@ -200,20 +188,18 @@ describe('the HTTP API when no replica can become the leader', { timeout: 120_00
     expect(await cluster.post(1, '/produce', { topic: 'single', partition: 1, message: 'x' })).toEqual(offset(0));
   });
 
-  test('while two of three brokers are down, produce fails within 25 seconds, and no message is lost or duplicated', async () => {
+  test('while two of three brokers are down, produce fails, and no message is lost or duplicated', async () => {
     cluster = await Cluster.start(3);
     await cluster.post(1, '/create-topic', { topic: 'test', partitions: 3 });
     for (const partition of [0, 1, 2]) await cluster.post(1, '/produce', { topic: 'test', partition, message: 'before' });
     await Promise.all([cluster.end(2, 'SIGKILL'), cluster.end(3, 'SIGKILL')]);
 
-    const start = performance.now();
     const produce = (partition: number) =>
       fetch(`http://${cluster.address(1)}/produce`, {
         method: 'POST',
         body: JSON.stringify({ topic: 'test', partition, message: 'during' }),
       });
     const [own, second, third] = await Promise.all([produce(0), produce(1), produce(2)]);
-    expect(performance.now() - start).toBeLessThan(25_000);
 
     // Broker 1 has appended the message and waits for its followers, so the message may still be committed.
     expect([own!.status, ((await own!.json()) as { code: string }).code]).toEqual([504, 'OUTCOME_UNKNOWN']);
