@@ -40,7 +40,7 @@ const shapes: Record<string, Shape> = {
 console.log(`${values.partitions} partitions on ${brokerCount} brokers`);
 for (const [name, shape] of Object.entries(shapes)) {
   const layout = buildLayout(shape);
-  const { moves, cpuSeconds, longestStepMs } = measure(layout);
+  const { moves, cpuSeconds, stepCount, longestStepMs } = measure(layout);
   const loads = brokerLoads(layout, moves);
   const leaders = [...loads.values()].map((load) => load.leaders);
   const leaderDifference = Math.max(...leaders) - Math.min(...leaders);
@@ -51,7 +51,8 @@ for (const [name, shape] of Object.entries(shapes)) {
   const replicas = layout.partitions.reduce((sum, partition) => sum + partition.replicationFactor, 0);
   const hasFailed = cpuSeconds > Number(values['max-seconds']) || leaderDifference > 1 || byteDifference > 0.1;
   console.log(
-    `${name.padEnd(28)} ${cpuSeconds.toFixed(2)} s of CPU, longest step ${longestStepMs.toFixed(0)} ms, copies ${percent(copies / replicas)} of the replicas, ` +
+    `${name.padEnd(28)} ${cpuSeconds.toFixed(2)} s of CPU, ${stepCount} steps, longest step ${longestStepMs.toFixed(0)} ms, ` +
+      `copies ${percent(copies / replicas)} of the replicas, ` +
       `leaders differ by ${leaderDifference}, bytes by ${percent(byteDifference)}${hasFailed ? ': FAILED' : ''}`,
   );
   if (hasFailed) process.exitCode = 1;
@@ -73,18 +74,18 @@ function buildLayout({ usedBrokers, replicationFactors, racks = 1, isSkewed, has
   };
 }
 
-function measure(layout: Layout): { moves: Move[]; cpuSeconds: number; longestStepMs: number } {
+function measure(layout: Layout): { moves: Move[]; cpuSeconds: number; stepCount: number; longestStepMs: number } {
   const steps = planMoves(layout, 'bytes');
   const before = process.cpuUsage();
   let longestStepMs = 0;
-  for (let start = performance.now(); ; ) {
+  for (let start = performance.now(), stepCount = 1; ; stepCount++) {
     const { done, value } = steps.next();
     const end = performance.now();
     longestStepMs = Math.max(longestStepMs, end - start);
     start = end;
     if (!done) continue;
     const { user, system } = process.cpuUsage(before);
-    return { moves: value, cpuSeconds: (user + system) / 1e6, longestStepMs };
+    return { moves: value, cpuSeconds: (user + system) / 1e6, stepCount, longestStepMs };
   }
 }
 

@@ -23,7 +23,12 @@ export const shortenedBenchmarks: readonly ShortRun[] = [
     more: '--seconds 0.2 --rounds 1',
     expectedOutput: /^large, bare server: [1-9][\d,]*\/s/m,
   },
-  { script: 'benchmark planner', shorter: [], more: '--partitions 5000', expectedOutput: /^skewed sizes +[\d.]+ s of CPU/m },
+  {
+    script: 'benchmark planner',
+    shorter: [],
+    more: '--partitions 5000 --max-seconds Infinity',
+    expectedOutput: /^skewed sizes +[\d.]+ s of CPU/m,
+  },
   {
     script: 'benchmark validation',
     shorter: [],
