@@ -1,22 +1,25 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '#platform';
+import { History } from '../../support/history/index.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
+import type { ClientContext, RunningClient } from '../../support/load/client-loop.ts';
+import { readLogs } from '../../support/load/final-reading.ts';
+import { ensureTopic } from '../../support/load/retry.ts';
 import { ChaosCluster } from './cluster.ts';
 import type { FaultContext } from './faults.ts';
-import { readAllPartitions, readSamplesOverHttp, waitUntilInSync } from './final-reading.ts';
-import { HistoryFile } from './history-file.ts';
+import { waitUntilInSync } from './in-sync.ts';
 import { FaultInjector } from './nemesis.ts';
 import { faultKinds, planFaults } from './plan.ts';
-import { sleep } from './workload/context.ts';
-import { type Context, startWorkload, type Worker } from './workload/index.ts';
+import { readSamplesOverHttp } from './workload/http-reader.ts';
+import { startWorkload } from './workload/index.ts';
 
 const topicName = 'chaos';
 const partitionCount = 6;
 const progressIntervalMs = 10_000;
-/** Maximum time after the last fault until all replicas must be in sync. */
-const recoveryTimeoutMs = 90_000;
-const readTimeoutMs = 120_000;
+/** Maximum time until all brokers must be ready and in sync. It only detects hangs, because the machine may be busy. */
+const recoveryTimeoutMs = 240_000;
 
 export interface ChaosRunOptions {
   readonly minutes: number;
@@ -29,14 +32,14 @@ export interface ChaosRunOptions {
 
 export interface ChaosRunReport {
   readonly name: string;
-  readonly history: HistoryFile;
+  readonly history: History;
   /** The number of faults, by kind. */
   readonly faults: ReadonlyMap<string, number>;
   /** Kinds of faults that were skipped, because this machine does not support them. For example, filling a disk requires root access. */
   readonly skippedFaults: readonly string[];
   /** Ids of brokers that exited unexpectedly, with one entry per exit. */
   readonly exitedBrokers: readonly number[];
-  /** Problems that were found during the run. Does not include the violations that the checkers later find in the history file. */
+  /** Problems that were found during the run. Does not include the violations that the checkers later find in the history. */
   readonly problems: readonly string[];
   /** Time from the last fault until all replicas were in sync. Undefined if the replicas were not in sync before the timeout. */
   readonly recoveryMs: number | undefined;
@@ -45,7 +48,7 @@ export interface ChaosRunReport {
 }
 
 /**
- * Runs a cluster with faults and clients, and reads all partitions at the end. Writes all requests and responses to a history file, which
+ * Runs a cluster with faults and clients, and reads all partitions at the end. Records all requests and responses in a history, which
  * the checkers examine afterwards.
  */
 export class ChaosRun {
@@ -83,18 +86,16 @@ export class ChaosRun {
     const smallDiskOf = 1 + this.#random.fork('disk').below(brokers);
     const cluster = (this.#cluster = await ChaosCluster.prepare({ brokers, directory, against, smallDiskOf }));
     for (const id of cluster.ids) await cluster.start(id);
-    await cluster.waitUntilReady();
+    await cluster.waitUntilReady(cluster.ids, recoveryTimeoutMs);
     const admin = new KafkaClient(cluster.bootstrap, 3_000);
-    const created = await admin.createTopic(topicName, partitionCount);
-    if (created !== 'NONE') throw new Error(`cannot create topic ${topicName}: ${created}`);
+    await ensureTopic(admin, topicName, partitionCount);
 
-    const history = new HistoryFile(join(directory, 'history.jsonl'));
+    const history = new History(join(directory, 'history.jsonl'));
     const common = {
       cluster,
       history,
       topic: topicName,
       partitions: partitionCount,
-      seenEndOffsets: [],
       reportProblem: (sentence: string) => this.#problems.push(sentence),
     };
     const kinds = faultKinds.filter((kind) => kind !== 'full disk' || cluster.smallDisk !== undefined);
@@ -103,20 +104,22 @@ export class ChaosRun {
     for (const { kind } of periods.flatMap(({ faults }) => faults)) this.#faults.set(kind, (this.#faults.get(kind) ?? 0) + 1);
 
     await waitUntilInSync(common, 10_000);
-    const workers = startWorkload(common, this.#random.fork('workload'));
+    const startedAt = performance.now();
+    const now = () => performance.now() - startedAt;
+    const workers = startWorkload(common, cluster.hasHttp, this.#random.fork('workload'));
     const faultInjector = (this.#faultInjector = new FaultInjector({
       periods,
       world: this.#faultContext(cluster, admin),
-      now: () => history.now(),
+      now,
       note: (what) => history.fault(what),
       exited: (id) => this.#reportExit(id),
     }));
     if (this.#isAborted) faultInjector.stop();
-    const timer = setInterval(() => progress(this.#progressLine(history, faultInjector)), progressIntervalMs);
+    const timer = setInterval(() => progress(this.#progressLine(history, faultInjector, now())), progressIntervalMs);
     let syncResult: number | string;
     try {
       await faultInjector.run();
-      while (history.now() < totalMs && !this.#isAborted) await sleep(100);
+      while (now() < totalMs && !this.#isAborted) await sleep(100);
       syncResult = this.#isAborted ? 'aborted' : await waitUntilInSync(common, recoveryTimeoutMs);
       await this.#stopWorkers(workers);
       for (const id of cluster.findExitedBrokers()) this.#reportExit(id);
@@ -127,7 +130,7 @@ export class ChaosRun {
     if (typeof syncResult === 'string')
       this.#problems.push(`replicas are not in sync ${recoveryTimeoutMs / 1000} s after the last fault: ${syncResult}`);
     if (!this.#isAborted) await this.#readFinally(common);
-    await history.close();
+    history.close();
     return {
       name: cluster.name,
       history,
@@ -141,22 +144,23 @@ export class ChaosRun {
   }
 
   /** Reads all partitions, kills and restarts all brokers, and reads all partitions again. */
-  async #readFinally(common: Omit<Context, 'random'>): Promise<void> {
+  async #readFinally(common: Omit<ClientContext, 'random'>): Promise<void> {
     const cluster = this.#cluster!;
     const { progress } = this.#options;
+    using client = new KafkaClient(cluster.bootstrap);
     progress('final reading 1');
-    this.#problems.push(...(await readAllPartitions(common, 1, readTimeoutMs)));
-    if (cluster.hasHttp) this.#problems.push(...(await readSamplesOverHttp(common, this.#random.fork('sample'), 200)));
+    this.#problems.push(...(await readLogs(client, common)));
+    if (cluster.hasHttp) this.#problems.push(...(await readSamplesOverHttp({ ...common, random: this.#random.fork('sample') }, 200)));
     progress('final reading 2, after a crash and restart of all brokers');
     await Promise.all(cluster.ids.map((id) => cluster.kill(id)));
     await cluster.endAllFaults();
-    await cluster.waitUntilReady();
+    await cluster.waitUntilReady(cluster.ids, recoveryTimeoutMs);
     const syncResult = await waitUntilInSync(common, recoveryTimeoutMs);
     if (typeof syncResult === 'string') this.#problems.push(`replicas are not in sync after the restart of all brokers: ${syncResult}`);
-    this.#problems.push(...(await readAllPartitions(common, 2, readTimeoutMs)));
+    this.#problems.push(...(await readLogs(client, { ...common, reading: 2 })));
   }
 
-  async #stopWorkers(workers: readonly Worker[]): Promise<void> {
+  async #stopWorkers(workers: readonly RunningClient[]): Promise<void> {
     const ended = await Promise.allSettled(workers.map((worker) => worker.stop()));
     for (const each of ended) {
       if (each.status === 'rejected') this.#problems.push(`${each.reason}: ${each.reason.cause?.stack ?? ''}`);
@@ -183,11 +187,11 @@ export class ChaosRun {
     };
   }
 
-  #progressLine(history: HistoryFile, faultInjector: FaultInjector): string {
-    const { ok, fail, info, read } = history.total();
-    const seconds = String(Math.round(history.now() / 1000)).padStart(5);
+  #progressLine(history: History, faultInjector: FaultInjector, elapsedMs: number): string {
+    const [ok, fail, info] = (['acknowledged', 'rejected', 'unknown'] as const).map((outcome) => history.count(outcome));
+    const seconds = String(Math.round(elapsedMs / 1000)).padStart(5);
     const now = faultInjector.faultsInProgress.size === 0 ? 'calm' : [...faultInjector.faultsInProgress].join('; ');
-    return `${seconds} s  ${ok} acknowledged, ${fail} rejected, ${info} unknown, ${read} read  | ${now}`;
+    return `${seconds} s  ${ok} acknowledged, ${fail} rejected, ${info} unknown, ${history.countRead()} read  | ${now}`;
   }
 }
 

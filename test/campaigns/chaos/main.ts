@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { missingPrograms, thirdParty } from '../../compatibility/clients/installed.ts';
 import { reportSkipped } from '../../support/ci-notes.ts';
+import { loadHistory, runCheckers } from '../../support/history/index.ts';
 import { ChaosRun } from './campaign.ts';
-import { loadHistory } from './history.ts';
-import { formatCheckerResults, formatWorkloadSummary, runAllCheckers } from './verdict.ts';
+import { formatCheckerResults, formatWorkloadSummary } from './verdict.ts';
 
 const usage = `usage: npm run campaign chaos -- [--minutes 5] [--brokers 3] [--seed N] [--against kafka] [--keep] [--data DIR]
        npm run campaign chaos -- --check FILE
@@ -39,7 +39,7 @@ const testedSystem = values.against ?? 'ours';
 if (values.help) {
   console.log(usage);
 } else if (values.check !== undefined) {
-  const verdict = runAllCheckers(await loadHistory(values.check));
+  const verdict = runCheckers(await loadHistory(values.check));
   console.log(formatCheckerResults(verdict));
   process.exitCode = verdict.some(({ count }) => count > 0) ? 1 : 0;
 } else if (
@@ -86,7 +86,7 @@ async function runChaosTest(system: 'ours' | 'kafka'): Promise<number> {
   try {
     const report = await campaign.run();
     if (interrupted === undefined) {
-      const verdict = runAllCheckers(await loadHistory(report.history.path));
+      const verdict = runCheckers(report.history);
       isRight = report.problems.length === 0 && verdict.every(({ count }) => count === 0);
       const result = {
         name: report.name,

@@ -1,10 +1,11 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Producer, stringSerializers } from '@platformatic/kafka';
 import kafkajs from 'kafkajs';
 import { NetworkError } from '#platform';
 import { buildRecordBatch, KafkaError } from '#protocol';
 import { KafkaClient } from '../../support/kafka-client.ts';
+import { ClientLoop, type RunningClient } from '../../support/load/client-loop.ts';
 import type { ChaosCluster } from './cluster.ts';
-import { ClientLoop, type RunningClient, sleep } from './workload/context.ts';
 
 /**
  * How long a client waits after each record before it sends the next one, in milliseconds. The length of a pause is measured only with this

@@ -1,15 +1,16 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { SeededRandom } from '#platform';
 import { missingPrograms, thirdParty } from '../../compatibility/clients/installed.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
+import { longestPause, percentile } from '../../support/load/pauses.ts';
 import { ChaosCluster } from './cluster.ts';
-import { waitUntilInSync } from './final-reading.ts';
+import { waitUntilInSync } from './in-sync.ts';
 import { type MeasuredClient, startClients } from './pause-clients.ts';
-import { longestPause, summarize } from './pauses.ts';
-import { sleep } from './workload/context.ts';
+import { formatTable } from './table.ts';
 
 const usage = `usage: npm run campaign pause -- [--kills 100] [--seed N] [--against kafka] [--most MS]
 Repeatedly kills one of three brokers with kill -9, under load with default settings. Measures how long each client waits for its next
@@ -138,4 +139,22 @@ async function waitForAcknowledgements(clients: readonly MeasuredClient[], since
 async function waitUntilAllInSync(cluster: ChaosCluster): Promise<void> {
   const syncResult = await waitUntilInSync({ cluster, topic: topicName, partitions: 1 }, acknowledgementTimeoutMs);
   if (typeof syncResult === 'string') throw new Error(`replicas are not in sync after ${acknowledgementTimeoutMs / 1000} s: ${syncResult}`);
+}
+
+/** Formats a table with percentiles of the pauses of each client, by the role of the killed broker. */
+function summarize(kills: readonly Kill[]): { table: string; worstP99: number } {
+  const clients = [...new Set(kills.flatMap(({ pauses }) => [...pauses.keys()]))];
+  const roles = [...new Set(kills.map(({ role }) => role))].sort();
+  const rows: string[][] = [['client', 'killed', 'kills', 'p50', 'p99', 'max']];
+  let worstP99 = 0;
+  for (const client of clients) {
+    for (const selectedRole of [undefined, ...roles]) {
+      const chosen = kills.filter(({ role }) => selectedRole === undefined || role === selectedRole);
+      const values = chosen.flatMap(({ pauses }) => pauses.get(client) ?? []);
+      const figures = [percentile(values, 50), percentile(values, 99), Math.max(...values)];
+      if (selectedRole === undefined) worstP99 = Math.max(worstP99, figures[1]!);
+      rows.push([client, selectedRole ?? 'all', String(values.length), ...figures.map((ms) => String(Math.round(ms)))]);
+    }
+  }
+  return { table: formatTable(rows), worstP99 };
 }

@@ -2,16 +2,20 @@ import { appendFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { NetworkError, SeededRandom } from '#platform';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
+import { check, History } from '../../support/history/index.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
-import { checkPartition, type ReadRecord } from './check-history.ts';
-import { History } from './history.ts';
-import { IdempotentProducer } from './idempotent-producer.ts';
-import { type Acknowledgement, checkAcknowledgements, JavaProducer } from './kafkas-producer.ts';
+import { readLogs } from '../../support/load/final-reading.ts';
+import { IdempotentProducer } from '../../support/load/idempotent-producer.ts';
+import { JavaProducer } from '../../support/load/java-producer.ts';
+import { ensureTopic, untilRead } from '../../support/load/retry.ts';
+import { until } from '../../support/until.ts';
 
 const topic = 'ledger';
 const javaProducerTopic = 'kafkas-ledger';
 const partitions = 6;
 const producers = 8;
+/** Only detects hangs, because the machine may be busy. */
+const timeoutMs = 180_000;
 /** Small segments, so that brokers roll many segments during a campaign, and write many indexes and producer snapshots. */
 const brokerSettings = ['--config', 'log.segment.bytes=1048576', '--config', 'metadata.log.max.record.bytes.between.snapshots=4096'];
 
@@ -66,17 +70,16 @@ class Campaign {
   readonly #random: SeededRandom;
   readonly #history: History;
   readonly #topics = new Set<string>();
-  readonly #logs: ReadRecord[][] = Array.from({ length: partitions }, () => []);
   readonly #loggedErrors: string[] = [];
   #producers: IdempotentProducer[] = [];
   #kafkasProducer: JavaProducer | undefined;
-  #acknowledgedToKafka: Acknowledgement[] = [];
+  readonly #javaHistory = new History();
 
   constructor(cluster: BrokerProcesses, options: CampaignOptions) {
     this.#cluster = cluster;
     this.#options = options;
     this.#random = new SeededRandom(options.seed);
-    this.#history = new History(join(cluster.directory, 'acknowledged.jsonl'));
+    this.#history = new History(join(cluster.directory, 'history.jsonl'));
   }
 
   async run(): Promise<CampaignReport> {
@@ -98,13 +101,14 @@ class Campaign {
       if (problems.length === 0) problems = await this.#checkStoppedCluster(client);
     } finally {
       client.close();
-      if (this.#kafkasProducer !== undefined) await this.#kafkasProducer.stop();
+      this.#kafkasProducer?.kill();
+      this.#history.close();
       problems.push(...(await this.#shutDownCleanly()));
     }
     return {
-      acknowledged: this.#history.countOf('acknowledged'),
-      unknown: this.#history.countOf('unknown'),
-      acknowledgedToKafka: this.#acknowledgedToKafka.length,
+      acknowledged: this.#history.count('acknowledged'),
+      unknown: this.#history.count('unknown'),
+      acknowledgedToKafka: this.#javaHistory.count('acknowledged'),
       topics: this.#topics.size,
       problems,
       cluster: this.#cluster,
@@ -112,7 +116,7 @@ class Campaign {
   }
 
   async #runRound(round: number, client: KafkaClient): Promise<string[]> {
-    const before = this.#history.countOf('acknowledged');
+    const before = this.#history.count('acknowledged');
     const readyMs = await this.#startBrokers(round);
     if (round === 1) await this.#startCluster(client);
     const problems = await this.#checkAllPartitions(client, round % 10 === 0);
@@ -123,20 +127,25 @@ class Campaign {
       producer.start();
     }
     const creating = this.#createTopic(`round-${round}`, 1 + this.#random.below(5), client);
+    // Wait for one acknowledgement, so that a slow machine also has records to check.
+    const hasStarted = () => this.#history.seenEnds.length > 0 || this.#producers.some((producer) => producer.problems.length > 0);
+    await until(hasStarted, { forMs: timeoutMs });
     const loadMs = 50 + this.#random.below(1500);
     await new Promise((resolve) => setTimeout(resolve, loadMs));
     await this.#killAll();
     await Promise.all([creating, ...this.#producers.map((producer) => producer.stop())]);
 
-    const written = this.#history.countOf('acknowledged') - before;
+    const written = this.#history.count('acknowledged') - before;
     this.#options.progress(`round ${round}: ready after ${readyMs} ms, killed after ${loadMs} ms of load, ${written} records acknowledged`);
     return [...this.#producers.flatMap((producer) => producer.problems), ...this.#loggedErrors];
   }
 
   async #startCluster(client: KafkaClient): Promise<void> {
-    await this.#createTopic(topic, partitions, client);
+    await ensureTopic(client, topic, partitions);
+    this.#topics.add(topic);
     if (!this.#options.withKafkasProducer) return;
-    await this.#createTopic(javaProducerTopic, partitions, client);
+    await ensureTopic(client, javaProducerTopic, partitions);
+    this.#topics.add(javaProducerTopic);
     this.#kafkasProducer = new JavaProducer({
       bootstrap: this.#cluster.bootstrap,
       topic: javaProducerTopic,
@@ -154,7 +163,7 @@ class Campaign {
     }
     const start = performance.now();
     for (const id of this.#cluster.ids) this.#cluster.startBroker(id);
-    await this.#cluster.waitUntilReady();
+    await this.#cluster.waitUntilReady(this.#cluster.ids, timeoutMs);
     return Math.round(performance.now() - start);
   }
 
@@ -202,38 +211,25 @@ class Campaign {
    * @param isWhole true to read all records again, false to read only those since the last check
    */
   async #checkAllPartitions(client: KafkaClient, isWhole: boolean): Promise<string[]> {
-    await client.refresh();
+    await untilRead(client, () => client.refresh());
     const known = new Set(client.topics);
     const problems = [...this.#topics].filter((name) => !known.has(name)).map((name) => `topic ${name} was created but is lost`);
-    for (const [partition, log] of this.#logs.entries()) {
-      if (isWhole) log.length = 0;
-      for await (const { offset, value } of client.records(topic, partition, BigInt(log.length))) {
-        log.push({ offset, value: value?.toString('utf8', 0, 40) ?? '' });
-      }
-      problems.push(...checkPartition(partition, this.#history.batches, log));
-    }
-    return problems;
+    problems.push(...(await readLogs(client, { history: this.#history, topic, partitions, isIncremental: !isWhole })));
+    return [...problems, ...check(this.#history)];
   }
 
   async #checkStoppedCluster(client: KafkaClient): Promise<string[]> {
     await this.#startBrokers(0);
     const problems = await this.#checkAllPartitions(client, true);
-    for (const producer of this.#producers) await producer.waitForResponses(30_000);
+    for (const producer of this.#producers) await producer.waitForResponses(timeoutMs);
     problems.push(...this.#producers.flatMap((producer) => producer.problems), ...(await this.#checkAllPartitions(client, true)));
     if (this.#kafkasProducer !== undefined) problems.push(...(await this.#checkJavaProducer(this.#kafkasProducer, client)));
     return problems;
   }
 
   async #checkJavaProducer(producer: JavaProducer, client: KafkaClient): Promise<string[]> {
-    this.#kafkasProducer = undefined;
-    this.#acknowledgedToKafka = await producer.stop();
-    const problems: string[] = [];
-    for (let partition = 0; partition < partitions; partition++) {
-      const log: ReadRecord[] = [];
-      for await (const { offset, value } of client.records(javaProducerTopic, partition))
-        log.push({ offset, value: value?.toString() ?? '' });
-      problems.push(...checkAcknowledgements(partition, this.#acknowledgedToKafka, log));
-    }
-    return problems;
+    const history = this.#javaHistory;
+    await producer.stop(history);
+    return [...(await readLogs(client, { history, topic: javaProducerTopic, partitions })), ...check(history)];
   }
 }

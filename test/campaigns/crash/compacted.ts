@@ -5,7 +5,15 @@ import { defaultLogConfig, LogDirectory, type PartitionLog } from '#storage';
 import { readBatches } from '#storage/testing.ts';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
-import { brokerSettings, describeDifferences, KeyWriter, latestValuesByPartition, partitions, topic, topicConfigs } from './key-writer.ts';
+import {
+  brokerSettings,
+  describeDifferences,
+  KeyWriter,
+  latestValuesByPartition,
+  partitions,
+  topic,
+  topicConfigs,
+} from '../../support/load/key-writer.ts';
 
 const writerCount = 4;
 

@@ -1,17 +1,14 @@
 import { join } from 'node:path';
 import type { SeededRandom } from '#platform';
 import type { BrokerProcesses } from '../../support/broker-processes.ts';
-import { readAllPartitions } from '../chaos/final-reading.ts';
-import { loadHistory } from '../chaos/history.ts';
-import { HistoryFile } from '../chaos/history-file.ts';
-import { runAllCheckers } from '../chaos/verdict.ts';
-import type { ClientContext, RunningClient } from '../chaos/workload/context.ts';
-import { startOwnProducer } from '../chaos/workload/own-producer.ts';
-import { startFollowingReader } from '../chaos/workload/own-reader.ts';
+import { check, History } from '../../support/history/index.ts';
+import { KafkaClient } from '../../support/kafka-client.ts';
+import type { ClientContext, RunningClient } from '../../support/load/client-loop.ts';
+import { readLogs } from '../../support/load/final-reading.ts';
+import { startOwnProducer } from '../../support/load/own-producer.ts';
+import { startFollowingReader } from '../../support/load/own-reader.ts';
 
-const finalReadingTimeoutMs = 60_000;
-
-/** Writes and reads numbered records while the fuzzer runs. The checkers of the chaos test then look for lost and duplicate records. */
+/** Writes and reads numbered records while the fuzzer runs. The checkers then look for lost and duplicate records. */
 export class BackgroundLoad {
   readonly #context: Omit<ClientContext, 'random'>;
   readonly #clients: RunningClient[];
@@ -20,17 +17,10 @@ export class BackgroundLoad {
   constructor(cluster: BrokerProcesses, options: { topic: string; partitions: number; random: SeededRandom }) {
     const { topic, partitions, random } = options;
     this.#context = {
-      cluster: {
-        name: 'kafka-lite-cluster',
-        ids: cluster.ids,
-        bootstrap: cluster.bootstrap,
-        hasHttp: true,
-        url: (id, path) => cluster.url(id, path),
-      },
-      history: new HistoryFile(join(cluster.directory, 'history.jsonl')),
+      cluster,
+      history: new History(join(cluster.directory, 'history.jsonl')),
       topic,
       partitions,
-      seenEndOffsets: [],
       reportProblem: (sentence) => this.#problems.push(sentence),
     };
     this.#clients = [
@@ -41,20 +31,18 @@ export class BackgroundLoad {
 
   /** Number of acknowledged records. */
   get acknowledged(): number {
-    return this.#context.history.total('own-').ok;
+    return this.#context.history.count('acknowledged');
   }
 
   /** Stops the clients. If `isChecked`, also reads all records and checks them. @returns the problems that were found */
   async stop(isChecked: boolean): Promise<string[]> {
     const ended = await Promise.allSettled(this.#clients.map((client) => client.stop()));
-    if (isChecked) this.#problems.push(...(await readAllPartitions(this.#context, 1, finalReadingTimeoutMs)));
-    const { history } = this.#context;
-    await history.close();
+    const { history, cluster } = this.#context;
+    using client = new KafkaClient(cluster.bootstrap);
+    if (isChecked) this.#problems.push(...(await readLogs(client, this.#context)));
+    history.close();
     if (!isChecked) return [];
-    const findings = runAllCheckers(await loadHistory(history.path)).flatMap(({ name, examples }) =>
-      examples.map((example) => `${name}: ${example}`),
-    );
     const stopped = ended.flatMap((each) => (each.status === 'rejected' ? [`${each.reason}: ${each.reason.cause?.stack}`] : []));
-    return [...this.#problems, ...stopped, ...findings];
+    return [...this.#problems, ...stopped, ...check(history)];
   }
 }

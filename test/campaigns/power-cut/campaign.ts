@@ -5,10 +5,11 @@ import { LoadClients } from '../../support/load/clients.ts';
 import { untilRead } from '../../support/load/retry.ts';
 import { until } from '../../support/until.ts';
 import { Ledger } from './ledger.ts';
-import type { PoweredCluster } from './powered-cluster.ts';
+import { type PoweredCluster, timeoutMs } from './powered-cluster.ts';
 import { CommittedOffsets, CompactedTable, Control, NewTopics, Transactions, type Workload } from './workloads.ts';
 
-const timeoutMs = 60_000;
+/** Additional cuts while the control has lost nothing. On a slow machine, its few records may all be flushed. */
+const maxExtraCuts = 10;
 /** Every tenth check reads all records again. The others read only the new records. */
 const fullCheckEvery = 10;
 
@@ -37,7 +38,7 @@ export async function runPowerCuts(cluster: PoweredCluster, { cuts, seed, progre
   ];
   for (const workload of workloads) await workload.prepare();
 
-  for (let cut = 1; cut <= cuts; cut++) {
+  for (let cut = 1; cut <= cuts + (control.lost === 0 ? maxExtraCuts : 0); cut++) {
     const [startTime, lostBefore] = [performance.now(), control.lost];
     const before = workloads.map(({ acknowledged }) => acknowledged);
     const counts = () => workloads.map(({ name, acknowledged }, index) => `${acknowledged - before[index]!} ${name}`).join(', ');
@@ -55,10 +56,10 @@ export async function runPowerCuts(cluster: PoweredCluster, { cuts, seed, progre
       await cluster.cutPower();
     }
     cluster.start();
-    await cluster.brokers.waitUntilReady();
+    await cluster.brokers.waitUntilReady(cluster.brokers.ids, timeoutMs);
     await waitUntilAllInSync(client);
 
-    const isFull = cut % fullCheckEvery === 0 || cut === cuts;
+    const isFull = cut % fullCheckEvery === 0 || cut >= cuts;
     const checked = stopped.then(() => Promise.all(workloads.map((workload) => workload.check(isFull))));
     const late = sleep(2 * timeoutMs, ['the clients or the checks did not finish in time'], { ref: false });
     const problems = [...(await Promise.race([checked, late])).flat(), ...cluster.problems, ...cluster.loggedErrors()];

@@ -1,12 +1,10 @@
-import { crc32 } from 'node:zlib';
 import { createTopic } from '#client';
 import type { Random } from '#platform';
+import { check, History } from '../../support/history/index.ts';
 import type { KafkaClient } from '../../support/kafka-client.ts';
 import type { LoadClients } from '../../support/load/clients.ts';
-import { untilRead } from '../../support/load/retry.ts';
-import { checkPartition, type ReadRecord } from '../crash/check-history.ts';
-import { History, parseRecordValue, recordValueFor } from '../crash/history.ts';
-import { type BatchPlan, IdempotentProducer, planSmallBatch } from '../crash/idempotent-producer.ts';
+import { readLogs } from '../../support/load/final-reading.ts';
+import { type BatchPlan, IdempotentProducer, planSmallBatch } from '../../support/load/idempotent-producer.ts';
 import type { Workload } from './workloads.ts';
 
 const topic = 'ledger';
@@ -35,10 +33,6 @@ export class Ledger implements Workload {
   readonly #connections: KafkaClient[] = [];
   readonly #history = new History();
   readonly #producers: readonly IdempotentProducer[];
-  /** The checksum of each value that was sent, by producer and number. */
-  readonly #checksums = new Map<string, number[]>();
-  /** The records that were read so far, by partition and without their padding. */
-  readonly #logs: ReadRecord[][] = producersByPartition.map(() => []);
 
   constructor(clients: LoadClients, random: Random) {
     this.#clients = clients;
@@ -46,21 +40,14 @@ export class Ledger implements Workload {
     this.#producers = producersByPartition.flatMap((kinds, partition) =>
       kinds.map(({ plan, pauseMs }, index) => {
         const stream = `producer-${partition}-${index}`;
-        const checksums: number[] = [];
-        this.#checksums.set(stream, checksums);
-        const planBatch = (source: Random) => {
-          const batch = plan(source);
-          for (const padding of batch.paddings) checksums.push(crc32(recordValueFor(stream, partition, checksums.length, padding)));
-          return batch;
-        };
-        const settings = { topic, stream, partition, pauseMs, planBatch, random: random.fork(stream) };
+        const settings = { topic, stream, partition, pauseMs, planBatch: plan, random: random.fork(stream) };
         return new IdempotentProducer({ client: this.#connect(), history: this.#history, ...settings });
       }),
     );
   }
 
   get acknowledged(): number {
-    return this.#history.countOf('acknowledged');
+    return this.#history.count('acknowledged');
   }
 
   async prepare(): Promise<void> {
@@ -78,19 +65,8 @@ export class Ledger implements Workload {
 
   async check(isFull: boolean): Promise<string[]> {
     const problems = this.#producers.flatMap((producer) => producer.problems);
-    for (const [partition, log] of this.#logs.entries()) {
-      if (isFull) log.length = 0;
-      await untilRead(this.#reader, async () => {
-        for await (const { offset, value } of this.#reader.records(topic, partition, BigInt(log.length))) {
-          const start = value?.toString('utf8', 0, 40) ?? '';
-          const sent = parseRecordValue(start);
-          if (sent !== undefined && crc32(value!) !== this.#checksums.get(sent.stream)?.[sent.number])
-            problems.push(`partition ${partition}, offset ${offset}: the value is not the one that was sent`);
-          log.push({ offset, value: start });
-        }
-      });
-      problems.push(...checkPartition(partition, this.#history.batches, log));
-    }
+    const reading = { history: this.#history, topic, partitions: producersByPartition.length, isIncremental: !isFull };
+    problems.push(...(await readLogs(this.#reader, reading)), ...check(this.#history));
     return problems.map((problem) => `${topic}: ${problem}`);
   }
 

@@ -1,10 +1,12 @@
 import { appendFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
+import { brokerSettings as compactionSettings } from '../../support/load/key-writer.ts';
 import { mountSmallDisk, type SmallDisk } from '../../support/small-disk.ts';
 import { until } from '../../support/until.ts';
-import { brokerSettings as compactionSettings } from '../crash/key-writer.ts';
 
+/** Only detects hangs, because the machine may be busy. */
+export const timeoutMs = 180_000;
 const mebibyte = 1024 * 1024;
 /** Small files, so that cuts also hit segment rolls, switches of the journal file and metadata snapshots. */
 const settings = {
@@ -55,7 +57,7 @@ export class PoweredCluster {
     this.start();
     const isLocked = (id: number) =>
       (statSync(join(this.brokers.dataDirectoryOf(id), '.lock-holder'), { throwIfNoEntry: false })?.mtimeMs ?? 0) >= startTime;
-    await until(() => this.brokers.ids.some(isLocked), { forMs: 60_000, details: () => 'no broker has locked its data directory' });
+    await until(() => this.brokers.ids.some(isLocked), { forMs: timeoutMs, details: () => 'no broker has locked its data directory' });
   }
 
   /** Shuts down all file systems while the brokers run. Then kills the brokers, and mounts the file systems again. */

@@ -3,12 +3,14 @@ import kafkajs from 'kafkajs';
 import { commitAsNonMember, committedOffsets, createTopic, isRetriableFailure } from '#client';
 import { type Random, SeededRandom } from '#platform';
 import { buildRecordBatch, isRetriable, KafkaError } from '#protocol';
+import { check, History } from '../../support/history/index.ts';
 import type { KafkaClient } from '../../support/kafka-client.ts';
 import type { LoadClients } from '../../support/load/clients.ts';
-import { untilRead } from '../../support/load/retry.ts';
+import * as table from '../../support/load/key-writer.ts';
+import { ensureTopic, untilRead } from '../../support/load/retry.ts';
 import { TransactionWriter } from '../../support/load/transaction-writer.ts';
 import { until } from '../../support/until.ts';
-import * as table from '../crash/key-writer.ts';
+import { timeoutMs } from './powered-cluster.ts';
 
 /** Clients that write until the power is cut, and check afterwards what the brokers have acknowledged to them. */
 export interface Workload {
@@ -44,7 +46,7 @@ export class CompactedTable implements Workload {
   }
 
   async prepare(): Promise<void> {
-    await this.#client.createTopic(table.topic, table.partitions, table.topicConfigs);
+    await ensureTopic(this.#client, table.topic, table.partitions, table.topicConfigs);
   }
 
   start(): void {
@@ -63,8 +65,10 @@ export class CompactedTable implements Workload {
         const { records } = await untilRead(this.#client, () => this.#client.readCommitted(table.topic, partition));
         return table.describeDifferences(`${table.topic}-${partition}`, expected, records);
       };
-      // A read that takes longer than delete.retention.ms may miss a tombstone. A real difference also shows in the next read.
-      if ((await compare()).length > 0) problems.push(...(await compare()));
+      // Read again after a difference, because a read that takes longer than delete.retention.ms may miss a tombstone.
+      let differences = await compare();
+      for (let retry = 0; retry < 4 && differences.length > 0; retry++) differences = await compare();
+      problems.push(...differences);
     }
     return problems;
   }
@@ -98,7 +102,7 @@ export class Transactions implements Workload {
   }
 
   async prepare(): Promise<void> {
-    await this.#client.createTopic(transfers.topic, transfers.partitions, { 'segment.ms': '500' });
+    await ensureTopic(this.#client, transfers.topic, transfers.partitions, { 'segment.ms': '500' });
   }
 
   start(): Promise<void> {
@@ -127,7 +131,7 @@ async function waitUntilStable(client: KafkaClient, topic: string, partition: nu
     const end = await client.endOffset(topic, partition);
     return (await client.readCommitted(topic, partition, end)).lastStableOffset >= end;
   };
-  await until(() => untilRead(client, isStable), { forMs: 30_000, details: () => `${topic}-${partition} has a hanging transaction` });
+  await until(() => untilRead(client, isStable), { forMs: timeoutMs, details: () => `${topic}-${partition} has a hanging transaction` });
 }
 
 /** A workload that repeats one write. */
@@ -185,25 +189,23 @@ abstract class RepeatedWrite {
 /** Commits increasing offsets. It takes turns with several groups, so that the retry of the last commit cannot hide lost commits. */
 export class CommittedOffsets extends RepeatedWrite implements Workload {
   readonly name = 'offset commits';
-  readonly #offsets = new Map<string, bigint>();
+  readonly #groups = Array.from({ length: 8 }, (_, index) => `group-${index}`);
+  readonly #history = new History();
 
   async prepare(): Promise<void> {
     await createTopic(this.clients.cluster, { name: 'consumed', partitions: 1 });
   }
 
   protected async write(): Promise<void> {
-    const [group, offset] = [`group-${this.acknowledged % 8}`, BigInt(this.acknowledged)];
+    const [group, offset] = [this.#groups[this.acknowledged % this.#groups.length]!, BigInt(this.acknowledged)];
     await commitAsNonMember(this.clients.cluster, group, [{ topic: 'consumed', partition: 0, offset }]);
-    this.#offsets.set(group, offset);
+    this.#history.commit(group, 0, Number(offset));
   }
 
   async check(): Promise<string[]> {
-    const problems: string[] = [];
-    for (const [group, offset] of this.#offsets) {
-      const [found] = await committedOffsets(this.clients.cluster, group);
-      if (found?.offset !== offset) problems.push(`${group} has committed offset ${offset}, but has ${found?.offset ?? 'none'}`);
-    }
-    return problems;
+    for (const group of this.#groups.slice(0, this.acknowledged))
+      this.#history.storedOffsets(group, await committedOffsets(this.clients.cluster, group), 'after the cut');
+    return check(this.#history);
   }
 }
 
@@ -252,7 +254,7 @@ export class Control extends RepeatedWrite implements Workload {
   readonly #offsets: bigint[] = [];
 
   async prepare(): Promise<void> {
-    await this.client.createTopic('control', 1, { 'flush.mode': 'os' });
+    await ensureTopic(this.client, 'control', 1, { 'flush.mode': 'os' });
   }
 
   protected async write(): Promise<void> {

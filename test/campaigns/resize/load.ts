@@ -5,10 +5,10 @@ import { committedOffsets } from '#client';
 import type { GroupEvent } from '../../compatibility/clients/groups/history.ts';
 import { MemberProcess } from '../../compatibility/clients/groups/member.ts';
 import { javaProgram } from '../../compatibility/clients/programs.ts';
+import { check, History } from '../../support/history/index.ts';
+import { JavaProducer } from '../../support/load/java-producer.ts';
+import { longestPause } from '../../support/load/pauses.ts';
 import { until } from '../../support/until.ts';
-import { longestPause } from '../chaos/pauses.ts';
-import type { ReadRecord } from '../crash/check-history.ts';
-import { checkAcknowledgements, JavaProducer } from '../crash/kafkas-producer.ts';
 import { type ResizedCluster, timeoutMs } from './cluster.ts';
 
 /** The Java producer writes to `orders`. `archive` is filled once, and has nearly all bytes. */
@@ -30,11 +30,13 @@ export class Load {
   readonly #cluster: ResizedCluster;
   /** Client settings as `name=value`. */
   readonly #login: readonly string[];
-  /** The values of `archive`, by partition. */
-  readonly #archived: readonly string[][];
+  readonly #histories = { orders: new History(), archive: new History() };
   readonly #producer: JavaProducer;
   readonly #consumer: MemberProcess;
   readonly #events: GroupEvent[] = [];
+  /** Number of events that are in the history. */
+  #recorded = 0;
+  readonly #reader = this.#histories.orders.reader(groups.billing, { mayRepeatUncommitted: true });
 
   /** Creates the topics, and waits until records flow. @param bytes size of `archive` */
   static async start(cluster: ResizedCluster, bytes: number, recordsPerSecond: number): Promise<Load> {
@@ -42,18 +44,22 @@ export class Load {
       cluster.isSecure ? addUser(cluster) : [],
       ...Object.values(topics).map((topic) => cluster.run('topic', 'create', topic, `--partitions=${partitionCounts[topic]}`)),
     ]);
-    const load = new Load(cluster, login, createArchive(bytes), recordsPerSecond);
-    const lines = load.#archived.flatMap((values, partition) => values.map((value) => `${JSON.stringify({ partition, value })}\n`));
+    const load = new Load(cluster, login, recordsPerSecond);
+    const archived = createArchive(bytes);
+    const lines = archived.flatMap((values, partition) => values.map((value) => `${JSON.stringify({ partition, value })}\n`));
     await cluster.runWithInput(lines.join(''), 'produce', topics.archive, '--input=ndjson', '--keep-partitions');
     await cluster.run('group', 'reset', groups.idle, `--topic=${topics.archive}`, '--to-latest', '--execute');
+    for (const [partition, values] of archived.entries()) {
+      load.#histories.archive.send({ process: 'cli', partition, values, isOrdered: true, invokedAt: 0 }).acknowledged(0);
+      load.#histories.archive.commit(groups.idle, partition, values.length);
+    }
     await load.untilProgress();
     return load;
   }
 
-  private constructor(cluster: ResizedCluster, login: readonly string[], archived: string[][], recordsPerSecond: number) {
+  private constructor(cluster: ResizedCluster, login: readonly string[], recordsPerSecond: number) {
     this.#cluster = cluster;
     this.#login = login;
-    this.#archived = archived;
     const configFile = join(cluster.directory, 'producer.properties');
     // With small batches, the producer changes the partition often.
     const settings = [...login, 'batch.size=256'].join('\n');
@@ -72,48 +78,35 @@ export class Load {
     });
   }
 
-  /** Checks that both groups have at least the offsets that were acknowledged to them. @returns the problems */
-  async checkOffsets(): Promise<string[]> {
-    const billing = new Map(this.#events.flatMap((event) => (event.type === 'committed' ? [[event.partition, event.offset]] : [])));
-    const idle = new Map(this.#archived.map(({ length }, partition) => [partition, length]));
-    const problems: string[] = [];
-    for (const [group, acknowledged] of [[groups.billing, billing] as const, [groups.idle, idle] as const]) {
-      const stored = await this.#cluster.inspect(({ cluster }) => committedOffsets(cluster, group));
-      for (const [partition, expected] of acknowledged) {
-        const offset = stored.find((each) => each.partition === partition)?.offset ?? -1n;
-        if (offset < expected) problems.push(`group ${group} committed ${expected} for partition ${partition}, but now has ${offset}`);
-      }
+  /** Records the offsets that the cluster has for both groups. {@link stop} compares them with the commits. */
+  async readOffsets(step: string): Promise<void> {
+    const { orders, archive } = this.#histories;
+    for (const event of this.#events.slice(this.#recorded)) {
+      if (event.type === 'record') this.#reader.receive(event.partition, event.offset, event.value);
+      if (event.type === 'committed') orders.commit(groups.billing, event.partition, event.offset);
     }
-    return problems;
+    this.#recorded = this.#events.length;
+    for (const [group, history] of [[groups.billing, orders] as const, [groups.idle, archive] as const])
+      history.storedOffsets(group, await this.#cluster.inspect(({ cluster }) => committedOffsets(cluster, group)), step);
   }
 
   /** Stops the clients, reads both topics with new Java consumers, and compares all records. @returns the problems */
   async stop(periods: readonly Period[], report: (line: string) => void): Promise<string[]> {
-    const acknowledged = await this.#producer.stop();
-    const [orders, archive] = await Promise.all([this.#read(topics.orders), this.#read(topics.archive)]);
-    const problems = orders.flatMap((log, partition) => checkAcknowledgements(partition, acknowledged, log));
-    const values = orders.flat().map(({ value }) => value);
-    if (new Set(values).size < values.length) problems.push(`${values.length - new Set(values).size} records are duplicates`);
-    for (const [partition, log] of archive.entries())
-      if (log.map(({ value }) => value).join() !== this.#archived[partition]!.join())
-        problems.push(`${topics.archive}-${partition} has changed: ${log.length} of ${this.#archived[partition]!.length} records`);
-    await untilConsumed(
-      this.#consumer,
-      this.#events,
-      orders.map(({ length }) => length),
-    );
+    const { orders, archive } = this.#histories;
+    const times = await this.#producer.stop(orders);
+    await Promise.all([this.#read(topics.orders), this.#read(topics.archive)]);
+    await untilConsumed(this.#consumer, this.#events, orders.finalEnds);
     await this.#consumer.stop();
-    problems.push(...checkConsumer(this.#events, orders), ...(await this.checkOffsets()));
-    const times = acknowledged.map(({ timestamp }) => timestamp);
+    await this.readOffsets('at the end');
     const pauses = periods.map(({ name, from, to }) => ({ name, ms: longestPause(times, from, to) }));
     for (const { name, ms } of pauses) report(`the producer paused for at most ${ms} ms: ${name}`);
     const longest = longestPause(times, times[0]!, times.at(-1)!);
-    report(`${acknowledged.length} records were acknowledged, and the longest pause of the producer was ${longest} ms`);
-    return problems;
+    report(`${times.length} records were acknowledged, and the longest pause of the producer was ${longest} ms`);
+    return [...check(orders), ...check(archive)];
   }
 
-  /** Reads all records of a topic, by partition. */
-  async #read(topic: keyof typeof topics): Promise<ReadRecord[][]> {
+  /** Records a final reading of a topic. */
+  async #read(topic: keyof typeof topics): Promise<void> {
     const partitions = Array.from({ length: partitionCounts[topic] }, (_, partition) => partition);
     const ends = await this.#cluster.inspect(async (clients) => {
       using client = clients.createKafkaClient();
@@ -125,9 +118,10 @@ export class Load {
     await untilConsumed(reader, events, ends);
     await reader.kill();
     const records = events.filter((event) => event.type === 'record');
-    return partitions.map((partition) =>
-      records.filter((record) => record.partition === partition).map(({ offset, value }) => ({ offset: BigInt(offset), value })),
-    );
+    for (const partition of partitions) {
+      const log = records.filter((record) => record.partition === partition);
+      this.#histories[topic].read({ process: reader.name, partition, requestedOffset: 0, finalReading: 1 }, log);
+    }
   }
 
   #startConsumer(topic: string, group: string, events: GroupEvent[]): MemberProcess {
@@ -177,22 +171,4 @@ async function untilConsumed(consumer: MemberProcess, events: readonly GroupEven
     forMs: timeoutMs,
     details: () => `group ${consumer.name} does not reach the offsets ${ends}\n${consumer.errorOutput}`,
   });
-}
-
-/** Checks that a consumer got the records of the logs in order. It may get a record again only if it has not committed it. */
-function checkConsumer(events: readonly GroupEvent[], logs: readonly ReadRecord[][]): string[] {
-  const positions = logs.map(() => ({ next: 0, committed: 0 }));
-  const problems: string[] = [];
-  for (const event of events) {
-    if (event.type === 'committed') positions[event.partition]!.committed = event.offset;
-    if (event.type !== 'record') continue;
-    const { partition, offset, value } = event;
-    const position = positions[partition]!;
-    const record = `the consumer got ${value} at ${partition}/${offset}`;
-    if (offset > position.next) problems.push(`${record}, but expected offset ${position.next}`);
-    if (offset < position.committed) problems.push(`${record} after it had committed ${position.committed}`);
-    if (logs[partition]![offset]?.value !== value) problems.push(`${record}, but the log has ${logs[partition]![offset]?.value}`);
-    position.next = offset + 1;
-  }
-  return problems;
 }

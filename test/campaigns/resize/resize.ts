@@ -185,7 +185,7 @@ class Resize {
     if (result !== 0) this.#problems.push(`retired broker ${id} exited with ${result}`);
   }
 
-  /** Runs a step. Then checks the brokers, voters, replicas and committed offsets. */
+  /** Runs a step. Then checks the brokers, voters and replicas, and records the committed offsets. */
   async #step(name: string, action: () => Promise<void>): Promise<void> {
     const from = Date.now();
     await action();
@@ -199,7 +199,7 @@ class Resize {
       return state.voters.length === voterCount && state.voters.every((id) => members.includes(id)) && state.partitions.every(isComplete);
     });
     await this.#load.untilProgress();
-    this.#problems.push(...(await this.#load.checkOffsets()).map((problem) => `${name}: ${problem}`));
+    await this.#load.readOffsets(name);
     this.#periods.push({ name, from, to: Date.now() });
     this.#options.report(`${name}: ${((Date.now() - from) / 1000).toFixed(1)} s, brokers ${members.join()}, voters ${voters.join()}`);
   }

@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createParser } from 'eventsource-parser';
 import { Program } from '#cli/testing.ts';
+import { check, History } from '../../support/history/index.ts';
 import type { KafkaClient } from '../../support/kafka-client.ts';
+import { ClientLoop, recordValueFor } from '../../support/load/client-loop.ts';
+import { readLogs } from '../../support/load/final-reading.ts';
+import { JavaProducer, kafkaToolArguments } from '../../support/load/java-producer.ts';
+import { longestPause } from '../../support/load/pauses.ts';
 import { until } from '../../support/until.ts';
-import { longestPause } from '../chaos/pauses.ts';
-import { ClientLoop } from '../chaos/workload/context.ts';
-import { checkPartition, type ReadRecord } from '../crash/check-history.ts';
-import { History, recordValueFor } from '../crash/history.ts';
-import { checkAcknowledgements, JavaProducer, kafkaToolArguments } from '../crash/kafkas-producer.ts';
 import { brokerIds, type SecureCluster, timeoutMs } from './secure-cluster.ts';
 
 const partitions = [0, 1, 2];
@@ -35,8 +35,7 @@ export class Load {
   readonly #httpProducers: ClientLoop[];
   readonly #reader: ClientLoop;
   readonly #stopsReader = new AbortController();
-  /** The records of the SSE reader, in the format of the Java consumer. */
-  readonly #events: string[] = [];
+  readonly #received = this.#history.reader('the SSE reader', { mayRepeatUncommitted: false });
   /** The times of the acknowledgements, by HTTP producer. */
   readonly #times = new Map<string, number[]>();
   readonly #streamEnds: number[] = [];
@@ -79,12 +78,11 @@ export class Load {
 
   /** Waits until both readers have got new records from every partition, and every HTTP producer an acknowledgement. */
   async untilProgress(): Promise<void> {
-    const [start, output, events] = [Date.now(), this.#consumer.output.length, this.#events.length];
-    const hasAll = (lines: string) => partitions.every((partition) => lines.includes(`Partition:${partition}`));
+    const [start, output, positions] = [Date.now(), this.#consumer.output.length, [...this.#received.positions]];
     await until(
       () =>
-        hasAll(this.#consumer.output.slice(output)) &&
-        hasAll(this.#events.slice(events).join()) &&
+        partitions.every((partition) => this.#consumer.output.includes(`Partition:${partition}`, output)) &&
+        partitions.every((partition) => this.#received.positions[partition] !== positions[partition]) &&
         [...this.#times.values()].every((times) => times.at(-1)! > start),
       { forMs: timeoutMs, details: () => `the clients make no progress\n${this.#consumer.errors}\n${this.#failures.at(-1)?.text}` },
     );
@@ -92,20 +90,24 @@ export class Load {
 
   /** Stops the clients, and compares their records with the logs. Reports what the clients have noticed in the periods. */
   async stop(client: KafkaClient, periods: readonly Period[], report: (line: string) => void): Promise<string[]> {
-    const [acknowledged] = await Promise.all([this.#producer.stop(), ...this.#httpProducers.map((producer) => producer.stop())]);
-    await client.refresh();
-    const [java, http] = [await readLogs(client, this.topics.java), await readLogs(client, this.topics.http)];
+    const [java, http] = [new History(), this.#history];
+    const [javaTimes] = await Promise.all([this.#producer.stop(java), ...this.#httpProducers.map((producer) => producer.stop())]);
     const problems = [
-      ...java.flatMap((log, partition) => checkAcknowledgements(partition, acknowledged, log)),
-      ...http.flatMap((log, partition) => checkPartition(partition, this.#history.batches, log)),
-      ...(await checkReader('the Java consumer', java, () => this.#consumer.output.split('\n').slice(0, -1))),
-      ...(await checkReader('the SSE reader', http, () => this.#events)),
+      ...(await readLogs(client, { history: java, topic: this.topics.java, partitions: partitions.length })),
+      ...(await readLogs(client, { history: http, topic: this.topics.http, partitions: partitions.length })),
     ];
+    const consumed = () => [...this.#consumer.output.matchAll(/^Partition:(\d+)\tOffset:(\d+)\t(.*)\n/gm)];
+    const hasCaughtUp = () =>
+      consumed().length >= javaTimes.length && http.finalEnds.every((end, partition) => (this.#received.positions[partition] ?? 0) >= end);
+    // Ignore a timeout, because the checkers report a reader that is behind.
+    await until(hasCaughtUp, { forMs: timeoutMs }).catch(() => {});
+    const consumer = java.reader('the Java consumer', { mayRepeatUncommitted: false });
+    for (const [, partition, offset, value] of consumed()) consumer.receive(Number(partition), Number(offset), value!);
+    problems.push(...check(java), ...check(http));
     this.#consumer.signal('SIGKILL');
     this.#stopsReader.abort();
     await this.#reader.stop();
-    report(`${acknowledged.length} records of the Java producer and ${this.#history.countOf('acknowledged')} over HTTPS were acknowledged`);
-    const javaTimes = acknowledged.map(({ timestamp }) => timestamp);
+    report(`${javaTimes.length} records of the Java producer and ${http.count('acknowledged')} over HTTPS were acknowledged`);
     for (const { name, from, to } of periods) {
       const failed = this.#failures.filter(({ time }) => time >= from && time <= to);
       const ends = this.#streamEnds.filter((time) => time >= from && time <= to);
@@ -125,11 +127,11 @@ export class Load {
     let number = 0;
     return new ClientLoop(name, async () => {
       const partition = number % partitions.length;
-      const batch = this.#history.sent(name, partition, number, 1);
       const body = { partition, value: recordValueFor(name, partition, number++) };
+      const send = this.#history.send({ process: name, partition, values: [body.value], isOrdered: true });
       try {
         const response = await this.#cluster.https(brokerId, `/v1/topics/${this.topics.http}/records`, { body, agent, ca: this.ca });
-        this.#history.acknowledged(batch, BigInt((JSON.parse(response) as { offset: number }).offset));
+        send.acknowledged((JSON.parse(response) as { offset: number }).offset);
         times.push(Date.now());
       } catch (error) {
         this.#failures.push({ time: Date.now(), text: `${name}: ${error}` });
@@ -146,8 +148,8 @@ export class Load {
         onEvent: ({ id, event, data }) => {
           from = id ?? from;
           if (event !== undefined) return;
-          const { partition, ...record } = JSON.parse(data) as ReadRecord & { partition: number };
-          this.#events.push(formatRecord(partition, record));
+          const { partition, offset, value } = JSON.parse(data) as { partition: number; offset: number; value: string };
+          this.#received.receive(partition, offset, value);
         },
       });
       const options = { ca: this.ca, headers: { accept: 'text/event-stream' }, signal: this.#stopsReader.signal };
@@ -164,28 +166,4 @@ export class Load {
       await sleep(100);
     });
   }
-}
-
-function readLogs(client: KafkaClient, topic: string): Promise<ReadRecord[][]> {
-  const read = async (partition: number) => {
-    const log: ReadRecord[] = [];
-    for await (const { offset, value } of client.records(topic, partition)) log.push({ offset, value: String(value) });
-    return log;
-  };
-  return Promise.all(partitions.map(read));
-}
-
-function formatRecord(partition: number, { offset, value }: ReadRecord): string {
-  return `Partition:${partition}\tOffset:${offset}\t${value}`;
-}
-
-/** Checks that a reader gets all records of each partition once and in order. */
-async function checkReader(name: string, logs: readonly ReadRecord[][], lines: () => readonly string[]): Promise<string[]> {
-  await until(() => lines().length >= logs.flat().length, { forMs: timeoutMs }).catch(() => {});
-  return logs.flatMap((log, partition) => {
-    const expected = log.map((record) => formatRecord(partition, record));
-    const received = lines().filter((line) => line.startsWith(`Partition:${partition}\t`));
-    const index = [...expected, undefined].findIndex((line, at) => line !== received[at]);
-    return index < 0 ? [] : [`${name} got ${received[index] ?? 'nothing'} instead of ${expected[index] ?? 'nothing'}`];
-  });
 }

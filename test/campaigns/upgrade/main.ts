@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { percentile } from '../chaos/pauses.ts';
+import { percentile } from '../../support/load/pauses.ts';
 import { findLastRelease } from './last-release.ts';
 import { commitOf, packagedVersion } from './packaged-version.ts';
 import { runUpgrade, type Version } from './rolling-upgrade.ts';

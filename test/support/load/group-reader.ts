@@ -1,28 +1,29 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Cluster, GroupConsumer } from '#client';
 import type { Random } from '#platform';
+import type { History, StreamReader } from '../history/index.ts';
 
 export interface GroupReaderOptions {
   readonly cluster: Cluster;
   readonly random: Random;
   readonly topic: string;
-  readonly partitions: number;
+  readonly history: History;
   readonly groupId: string;
 }
 
-/** A member of a consumer group that reads a topic, and checks that the group misses no record after restarts of the brokers. */
+/** A member of a consumer group that records what it reads. */
 export class GroupReader {
   readonly #options: GroupReaderOptions;
   #consumer: GroupConsumer | undefined;
   #running: Promise<void> = Promise.resolve();
-  readonly #next: bigint[];
+  readonly #reader: StreamReader;
   readonly problems: string[] = [];
   /** Records that were delivered more than once, because their offsets were not committed yet when all brokers stopped. */
   repeated = 0;
 
   constructor(options: GroupReaderOptions) {
     this.#options = options;
-    this.#next = Array.from({ length: options.partitions }, () => 0n);
+    this.#reader = options.history.reader(options.groupId, { mayRepeatUncommitted: true });
   }
 
   /** Joins the group, and continues at its committed offsets. */
@@ -40,13 +41,11 @@ export class GroupReader {
     await this.#running;
   }
 
-  /** Waits until the group has read all records. @param ends the end offset of each partition @returns the problems found */
-  async check(ends: readonly bigint[], timeoutMs: number): Promise<string[]> {
+  /** Waits until the group has read all records. @param ends the end offset of each partition @returns the failures of the consumer */
+  async catchUp(ends: readonly number[], timeoutMs: number): Promise<string[]> {
     const deadline = performance.now() + timeoutMs;
-    const isBehind = () => this.#next.some((position, partition) => position < ends[partition]!);
+    const isBehind = () => ends.some((end, partition) => (this.#reader.positions[partition] ?? 0) < end);
     while (isBehind() && performance.now() < deadline && this.problems.length === 0) await sleep(100);
-    const { groupId, topic } = this.#options;
-    if (isBehind()) this.problems.push(`${groupId} has read ${topic} up to ${this.#next}, but it ends at ${ends}`);
     return this.problems;
   }
 
@@ -58,11 +57,9 @@ export class GroupReader {
       topic,
       memberId: random.uuid(),
       note: () => {},
-      deliver: async ({ partition }, { offset }) => {
-        const expected = this.#next[partition]!;
-        if (offset > expected) this.problems.push(`${groupId}: ${topic}-${partition} skips the records from ${expected} to ${offset - 1n}`);
-        if (offset < expected) this.repeated++;
-        else this.#next[partition] = offset + 1n;
+      deliver: async ({ partition }, { offset, value }) => {
+        this.repeated += Math.max(0, (this.#reader.positions[partition] ?? 0) - Number(offset));
+        this.#reader.receive(partition, Number(offset), value ?? '');
       },
     });
   }

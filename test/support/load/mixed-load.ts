@@ -1,14 +1,13 @@
 import kafkajs from 'kafkajs';
 import { type Cluster, createTopic } from '#client';
 import { SeededRandom } from '#platform';
-import { longestPause } from '../../campaigns/chaos/pauses.ts';
-import { checkPartition, type ReadRecord } from '../../campaigns/crash/check-history.ts';
-import { History, type SentBatch } from '../../campaigns/crash/history.ts';
-import { IdempotentProducer } from '../../campaigns/crash/idempotent-producer.ts';
+import { check, History } from '../history/index.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import type { LoadClients } from './clients.ts';
+import { readLogs } from './final-reading.ts';
 import { GroupReader } from './group-reader.ts';
-import { untilRead } from './retry.ts';
+import { IdempotentProducer } from './idempotent-producer.ts';
+import { longestPause } from './pauses.ts';
 import { ShareWorkers } from './share-workers.ts';
 import { TransactionWriter } from './transaction-writer.ts';
 
@@ -24,25 +23,14 @@ export function belongsToLoad(name: string): boolean {
   return name.startsWith('load-');
 }
 
-/** Also remembers when each producer got its acknowledgements. */
-class TimedHistory extends History {
-  readonly times = new Map<string, number[]>();
-
-  override acknowledged(batch: SentBatch, baseOffset: bigint | undefined): void {
-    super.acknowledged(batch, baseOffset);
-    const times = this.times.get(batch.stream) ?? [];
-    this.times.set(batch.stream, times);
-    times.push(performance.now());
-  }
-}
-
 /**
  * Clients that keep working while brokers are restarted or replaced: idempotent and transactional producers, a consumer group and a share
  * group. {@link check} finds every record that was lost, duplicated or not processed.
  */
 export class MixedLoad {
   readonly #cluster: Cluster;
-  readonly #history = new TimedHistory();
+  readonly #ledger = { topic: topics.ledger, partitions, history: new History() };
+  readonly #jobs = { topic: topics.jobs, partitions, history: new History() };
   readonly #client: KafkaClient;
   readonly #producers: readonly IdempotentProducer[];
   readonly #transfers: readonly TransactionWriter[];
@@ -54,26 +42,24 @@ export class MixedLoad {
     const { cluster } = clients;
     this.#cluster = cluster;
     this.#client = clients.createKafkaClient();
-    const producer = (topic: string, partition: number) => {
-      const stream = `${topic}-${partition}`;
-      const settings = { topic, stream, partition, pauseMs, random: random.fork(stream) };
-      return new IdempotentProducer({ client: this.#client, history: this.#history, ...settings });
-    };
-    this.#producers = [topics.ledger, topics.jobs].flatMap((topic) =>
-      Array.from({ length: partitions }, (_, partition) => producer(topic, partition)),
+    this.#producers = [this.#ledger, this.#jobs].flatMap(({ topic, history }) =>
+      Array.from({ length: partitions }, (_, partition) => {
+        const stream = `${topic}-${partition}`;
+        return new IdempotentProducer({ client: this.#client, history, topic, stream, partition, pauseMs, random: random.fork(stream) });
+      }),
     );
     this.#transfers = ['load-first', 'load-second'].map((transactionalId) => {
       const createPartitioner = kafkajs.Partitioners.DefaultPartitioner;
       const settings = { topic: topics.transfers, partitions, transactionalId, timeoutMs: transactionTimeoutMs, createPartitioner };
       return new TransactionWriter({ kafka: clients.createKafkaJs(), ...settings });
     });
-    const share = { topic: topics.jobs, groupId: 'load-workers', workers: 2 };
+    const share = { ...this.#jobs, groupId: 'load-workers', workers: 2 };
     this.#workers = new ShareWorkers({ cluster, random: random.fork('share'), ...share });
-    this.#reader = new GroupReader({ cluster, random: random.fork('group'), topic: topics.ledger, partitions, groupId: 'load-readers' });
+    this.#reader = new GroupReader({ cluster, random: random.fork('group'), ...this.#ledger, groupId: 'load-readers' });
   }
 
   get acknowledged(): number {
-    return this.#history.countOf('acknowledged');
+    return this.#ledger.history.count('acknowledged') + this.#jobs.history.count('acknowledged');
   }
 
   get summary(): string {
@@ -113,7 +99,14 @@ export class MixedLoad {
   /** The longest time that each idempotent producer waited for an acknowledgement, in milliseconds. @param since performance.now() */
   pausesSince(since: number): number[] {
     const now = performance.now();
-    return [...this.#history.times.values()].map((times) => longestPause(times, since, now));
+    const sends = [this.#ledger, this.#jobs].flatMap(({ history }) => history.sends.filter(({ outcome }) => outcome === 'acknowledged'));
+    return Array.from(Map.groupBy(sends, ({ process }) => process).values(), (each) =>
+      longestPause(
+        each.map(({ acknowledgedAt }) => acknowledgedAt).sort((a, b) => a - b),
+        since,
+        now,
+      ),
+    );
   }
 
   /** Stops writing, and checks that every record exists once and was processed. @returns the problems found */
@@ -122,34 +115,16 @@ export class MixedLoad {
     for (const producer of this.#producers) await producer.waitForResponses(checkTimeoutMs);
     await Promise.all(this.#transfers.map((writer) => writer.stop()));
     const problems = this.#producers.flatMap((producer) => producer.problems);
-    const ends = new Map<string, bigint[]>();
-    for (const topic of [topics.ledger, topics.jobs]) {
-      const sent = this.#history.batches.filter(({ stream }) => stream.startsWith(topic));
-      const logs = await Promise.all(Array.from({ length: partitions }, (_, partition) => this.#read(topic, partition)));
-      ends.set(
-        topic,
-        logs.map(({ length }) => BigInt(length)),
-      );
-      for (const [partition, log] of logs.entries())
-        problems.push(...checkPartition(partition, sent, log).map((problem) => `${topic}: ${problem}`));
-    }
+    for (const topic of [this.#ledger, this.#jobs]) problems.push(...(await readLogs(this.#client, topic)));
     for (const writer of this.#transfers) problems.push(...(await writer.check(this.#client)));
-    if (problems.length > 0) return problems;
-    problems.push(...(await this.#workers.check(ends.get(topics.jobs)!, checkTimeoutMs)));
-    return [...problems, ...(await this.#reader.check(ends.get(topics.ledger)!, checkTimeoutMs))];
+    const timeoutMs = problems.length > 0 ? 0 : checkTimeoutMs;
+    for (const [{ topic, history }, consumers] of [[this.#jobs, this.#workers] as const, [this.#ledger, this.#reader] as const])
+      problems.push(...(await consumers.catchUp(history.finalEnds, timeoutMs)), ...check(history).map((problem) => `${topic}: ${problem}`));
+    return problems;
   }
 
   async close(): Promise<void> {
     await Promise.all([this.#workers.stop(), this.#reader.stop(), ...this.#transfers.map((writer) => writer.close())]);
     this.#client.close();
-  }
-
-  #read(topic: string, partition: number): Promise<ReadRecord[]> {
-    return untilRead(this.#client, async () => {
-      const log: ReadRecord[] = [];
-      for await (const { offset, value } of this.#client.records(topic, partition))
-        log.push({ offset, value: value?.toString('utf8', 0, 60) ?? '' });
-      return log;
-    });
   }
 }

@@ -11,7 +11,7 @@ import {
 } from '#client';
 import { NetworkError, type Random } from '#platform';
 import { type ErrorName, KafkaError } from '#protocol';
-import { ShareProgress, secondsSince } from './share-progress.ts';
+import { type History, replayShareGroup } from '../history/index.ts';
 import { onShareErrors } from './share-responses.ts';
 
 const limits = { records: 50, bytes: 1024 * 1024 };
@@ -30,6 +30,7 @@ export interface ShareWorkersOptions {
   readonly cluster: Cluster;
   readonly random: Random;
   readonly topic: string;
+  readonly history: History;
   readonly groupId: string;
   readonly workers: number;
 }
@@ -37,12 +38,13 @@ export interface ShareWorkersOptions {
 /** Members of a share group. They accept most records, and release some, which are then delivered again. */
 export class ShareWorkers {
   readonly #options: ShareWorkersOptions;
-  readonly #partitions = new Map<number, ShareProgress>();
   /** The last errors, including those that `claimRecords` has retried. */
   readonly #recentErrors: { readonly at: number; readonly text: string }[] = [];
   #running: Promise<unknown> = Promise.resolve();
   #isStopped = false;
   readonly problems: string[] = [];
+  /** Records whose acceptance the broker has confirmed. */
+  accepted = 0;
 
   constructor(options: ShareWorkersOptions) {
     const cluster = onShareErrors(options.cluster, ({ errorCode, errorMessage, partitionIndex }, broker, api) => {
@@ -50,10 +52,6 @@ export class ShareWorkers {
       this.#rememberError(`broker ${broker}: ${request}: ${errorCode}: ${errorMessage}`);
     });
     this.#options = { ...options, cluster };
-  }
-
-  get accepted(): number {
-    return [...this.#partitions.values()].reduce((sum, { accepted }) => sum + accepted.size, 0);
   }
 
   /** Creates the group, and starts the workers. */
@@ -68,22 +66,17 @@ export class ShareWorkers {
   /**
    * Waits until the workers have accepted all records.
    * @param ends the end offset of each partition
-   * @returns the problems found, such as records that were never delivered
+   * @returns the failures of the workers, and their last errors if they did not catch up
    */
-  async check(ends: readonly bigint[], timeoutMs: number): Promise<string[]> {
+  async catchUp(ends: readonly number[], timeoutMs: number): Promise<string[]> {
+    const { history, groupId, topic } = this.#options;
     const deadline = performance.now() + timeoutMs;
-    const isBehind = () => ends.some((end, partition) => this.#progressOf(partition).accepted.size < end);
-    while (isBehind() && performance.now() < deadline && this.problems.length === 0) await sleep(200);
-    const { topic } = this.#options;
-    const missing = ends.flatMap((end, partition) => {
-      const description = this.#progressOf(partition).describeMissing(end);
-      return description === undefined ? [] : [`${topic}-${partition}: ${description}`];
-    });
-    const hasFailed = this.problems.length > 0;
-    if (missing.length === 0 && !hasFailed) return [];
-    const outcome = hasFailed ? 'stopped after this problem' : `did not accept all records within ${timeoutMs} ms`;
-    const errors = this.#recentErrors.map(({ at, text }) => `error ${secondsSince(at)} s ago: ${text}`);
-    return [...this.problems, [`${topic}: the workers ${outcome}`, ...missing, ...errors].join('\n  ')];
+    history.expectDrained(groupId, ends);
+    const countMissing = () => replayShareGroup(history, groupId).unfinished.length;
+    while (countMissing() > 0 && performance.now() < deadline && this.problems.length === 0) await sleep(200);
+    if (countMissing() === 0) return this.problems;
+    const errors = this.#recentErrors.map(({ at, text }) => `error ${((performance.now() - at) / 1000).toFixed(1)} s ago: ${text}`);
+    return [...this.problems, [`${topic}: the workers did not accept ${countMissing()} records`, ...errors].join('\n  ')];
   }
 
   async stop(): Promise<void> {
@@ -109,38 +102,31 @@ export class ShareWorkers {
   }
 
   async #claimOnce(topic: KnownTopic): Promise<void> {
-    const { cluster, groupId, random } = this.#options;
+    const { cluster, history, groupId, random } = this.#options;
     const options = { groupId, memberId: random.uuid(), topics: [topic], limits, waitMs, random, isCancelled: () => this.#isStopped };
     const claimed = await claimRecords(cluster, options);
     if (claimed === undefined) return;
     const released = new Set<string>();
-    for (const { partition, record, deliveryCount } of claimed.records) {
-      const name = nameOf(partition, record.offset);
-      const progress = this.#progressOf(partition);
-      progress.deliveredAt = performance.now();
-      const state = progress.accepted.get(record.offset);
-      if (state === 'confirmed') this.problems.push(`${topic.name}: ${name} was accepted, but is delivered again`);
+    const accepted = claimed.records.flatMap(({ partition, record, deliveryCount }) => {
+      const range = { group: groupId, partition, first: Number(record.offset), last: Number(record.offset) };
+      history.deliver(range);
       // Release a record only once, so that it never reaches the maximum number of deliveries.
-      if (deliveryCount === 1 && random.below(10) === 0) released.add(name);
-      else if (state === undefined) progress.accepted.set(record.offset, 'unknown');
-    }
+      if (deliveryCount > 1 || random.below(10) > 0) return range;
+      released.add(nameOf(partition, record.offset));
+      return [];
+    });
+    for (const range of accepted) history.acknowledge(range, 'sent');
     try {
       const typeOf = ({ partition }: { partition: number }, offset: bigint) =>
         released.has(nameOf(partition, offset)) ? 'release' : 'accept';
       await acknowledgeClaim(cluster, groupId, claimed.claim, (range, offset) => ({ type: typeOf(range, offset) }));
     } catch (error) {
       const wasNeverSent = error instanceof NetworkError && error.code === 'ECONNREFUSED';
-      if (wasNeverSent) for (const { partition, record } of claimed.records) this.#progressOf(partition).accepted.delete(record.offset);
+      if (wasNeverSent) for (const range of accepted) history.acknowledge(range, 'not sent');
       throw error;
     }
-    for (const { partition, record } of claimed.records)
-      if (!released.has(nameOf(partition, record.offset))) this.#progressOf(partition).accepted.set(record.offset, 'confirmed');
-  }
-
-  #progressOf(partition: number): ShareProgress {
-    let progress = this.#partitions.get(partition);
-    if (progress === undefined) this.#partitions.set(partition, (progress = new ShareProgress()));
-    return progress;
+    for (const range of accepted) history.acknowledge(range, 'completed');
+    this.accepted += accepted.length;
   }
 
   #rememberError(text: string): void {

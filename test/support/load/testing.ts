@@ -2,6 +2,7 @@ import { FakeCluster, idOf, type Sent } from '#client/testing.ts';
 import { SeededRandom } from '#platform';
 import type { ErrorName } from '#protocol';
 import type { ShareFetchRequest } from '#protocol/apis/share-fetch.ts';
+import { History } from '../history/index.ts';
 import { ShareWorkers } from './share-workers.ts';
 
 const topicId = idOf('jobs');
@@ -19,12 +20,9 @@ export class FakeQueue {
     this.cluster.intercept = (sent) => this.#respond(sent);
   }
 
-  get isAccepted(): boolean {
-    return this.#isAccepted;
-  }
-
   async startWorker(): Promise<ShareWorkers> {
-    const workers = new ShareWorkers({ cluster: this.cluster, random: new SeededRandom(1), topic: 'jobs', groupId: 'workers', workers: 1 });
+    const group = { topic: 'jobs', groupId: 'workers', workers: 1 };
+    const workers = new ShareWorkers({ cluster: this.cluster, history: new History(), random: new SeededRandom(1), ...group });
     await workers.start();
     return workers;
   }

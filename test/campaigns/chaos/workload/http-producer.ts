@@ -1,5 +1,5 @@
-import { recordValueFor } from '../../crash/history.ts';
-import { type ClientContext, ClientLoop, type RunningClient, recordEndOffset, sleep } from './context.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type ClientContext, ClientLoop, type RunningClient, recordValueFor } from '../../../support/load/client-loop.ts';
 
 const requestTimeoutMs = 10_000;
 
@@ -13,9 +13,8 @@ export function startHttpProducer(name: string, context: ClientContext): Running
   const step = async () => {
     const partition = random.below(partitions);
     const broker = cluster.ids[random.below(cluster.ids.length)]!;
-    const identity = `${name}/${partition}/${number}`;
     const message = recordValueFor(name, partition, number++, random.bytes(random.below(100)).toString('hex'));
-    const send = history.send(name, partition, [identity], false);
+    const send = history.send({ process: name, partition, values: [message], isOrdered: false });
     try {
       const response = await fetch(cluster.url(broker, '/produce'), {
         method: 'POST',
@@ -24,15 +23,12 @@ export function startHttpProducer(name: string, context: ClientContext): Running
         signal: AbortSignal.timeout(requestTimeoutMs),
       });
       const text = await response.text();
-      if (response.status === 200) {
-        const { offset } = JSON.parse(text) as { offset: number };
-        history.ok(send, partition, offset, 1);
-        recordEndOffset(context, partition, offset + 1);
-      } else if (response.status === 504) history.info(send, text, 1);
-      else history.fail(send, `${response.status} ${text}`, 1);
+      if (response.status === 200) send.acknowledged((JSON.parse(text) as { offset: number }).offset);
+      else if (response.status === 504) send.unknown(text);
+      else send.rejected(`${response.status} ${text}`);
     } catch (error) {
-      if (wasRefused(error)) history.fail(send, 'ECONNREFUSED', 1);
-      else history.info(send, String((error as Error).cause ?? error), 1);
+      if (wasRefused(error)) send.rejected('ECONNREFUSED');
+      else send.unknown(String((error as Error).cause ?? error));
     }
     await sleep(10 + random.below(30));
   };

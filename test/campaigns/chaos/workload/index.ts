@@ -1,14 +1,12 @@
 import type { SeededRandom } from '#platform';
-import type { ClientContext, RunningClient } from './context.ts';
+import type { ClientContext, RunningClient } from '../../../support/load/client-loop.ts';
+import { startOwnProducer } from '../../../support/load/own-producer.ts';
+import { startFollowingReader, startRandomReader } from '../../../support/load/own-reader.ts';
 import { startHttpProducer } from './http-producer.ts';
 import { startHttpReader } from './http-reader.ts';
 import { startKafkajsProducer } from './kafkajs-producer.ts';
-import { startOwnProducer } from './own-producer.ts';
-import { startFollowingReader, startRandomReader } from './own-reader.ts';
 import { startPlatformaticProducer } from './platformatic-producer.ts';
 import { startPlatformaticReader } from './platformatic-reader.ts';
-
-export type { ClientContext as Context, RunningClient as Worker } from './context.ts';
 
 type StartClient = (name: string, context: ClientContext) => RunningClient;
 
@@ -36,8 +34,8 @@ const httpClients: readonly [string, StartClient][] = [
 ];
 
 /** Starts all clients. HTTP clients are left out if the cluster has no HTTP API. */
-export function startWorkload(common: Omit<ClientContext, 'random'>, random: SeededRandom): RunningClient[] {
-  const starts = common.cluster.hasHttp ? [...kafkaClients, ...httpClients] : kafkaClients;
+export function startWorkload(common: Omit<ClientContext, 'random'>, hasHttp: boolean, random: SeededRandom): RunningClient[] {
+  const starts = hasHttp ? [...kafkaClients, ...httpClients] : kafkaClients;
   return starts.map(([name, start]) => start(name, { ...common, random: random.fork(name) }));
 }
 

@@ -1,6 +1,12 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import kafkajs from 'kafkajs';
-import { recordValueFor } from '../../crash/history.ts';
-import { type ClientContext, ClientLoop, type RunningClient, recordEndOffset, shuffledBootstrap, sleep } from './context.ts';
+import {
+  type ClientContext,
+  ClientLoop,
+  type RunningClient,
+  recordValueFor,
+  shuffledBootstrap,
+} from '../../../support/load/client-loop.ts';
 
 /**
  * Starts an idempotent kafkajs producer with one batch in flight. If a batch still fails after about ten seconds of retries, it may or may
@@ -43,20 +49,16 @@ export function startKafkajsProducer(name: string, context: ClientContext): Runn
     const first = numbers[partition] ?? 0;
     const count = 1 + random.below(10);
     numbers[partition] = first + count;
-    const identities = Array.from({ length: count }, (_, i) => `${stream}/${partition}/${first + i}`);
-    const messages = identities.map((_, i) => ({
-      partition,
-      key: stream,
-      value: recordValueFor(stream, partition, first + i, random.bytes(random.below(100)).toString('hex')),
-    }));
-    const send = history.send(stream, partition, identities, true);
+    const padding = () => random.bytes(random.below(100)).toString('hex');
+    const values = Array.from({ length: count }, (_, i) => recordValueFor(stream, partition, first + i, padding()));
+    const messages = values.map((value) => ({ partition, key: stream, value }));
+    const send = history.send({ process: stream, partition, values, isOrdered: true });
     try {
       const [response] = await ready.send({ topic, acks: -1, messages });
       const offset = response?.baseOffset === undefined || response.baseOffset === '-1' ? undefined : Number(response.baseOffset);
-      history.ok(send, partition, offset, count);
-      if (offset !== undefined) recordEndOffset(context, partition, offset + count);
+      send.acknowledged(offset);
     } catch (error) {
-      history.info(send, String(error), count);
+      send.unknown(String(error));
       await restart();
     }
     await sleep(20 + random.below(60));

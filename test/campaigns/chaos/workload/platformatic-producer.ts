@@ -1,6 +1,12 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Producer, stringSerializers } from '@platformatic/kafka';
-import { recordValueFor } from '../../crash/history.ts';
-import { type ClientContext, ClientLoop, type RunningClient, recordEndOffset, shuffledBootstrap, sleep } from './context.ts';
+import {
+  type ClientContext,
+  ClientLoop,
+  type RunningClient,
+  recordValueFor,
+  shuffledBootstrap,
+} from '../../../support/load/client-loop.ts';
 
 type StringProducer = Producer<string, string, string, string>;
 
@@ -36,22 +42,17 @@ export function startPlatformaticProducer(name: string, context: ClientContext):
     const first = numbers[partition] ?? 0;
     const count = 1 + random.below(10);
     numbers[partition] = first + count;
-    const identities = Array.from({ length: count }, (_, i) => `${stream}/${partition}/${first + i}`);
-    const messages = identities.map((_, i) => ({
-      topic,
-      partition,
-      key: stream,
-      value: recordValueFor(stream, partition, first + i, random.bytes(random.below(100)).toString('hex')),
-    }));
-    const send = history.send(stream, partition, identities, true);
+    const padding = () => random.bytes(random.below(100)).toString('hex');
+    const values = Array.from({ length: count }, (_, i) => recordValueFor(stream, partition, first + i, padding()));
+    const messages = values.map((value) => ({ topic, partition, key: stream, value }));
+    const send = history.send({ process: stream, partition, values, isOrdered: true });
     try {
       const { offsets } = await producer.send({ messages });
       const baseOffset = offsets?.find((each) => each.partition === partition)?.offset;
       const offset = baseOffset === undefined || baseOffset < 0n ? undefined : Number(baseOffset);
-      history.ok(send, partition, offset, count);
-      if (offset !== undefined) recordEndOffset(context, partition, offset + count);
+      send.acknowledged(offset);
     } catch (error) {
-      history.info(send, String(error), count);
+      send.unknown(String(error));
       await producer.close(true).catch(() => {});
       producer = create();
       incarnation++;

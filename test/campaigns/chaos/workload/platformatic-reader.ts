@@ -1,5 +1,6 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Consumer } from '@platformatic/kafka';
-import { type ClientContext, ClientLoop, type RunningClient, recordEndOffset, removePadding, shuffledBootstrap, sleep } from './context.ts';
+import { type ClientContext, ClientLoop, type RunningClient, shuffledBootstrap } from '../../../support/load/client-loop.ts';
 
 /** Starts a @platformatic/kafka consumer that continuously reads all partitions, without a consumer group. */
 export function startPlatformaticReader(name: string, context: ClientContext): RunningClient {
@@ -28,20 +29,15 @@ export function startPlatformaticReader(name: string, context: ClientContext): R
       lastFetchedEpoch: -1,
       partitionMaxBytes: 262_144,
     };
-    const invokedAt = history.now();
     const response = await consumer.fetch({ node: broker, topics: [{ topicId, partitions: [wanted] }], maxWaitTime: 0, minBytes: 0 });
     const { records: batches, highWatermark } = response.responses[0]!.partitions[0]!;
     const records = (batches ?? []).flatMap(({ firstOffset, records: inside }) =>
-      inside.map(({ offsetDelta, value }) => ({
-        offset: Number(firstOffset) + offsetDelta,
-        value: removePadding(value?.toString() ?? ''),
-      })),
+      inside.map(({ offsetDelta, value }) => ({ offset: Number(firstOffset) + offsetDelta, value })),
     );
     const fresh = records.filter(({ offset }) => offset >= requestedOffset);
     if (fresh.length === 0) return 0;
-    history.read({ process: name, broker, partition, requestedOffset, invokedAt, records: fresh, highWatermark: Number(highWatermark) });
+    history.read({ process: name, broker, partition, requestedOffset, highWatermark: Number(highWatermark) }, fresh);
     positions[partition] = fresh.at(-1)!.offset + 1;
-    recordEndOffset(context, partition, positions[partition]);
     return fresh.length;
   };
 

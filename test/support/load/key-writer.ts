@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NetworkError, type SeededRandom } from '#platform';
 import { buildRecordBatch, isRetriable, KafkaError, type LogRecord } from '#protocol';
-import type { KafkaClient } from '../../support/kafka-client.ts';
+import type { KafkaClient } from '../kafka-client.ts';
 
 export const topic = 'table';
 export const partitions = 2;

@@ -2,15 +2,9 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { thirdParty } from '../../compatibility/clients/installed.ts';
-import { collectOutput } from '../../support/processes.ts';
-import type { ReadRecord } from './check-history.ts';
-
-/** A record that was acknowledged to Kafka's producer, with its partition and offset. */
-export interface Acknowledgement {
-  readonly partition: number;
-  readonly offset: bigint;
-  readonly value: string;
-}
+import type { History } from '../history/index.ts';
+import { collectOutput } from '../processes.ts';
+import { until } from '../until.ts';
 
 /** The arguments of `java` that run a class of Apache Kafka's tools. */
 export function kafkaToolArguments(className: string): string[] {
@@ -30,7 +24,8 @@ export class JavaProducer {
   /** @param options.settings more client settings, as the text of a properties file */
   constructor(options: { bootstrap: string; topic: string; recordsPerSecond: number; configFile: string; settings?: string }) {
     const { bootstrap, topic, recordsPerSecond, configFile, settings = '' } = options;
-    writeFileSync(configFile, `enable.idempotence=true\nretries=2147483647\ndelivery.timeout.ms=600000\nlinger.ms=2\n${settings}`);
+    const timeouts = 'delivery.timeout.ms=600000\nmax.block.ms=600000\n';
+    writeFileSync(configFile, `enable.idempotence=true\nretries=2147483647\nlinger.ms=2\n${timeouts}${settings}`);
     const args = ['--bootstrap-server', bootstrap, '--topic', topic, '--acks', '-1', '--throughput', String(recordsPerSecond)];
     this.#child = spawn('java', [...kafkaToolArguments('VerifiableProducer'), ...args, '--command-config', configFile], {
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -44,11 +39,16 @@ export class JavaProducer {
   }
 
   /**
-   * Stops the producer after its pending requests have ended.
-   * @returns the acknowledgements, with their time in milliseconds since 1970
+   * Stops the producer after its pending requests have ended, and records its sends.
+   * @returns the times of the acknowledgements, in milliseconds since 1970
    * @throws if it has exited early, or got an error that it does not retry
    */
-  async stop(): Promise<(Acknowledgement & { readonly timestamp: number })[]> {
+  async stop(history: History): Promise<number[]> {
+    // Wait for the first record, because the JVM may still be starting on a busy machine.
+    await until(() => this.#stdout().includes('producer_send_') || this.#child.exitCode !== null, {
+      forMs: 180_000,
+      details: this.#stderr,
+    });
     if (this.#child.exitCode !== null)
       throw new Error(
         `Kafka's producer exited before it was stopped, with ${this.#child.exitCode}\n${this.#stdout().slice(-1000)}\n${this.#stderr()}`,
@@ -62,29 +62,10 @@ export class JavaProducer {
     const failed = lines.filter(({ name }) => name === 'producer_send_error');
     if (failed.length > 0)
       throw new Error(`Kafka's producer could not send ${failed.length} records. The first error is ${JSON.stringify(failed[0])}`);
-    return lines
-      .filter(({ name }) => name === 'producer_send_success')
-      .map(({ partition, offset, value, timestamp }) => ({ partition, offset: BigInt(offset), value, timestamp }));
+    const acknowledged = lines.filter(({ name }) => name === 'producer_send_success');
+    // The producer prints no send times. Only its numbers show the order of the sends.
+    for (const { partition, offset, value } of acknowledged.toSorted((a, b) => Number(a.value) - Number(b.value)))
+      history.send({ process: 'java', partition, values: [value], isOrdered: true, invokedAt: 0 }).acknowledged(offset);
+    return acknowledged.map(({ timestamp }) => timestamp);
   }
-}
-
-/**
- * Compares the records in a partition with those that were acknowledged to Kafka's producer. Every acknowledged record must be in the
- * log once, at its acknowledged offset. The numbers of the records must increase.
- */
-export function checkAcknowledgements(partition: number, acknowledged: readonly Acknowledgement[], log: readonly ReadRecord[]): string[] {
-  const problems: string[] = [];
-  const values = new Map(log.map(({ offset, value }) => [offset, value]));
-  for (const { offset, value } of acknowledged.filter((each) => each.partition === partition)) {
-    const found = values.get(offset);
-    if (found !== value)
-      problems.push(`Kafka's producer got an acknowledgement for ${value} at ${partition}/${offset}, but there is ${found ?? 'nothing'}`);
-  }
-  for (const [index, { offset, value }] of log.entries()) {
-    const before = log[index - 1];
-    if (before !== undefined && Number(value) <= Number(before.value)) {
-      problems.push(`Kafka's producer: ${value} at ${partition}/${offset} comes after ${before.value}`);
-    }
-  }
-  return problems.slice(0, 100);
 }

@@ -1,7 +1,8 @@
 import { NetworkError, type Random } from '#platform';
 import { addToSequence, buildRecordBatch, type Codec, type ErrorName, isRetriable, KafkaError } from '#protocol';
-import type { KafkaClient } from '../../support/kafka-client.ts';
-import { type BatchOutcomeLog, recordValueFor, type SentBatch } from './history.ts';
+import type { History, PendingSend } from '../history/index.ts';
+import type { KafkaClient } from '../kafka-client.ts';
+import { recordValueFor } from './client-loop.ts';
 
 /**
  * Maximum number of batches in flight per partition, as in Kafka's producer. A broker remembers this many batches of each producer to
@@ -23,7 +24,9 @@ export function planSmallBatch(random: Random): BatchPlan {
 }
 
 interface BatchInFlight {
-  readonly sent: SentBatch;
+  readonly send: PendingSend;
+  /** Number of the first record. */
+  readonly first: number;
   readonly records: Buffer;
 }
 
@@ -37,12 +40,12 @@ interface ProducerSession {
 }
 
 /**
- * An idempotent producer for crash tests. It writes numbered records to one partition, with up to five batches in flight. It sends batches
+ * An idempotent producer. It writes numbered records to one partition, with up to five batches in flight. It sends batches
  * without a response again with the same sequence numbers, even after all brokers were killed and restarted.
  */
 export class IdempotentProducer {
   readonly #client: KafkaClient;
-  readonly #history: BatchOutcomeLog;
+  readonly #history: History;
   readonly #random: Random;
   readonly #topic: string;
   readonly #stream: string;
@@ -64,7 +67,7 @@ export class IdempotentProducer {
    */
   constructor(options: {
     client: KafkaClient;
-    history: BatchOutcomeLog;
+    history: History;
     random: Random;
     topic: string;
     stream: string;
@@ -124,8 +127,8 @@ export class IdempotentProducer {
     // Send the first batch alone. The broker can check the sequence numbers of later batches only after it has appended the first one.
     const count = id.isKnown ? 1 + this.#random.below(maxBatchesInFlight) : 1;
     for (let i = 0; i < count; i++) this.#window.push(this.#nextBatch(id));
-    await Promise.all(this.#window.map((attempt) => this.#send(attempt)));
-    this.#window = this.#window.filter(({ sent }) => sent.outcome === 'unknown');
+    const errors = await Promise.all(this.#window.map((attempt) => this.#send(attempt)));
+    this.#window = this.#window.filter((_, index) => errors[index] !== undefined);
     if (this.#window.length === 0) id.isKnown = true;
   }
 
@@ -136,7 +139,7 @@ export class IdempotentProducer {
       const error = await this.#send(attempt);
       if (error !== undefined) {
         if (error === 'OUT_OF_ORDER_SEQUENCE_NUMBER' || error === 'UNKNOWN_PRODUCER_ID') {
-          this.problems.push(`${this.#stream}: the broker has lost records that it acknowledged before ${attempt.sent.first}: ${error}`);
+          this.problems.push(`${this.#stream}: the broker has lost records that it acknowledged before ${attempt.first}: ${error}`);
           return;
         }
         await new Promise((resolve) => setTimeout(resolve, 30));
@@ -149,19 +152,19 @@ export class IdempotentProducer {
   }
 
   /** Sends one batch. @returns the error if the batch may or may not be in the log, or undefined if it was acknowledged */
-  async #send({ sent, records }: BatchInFlight): Promise<ErrorName | 'no response' | undefined> {
+  async #send({ send, first, records }: BatchInFlight): Promise<ErrorName | 'no response' | undefined> {
     try {
       const { errorCode, baseOffset, errorMessage } = await this.#client.produce(this.#topic, this.#partition, records);
       if (errorCode === 'NONE') {
-        this.#history.acknowledged(sent, baseOffset);
+        send.acknowledged(baseOffset < 0n ? undefined : Number(baseOffset));
         return undefined;
       }
       if (errorCode === 'DUPLICATE_SEQUENCE_NUMBER') {
-        this.#history.acknowledged(sent, undefined);
+        send.acknowledged();
         return undefined;
       }
       const isExpected = isRetriable(errorCode) || errorCode === 'OUT_OF_ORDER_SEQUENCE_NUMBER' || errorCode === 'UNKNOWN_PRODUCER_ID';
-      if (!isExpected) this.problems.push(`${this.#stream}: batch ${sent.first} got ${errorCode}: ${errorMessage}`);
+      if (!isExpected) this.problems.push(`${this.#stream}: batch ${first} got ${errorCode}: ${errorMessage}`);
       return errorCode;
     } catch (error) {
       if (error instanceof NetworkError || error instanceof KafkaError) return 'no response';
@@ -184,16 +187,14 @@ export class IdempotentProducer {
   #nextBatch(id: ProducerSession): BatchInFlight {
     const { paddings, compression } = this.#planBatch(this.#random);
     const count = paddings.length;
-    const sent = this.#history.sent(this.#stream, this.#partition, this.#next, count);
-    const records = paddings.map((padding, i) => ({
-      key: this.#stream,
-      value: recordValueFor(this.#stream, this.#partition, sent.first + i, padding),
-      timestamp: Date.now(),
-    }));
+    const first = this.#next;
+    const values = paddings.map((padding, i) => recordValueFor(this.#stream, this.#partition, first + i, padding));
+    const send = this.#history.send({ process: this.#stream, partition: this.#partition, values, isOrdered: true });
+    const records = values.map((value) => ({ key: this.#stream, value, timestamp: Date.now() }));
     const { producerId, producerEpoch, sequence } = id;
     const batch = buildRecordBatch({ records, producerId, producerEpoch, baseSequence: sequence, compression });
     this.#next += count;
     id.sequence = addToSequence(sequence, count);
-    return { sent, records: batch };
+    return { send, first, records: batch };
   }
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { longestPause, percentile, summarize } from './pauses.ts';
+import { longestPause, percentile } from './pauses.ts';
 
 test.each([
   { times: [90, 150, 160], pause: 50, because: 'the pause starts with the kill' },
@@ -16,19 +16,4 @@ test('percentile returns one of the measured values and does not interpolate', (
 
   expect([50, 99, 100].map((percent) => percentile(hundred, percent))).toEqual([50, 99, 100]);
   expect(percentile([7], 99)).toBe(7);
-});
-
-test('summarize returns the 99th percentile of the pauses of the slowest client', () => {
-  const kill = (role: string, own: number, http: number) => ({
-    role,
-    pauses: new Map([
-      ['own', own],
-      ['http', http],
-    ]),
-  });
-
-  const { worstP99, table } = summarize([kill('leader', 100, 200), kill('controller', 50, 900)]);
-
-  expect(worstP99).toBe(900);
-  expect(table).toContain('http    all             2  200  900  900');
 });

@@ -1,7 +1,7 @@
-import { NetworkError } from '#platform';
-import { KafkaError } from '#protocol';
-import { KafkaClient } from '../../../support/kafka-client.ts';
-import { type ClientContext, ClientLoop, type RunningClient, recordEndOffset, removePadding, shuffledBootstrap, sleep } from './context.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { KafkaClient } from '../kafka-client.ts';
+import { type ClientContext, ClientLoop, type RunningClient, shuffledBootstrap } from './client-loop.ts';
+import { rethrowUnexpected } from './retry.ts';
 
 /**
  * Starts a consumer that reads all partitions from the start, and then new records. Like Kafka's consumers, it sends the leader epoch with
@@ -22,24 +22,22 @@ export function startFollowingReader(name: string, context: ClientContext): Runn
     epochs[partition] = state.leaderEpoch;
     const { leader: broker, leaderEpoch } = state;
     const requestedOffset = positions[partition]!;
-    const invokedAt = history.now();
-    const read = { process: name, broker, partition, requestedOffset, invokedAt };
+    const read = { process: name, broker, partition, requestedOffset };
     if (random.below(20) === 0) {
       const offset = await client.endOffset(topic, partition, leaderEpoch);
-      history.end(name, broker, partition, invokedAt, Number(offset));
+      history.endOffset(name, partition, Number(offset));
       return 0;
     }
     const fetched = await client.fetchFrom(topic, { partition, offset: BigInt(requestedOffset), leaderEpoch, maxBytes: 262_144 });
-    if (fetched.errorCode === 'OFFSET_OUT_OF_RANGE') history.read({ ...read, records: [], isOutOfRange: true });
+    if (fetched.errorCode === 'OFFSET_OUT_OF_RANGE') history.read({ ...read, isOutOfRange: true }, []);
     if (fetched.errorCode !== 'NONE') {
       await client.refresh();
       return 0;
     }
-    const records = fetched.records.map(({ offset, value }) => ({ offset: Number(offset), value: removePadding(value?.toString() ?? '') }));
+    const { records, highWatermark } = fetched;
     if (records.length === 0) return 0;
-    history.read({ ...read, records, highWatermark: Number(fetched.highWatermark) });
-    positions[partition] = records.at(-1)!.offset + 1;
-    recordEndOffset(context, partition, positions[partition]);
+    history.read({ ...read, highWatermark: Number(highWatermark) }, records);
+    positions[partition] = Number(records.at(-1)!.offset) + 1;
     return records.length;
   };
 
@@ -59,32 +57,18 @@ export function startFollowingReader(name: string, context: ClientContext): Runn
 
 /** Starts a consumer that reads random offsets from random brokers: leaders, followers and former leaders. */
 export function startRandomReader(name: string, context: ClientContext): RunningClient {
-  const { cluster, history, topic, partitions, random, seenEndOffsets: ends } = context;
+  const { cluster, history, topic, partitions, random } = context;
   const client = new KafkaClient(shuffledBootstrap(context).join(','), 6_000);
   const step = async () => {
     const partition = random.below(partitions);
     const broker = cluster.ids[random.below(cluster.ids.length)]!;
-    const end = ends[partition] ?? 0;
+    const end = history.seenEnds[partition] ?? 0;
     // Half of the offsets are near the end of the log, where errors are most likely.
     const requestedOffset = random.below(2) === 0 ? Math.max(0, end - random.below(20)) : random.below(end + 1);
-    const invokedAt = history.now();
     try {
       const fetched = await client.fetchFrom(topic, { partition, offset: BigInt(requestedOffset), broker, maxBytes: 16_384 });
-      const records = fetched.records.map(({ offset, value }) => ({
-        offset: Number(offset),
-        value: removePadding(value?.toString() ?? ''),
-      }));
-      if (records.length > 0) {
-        history.read({
-          process: name,
-          broker,
-          partition,
-          requestedOffset,
-          invokedAt,
-          records,
-          highWatermark: Number(fetched.highWatermark),
-        });
-      }
+      const read = { process: name, broker, partition, requestedOffset, highWatermark: Number(fetched.highWatermark) };
+      if (fetched.records.length > 0) history.read(read, fetched.records);
     } catch (error) {
       rethrowUnexpected(error);
       await client.refresh().catch(rethrowUnexpected);
@@ -92,11 +76,4 @@ export function startRandomReader(name: string, context: ClientContext): Running
     await sleep(30 + random.below(60));
   };
   return new ClientLoop(name, step, async () => client.close());
-}
-
-/** Rethrows an error, except for errors that the faults of the chaos test can cause. */
-function rethrowUnexpected(error: unknown): void {
-  if (error instanceof NetworkError) return;
-  if (error instanceof KafkaError && error.errorName !== 'CORRUPT_MESSAGE') return;
-  throw error;
 }

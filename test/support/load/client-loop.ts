@@ -1,19 +1,15 @@
 import type { Random } from '#platform';
-import { parseRecordValue } from '../../crash/history.ts';
-import type { ChaosCluster } from '../cluster.ts';
-import type { HistoryFile } from '../history-file.ts';
+import type { History } from '../history/index.ts';
 
-/** Objects that a client of the chaos test uses. All clients share the history and the end offsets. */
+/** The cluster and the topic of a client. All clients share the history. */
 export interface ClientContext {
-  readonly cluster: Pick<ChaosCluster, 'name' | 'ids' | 'bootstrap' | 'hasHttp' | 'url'>;
-  readonly history: HistoryFile;
+  readonly cluster: { readonly ids: readonly number[]; readonly bootstrap: string; url(id: number, path: string): string };
+  readonly history: History;
   readonly topic: string;
   readonly partitions: number;
   /** The random number generator of this client. */
   readonly random: Random;
-  /** For each partition, the offset after the last record that any client has seen. */
-  readonly seenEndOffsets: number[];
-  /** Reports a violation that the checkers cannot find in the history file. */
+  /** Reports a violation that the checkers cannot find in the history. */
   reportProblem(sentence: string): void;
 }
 
@@ -65,17 +61,7 @@ export function shuffledBootstrap({ cluster, random }: ClientContext): string[] 
   return [...addresses.slice(first), ...addresses.slice(0, first)];
 }
 
-/** Returns the part of a value that the history contains: stream/partition/number. The rest is random padding. */
-export function removePadding(value: string): string {
-  const parsed = parseRecordValue(value);
-  return parsed === undefined ? value.slice(0, 100) : `${parsed.stream}/${parsed.partition}/${parsed.number}`;
-}
-
-/** Raises the end offset that clients have seen for a partition, unless it is already higher. */
-export function recordEndOffset({ seenEndOffsets: ends }: ClientContext, partition: number, end: number): void {
-  ends[partition] = Math.max(ends[partition] ?? 0, end);
-}
-
-export function sleep(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
+/** Builds a unique record value. The history keeps the part before the padding as its name. */
+export function recordValueFor(stream: string, partition: number, number: number, padding = ''): string {
+  return `${stream}/${partition}/${number}/${padding}`;
 }
