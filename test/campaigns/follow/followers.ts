@@ -5,14 +5,33 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { StringDecoder } from 'node:string_decoder';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { History, StreamReader } from '../../support/history/index.ts';
 import { codeBlocksOf } from '../../support/pages.ts';
-import { type ReceivedRecord, ReceivedRecords } from './received-records.ts';
+import { type NumberedValue, nameOf } from './steady-writer.ts';
 
-/** A client that follows the topic `orders` from its start. */
-export interface Follower {
+/** A record as the HTTP API returns it. */
+interface ReceivedRecord {
+  readonly partition: number;
+  readonly offset: number;
+  readonly value: NumberedValue;
+}
+
+/** A client that follows the topic `orders` from its start. It must get each record once. */
+export class Follower {
   readonly name: string;
-  readonly received: ReceivedRecords;
-  stop(): Promise<void>;
+  readonly reader: StreamReader;
+  /** Gaps and errors that the client was told about. */
+  readonly problems: string[] = [];
+  stop = async (): Promise<void> => {};
+
+  constructor(name: string, history: History) {
+    this.name = name;
+    this.reader = history.reader(name, { mayRepeatUncommitted: false });
+  }
+
+  receive({ partition, offset, value }: ReceivedRecord): void {
+    this.reader.receive(partition, offset, nameOf(value));
+  }
 }
 
 type Line = (ReceivedRecord & { readonly cursor: string }) | { readonly gap: unknown } | { readonly problem: unknown };
@@ -27,15 +46,15 @@ export function documentedCode(language: 'js' | 'sh'): string {
 }
 
 /** Follows the topic with fetch, and continues on the next broker after a lost connection. */
-export function followWithFetch(brokers: readonly string[]): Follower {
-  const received = new ReceivedRecords();
+export function followWithFetch(brokers: readonly string[], history: History): Follower {
+  const follower = new Follower('fetch', history);
   const stopping = new AbortController();
   let from = 'earliest';
   const followOn = async (broker: string) => {
     const url = `${broker}/v1/topics/orders/records?from=${from}`;
     const response = await fetch(url, { headers: { accept: 'application/x-ndjson' }, signal: stopping.signal });
     const lines = new LineReader();
-    for await (const chunk of response.body!) for (const line of lines.read(chunk)) from = addLine(line, received) ?? from;
+    for await (const chunk of response.body!) for (const line of lines.read(chunk)) from = addLine(line, follower) ?? from;
   };
   const run = async () => {
     for (let attempt = 0; !stopping.signal.aborted; attempt++) {
@@ -44,19 +63,16 @@ export function followWithFetch(brokers: readonly string[]): Follower {
     }
   };
   const running = run();
-  return {
-    name: 'fetch',
-    received,
-    stop() {
-      stopping.abort();
-      return running;
-    },
+  follower.stop = () => {
+    stopping.abort();
+    return running;
   };
+  return follower;
 }
 
 /** Follows the topic with the curl loop in the documentation, which appends the records to a file. */
-export function followWithCurl(brokers: readonly string[]): Follower {
-  const received = new ReceivedRecords();
+export function followWithCurl(brokers: readonly string[], history: History): Follower {
+  const follower = new Follower('curl', history);
   const directory = mkdtempSync(join(tmpdir(), 'kafka-lite-follow-'));
   const path = join(directory, 'orders.ndjson');
   writeFileSync(path, '');
@@ -72,31 +88,28 @@ export function followWithCurl(brokers: readonly string[]): Follower {
   const timer = setInterval(() => {
     for (let bytes = 1; bytes > 0; ) {
       bytes = readSync(file, buffer);
-      for (const line of lines.read(buffer.subarray(0, bytes))) addLine(line, received);
+      for (const line of lines.read(buffer.subarray(0, bytes))) addLine(line, follower);
     }
   }, 100);
-  return {
-    name: 'curl',
-    received,
-    async stop() {
-      clearInterval(timer);
-      process.kill(-shell.pid!, 'SIGKILL');
-      await once(shell, 'exit');
-      closeSync(file);
-      rmSync(directory, { recursive: true });
-    },
+  follower.stop = async () => {
+    clearInterval(timer);
+    process.kill(-shell.pid!, 'SIGKILL');
+    await once(shell, 'exit');
+    closeSync(file);
+    rmSync(directory, { recursive: true });
   };
+  return follower;
 }
 
 /** @returns the cursor after the record */
-function addLine(text: string, received: ReceivedRecords): string | undefined {
+function addLine(text: string, follower: Follower): string | undefined {
   if (text === '') return undefined;
   const line = JSON.parse(text) as Line;
   if ('cursor' in line) {
-    received.add(line);
+    follower.receive(line);
     return line.cursor;
   }
-  received.report(text.slice(0, 500));
+  follower.problems.push(`${follower.name}: ${text.slice(0, 500)}`);
   return undefined;
 }
 

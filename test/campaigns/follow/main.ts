@@ -12,14 +12,12 @@ if (values.help) {
   console.log(usage);
   process.exit(0);
 }
-const { written, seconds, results } = await runFollowCampaign({
+const { written, seconds, received, problems } = await runFollowCampaign({
   rate: Number(values.rate ?? 5_000),
   quietMs: Number(values['quiet-seconds'] ?? 10) * 1000,
   log: console.log,
 });
 console.log(`${written} records written in ${seconds.toFixed(0)} s: ${(written / seconds).toFixed(0)}/s`);
-for (const { name, count, problems } of results) {
-  console.log(`${name}: ${count} records, ${problems.length === 0 ? 'all of them once and in order' : 'PROBLEMS'}`);
-  for (const problem of problems) console.log(`  ${problem}`);
-}
-process.exitCode = results.every(({ count, problems }) => count === written && problems.length === 0) ? 0 : 1;
+console.log(`received records: ${received}`);
+console.log(problems.length === 0 ? 'each client got all records once and in order' : problems.join('\n'));
+process.exitCode = problems.length === 0 ? 0 : 1;
