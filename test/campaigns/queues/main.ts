@@ -31,15 +31,15 @@ for (const start of values.kafka ? [startLiteCluster, startApacheKafka] : [start
     const [host, port] = cluster.bootstrap.split(':') as [string, string];
     const options = { records, workers: Number(values.consumers), partitions: Number(values.partitions), chances };
     const before = readProcessUsage(cluster.pids).cpuSeconds;
-    const { ledger, seconds, crashes, unknown, exhausted } = await runQueue({ broker: { host, port: Number(port) }, ...options });
+    const { counts, problems, seconds, unknown, exhausted } = await runQueue({ broker: { host, port: Number(port) }, ...options });
     const { cpuSeconds, residentMb } = readProcessUsage(cluster.pids);
     console.log(
       `${cluster.name}: ${(records / seconds).toFixed(0)} records/s (${seconds.toFixed(1)} s, ${(cpuSeconds - before).toFixed(1)} s CPU, ${residentMb.toFixed(0)} MB): ` +
-        `${ledger.accepted} accepted, ${ledger.rejected} rejected, ${ledger.redelivered} delivered again, ${exhausted} archived after their last ` +
-        `delivery, ${unknown} without a response, ${crashes} crashes`,
+        `${counts.accept} accepted, ${counts.reject} rejected, ${counts.redelivered} delivered again, ${exhausted} archived after their last ` +
+        `delivery, ${unknown} without a response, ${counts.crashes} crashes`,
     );
-    for (const problem of ledger.problems) console.log(`  PROBLEM: ${problem}`);
-    if (ledger.problems.length > 0) process.exitCode = 1;
+    for (const problem of problems) console.log(`  PROBLEM: ${problem}`);
+    if (problems.length > 0) process.exitCode = 1;
   } finally {
     await cluster.stop();
   }

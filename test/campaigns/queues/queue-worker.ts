@@ -1,7 +1,7 @@
 import { type Address, NetworkError } from '#platform';
 import { type ShareFetchRequestInput, type ShareFetchResponse, shareFetch } from '#protocol/apis/share-fetch.ts';
 import type { BrokerClient } from '#transport';
-import type { QueueLedger } from './queue-ledger.ts';
+import type { History } from '../../support/history/index.ts';
 
 const codes = { accept: 1, release: 2, reject: 3 } as const;
 const recordsPerFetch = 500;
@@ -11,7 +11,9 @@ export interface QueueWorkerOptions {
   readonly groupId: string;
   readonly topicId: string;
   readonly partitions: readonly number[];
-  readonly ledger: QueueLedger;
+  readonly history: History;
+  /** Totals of all workers. */
+  readonly counts: { accept: number; reject: number; redelivered: number; crashes: number };
   /** Chance for each record to be released, and to be rejected. */
   readonly chances: { readonly release: number; readonly reject: number; readonly crash: number };
   newClient(): BrokerClient;
@@ -28,7 +30,6 @@ interface Range {
 /** A consumer of a share group that sends its acknowledgements with the next fetch, like Kafka's Java client. Sometimes it crashes. */
 export class QueueWorker {
   readonly #options: QueueWorkerOptions;
-  crashes = 0;
 
   constructor(options: QueueWorkerOptions) {
     this.#options = options;
@@ -50,7 +51,7 @@ export class QueueWorker {
         this.#confirm(done, response);
         done = this.#process(response);
         if (Math.random() < chances.crash) {
-          this.crashes++;
+          this.#options.counts.crashes++;
           return;
         }
       }
@@ -62,8 +63,8 @@ export class QueueWorker {
   }
 
   #request(memberId: string, shareSessionEpoch: number, done: readonly Range[]): ShareFetchRequestInput {
-    const { groupId, topicId, partitions, ledger, isOver } = this.#options;
-    for (const { partition, first, last } of done) ledger.attempt(partition, first, last);
+    const { groupId, topicId, partitions, history, isOver } = this.#options;
+    for (const { partition, first, last } of done) history.acknowledge({ group: groupId, partition, first, last }, 'sent');
     const known = shareSessionEpoch === 0 ? partitions : new Set(done.map(({ partition }) => partition));
     const limits = {
       maxWaitMs: 500,
@@ -91,18 +92,23 @@ export class QueueWorker {
 
   #confirm(done: readonly Range[], { responses }: ShareFetchResponse): void {
     const results = new Map(responses[0]?.partitions.map((each) => [each.partitionIndex, each.acknowledgeErrorCode]));
-    for (const { partition, first, last, type } of done)
-      if (type !== 'release' && (results.get(partition) ?? 'NONE') === 'NONE') this.#options.ledger.complete(partition, first, last, type);
+    const { history, groupId, counts } = this.#options;
+    for (const { partition, first, last, type } of done) {
+      if (type === 'release' || (results.get(partition) ?? 'NONE') !== 'NONE') continue;
+      history.acknowledge({ group: groupId, partition, first, last }, 'completed');
+      counts[type] += last - first + 1;
+    }
   }
 
   /** Decides for each record, and combines neighbors with the same decision. */
   #process({ responses }: ShareFetchResponse): Range[] {
-    const { ledger, chances } = this.#options;
+    const { history, groupId, counts, chances } = this.#options;
     const ranges: Range[] = [];
     for (const { partitionIndex: partition, acquiredRecords } of responses[0]?.partitions ?? [])
       for (const { firstOffset, lastOffset, deliveryCount } of acquiredRecords) {
         const [first, last] = [Number(firstOffset), Number(lastOffset)];
-        ledger.deliver(partition, first, last, deliveryCount);
+        history.deliver({ group: groupId, partition, first, last }, deliveryCount);
+        if (deliveryCount > 1) counts.redelivered += last - first + 1;
         let start = first;
         for (let offset = first; offset <= last; offset++) {
           const dice = Math.random();

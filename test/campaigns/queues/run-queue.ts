@@ -8,8 +8,8 @@ import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-config
 import { produce } from '#protocol/apis/produce.ts';
 import { shareGroupHeartbeat } from '#protocol/apis/share-group-heartbeat.ts';
 import { newClient } from '../../../benchmarks/benchmarked-clusters.ts';
-import { QueueLedger } from './queue-ledger.ts';
-import { QueueWorker } from './queue-worker.ts';
+import { check, History, replayShareGroup } from '../../support/history/index.ts';
+import { QueueWorker, type QueueWorkerOptions } from './queue-worker.ts';
 
 const recordsPerBatch = 500;
 const groupId = 'workers';
@@ -27,8 +27,8 @@ export interface QueueRunOptions {
 
 export interface QueueRunResult {
   readonly seconds: number;
-  readonly ledger: QueueLedger;
-  readonly crashes: number;
+  readonly counts: QueueWorkerOptions['counts'];
+  readonly problems: readonly string[];
   readonly unknown: number;
   readonly exhausted: number;
 }
@@ -76,20 +76,22 @@ export async function runQueue({ broker, records, workers, partitions, chances }
     memberEpoch = response.memberEpoch;
     assigned = response.assignment?.topicPartitions[0]?.partitions.length ?? 0;
   }
-  const ledger = new QueueLedger(indexes.map(() => perPartition));
+  const history = new History();
+  const counts = { accept: 0, reject: 0, redelivered: 0, crashes: 0 };
   const started = performance.now();
   let isOver = false;
-  const options = { leader: broker, groupId, topicId, partitions: indexes, ledger, chances, newClient, isOver: () => isOver };
+  const options = { leader: broker, groupId, topicId, partitions: indexes, history, counts, chances, newClient, isOver: () => isOver };
   const running = Array.from({ length: workers }, () => new QueueWorker(options));
   const runs = Promise.all(running.map((worker) => worker.run()));
   const total = perPartition * partitions;
   // The last records may end without a response, so the group's offsets decide.
-  while (ledger.completed < total && !(await startOffsets()).every((offset) => offset === perPartition))
+  while (counts.accept + counts.reject < total && !(await startOffsets()).every((offset) => offset === perPartition))
     await new Promise((resolve) => setTimeout(resolve, 200));
   const seconds = (performance.now() - started) / 1000;
   isOver = true;
   await runs;
-  const remaining = ledger.finish(deliveryCountLimit);
+  history.expectDrained(groupId, new Array(partitions).fill(perPartition), deliveryCountLimit);
+  const { unknown, exhausted } = replayShareGroup(history, groupId);
   client.close();
-  return { seconds, ledger, crashes: running.reduce((sum, worker) => sum + worker.crashes, 0), ...remaining };
+  return { seconds, counts, unknown, exhausted, problems: check(history) };
 }
