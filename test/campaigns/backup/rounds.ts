@@ -6,14 +6,18 @@ import type { Bucket } from '#bucket';
 import { mainFile } from '#cli/testing.ts';
 import { alterSettings, createTopic } from '#client';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
+import { check, History } from '../../support/history/index.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { LoadClients } from '../../support/load/clients.ts';
+import { readLogs } from '../../support/load/final-reading.ts';
 import { type ObjectServer, startObjectServer } from '../../support/object-servers.ts';
 import { runSuccessfully } from '../../support/processes.ts';
 import { openServedBucket } from '../../support/served-bucket.ts';
 import { until } from '../../support/until.ts';
-import { applyRestore, emptyHistory, type History, maxLossMs, shareGroups } from './history.ts';
-import { partitionCount, readInput, topics, Workload } from './workload.ts';
+import { partitionCount, shareGroups, topics, Workload } from './workload.ts';
+
+/** A restore may lose the input of this time before the kill. */
+const maxLossMs = 10_000;
 
 /** `bucket.upload.interval.ms` keeps its default. */
 const brokerConfigs = {
@@ -78,8 +82,8 @@ class Rounds {
         const { history } = victim;
         const lastSequence = await this.#bucket.findHead();
         const [three, one] = await Promise.all([
-          this.#continue(clusters[0], structuredClone(history), killedAt),
-          this.#continue(clusters[1], structuredClone(history), killedAt),
+          this.#continue(clusters[0], history.copy(), killedAt),
+          this.#continue(clusters[1], history.copy(), killedAt),
         ]);
         await one.workload[Symbol.asyncDispose]();
         await one.brokers.stop();
@@ -108,10 +112,9 @@ class Rounds {
     for (const name of Object.values(topics)) await createTopic(cluster, { name, partitions: partitionCount });
     for (const name of shareGroups) await alterSettings(cluster, { kind: 'group', name }, { 'share.auto.offset.reset': 'earliest' });
     clients.close();
-    const history = emptyHistory();
+    const history = new History();
     const workload = this.#startWorkload(brokers, history);
-    await workload.catchUp();
-    throwProblems(history, 'the first cluster');
+    throwProblems((await workload.catchUp()).problems, 'the first cluster');
     return { brokers, history, workload };
   }
 
@@ -139,13 +142,16 @@ class Rounds {
     const name = brokers.ids.length === 1 ? 'restored as one broker' : 'restored as three brokers';
     await start(brokers);
     using client = new KafkaClient(brokers.bootstrap);
-    const { lost, lossMs } = applyRestore(history, await readInput(client), killedAt);
-    throwProblems(history, name);
+    const reading = { history, topic: topics.input, partitions: partitionCount, mayBeTruncated: true };
+    throwProblems(await readLogs(client, reading), name);
+    const { lost } = history.rollBack({ failedAt: killedAt, maxLossMs });
+    throwProblems(check(history), name);
     const workload = this.#startWorkload(brokers, history);
-    const processed = await workload.catchUp();
-    throwProblems(history, name);
-    const loss = `lost the last ${(lossMs / 1000).toFixed(1)} s of input (${lost} records)`;
-    this.#report(`${name}: ${loss}; ${processed} records counted exactly once; ${history.redeliveries} redeliveries, nothing skipped`);
+    const { processed, problems } = await workload.catchUp();
+    throwProblems(problems, name);
+    const lossMs = Math.max(0, ...lost.map(({ acknowledgedAt }) => killedAt - acknowledgedAt));
+    const loss = `lost the last ${(lossMs / 1000).toFixed(1)} s of input (${lost.length} records)`;
+    this.#report(`${name}: ${loss}; ${processed} records counted exactly once, nothing skipped`);
     return { brokers, history, workload, lossMs };
   }
 
@@ -176,6 +182,6 @@ async function start(brokers: BrokerProcesses): Promise<void> {
   await brokers.waitUntilReady(brokers.ids, 180_000, ({ votes, trouble }) => votes && (trouble === null || brokers.ids.length === 1));
 }
 
-function throwProblems({ problems }: History, cluster: string): void {
+function throwProblems(problems: readonly string[], cluster: string): void {
   if (problems.length > 0) throw new Error(`${cluster}: ${problems.length} problems\n${problems.slice(0, 20).join('\n')}`);
 }

@@ -5,14 +5,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NetworkError } from '#platform';
-import { buildRecordBatch, KafkaError, type LogRecord } from '#protocol';
+import { buildRecordBatch, type LogRecord } from '#protocol';
 import { javaProgram } from '../../compatibility/clients/programs.ts';
+import { check, type History, replayShareGroup } from '../../support/history/index.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
+import { rethrowUnexpected } from '../../support/load/retry.ts';
 import { collectOutput } from '../../support/processes.ts';
-import { findUnprocessed, findWrongCounts, type History, type InputRecord, noteDelivery, type ShareGroup } from './history.ts';
+import { findUncounted, findWrongCounts } from './word-counts.ts';
 
 export const topics = { input: 'lines', output: 'counts' } as const;
+/** The share groups of StreamsAndWorkers.java. */
+export const shareGroups = ['steady', 'stuck'];
 export const partitionCount = 3;
 export const clients = javaProgram('Kafka Streams', 'StreamsAndWorkers');
 
@@ -27,15 +30,14 @@ const streamsSettings = {
   'repartition.purge.interval.ms': 2000,
 };
 
-export async function readInput(client: KafkaClient): Promise<InputRecord[]> {
-  return (await readTopic(client, topics.input)).map(({ key, value }) => ({ sequence: Number(key), line: String(value) }));
+/** Returns the committed records by partition. */
+async function readTopic(client: KafkaClient, topic: string): Promise<LogRecord[][]> {
+  const logs: LogRecord[][] = [];
+  for (let partition = 0; partition < partitionCount; partition++) logs.push((await client.readCommitted(topic, partition)).records);
+  return logs;
 }
 
-async function readTopic(client: KafkaClient, topic: string): Promise<LogRecord[]> {
-  const records: LogRecord[] = [];
-  for (let partition = 0; partition < partitionCount; partition++) records.push(...(await client.readCommitted(topic, partition)).records);
-  return records;
-}
+const linesOf = (logs: readonly LogRecord[][]) => logs.flat().map(({ value }) => String(value));
 
 /** A steady input, and one JVM with Kafka Streams and the share groups. Streams starts with an empty state directory. */
 export class Workload {
@@ -55,7 +57,7 @@ export class Workload {
     this.#client = new KafkaClient(bootstrap);
     const settings = Object.entries(streamsSettings).map(([name, value]) => `${name}=${value}`);
     const args = [
-      String(history.nextSequence),
+      String(history.sends.length),
       bootstrap,
       'words',
       topics.input,
@@ -78,22 +80,27 @@ export class Workload {
   }
 
   /**
-   * Waits until all readers have processed the input so far, and some new input. Adds wrong output to the problems of the history.
-   * @returns the number of input records that all readers have processed
+   * Waits until all readers have processed the input so far, and some new input.
+   * @returns the number of these input records, and the problems of the readers
    */
-  async catchUp(): Promise<number> {
+  async catchUp(): Promise<{ processed: number; problems: string[] }> {
     const history = this.#history;
     // The new input reuses the offsets of lost records.
     await sleep(2000);
-    const wanted = await readInput(this.#client);
+    const logs = await readTopic(this.#client, topics.input);
+    const [wanted, ends] = [linesOf(logs), logs.map(({ length }) => length)];
+    for (const group of shareGroups) history.expectDrained(group, ends);
     for (const deadline = performance.now() + catchUpTimeoutMs; ; await sleep(500)) {
       const counts = await this.#readCounts();
-      const unprocessed = findUnprocessed(history, wanted, counts);
-      const hasFailed = performance.now() > deadline || this.#java.exitCode !== null;
-      if (unprocessed.length > 0 && !hasFailed) continue;
-      if (unprocessed.length > 0) history.problems.push(...unprocessed, `output of Java:\n${this.#javaErrors().slice(-3000)}`);
-      history.problems.push(...findWrongCounts(await readInput(this.#client), counts));
-      return wanted.length;
+      const uncounted = findUncounted(wanted, counts);
+      const isBehind = uncounted.length > 0 || shareGroups.some((group) => replayShareGroup(history, group).unfinished.length > 0);
+      if (isBehind && performance.now() < deadline && this.#java.exitCode === null) continue;
+      // The other checkers run after the next restore, because the producer is still writing.
+      const problems = check(history, ['share group']);
+      if (uncounted.length > 0) problems.push(`Kafka Streams has not counted ${uncounted.slice(0, 10)} (${uncounted.length} in total)`);
+      if (isBehind) problems.unshift(`the readers did not catch up. Output of Java:\n${this.#javaErrors().slice(-3000)}`);
+      problems.push(...findWrongCounts(linesOf(await readTopic(this.#client, topics.input)), counts));
+      return { processed: wanted.length, problems };
     }
   }
 
@@ -111,29 +118,30 @@ export class Workload {
   }
 
   async #readCounts(): Promise<Map<string, number[]>> {
-    const byWord = Map.groupBy(await readTopic(this.#client, topics.output), ({ key }) => String(key));
+    const byWord = Map.groupBy((await readTopic(this.#client, topics.output)).flat(), ({ key }) => String(key));
     return new Map(Array.from(byWord, ([word, records]) => [word, records.map(({ value }) => Number(value))]));
   }
 
   #handleLine(line: string): void {
-    const [group, event, sequence] = line.split(' ') as [ShareGroup, string?, string?];
-    if (event === 'processed') noteDelivery(this.#history, group, Number(sequence));
-    if (event === 'confirmed') this.#history.confirmedAt[group].set(Number(sequence), performance.now());
+    const [group = '', event, , partition, offset] = line.split(' ');
+    const range = { group, partition: Number(partition), first: Number(offset), last: Number(offset) };
+    if (event === 'confirmed') this.#history.acknowledge(range, 'completed');
+    if (event !== 'processed') return;
+    this.#history.deliver(range);
+    this.#history.acknowledge(range, 'sent');
   }
 
   /** Each record has a word of its own, and one that many records share. A failed record is not sent again. */
   async #send(): Promise<void> {
     const history = this.#history;
     for (; !this.#isStopped; await sleep(sendIntervalMs)) {
-      const sequence = history.nextSequence++;
+      const sequence = history.sends.length;
       const value = Buffer.from(`n${sequence} ${this.#sendsHang ? 'hang' : `w${sequence % 7}`}`);
       const batch = buildRecordBatch({ records: [{ key: Buffer.from(String(sequence)), value, timestamp: BigInt(Date.now()) }] });
-      const sentAt = performance.now();
-      history.input.set(sequence, { sentAt });
-      const result = await this.#client.produce(topics.input, sequence % partitionCount, batch).catch((error: unknown) => {
-        if (!(error instanceof NetworkError || error instanceof KafkaError)) throw error;
-      });
-      if (result?.errorCode === 'NONE') history.input.set(sequence, { sentAt, acknowledgedAt: performance.now() });
+      const partition = sequence % partitionCount;
+      const send = history.send({ process: 'input', partition, values: [value], isOrdered: false });
+      const result = await this.#client.produce(topics.input, partition, batch).catch(rethrowUnexpected);
+      if (result?.errorCode === 'NONE') send.acknowledged(Number(result.baseOffset));
       else await this.#client.refresh().catch(() => {});
     }
   }

@@ -10,8 +10,8 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
  * Runs {@link WordCount} and the share groups "steady" and "stuck" on one topic, whose keys are sequence numbers. Prints
- * "GROUP processed KEY" before it accepts a record, and "GROUP confirmed KEY" after the broker's confirmation. The worker of "stuck" hangs
- * at the first record with the word "hang", and keeps its acquired records.
+ * "GROUP processed KEY PARTITION OFFSET" before it accepts a record, and the same with "confirmed" after the broker's confirmation. The
+ * worker of "stuck" hangs at the first record with the word "hang", and keeps its acquired records.
  * Arguments: the lowest key at which the worker may hang, and those of WordCount.
  */
 public final class StreamsAndWorkers {
@@ -26,6 +26,10 @@ public final class StreamsAndWorkers {
     WordCount.main(streams);
   }
 
+  private static String describe(ConsumerRecord<String, String> record) {
+    return record.key() + " " + record.partition() + " " + record.offset();
+  }
+
   private static void work(String bootstrap, String topic, String group, long hangsFrom) {
     Map<String, Object> settings = Map.of("bootstrap.servers", bootstrap, "group.id", group, "share.acknowledgement.mode", "explicit");
     var consumer = new KafkaShareConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
@@ -36,12 +40,12 @@ public final class StreamsAndWorkers {
         if (records.isEmpty()) continue;
         for (ConsumerRecord<String, String> record : records) {
           if (record.value().endsWith(" hang") && Long.parseLong(record.key()) >= hangsFrom) return;
-          System.out.println(group + " processed " + record.key());
+          System.out.println(group + " processed " + describe(record));
           consumer.acknowledge(record, AcknowledgeType.ACCEPT);
         }
         consumer.commitSync(Duration.ofSeconds(10)).forEach((partition, failed) -> {
           if (failed.isPresent()) return;
-          for (var record : records.records(partition.topicPartition())) System.out.println(group + " confirmed " + record.key());
+          for (var record : records.records(partition.topicPartition())) System.out.println(group + " confirmed " + describe(record));
         });
       } catch (KafkaException failed) {
         System.err.println(group + ": " + failed);
