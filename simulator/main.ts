@@ -8,11 +8,12 @@ import { runShrinkCommand } from './command/run-shrink.ts';
 import { runWorkerProcess } from './command/seed-workers.ts';
 import { mutants, mutantsOfWorkload } from './mutants/index.ts';
 import { drawPlan } from './plan/draw-plan.ts';
-import { workloadKinds } from './plan/plan.ts';
+import { type WorkloadKind, workloadKinds } from './plan/plan.ts';
 import { readPlan } from './plan/plan-file.ts';
 
 const usage = `npm run simulate -- [options]
-  --workload KIND        what the clients do: records (default), transactions, groups, queues, storage, operations, schemas or backup
+  --workload KIND        what the clients do: records (default), transactions, groups, queues, storage, operations, schemas or backup.
+                         With --seeds, all runs each of them in turn
   --disk SYSTEM          whose rules the disks follow: linux, windows or macos (default: the seed chooses)
   --seeds N              run N seeds (default 100)
   --hours H              run seeds for H hours
@@ -55,9 +56,22 @@ async function main(): Promise<number> {
     console.log(usage);
     return 0;
   }
-  const { mutant } = values;
+  if (values.workload === 'all') {
+    if (values.seeds === undefined || values.mutant !== undefined) return printUsageError('--workload=all needs --seeds, and no --mutant.');
+    let exitCode = 0;
+    for (const workload of workloadKinds) {
+      console.log(`\n${workload}`);
+      exitCode = Math.max(exitCode, await runWorkload(workload));
+    }
+    return exitCode;
+  }
   const workload = workloadKinds.find((kind) => kind === values.workload);
   if (workload === undefined) return printUsageError(`--workload=${values.workload} is unknown. Use one of ${workloadKinds.join(', ')}.`);
+  return runWorkload(workload);
+}
+
+async function runWorkload(workload: WorkloadKind): Promise<number> {
+  const { mutant } = values;
   const disk = diskPersonalityNames.find((name) => name === values.disk);
   if (disk !== values.disk) return printUsageError(`--disk=${values.disk} is unknown. Use one of ${diskPersonalityNames.join(', ')}.`);
   for (const name of mutant?.split(',') ?? [])
