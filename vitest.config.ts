@@ -2,23 +2,35 @@ import { configDefaults, defineConfig, type TestProjectInlineConfiguration } fro
 import { BlockedFiles } from './test/support/blocked-files.ts';
 import { CiNotes } from './test/support/ci-notes-reporter.ts';
 
-/** Tests with real processes can miss a time limit on a busy machine. CI repeats them once, and its table names them as flaky. */
-const withProcesses = { globalSetup: 'packaging/test-program.ts', retry: process.env['CI'] === undefined ? 0 : 1 };
+/**
+ * The gate never retries. `bash .ci/run --full` retries a test with real processes once, and its table names the test as flaky. Some tests
+ * outside the gate measure real time, and can miss a limit on a busy machine.
+ */
+const withProcesses = { globalSetup: 'packaging/test-program.ts', retry: process.env['CI_MODE'] === 'full' ? 1 : 0 };
 
-const propertySeed = 'test/support/property-seed.ts';
+/**
+ * The files of a project share two processes, so that the sources are loaded and optimized twice, not once per file. Node loads the modules
+ * itself, as it does for the program. Vite's module runner would turn each use of an import into a call of a getter.
+ */
+const inSharedProcess = {
+  isolate: false,
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  // By default, garbage collection and compilation take a quarter of the CPU time. Most code runs too briefly to repay Turbofan.
+  execArgv: ['--min-semi-space-size=32', '--no-flush-bytecode', '--no-turbofan'],
+};
 
 /** A file with one of these suffixes, such as `failover.slow.test.ts`, belongs to that project in any folder. */
-const suffixes = { unit: 'unit', process: 'process', slow: 'slow', 'clients-long': 'long' };
+const suffixes = { unit: 'unit', process: 'process', isolated: 'isolated', slow: 'slow', 'clients-long': 'long' };
 
 /**
  * A file without a suffix belongs to the first project that lists its folder.
  * `npm test` runs unit, process and isolated. `npm run test:slow` runs slow. The others are campaigns: `npm run campaign NAME`.
  */
 const projects = [
-  // These files share a process, which halves their CPU time. They must leave no handlers, patches or environment variables behind.
-  { name: 'unit', folders: ['src/!(cli|embed)', 'benchmarks'], isolate: false, setupFiles: propertySeed },
+  // Each file has its own process and Vite's module runner. It may patch classes, mock modules and import JSX.
+  { name: 'isolated', folders: [] },
   { name: 'slow', folders: ['test/end-to-end/console'], ...withProcesses },
-  { name: 'process', folders: ['test/end-to-end'], ...withProcesses },
+  { name: 'process', folders: ['test/end-to-end'], ...withProcesses, ...inSharedProcess },
   { name: 'clients', folders: ['test/compatibility/clients'], ...withProcesses },
   { name: 'clients-long', folders: [], ...withProcesses },
   { name: 'differential', folders: ['test/compatibility/differential'], ...withProcesses, fileParallelism: false },
@@ -30,8 +42,7 @@ const projects = [
   { name: 'deployment', folders: ['test/packaging/deployment'], ...withProcesses },
   // Each test continues with the cluster of the one before, so none can be retried.
   { name: 'kubernetes', folders: ['test/packaging/kubernetes'], globalSetup: withProcesses.globalSetup },
-  // All other unit tests, each file in its own process.
-  { name: 'isolated', folders: ['src', 'simulator', 'test'] },
+  { name: 'unit', folders: ['src', 'simulator', 'test', 'benchmarks'], ...inSharedProcess },
 ];
 
 /** The tests of all code that owns files run again under the rules of other systems: `npm run campaign disks`. */
@@ -43,8 +54,8 @@ const diskProjects = ['windows', 'macos'].map(
       include: ['src/{storage,raft}/**/*.test.ts'],
       // The time limits of these tests assume a fast fsync.
       exclude: personality === 'macos' ? ['src/raft/{raft,stopped-quorum}.test.ts'] : [],
-      isolate: false,
-      setupFiles: ['test/support/disk-personality.ts', propertySeed],
+      ...inSharedProcess,
+      setupFiles: 'test/support/disk-personality.ts',
       env: { DISK_PERSONALITY: personality },
     },
   }),
@@ -54,8 +65,11 @@ const filesIn = (folder: string) => `${folder}/**/!(*.@(${Object.values(suffixes
 
 export default defineConfig({
   test: {
-    testTimeout: 30_000,
+    testTimeout: 60_000,
     hookTimeout: 60_000,
+    // Timeouts only end a hang. The default of 1 s would fail on a busy machine.
+    expect: { poll: { timeout: 30_000 } },
+    setupFiles: 'test/support/set-up-file.ts',
     pool: 'forks',
     maxWorkers: 2,
     // The table of .ci/run shows only the message of an assertion. By default, it has 40 characters of each value.

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
+import { testSeed as seed } from '../../support/seed.ts';
 import { runCompacted } from './compacted.ts';
 
 test('a compacted topic keeps the latest value of each key, and no deleted key comes back, while brokers are killed under load (S10)', {
   timeout: 120_000,
 }, async () => {
-  const seed = Math.floor(Math.random() * 1_000_000);
   const lines = [`seed ${seed}; to run it again, and longer: npm run campaign crash -- --compacted --seed ${seed}`];
 
   const { problems, acknowledged, left, cluster } = await runCompacted({ kills: 3, seed, progress: (line) => lines.push(line) });

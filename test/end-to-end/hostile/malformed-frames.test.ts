@@ -7,6 +7,7 @@ import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { residentMegabytes } from '../../support/memory.ts';
 import { RawConnection } from '../../support/raw-connection.ts';
+import { testSeed as seed } from '../../support/seed.ts';
 
 let cluster: BrokerProcesses;
 let client: KafkaClient;
@@ -171,7 +172,6 @@ test('a TLS client on the plaintext port is disconnected, and the log explains w
 test('random frames, malformed requests and incomplete large frames do not increase the memory usage of a broker', {
   timeout: 60_000,
 }, async () => {
-  const seed = Math.floor(Math.random() * 1_000_000);
   const random = new SeededRandom(seed);
   await checkOtherConnection();
   const before = residentMegabytes(cluster.pid(1));

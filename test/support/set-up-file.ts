@@ -1,0 +1,16 @@
+/** Vitest runs this before each test file. */
+import fc from 'fast-check';
+import { afterAll, vi } from 'vitest';
+import { setHeapFlags } from '#platform/node/tricks/heap-flags.ts';
+import { testSeed } from './seed.ts';
+
+setHeapFlags();
+fc.configureGlobal({ seed: testSeed });
+
+// Undo the changes of this file, because the next one may run in the same process.
+afterAll(() => {
+  vi.useRealTimers();
+  vi.restoreAllMocks();
+  vi.unstubAllEnvs();
+  vi.unstubAllGlobals();
+});
