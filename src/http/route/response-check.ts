@@ -5,13 +5,16 @@ import { ProblemDetails } from '../errors/problem-format.ts';
 import { closeObjects } from './json-schema.ts';
 import type { Route } from './route.ts';
 
+// All applications of a process share the compiled schemas, because tests create hundreds of applications.
+let sharedAjv: Ajv | undefined;
+const compiled = new WeakMap<TSchema, ValidateFunction>();
+
 /**
  * Checks every JSON response against the schema of its route. The documentation and the generated client depend on these schemas. A wrong
  * response becomes status 500. Tests enable this check with the environment variable CHECK_HTTP_RESPONSES.
  */
 export function checkResponses(application: FastifyInstance): void {
-  const ajv = new Ajv({ strict: false, formats: { 'date-time': true } });
-  const compiled = new Map<TSchema, ValidateFunction>();
+  const ajv = (sharedAjv ??= new Ajv({ strict: false, formats: { 'date-time': true } }));
   application.addHook('onSend', ({ route }, reply, payload, done) => {
     const [type = ''] = String(reply.getHeader('content-type') ?? '').split(';');
     const schema =

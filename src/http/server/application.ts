@@ -16,6 +16,9 @@ import { type ApplicationOptions, addRequestHooks } from './request-hooks.ts';
 /** Maximum length of a topic or group name in a path. Longer ones get status 414. */
 const maxParamLength = 1_000;
 
+/** All applications of a process share one validator, because compiling the schemas is slow. */
+let sharedValidator: InputValidator | undefined;
+
 type Handler = (request: FastifyRequest, reply: FastifyReply) => unknown;
 
 /** Builds the Fastify application from the route table. @param contextOf creates the services for one request */
@@ -25,7 +28,7 @@ export async function buildApplication(
 ): Promise<FastifyInstance> {
   const { clock, log, controls } = options;
   const served = routes.filter(({ feature }) => feature !== 'faults' || controls !== undefined);
-  const validator = new InputValidator();
+  const validator = (sharedValidator ??= new InputValidator());
   const application = fastify({
     // On a busy machine, loading may take longer than the default of 10 s.
     pluginTimeout: 0,
