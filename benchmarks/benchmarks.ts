@@ -16,5 +16,4 @@ export const benchmarks: NamedPrograms = {
   validation: { summary: 'CPU time to validate record batches, for each codec', command: ['benchmarks/validation.ts'] },
   schemas: { summary: 'CPU time and memory of schema validation and of the schema registry', command: ['benchmarks/schemas.ts'] },
   planner: { summary: 'CPU time to plan a balance of 10,000 partitions', command: ['benchmarks/planner.ts'] },
-  workers: { summary: 'whether a worker thread could take work from the event loop', command: ['benchmarks/worker-threads.ts'] },
 };

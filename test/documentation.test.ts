@@ -104,7 +104,7 @@ const documentationPages = ['README.md', 'CONTRIBUTING.md', ...listMarkdownFiles
 test('every source file, class and class member that docs/internals/ names exists', () => {
   const files = globSync('{src,simulator,test,benchmarks,packaging}/**/*.{ts,tsx}', { cwd: root });
   const existing = new Set(files.map((path) => basename(path)));
-  for (const path of files) for (const [name] of read(path).matchAll(/#?\w+/g)) existing.add(name);
+  for (const path of files) for (const name of read(path).match(/#?\w+/g) ?? []) existing.add(name);
   const missing = ['docs/architecture.md', ...listMarkdownFiles('docs/internals')].flatMap((page) =>
     inlineCodeIn(read(page))
       .filter((code) => /^[\w/-]+\.tsx?$|^[A-Z]\w+\.#?\w+$|^(?:[A-Z][a-z]+){2,}$/.test(code))
@@ -125,9 +125,9 @@ test('every npm run command in the documentation uses an existing script with ex
 
 /** npm scripts in the documentation that neither CI nor a test runs, with the reason. */
 const scriptsNotRun: Readonly<Record<string, string>> = {
-  benchmark: 'it only lists names; test/support/named-programs.process.test.ts checks that',
-  campaign: 'it only lists names; test/support/named-programs.process.test.ts checks that',
-  'campaign clients-long': 'it takes as long as all other campaigns of CI together',
+  benchmark: 'it only lists names',
+  campaign: 'it only lists names',
+  'benchmark cpu-ratio': 'its result depends on the machine; `benchmark load` sends the same requests',
   'benchmark console': 'it takes minutes; test/end-to-end/console uses the same pages and searches',
   docs: 'it writes the pages in docs/reference, which the first test in this file checks',
   executable: 'test/packaging/package/executable.test.ts calls it',

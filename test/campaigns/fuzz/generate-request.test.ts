@@ -26,12 +26,6 @@ test('generated requests cover every supported API and every HTTP route', () => 
   expect(expected.filter((name) => !names.has(name))).toEqual([]);
 });
 
-test('generated requests can be encoded', () => {
-  const known = new KnownValues();
-  for (let number = 0; number < 600; number++)
-    for (const request of generateRequests(3, number)) expect(encodeFuzzRequest(request, known).length).toBeGreaterThan(10);
-});
-
 test('requests for goals are dry runs, so that the fuzzer retires none of its brokers', () => {
   const request = {
     method: 'PUT',

@@ -42,12 +42,6 @@ export const shortenedBenchmarks: readonly ShortRun[] = [
     expectedOutput: /^ +50 registered: [\d.]+ s/m,
   },
   {
-    script: 'benchmark workers',
-    shorter: [],
-    more: '--seconds 0.1',
-    expectedOutput: /^validate gzip: [\d.]+ without a worker; with one, [\d.]+ on the event loop/m,
-  },
-  {
     script: 'benchmark partitions',
     shorter: [],
     more: '--partitions 10 --records 1000 --idle-seconds 0.1',
