@@ -1,4 +1,5 @@
 /** Test helpers for storage: a simulated disk that can crash, a manual clock, and functions to create and read logs. */
+import assert from 'node:assert/strict';
 import { type Clock, type Logger, Scheduler, SeededRandom, SimulatedDisk, silentLogger, type Timer } from '#platform';
 import { batchesIn, buildRecordBatch, type RecordBatchInput } from '#protocol';
 import { defaultLogConfig, type LogConfig } from './format/log-config.ts';
@@ -62,6 +63,50 @@ export class ManualClock implements Clock {
 /** Waits until all pending operations on the simulated disk have finished. */
 export async function waitForDisk(): Promise<void> {
   for (let i = 0; i < 200; i++) await Promise.resolve();
+}
+
+/** Repeats `check`, and lets its operation run `stride` more microtasks each time. Ends once the operation was complete. */
+export async function sweepMicrotasks(
+  stride: number,
+  check: (runPartly: (operation: Promise<unknown>) => Promise<void>, turns: number) => Promise<void>,
+): Promise<void> {
+  let turns = 0;
+  for (let isComplete = false; !isComplete; turns += stride) {
+    await check(async (operation) => {
+      let isSettled = false;
+      void Promise.allSettled([operation]).then(() => (isSettled = true));
+      for (let turn = 0; turn < turns; turn++) await null;
+      isComplete = isSettled;
+    }, turns);
+  }
+}
+
+/**
+ * Repeats `check`, and lets its operation change or sync the disk once more each time. The microtasks in between are skipped, because a
+ * crash finds the same disk in all of them. A round ends once the operation was complete and the disk idle. Each call gets a new seed.
+ */
+export async function sweepDiskSteps(
+  rounds: number,
+  check: (runPartly: (disk: SimulatedDisk, operation: Promise<unknown>) => Promise<void>, seed: number) => Promise<void>,
+): Promise<void> {
+  let seed = 0;
+  for (let round = 0; round < rounds; round++) {
+    for (let steps = 0, isComplete = false; !isComplete; steps++) {
+      await check(async (disk, operation) => {
+        let isSettled = false;
+        void Promise.allSettled([operation]).then(() => (isSettled = true));
+        let idleTurns = 0;
+        disk.observe(() => (idleTurns = 0));
+        for (let step = 0; step < steps && !isComplete; ) {
+          idleTurns++;
+          await null;
+          if (idleTurns === 0) step++;
+          isComplete = idleTurns > 200 && isSettled;
+          assert(idleTurns < 100_000, 'the operation neither ends nor uses the disk');
+        }
+      }, seed++);
+    }
+  }
 }
 
 export interface World {

@@ -40,7 +40,7 @@ const plain = build(
 );
 const contentOf = (uncompressed: Buffer) => uncompressed.subarray(recordBatchHeaderSize);
 const withData = (codec: Codec, data: Buffer, batch = plain) => new RecordBatch(batch).withCompressedRecords(codec, data);
-const largeRecord = build('none', [{ key: 'k', value: Buffer.alloc(24 * MiB) }]);
+const largeRecord = build('none', [{ key: 'k', value: Buffer.alloc(12 * MiB) }]);
 
 describe.each(codecs)('a large %s batch', (codec) => {
   const batch = withData(codec, compress(codec, contentOf(plain)));
@@ -79,7 +79,7 @@ describe.each(codecs)('a large %s batch', (codec) => {
   ] satisfies { config: Partial<LogConfig>; what: string }[])('is rejected if $what needs more memory than the broker has', async ({
     config,
   }) => {
-    const account = new WatchedAccount(32 * MiB);
+    const account = new WatchedAccount(16 * MiB);
 
     await expect(validate(largeBatch, { ...largeTopic, ...config }, account)).rejects.toThrow('memory.max.bytes');
     expect(account.usedBytes).toBe(0);
@@ -99,19 +99,19 @@ test.each([
 const withWindow = (bytes: Buffer, windowLog: number) => zstdCompressSync(bytes, { params: { [constants.ZSTD_c_windowLog]: windowLog } });
 
 test.each([
-  { what: 'a zstd window', codec: 'zstd', data: () => withWindow(contentOf(largeRecord), 24) },
+  { what: 'a zstd window', codec: 'zstd', data: () => withWindow(contentOf(largeRecord), 23) },
   { what: 'a zstd frame with a single segment', codec: 'zstd', data: () => withWindow(contentOf(largeRecord), 27) },
   {
     what: 'the window of a later zstd frame',
     codec: 'zstd',
-    data: () => Buffer.concat([zstdCompressSync(''), withWindow(contentOf(largeRecord), 24)]),
+    data: () => Buffer.concat([zstdCompressSync(''), withWindow(contentOf(largeRecord), 23)]),
   },
   { what: 'a raw snappy block', codec: 'snappy', data: () => snappyCompress(contentOf(largeRecord)) },
 ] as const)('$what counts as memory', async ({ codec, data }) => {
   const batch = withData(codec, data(), largeRecord);
 
-  await expect(validate(batch, largeTopic)).rejects.toThrow('memory.max.bytes');
-  expect(await validate(batch, largeTopic, new WatchedAccount(64 * MiB))).toBe(batch);
+  await expect(validate(batch, largeTopic, new WatchedAccount(16 * MiB))).rejects.toThrow('memory.max.bytes');
+  expect(await validate(batch, largeTopic, new WatchedAccount(32 * MiB))).toBe(batch);
 });
 
 test('the highest zstd level does not need the memory of its own window and tables', async () => {
@@ -146,12 +146,12 @@ test('a batch with invalid data after its first zstd frame is rejected with UNKN
 });
 
 test('batches that together need more memory than the account are all validated, within the account', async () => {
-  const batch = withData('zstd', withWindow(contentOf(largeRecord), 23), largeRecord);
-  const account = new WatchedAccount(24 * MiB);
+  const batch = withData('zstd', withWindow(contentOf(largeRecord), 22), largeRecord);
+  const account = new WatchedAccount(12 * MiB);
 
   const validated = await Promise.all(Array.from({ length: 12 }, () => validate(batch, largeTopic, account)));
 
   expect(validated.every((each) => each === batch)).toBe(true);
-  expect(account.peakBytes).toBeLessThanOrEqual(24 * MiB);
+  expect(account.peakBytes).toBeLessThanOrEqual(12 * MiB);
   expect(account.usedBytes).toBe(0);
 });

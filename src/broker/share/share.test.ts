@@ -734,9 +734,12 @@ describe('share groups', () => {
     expect(new Set(others.map(({ errorCode, startOffset }) => `${errorCode} ${startOffset}`))).toEqual(new Set(['NONE -1']));
   });
 
-  test('the number of partitions in a share session is limited, even if the partitions do not exist', { timeout: 60_000 }, async () => {
+  test('the number of partitions in a share session is limited, even if the partitions do not exist', async () => {
     await join('a');
-    const perRequest = maxSessionPartitions / 4;
+    const perRequest = 25;
+    // Another session gets most partitions directly, because requests with so many partitions are slow.
+    const added = Array.from({ length: maxSessionPartitions - 4 * perRequest }, (_, partition) => ({ topicId: billsId, partition }));
+    broker.features.share.sessions.update({ groupId: 'others', memberId: 'b', epoch: 0, added, forgotten: [] });
     const add = async (epoch: number) => {
       const indexes = Array.from({ length: perRequest }, (_, index) => epoch * perRequest + index);
       const partitions = indexes.map((partitionIndex) => ({ partitionIndex, acknowledgementBatches: [] }));

@@ -135,7 +135,8 @@ function simulateClassicGroup(seed: number): { moves: number; generations: numbe
     else if (alive.length > 0) step(pick(alive));
 
     for (const [partition, offset] of commits)
-      expect(groups.committedOffset('orders', Number(partition)).committedOffset, `seed ${seed}: G3`).toBe(offset);
+      if (groups.committedOffset('orders', Number(partition)).committedOffset !== offset)
+        expect.fail(`seed ${seed}: G3: partition ${partition} has lost its offset ${offset}`);
     const [group] = groups.get((core) => core.listGroups());
     if (iteration % 20 === 0 && (group?.state === 'Stable' || group?.state === 'Empty')) {
       const copy = groups.failover();

@@ -7,10 +7,13 @@ import { Worker } from 'node:worker_threads';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NodeDisk } from './disk.ts';
 import { currentProcess, isHolderRunning, type LockHolder, parseLockHolder } from './lock-holder.ts';
+import { openCodeDirectory } from './tricks/code-directory.ts';
 
 /** A program that tries to lock a directory and prints the result. If it holds the lock, it keeps running. */
 const lockHolderProgram = `
+import { flushCompileCache } from 'node:module';
 import { NodeDisk } from ${JSON.stringify(new URL('./disk.ts', import.meta.url).href)};
+flushCompileCache();
 try {
   new NodeDisk().lock(process.argv[1]);
   console.log('held');
@@ -190,6 +193,8 @@ async function startLockHolder(path = directory, prefix: string[] = []): Promise
   const [command, ...args] = [...prefix, process.execPath, '--input-type=module', '--eval', lockHolderProgram, path];
   const child = spawn(command!, args, {
     stdio: ['ignore', 'pipe', 'inherit'],
+    // Without the cache, each process would spend most of its time on removing types from the sources.
+    env: { ...process.env, NODE_COMPILE_CACHE: openCodeDirectory('node') },
   });
   children.push(child);
   let output = '';

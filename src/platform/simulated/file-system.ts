@@ -27,7 +27,7 @@ export class SimulatedFileSystem implements FileSystem {
     let image = directory.entries.get(name);
     if (image?.kind === 'directory') throw createDiskError('EISDIR', path, 'open');
     if (!image) {
-      if (mode === 'read' || mode === 'write') throw createDiskError('ENOENT', path, 'open');
+      if (mode === 'read' || mode === 'write') throw createMissingFileError(path);
       this.#assertValidName(name, path, 'open');
       image = new FileImage(this.#state.nowMs());
       this.#edit([{ directory, name, to: image }]);
@@ -223,4 +223,13 @@ export class SimulatedFileSystem implements FileSystem {
   #assertAlive(): void {
     if (!this.#alive) throw new Error('the simulated process that used this disk has ended');
   }
+}
+
+/** The error has no stack trace, because every start looks for many optional files, and the traces are slow. */
+function createMissingFileError(path: string): DiskError {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  const error = createDiskError('ENOENT', path, 'open');
+  Error.stackTraceLimit = stackTraceLimit;
+  return error;
 }

@@ -12,8 +12,10 @@ interface EndStatistics {
 
 const hosts = ['a', 'b', 'c'];
 
-/** Returns the byte that every stream must have at an index. The receiver uses it to detect missing, duplicate or reordered bytes. */
-const expectedByteAt = (index: number): number => (index * 31 + (index >> 8)) & 0xff;
+const period = Uint8Array.from({ length: 65_536 }, (_, index) => index * 31 + (index >> 8));
+/** The bytes of every stream, enough for 150 writes. The receiver uses them to detect missing, duplicate or reordered bytes. */
+const stream = Buffer.alloc(150 * 30_000, period);
+const streamBytesAt = (index: number, count: number): Buffer => stream.subarray(index, index + count);
 
 test('with network faults and kills, each receiver gets a prefix of the sent bytes, and onClose is called at most once', async () => {
   let closed = 0;
@@ -110,10 +112,10 @@ async function runWithNetworkFaults(seed: number, { fatal } = { fatal: true }) {
 function collectStatistics(connection: Connection): EndStatistics {
   const end: EndStatistics = { sent: 0, received: 0, closed: 0, connection };
   connection.onData((bytes) => {
-    expect(end.closed).toBe(0);
-    for (const byte of bytes)
-      if (byte !== expectedByteAt(end.received++))
-        throw new Error(`byte ${end.received - 1} of the connection differs from the byte that was sent`);
+    if (end.closed > 0) throw new Error('data arrived after onClose');
+    if (!streamBytesAt(end.received, bytes.length).equals(bytes))
+      throw new Error(`the bytes from ${end.received} of the connection differ from the bytes that were sent`);
+    end.received += bytes.length;
   });
   connection.onClose(() => end.closed++);
   return end;
@@ -121,6 +123,6 @@ function collectStatistics(connection: Connection): EndStatistics {
 
 function send(end: EndStatistics, count: number): void {
   if (end.closed > 0) return;
-  end.connection.write([Buffer.from({ length: count } as ArrayLike<number>).map((_, index) => expectedByteAt(end.sent + index))]);
+  end.connection.write([Buffer.from(streamBytesAt(end.sent, count))]);
   end.sent += count;
 }

@@ -42,7 +42,7 @@ describe.each(codecs)('compression codec %s', (codec) => {
   test('decompress returns the original data if the size limit equals the size of the data', () => {
     fc.assert(
       fc.property(fc.oneof(compressibleBytes, fc.uint8Array()), (bytes) => {
-        expect(decompress(codec, compress(codec, bytes), bytes.length)).toEqual(Buffer.from(bytes));
+        expect(decompress(codec, compress(codec, bytes), bytes.length).equals(bytes)).toBe(true);
       }),
     );
   });
@@ -52,7 +52,7 @@ describe.each(codecs)('compression codec %s', (codec) => {
   ])('%i random bytes survive compression and decompression', (size) => {
     const bytes = randomFillSync(Buffer.alloc(size));
 
-    expect(decompress(codec, compress(codec, bytes), size)).toEqual(bytes);
+    expect(decompress(codec, compress(codec, bytes), size).equals(bytes)).toBe(true);
   });
 
   test('decompress throws MESSAGE_TOO_LARGE for compressed data above the size limit', () => {

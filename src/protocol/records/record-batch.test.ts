@@ -378,7 +378,7 @@ describe('decoding malformed records', () => {
   test.each(
     compressingCodecs,
   )('a %s decompression bomb passes validateForProduce, but decompressing its records throws MESSAGE_TOO_LARGE', (compression) => {
-    const bomb = buildRecordBatch({ compression, records: [{ value: Buffer.alloc(64 * 1024 * 1024) }] });
+    const bomb = buildRecordBatch({ compression, records: [{ value: Buffer.alloc(4 * 1024 * 1024) }] });
     const batch = new RecordBatch(bomb);
 
     expect(errorNameOf(() => batch.validateForProduce())).toBe('NONE');

@@ -7,6 +7,7 @@ import {
   readBatches,
   segmentOffsetsOf,
   startWorld,
+  sweepMicrotasks,
   textsOf,
   topicId,
   type World,
@@ -25,11 +26,11 @@ interface DirtyLog {
   log: PartitionLog;
 }
 
-/** A log with 40 records that have only four different keys, in several segments. All records are committed and on disk. */
+/** A log with 16 records that have only four different keys, in several segments. All records are committed and on disk. */
 async function createDirtyLog(config: Partial<LogConfig> = {}, options: Parameters<typeof createLog>[2] = {}): Promise<DirtyLog> {
   const world = startWorld();
   const { directory, log } = await createLog(world, { ...compactedTopicConfig, ...config }, options);
-  for (let i = 0; i < 40; i++) appendBatch(log, [put(`key ${i % 4}`, `${i} ${padding}`)]);
+  for (let i = 0; i < 16; i++) appendBatch(log, [put(`key ${i % 4}`, `${i} ${padding}`)]);
   await rollAndCommit(log);
   return { world, directory, log };
 }
@@ -44,27 +45,22 @@ async function rollAndCommit(log: PartitionLog): Promise<void> {
   log.highWatermark = log.logEndOffset;
 }
 
-const latestValuePerKey = new Map([36, 37, 38, 39].map((i) => [`key ${i % 4}`, `${i} ${padding}`]));
+const latestValuePerKey = new Map([12, 13, 14, 15].map((i) => [`key ${i % 4}`, `${i} ${padding}`]));
 
 function incompleteFiles({ disk }: World): string[] {
   return disk.list('/data/orders-0').filter((name) => name.endsWith('.cleaned') || name.endsWith('.swap'));
 }
 
-/** Waits for a number of microtasks, so that a running compaction makes some progress. */
-async function runMicrotasks(count: number): Promise<void> {
-  for (let i = 0; i < count; i++) await Promise.resolve();
-}
-
 describe('fetches during a compaction', () => {
   test('a fetch succeeds although compaction replaces the segment that it reads', async () => {
-    for (let after = 0; after < 900; after += 3) {
-      const { log, directory } = await createDirtyLog({}, { tailCacheBytes: 5000 });
+    await sweepMicrotasks(3, async (runPartly) => {
+      const { log, directory } = await createDirtyLog({}, { tailCacheBytes: 2000 });
       const cleaning = directory.clean();
-      await runMicrotasks(after);
+      await runPartly(cleaning);
       const reading = readAllBatches(log);
       await cleaning;
       expect(latestValues((await reading).flatMap((batch) => [...batch.records()]))).toEqual(latestValuePerKey);
-    }
+    });
   });
 
   test('after compaction the tail cache returns no records of aborted transactions', async () => {
@@ -119,23 +115,23 @@ describe('fetches during a compaction', () => {
 
 describe('other operations during a compaction', () => {
   test('a truncation of uncommitted records does not abort a compaction, because compaction reads only committed records', async () => {
-    for (let after = 0; after < 900; after += 7) {
+    await sweepMicrotasks(7, async (runPartly) => {
       const { log, directory } = await createDirtyLog();
       appendBatch(log, [put('key 0', 'not committed')]);
       const cleaning = directory.clean();
-      await runMicrotasks(after);
-      await log.truncateTo(40n);
+      await runPartly(cleaning);
+      await log.truncateTo(16n);
       await cleaning;
       expect(latestValues((await readAllBatches(log)).flatMap((batch) => [...batch.records()]))).toEqual(latestValuePerKey);
-    }
+    });
   });
 
   test('a truncation aborts a compaction of the same records, but fails while the compaction is replacing segment files', async () => {
     let rejected = 0;
-    for (let after = 0; after < 900; after += 7) {
+    await sweepMicrotasks(7, async (runPartly) => {
       const { world, log, directory } = await createDirtyLog();
       const cleaning = directory.clean();
-      await runMicrotasks(after);
+      await runPartly(cleaning);
       const truncate = async () => log.truncateTo(10n);
       await truncate().catch(async (error: unknown) => {
         expect(String(error)).toContain('because the log cleaner is replacing a segment');
@@ -153,28 +149,28 @@ describe('other operations during a compaction', () => {
       const restarted = await openDirectory(world, { configFor: () => compactedTopicConfig });
       expect(restarted.failedPartitions()).toEqual([]);
       expect(restarted.partition('orders', 0)!.logEndOffset).toBe(13n);
-    }
+    });
     expect(rejected).toBeGreaterThan(0);
   });
 
   test('retention deletes the same segments during a compaction as without a compaction', async () => {
-    for (let after = 0; after < 900; after += 7) {
+    await sweepMicrotasks(7, async (runPartly) => {
       const { log, directory } = await createDirtyLog({ cleanupPolicy: ['compact', 'delete'], retentionBytes: 1500, retentionMs: -1 });
       const cleaning = directory.clean();
-      await runMicrotasks(after);
+      await runPartly(cleaning);
       await directory.applyRetention();
       await cleaning;
       await directory.clean();
       expect(latestValues((await readAllBatches(log)).flatMap((batch) => [...batch.records()]))).toEqual(latestValuePerKey);
-      expect(log.logStartOffset).toBeLessThanOrEqual(36n);
-    }
+      expect(log.logStartOffset).toBeLessThanOrEqual(12n);
+    });
   });
 
   test('a compaction stops when its partition is deleted or the data directory is closed', async () => {
-    for (let after = 0; after < 900; after += 5) {
+    await sweepMicrotasks(5, async (runPartly, after) => {
       const { world, directory } = await createDirtyLog();
       const cleaning = directory.clean();
-      await runMicrotasks(after);
+      await runPartly(cleaning);
       if (after % 4 === 0) {
         await directory.deletePartition('orders', 0);
         const recreated = await directory.createPartition('orders', 0, `${topicId.slice(0, -1)}A`, compactedTopicConfig);
@@ -192,7 +188,7 @@ describe('other operations during a compaction', () => {
         );
       }
       expect(directory.state === 'offline').toBe(after % 4 !== 0);
-    }
+    });
   });
 
   test('a compaction fails on a full disk without changing the log, and succeeds when there is free space again', async () => {
@@ -277,7 +273,7 @@ describe('logs with offset gaps after a compaction', () => {
     log.updateConfig(compactedTopicConfig);
     await waitForDisk();
     log.appendAsFollower(sent);
-    expect(log.logEndOffset).toBe(41n);
+    expect(log.logEndOffset).toBe(17n);
   });
 
   test('if a power failure removes the unflushed end of a segment, recovery deletes all later segments (S1)', async () => {
@@ -326,9 +322,9 @@ describe('logs with offset gaps after a compaction', () => {
     const { log, directory } = await createDirtyLog({ cleanupPolicy: ['compact', 'delete'], retentionBytes: -1, retentionMs: -1 });
     await directory.clean();
 
-    await log.incrementLogStartOffset(38n);
-    expect((await readAllBatches(log)).map(({ baseOffset }) => baseOffset)).toEqual([38n, 39n]);
+    await log.incrementLogStartOffset(14n);
+    expect((await readAllBatches(log)).map(({ baseOffset }) => baseOffset)).toEqual([14n, 15n]);
     await directory.clean();
-    expect((await readAllBatches(log)).map(({ baseOffset }) => baseOffset)).toEqual([38n, 39n]);
+    expect((await readAllBatches(log)).map(({ baseOffset }) => baseOffset)).toEqual([14n, 15n]);
   });
 });

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { buildEndTransactionMarker, buildRecordBatch, RecordBatch, type RecordInput } from '#protocol';
@@ -241,20 +242,22 @@ class RandomRun {
     );
     const left = new Set<bigint>();
     for (const batch of await readAllBatches(log)) {
-      expect(ranges).toContain(`${batch.baseOffset} ${batch.lastOffset} ${batch.baseSequence}`);
+      const range = `${batch.baseOffset} ${batch.lastOffset} ${batch.baseSequence}`;
+      if (!ranges.has(range)) expect.fail(`no appended batch has the offsets and the sequence ${range}`);
       if (batch.isControl) continue;
       for (const { offset, key, value, timestamp } of batch.records()) {
         left.add(offset);
         const { transactionOf: _, ...original } = originals.get(offset)!;
-        expect({ offset, key: String(key), value: value === null ? null : String(value), timestamp }).toEqual(original);
+        assert.deepEqual({ offset, key: String(key), value: value === null ? null : String(value), timestamp }, original);
       }
     }
     const newest = new Map(records.map((record) => [record.key, record]));
     for (const { offset, value } of newest.values()) {
       const removableFrom = (this.#model.firstCleanedAt.get(offset) ?? Number.POSITIVE_INFINITY) + deleteRetentionMs;
-      if (value !== null || this.#model.lastCleaningAt < removableFrom) expect(left).toContain(offset);
+      if (value !== null || this.#model.lastCleaningAt < removableFrom) assert(left.has(offset), `offset ${offset} is lost`);
     }
-    for (const offset of originals.keys()) if (!this.#model.firstCleanedAt.has(offset)) expect(left).toContain(offset);
+    for (const offset of originals.keys())
+      if (!this.#model.firstCleanedAt.has(offset)) assert(left.has(offset), `offset ${offset} is lost`);
   }
 
   #checkProducers(): void {

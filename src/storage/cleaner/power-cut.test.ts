@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { buildRecordBatch } from '#protocol';
-import { createLog, openDirectory, startWorld, type World } from '../testing.ts';
+import { createLog, openDirectory, startWorld, sweepDiskSteps, type World } from '../testing.ts';
 import { compactedTopicConfig, latestValues, readAllBatches } from './testing.ts';
 
 const padding = 'x'.repeat(100);
@@ -43,25 +43,24 @@ async function expectLatestValues(world: World, context: string): Promise<void> 
 }
 
 /**
- * Runs one compaction. Returns how many microtasks it took, which of them changed file names, and the maximum number of segments that one
- * compacted segment has replaced.
+ * Runs one compaction. Returns which of its microtasks changed file names, and the maximum number of segments that one compacted
+ * segment has replaced.
  */
-async function findRenameSteps(): Promise<{ renaming: number[]; total: number; maxReplaced: number }> {
+async function findRenameSteps(): Promise<{ renaming: number[]; maxReplaced: number }> {
   const { world, clean } = await createDirtyLog(1);
   const renaming: number[] = [];
   let isDone = false;
   void clean().then(() => (isDone = true));
   let names = '';
-  let total = 0;
   let maxReplaced = 0;
-  for (; !isDone; total++) {
+  for (let step = 0; !isDone; step++) {
     const now = world.disk.list('/data/orders-0').join();
     maxReplaced = Math.max(maxReplaced, now.split('.log.deleted').length - 1);
-    if (now !== names) renaming.push(total);
+    if (now !== names) renaming.push(step);
     names = now;
     await Promise.resolve();
   }
-  return { renaming, total, maxReplaced };
+  return { renaming, maxReplaced };
 }
 
 /** Runs a compaction for `steps` microtasks, then simulates a power failure. */
@@ -74,8 +73,13 @@ async function cutPowerAfter(steps: number, seed: number, mode: 'strict' | 'orde
 }
 
 test('after a power failure at any step of a compaction, the log has either the old or the new segments (cleaner-crash-swap, KAFKA-6264, KAFKA-12520, S2, S10)', async () => {
-  const { total, renaming, maxReplaced } = await findRenameSteps();
-  for (let step = 0; step <= total; step++) await expectLatestValues(await cutPowerAfter(step, 1, 'strict'), `step ${step}`);
+  const { renaming, maxReplaced } = await findRenameSteps();
+  await sweepDiskSteps(1, async (runPartly, step) => {
+    const { world, clean } = await createDirtyLog(1);
+    await runPartly(world.disk, clean());
+    world.disk = world.disk.crash('strict');
+    await expectLatestValues(world, `disk step ${step}`);
+  });
   expect(renaming.length).toBeGreaterThan(5);
   expect(maxReplaced).toBeGreaterThan(2);
   for (const step of renaming) {

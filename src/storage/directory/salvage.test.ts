@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { batchesIn } from '#protocol';
 import { segmentFileName } from '../format/file-names.ts';
 import { defaultLogConfig } from '../format/log-config.ts';
-import { batchOf, contentOf, createLog, openDirectory, startWorld, topicId, type World } from '../testing.ts';
+import { batchOf, contentOf, createLog, openDirectory, startWorld, sweepDiskSteps, topicId, type World } from '../testing.ts';
 import type { LogDirectory } from './log-directory.ts';
 import { summarizeLog } from './salvage.ts';
 
@@ -160,18 +160,15 @@ test('other damage than the accepted one leaves the partition corrupt, and a sec
 
 test('a power failure at any time leaves either the corrupt or the salvaged log, never a part of the copy', async () => {
   const outcomes = new Set<string>();
-  for (let turns = 0, isDone = false; !isDone; turns += 7) {
-    const world = startWorld(turns);
+  await sweepDiskSteps(1, async (runPartly, step) => {
+    const world = startWorld(step);
     const content = await writeLog(world);
     await overwrite(world, pathOf(6));
     await world.disk.syncDirectory('/data/orders-0');
     const first = await openDirectory(world, { config });
     const expected = await first.scanCorruptPartition(replica);
-    const running = first.salvagePartition(replica, config, expected).then(
-      () => (isDone = true),
-      () => {},
-    );
-    for (let turn = 0; turn < turns; turn++) await null;
+    const running = first.salvagePartition(replica, config, expected).catch(() => {});
+    await runPartly(world.disk, running);
     first.halt();
     world.disk = world.disk.crash('strict');
     await running;
@@ -179,8 +176,8 @@ test('a power failure at any time leaves either the corrupt or the salvaged log,
     const second = await openDirectory(world, { config });
     const isCorrupt = second.failedPartition('orders', 0) !== undefined;
     outcomes.add(isCorrupt ? 'corrupt' : 'salvaged');
-    if (isCorrupt) expect(await salvage(second), `${turns} turns`).toEqual(expected);
-    expect(await contentOf(second.partition('orders', 0)!), `${turns} turns`).toEqual(without(content, 6, 12));
-  }
+    if (isCorrupt) expect(await salvage(second), `${step} steps`).toEqual(expected);
+    expect(await contentOf(second.partition('orders', 0)!), `${step} steps`).toEqual(without(content, 6, 12));
+  });
   expect([...outcomes]).toEqual(['corrupt', 'salvaged']);
 });

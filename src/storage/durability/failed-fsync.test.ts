@@ -9,6 +9,7 @@ import {
   openDirectory,
   segmentOffsetsOf,
   startWorld,
+  sweepDiskSteps,
   topicId,
   type World,
   waitForDisk,
@@ -112,16 +113,15 @@ describe('after a failed fsync and a restart, a power failure loses no acknowled
   });
 
   test('a power failure at any moment of the restart loses no records', async () => {
-    for (let turns = 0; turns < 250; turns++) {
+    await sweepDiskSteps(1, async (runPartly) => {
       const world = startWorld();
       const { log } = await createLog(world);
       for (const text of ['a', 'b']) await produce(log, text);
       await restartAfterFailedFsync(world, log);
-      openDirectory({ ...world }).catch(() => {});
-      for (let turn = 0; turn < turns; turn++) await null;
+      await runPartly(world.disk, openDirectory({ ...world }));
 
       expect(await contentAfterPowerFailure(world)).toEqual(['0:a', '1:b']);
-    }
+    });
   });
 });
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { SeededRandom, SimulatedDisk } from '#platform';
 import { buildEndTransactionMarker, buildRecordBatch } from '#protocol';
 import type { LogConfig, PartitionLog } from '../index.ts';
-import { batchOf, contentOf, createLog, openDirectory, segmentOffsetsOf, startWorld, type World } from '../testing.ts';
+import { batchOf, contentOf, createLog, openDirectory, segmentOffsetsOf, startWorld, sweepDiskSteps, type World } from '../testing.ts';
 
 const producerAppend = { leaderEpoch: 0, origin: 'client' } as const;
 const directoryPath = '/data/orders-0';
@@ -65,22 +65,20 @@ test('recovery restores aborted transactions even if it rebuilds the leader epoc
 });
 
 test('after a crash during two concurrent DeleteRecords calls, the log starts at its old offset or a requested offset (S9)', async () => {
-  for (let seed = 0; seed < 150; seed++) {
+  await sweepDiskSteps(10, async (runPartly, seed) => {
     const world = startWorld(seed);
     const { log } = await createLog(world, { segmentBytes: 200 });
     appendRecords(log, 20);
     await log.flush();
     log.highWatermark = 20n;
 
-    void log.incrementLogStartOffset(4n).catch(() => {});
-    void log.incrementLogStartOffset(16n).catch(() => {});
-    for (let turn = 0; turn < seed % 50; turn++) await null;
+    await runPartly(world.disk, Promise.allSettled([log.incrementLogStartOffset(4n), log.incrementLogStartOffset(16n)]));
     world.disk = world.disk.crash('hostile');
 
     const restarted = await reopenLog(world, { segmentBytes: 200 });
     expect(restarted.logEndOffset).toBe(20n);
     expect([0n, 4n, 16n]).toContain(restarted.logStartOffset);
-  }
+  });
 });
 
 test('after a full truncation, a log ignores old producer snapshots that still exist on disk (S11)', async () => {
@@ -155,16 +153,16 @@ test('recovery clears the leader epochs of a log that ends below its log start o
 });
 
 test('a log that ends below its log start offset survives a power failure during recovery (L5)', async () => {
-  for (let turns = 0; turns < 150; turns++) {
-    const world = worldWithSlowFsyncs(turns);
+  await sweepDiskSteps(3, async (runPartly, seed) => {
+    const world = worldWithSlowFsyncs(seed);
     await crashBelowLogStart(world);
     const opening = openDirectory({ ...world }, { config: { flush: 'os' } }).catch(() => {});
-    for (let turn = 0; turn < turns; turn++) await null;
+    await runPartly(world.disk, opening);
     world.disk = world.disk.crash('strict');
     await opening;
 
     expect(await reopenLog(world, { flush: 'os' })).toMatchObject({ logStartOffset: 7n, logEndOffset: 7n });
-  }
+  });
 });
 
 test('after a crash during a truncation, truncated records do not reappear before newly appended records (S9)', async () => {
@@ -202,7 +200,7 @@ test('recovery detects a wrong leader epoch checkpoint even if it must also rebu
 });
 
 test('recovery deletes no segment if the log start offset is only in the page cache (S9)', async () => {
-  for (let seed = 0; seed < 200; seed++) {
+  await sweepDiskSteps(5, async (runPartly, seed) => {
     const world = startWorld(seed);
     const { log } = await createLog(world, { segmentBytes: 200 });
     appendRecords(log, 20);
@@ -221,14 +219,14 @@ test('recovery deletes no segment if the log start offset is only in the page ca
     world.disk = world.disk.restart();
     expect(world.disk.readFile('/data/log-start-offset-checkpoint').toString()).toContain('orders 0 15');
     const opening = openDirectory({ ...world }).catch(() => {});
-    for (let turn = 0; turn < seed; turn++) await null;
+    await runPartly(world.disk, opening);
     world.disk = world.disk.crash('hostile');
     await opening;
 
     const restarted = await reopenLog(world);
     expect(restarted.logEndOffset).toBe(20n);
     expect([0n, 15n]).toContain(restarted.logStartOffset);
-  }
+  });
 });
 
 test('if a partition is deleted twice at the same time, both calls resolve only when the deletion is durable (S9)', async () => {
@@ -243,17 +241,16 @@ test('if a partition is deleted twice at the same time, both calls resolve only 
 });
 
 test('a log that was truncated to offset 0 starts at offset 0 after a power failure at any time (S4)', async () => {
-  for (let seed = 0; seed < 900; seed++) {
+  await sweepDiskSteps(45, async (runPartly, seed) => {
     const world = worldWithSlowFsyncs(seed);
     const { log } = await createLog(world, { segmentBytes: 200 });
-    appendRecords(log, 12);
+    appendRecords(log, 5);
     await log.flush();
-    log.truncateTo(0n).catch(() => {});
-    for (let turn = 0; turn < seed % 150; turn++) await null;
+    await runPartly(world.disk, log.truncateTo(0n));
     world.disk = world.disk.crash('hostile');
 
     expect((await reopenLog(world)).logStartOffset).toBe(0n);
-  }
+  });
 });
 
 test('after a crash during a truncation, the producer states match the recovered records (S8)', async () => {
@@ -334,19 +331,18 @@ test('in a compacted log, recovery truncates an incomplete last batch even if it
 });
 
 test('records that were truncated just before a kill do not return after a restart and a power failure', async () => {
-  for (let turns = 0; turns < 400; turns += 3) {
+  await sweepDiskSteps(1, async (runPartly, step) => {
     const world = startWorld();
     const options = { isStrict: () => true };
     const { log } = await createLog(world, {}, options);
     for (const text of ['a', 'b', 'c']) log.append(batchOf([text]), { leaderEpoch: 0, origin: 'client' });
     await log.flush();
-    log.truncateTo(1n).catch(() => {});
-    for (let turn = 0; turn < turns; turn++) await null;
+    await runPartly(world.disk, log.truncateTo(1n));
     world.disk = world.disk.restart();
     const expected = await contentOf((await openDirectory(world, options)).partition('orders', 0)!);
 
     world.disk = world.disk.crash('strict');
 
-    expect(await contentOf((await openDirectory(world, options)).partition('orders', 0)!), `after ${turns} turns`).toEqual(expected);
-  }
+    expect(await contentOf((await openDirectory(world, options)).partition('orders', 0)!), `after ${step} steps`).toEqual(expected);
+  });
 });

@@ -153,7 +153,7 @@ class ChangesRun {
     for (let offset = end - 1; offset >= start; offset--) {
       const { key, text } = expected[offset]!;
       const isCompacted = topic === 'compacted' && laterKeys.has(key) && !found.has(offset);
-      if (!isCompacted) expect(found.get(offset), `${topic}, offset ${offset}`).toBe(text);
+      if (!isCompacted && found.get(offset) !== text) expect.fail(`${topic}, offset ${offset}: ${found.get(offset)} instead of ${text}`);
       laterKeys.add(key);
     }
     expected.length = end;

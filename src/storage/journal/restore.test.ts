@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { BackgroundWrites } from '../disk/background-writes.ts';
 import type { LogDirectory } from '../index.ts';
-import { batchOf, contentOf, openDirectory, startWorld, topicId, waitForDisk } from '../testing.ts';
+import { batchOf, contentOf, openDirectory, startWorld, sweepDiskSteps, topicId, waitForDisk } from '../testing.ts';
 import { contentAfterPowerFailure, delaySyncs, journaledLog, produce, producer } from './testing.ts';
 
 /** Number of records of one log that fill a journal file, because each takes a frame of 4 KiB. */
@@ -94,16 +94,15 @@ test('the journal does not restore the records of a deleted partition into a new
 });
 
 test('a power failure during the restart after a kill loses no records', async () => {
-  for (let turns = 0; turns < 250; turns++) {
+  await sweepDiskSteps(1, async (runPartly) => {
     const world = startWorld();
     const { log } = await journaledLog(world);
     await produce(log, 'b');
     world.disk = world.disk.restart();
-    openDirectory({ ...world }).catch(() => {});
-    for (let turn = 0; turn < turns; turn++) await null;
+    await runPartly(world.disk, openDirectory({ ...world }));
 
     expect(await contentAfterPowerFailure(world)).toEqual(['0:first', '1:b']);
-  }
+  });
 });
 
 test('after DeleteRecords in the middle of a batch, a power failure does not lose the rest of the batch', async () => {

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { batchesIn } from '#protocol';
 import { defaultLogConfig } from '../format/log-config.ts';
 import type { LogDirectory, PartitionLog } from '../index.ts';
-import { batchOf, createLog, openDirectory, readBatches, readFileRange, startWorld, textsOf, type World, waitForDisk } from '../testing.ts';
+import { batchOf, createLog, openDirectory, readBatches, readFileRange, startWorld, type World, waitForDisk } from '../testing.ts';
 import type { FileBatches } from './file-batches.ts';
 
 /** A cache that is too small for the records of these tests, so that most records are only in the log files. */
@@ -47,12 +48,13 @@ describe.each(Array.from({ length: 20 }, (_, seed) => seed))('random log %i', (s
       if (batches === undefined) continue;
       found++;
       const bytes = bytesOf(batches);
-      const read = await readBatches(log, from, Number.MAX_SAFE_INTEGER, upTo);
+      const read = await readBatches(log, from, maxBytes, upTo);
 
       expect(bytes.equals(read.subarray(0, bytes.length))).toBe(true);
       expect(bytes.length).toBeLessThanOrEqual(maxBytes);
-      // Throws an error if the last batch is incomplete.
-      const last = BigInt(textsOf(bytes).at(-1)!.split(':')[0]!);
+      const lastBatch = [...batchesIn(bytes)].at(-1)!;
+      expect(bytes.subarray(-lastBatch.sizeInBytes).equals(lastBatch.buffer), 'the last batch is complete').toBe(true);
+      const last = lastBatch.lastOffset;
       expect(last).toBeLessThan(upTo);
       expect(last).toBeLessThan(batches.endOffset);
     }

@@ -41,7 +41,7 @@ class Hints {
     const { disk, random } = world;
     const [removed, replaced] = [[0, 0.1, 0.5, 1][random.below(4)]!, [0, 0.2, 0.6, 1][random.below(4)]!];
     const prefersOldest = random.chance(0.3);
-    for (const path of readFiles(disk, '/data').keys()) if (isHint(path) && random.chance(removed)) disk.remove(`/data/${path}`);
+    for (const path of readFiles(disk, '/data', isHint).keys()) if (random.chance(removed)) disk.remove(`/data/${path}`);
     for (const [path, versions] of this.#versions) {
       const directory = `/data/${path}`.replace(/\/[^/]+$/, '');
       if (disk.stat(directory) && random.chance(replaced))
@@ -101,7 +101,7 @@ class History {
     await this.#createTopic();
     for (let steps = 10 + random.below(60); steps > 0; steps--) {
       await this.#step();
-      if (random.chance(0.3)) this.#hints.remember(readFiles(this.#world.disk, '/data'));
+      if (random.chance(0.3)) this.#hints.remember(readFiles(this.#world.disk, '/data', isHint));
     }
     // The kill may come while the new segment exists, and the end of the previous one is only in the journal.
     for (let count = 1 + random.below(5); count > 0; count--) this.#append();
@@ -229,7 +229,7 @@ class History {
     await (end === 'clean stop' ? this.#directory.close() : this.#directory.halt());
     this.#world.disk = this.#world.disk.restart();
     whileStopped?.();
-    this.#hints.remember(readFiles(this.#world.disk, '/data'));
+    this.#hints.remember(readFiles(this.#world.disk, '/data', isHint));
     this.#directory = await this.#open();
     expect(this.#directory.failedPartitions()).toEqual([]);
     this.#log = this.#directory.partition('orders', 0)!;

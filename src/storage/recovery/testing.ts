@@ -11,9 +11,13 @@ function listFiles(disk: Disk, directory: string): string[] {
   });
 }
 
-/** Reads all files below a directory, by relative path. */
-export function readFiles(disk: Disk, directory: string): Map<string, Buffer> {
-  return new Map(listFiles(disk, directory).map((file) => [file, Buffer.from(disk.readFile(`${directory}/${file}`))]));
+/** Reads the files below a directory, by relative path. */
+export function readFiles(disk: Disk, directory: string, isWanted = (_file: string) => true): Map<string, Buffer> {
+  return new Map(
+    listFiles(disk, directory)
+      .filter(isWanted)
+      .map((file) => [file, Buffer.from(disk.readFile(`${directory}/${file}`))]),
+  );
 }
 
 /** Reads a data directory that Apache Kafka wrote; see the README next to it. */

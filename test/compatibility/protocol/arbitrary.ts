@@ -20,25 +20,29 @@ export function versionsOf({ versions }: { readonly versions: { readonly min: nu
   return Array.from({ length: versions.max - versions.min + 1 }, (_, index) => versions.min + index);
 }
 
+/** Created once, because that takes longer than generating a value. */
+const anyString = fc.string({ unit: 'binary', maxLength: 12 });
+const anyErrorName = fc.constantFrom(...errorNames);
+
 /** Generates random values for all fields of a message. Fields that do not exist in this version get their defaults. */
-export function valuesOf(message: Message, version: number): fc.Arbitrary<unknown> {
-  return structValues(message.fields, version);
+export function valuesOf(message: Message, version: number, strings = anyString): fc.Arbitrary<unknown> {
+  return structValues(message.fields, version, strings);
 }
 
-function structValues(fields: Message['fields'], version: number): fc.Arbitrary<Record<string, unknown>> {
-  return fc.record(Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, fieldValues(field, version)])), {
+function structValues(fields: Message['fields'], version: number, strings: fc.Arbitrary<string>): fc.Arbitrary<Record<string, unknown>> {
+  return fc.record(Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, fieldValues(field, version, strings)])), {
     noNullPrototype: true,
   });
 }
 
-function fieldValues(field: Field, version: number): fc.Arbitrary<unknown> {
+function fieldValues(field: Field, version: number, strings: fc.Arbitrary<string>): fc.Arbitrary<unknown> {
   if (!includesVersion(field.versions, version)) return fc.constant(defaultOf(field));
-  const values = presentValues(field, version);
+  const values = presentValues(field, version, strings);
   const canBeNull = field.nullable !== undefined && includesVersion(field.nullable, version);
   return canBeNull ? fc.option(values, { freq: 3 }) : values;
 }
 
-function presentValues(field: Field, version: number): fc.Arbitrary<unknown> {
+function presentValues(field: Field, version: number, strings: fc.Arbitrary<string>): fc.Arbitrary<unknown> {
   switch (field.kind) {
     case 'int8':
       return fc.integer({ min: -0x80, max: 0x7f });
@@ -57,17 +61,19 @@ function presentValues(field: Field, version: number): fc.Arbitrary<unknown> {
     case 'bool':
       return fc.boolean();
     case 'string':
-      return fc.string({ unit: 'binary', maxLength: 12 });
+      return strings;
     case 'bytes':
     case 'records':
       return fc.uint8Array({ maxLength: 20 }).map((bytes) => Buffer.from(bytes));
     case 'uuid':
       return fc.uint8Array({ minLength: 16, maxLength: 16 }).map((bytes) => Buffer.from(bytes).toString('base64url'));
     case 'errorCode':
-      return fc.constantFrom(...errorNames);
+      return anyErrorName;
     case 'array':
-      return fc.array(fieldValues(field.element!, version), { maxLength: 3 }).map(createDeduplicator(field, version) ?? ((list) => list));
+      return fc
+        .array(fieldValues(field.element!, version, strings), { maxLength: 3 })
+        .map(createDeduplicator(field, version) ?? ((list) => list));
     case 'struct':
-      return structValues(field.fields!, version);
+      return structValues(field.fields!, version, strings);
   }
 }

@@ -9,18 +9,28 @@ const cases = everyMessage.flatMap((message) =>
   [...new Set([message.versions.min, message.versions.max])].map((version) => ({ name: message.name, message, version })),
 );
 
+/** Strings are short, because damage to any of their inner bytes is the same case. */
+const shortStrings = fc.constantFrom('', 'a', 'abc', 'é', 'a€', '😀');
+
 /** Returns the error that decoding throws, or undefined. */
 function failureOf(message: Message, version: number, bytes: Buffer): unknown {
+  // Stack traces would take most of the time of these tests.
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
   try {
     decodeMessage(message, version, bytes);
     return undefined;
   } catch (error) {
     return error;
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
   }
 }
 
 describe.each(cases)('decoding of invalid $name messages, version $version', ({ message, version }) => {
-  const whole = fc.sample(valuesOf(message, version), { numRuns: 2, seed: 7 }).map((value) => encodeMessage(message, version, value));
+  const whole = fc
+    .sample(valuesOf(message, version, shortStrings), { numRuns: 2, seed: 7 })
+    .map((value) => encodeMessage(message, version, value));
 
   test('a message that is truncated at any byte is rejected', () => {
     for (const bytes of whole) {

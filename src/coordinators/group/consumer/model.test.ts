@@ -52,17 +52,15 @@ function simulateConsumerGroup(seed: number): { moves: number; epochs: number; f
     for (const partition of client.assigned) client.owned.add(partition);
   };
 
-  const isMember = ({ memberId }: SimulatedConsumer) =>
-    groups.get((core) => core.listGroups()).length > 0 &&
-    groups.get((core) => core.describeConsumerGroup('readers')).members.some((member) => member.memberId === memberId);
-
   const check = () => {
+    if (groups.get((core) => core.listGroups()).length === 0) return;
+    const members = new Set(groups.get((core) => core.describeConsumerGroup('readers')).members.map(({ memberId }) => memberId));
     const owners = new Map<number, string>();
     for (const client of clients.filter(({ isAlive }) => isAlive)) {
       // A removed member still consumes its partitions until its next heartbeat fails, but its commits are rejected.
-      if (!isMember(client)) continue;
+      if (!members.has(client.memberId)) continue;
       for (const partition of client.owned) {
-        expect(owners.get(partition), `seed ${seed}: G1: ${partition} of ${client.memberId}`).toBeUndefined();
+        if (owners.has(partition)) expect.fail(`seed ${seed}: G1: ${owners.get(partition)} and ${client.memberId} own ${partition}`);
         owners.set(partition, client.memberId);
       }
     }

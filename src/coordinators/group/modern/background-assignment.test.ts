@@ -89,8 +89,9 @@ function simulateLargeGroup(seed: number): void {
     } else if (action < 10) groups.advance(500);
     else if (action < 70) groups.runExpiredTimer();
     else if (member !== undefined) heartbeat(member);
-    const owned = members.flatMap((each) => each.partitions);
-    expect(new Set(owned).size, `seed ${seed}: a partition has two owners`).toBe(owned.length);
+    const owners = new Uint8Array(partitions);
+    for (const each of members)
+      for (const partition of each.partitions) if (owners[partition]!++ > 0) expect.fail(`seed ${seed}: ${partition} has two owners`);
   }
   if (members.length === 0) return;
   for (let round = 0; round < 20; round++) {

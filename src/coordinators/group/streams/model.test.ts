@@ -41,11 +41,11 @@ function simulateStreamsGroup(seed: number): { moves: number; epochs: number; fe
     for (const { memberId, running, processId } of living().filter((thread) => members.has(thread.memberId))) {
       const [tasks, standby] = [listTasks(running.activeTasks), listTasks(running.standbyTasks)];
       for (const task of tasks) {
-        expect(active, `seed ${seed}: G1: ${memberId}`).not.toContain(task);
+        if (active.has(task)) expect.fail(`seed ${seed}: G1: ${task} of ${memberId} is active twice`);
         active.add(task);
       }
       for (const task of [...tasks, ...standby].map((each) => `${processId} ${each}`)) {
-        expect(inProcess, `seed ${seed}: ${memberId} shares a state directory`).not.toContain(task);
+        if (inProcess.has(task)) expect.fail(`seed ${seed}: ${memberId} shares the state directory ${task}`);
         inProcess.add(task);
       }
     }
