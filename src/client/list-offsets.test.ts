@@ -1,11 +1,13 @@
 import { expect, test } from 'vitest';
+import { SimulatedWorld } from '#platform';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
 import type { Cluster } from './cluster.ts';
 import { findOffsetsOrThrow, latestTimestamp } from './list-offsets.ts';
 import { FakeCluster } from './testing.ts';
 
 test('a lookup of offsets asks the new leader soon after its election if the old leader hangs', async () => {
-  const fake = new FakeCluster();
+  const world = new SimulatedWorld({ seed: 1 });
+  const fake = new FakeCluster(world.node('client').platform.clock);
   const [partition] = fake.addTopic('orders', 1);
   fake.append('orders', 0, { records: [{ value: 'a' }], timestamp: 0 });
   const send: Cluster['send'] = fake.send.bind(fake);
@@ -16,7 +18,7 @@ test('a lookup of offsets asks the new leader soon after its election if the old
   };
   const cluster = Object.assign(fake, { send: sendOrHang, retryTimeoutMs: 10_000 });
 
-  const [end] = await findOffsetsOrThrow(cluster, [{ topic: 'orders', partition: 0 }], latestTimestamp);
+  const [end] = await world.finish(findOffsetsOrThrow(cluster, [{ topic: 'orders', partition: 0 }], latestTimestamp), 5_000);
 
   expect(end!.offset).toBe(1n);
 });

@@ -99,7 +99,7 @@ export class FakeCluster extends CachingCluster {
   /** Called with each request. Can replace the normal response by returning another response or throwing an error. */
   intercept: ((sent: Sent) => unknown) | undefined;
 
-  constructor(clock: Clock = new NodeClock()) {
+  constructor(clock: Clock = new TickClock()) {
     super(clock, 400);
   }
 

@@ -23,6 +23,9 @@ function findUnlimited(schema: JsonSchema, place: string): string[] {
   ];
 }
 
+/** JSON that would need too much memory after parsing. Objects reach the limit with fewer values than numbers. */
+const tooManyValues = `{"value":[${'{"":0},'.repeat(80_000)}0]}`;
+
 describe('the schemas of requests', () => {
   test('every string has a kind, and every list and map has a maximum size', () => {
     const unlimited = routes.flatMap((route) => {
@@ -111,10 +114,10 @@ describe('limits of all routes', () => {
     expect(counted).toEqual(expected);
   });
 
-  test('every route with a body rejects JSON with millions of values, and releases its memory', async () => {
+  test('every route with a body rejects JSON with too many values, and releases its memory', async () => {
     const memory = new MemoryBudget(2 ** 29);
     start({ memory });
-    const body = `{"value":[${'0,'.repeat(1_000_000)}0]}`;
+    const body = tooManyValues;
     // A new stream reads its messages only after it has found out that it does not exist.
     const withBody = served.filter((route) => route.id !== 'createStream' && (route.body ?? (route.kind === 'raw' && route.requests)));
 
@@ -153,9 +156,9 @@ describe('limits of all routes', () => {
     expect((await send({ method: 'POST', path: `/v1/topics/test/records${query}` }, body)).statusCode).toBe(413);
   });
 
-  test('a line of a stream of records with millions of values fails with status 413', async () => {
+  test('a line of a stream of records with too many values fails with status 413', async () => {
     start();
-    const [payload, headers] = [`{"value":[${'0,'.repeat(1_000_000)}0]}\n`, { 'content-type': 'application/x-ndjson' }];
+    const [payload, headers] = [`${tooManyValues}\n`, { 'content-type': 'application/x-ndjson' }];
 
     const response = await listener.inject({ method: 'POST', url: '/v1/topics/test/records', payload, headers });
 

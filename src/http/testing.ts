@@ -1,7 +1,8 @@
 /** Test support: a fake broker, so that tests of the HTTP API need no real one. Not part of the program. */
 
 import { type Cluster, type ClusterMetadata, type KnownPartition, type KnownTopic, type Recipient, readMetadata } from '#client';
-import { type Clock, NodeClock } from '#platform';
+import { TickClock } from '#client/testing.ts';
+import type { Clock } from '#platform';
 import { type Api, batchesIn, type ErrorName, expectedEndOffsetOf, RecordBatch, type RequestInput, type ResponseOf } from '#protocol';
 import type { CreateTopicsRequest } from '#protocol/apis/create-topics.ts';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
@@ -31,7 +32,7 @@ interface FakeLog {
 
 /** An in-memory cluster of three brokers for tests of HTTP routes. Partition leaders are assigned round-robin. */
 export class FakeBackend implements HttpBackend, Cluster {
-  clock: Clock = new NodeClock();
+  clock: Clock = new TickClock();
   readonly retryTimeoutMs = 400;
   /** If set, the topics and brokers are those of this cluster. {@link intercept} must then pass the Metadata requests to it. */
   remote: Cluster | undefined;
@@ -300,4 +301,20 @@ export class FakeBackend implements HttpBackend, Cluster {
 
 function toMetadataPartition({ partition, leader, leaderEpoch, replicas, isr }: KnownPartition) {
   return { partitionIndex: partition, leaderId: leader, leaderEpoch, replicaNodes: replicas, isrNodes: isr };
+}
+
+/**
+ * Returns a backend that forwards to the backend of the current test. Tests can then share a listener, whose routes are slow to build. The
+ * listener keeps its producers and readers per backend, so tests do not share those.
+ */
+export function currentBackend(get: () => FakeBackend): HttpBackend {
+  const forwardTo = <T extends object>(target: () => T): T =>
+    new Proxy({} as T, {
+      get(_, name) {
+        const value: unknown = Reflect.get(target(), name);
+        return name === 'broker' ? broker : typeof value === 'function' ? value.bind(target()) : value;
+      },
+    });
+  const broker: BrokerInfo = forwardTo(() => get().broker!);
+  return forwardTo(get);
 }

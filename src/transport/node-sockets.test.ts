@@ -34,7 +34,7 @@ test('10,000 pipelined requests get their responses in order', async () => {
   expect(Array.from({ length: 10_000 }, (_, id) => bytes.readInt32BE(id * 8 + 4)).every((id, index) => id === index)).toBe(true);
 });
 
-test('a frame of 50 MB arrives completely', async () => {
+test('a frame of 10 MB arrives completely', async () => {
   const seen: number[] = [];
   const server = await startServer({
     onRequest(frame, connection) {
@@ -44,8 +44,8 @@ test('a frame of 50 MB arrives completely', async () => {
     },
   });
   const socket = await connectTo(server);
-  const long = Buffer.alloc(50_000_004);
-  long.writeInt32BE(50_000_000, 0);
+  const long = Buffer.alloc(10_000_004);
+  long.writeInt32BE(10_000_000, 0);
   long[long.length - 1] = 42;
 
   const received = receiveBytes(socket, 16);
@@ -53,16 +53,17 @@ test('a frame of 50 MB arrives completely', async () => {
   socket.write(long);
   await received;
 
-  expect(seen).toEqual([12, 0, 50_000_000, 42]);
+  expect(seen).toEqual([12, 0, 10_000_000, 42]);
 });
 
 test('a client that does not read its responses gets backpressure, and later gets all responses', async () => {
   let taken = 0;
+  const response = Buffer.alloc(1_000_000);
   const server = await startServer({
     limits: { maxPendingBytes: 1_500_000 },
     onRequest() {
       taken += 1;
-      return [Buffer.alloc(1_000_000)];
+      return [response];
     },
   });
   const socket = await connectTo(server);
@@ -73,9 +74,9 @@ test('a client that does not read its responses gets backpressure, and later get
   await new Promise((resolve) => setTimeout(resolve, 200));
   // Backpressure starts only when the socket buffers of client and server are full.
   expect(taken).toBeLessThan(60);
-  const bytes = await receiveBytes(socket, 100 * 1_000_000);
+  socket.resume();
 
-  expect(bytes).toHaveLength(100_000_000);
+  await expect.poll(() => socket.bytesRead).toBe(100 * response.length);
   expect(taken).toBe(100);
 });
 

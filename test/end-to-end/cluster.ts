@@ -110,9 +110,14 @@ export class Cluster {
   }
 
   async untilReady(ids: readonly number[] = this.ids): Promise<void> {
+    // Poll with fetch, because curl would start a process for each attempt.
+    const statusOf = async (id: number) => {
+      const response = await fetch(`http://${this.address(id)}/readyz`);
+      return { status: response.status, body: await response.text() };
+    };
     for (const id of ids)
       await eventually(
-        () => this.tryGet(id, '/readyz'),
+        () => statusOf(id).catch(() => undefined),
         (reply) => reply?.status === 200,
       );
   }

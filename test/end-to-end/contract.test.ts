@@ -1,21 +1,53 @@
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { type Program, runMainInTerminal } from '#cli/testing.ts';
-import { Cluster, http, runCommand } from './cluster.ts';
+import { Cluster, type HttpResponse, http, runCommand } from './cluster.ts';
 import { message, metadataOf, offset, ok } from './contract-responses.ts';
 
-describe('a cluster of three brokers', { timeout: 60_000 }, () => {
+test('a broker that starts much later than the others joins the cluster, and returns all earlier topics and messages', async () => {
+  const cluster = await Cluster.plan(3);
+  onTestFinished(() => cluster.destroy());
+  await Promise.all([cluster.startBroker(1), cluster.startBroker(2)]);
+  await cluster.post(1, '/create-topic', { topic: 'early', partitions: 2 });
+  await cluster.post(1, '/produce', { topic: 'early', partition: 1, message: 'before you came' });
+
+  await cluster.startBroker(3);
+  await cluster.untilReady();
+
+  expect(await cluster.get(3, '/list-topics')).toEqual(ok('{"topics":["early"]}'));
+  expect(await cluster.get(3, '/consume?topic=early&partition=1&offset=0')).toEqual(message(0, 'before you came'));
+});
+
+describe.each([1, 2])('a cluster with %i broker(s)', (count) => {
   let cluster: Cluster;
 
   afterEach(() => cluster.destroy());
 
-  test.each([[[3, 1, 2]]])('three brokers form one cluster when they start in the order %j', async (order) => {
+  test('create-topic assigns partitions to brokers round-robin', async () => {
+    cluster = await Cluster.start(count);
+
+    expect(await cluster.post(count, '/create-topic', { topic: 'test', partitions: 3 })).toEqual(ok('{"status":"created"}'));
+
+    const owners = [0, 1, 2].map((partition) => cluster.address((partition % count) + 1));
+    expect(await cluster.get(1, '/metadata')).toEqual(ok(metadataOf('test', owners)));
+    expect(await cluster.post(1, '/produce', { topic: 'test', partition: 2, message: 'Hello' })).toEqual(offset(0));
+  });
+});
+
+describe('a cluster of three brokers', () => {
+  let cluster: Cluster;
+  let firstResponse: HttpResponse;
+
+  beforeAll(async () => {
     cluster = await Cluster.plan(3);
-
-    for (const id of order) await cluster.startBroker(id);
-    const first = order[0]!;
-
+    for (const id of [3, 1, 2]) await cluster.startBroker(id);
     // Send the first request immediately. It must wait until the cluster has formed.
-    expect(await cluster.post(first, '/create-topic', { topic: 'test', partitions: 3 })).toEqual(ok('{"status":"created"}'));
+    firstResponse = await cluster.post(3, '/create-topic', { topic: 'test', partitions: 3 });
+  });
+  afterAll(() => cluster.destroy());
+
+  // This test is the first one of the cluster, because the others add topics.
+  test('three brokers form one cluster when they start in the order 3, 1, 2', async () => {
+    expect(firstResponse).toEqual(ok('{"status":"created"}'));
     for (const id of cluster.ids) {
       expect(await cluster.get(id, '/list-topics')).toEqual(ok('{"topics":["test"]}'));
       expect(await cluster.get(id, '/metadata')).toEqual(
@@ -40,170 +72,131 @@ describe('a cluster of three brokers', { timeout: 60_000 }, () => {
     for (const id of cluster.ids) expect(cluster.brokers.get(id)!.output).toBe(`Broker ${id} running on :${cluster.port(id)}\n`);
   });
 
-  test('a broker that starts much later than the others joins the cluster, and returns all earlier topics and messages', async () => {
-    cluster = await Cluster.plan(3);
-    await cluster.startBroker(1);
-    await cluster.startBroker(2);
-    await cluster.post(1, '/create-topic', { topic: 'early', partitions: 2 });
-    await cluster.post(1, '/produce', { topic: 'early', partition: 1, message: 'before you came' });
+  describe('the HTTP API', () => {
+    beforeAll(async () => {
+      await cluster.untilReady();
+      await cluster.post(1, '/create-topic', { topic: 'api', partitions: 3 });
+    });
 
-    await cluster.startBroker(3);
-    await cluster.untilReady();
+    test.each([
+      { topic: '', partitions: 3 },
+      { topic: 'x', partitions: 0 },
+      { topic: 'x', partitions: -1 },
+      { topic: '..', partitions: 1 },
+      { topic: 'x'.repeat(250), partitions: 1 },
+      { topic: 'a b', partitions: 1 },
+    ])('create-topic returns 400 for the topic name "$topic" with $partitions partitions', async (body) => {
+      expect((await cluster.post(2, '/create-topic', body)).status).toBe(400);
+    });
 
-    expect(await cluster.get(3, '/list-topics')).toEqual(ok('{"topics":["early"]}'));
-    expect(await cluster.get(3, '/consume?topic=early&partition=1&offset=0')).toEqual(message(0, 'before you came'));
-  });
-});
+    test('create-topic for an existing topic returns 409 and changes nothing, whatever the partition count', async () => {
+      const before = await cluster.get(1, '/metadata');
+      await cluster.post(1, '/produce', { topic: 'api', partition: 2, message: 'still here' });
 
-describe.each([1, 2])('a cluster with %i broker(s)', (count) => {
-  let cluster: Cluster;
+      for (const id of cluster.ids) expect((await cluster.post(id, '/create-topic', { topic: 'api', partitions: 7 })).status).toBe(409);
 
-  afterEach(() => cluster.destroy());
+      expect(await cluster.get(2, '/metadata')).toEqual(before);
+      expect(await cluster.get(3, '/consume?topic=api&partition=2&offset=0')).toEqual(message(0, 'still here'));
+    });
 
-  test('create-topic assigns partitions to brokers round-robin', async () => {
-    cluster = await Cluster.start(count);
+    test('produce and consume return 404 for an unknown topic or partition', async () => {
+      expect((await cluster.post(1, '/produce', { topic: 'nope', partition: 0, message: 'x' })).status).toBe(404);
+      expect((await cluster.post(1, '/produce', { topic: 'api', partition: 3, message: 'x' })).status).toBe(404);
+      expect((await cluster.get(1, '/consume?topic=nope&partition=0&offset=0')).status).toBe(404);
+      expect((await cluster.get(1, '/consume?topic=api&partition=3&offset=0')).status).toBe(404);
+      expect(await cluster.get(1, '/consume?topic=api&partition=0&offset=0')).toEqual({ status: 204, body: '' });
+      expect(await cluster.get(2, '/consume?topic=api&partition=0&offset=1000000')).toEqual({ status: 204, body: '' });
+    });
 
-    expect(await cluster.post(count, '/create-topic', { topic: 'test', partitions: 3 })).toEqual(ok('{"status":"created"}'));
+    test('__proto__ is a valid topic name', async () => {
+      expect(await cluster.post(1, '/create-topic', { topic: '__proto__', partitions: 1 })).toEqual(ok('{"status":"created"}'));
+      expect(await cluster.post(2, '/produce', { topic: '__proto__', partition: 0, message: 'x' })).toEqual(offset(0));
+      expect((await cluster.get(3, '/metadata')).body).toContain('"__proto__":[{"partition":0,');
+    });
 
-    const owners = [0, 1, 2].map((partition) => cluster.address((partition % count) + 1));
-    expect(await cluster.get(1, '/metadata')).toEqual(ok(metadataOf('test', owners)));
-    expect(await cluster.post(1, '/produce', { topic: 'test', partition: 2, message: 'Hello' })).toEqual(offset(0));
-  });
-});
+    test('POST /internal-create-topic returns 404, so HTTP clients cannot choose the brokers of a partition', async () => {
+      const forged = { topic: 'forged', partitions: [{ partition: 0, broker: cluster.address(3) }] };
 
-describe('the HTTP API', () => {
-  let cluster: Cluster;
+      expect((await cluster.post(1, '/internal-create-topic', forged)).status).toBe(404);
+      expect((await cluster.get(1, '/list-topics')).body).not.toContain('forged');
+    });
 
-  beforeAll(async () => {
-    cluster = await Cluster.start(3);
-    await cluster.post(1, '/create-topic', { topic: 'test', partitions: 3 });
-  });
-  afterAll(() => cluster.destroy());
-
-  test.each([
-    { topic: '', partitions: 3 },
-    { topic: 'x', partitions: 0 },
-    { topic: 'x', partitions: -1 },
-    { topic: '..', partitions: 1 },
-    { topic: 'x'.repeat(250), partitions: 1 },
-    { topic: 'a b', partitions: 1 },
-  ])('create-topic returns 400 for the topic name "$topic" with $partitions partitions', async (body) => {
-    expect((await cluster.post(2, '/create-topic', body)).status).toBe(400);
-  });
-
-  test('create-topic for an existing topic returns 409 and changes nothing, whatever the partition count', async () => {
-    const before = await cluster.get(1, '/metadata');
-    await cluster.post(1, '/produce', { topic: 'test', partition: 2, message: 'still here' });
-
-    for (const id of cluster.ids) expect((await cluster.post(id, '/create-topic', { topic: 'test', partitions: 7 })).status).toBe(409);
-
-    expect(await cluster.get(2, '/metadata')).toEqual(before);
-    expect(await cluster.get(3, '/consume?topic=test&partition=2&offset=0')).toEqual(message(0, 'still here'));
+    test.each([
+      { body: '{', because: 'is not JSON' },
+      { body: `{"topic":"api","partition":0,"message":${'['.repeat(1000)}${']'.repeat(1000)}}`, because: 'is deeply nested' },
+      { body: '{"topic":"api","partition":9007199254740993,"message":"x"}', because: 'has a partition number above 2^53' },
+    ])('produce returns 400 if the request body $because', async ({ body }) => {
+      expect((await http('POST', `http://${cluster.address(1)}/produce`, body)).status).toBe(400);
+    });
   });
 
-  test('produce and consume return 404 for an unknown topic or partition', async () => {
-    expect((await cluster.post(1, '/produce', { topic: 'nope', partition: 0, message: 'x' })).status).toBe(404);
-    expect((await cluster.post(1, '/produce', { topic: 'test', partition: 3, message: 'x' })).status).toBe(404);
-    expect((await cluster.get(1, '/consume?topic=nope&partition=0&offset=0')).status).toBe(404);
-    expect((await cluster.get(1, '/consume?topic=test&partition=3&offset=0')).status).toBe(404);
-    expect(await cluster.get(1, '/consume?topic=test&partition=0&offset=0')).toEqual({ status: 204, body: '' });
-    expect(await cluster.get(2, '/consume?topic=test&partition=0&offset=1000000')).toEqual({ status: 204, body: '' });
-  });
+  describe('the interactive producer and consumer', () => {
+    const programs: Program[] = [];
 
-  test('__proto__ is a valid topic name', async () => {
-    expect(await cluster.post(1, '/create-topic', { topic: '__proto__', partitions: 1 })).toEqual(ok('{"status":"created"}'));
-    expect(await cluster.post(2, '/produce', { topic: '__proto__', partition: 0, message: 'x' })).toEqual(offset(0));
-    expect((await cluster.get(3, '/metadata')).body).toContain('"__proto__":[{"partition":0,');
-  });
+    afterEach(async () => {
+      for (const program of programs.splice(0)) {
+        program.signal('SIGKILL');
+        await program.ended;
+      }
+    });
 
-  test('POST /internal-create-topic returns 404, so HTTP clients cannot choose the brokers of a partition', async () => {
-    const forged = { topic: 'forged', partitions: [{ partition: 0, broker: cluster.address(3) }] };
+    const partitions = () => `Partitions:\n${cluster.ids.map((id) => `  ${id - 1} on ${cluster.address(id)}\n`).join('')}`;
+    const kept = (program: Program) => {
+      programs.push(program);
+      return program;
+    };
 
-    expect((await cluster.post(1, '/internal-create-topic', forged)).status).toBe(404);
-    expect((await cluster.get(1, '/list-topics')).body).not.toContain('forged');
-  });
+    test('the interactive producer and consumer work with pipes', async () => {
+      await cluster.post(1, '/create-topic', { topic: 'piped', partitions: 3 });
+      const producer = kept(runCommand(['producer', `--meta=${cluster.address(1)}`]));
+      producer.type('piped\n1\nHello World\nAnother message\nexit\n');
+      const consumer = kept(runCommand(['consumer', `--meta=${cluster.address(3)}`]));
+      consumer.type('piped\n1\n');
 
-  test.each([
-    { body: '{', because: 'is not JSON' },
-    { body: `{"topic":"test","partition":0,"message":${'['.repeat(1000)}${']'.repeat(1000)}}`, because: 'is deeply nested' },
-    { body: '{"topic":"test","partition":9007199254740993,"message":"x"}', because: 'has a partition number above 2^53' },
-  ])('produce returns 400 if the request body $because', async ({ body }) => {
-    expect((await http('POST', `http://${cluster.address(1)}/produce`, body)).status).toBe(400);
-  });
-});
+      expect(await producer.ended).toBe(0);
+      expect(producer.output).toBe(`Enter topic: ${partitions()}Partition?> Type messages (or 'exit'):\n> offset: 0\n> offset: 1\n> `);
+      await consumer.until('[Offset 1] Another message\n');
+      expect(consumer.output).toBe(`Enter topic: ${partitions()}Partition?> [Offset 0] Hello World\n[Offset 1] Another message\n`);
 
-describe('the interactive producer and consumer', () => {
-  let cluster: Cluster;
-  const programs: Program[] = [];
+      await cluster.post(2, '/produce', { topic: 'piped', partition: 1, message: 'it goes on' });
+      await consumer.until('[Offset 2] it goes on\n');
+      consumer.signal('SIGINT');
+      expect(await consumer.ended).toBe(130);
+    });
 
-  beforeAll(async () => {
-    cluster = await Cluster.start(3);
-  });
-  afterEach(async () => {
-    for (const program of programs.splice(0)) {
-      program.signal('SIGKILL');
-      await program.ended;
-    }
-  });
-  afterAll(() => cluster.destroy());
+    test('the interactive producer and consumer work on a terminal', async () => {
+      await cluster.post(1, '/create-topic', { topic: 'typed', partitions: 3 });
+      const producer = kept(runMainInTerminal(['producer', `--meta=${cluster.address(2)}`]));
+      const consumer = kept(runMainInTerminal(['consumer', `--meta=${cluster.address(2)}`]));
+      for (const client of [producer, consumer]) {
+        await client.until('Enter topic: ');
+        client.type('typed\r');
+        await client.until('Partition?> ');
+        client.type('1\r');
+      }
+      await producer.until("Type messages (or 'exit'):");
+      producer.type('Hello World\r');
+      await producer.until('offset: 0');
+      producer.type('exit\r');
 
-  const partitions = () => `Partitions:\n${cluster.ids.map((id) => `  ${id - 1} on ${cluster.address(id)}\n`).join('')}`;
-  const kept = (program: Program) => {
-    programs.push(program);
-    return program;
-  };
+      expect(await producer.ended).toBe(0);
+      await consumer.until('[Offset 0] Hello World');
+      consumer.type('\u0003');
+      expect(await consumer.ended).toBe(130);
+    });
 
-  test('the interactive producer and consumer work with pipes', async () => {
-    await cluster.post(1, '/create-topic', { topic: 'piped', partitions: 3 });
-    const producer = kept(runCommand(['producer', `--meta=${cluster.address(1)}`]));
-    producer.type('piped\n1\nHello World\nAnother message\nexit\n');
-    const consumer = kept(runCommand(['consumer', `--meta=${cluster.address(3)}`]));
-    consumer.type('piped\n1\n');
+    // This test is the last one of the cluster, because it leaves a broker stopped.
+    test('the interactive consumer continues when the partition leader stops', async () => {
+      await cluster.post(1, '/create-topic', { topic: 'lasting', partitions: 3 });
+      await cluster.post(1, '/produce', { topic: 'lasting', partition: 1, message: 'before' });
+      const consumer = kept(runCommand(['consumer', `--meta=${cluster.address(1)}`]));
+      consumer.type('lasting\n1\n');
+      await consumer.until('[Offset 0] before\n');
 
-    expect(await producer.ended).toBe(0);
-    expect(producer.output).toBe(`Enter topic: ${partitions()}Partition?> Type messages (or 'exit'):\n> offset: 0\n> offset: 1\n> `);
-    await consumer.until('[Offset 1] Another message\n');
-    expect(consumer.output).toBe(`Enter topic: ${partitions()}Partition?> [Offset 0] Hello World\n[Offset 1] Another message\n`);
+      await cluster.end(2, 'SIGKILL');
+      expect(await cluster.post(1, '/produce', { topic: 'lasting', partition: 1, message: 'after' })).toEqual(offset(1));
 
-    await cluster.post(2, '/produce', { topic: 'piped', partition: 1, message: 'it goes on' });
-    await consumer.until('[Offset 2] it goes on\n');
-    consumer.signal('SIGINT');
-    expect(await consumer.ended).toBe(130);
-  });
-
-  test('the interactive producer and consumer work on a terminal', async () => {
-    await cluster.post(1, '/create-topic', { topic: 'typed', partitions: 3 });
-    const producer = kept(runMainInTerminal(['producer', `--meta=${cluster.address(2)}`]));
-    const consumer = kept(runMainInTerminal(['consumer', `--meta=${cluster.address(2)}`]));
-    for (const client of [producer, consumer]) {
-      await client.until('Enter topic: ');
-      client.type('typed\r');
-      await client.until('Partition?> ');
-      client.type('1\r');
-    }
-    await producer.until("Type messages (or 'exit'):");
-    producer.type('Hello World\r');
-    await producer.until('offset: 0');
-    producer.type('exit\r');
-
-    expect(await producer.ended).toBe(0);
-    await consumer.until('[Offset 0] Hello World');
-    consumer.type('\u0003');
-    expect(await consumer.ended).toBe(130);
-  });
-
-  test('the interactive consumer continues when the partition leader stops', async () => {
-    await cluster.post(1, '/create-topic', { topic: 'lasting', partitions: 3 });
-    await cluster.post(1, '/produce', { topic: 'lasting', partition: 1, message: 'before' });
-    const consumer = kept(runCommand(['consumer', `--meta=${cluster.address(1)}`]));
-    consumer.type('lasting\n1\n');
-    await consumer.until('[Offset 0] before\n');
-
-    await cluster.end(2, 'SIGKILL');
-    expect(await cluster.post(1, '/produce', { topic: 'lasting', partition: 1, message: 'after' })).toEqual(offset(1));
-
-    await consumer.until('[Offset 1] after\n');
-    await cluster.startBroker(2);
-    await cluster.untilReady();
+      await consumer.until('[Offset 1] after\n');
+    });
   });
 });

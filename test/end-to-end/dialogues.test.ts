@@ -1,7 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Program } from '#cli/testing.ts';
+import { runInProcess } from '#cli/testing-in-process.ts';
+import { BrokersInProcess } from '../support/brokers-in-process.ts';
 import { codeBlocksOf } from '../support/pages.ts';
-import { Cluster, eventually, runCommand } from './cluster.ts';
+import { eventually, runCommand } from './cluster.ts';
 
 /** A command in docs/operating/command-line.md with its input and output. */
 interface Dialogue {
@@ -17,31 +19,28 @@ const dialogues = codeBlocksOf('docs/operating/command-line.md')
   });
 const dialogue = (beginning: string): Dialogue => dialogues.find(({ args }) => args.join(' ').startsWith(beginning))!;
 
-let cluster: Cluster;
+let cluster: BrokersInProcess;
 const programs: Program[] = [];
 beforeAll(async () => {
-  cluster = await Cluster.start(3);
+  cluster = await BrokersInProcess.start(3);
 }, 60_000);
 afterAll(async () => {
   for (const program of programs) program.signal('SIGKILL');
-  await cluster.destroy();
+  await cluster[Symbol.asyncDispose]();
 });
 
-function run(args: readonly string[]): Program {
-  const program = runCommand(args.map((word) => word.replace('localhost:8080', cluster.address(1))));
-  programs.push(program);
-  return program;
-}
+const withRealAddress = (args: readonly string[]) =>
+  args.map((word) => word.replace('localhost:8080', `localhost:${cluster.brokers[0]!.port}`));
+const post = (path: string, body: object) => fetch(cluster.url(0, path), { method: 'POST', body: JSON.stringify(body) });
 
 /** Runs a command and returns its output, in which the broker addresses are replaced by those in the documentation. */
 async function outputOf(args: readonly string[]): Promise<string> {
-  const program = run(args);
-  program.endInput();
-  expect(await program.ended, program.errors).toBe(0);
-  return replaceAddresses(program.output);
+  const { code, output, errors } = await runInProcess(withRealAddress(args));
+  expect(code, errors).toBe(0);
+  return replaceAddresses(output);
 }
 const replaceAddresses = (text: string) =>
-  cluster.ids.reduce((so, id) => so.replaceAll(cluster.address(id), `localhost:${8079 + id}`), text);
+  cluster.brokers.reduce((so, { port }, index) => so.replaceAll(`localhost:${port}`, `localhost:${8080 + index}`), text);
 
 /** Replaces values that differ between runs with others of equal length, so that columns stay aligned. */
 const normalize = (text: string) =>
@@ -62,10 +61,11 @@ test('every dialogue in docs/operating/command-line.md has a test in this file',
 test('`consumer --group` and `group describe` print the documented output', { timeout: 60_000 }, async () => {
   const { args, response } = dialogue('consumer');
   const [, typed] = /^Enter topic: (.*\n)/.exec(response)!;
-  await cluster.post(1, '/create-topic', { topic: 'test', partitions: 3 });
-  await cluster.post(1, '/produce', { topic: 'test', partition: 1, message: 'Hello World' });
+  await post('/create-topic', { topic: 'test', partitions: 3 });
+  await post('/produce', { topic: 'test', partition: 1, message: 'Hello World' });
 
-  const member = run(args);
+  const member = runCommand(withRealAddress(args));
+  programs.push(member);
   member.type(typed!);
   await member.until('[Offset 0] Hello World\n');
 
@@ -78,7 +78,7 @@ test('`consumer --group` and `group describe` print the documented output', { ti
     (seen) => / {2}test +1 +1 +1 +0 /.test(seen),
   );
   member.signal('SIGSTOP');
-  for (const message of ['more', 'and more']) await cluster.post(1, '/produce', { topic: 'test', partition: 1, message });
+  for (const message of ['more', 'and more']) await post('/produce', { topic: 'test', partition: 1, message });
 
   expect(normalize(await outputOf(describe.args))).toBe(normalize(describe.response));
   member.signal('SIGKILL');
@@ -88,7 +88,7 @@ test('topic describe prints the documented output while brokers are down', { tim
   const { args, response } = dialogue('topic describe');
   await outputOf(['topic', 'create', 'orders', '--partitions=3', '--meta=localhost:8080']);
   await outputOf(['topic', 'create', 'scratch', '--partitions=3', '--replication-factor=1', '--meta=localhost:8080']);
-  await cluster.end(2, 'SIGKILL');
+  await cluster.brokers[1]!.stop();
 
   const seen = await eventually(
     () => outputOf(args),

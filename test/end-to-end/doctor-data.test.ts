@@ -1,12 +1,11 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { runMain } from '#cli/testing.ts';
+import { runInProcess } from '#cli/testing-in-process.ts';
 import { BrokerProcesses } from '../support/broker-processes.ts';
 
 async function doctor(...args: string[]): Promise<{ code: unknown; problems: string[] }> {
-  const program = runMain(['doctor', '--json', ...args]);
-  const code = await program.ended;
-  const { findings } = JSON.parse(program.output) as { findings: { what: string; level: string; seen: string }[] };
+  const { code, output } = await runInProcess(['doctor', '--json', ...args]);
+  const { findings } = JSON.parse(output) as { findings: { what: string; level: string; seen: string }[] };
   const problems = findings.filter(({ what, level }) => /^(Data|Set aside)/.test(what) && level !== 'ok');
   return { code, problems: problems.map(({ level, seen }) => `${level} ${seen}`) };
 }

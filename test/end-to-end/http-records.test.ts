@@ -1,20 +1,24 @@
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { BrokerProcesses } from '../support/broker-processes.ts';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { type KafkaCluster, startCluster } from '#embed';
 import { codeBlocksOf } from '../support/pages.ts';
 import { runSuccessfully } from '../support/processes.ts';
+import { temporaryDirectory } from './cluster.ts';
 
 describe('POST /v1/topics/{topic}/records in a cluster of three brokers', { timeout: 120_000 }, () => {
-  let cluster: BrokerProcesses;
+  const ids = [1, 2, 3];
+  let cluster: KafkaCluster;
 
   beforeAll(async () => {
-    cluster = await BrokerProcesses.start(3);
+    cluster = await startCluster({ brokers: 3 });
   }, 120_000);
-  afterAll(() => cluster.stop());
+  afterAll(() => cluster.close());
+
+  const url = (broker: number, path: string) => `http://${cluster.broker(broker).address}${path}`;
 
   async function write(broker: number, topic: string, records: unknown, headers: Record<string, string> = {}) {
-    const response = await fetch(cluster.url(broker, `/v1/topics/${topic}/records`), {
+    const response = await fetch(url(broker, `/v1/topics/${topic}/records`), {
       method: 'POST',
       headers: { 'content-type': 'application/json', ...headers },
       body: JSON.stringify(records),
@@ -23,30 +27,32 @@ describe('POST /v1/topics/{topic}/records in a cluster of three brokers', { time
   }
 
   async function createTopic(topic: string): Promise<void> {
-    await fetch(cluster.url(1, '/create-topic'), { method: 'POST', body: JSON.stringify({ topic, partitions: 1 }) });
+    await fetch(url(1, '/create-topic'), { method: 'POST', body: JSON.stringify({ topic, partitions: 1 }) });
   }
 
   async function leaderOf(broker: number, topic: string): Promise<number> {
-    const { topic_partitions } = (await (await fetch(cluster.url(broker, '/metadata'))).json()) as {
+    const { topic_partitions } = (await (await fetch(url(broker, '/metadata'))).json()) as {
       topic_partitions: Record<string, { broker: string }[]>;
     };
     const port = Number(topic_partitions[topic]![0]!.broker.split(':').at(-1));
-    return cluster.ids.find((id) => cluster.port(id) === port)!;
+    return ids.find((id) => cluster.broker(id).address.endsWith(`:${port}`))!;
   }
 
   async function readMessage(broker: number, topic: string, offset: number) {
-    const response = await fetch(cluster.url(broker, `/consume?topic=${topic}&partition=0&offset=${offset}`));
+    const response = await fetch(url(broker, `/consume?topic=${topic}&partition=0&offset=${offset}`));
     return response.status === 204 ? undefined : ((await response.json()) as { message: string }).message;
   }
 
   test('the documented curl lines write records', async () => {
     const { code } = codeBlocksOf('docs/operating/http-api.md').find(({ note }) => note === 'run by test/end-to-end/http-records.test.ts')!;
+    const directory = temporaryDirectory();
+    onTestFinished(() => rmSync(directory, { recursive: true }));
     const lines = Array.from({ length: 20_000 }, (_, index) => `{"value":${index}}\n`);
-    writeFileSync(join(cluster.directory, 'photo.png'), Buffer.from([0x89, 0x50, 0xff]));
-    writeFileSync(join(cluster.directory, 'orders.ndjson'), lines.join(''));
+    writeFileSync(join(directory, 'photo.png'), Buffer.from([0x89, 0x50, 0xff]));
+    writeFileSync(join(directory, 'orders.ndjson'), lines.join(''));
 
-    const output = await runSuccessfully('bash', ['-ec', code.replaceAll('localhost:8080', `localhost:${cluster.port(1)}`)], {
-      cwd: cluster.directory,
+    const output = await runSuccessfully('bash', ['-ec', code.replaceAll('localhost:8080', cluster.broker(1).address)], {
+      cwd: directory,
     });
 
     expect(output.match(/\{"partition":\d+,"offset":\d+\}/g)).toHaveLength(4 + lines.length);
@@ -56,14 +62,14 @@ describe('POST /v1/topics/{topic}/records in a cluster of three brokers', { time
   test('If-Match writes records only at the expected offset, even through brokers that do not lead the partition', async () => {
     await createTopic('ledger');
 
-    for (const id of cluster.ids)
+    for (const id of ids)
       expect(await write(id, 'ledger', { value: `by ${id}` }, { 'if-match': `"${id - 1}"` })).toEqual({
         status: 200,
         body: { partition: 0, offset: id - 1 },
         etag: `"${id}"`,
       });
 
-    for (const id of cluster.ids)
+    for (const id of ids)
       expect(await write(id, 'ledger', { value: 'late' }, { 'if-match': '"2"' })).toMatchObject({ status: 412, body: { endOffset: 3 } });
     expect(await readMessage(1, 'ledger', 3)).toBeUndefined();
   });
@@ -89,13 +95,13 @@ describe('POST /v1/topics/{topic}/records in a cluster of three brokers', { time
   test('a request with an Idempotency-Key is written once, although it is repeated after the leader was killed', async () => {
     await createTopic('payments');
     const leader = await leaderOf(1, 'payments');
-    const [first, second] = cluster.ids.filter((id) => id !== leader) as [number, number];
+    const [first, second] = ids.filter((id) => id !== leader) as [number, number];
     const records = [{ value: 'a' }, { value: 'b' }];
     const headers = { 'idempotency-key': 'payment-7' };
     const original = await write(leader, 'payments', records, headers);
     expect(original).toMatchObject({ status: 200, body: [{ offset: 0 }, { offset: 1 }] });
 
-    await cluster.kill(leader);
+    await cluster.broker(leader).kill();
 
     expect(await write(first, 'payments', records, headers)).toEqual(original);
     expect(await write(second, 'payments', [{ value: 'other' }], headers)).toMatchObject({ status: 422 });

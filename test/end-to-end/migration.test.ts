@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { runInProcess } from '#cli/testing-in-process.ts';
 import { startCluster } from '#embed';
 import { codeBlocksOf } from '../support/pages.ts';
 import { runCommand } from './cluster.ts';
@@ -9,12 +10,10 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.close());
 
-async function command(args: readonly string[], input = ''): Promise<string> {
-  const program = runCommand([...args, '-b', cluster.bootstrap]);
-  program.type(input);
-  program.endInput();
-  expect(await program.ended, program.errors).toBe(0);
-  return program.output;
+async function command(args: readonly string[]): Promise<string> {
+  const { code, output, errors } = await runInProcess([...args, '-b', cluster.bootstrap]);
+  expect(code, errors).toBe(0);
+  return output;
 }
 
 test('after a topic copy, the commands in docs/migration.md set the committed offsets of consumer groups', {
@@ -25,7 +24,10 @@ test('after a topic copy, the commands in docs/migration.md set the committed of
   const before = Date.parse('2026-11-25T08:29:59Z');
   const records = [before, before + 2_000, before + 4_000].map((timestamp) => JSON.stringify({ value: 'paid', timestamp, partition: 0 }));
   await command(['topic', 'create', 'orders', '--partitions=1', '--config=retention.ms=-1']);
-  await command(['produce', 'orders', '-i', 'ndjson'], `${records.join('\n')}\n`);
+  const producer = runCommand(['produce', 'orders', '-i', 'ndjson', '-b', cluster.bootstrap]);
+  producer.type(`${records.join('\n')}\n`);
+  producer.endInput();
+  expect(await producer.ended, producer.errors).toBe(0);
 
   for (const line of block!.code.trim().split('\n'))
     await command(

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { runInProcess } from '#cli/testing-in-process.ts';
 import { startCluster } from '#embed';
-import { eventually, runCommand } from './cluster.ts';
+import { eventually } from './cluster.ts';
 
 let cluster: Awaited<ReturnType<typeof startCluster>>;
 beforeAll(async () => {
@@ -8,11 +9,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.close());
 
-async function quorum(...args: string[]) {
-  const program = runCommand(['quorum', ...args, `--bootstrap-server=${cluster.bootstrap}`]);
-  program.endInput();
-  return { code: await program.ended, output: program.output, errors: program.errors };
-}
+const quorum = (...args: string[]) => runInProcess(['quorum', ...args, `--bootstrap-server=${cluster.bootstrap}`]);
 
 interface QuorumDescription {
   readonly voters: readonly { node: number; directory: string }[];

@@ -199,7 +199,7 @@ export class BrokerProcesses {
         if (response?.status === 200 && body !== undefined && accepts(body)) break;
         if (!this.isRunning(id) || Date.now() > deadline)
           throw new Error(`broker ${id} did not become ready in time\n${this.stdout(id)}\n${this.stderr(id).slice(-4000)}`);
-        await new Promise((resolve) => setTimeout(resolve, 20));
+        await new Promise((resolve) => setTimeout(resolve, 50));
       }
     }
   }

@@ -1,16 +1,13 @@
 import { spawnSync } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
-import { expect, test } from 'vitest';
-import { runMain } from '../testing.ts';
-
-const launcher = fileURLToPath(new URL('../../../kafka-lite-cluster', import.meta.url));
+import { expect, test, vi } from 'vitest';
+import { mainFile } from '../testing.ts';
+import { runInProcess } from '../testing-in-process.ts';
 
 async function completeWords(...words: string[]): Promise<string[]> {
-  const program = runMain(['complete', '--', ...words], { env: { KAFKA_BOOTSTRAP_SERVERS: 'localhost:1' } });
-  program.endInput();
-  expect(await program.ended).toBe(0);
-  expect(program.errors).toBe('');
-  return program.output
+  vi.stubEnv('KAFKA_BOOTSTRAP_SERVERS', 'localhost:1');
+  const { code, output, errors } = await runInProcess(['complete', '--', ...words]);
+  expect({ code, errors }).toEqual({ code: 0, errors: '' });
+  return output
     .split('\n')
     .filter((line) => line !== '')
     .map((line) => line.split('\t')[0]!);
@@ -25,15 +22,15 @@ test('completion suggests commands, subcommands and flags even if the cluster is
 });
 
 test('completion for an unsupported shell exits with code 2 and lists the supported shells', async () => {
-  const program = runMain(['completion', 'csh']);
-
-  expect(await program.ended).toBe(2);
-  expect(program.errors).toContain('Use bash, zsh, fish, pwsh');
+  expect(await runInProcess(['completion', 'csh'])).toMatchObject({
+    code: 2,
+    errors: expect.stringContaining('Use bash, zsh, fish, pwsh'),
+  });
 });
 
 test.skipIf(spawnSync('bash', ['--version']).status !== 0)('bash completion suggests commands and never executes typed text', () => {
   const script = `
-    kafka-lite-cluster() { "${process.execPath}" "${launcher}" "$@"; }
+    kafka-lite-cluster() { "${process.execPath}" "${mainFile}" "$@"; }
     source <(kafka-lite-cluster completion bash)
     COMP_WORDS=(kafka-lite-cluster topic '$(echo evaluated >&2)' des); COMP_CWORD=3
     _kafka_lite_cluster

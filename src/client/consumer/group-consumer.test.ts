@@ -1,14 +1,15 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { NetworkError, sleep } from '#platform';
+import { NetworkError, SimulatedWorld } from '#platform';
 import type { ConsumerGroupHeartbeatRequest } from '#protocol/apis/consumer-group-heartbeat.ts';
 import type { OffsetCommitRequest } from '#protocol/apis/offset-commit.ts';
-import { FakeCluster, idOf, type Sent, TickClock } from '../testing.ts';
+import { FakeCluster, idOf, type Sent } from '../testing.ts';
 import { GroupConsumer } from './group-consumer.ts';
 
 /** Partitions that the fake coordinator assigns to the member with its next heartbeat response. */
 let assignment: number[] | undefined;
 let epoch: number;
 let heartbeatError: string | undefined;
+let world: SimulatedWorld;
 let cluster: FakeCluster;
 let delivered: string[];
 let notes: string[];
@@ -16,7 +17,8 @@ let consumer: GroupConsumer;
 let finished: Promise<void>;
 
 beforeEach(() => {
-  cluster = new FakeCluster(new TickClock());
+  world = new SimulatedWorld({ seed: 1 });
+  cluster = new FakeCluster(world.node('client').platform.clock);
   cluster.addTopic('orders', 2);
   for (const partition of [0, 1])
     for (let i = 0; i < 3; i++) cluster.append('orders', partition, { records: [{ value: Buffer.from(`${partition}/${i}`) }] });
@@ -33,8 +35,8 @@ beforeEach(() => {
   });
 });
 afterEach(async () => {
-  await consumer.stop();
-  await finished.catch(() => {});
+  await world.finish(consumer.stop());
+  await world.finish(finished.catch(() => {}));
 });
 
 /** Returns a heartbeat response with a short heartbeat interval, so that the test is fast. */
@@ -47,21 +49,23 @@ function heartbeat({ memberEpoch }: ConsumerGroupHeartbeatRequest): object {
 
 const startConsumer = () => {
   finished = consumer.run();
+  // The consumer may fail before a test waits for it.
+  finished.catch(() => {});
 };
 const sentBy = (api: string): Sent[] => cluster.sent.filter((sent) => sent.api === api);
 const heartbeats = () => sentBy('ConsumerGroupHeartbeat').map(({ request }) => request as ConsumerGroupHeartbeatRequest);
 const committed = () => Object.fromEntries(cluster.offsets.get('readers') ?? []);
-/** Waits until the expectations pass. */
-const until = (expectations: () => void) =>
-  expect
-    .poll(
-      () => {
-        expectations();
-        return true;
-      },
-      { interval: 5 },
-    )
-    .toBe(true);
+/** Runs the simulation until the expectations pass. */
+async function until(expectations: () => void): Promise<void> {
+  for (const deadline = world.nowMs + 10_000; ; ) {
+    await world.run({ forMs: 20 });
+    try {
+      return expectations();
+    } catch (error) {
+      if (world.nowMs > deadline) throw error;
+    }
+  }
+}
 
 test('a new group member consumes its partitions from the log start and commits their offsets', async () => {
   startConsumer();
@@ -157,7 +161,7 @@ test('a fenced group member does not commit offsets, because other members may o
 
   [heartbeatError, assignment, epoch] = [undefined, [1], 5];
   await until(() => expect(committed()['orders-1']).toBe(3n));
-  await sleep(cluster.clock, 1_100);
+  await world.run({ forMs: 1_100 });
 
   expect(committed()).toEqual({ 'orders-1': 3n });
 });
@@ -196,11 +200,11 @@ test('a stopping group member commits the offsets of all consumed records and th
   startConsumer();
   await until(() => expect(delivered).toHaveLength(6));
 
-  await consumer.stop();
+  await world.finish(consumer.stop());
 
   expect(committed()).toEqual({ 'orders-0': 3n, 'orders-1': 3n });
   expect(cluster.sent.at(-1)).toMatchObject({ api: 'ConsumerGroupHeartbeat', request: { memberEpoch: -1, memberId: 'me' } });
-  await finished;
+  await world.finish(finished);
 });
 
 test('a stopping group member sends its last heartbeat to the new coordinator if the coordinator has moved (G9)', async () => {
@@ -216,7 +220,7 @@ test('a stopping group member sends its last heartbeat to the new coordinator if
     return { errorCode: 'NOT_COORDINATOR' };
   };
 
-  await consumer.stop();
+  await world.finish(consumer.stop());
 
   expect(cluster.sent.at(-1)).toMatchObject({ to: 2, api: 'ConsumerGroupHeartbeat', request: { memberEpoch: -1 } });
 });
@@ -231,9 +235,9 @@ test('stop() fails if the coordinator rejects the heartbeat that removes the mem
       ? { errorCode: answer }
       : respond(sent);
 
-  await expect(consumer.stop()).rejects.toMatchObject({ errorName: 'COORDINATOR_LOAD_IN_PROGRESS' });
+  await expect(world.finish(consumer.stop())).rejects.toMatchObject({ errorName: 'COORDINATOR_LOAD_IN_PROGRESS' });
   answer = 'UNKNOWN_MEMBER_ID';
-  await consumer.stop();
+  await world.finish(consumer.stop());
 });
 
 test('the offset of a record is not committed if the application failed to process the record', async () => {
@@ -256,8 +260,8 @@ test('the offset of a record is not committed if the application failed to proce
   await until(() => expect(failDelivery).toBeDefined());
   failDelivery!();
 
-  await expect(finished).rejects.toThrow('delivery failed');
-  await consumer.stop();
+  await expect(world.finish(finished)).rejects.toThrow('delivery failed');
+  await world.finish(consumer.stop());
   expect(committed()).toEqual({ 'orders-0': 1n });
 });
 
@@ -291,7 +295,7 @@ test('after a leader election a group member continues with the new leader and c
     if (sent.api === 'Fetch' && sent.to === 2) throw new NetworkError('ECONNRESET', 'reset');
     return respond(sent);
   };
-  await sleep(cluster.clock, 300);
+  await world.run({ forMs: 300 });
   expect(delivered).toHaveLength(6);
   log!.leader = 3;
 
@@ -308,7 +312,7 @@ test('a group member fails if its topic is deleted', async () => {
   };
   cluster.topics.delete('orders');
 
-  await expect(finished).rejects.toMatchObject({ errorName: 'UNKNOWN_TOPIC_OR_PARTITION' });
+  await expect(world.finish(finished)).rejects.toMatchObject({ errorName: 'UNKNOWN_TOPIC_OR_PARTITION' });
 });
 
 test('a group member fails if a heartbeat returns a fatal error', async () => {
@@ -316,7 +320,7 @@ test('a group member fails if a heartbeat returns a fatal error', async () => {
   await until(() => expect(delivered).toHaveLength(6));
   heartbeatError = 'GROUP_AUTHORIZATION_FAILED';
 
-  await expect(finished).rejects.toMatchObject({ errorName: 'GROUP_AUTHORIZATION_FAILED' });
+  await expect(world.finish(finished)).rejects.toMatchObject({ errorName: 'GROUP_AUTHORIZATION_FAILED' });
 });
 
 test('a group member that is stopped while it fetches committed offsets consumes no records', async () => {
@@ -330,7 +334,7 @@ test('a group member that is stopped while it fetches committed offsets consumes
   startConsumer();
 
   await until(() => expect(stopped).toBeDefined());
-  await stopped;
-  await finished;
+  await world.finish(stopped!);
+  await world.finish(finished);
   expect(delivered).toEqual([]);
 });

@@ -1,16 +1,23 @@
-import { beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, beforeEach, describe, expect, test } from 'vitest';
 import { FakeCluster, TickClock } from '#client/testing.ts';
 import { NetworkError, silentLogger } from '#platform';
 import { allApis, privateApis } from '#protocol';
-import { createHttpListener, type HttpListener } from '../server/listener.ts';
-import { FakeBackend } from '../testing.ts';
+import { createHttpListener } from '../server/listener.ts';
+import { currentBackend, FakeBackend } from '../testing.ts';
 
 let cluster: FakeCluster;
 let backend: FakeBackend;
-let listener: HttpListener;
+const clock = new TickClock();
+const listener = createHttpListener({
+  backend: currentBackend(() => backend),
+  clock,
+  log: silentLogger,
+  readyWaitMs: 10,
+  retryTimeouts: { leaderMs: 300, outcomeMs: 600 },
+});
 
 beforeEach(() => {
-  cluster = new FakeCluster(new TickClock());
+  cluster = new FakeCluster(clock);
   cluster.addTopic('orders', 2);
   backend = new FakeBackend();
   backend.clock = cluster.clock;
@@ -19,14 +26,8 @@ beforeEach(() => {
     const known = [...allApis.values(), ...privateApis.values()].find(({ name }) => name === api)!;
     return cluster.send(to, known, request as never);
   };
-  listener = createHttpListener({
-    backend,
-    clock: backend.clock,
-    log: silentLogger,
-    readyWaitMs: 10,
-    retryTimeouts: { leaderMs: 300, outcomeMs: 600 },
-  });
 });
+afterAll(() => listener.close({ graceMs: 0 }));
 
 function appendRecords(partition: number, ageMs: number, count = 1): void {
   const timestamp = BigInt(Date.now() - ageMs);

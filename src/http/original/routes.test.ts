@@ -1,24 +1,25 @@
-import { beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, beforeEach, describe, expect, test } from 'vitest';
 import { TickClock } from '#client/testing.ts';
 import { NetworkError, silentLogger, sleep } from '#platform';
 import { buildRecordBatch, KafkaError } from '#protocol';
-import { createHttpListener, type HttpListener } from '../server/listener.ts';
-import { FakeBackend } from '../testing.ts';
+import { createHttpListener } from '../server/listener.ts';
+import { currentBackend, FakeBackend } from '../testing.ts';
 
 let backend: FakeBackend;
-let listener: HttpListener;
+const clock = new TickClock();
+const listener = createHttpListener({
+  backend: currentBackend(() => backend),
+  clock,
+  log: silentLogger,
+  readyWaitMs: 10,
+  retryTimeouts: { leaderMs: 120, outcomeMs: 240 },
+});
 
 beforeEach(() => {
   backend = new FakeBackend();
-  backend.clock = new TickClock();
-  listener = createHttpListener({
-    backend,
-    clock: backend.clock,
-    log: silentLogger,
-    readyWaitMs: 10,
-    retryTimeouts: { leaderMs: 120, outcomeMs: 240 },
-  });
+  backend.clock = clock;
 });
+afterAll(() => listener.close({ graceMs: 0 }));
 
 async function post(url: string, payload: string | Buffer | object, headers: Record<string, string> = {}) {
   const body = typeof payload === 'object' && !Buffer.isBuffer(payload) ? JSON.stringify(payload) : payload;

@@ -79,13 +79,13 @@ test.each(['', '&header=type:paid'])('a batch with many small records is decoded
     ({ next, atEnd } = page);
   }
 
-  expect(offsets).toEqual(records.map((_, index) => index));
+  expect([offsets.length, offsets.findIndex((offset, index) => offset !== index)]).toEqual([records.length, -1]);
 });
 
 test('a page ends early when the memory for HTTP is used up', async () => {
   const memory = new MemoryBudget(4 * 1024 * 1024);
   listener = createHttpListener({ backend, memory, clock: backend.clock, log: silentLogger });
-  for (let index = 0; index < 200; index++) append(0, 'x'.repeat(10_000));
+  for (let index = 0; index < 50; index++) append(0, ...Array<string>(4).fill('x'.repeat(10_000)));
 
   const page = await get('/v1/topics/orders/records?limit=200&maxBytes=8000000');
 

@@ -202,7 +202,7 @@ describe('a client that reads slowly', () => {
     await expect.poll(() => http.usedBytes).toBeLessThan(1024 * 1024);
     let text = '';
     socket.on('data', (bytes) => {
-      text += bytes.toString('latin1').replaceAll('x', '');
+      text += bytes.toString('latin1').replaceAll(/x+/g, '');
     });
     socket.resume();
     await expect.poll(() => text).toContain('"value":"79 ');

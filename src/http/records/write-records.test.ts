@@ -129,7 +129,8 @@ describe('POST /v1/topics/{topic}/records', () => {
     const { status, body } = await post(Array.from({ length: 100_000 }, (_, index) => ({ value: String(index) })));
 
     expect([status, body.length, body[99_999]]).toEqual([200, 100_000, { partition: 0, offset: 99_999 }]);
-    expect(values()).toEqual(Array.from({ length: 100_000 }, (_, index) => String(index)));
+    const written = values();
+    expect([written.length, written.findIndex((value, index) => value !== String(index))]).toEqual([100_000, -1]);
   });
 
   test('a request with an empty array of records writes nothing', async () => {
@@ -493,8 +494,8 @@ describe('a stream of records', () => {
     });
     backend.intercept = ({ api }) => (api === 'Produce' ? blocked.then(() => undefined) : undefined);
     const { request, ended, results } = await startStream();
-    const line = `${JSON.stringify({ value: 'x'.repeat(1000) })}\n`;
-    const count = 20_000;
+    const line = `${JSON.stringify({ value: 'x'.repeat(4_000) })}\n`;
+    const count = 2_500;
     request.end(line.repeat(count));
 
     await expect.poll(() => memory.http.usedBytes).toBeGreaterThan(3 * 1024 * 1024);

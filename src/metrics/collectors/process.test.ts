@@ -1,3 +1,5 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
 import { readProcessMetrics } from './process.ts';
 
@@ -10,16 +12,12 @@ async function countMinorCollections(): Promise<number> {
 
 test('process metrics are registered only once, even if they are read several times', async () => {
   await readProcessMetrics();
-  let garbage: object[] = [];
-  let before = 0;
-  // Node reports garbage collections asynchronously, so try several times.
-  for (let attempt = 0; attempt < 1000 && before === 0; attempt++) {
-    garbage = Array.from({ length: 100_000 }, (_, i) => ({ i }));
-    await new Promise(setImmediate);
-    before = await countMinorCollections();
-  }
+  // Start the collection directly, because a large heap needs much garbage until it starts one.
+  setFlagsFromString('--expose-gc');
+  runInNewContext(`gc({ type: 'minor' })`);
 
-  expect(garbage).toHaveLength(100_000);
-  expect(before).toBeGreaterThan(0);
+  // Node reports garbage collections asynchronously.
+  await expect.poll(countMinorCollections).toBeGreaterThan(0);
+  const before = await countMinorCollections();
   expect(await countMinorCollections()).toBeGreaterThanOrEqual(before);
 });

@@ -1,17 +1,27 @@
 import { Consumer, Producer, stringSerializers } from '@platformatic/kafka';
 import kafkajs from 'kafkajs';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { BrokersInProcess } from '../../support/brokers-in-process.ts';
 import { type ClusterUnderTest, startClusterUnderTest } from './cluster-under-test.ts';
 
 /** Each npm client writes to all partitions of a topic on three brokers, and the records are read back by partition. */
 const partitions = 3;
 const count = 500;
 let cluster: ClusterUnderTest;
+let brokers: BrokersInProcess | undefined;
 
 beforeAll(async () => {
+  // By default, the brokers run in this process, because three processes take seconds to start.
+  if (process.env['CLIENTS_BOOTSTRAP'] === undefined) {
+    brokers = await BrokersInProcess.start(3);
+    vi.stubEnv('CLIENTS_BOOTSTRAP', brokers.bootstrap);
+  }
   cluster = await startClusterUnderTest();
 });
-afterAll(() => cluster?.stop());
+afterAll(async () => {
+  await cluster?.stop();
+  await brokers?.[Symbol.asyncDispose]();
+});
 
 interface Read {
   readonly offset: bigint;
@@ -138,8 +148,8 @@ test.runIf(process.env['CLIENTS_BOOTSTRAP'] === undefined)(
     await producer.send({ topic, messages: [{ partition: 1, value: 'Hello' }], acks: -1 });
     await producer.disconnect();
 
-    for (const id of cluster.brokers!.ids) {
-      const response = await fetch(cluster.brokers!.url(id, `/consume?topic=${topic}&partition=1&offset=0`));
+    for (const index of brokers!.brokers.keys()) {
+      const response = await fetch(brokers!.url(index, `/consume?topic=${topic}&partition=1&offset=0`));
       expect([response.status, await response.json()]).toEqual([200, { offset: 0, message: 'Hello' }]);
     }
   },

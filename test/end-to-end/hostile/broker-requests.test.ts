@@ -7,18 +7,18 @@ import { brokerHeartbeat } from '#protocol/apis/broker-heartbeat.ts';
 import { fetch as fetchApi } from '#protocol/apis/fetch.ts';
 import { vote } from '#protocol/apis/vote.ts';
 import { BrokerClient } from '#transport';
-import { BrokerProcesses } from '../../support/broker-processes.ts';
+import { BrokersInProcess } from '../../support/brokers-in-process.ts';
 
-let cluster: BrokerProcesses;
+let cluster: BrokersInProcess;
 /** A client that sends the client id of broker 2. */
 const client = new BrokerClient({ network: new NodeNetwork(), clock: new NodeClock(), log: silentLogger, clientId: 'broker-2' });
 
 beforeAll(async () => {
-  cluster = await BrokerProcesses.start(3);
+  cluster = await BrokersInProcess.start(3);
 });
 afterAll(async () => {
   client.close();
-  await cluster?.stop();
+  await cluster?.[Symbol.asyncDispose]();
 });
 
 const topicName = '__cluster_metadata';
@@ -45,8 +45,8 @@ test.each([
   request(assignReplicasToDirs, { brokerId: 2, brokerEpoch: 1n, directories: [] }),
   request(fetchApi, { replicaState: { replicaId: 2, replicaEpoch: 1n }, maxWaitMs: 0, minBytes: 0, topics: [], forgottenTopicsData: [] }),
 ])('a client that sends $name in the name of a broker is rejected by every broker', async ({ api, body }) => {
-  const errors = cluster.ids.map(async (id) => {
-    const response = await client.send({ host: 'localhost', port: cluster.port(id) }, api, body as never);
+  const errors = cluster.brokers.map(async ({ port }) => {
+    const response = await client.send({ host: 'localhost', port }, api, body as never);
     return (response as { errorCode: ErrorName }).errorCode;
   });
 

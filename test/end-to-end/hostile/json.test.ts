@@ -10,7 +10,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-async function post(path: string, body: string | Uint8Array<ArrayBuffer>): Promise<{ status: number; text: string }> {
+async function post(path: string, body: string | Uint8Array<ArrayBuffer> | Blob): Promise<{ status: number; text: string }> {
   const response = await fetch(cluster.url(1, path), { method: 'POST', body });
   return { status: response.status, text: await response.text() };
 }
@@ -82,7 +82,8 @@ test('GET /consume with the largest possible offset returns 204 or 400, because 
 
 test('a broker rejects a request body of 200 MB without storing the whole body in memory', { timeout: 60_000 }, async () => {
   const before = residentMegabytes(cluster.pid(1));
-  const huge = new Uint8Array(200 * 1024 * 1024).fill(0x78);
+  // The parts of this blob share their memory.
+  const huge = new Blob(Array(200).fill(new Blob(['x'.repeat(1024 * 1024)])));
 
   // The broker may close the connection before it has received the whole body.
   const refused = await post('/produce', huge).catch(() => undefined);
