@@ -1,6 +1,25 @@
 # The runner of .ci/run. `step` adds a step to the list, and `run_steps` runs the list. test/ci.process.test.ts tests it.
 step_names=() step_limits=() step_commands=() step_places=()
 
+# read_arguments [--full] [STEP...] sets `mode` to gate or full, and SEED unless the caller has set it.
+read_arguments() {
+  mode=gate named_steps=()
+  local argument
+  for argument in "$@"; do
+    if [[ $argument == --full ]]; then mode=full; else named_steps+=("$argument"); fi
+  done
+  SEED=${SEED:-$(by_mode 1 "$(date -u +%y%m%d)")}
+  if [[ ! $SEED =~ ^[1-9][0-9]{0,5}$ ]]; then
+    printf 'SEED=%s is invalid. Use a whole number from 1 to 999999.\n' "$SEED" >&2
+    exit 2
+  fi
+  # vitest.config.ts reads the mode, and retries only in a full run.
+  export CI_MODE=$mode
+}
+
+# by_mode GATE FULL prints the argument for the current mode.
+by_mode() { if [[ $mode == gate ]]; then echo "$1"; else echo "$2"; fi; }
+
 # step NAME TIME_LIMIT COMMAND, for example: step lint 5m 'npm run lint'
 step() { step_names+=("$1") step_limits+=("$2") step_commands+=("$3") step_places+=("${4:-foreground}"); }
 
@@ -8,22 +27,14 @@ step() { step_names+=("$1") step_limits+=("$2") step_commands+=("$3") step_place
 # speed. The background steps run one after the other, and their output follows that of the other steps.
 background_step() { step "$@" background; }
 
-# shard_argument COUNT prints the argument with which Vitest runs one of COUNT shards. The commit hash selects the shard, so a
-# run can be repeated, and different commits run different shards. With CI_FULL=true it prints nothing, and Vitest runs all files.
-shard_argument() {
-  [[ ${CI_FULL:-} != true ]] || return 0
-  local commit
-  commit=$(git rev-parse HEAD 2> /dev/null) || commit=0
-  echo "--shard=$((16#${commit:0:7} % $1 + 1))/$1"
-}
-
-# run_steps [NAME...] runs the named steps, or all of them, and prints a table. It continues after a failed step.
+# run_steps runs the named steps, or all of them, and prints a table. It continues after a failed step.
 # A step fails if it exits with an error, exceeds its time limit, or skips a test. Returns 1 if a step failed, and 2 for an unknown name.
 run_steps() {
   local name index other failed selected=() started=$SECONDS
+  set -- ${named_steps[@]+"${named_steps[@]}"}
   for name in "$@"; do
     [[ " ${step_names[*]} " == *" $name "* ]] && continue
-    printf 'There is no step "%s". The steps are: %s\n' "$name" "${step_names[*]}" >&2
+    printf 'There is no step "%s". The steps are: %s%s\n' "$name" "${step_names[*]}" "$(by_mode '. --full has more.' '')" >&2
     return 2
   done
   for index in "${!step_names[@]}"; do
@@ -78,6 +89,7 @@ run_step() {
   esac
   grep -q '^flaky' "$CI_NOTES" && result=flaky
   if grep -qv '^flaky' "$CI_NOTES"; then result=FAILED; else : > "$results/$index.passed"; fi
+  [[ $result == passed ]] || echo "to repeat it: SEED=$SEED bash .ci/run $(by_mode '' '--full ')${step_names[index]}" >> "$CI_NOTES"
   { table_row "${step_names[index]}" "$result" "$(format_time $((SECONDS - started)))" && sed 's/^/    /' "$CI_NOTES"; } > "$results/$index.row"
 }
 

@@ -1,19 +1,20 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, matchesGlob } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import configuration from '../vitest.config.ts';
-import { run } from './support/processes.ts';
+import { campaigns } from './campaigns/campaigns.ts';
+import { run, runSuccessfully } from './support/processes.ts';
 
 const root = join(import.meta.dirname, '..');
-const bashArguments = (steps: string) => ['-c', `set -u; source .ci/steps.sh\n${steps}\nrun_steps "$@"`, 'run'];
+const bashArguments = (steps: string) => ['-c', `set -u; SEED=; source .ci/steps.sh; read_arguments "$@"\n${steps}\nrun_steps`, 'run'];
 
-/** Runs a list of steps. The lines of the table are returned without their times. */
+/** Runs a list of steps. The lines of the table are returned without their times, and without the commands that repeat a step. */
 async function runSteps(steps: string, ...names: string[]) {
   const ended = await run('bash', [...bashArguments(steps), ...names], { cwd: root, timeoutMs: 50_000 });
-  const lines = (ended.stdout.split(/^step +result +time\n/m)[1] ?? '').split('\n').filter((line) => line !== '');
+  const lines = (ended.stdout.split(/^step +result +time\n/m)[1] ?? '').split('\n').filter((line) => !/^$|to repeat it/.test(line));
   return {
     ...ended,
     table: lines.map((line) =>
@@ -83,19 +84,16 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
     const steps = 'step a 1m false; step a-b 1m true';
 
     expect(await runSteps(steps, 'a-b')).toMatchObject({ code: 0, table: ['a-b passed', '0 of 1 steps failed'] });
-    expect(await runSteps(steps, 'b')).toMatchObject({ code: 2, stderr: 'There is no step "b". The steps are: a a-b\n' });
+    expect(await runSteps(steps, 'b')).toMatchObject({ code: 2, stderr: 'There is no step "b". The steps are: a a-b. --full has more.\n' });
   });
 
-  test('derives the shard from the commit hash, and uses no shard in a full run', async () => {
-    const part = async (setup: string) =>
-      (await run('bash', ['-c', `source .ci/steps.sh; ${setup}; shard_argument 3`], { cwd: root })).stdout;
-    const commits = ['0000000ff', '000000aff', '000000bff'];
+  test('uses the seed 1 in the gate and the date in a full run, and prints the command that repeats a failed step', async () => {
+    const steps = 'step a 1m "exit $(by_mode 3 4)"';
 
-    const parts = await Promise.all(commits.map((commit) => part(`CI_FULL=; git() { echo ${commit}; }`)));
+    const [gate, full] = [await runSteps(steps), await runSteps(steps, '--full')];
 
-    expect(parts).toEqual(['--shard=1/3\n', '--shard=2/3\n', '--shard=3/3\n']);
-    expect(await part('CI_FULL=; git() { return 1; }')).toBe('--shard=1/3\n');
-    expect(await part('CI_FULL=true')).toBe('');
+    expect(gate.stdout).toMatch(/exit code 3\n +to repeat it: SEED=1 bash \.ci\/run a\n/);
+    expect(full.stdout).toMatch(/exit code 4\n +to repeat it: SEED=\d\d[01]\d[0-3]\d bash \.ci\/run --full a\n/);
   });
 
   test('names flaky, skipped and failed tests and errors outside tests, and only a flaky test does not fail its step', async () => {
@@ -130,12 +128,44 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
   });
 });
 
-test('unit tests are never retried', () => {
-  const projects = configuration.test!.projects as { test: { name: string; retry?: number } }[];
-  const neverRetried = projects.filter((project) => project.test.retry === undefined).map((project) => project.test.name);
+/** Campaigns without their own step, and the test that runs each of them. */
+const campaignsInTests: Readonly<Record<string, string>> = {
+  'crash-points': 'test/campaigns/crash-points/crash-points.slow.test.ts',
+  chain: 'test/compatibility/clients/chain/chain.long.test.ts',
+  copy: 'test/compatibility/clients/campaigns.long.test.ts',
+  pause: 'test/compatibility/clients/campaigns.long.test.ts',
+};
 
-  expect([configuration.test!.retry, neverRetried]).toEqual([
-    undefined,
-    ['unit', 'schema-files', 'kubernetes', 'isolated', 'disks-windows', 'disks-macos'],
-  ]);
+describe.runIf(process.platform === 'linux')('the steps of .ci/run', () => {
+  /** Returns the commands of a mode, without running them. */
+  async function listCommands(...args: string[]): Promise<string[]> {
+    const script = readFileSync(join(root, '.ci/run'), 'utf8')
+      .replace(/^cd .*$/m, '')
+      .replace(/^run_steps$/m, () => `printf '%s\\n' "\${step_commands[@]}"`);
+    return (await runSuccessfully('bash', ['-c', script, 'run', ...args], { cwd: root })).split('\n').map((line) => line.trim());
+  }
+
+  test('a full run includes every campaign, and all files of every project', async () => {
+    const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { scripts: Record<string, string> };
+    const commands = (await listCommands('--full')).map((command) => command.replace(/ --$/, ''));
+    const vitestCommands = [
+      ...(commands.includes('npm ci && npm test') ? [scripts['test']] : []),
+      ...(commands.includes('npm run test:slow') ? [scripts['test:slow']] : []),
+      ...Object.entries(campaigns).flatMap(([name, { command }]) => (commands.includes(`npm run campaign ${name}`) ? command : [])),
+    ];
+    const runProjects = Array.from(vitestCommands.join(' ').matchAll(/--project (\S+)/g), ([, name]) => name!);
+    const projects = (configuration.test!.projects as { test: { name: string } }[]).map((project) => project.test.name);
+    const runCampaigns = commands.flatMap((command) => /^npm run campaign (\S+)/.exec(command)?.[1] ?? []);
+
+    expect(projects.filter((name) => !runProjects.some((pattern) => matchesGlob(name, pattern)))).toEqual([]);
+    expect([...runCampaigns, ...Object.keys(campaignsInTests)].sort()).toEqual(Object.keys(campaigns).sort());
+    expect(Object.values(campaignsInTests).filter((path) => !existsSync(join(root, path)))).toEqual([]);
+  });
+
+  test('every path in the gate exists, because Vitest would ignore a file that was renamed', async () => {
+    const paths = (await listCommands()).flatMap((command) => command.split(' ').filter((word) => word.includes('/')));
+
+    expect(paths.length).toBeGreaterThan(10);
+    expect(paths.filter((path) => !existsSync(join(root, path)))).toEqual([]);
+  });
 });

@@ -11,7 +11,7 @@ permissions:
 jobs:
   linux:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v4
         with:
@@ -25,9 +25,9 @@ jobs:
           go-version-file: test/compatibility/clients/go/go.mod
       - uses: mamba-org/setup-micromamba@v2
       # Ubuntu has Chromium only as a snap, so the tests use the runner's Chrome.
-      - run: sudo --preserve-env env "PATH=$PATH" CHROMIUM=/usr/bin/google-chrome bash .ci/run
+      - run: sudo --preserve-env env "PATH=$PATH" CHROMIUM=/usr/bin/google-chrome bash .ci/run ${MODE:+"$MODE"}
         env:
-          CI_FULL: ${{ github.event_name == 'schedule' || github.ref_type == 'tag' }}
+          MODE: ${{ (github.event_name == 'schedule' || github.ref_type == 'tag') && '--full' || '' }}
 
   portable:
     strategy:

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs what the slow tests and the campaigns need: kcat, Chromium, Java, Prometheus and other programs (Debian), Apache Kafka's tools
 # and clients (Maven), and clients from PyPI, npm and Go. Everything but Debian's packages goes to .cache/. Exits with 1 if something is missing.
+# With --clients it installs only what the gate needs: Apache Kafka, kcat, and the clients for Java, Python and Go.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 mkdir -p .cache
@@ -34,22 +35,13 @@ install_jars() { # folder with a pom.xml, description
     cp "$1/pom.xml" ".cache/$1/.installed" || missing "$2: need java 17 and mvn (see .cache/$1.log)"
 }
 
-install_debian_java_and_python() {
-  for program in kcat zsh fish curl unzip; do debian_package "$program" "$program"; done
-  debian_package chromium "${CHROMIUM:-chromium}"
+install_java_and_python_clients() {
+  debian_package kcat kcat
   debian_package default-jdk-headless javac
   debian_package maven mvn
-  [ "$(uname)" != Linux ] || debian_package iproute2 ip
-  [ "$(uname)" != Linux ] || debian_package wine wine --no-install-recommends wine64
-
   install_jars java "Apache Kafka's tools"
-  install_jars mirror-maker "MirrorMaker 2's jars"
   if [ -f .cache/java/.installed ]; then
     javac -cp '.cache/java/*' -d .cache/java-programs java/*.java > .cache/javac.log 2>&1 || missing "programs for Apache Kafka's clients: need a JDK (see .cache/javac.log)"
-  fi
-  install_jars avro 'Apache Avro for Java'
-  if [ -f .cache/avro/.installed ]; then
-    javac -cp '.cache/avro/*' -d .cache/avro avro/*.java > .cache/avro.log 2>&1 || missing "the program for Apache Avro: need a JDK (see .cache/avro.log)"
   fi
 
   if ! cmp -s python/requirements.txt .cache/python/.installed; then
@@ -58,6 +50,25 @@ install_debian_java_and_python() {
         cp python/requirements.txt .cache/python/.installed
     fi
     [ -f .cache/python/.installed ] || missing "aiokafka, confluent-kafka and DuckDB: need python3 with venv (see .cache/python.log)"
+  fi
+}
+
+install_go_clients() {
+  command -v go > /dev/null || { missing "franz-go and sarama: need go 1.26 or later"; return; }
+  mkdir -p .cache/go
+  (cd go && go mod download && go build -o ../.cache/go/ ./...) > .cache/go.log 2>&1 || missing "franz-go and sarama: see .cache/go.log"
+}
+
+install_debian_programs_and_jars() {
+  for program in zsh fish curl unzip; do debian_package "$program" "$program"; done
+  debian_package chromium "${CHROMIUM:-chromium}"
+  [ "$(uname)" != Linux ] || debian_package iproute2 ip
+  [ "$(uname)" != Linux ] || debian_package wine wine --no-install-recommends wine64
+
+  install_jars mirror-maker "MirrorMaker 2's jars"
+  install_jars avro 'Apache Avro for Java'
+  if [ -f .cache/avro/.installed ]; then
+    javac -cp '.cache/avro/*' -d .cache/avro avro/*.java > .cache/avro.log 2>&1 || missing "the program for Apache Avro: need a JDK (see .cache/avro.log)"
   fi
 
   # Public schema files come in jars and wheels.
@@ -78,7 +89,7 @@ install_debian_java_and_python() {
   fi
 }
 
-install_conda_npm_and_go() {
+install_conda_npm_and_go_programs() {
   conda_package powershell=7.6.6 pwsh
   conda_package actionlint=1.7.12 actionlint
   conda_package libprotobuf=7.35.1 protoc
@@ -98,24 +109,23 @@ install_conda_npm_and_go() {
       cp registry/npm/package.json .cache/registry/.installed || missing "schema registry clients for Node.js: see .cache/registry.log"
   fi
 
-  if command -v go > /dev/null; then
-    mkdir -p .cache/go
-    # The last command builds franz-go's own tests.
-    (cd go && go mod download && go build -o ../.cache/go/ ./... && go test -c -o ../.cache/go/franz-tests github.com/twmb/franz-go/pkg/kgo) > .cache/go.log 2>&1 ||
-      missing "franz-go and sarama: see .cache/go.log"
-  else
-    missing "franz-go and sarama: need go 1.26 or later"
-  fi
+  (cd go && go test -c -o ../.cache/go/franz-tests github.com/twmb/franz-go/pkg/kgo) > .cache/go-tests.log 2>&1 ||
+    missing "franz-go's own tests: see .cache/go-tests.log"
 }
 
-# Both mostly wait for downloads, and neither needs the other.
-install_conda_npm_and_go &
-install_debian_java_and_python
+# Run two functions at a time, because they mostly wait for downloads. Only one of them uses apt, which has a lock.
+install_go_clients &
+install_java_and_python_clients
 wait
+if [ "${1:-}" != --clients ]; then
+  install_conda_npm_and_go_programs &
+  install_debian_programs_and_jars
+  wait
+fi
 
 if [ -s .cache/missing ]; then
   echo 'not installed:'
   cat .cache/missing
   exit 1
 fi
-echo 'all third-party clients are installed'
+echo 'everything is installed'
