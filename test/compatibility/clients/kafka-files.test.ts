@@ -5,6 +5,7 @@ import { buildRecordBatch, type Codec } from '#protocol';
 import { checkFiles } from '../../campaigns/crash/check-files.ts';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
+import { until } from '../../support/until.ts';
 import { thirdParty } from './installed.ts';
 import { KafkaTools } from './kafka-tools.ts';
 
@@ -108,7 +109,7 @@ async function writeSecurityMetadata(cluster: BrokerProcesses, tools: KafkaTools
   for (const name of ['a', 'b']) expect(await client.createTopic(name, 20)).toBe('NONE');
   client.close();
   // A broker writes its snapshot after the response.
-  await expect.poll(() => metadataSnapshotsOf(cluster).at(-1)).not.toBe(before.at(-1));
+  await until(() => metadataSnapshotsOf(cluster).at(-1) !== before.at(-1));
 }
 
 /** Returns the sorted paths of the metadata snapshots of broker 1. */
