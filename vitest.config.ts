@@ -15,8 +15,11 @@ const withProcesses = { globalSetup: 'packaging/test-program.ts', retry: process
 const inSharedProcess = {
   isolate: false,
   experimental: { viteModuleRunner: false, nodeLoader: false },
-  // By default, garbage collection and compilation take a quarter of the CPU time. Most code runs too briefly to repay Turbofan.
-  execArgv: ['--min-semi-space-size=32', '--no-flush-bytecode', '--no-turbofan'],
+  // Collect garbage and optimize less often. With V8's defaults, that takes a quarter of the CPU time, mostly for code that runs briefly.
+  execArgv: [
+    ...['--min-semi-space-size=64', '--max-semi-space-size=64', '--initial-old-space-size=700', '--no-flush-bytecode'],
+    ...['--invocation-count-for-maglev=1500', '--invocation-count-for-turbofan=30000', '--v8-pool-size=1'],
+  ],
 };
 
 /** A file with one of these suffixes, such as `failover.slow.test.ts`, belongs to that project in any folder. */
