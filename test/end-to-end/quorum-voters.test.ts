@@ -11,7 +11,15 @@ afterAll(() => cluster?.close());
 
 const quorum = (...args: string[]) => runInProcess(['quorum', ...args, `--bootstrap-server=${cluster.bootstrap}`]);
 
+/** Repeats the command while the previous change is not committed. Voters change one at a time (KIP-853). */
+const changeVoter = (...args: string[]) =>
+  eventually(
+    () => quorum(...args),
+    ({ errors }) => !errors.includes('Another voter change is not committed yet'),
+  );
+
 interface QuorumDescription {
+  readonly leader: number;
   readonly voters: readonly { node: number; directory: string }[];
   readonly observers: readonly { node: number; directory: string }[];
 }
@@ -19,23 +27,27 @@ const describeQuorum = async () => JSON.parse((await quorum('describe', '--json'
 const nodes = (members: readonly { node: number }[]) => members.map(({ node }) => node).sort();
 
 test('a quorum voter that is removed continues as an observer, and can become a voter again', { timeout: 60_000 }, async () => {
-  const { directory } = (await describeQuorum()).voters.find(({ node }) => node === 3)!;
+  const before = await eventually(describeQuorum, ({ voters }) => voters.length === 3);
+  // Remove a follower, because a new controller would add the voter again at once.
+  const { node: id, directory } = before.voters.find(({ node }) => node !== before.leader)!;
+  const others = nodes(before.voters).filter((node) => node !== id);
 
-  expect(await quorum('remove-voter', '3')).toEqual({
+  expect(await changeVoter('remove-voter', `${id}`)).toEqual({
     code: 0,
-    output: `Broker 3 is no longer a voter (directory ${directory}). 2 voters left.\n`,
+    output: `Broker ${id} is no longer a voter (directory ${directory}). 2 voters left.\n`,
     errors: expect.stringMatching(/keeps 3 voters .* will undo this change.* controller.quorum.target.voters=0\n$/),
   });
   const without = await eventually(describeQuorum, ({ observers }) => observers.length === 1);
-  expect([nodes(without.voters), nodes(without.observers)]).toEqual([[1, 2], [3]]);
-  expect(await quorum('remove-voter', '3')).toMatchObject({
+  expect([nodes(without.voters), nodes(without.observers)]).toEqual([others, [id]]);
+  expect(await quorum('remove-voter', `${id}`)).toMatchObject({
     code: 3,
-    errors: 'error: Broker 3 is not a voter. Voters: 1, 2; observers: 3.\n',
+    errors: `error: Broker ${id} is not a voter. Voters: ${others.join(', ')}; observers: ${id}.\n`,
   });
 
-  expect(await quorum('add-voter', '3', '--json')).toEqual({ code: 0, output: `{"added":3,"directory":"${directory}"}\n`, errors: '' });
+  const added = await changeVoter('add-voter', `${id}`, '--json');
+  expect(added).toEqual({ code: 0, output: `{"added":${id},"directory":"${directory}"}\n`, errors: '' });
   expect(nodes((await describeQuorum()).voters)).toEqual([1, 2, 3]);
-  expect(await quorum('add-voter', '3')).toMatchObject({ code: 1, errors: 'error: Broker 3 is already a voter.\n' });
+  expect(await quorum('add-voter', `${id}`)).toMatchObject({ code: 1, errors: `error: Broker ${id} is already a voter.\n` });
 });
 
 test.each([
