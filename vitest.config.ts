@@ -58,7 +58,7 @@ const diskProjects = ['windows', 'macos'].map(
       // The time limits of these tests assume a fast fsync.
       exclude: personality === 'macos' ? ['src/raft/{raft,stopped-quorum}.test.ts'] : [],
       ...inSharedProcess,
-      setupFiles: 'test/support/disk-personality.ts',
+      setupFiles: ['test/support/disk-personality.ts'],
       env: { DISK_PERSONALITY: personality },
     },
   }),
@@ -72,7 +72,7 @@ export default defineConfig({
     hookTimeout: 60_000,
     // Timeouts only end a hang. The default of 1 s would fail on a busy machine.
     expect: { poll: { timeout: 30_000 } },
-    setupFiles: 'test/support/set-up-file.ts',
+    setupFiles: ['test/support/set-up-file.ts'],
     pool: 'forks',
     maxWorkers: 2,
     // The table of .ci/run shows only the message of an assertion. By default, it has 40 characters of each value.
@@ -84,7 +84,7 @@ export default defineConfig({
     projects: projects
       .map(({ folders, ...options }, index): TestProjectInlineConfiguration => {
         const suffix = suffixes[options.name as keyof typeof suffixes];
-        const bySuffix = suffix === undefined ? [] : [`{src,simulator,test}/**/*.${suffix}.test.ts`];
+        const bySuffix = suffix === undefined ? [] : [`{src,simulator,test,benchmarks}/**/*.${suffix}.test.ts`];
         const claimed = projects.slice(0, index).flatMap((earlier) => earlier.folders.map(filesIn));
         return {
           extends: true,

@@ -6,7 +6,11 @@ read_arguments() {
   mode=gate named_steps=()
   local argument
   for argument in "$@"; do
-    if [[ $argument == --full ]]; then mode=full; else named_steps+=("$argument"); fi
+    case $argument in
+      --full) mode=full ;;
+      -h | --help) sed -n '2,/^set/s/^# //p' .ci/run && exit ;;
+      *) named_steps+=("$argument") ;;
+    esac
   done
   SEED=${SEED:-$(by_mode 1 "$(date -u +%y%m%d)")}
   if [[ ! $SEED =~ ^[1-9][0-9]{0,5}$ ]]; then

@@ -29,7 +29,7 @@ test('the parser accepts the same texts as JSON.parse', () => {
     const printed = outcome(() => json.printJson(parse(text)));
     expect(printed === undefined ? undefined : JSON.parse(printed as string)).toEqual(outcome(() => JSON.parse(text)));
   });
-  fc.assert(property, { seed: 1, numRuns: 2000 });
+  fc.assert(property, { numRuns: 2000 });
 });
 
 test.each([
@@ -66,7 +66,7 @@ test('numbers and times survive a round trip', () => {
     expect(read(json.timeOfDayToJson(value, digits), (text) => json.parseTimeOfDay(text, digits))).toBe(value);
     expect(Math.fround(json.doubleFromJson(parse(json.floatToJson(float)))!)).toBe(float);
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  fc.assert(property, { numRuns: 500 });
 });
 
 test('times are ISO 8601, and are never rounded', () => {

@@ -7,7 +7,7 @@ import { Writer } from './payload/wire.ts';
 import { bytes, descriptorOf, parse, proto3, samples, textOf } from './testing.ts';
 
 /** Set both variables to explore. */
-const runs = { seed: Number(process.env['FUZZ_SEED'] ?? 1), numRuns: Number(process.env['FUZZ_RUNS'] ?? 200) };
+const runs = { seed: Number(process.env['SEED'] ?? 1), numRuns: Number(process.env['FUZZ_RUNS'] ?? 200) };
 const texts = Object.values(samples);
 
 /** Generates mutations of a sequence: it removes, replaces, inserts or duplicates a few items. */

@@ -7,6 +7,7 @@ import { SeededRandom } from '#platform';
 import { missingPrograms, thirdParty } from '../../compatibility/clients/installed.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { longestPause, percentile } from '../../support/load/pauses.ts';
+import { testSeed } from '../../support/seed.ts';
 import { ChaosCluster } from './cluster.ts';
 import { waitUntilInSync } from './in-sync.ts';
 import { type MeasuredClient, startClients } from './pause-clients.ts';
@@ -40,7 +41,7 @@ const { values } = parseArgs({
   },
 });
 const killCount = Number(values.kills ?? 100);
-const seed = Number(values.seed ?? Math.floor(Math.random() * 1_000_000));
+const seed = Number(values.seed ?? testSeed);
 const testedSystem = values.against ?? 'ours';
 const maxP99Ms = Number(values.most ?? (testedSystem === 'kafka' ? Number.POSITIVE_INFINITY : 3_000));
 

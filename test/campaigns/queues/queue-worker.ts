@@ -1,7 +1,10 @@
-import { type Address, NetworkError } from '#platform';
+import { type Address, NetworkError, SeededRandom } from '#platform';
 import { type ShareFetchRequestInput, type ShareFetchResponse, shareFetch } from '#protocol/apis/share-fetch.ts';
 import type { BrokerClient } from '#transport';
 import type { History } from '../../support/history/index.ts';
+import { testSeed } from '../../support/seed.ts';
+
+const random = new SeededRandom(testSeed);
 
 const codes = { accept: 1, release: 2, reject: 3 } as const;
 const recordsPerFetch = 500;
@@ -50,7 +53,7 @@ export class QueueWorker {
         if (response.errorCode !== 'NONE') return;
         this.#confirm(done, response);
         done = this.#process(response);
-        if (Math.random() < chances.crash) {
+        if (random.fraction() < chances.crash) {
           this.#options.counts.crashes++;
           return;
         }
@@ -111,7 +114,7 @@ export class QueueWorker {
         if (deliveryCount > 1) counts.redelivered += last - first + 1;
         let start = first;
         for (let offset = first; offset <= last; offset++) {
-          const dice = Math.random();
+          const dice = random.fraction();
           const type = dice < chances.release ? 'release' : dice < chances.release + chances.reject ? 'reject' : 'accept';
           if (type === 'accept' && offset < last) continue;
           if (type !== 'accept' && offset > start) ranges.push({ partition, first: start, last: offset - 1, type: 'accept' });

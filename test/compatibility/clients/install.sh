@@ -36,7 +36,7 @@ install_jars() { # folder with a pom.xml, description
 }
 
 install_java_and_python_clients() {
-  debian_package kcat kcat
+  for program in kcat curl unzip; do debian_package "$program" "$program"; done
   debian_package default-jdk-headless javac
   debian_package maven mvn
   install_jars java "Apache Kafka's tools"
@@ -60,7 +60,7 @@ install_go_clients() {
 }
 
 install_debian_programs_and_jars() {
-  for program in zsh fish curl unzip; do debian_package "$program" "$program"; done
+  for program in zsh fish; do debian_package "$program" "$program"; done
   debian_package chromium "${CHROMIUM:-chromium}"
   [ "$(uname)" != Linux ] || debian_package iproute2 ip
   [ "$(uname)" != Linux ] || debian_package wine wine --no-install-recommends wine64
