@@ -80,7 +80,8 @@ export default defineConfig({
     reporters: [...configDefaults.reporters, new BlockedFiles(), new CiNotes()],
     // With this variable, brokers check their HTTP responses against the schemas of the API.
     // Messages depend on the second one: commands start with `npx` if the user ran the program with npx.
-    env: { CHECK_HTTP_RESPONSES: '1', npm_command: 'test' },
+    // Without the third one, bash takes itself for a remote shell, because its input is a socket. It then reads ~/.bashrc.
+    env: { CHECK_HTTP_RESPONSES: '1', npm_command: 'test', SHLVL: '1' },
     projects: projects
       .map(({ folders, ...options }, index): TestProjectInlineConfiguration => {
         const suffix = suffixes[options.name as keyof typeof suffixes];
