@@ -28,14 +28,14 @@ const nodes = (members: readonly { node: number }[]) => members.map(({ node }) =
 
 test('a quorum voter that is removed continues as an observer, and can become a voter again', { timeout: 60_000 }, async () => {
   const before = await eventually(describeQuorum, ({ voters }) => voters.length === 3);
-  // Remove a follower, because a new controller would add the voter again at once.
-  const { node: id, directory } = before.voters.find(({ node }) => node !== before.leader)!;
+  // Remove the leader, so that another controller sees the missing voter.
+  const { node: id, directory } = before.voters.find(({ node }) => node === before.leader)!;
   const others = nodes(before.voters).filter((node) => node !== id);
 
   expect(await changeVoter('remove-voter', `${id}`)).toEqual({
     code: 0,
     output: `Broker ${id} is no longer a voter (directory ${directory}). 2 voters left.\n`,
-    errors: expect.stringMatching(/keeps 3 voters .* will undo this change.* controller.quorum.target.voters=0\n$/),
+    errors: expect.stringMatching(/keeps 3 voters .* may add or remove another voter.* controller.quorum.target.voters=0\n$/),
   });
   const without = await eventually(describeQuorum, ({ observers }) => observers.length === 1);
   expect([nodes(without.voters), nodes(without.observers)]).toEqual([others, [id]]);

@@ -81,8 +81,8 @@ export class GoalService {
  */
 class GoalRunner {
   readonly state: ControllerState;
+  readonly voters: VoterKeeper;
   readonly #options: GoalRunnerOptions;
-  readonly #voters: VoterKeeper;
   readonly #obstacleLog: LogLimiter;
   /** Serializes the plans for client requests, because planning is expensive. */
   readonly #requests = new Semaphore(1);
@@ -103,7 +103,7 @@ class GoalRunner {
   constructor(options: GoalRunnerOptions, state: ControllerState) {
     this.state = state;
     this.#options = options;
-    this.#voters = new VoterKeeper(options, state);
+    this.voters = new VoterKeeper(options, state);
     this.#obstacleLog = new LogLimiter(options.clock, { intervalMs: 60_000 });
     this.#schedule(busyIntervalMs);
   }
@@ -118,10 +118,10 @@ class GoalRunner {
     const { clock, controller, log } = this.#options;
     return this.#requests.run(async () => {
       const now = { configs: this.state.configs, image: this.state.image };
-      const { records, fewerReplicas } = await clock.scheduler.run(changeGoals(now, request, this.#voters.voterIds));
+      const { records, fewerReplicas } = await clock.scheduler.run(changeGoals(now, request, this.voters.voterIds));
       const preview = await this.#preview(applyToView(now, records));
       if (request.validateOnly) return { ...preview, fewerReplicas };
-      const voters = this.#voters;
+      const voters = this.voters;
       const hadBalance = await controller.change(function* (state) {
         return { records: (yield* changeGoals(state, request, voters.voterIds)).records, response: readGoals(state.image).balance };
       });
@@ -201,8 +201,8 @@ class GoalRunner {
       moves: moves.slice(0, maxListedMoves).map((move) => describeMove(move, disks)),
       brokers: image.brokers.all().map(({ id, rack }) => ({ brokerId: id, rack, before: loadOf(before, id), after: loadOf(after, id) })),
       warnings: findGoalWarnings(view),
-      votersBefore: this.#voters.voterIds,
-      votersAfter: await this.#voters.preview(image),
+      votersBefore: this.voters.voterIds,
+      votersAfter: await this.voters.preview(image),
     };
   }
 
@@ -215,9 +215,9 @@ class GoalRunner {
   }
 
   #obstaclesOf(image: MetadataImage, { obstacles, brokersWithReplicas }: Progress): Obstacle[] {
-    const { voterIds } = this.#voters;
+    const { voterIds } = this.voters;
     const voting = readGoals(image).retiring.filter((id) => !brokersWithReplicas.has(id) && voterIds.includes(id));
-    return [...obstacles, ...(this.#voters.isBlocked ? voting : []).map((brokerId) => ({ kind: 'voters' as const, brokerId }))];
+    return [...obstacles, ...(this.voters.isBlocked ? voting : []).map((brokerId) => ({ kind: 'voters' as const, brokerId }))];
   }
 
   #schedule(delayMs: number): void {
@@ -239,7 +239,7 @@ class GoalRunner {
   async #step(): Promise<boolean> {
     const goals = readGoals(this.state.image);
     const drained = goals.retiring.filter((id) => this.#progress?.brokersWithReplicas.has(id) === false);
-    const areVotersSettled = await this.#voters.step(drained);
+    const areVotersSettled = await this.voters.step(drained);
     if (this.#isClosed) return false;
     if (!hasOpenGoals(goals)) {
       this.#plan = this.#settled = this.#progress = undefined;
@@ -274,7 +274,7 @@ class GoalRunner {
 
   async #advance(plan: Plan, drained: readonly number[]): Promise<void> {
     const { controller, log } = this.#options;
-    const withoutVote = () => drained.filter((id) => !this.#voters.voterIds.includes(id));
+    const withoutVote = () => drained.filter((id) => !this.voters.voterIds.includes(id));
     const inputs = { image: this.state.image, plan, voters: withoutVote().join() };
     const settled = this.#settled;
     if (settled?.image !== inputs.image || settled.plan !== plan || settled.voters !== inputs.voters) {

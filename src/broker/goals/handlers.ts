@@ -1,3 +1,5 @@
+import { addRaftVoter } from '#protocol/apis/add-raft-voter.ts';
+import { removeRaftVoter } from '#protocol/apis/remove-raft-voter.ts';
 import { alterClusterGoals, describeClusterGoals } from '#protocol/extensions/cluster-goals.ts';
 import { bindHandlers, type Handler, handler } from '../requests/handler.ts';
 import type { GoalService } from './goal-runner.ts';
@@ -16,6 +18,18 @@ const handleDescribeClusterGoals = handler(
   (_request, _context, goals: Goals) => goals.runner.describe(),
 );
 
+const handleAddRaftVoter = handler(
+  addRaftVoter,
+  { versions: '0-1', access: 'alter cluster', location: 'controller' },
+  (request, _context, goals: Goals) => goals.runner.voters.addByHand(request),
+);
+
+const handleRemoveRaftVoter = handler(
+  removeRaftVoter,
+  { versions: '0', access: 'alter cluster', location: 'controller' },
+  (request, _context, goals: Goals) => goals.runner.voters.removeByHand(request),
+);
+
 export function createGoalHandlers(goals: Goals): Handler[] {
-  return bindHandlers(goals, [handleAlterClusterGoals, handleDescribeClusterGoals]);
+  return bindHandlers(goals, [handleAlterClusterGoals, handleDescribeClusterGoals, handleAddRaftVoter, handleRemoveRaftVoter]);
 }

@@ -3,6 +3,7 @@ import {
   type ControllerState,
   chooseVoters,
   clusterConfigRecords,
+  goalRecords,
   isActive,
   isRetired,
   type MetadataImage,
@@ -12,7 +13,9 @@ import {
   readGoals,
 } from '#metadata';
 import { ascending } from '#notation';
-import type { Clock, Logger } from '#platform';
+import { type Clock, ignoreError, type Logger } from '#platform';
+import type { AddRaftVoterRequest, AddRaftVoterResponseInput } from '#protocol/apis/add-raft-voter.ts';
+import type { RemoveRaftVoterRequest, RemoveRaftVoterResponseInput } from '#protocol/apis/remove-raft-voter.ts';
 import { controllerListenerName, metadataTopicName, type Raft } from '#raft';
 
 const targetConfig = 'controller.quorum.target.voters';
@@ -20,7 +23,7 @@ const targetConfig = 'controller.quorum.target.voters';
 const downAfterMs = 2000;
 /** A voter that is down for this long gives its vote to a spare broker. A restart takes less time. */
 const lostAfterMs = 60_000;
-/** Grace period before a manual voter change is undone. An operator may be in the middle of a procedure. */
+/** Grace period before the controller restores the number of voters after a manual change. An operator may be in the middle of a procedure. */
 const gracePeriodMs = 30_000;
 const addTimeoutMs = 5000;
 const announceIntervalMs = 5000;
@@ -62,6 +65,38 @@ export class VoterKeeper {
   async preview(image: MetadataImage): Promise<number[]> {
     const wanted = chooseVoters(await this.#readLayout(image, readGoals(image).retiring));
     return wanted.length === 0 ? this.voterIds : wanted;
+  }
+
+  /** AddRaftVoter of an operator. The broker becomes a candidate again. */
+  async addByHand(request: AddRaftVoterRequest): Promise<AddRaftVoterResponseInput> {
+    const response = await this.#options.raft.addRaftVoter(request);
+    if (response.errorCode === 'NONE') await this.#forgetRemoval(request.voterId);
+    return response;
+  }
+
+  /** RemoveRaftVoter of an operator. The removal is stored first, so that no controller sees a missing voter without the reason. */
+  async removeByHand(request: RemoveRaftVoterRequest): Promise<RemoveRaftVoterResponseInput> {
+    const { raft } = this.#options;
+    const { voterId, voterDirectoryId } = request;
+    const isVoter = () => raft.voters.some(({ id, directoryId }) => id === voterId && directoryId === voterDirectoryId);
+    if (!isVoter()) return raft.removeRaftVoter(request);
+    await this.#storeRemoval(voterId, voterDirectoryId);
+    const response = await raft.removeRaftVoter(request);
+    if (isVoter()) await this.#forgetRemoval(voterId);
+    return response;
+  }
+
+  /** Ignores a failure, because a stored removal has no effect on a broker that is a voter. */
+  async #forgetRemoval(voterId: number): Promise<void> {
+    if (readGoals(this.#state.image).removedVoters.has(voterId)) await this.#storeRemoval(voterId, undefined).catch(ignoreError);
+  }
+
+  #storeRemoval(voterId: number, directoryId: string | undefined): Promise<void> {
+    return this.#options.controller.change(({ image }) => {
+      const removedVoters = new Map([...readGoals(image).removedVoters].filter(([id]) => id !== voterId));
+      if (directoryId !== undefined) removedVoters.set(voterId, directoryId);
+      return { records: goalRecords(image, { removedVoters }), response: undefined };
+    });
   }
 
   /**
@@ -138,12 +173,15 @@ export class VoterKeeper {
       const isServing = broker === undefined || isActive(broker) || id === nodeId;
       return isServing && lastFetch >= 0 && wallTime - lastFetch < downAfterMs ? 'up' : 'down';
     };
-    const { retiring } = readGoals(image);
+    const { retiring, removedVoters } = readGoals(image);
     const voters = raft.committedVoters;
+    // A removed voter returns only if the operator also retires all others.
+    const needsSuccessor = voters.every(({ id }) => retiring.includes(id));
     const candidates = image.brokers
       .all()
       .filter(({ id, epoch }) => !voters.some((voter) => voter.id === id) && sessions.intentOf(id, epoch, now).mayVote)
       .map(({ id, directories }) => ({ id, directoryId: directories[0]! }))
+      .filter(({ id, directoryId }) => needsSuccessor || removedVoters.get(id) !== directoryId)
       .filter(({ id, directoryId }) => !retiring.includes(id) && stateOf(id, directoryId) === 'up');
     const nodes = [...voters, ...candidates].sort((a, b) => a.id - b.id);
     // If the quorum must shrink, a retiring broker votes as long as it has replicas.

@@ -1,16 +1,14 @@
 import { KafkaError, zeroUuid } from '#protocol';
-import { addRaftVoter } from '#protocol/apis/add-raft-voter.ts';
 import { beginQuorumEpoch } from '#protocol/apis/begin-quorum-epoch.ts';
 import { type DescribeQuorumResponseInput, describeQuorum } from '#protocol/apis/describe-quorum.ts';
 import { endQuorumEpoch } from '#protocol/apis/end-quorum-epoch.ts';
 import { fetchSnapshot } from '#protocol/apis/fetch-snapshot.ts';
-import { removeRaftVoter } from '#protocol/apis/remove-raft-voter.ts';
 import { updateRaftVoter } from '#protocol/apis/update-raft-voter.ts';
 import { vote } from '#protocol/apis/vote.ts';
 import { type Context, handler } from '../requests/handler.ts';
 import type { MembershipDependencies } from './dependencies.ts';
 
-/** Handlers of the Raft APIs: elections and snapshots of the metadata log, and changes to its voters. */
+/** Handlers of the Raft APIs: elections and snapshots of the metadata log, and the addresses of its voters. */
 export const raftHandlers = [
   handler(
     vote,
@@ -49,16 +47,6 @@ export const raftHandlers = [
       const response = await raft.describeQuorum(request);
       return apiVersion < 2 ? removeDirectoryIds(response) : response;
     },
-  ),
-  handler(
-    addRaftVoter,
-    { versions: '0-1', access: 'alter cluster', location: 'controller' },
-    (request, _context, { raft }: MembershipDependencies) => raft.addRaftVoter(request),
-  ),
-  handler(
-    removeRaftVoter,
-    { versions: '0', access: 'alter cluster', location: 'controller' },
-    (request, _context, { raft }: MembershipDependencies) => raft.removeRaftVoter(request),
   ),
 ];
 

@@ -136,7 +136,7 @@ ${examplesHelp('topic recover', 'topic recover orders --partition=3 --elect=2', 
     );
 }
 
-const votersHelp = `The controller keeps as many voters as controller.quorum.target.voters says, and undoes other changes.
+const votersHelp = `The controller keeps as many voters as controller.quorum.target.voters says. It never adds a voter that you have removed.
 To choose the voters yourself, first run: kafka-lite-cluster config set broker default controller.quorum.target.voters=0`;
 
 function addQuorumCommands(program: Command, done: (code: ExitCode) => void): void {

@@ -59,7 +59,7 @@ export async function quorumRemoveVoter(idText: string, flags: AdminFlags): Prom
   return exitCodes.ok;
 }
 
-/** Warns that the controller will undo a change of the voters. Apache Kafka has no such setting, and keeps the change. */
+/** Warns that the controller may change other voters. Apache Kafka has no such setting, and keeps the change. */
 async function warnOfTarget(cluster: Cluster, voters: number): Promise<void> {
   // The change has succeeded, even if the user may not describe settings.
   const settings = await readMetadata(cluster, [])
@@ -68,7 +68,7 @@ async function warnOfTarget(cluster: Cluster, voters: number): Promise<void> {
   const target = Number(settings?.find(({ name }) => name === targetSetting)?.value ?? 0);
   if (target === 0 || target === voters) return;
   printNotice(
-    `note: The controller keeps ${pluralize(target, 'voter')} (${targetSetting}), and will undo this change in 30 s. Set it to 1, 3 or 5, or to 0 to choose the voters yourself: kafka-lite-cluster config set broker default ${targetSetting}=0`,
+    `note: The controller keeps ${pluralize(target, 'voter')} (${targetSetting}), so it may add or remove another voter in 30 s. Set it to 1, 3 or 5, or to 0 to choose the voters yourself: kafka-lite-cluster config set broker default ${targetSetting}=0`,
   );
 }
 

@@ -41,6 +41,13 @@ export const goalConfigs: readonly ConfigDefinition[] = [
     { rule: matchingPattern(/^\d{1,10}:[\w-]*$/, 'a list of broker:directory'), dynamic },
   ),
   defineConfig(
+    'cluster.goal.removed.voters',
+    'list',
+    '',
+    `The brokers and data directories that \`quorum remove-voter\` has removed. They vote again only after \`quorum add-voter\`. ${writtenByController}`,
+    { rule: matchingPattern(/^\d{1,10}:[\w-]*$/, 'a list of broker:directory'), dynamic },
+  ),
+  defineConfig(
     'cluster.goal.min.replicas',
     'int',
     null,

@@ -8,6 +8,8 @@ export interface Goals {
   readonly retiring: readonly number[];
   /** The data directory of each retired broker, oldest first. Empty for a node that was only a voter. */
   readonly retired: ReadonlyMap<number, string>;
+  /** The data directory of each broker that an operator has removed from the voters. The controller does not make it a voter again. */
+  readonly removedVoters: ReadonlyMap<number, string>;
   /** The replication factor to which the operator allows a retirement to lower partitions. Undefined if it may lower none. */
   readonly minReplicas: number | undefined;
   readonly balance: boolean;
@@ -39,9 +41,11 @@ export function readGoals(image: Pick<MetadataImage, 'configs'>): Goals {
       return match === null ? [] : [match];
     });
   const positive = (name: string) => matches(name, /^[1-9]\d*$/).map(([text]) => Number(text))[0];
+  const directories = (name: string) => new Map(matches(name, /^(\d+):(.*)$/).map(([, id, directory]) => [Number(id), directory!]));
   const goals: Goals = {
     retiring: matches('cluster.goal.retiring.brokers', /^\d+$/).map(([id]) => Number(id)),
-    retired: new Map(matches('cluster.goal.retired.brokers', /^(\d+):(.*)$/).map(([, id, directory]) => [Number(id), directory!])),
+    retired: directories('cluster.goal.retired.brokers'),
+    removedVoters: directories('cluster.goal.removed.voters'),
     minReplicas: positive('cluster.goal.min.replicas'),
     balance: matches('cluster.goal.balance', /^true$/i).length > 0,
     replicationFactors: new Map(
@@ -75,6 +79,7 @@ export function goalRecords(image: MetadataImage, changes: Partial<Goals>): Meta
   const values = {
     'cluster.goal.retiring.brokers': goals.retiring,
     'cluster.goal.retired.brokers': pairs(goals.retired),
+    'cluster.goal.removed.voters': pairs(goals.removedVoters),
     'cluster.goal.min.replicas': goals.retiring.length > 0 ? goals.minReplicas : undefined,
     'cluster.goal.balance': goals.balance || undefined,
     'cluster.goal.replication.factors': pairs(goals.replicationFactors),

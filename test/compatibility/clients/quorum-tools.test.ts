@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { thirdParty } from './installed.ts';
 import { KafkaTools } from './kafka-tools.ts';
@@ -107,11 +107,6 @@ describe.runIf(thirdParty.kafkaTools !== undefined)("kafka-metadata-quorum, Apac
   });
 
   test('after the quorum leader is removed from the voters, another voter becomes leader, and the removed broker can become a voter again', async () => {
-    const alter = (...args: string[]) =>
-      tools.succeed('configs', ['--bootstrap-server', brokers.bootstrap, '--alter', '--broker-defaults', ...args]);
-    // Otherwise, the new controller adds the missing voter at once.
-    await alter('--add-config', 'controller.quorum.target.voters=0');
-    onTestFinished(async () => void (await alter('--delete-config', 'controller.quorum.target.voters')));
     const old = await leader();
 
     await quorum(...remove(old));
