@@ -26,6 +26,7 @@ test('each open goal is cancelled with a notice, and only a broker that has not 
   ]);
   expect(readGoals(cluster.image)).toEqual({
     retiring: [],
+    removedVoters: new Map(),
     balance: false,
     replicationFactors: new Map(),
     retired: new Map([[5, 'directory']]),
