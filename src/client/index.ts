@@ -38,6 +38,7 @@ export {
   visitLogDirectories,
 } from './admin/log-dirs.ts';
 export { hasReplicaOutsideIsr, readMoves } from './admin/moves.ts';
+export { findPeerWarnings } from './admin/peer-warnings.ts';
 export { metadataTopic, type Quorum, readQuorum } from './admin/quorum.ts';
 export {
   alterSettings,

@@ -33,3 +33,26 @@ test('doctor verifies a stopped data directory, and lists what a running broker 
   expect((await doctor('-b', brokers.bootstrap)).problems).toEqual([expect.stringMatching(/^warn .*orders-0\.\w+-stray \(12 B/)]);
   expect(await (await fetch(brokers.url(1, '/metrics'))).text()).toMatch(/^kafkalite_set_aside_bytes_total\S* 12$/m);
 });
+
+test('doctor and cluster status warn about a first broker without --peers, until it restarts with them', async () => {
+  const args = ['--peers='];
+  await using brokers = await BrokerProcesses.prepare(2, { args });
+  const run = async (...command: string[]) => {
+    const { output, errors } = await runInProcess([...command, '-b', `localhost:${brokers.port(2)}`]);
+    return output + errors;
+  };
+  brokers.startBroker(1);
+  // From now on, brokers start with their peers.
+  args.pop();
+  brokers.startBroker(2);
+  await brokers.waitUntilReady();
+  const warning = new RegExp(`broker 1 was started without --peers.*Add --peers=localhost:${brokers.port(2)} `, 'is');
+  expect(await run('doctor')).toMatch(warning);
+  expect(await run('cluster', 'status')).toMatch(warning);
+
+  await brokers.kill(1, 'SIGTERM');
+  brokers.startBroker(1);
+  await brokers.waitUntilReady();
+
+  expect(await run('doctor')).not.toContain('--peers');
+});

@@ -1,9 +1,10 @@
+import { formatAddress } from '#platform';
 import { type BrokerConfig, defaultListenerName, type Endpoint, loopbackHosts } from '../config.ts';
 
-/** Adds node.id, listeners and log.dirs to the broker configs, so that DescribeConfigs returns them as in Kafka. */
+/** Adds node.id, listeners, log.dirs and the peers to the broker configs, so that DescribeConfigs returns them as in Kafka. */
 export function describeListeners(
   properties: Map<string, string>,
-  { nodeId, hosts = loopbackHosts, listenerName = defaultListenerName, moreListeners = [], directory }: BrokerConfig,
+  { nodeId, hosts = loopbackHosts, listenerName = defaultListenerName, moreListeners = [], directory, peers }: BrokerConfig,
   port: number,
   advertised: readonly Endpoint[],
 ): void {
@@ -19,6 +20,8 @@ export function describeListeners(
   properties.set('advertised.listeners', advertised.map(formatEndpoint).join(','));
   properties.set('inter.broker.listener.name', listenerName);
   properties.set('log.dirs', directory);
+  // Set it even without peers, because `doctor` and `cluster status` take a default value as unknown.
+  properties.set('controller.quorum.bootstrap.servers', peers.map(formatAddress).join(','));
 }
 
 function formatEndpoint({ name, host, port }: Endpoint): string {

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import type { Cluster } from '#client';
+import { type Cluster, findPeerWarnings } from '#client';
 import { type Disk, nodePlatform, programVersion, securityErrorOf } from '#platform';
 import { loopbackHosts, parsePort } from '../addresses.ts';
 import { CliError } from '../cli-error.ts';
@@ -55,7 +55,9 @@ async function checkCluster(flags: DoctorFlags): Promise<Finding[]> {
         transactionFindings(cluster),
         backupFindings(cluster),
       ]);
-      return [...clusterFindings(status), ...others.flat()];
+      const warnings = status.goals === undefined ? [] : await findPeerWarnings(cluster);
+      const peers = warnings.map(({ problem, advice }): Finding => ({ what: 'Peers', level: 'warn', seen: problem, advice }));
+      return [...clusterFindings(status), ...peers, ...others.flat()];
     };
     return await withCluster(flags, check, { usesPrivateApis: true });
   } catch (error) {

@@ -11,6 +11,15 @@ const directory = (partitionSize: bigint, usableBytes: bigint) => ({
   topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, partitionSize }] }],
 });
 
+/** Responds to DescribeConfigs. A broker that is not in `peers` reports the default value. */
+const settingsWithPeers = (peers: Record<string, string>) => (sent: Sent) => {
+  const configs = [
+    { name: 'advertised.listeners', value: `BROKERS://internal:${sent.to},CLIENTS://kafka:${sent.to}`, configSource: 4 },
+    { name: 'controller.quorum.bootstrap.servers', value: peers[sent.to] ?? '', configSource: sent.to in peers ? 4 : 5 },
+  ];
+  return { results: [{ configs }] };
+};
+
 /** Broker 3 is fenced. Nodes 8 and 9 are only controllers, and node 9 is down. */
 function clusterWith(responses: Record<string, (sent: Sent) => unknown>): FakeCluster {
   const cluster = new FakeCluster();
@@ -25,6 +34,7 @@ function clusterWith(responses: Record<string, (sent: Sent) => unknown>): FakeCl
     }),
     DescribeClusterGoals: () => ({ retiring: [2], retired: [4] }),
     DescribeLogDirs: () => ({ results: [directory(5n, 90n), directory(6n, 20n)] }),
+    DescribeConfigs: settingsWithPeers({ 1: 'internal:2', 2: 'internal:1' }),
     ...responses,
   };
   cluster.intercept = (sent) => all[sent.api]?.(sent);
@@ -73,4 +83,29 @@ test('in Apache Kafka, the status has the reassignments and no goals', async () 
   );
 
   expect(status).toMatchObject({ goals: null, warnings: [], runningMoves: [{ topic: 'orders', partition: 1, from: [1, 2], to: [1, 3] }] });
+});
+
+test('the status warns about a broker without --peers, and lists the inter-broker addresses of the others', async () => {
+  const status = await readClusterStatus(clusterWith({ DescribeConfigs: settingsWithPeers({ 1: '', 2: 'internal:1' }) }));
+
+  expect(status.warnings).toEqual([
+    'Broker 1 was started without --peers, so on a new disk it would form a second cluster. Add --peers=internal:2,kafka:3 at its next restart.',
+  ]);
+});
+
+test.each<{ when: string; responses: Parameters<typeof clusterWith>[0] }>([
+  { when: 'the broker is alone', responses: { DescribeCluster: () => ({ brokers: [{ brokerId: 1, host: 'kafka', port: 1 }] }) } },
+  { when: 'the broker does not report its peers', responses: { DescribeConfigs: settingsWithPeers({}) } },
+  { when: 'the broker does not respond', responses: { DescribeConfigs: () => fail(new NetworkError('ETIMEDOUT', 'no response')) } },
+  {
+    when: 'the cluster is Apache Kafka',
+    responses: {
+      DescribeClusterGoals: () => fail(new KafkaError('UNSUPPORTED_VERSION')),
+      ListPartitionReassignments: () => ({ topics: [] }),
+    },
+  },
+])('the status has no warning about --peers if $when', async ({ responses }) => {
+  const status = await readClusterStatus(clusterWith({ DescribeConfigs: settingsWithPeers({ 1: '' }), ...responses }));
+
+  expect(status.warnings).toEqual([]);
 });

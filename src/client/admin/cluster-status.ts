@@ -1,5 +1,5 @@
 import { formatAddress, isError, NetworkError } from '#platform';
-import { KafkaError } from '#protocol';
+import { asSentence, KafkaError } from '#protocol';
 import { listPartitionReassignments } from '#protocol/apis/list-partition-reassignments.ts';
 import { type Cluster, ClusterWithTimeouts } from '../cluster.ts';
 import type { MetadataSnapshot } from '../metadata.ts';
@@ -7,6 +7,7 @@ import { readMetadata } from '../read-metadata.ts';
 import { describeBrokers } from './brokers.ts';
 import { type GoalProgress, readGoalProgress } from './goals.ts';
 import { describeLogDirectories, type LogDirectory } from './log-dirs.ts';
+import { findPeerWarnings } from './peer-warnings.ts';
 import { type Quorum, readQuorum } from './quorum.ts';
 import { createRequestError } from './request-error.ts';
 
@@ -45,7 +46,7 @@ export interface ClusterStatus {
   /** Null if there is no controller, and in Apache Kafka. */
   readonly goals: Omit<GoalProgress, 'retired' | 'runningMoves'> | null;
   readonly runningMoves: readonly RunningMove[];
-  /** One sentence for each part that is unknown, with the reason. */
+  /** The parts that are unknown, each with the reason, and the brokers that lack --peers. */
   readonly warnings: readonly string[];
 }
 
@@ -92,6 +93,7 @@ export async function readClusterStatus(anyCluster: Cluster): Promise<ClusterSta
   };
   const warnings = running.flatMap((id, index) => warningFor(`The disk use of broker ${id} is unknown`, disks[index]));
   warnings.unshift(...(known === undefined ? [explainUnknownQuorum(quorum as Error)] : warningFor('The goals are unknown', work)));
+  if (goals !== null) for (const { problem, advice } of await findPeerWarnings(cluster)) warnings.push(`${asSentence(problem)} ${advice}`);
   const nodes = [...ids].sort((a, b) => a - b).map(describe);
   return { clusterId, controller: known?.leaderId ?? null, brokers: nodes, retired, goals, runningMoves, warnings };
 }
