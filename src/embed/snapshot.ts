@@ -67,7 +67,7 @@ export function readManifest(directory: string): SnapshotManifest {
 /** Copies the files of one broker to its data directory. @throws OptionError if the directory already contains data */
 export function restoreBroker(directory: string, { id, disk, path }: DataDirectory): void {
   if (disk.stat(`${path}/meta.properties`) !== undefined)
-    throw new OptionError('directory', path, 'the directory already contains broker data', 'Use an empty directory');
+    throw new OptionError('directory', path, 'the directory already contains broker data', 'Use a new directory');
   copyDirectory(new NodeDisk(), `${directory}/${id}`, disk, path);
 }
 

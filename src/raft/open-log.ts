@@ -7,6 +7,7 @@ import { type ElectionFiles, readElection, writeElection } from './quorum-state.
 import { findReadableVoters } from './readable-voters.ts';
 import { type RecoveredRaftState, recoverRaftState } from './recovery.ts';
 import { readRepair, writeRepair } from './repair-file.ts';
+import { newDirectoryAdvice } from './small-files.ts';
 import type { ElectionState, EpochEnd, FormationState, ReplicaKey } from './types.ts';
 import { isSameReplica } from './voters.ts';
 
@@ -116,14 +117,14 @@ class MetadataLogOpener {
    */
   #unknownVotesError(problem: string): Error {
     return new Error(
-      `${this.#electionFiles.directory}: ${problem}, and quorum-state, which contains the votes of this broker, is missing. Restore quorum-state, or start this broker with an empty data directory.`,
+      `${this.#electionFiles.directory}: ${problem}, and quorum-state, which contains the votes of this broker, is missing. Restore quorum-state. ${newDirectoryAdvice}`,
     );
   }
 
   #checkEpoch(log: Log, { epoch }: ElectionState): void {
     if (epoch >= (log.lastEpoch ?? 0)) return;
     throw new Error(
-      `${this.#electionFiles.directory}/quorum-state is missing or corrupt: it has epoch ${epoch}, but the log has records of epoch ${log.lastEpoch}. Nothing was changed. Restore quorum-state, or start this broker with an empty data directory.`,
+      `${this.#electionFiles.directory}/quorum-state is missing or corrupt: it has epoch ${epoch}, but the log has records of epoch ${log.lastEpoch}. Nothing was changed. Restore quorum-state. ${newDirectoryAdvice}`,
     );
   }
 

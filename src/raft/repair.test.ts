@@ -191,7 +191,9 @@ test('a broker with a metadata log but without election state fails to start (R2
   const { disk } = hosts.world.node('b2');
   for (const path of [`${metadataDirectory}/quorum-state`, '/data/metadata-election.json']) disk.remove(path);
 
-  await expect(hosts.start('b2')).rejects.toThrow(/quorum-state is missing or corrupt: it has epoch 0, but the log has records of epoch/);
+  await expect(hosts.start('b2')).rejects.toThrow(
+    /quorum-state is missing or corrupt: it has epoch 0, but the log has records of epoch.*in-sync replica.*move the data directory away/,
+  );
 });
 
 test('a voter whose metadata directory was deleted does not vote until it has copied the whole log (R2, R13)', async () => {

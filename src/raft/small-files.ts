@@ -1,11 +1,13 @@
 import { type Disk, readTextIfExists } from '#platform';
 import { crc32c } from '#protocol';
 
+/** The alternative to restoring a state file. It keeps the data directory, which may have the only copy of some records. */
+export const newDirectoryAdvice =
+  'Or, if the other brokers have a controller and an in-sync replica of each partition, move the data directory away, and start with a new one.';
+
 /** Creates the error for a state file with invalid content. */
 export function malformedFileError(path: string, why: string): Error {
-  return new Error(
-    `${path} is corrupt (${why}). Nothing was changed. Restore this file, or start this broker with an empty data directory.`,
-  );
+  return new Error(`${path} is corrupt (${why}). Nothing was changed. Restore this file. ${newDirectoryAdvice}`);
 }
 
 /**

@@ -33,7 +33,7 @@ export function isFinished(target: RestoreTarget, { clusterId }: RestoreMarker):
 /** @throws RestoreError if the directory has files that are not from an interrupted restore */
 export function checkEmpty(target: RestoreTarget): void {
   const [name] = readMarker(target) === undefined ? listContent(target) : [];
-  if (name !== undefined) throw new RestoreError(`${target.path} is not empty: it contains ${name}. Restore into an empty directory`);
+  if (name !== undefined) throw new RestoreError(`${target.path} is not empty: it contains ${name}. Restore into a new directory`);
 }
 
 /** @param bytesOf the size of the logs of a broker @throws RestoreError */

@@ -38,7 +38,7 @@ function formatRecoveryResult({ endOffset, lastEpoch, nodeId, voters }: Survivin
 WARNING: recovery can lose data. Use it only if a majority of the voters is lost for good.
 - Topics, settings and other metadata that only the lost voters had are gone.
 - Acknowledged records can be lost where this broker was not in the ISR.
-- Erase the disks of the lost voters. If brokers start with them again, they can form a second cluster.
+- Never start a broker with the data directory of a lost voter: it can form a second cluster. Move that directory away, and keep it. It may have the only copy of some records.
 
 Stop all brokers and run this command for each remaining broker. Recover only the broker with the highest epoch, and among equal epochs the highest offset.
 Dry run: nothing was changed. Add --execute to make this broker the only voter.

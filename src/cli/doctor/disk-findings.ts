@@ -33,7 +33,8 @@ export function directoryFindings(directories: readonly DirectoryStatus[]): Find
 
 /** Lists the bytes that a broker has set aside. Only the last line has the advice, because it is the same for all. */
 export function setAsideFindings(what: string, items: readonly ListedItem[]): Finding[] {
-  const advice = 'Brokers never use these bytes again. Delete the directories when you no longer need them.';
+  const advice =
+    'Brokers never use these bytes again. They may be the only copy of lost records, so delete them only if no records are missing.';
   return items.map(({ path, bytes, timeMs, reason }, index) => ({
     what,
     level: 'warn',

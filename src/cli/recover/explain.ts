@@ -68,7 +68,7 @@ function summarize({ damagedRanges, tail }: Loss): string {
 function explainNoElection({ candidates }: Plan): string {
   return candidates.length > 0
     ? 'No election: the broker of --elect has no live replica of this partition.'
-    : 'No election: no replica is live. If their disks are gone, start one of these brokers with an empty data directory first.';
+    : 'No election: no replica is live. If their disks are gone, start one of these brokers with a new data directory first. Keep the old one if it still exists.';
 }
 
 function explainElection({ replica, loss: { damagedRanges, tail, unconfirmed } }: Election): string[] {

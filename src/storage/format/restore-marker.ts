@@ -6,5 +6,5 @@ export const restoreMarkerFile = 'unfinished-restore.json';
 /** Says why no broker may start in a directory with a part of the restored records; undefined for other directories. */
 export function explainUnfinishedRestore(disk: Disk, directory: string): string | undefined {
   if (disk.stat(`${directory}/${restoreMarkerFile}`) === undefined) return undefined;
-  return `The restore into ${directory} has not finished. Run the same restore command again to continue it, or delete the directory.`;
+  return `The restore into ${directory} has not finished. Run the same restore command again to continue it, or move the directory away.`;
 }
