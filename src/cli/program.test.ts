@@ -96,8 +96,9 @@ test.each([
 });
 
 test.each([
-  { code: 'EACCES', exitCode: 2, advice: ' Choose a path that this user can access, or correct its permissions.' },
-  { code: 'EIO', exitCode: 1, advice: '' },
+  { code: 'EACCES', exitCode: 2, advice: ' Correct the permissions, or run the command as a user who has access.' },
+  { code: 'EIO', exitCode: 1, advice: ' The disk has failed. If it holds the data of a broker, see docs/operating/lost-disks.md.' },
+  { code: 'EMFILE', exitCode: 1, advice: '' },
 ])('a command that cannot read its data ($code) exits with $exitCode, and prints no stack trace', async ({ code, exitCode, advice }) => {
   const stat = vi.spyOn(NodeDisk.prototype, 'stat').mockImplementation((path) => {
     throw new DiskError(code, path, `cannot stat ${path}: ${code}`);

@@ -8,6 +8,7 @@ import { addBrokerCommand } from './broker-command.ts';
 import { CliError } from './cli-error.ts';
 import { addInteractiveClients } from './clients/commands.ts';
 import { addCompletionCommand } from './completion/command.ts';
+import { withDiskAdvice } from './disk-advice.ts';
 import { addDoctorCommand } from './doctor/command.ts';
 import { type ExitCode, exitCodes, exitCodesHelp } from './exit-codes.ts';
 import { addGatewayCommand } from './gateway/command.ts';
@@ -60,7 +61,7 @@ async function executeCommand(args: readonly string[], output: StandardOutput): 
     if (output.hasFailedWith(error)) return exitCodes.ok;
     if (error instanceof DiskError) {
       const isDenied = ['EACCES', 'EPERM', 'EROFS'].includes(error.code);
-      printNotice(`error: ${error.message}.${isDenied ? ' Choose a path that this user can access, or correct its permissions.' : ''}`);
+      printNotice(`error: ${withDiskAdvice(error)}`);
       return isDenied ? exitCodes.usage : exitCodes.failed;
     }
     printNotices(`${isError(error) ? error.stack : String(error)}\n`);

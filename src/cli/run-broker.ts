@@ -27,6 +27,7 @@ import { rememberBucket } from './broker-bucket.ts';
 import type { BrokerSettings } from './broker-options.ts';
 import { CliError } from './cli-error.ts';
 import { localAddressOf, reportStatus } from './container/status.ts';
+import { withDiskAdvice } from './disk-advice.ts';
 import { type ExitCode, exitCodes } from './exit-codes.ts';
 import { saveSettings } from './graduate/saved-settings.ts';
 import { httpAccessOf } from './http-access.ts';
@@ -218,11 +219,7 @@ function asCliError(error: unknown, { id, port, hosts, directory, sources }: Bro
   }
   if (error instanceof NetworkError) return explainHostError(error, hosts);
   if (error instanceof LogDirectoryError) return new CliError(`--data=${directory}: ${error.message}`, exitCodes.usage, { cause: error });
-  if (error instanceof DiskError) {
-    return new CliError(`--data=${directory}: ${error.message}. Choose a directory that this user can write to.`, exitCodes.usage, {
-      cause: error,
-    });
-  }
+  if (error instanceof DiskError) return new CliError(`--data=${directory}: ${withDiskAdvice(error)}`, exitCodes.usage, { cause: error });
   if (error instanceof KafkaError && error.errorName === 'INVALID_CONFIG') {
     const name = error.message.split('=', 1)[0] ?? '';
     return new CliError(`${sources.get(name) ?? '--config'}: ${error.message}`, exitCodes.usage, { cause: error });

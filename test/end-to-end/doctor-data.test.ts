@@ -1,4 +1,4 @@
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { runInProcess } from '#cli/testing-in-process.ts';
 import { BrokerProcesses } from '../support/broker-processes.ts';
@@ -55,4 +55,15 @@ test('doctor and cluster status warn about a first broker without --peers, until
   await brokers.waitUntilReady();
 
   expect(await run('doctor')).not.toContain('--peers');
+});
+
+test.runIf(process.platform === 'linux')('a broker that gets EIO for meta.properties reports a failed disk', async () => {
+  await using brokers = await BrokerProcesses.prepare(1);
+  mkdirSync(brokers.dataDirectoryOf(1), { recursive: true });
+  // Reading the start of this file fails with EIO.
+  symlinkSync('/proc/self/mem', `${brokers.dataDirectoryOf(1)}/meta.properties`);
+
+  brokers.startBroker(1);
+
+  await expect.poll(() => brokers.stderr(1), { timeout: 30_000 }).toMatch(/meta\.properties: I\/O error \(EIO\)\. The disk has failed\./);
 });

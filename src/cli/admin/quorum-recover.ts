@@ -4,6 +4,7 @@ import { KafkaError } from '#protocol';
 import type { SurvivingLog } from '#raft';
 import { LogDirectoryError } from '#storage';
 import { CliError } from '../cli-error.ts';
+import { withDiskAdvice } from '../disk-advice.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
 
@@ -26,7 +27,7 @@ export async function quorumRecover({ data, execute = false, json = false }: Quo
     return exitCodes.ok;
   } catch (error) {
     if (!(error instanceof KafkaError || error instanceof LogDirectoryError || error instanceof DiskError)) throw error;
-    throw new CliError(`--data=${data}: ${error.message.replace(/\.?$/, '.')}`, exitCodes.failed, { cause: error });
+    throw new CliError(`--data=${data}: ${withDiskAdvice(error)}`, exitCodes.failed, { cause: error });
   }
 }
 

@@ -2,6 +2,7 @@ import { formatBytes, pluralize } from '#notation';
 import { DiskError, inspectDirectoryLock, nodePlatform } from '#platform';
 import { findingRows, type RecoveryFinding, verifyDirectory } from '#storage';
 import { type Progress, progressBar } from '../common/progress.ts';
+import { adviseOnDiskError } from '../disk-advice.ts';
 import { setAsideFindings } from './disk-findings.ts';
 import type { Finding } from './finding.ts';
 
@@ -28,7 +29,8 @@ export async function dataFindings(path: string): Promise<Finding[]> {
     return [summary, ...describeFindings(findings), ...setAsideFindings('Set aside', setAside)];
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    return [{ what, level: 'fail', seen: error.message, advice: 'Run doctor as the user of the broker.' }];
+    const advice = adviseOnDiskError(error);
+    return [{ what, level: 'fail', seen: error.message, ...(advice !== undefined && { advice }) }];
   } finally {
     progress?.end();
   }

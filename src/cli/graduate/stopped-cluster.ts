@@ -7,6 +7,7 @@ import { SecurityFiles } from '#security';
 import { LogDirectoryError, readMetaProperties } from '#storage';
 import { defaultDataDirectory } from '../broker-options.ts';
 import { CliError } from '../cli-error.ts';
+import { withDiskAdvice } from '../disk-advice.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { printNotice } from '../print.ts';
 import { clientEndpoints, isSecured } from './kafka-properties.ts';
@@ -60,7 +61,7 @@ export async function withStoppedCluster<Result>(
     const { cause } = error;
     if (cause instanceof DiskError && cause.code === 'ELOCKED')
       throw new CliError(`${cause.message}. Stop the cluster first.`, exitCodes.failed, { cause });
-    throw new CliError(error.message.replace(/\.?$/, '.'), exitCodes.failed, { cause: error });
+    throw new CliError(withDiskAdvice(error), exitCodes.failed, { cause: error });
   }
 }
 
