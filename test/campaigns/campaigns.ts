@@ -7,6 +7,10 @@ const vitestProject = (name: string): NamedProgram['command'] => ['node_modules/
 export const campaigns: NamedPrograms = {
   chaos: { summary: 'cut off, kill and pause real brokers under load, and check the history', command: ['test/campaigns/chaos/main.ts'] },
   pause: { summary: 'measure how long clients wait after a broker is killed', command: ['test/campaigns/chaos/pause.ts'] },
+  partition: {
+    summary: 'cut brokers apart while clients reach all of them, and measure how long producers wait (needs root)',
+    command: ['test/campaigns/partition/main.ts'],
+  },
   crash: {
     summary: 'kill all brokers at once under load, and check every acknowledged record',
     command: ['test/campaigns/crash/kill-all.ts'],

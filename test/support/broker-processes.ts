@@ -4,6 +4,7 @@ import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } fr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { mainFile } from '#cli/testing.ts';
+import type { Machine } from './namespaces.ts';
 import { freePorts } from './ports.ts';
 import { collectOutput } from './processes.ts';
 
@@ -39,6 +40,8 @@ export interface BrokerProcessOptions {
   readonly logsToFiles?: boolean;
   /** Returns additional Node arguments and environment variables for a broker id. `wrapper` is a command that executes Node. */
   readonly launch?: (id: number) => { nodeArgs: readonly string[]; env: Readonly<Record<string, string>>; wrapper?: readonly string[] };
+  /** Returns the machine of a broker. By default, all brokers listen on localhost. */
+  readonly machine?: (id: number) => Machine;
   /** Limit of open files for each broker (`ulimit -n`). */
   readonly openFilesLimit?: number;
 }
@@ -92,7 +95,7 @@ export class BrokerProcesses {
 
   /** The bootstrap servers for Kafka clients, in the order of broker ids. */
   get bootstrap(): string {
-    return this.#members.map(({ port }) => `localhost:${port}`).join(',');
+    return this.ids.map((id) => this.#addressOf(id)).join(',');
   }
 
   port(id: number): number {
@@ -100,7 +103,7 @@ export class BrokerProcesses {
   }
 
   url(id: number, path = ''): string {
-    return `http://localhost:${this.port(id)}${path}`;
+    return `http://${this.#addressOf(id)}${path}`;
   }
 
   dataDirectoryOf(id: number): string {
@@ -127,12 +130,14 @@ export class BrokerProcesses {
 
   /** The command-line arguments that start a broker. */
   commandArgumentsOf(id: number): string[] {
-    const peers = this.#members.filter((other) => other.id !== id).map(({ port }) => `localhost:${port}`);
+    const peers = this.ids.filter((other) => other !== id).map((other) => this.#addressOf(other));
+    const machine = this.#options.machine?.(id);
     const named = peers.length > 0 ? [`--peers=${peers.join(',')}`] : [];
     return [
       'broker',
       `--id=${id}`,
       `--port=${this.port(id)}`,
+      ...(machine === undefined ? [] : [`--listen=${machine.address}`, '--insecure']),
       ...named,
       `--data=${this.dataDirectoryOf(id)}`,
       ...(this.#options.args ?? []),
@@ -146,6 +151,7 @@ export class BrokerProcesses {
     const { program = mainFile, openFilesLimit } = this.#options;
     const command = [
       ...(openFilesLimit === undefined ? [] : ['sh', '-c', 'ulimit -n "$0" && exec "$@"', String(openFilesLimit)]),
+      ...(this.#options.machine?.(id).wrapper ?? []),
       ...wrapper,
       process.execPath,
       ...nodeArgs,
@@ -222,6 +228,10 @@ export class BrokerProcesses {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stop();
+  }
+
+  #addressOf(id: number): string {
+    return `${this.#options.machine?.(id).address ?? 'localhost'}:${this.port(id)}`;
   }
 
   #processOf(id: number): BrokerProcess {

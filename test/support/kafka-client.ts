@@ -107,9 +107,10 @@ export class KafkaClient {
     return response.topics[0]?.partitions[0]?.leaderId ?? -1;
   }
 
-  /** Broker id of the coordinator of a group; -1 if there is none. */
-  async coordinatorOf(group: string): Promise<number> {
-    const response = await this.#sendToAnyBroker((address) => this.#client.send(address, findCoordinator, { coordinatorKeys: [group] }));
+  /** Broker id of the coordinator of a group or a transactional id; -1 if there is none. */
+  async coordinatorOf(key: string, type: 'group' | 'transaction' = 'group'): Promise<number> {
+    const request = { keyType: type === 'group' ? 0 : 1, coordinatorKeys: [key] };
+    const response = await this.#sendToAnyBroker((address) => this.#client.send(address, findCoordinator, request));
     return response.coordinators[0]?.nodeId ?? -1;
   }
 

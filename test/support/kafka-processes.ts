@@ -4,6 +4,7 @@ import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { thirdParty } from '../compatibility/clients/installed.ts';
+import type { Machine } from './namespaces.ts';
 import { freePorts } from './ports.ts';
 import { runSuccessfully } from './processes.ts';
 
@@ -34,6 +35,8 @@ export interface KafkaProcessOptions {
    * between each pair of brokers. Each broker gets these addresses from its own hosts file.
    */
   readonly address?: (from: number, to: number) => string;
+  /** Returns the machine of a broker. By default, all brokers listen on 127.0.0.1. */
+  readonly machine?: (id: number) => Machine;
 }
 
 /**
@@ -86,7 +89,7 @@ export class KafkaProcesses {
   }
 
   get bootstrap(): string {
-    return this.#nodes.map(({ clientPort }) => `127.0.0.1:${clientPort}`).join(',');
+    return this.#nodes.map(({ id, clientPort }) => `${this.#listenAddress(id)}:${clientPort}`).join(',');
   }
 
   get pids(): number[] {
@@ -138,7 +141,8 @@ export class KafkaProcesses {
     const log = openSync(this.outputFileOf(id), 'a');
     const heap = this.#options.heap ?? '1g';
     const jvm = [`-Xms${heap}`, `-Xmx${heap}`, '-Dorg.slf4j.simpleLogger.defaultLogLevel=info', `-Djdk.net.hosts.file=${this.#hosts(id)}`];
-    node.child = spawn('java', [...jvm, '-cp', classpath, 'kafka.Kafka', this.#file(id)], { stdio: ['ignore', 'ignore', log] });
+    const command = [...(this.#options.machine?.(id).wrapper ?? []), 'java', ...jvm, '-cp', classpath, 'kafka.Kafka', this.#file(id)];
+    node.child = spawn(command[0]!, command.slice(1), { stdio: ['ignore', 'ignore', log] });
     closeSync(log);
   }
 
@@ -173,12 +177,13 @@ export class KafkaProcesses {
 
   #properties(id: number): Record<string, string | number> {
     const { clientPort, brokerPort, controllerPort } = this.#node(id);
+    const address = this.#listenAddress(id);
     return {
       'process.roles': 'broker,controller',
       'node.id': id,
       'controller.quorum.voters': this.#nodes.map((node) => `${node.id}@${hostOf(node.id)}:${node.controllerPort}`).join(','),
-      listeners: `PLAINTEXT://127.0.0.1:${clientPort},BROKERS://127.0.0.1:${brokerPort},CONTROLLER://127.0.0.1:${controllerPort}`,
-      'advertised.listeners': `PLAINTEXT://127.0.0.1:${clientPort},BROKERS://${hostOf(id)}:${brokerPort}`,
+      listeners: `PLAINTEXT://${address}:${clientPort},BROKERS://${address}:${brokerPort},CONTROLLER://${address}:${controllerPort}`,
+      'advertised.listeners': `PLAINTEXT://${address}:${clientPort},BROKERS://${hostOf(id)}:${brokerPort}`,
       'inter.broker.listener.name': 'BROKERS',
       'controller.listener.names': 'CONTROLLER',
       'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,BROKERS:PLAINTEXT,PLAINTEXT:PLAINTEXT',
@@ -192,7 +197,11 @@ export class KafkaProcesses {
   }
 
   #address(from: number, to: number): string {
-    return from === to ? '127.0.0.1' : (this.#options.address?.(from, to) ?? '127.0.0.1');
+    return (from === to ? undefined : this.#options.address?.(from, to)) ?? this.#listenAddress(to);
+  }
+
+  #listenAddress(id: number): string {
+    return this.#options.machine?.(id).address ?? '127.0.0.1';
   }
 
   #file(id: number): string {

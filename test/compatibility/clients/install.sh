@@ -63,6 +63,7 @@ install_debian_programs_and_jars() {
   for program in zsh fish; do debian_package "$program" "$program"; done
   debian_package chromium "${CHROMIUM:-chromium}"
   [ "$(uname)" != Linux ] || debian_package iproute2 ip
+  [ "$(uname)" != Linux ] || debian_package nftables nft
   [ "$(uname)" != Linux ] || debian_package wine wine --no-install-recommends wine64
 
   install_jars mirror-maker "MirrorMaker 2's jars"

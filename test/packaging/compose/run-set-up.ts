@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { mainFile, type Program } from '#cli/testing.ts';
-import { SimulatedNetwork } from '../deployment/namespaces.ts';
+import { SimulatedNetwork } from '../../support/namespaces.ts';
 
 /** A service of a Compose file that runs Kafka. */
 export interface Service {

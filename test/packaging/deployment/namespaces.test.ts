@@ -2,10 +2,10 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { buildImage, type Image, nodeUser } from '../../support/dockerfile.ts';
+import { type Container, SimulatedNetwork } from '../../support/namespaces.ts';
 import { until } from '../../support/until.ts';
 import { migratedCompose, parseCompose, readCompose } from './compose-file.ts';
-import { buildImage, type Image, nodeUser } from './dockerfile.ts';
-import { type Container, SimulatedNetwork } from './namespaces.ts';
 import { testOtherImages } from './other-images.ts';
 import { canMakeNamespaces } from './wanted.ts';
 

@@ -1,9 +1,9 @@
 import { readFileSync, renameSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
+import type { Image } from '../../support/dockerfile.ts';
+import type { Container, SimulatedNetwork } from '../../support/namespaces.ts';
 import { until } from '../../support/until.ts';
-import type { Image } from './dockerfile.ts';
-import type { Container, SimulatedNetwork } from './namespaces.ts';
 import { handshakes } from './testcontainers.ts';
 
 const plaintext = { KAFKA_LISTENERS: 'PLAINTEXT://:9092', KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://other:9092' };

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Program } from '#cli/testing.ts';
+import { SimulatedNetwork } from '../../support/namespaces.ts';
 import { codeBlocksOf } from '../../support/pages.ts';
-import { SimulatedNetwork } from './namespaces.ts';
 import { canMakeNamespaces } from './wanted.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Program } from '#cli/testing.ts';
 import { applyExport, parseConsoleBlock } from '../../support/console-block.ts';
+import { SimulatedNetwork } from '../../support/namespaces.ts';
 import { codeBlocksOf } from '../../support/pages.ts';
 import { until } from '../../support/until.ts';
-import { SimulatedNetwork } from './namespaces.ts';
 import { canMakeNamespaces } from './wanted.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');

@@ -2,8 +2,8 @@ import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { quoteForShell } from '#cli/quote-for-shell.ts';
 import { mainFile, type Program } from '#cli/testing.ts';
-import { buildImage, type Image, mountOver, unmount } from '../deployment/dockerfile.ts';
-import { SimulatedNetwork } from '../deployment/namespaces.ts';
+import { buildImage, type Image, mountOver, unmount } from '../../support/dockerfile.ts';
+import { SimulatedNetwork } from '../../support/namespaces.ts';
 import type { Pod } from './objects.ts';
 
 const repository = join(import.meta.dirname, '..', '..', '..');

@@ -7,7 +7,7 @@ import { check, History, loadHistory, runCheckers } from './index.ts';
 const failedCheckers = (history: History) => runCheckers(history).flatMap(({ name, count }) => (count > 0 ? name : []));
 
 /** Sends values that are separated by spaces. Their first letter names the producer. Lower-case producers are ordered. */
-function send(history: History, values: string, more: { partition?: number; invokedAt?: number } = {}) {
+function send(history: History, values: string, more: { partition?: number; invokedAt?: number; mayBeDuplicated?: boolean } = {}) {
   const process = values[0]!;
   return history.send({ process, partition: 0, values: values.split(' '), isOrdered: /[a-z]/.test(process), invokedAt: 0, ...more });
 }
@@ -123,6 +123,38 @@ test('a value is reordered if it precedes a value that was acknowledged before i
   read(history, 'B0 A0', { finalReading: 1 });
 
   expect(failedCheckers(history)).toEqual(['reordered']);
+});
+
+test.each<[log: string, failed: string[], because: string]>([
+  ['a0 _ _ a2 _', [], 'markers and aborted records leave gaps'],
+  ['a0 _ _ _ _', ['unseen'], 'a committed value is missing'],
+  ['a0 _ a1 a2', ['dirty'], 'an aborted value is visible'],
+  ['a2 _ _ a0', ['reordered'], 'a0 was sent first'],
+  ['a0 _ a2 _ a2', ['duplicate'], 'a2 exists twice'],
+])('the read_committed log "%s" fails the checkers %j: %s', (log, failed) => {
+  const history = new History();
+  send(history, 'a0').acknowledged();
+  send(history, 'a1').rejected('aborted');
+  send(history, 'a2').acknowledged();
+
+  read(history, log, { finalReading: 1, isReadCommitted: true });
+
+  expect(failedCheckers(history)).toEqual(failed);
+});
+
+test.each([
+  { log: 'A0 A0 B0 A0', failed: [] },
+  { log: 'A0 A0 B0 B0', failed: ['duplicate'] },
+  { log: 'B0 A0', failed: ['reordered'] },
+  { log: 'A0 B0', failed: ['inconsistent offset'] },
+])('only a producer without idempotence may leave copies, and its acknowledged copy is checked: $log', ({ log, failed }) => {
+  const history = new History();
+  send(history, 'A0', { mayBeDuplicated: true }).acknowledged(1);
+  send(history, 'B0', { invokedAt: performance.now() + 1 });
+
+  read(history, log, { finalReading: 1 });
+
+  expect(failedCheckers(history)).toEqual(failed);
 });
 
 test('a large value is dirty if its last byte has changed', () => {

@@ -70,13 +70,15 @@ function* findMissing(history: History, { wasInLog }: { wasInLog: boolean }): Fi
   }
 }
 
-/** Values at two offsets. Clients never reuse a value, and only idempotent producers retry. */
+/** Values at two offsets. Clients never reuse a value. A producer that retries without idempotence sets `mayBeDuplicated`. */
 function* findDuplicates(history: History): Findings {
+  const sendOf = sendsByValue(history);
   const partitions = new Int32Array(history.texts.length);
   const offsets = new Float64Array(history.texts.length).fill(-1);
   const reported = new Set<string>();
   for (const read of history.reads) {
     for (const [index, value] of read.values.entries()) {
+      if (sendOf[value]?.mayBeDuplicated) continue;
       const offset = offsetOf(read, index);
       if (offsets[value] === -1) [partitions[value], offsets[value]] = [read.partition, offset];
       if (offsets[value] === offset && partitions[value] === read.partition) continue;
@@ -99,6 +101,8 @@ function* findReordered(history: History): Findings {
       const value = log[offset]!;
       const send = sendOf[value];
       if (send === undefined) continue;
+      // Check only the acknowledged copy, because the request of another copy may arrive at any time.
+      if (send.mayBeDuplicated && offset - send.values.indexOf(value) !== send.offset) continue;
       if (firstAcknowledged.at < send.invokedAt)
         yield `${texts[value]} at ${partition}/${offset} precedes ${texts[firstAcknowledged.value]}, which was acknowledged before it was sent`;
       if (send.acknowledgedAt < firstAcknowledged.at) firstAcknowledged = { at: send.acknowledgedAt, value };
@@ -166,7 +170,7 @@ function* findNonMonotonic(history: History): Findings {
     if (event.isOutOfRange) yield `${fetch}: out of range, although the reader has all records below it`;
     let expected = event.requestedOffset;
     for (const offset of event.offsets ?? []) {
-      if (offset !== expected) yield `${fetch}: expected offset ${expected}, got ${offset}`;
+      if (event.isReadCommitted ? offset < expected : offset !== expected) yield `${fetch}: expected offset ${expected}, got ${offset}`;
       expected = offset + 1;
     }
   }

@@ -12,6 +12,8 @@ export interface Send {
   readonly values: readonly number[];
   /** True if the log must keep the order of this producer's sends, even of those that overlap in time. */
   readonly isOrdered: boolean;
+  /** True if the producer retries without idempotence. The log may then have more copies of the values, at any later offset. */
+  readonly mayBeDuplicated?: boolean;
   readonly invokedAt: number;
   /** Time of the acknowledgement, or Infinity. */
   acknowledgedAt: number;
@@ -20,6 +22,9 @@ export interface Send {
   /** The acknowledged offset of the first value, if the response had one. */
   offset?: number;
 }
+
+/** The facts about a batch that its producer knows before the request. */
+type SendDetails = Pick<Send, 'process' | 'partition' | 'isOrdered' | 'mayBeDuplicated'> & { invokedAt?: number };
 
 /** Completes a send. The send stays unknown without a call. */
 export interface PendingSend {
@@ -38,6 +43,8 @@ interface ReadDetails {
   readonly highWatermark?: number;
   /** True if the response was OFFSET_OUT_OF_RANGE, although the reader had all records below the requested offset. */
   readonly isOutOfRange?: boolean;
+  /** True for a read_committed reader. Its offsets have gaps at transaction markers and aborted records. */
+  readonly isReadCommitted?: boolean;
   /** The number of a final reading. The records replace the log of this reading from `requestedOffset` on. */
   readonly finalReading?: number;
 }
@@ -94,7 +101,7 @@ type PlainFact =
 type Fact =
   | PlainFact
   | Read<string>
-  | { type: 'send'; send: number; process: string; partition: number; values: readonly string[]; isOrdered: boolean; invokedAt?: number }
+  | ({ type: 'send'; send: number; values: readonly string[] } & SendDetails)
   | { type: 'outcome'; send: number; outcome: Send['outcome']; offset?: number; error?: string }
   | { type: 'roll back'; failedAt: number; maxLossMs: number };
 
@@ -119,7 +126,7 @@ export class History {
   }
 
   /** Records a batch before its request is sent. @param batch.invokedAt a time before the request, if the request was sent earlier */
-  send(batch: { process: string; partition: number; values: readonly Value[]; isOrdered: boolean; invokedAt?: number }): PendingSend {
+  send(batch: SendDetails & { values: readonly Value[] }): PendingSend {
     const send = this.sends.length;
     this.record({ type: 'send', send, ...batch, values: batch.values.map(abbreviate) });
     return {
@@ -222,9 +229,10 @@ export class History {
   record(fact: Fact, at = performance.now()): void {
     if (this.#file !== undefined) writeFileSync(this.#file, `${JSON.stringify({ at, ...fact })}\n`);
     if (fact.type === 'send') {
-      const { process, partition, isOrdered, invokedAt = at } = fact;
+      const { process, partition, isOrdered, mayBeDuplicated, invokedAt = at } = fact;
       const values = this.#idsOf(fact.values);
-      this.sends.push({ process, partition, values, isOrdered, invokedAt, acknowledgedAt: Number.POSITIVE_INFINITY, outcome: 'unknown' });
+      const acknowledgedAt = Number.POSITIVE_INFINITY;
+      this.sends.push({ process, partition, values, isOrdered, mayBeDuplicated, invokedAt, acknowledgedAt, outcome: 'unknown' });
     } else if (fact.type === 'outcome') {
       const send = Object.assign(this.sends[fact.send]!, { outcome: fact.outcome, offset: fact.offset });
       if (fact.outcome === 'acknowledged') send.acknowledgedAt = at;

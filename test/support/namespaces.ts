@@ -1,8 +1,8 @@
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Program } from '#cli/testing.ts';
-import { type ProgramResult, run, runSuccessfully } from '../../support/processes.ts';
 import { type Image, mountOver, nodeUser, unmount } from './dockerfile.ts';
+import { type ProgramResult, run, runSuccessfully } from './processes.ts';
 
 /** A simulated machine: a network namespace with its own address, in which the host names of all machines are known. */
 interface Member {
@@ -11,6 +11,13 @@ interface Member {
   readonly address: string;
   /** Name of the network interface that connects this machine to the bridge. */
   readonly networkInterface: string;
+}
+
+/** The machine on which a process runs. */
+export interface Machine {
+  readonly address: string;
+  /** The command that executes its arguments on this machine. */
+  readonly wrapper: readonly string[];
 }
 
 let networkCount = 0;
@@ -74,6 +81,11 @@ export class SimulatedNetwork {
     return this.#members.get(name)!.address;
   }
 
+  machine(name: string): Machine {
+    const { address, namespace } = this.#members.get(name)!;
+    return { address, wrapper: ['ip', 'netns', 'exec', namespace] };
+  }
+
   /** Lets this process reach the machines, from the address with the last number 254. */
   async connectThisMachine(): Promise<void> {
     await ip('addr', 'add', `${this.#network}.254/24`, 'dev', this.#bridge);
@@ -86,6 +98,28 @@ export class SimulatedNetwork {
 
   async reconnect(name: string): Promise<void> {
     await ip('link', 'set', this.#members.get(name)!.networkInterface, 'master', this.#bridge);
+  }
+
+  /**
+   * Silently drops the packets between two machines, until {@link heal}. Needs nftables.
+   * @param ports limits the cut to the connections that `from` opens, or has opened, to these ports of `to`
+   */
+  async cut(from: string, to: string, ports?: readonly number[]): Promise<void> {
+    const only = (field: string) => (ports === undefined ? '' : `tcp ${field} { ${ports} }`);
+    // Drop packets at the receiver, because the kernel reports a drop at the sender to the process.
+    const drop = (match: string) => `table ip cuts { chain input { type filter hook input priority 0; ${match} drop; }; }`;
+    await this.#nft(to, drop(`ip saddr ${this.address(from)} ${only('dport')}`));
+    await this.#nft(from, drop(`ip saddr ${this.address(to)} ${only('sport')}`));
+  }
+
+  /** Ends all cuts. */
+  async heal(): Promise<void> {
+    for (const name of this.#members.keys()) await this.#nft(name, 'add table ip cuts; delete table ip cuts');
+  }
+
+  /** Changes the firewall in the machine's namespace. */
+  async #nft(name: string, commands: string): Promise<void> {
+    await ip('netns', 'exec', this.#members.get(name)!.namespace, 'nft', commands);
   }
 
   /** Runs a program in the machine's namespace until it exits. */
