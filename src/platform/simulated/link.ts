@@ -12,6 +12,10 @@ export interface LinkConditions {
   splitProbability: number;
   /** Probability that sending a TCP segment resets the connection. A part of this segment may still arrive. */
   resetProbability: number;
+  /** The bandwidth of each connection. */
+  bytesPerSecond: number;
+  /** Whether attempts to connect in this direction get no response, as behind a firewall. Open connections still work. */
+  dropsNewConnections: boolean;
 }
 
 export const defaultConditions: LinkConditions = {
@@ -20,16 +24,12 @@ export const defaultConditions: LinkConditions = {
   lossProbability: 0,
   splitProbability: 0.05,
   resetProbability: 0,
+  bytesPerSecond: Number.POSITIVE_INFINITY,
+  dropsNewConnections: false,
 };
 
 /** Network conditions between processes on the same host. */
-export const loopbackConditions: LinkConditions = {
-  minDelayMs: 0.01,
-  meanExtraDelayMs: 0.02,
-  lossProbability: 0,
-  splitProbability: 0.05,
-  resetProbability: 0,
-};
+export const loopbackConditions: LinkConditions = { ...defaultConditions, minDelayMs: 0.01, meanExtraDelayMs: 0.02 };
 
 const firstRetransmissionMs = 200;
 const maxRetransmissions = 6;

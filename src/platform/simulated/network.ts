@@ -215,7 +215,7 @@ export class SimulatedNetwork implements StreamContext {
     const back = this.#link(attempt.to, attempt.from);
     scheduler.schedule(forward.delayUs(this.random) ?? retryMs * 1000, 'dial', undefined, () => {
       if (attempt.connection.isClosed) return;
-      if (this.isCut(forward) || this.isCut(back) || !this.#host(attempt.to).isUp) {
+      if (this.isCut(forward) || this.isCut(back) || forward.conditions.dropsNewConnections || !this.#host(attempt.to).isUp) {
         // The SYN is lost. The client retries with exponential backoff.
         scheduler.schedule(retryMs * 1000, 'redial', undefined, () => this.#sendSyn(attempt, retryMs * 2));
         return;

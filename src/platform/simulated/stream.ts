@@ -81,7 +81,7 @@ export class Stream {
   /** Sends queued bytes until the TCP window is full. */
   sendQueued(): void {
     while (this.#queuedBytes > 0 && this.#windowUsed < windowBytes) {
-      this.#sendData(this.#dequeue(Math.min(this.#queuedBytes, windowBytes - this.#windowUsed, maxSegmentBytes)));
+      this.#sendData(this.#dequeue(Math.min(this.#queuedBytes, windowBytes - this.#windowUsed, this.#maxSegmentBytes)));
     }
     if (this.#endRequested && !this.#endSent && this.#queuedBytes === 0) {
       this.#endSent = true;
@@ -149,6 +149,11 @@ export class Stream {
     if (acknowledged > 0) this.sendAcknowledgement(acknowledged);
   }
 
+  /** A slow link delivers something ten times per second. */
+  get #maxSegmentBytes(): number {
+    return Math.min(maxSegmentBytes, Math.ceil(this.#link.conditions.bytesPerSecond / 10));
+  }
+
   #dequeue(count: number): Buffer {
     // The sender may reuse its buffer, so the bytes are copied.
     const bytes = Buffer.allocUnsafe(count);
@@ -177,7 +182,7 @@ export class Stream {
       return;
     }
     const last = this.#inFlight.at(-1);
-    if (last?.kind === 'data' && last.sentAt === scheduler.nowUs && last.size + bytes.length <= maxSegmentBytes) {
+    if (last?.kind === 'data' && last.sentAt === scheduler.nowUs && last.size + bytes.length <= this.#maxSegmentBytes) {
       last.parts.push(bytes);
       last.size += bytes.length;
       return;
@@ -203,7 +208,8 @@ export class Stream {
 
   #schedule(segment: Segment, delayUs: number): void {
     const { scheduler } = this.#context;
-    this.#lastArrival = Math.max(this.#lastArrival, scheduler.nowUs + Math.ceil(delayUs));
+    const transferUs = Math.ceil((segment.size * 1e6) / this.#link.conditions.bytesPerSecond);
+    this.#lastArrival = Math.max(this.#lastArrival, scheduler.nowUs + Math.ceil(delayUs)) + transferUs;
     segment.event = scheduler.schedule(this.#lastArrival - scheduler.nowUs, 'arrival', this.#receiver.kernel, () =>
       this.#processArrival(segment),
     );
