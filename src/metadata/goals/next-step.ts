@@ -41,7 +41,11 @@ export function* nextStep(state: ControllerState, plan: Plan, withoutVote: reado
   const brokerId = goals.retiring.find((id) => !progress.brokersWithReplicas.has(id) && withoutVote.includes(id));
   if (brokerId !== undefined) {
     const retired = new Map(goals.retired).set(brokerId, image.brokers.get(brokerId)?.directories[0] ?? '');
-    const ended = goalRecords(image, { retiring: goals.retiring.filter((id) => id !== brokerId), retired });
+    const retiring = goals.retiring.filter((id) => id !== brokerId);
+    // The consent to fewer replicas ends with the last retirement, so the open goals must keep its effect.
+    const limit = retiring.length === 0 ? replicaLimit(image) : Number.POSITIVE_INFINITY;
+    const replicationFactors = new Map([...goals.replicationFactors].map(([topicId, factor]) => [topicId, Math.min(factor, limit)]));
+    const ended = goalRecords(image, { retiring, retired, replicationFactors });
     return done([...(yield* unregisterBroker(state, { brokerId })).records, ...ended], `retired broker ${brokerId}`);
   }
 
