@@ -22,6 +22,7 @@ import { loadInterBrokerTls } from './listeners/inter-broker-tls.ts';
 import { listenerSecurityOf } from './listeners/listener-protocol.ts';
 import { advertisedEndpoints, listenersOf, openListeners } from './listeners/listeners.ts';
 import { createAuditLog } from './logins/create-authorizer.ts';
+import { followClaim } from './membership/claim.ts';
 import { createBrokerCredentials } from './membership/create-broker-credentials.ts';
 import { Identity } from './membership/identity.ts';
 import type { MemoryLimits } from './memory-limits.ts';
@@ -85,6 +86,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
   const closing: Pick<BrokerParts, 'logDirectory'> & Partial<BrokerParts> = { logDirectory };
   try {
     const { clock, random, network } = platform;
+    await followClaim(platform.disk, logDirectory, random, log);
     const identity = await Identity.load(platform.disk, config.directory, config.nodeId, random);
     const credentials = createBrokerCredentials(platform, config, configs);
     const transport = { ...platform, log: log.child({ part: 'transport' }) };
@@ -138,7 +140,7 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
       advertised: { host: advertisedHost, port: advertisedPort },
       peers: config.peers,
       client,
-      config: { ...settings.raft, formsCluster: rolesOf(config.properties).isController },
+      config: { ...settings.raft, formsCluster: rolesOf(config.properties).isController, holdsOnlyVoter: config.peers.length > 0 },
       onClusterId: async (id) => {
         await identity.joinCluster(id);
         receiver.onClusterId();

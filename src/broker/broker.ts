@@ -156,6 +156,7 @@ export class Broker {
       settings: { nameRules: logDirectory.nameRules, ...(options.addressNow && { addressNow: options.addressNow }) },
       // The peers of a node that is only a controller are other controllers. They say nothing about the number of brokers.
       expectedBrokers: rolesOf(config.properties).isBroker ? config.peers.length + 1 : 0,
+      canReach: (brokerId) => this.#membership.deadBrokerDetector.canReach(brokerId),
     });
     this.#controller = controller;
     const goals = new GoalService({ nodeId, clock, log: metadataLog, raft, controller, cluster: () => this.cluster });
@@ -176,7 +177,13 @@ export class Broker {
       logDirectory,
       clock,
       logger: log.child({ part: 'replication' }),
-      peers: createReplicationPeers({ client, channel, fetchMaxWaitMs: settings.fetcher.maxWaitMs, image }),
+      peers: createReplicationPeers({
+        client,
+        channel,
+        fetchMaxWaitMs: settings.fetcher.maxWaitMs,
+        socketTimeoutMs: settings.replicaSocketTimeoutMs,
+        image,
+      }),
       tiering: {
         get storage() {
           return backup.tieredStorage;
@@ -184,12 +191,22 @@ export class Broker {
         raiseStart: (request, timeoutMs) => sendTieredStart(channel, { ...request, brokerId: nodeId }, timeoutMs),
       },
       brokerEpoch: () => this.#membership.brokerEpoch,
+      hasBrokerSession: () => this.#membership.lifecycle.hasBrokerSession,
       isCurrentIncarnation: (applied) => this.#membership.isRegisteredIn(applied),
       onFatalError,
     });
     this.replicaManager = replicaManager;
     this.partitions = replicaManager.partitions;
-    const membership = new Membership({ platform, config, parts, channel, controller, replicaManager, image });
+    const membership = new Membership({
+      platform,
+      config,
+      parts,
+      channel,
+      controller,
+      replicaManager,
+      image,
+      ...(onFatalError && { onFatal: onFatalError }),
+    });
     this.#membership = membership;
     const status = membership.status;
     this.status = status;
@@ -257,6 +274,7 @@ export class Broker {
       backup,
       replicaManager,
       deadBrokerDetector: membership.deadBrokerDetector,
+      identityCheck: membership.identityCheck,
       newTopics,
       stateMemory: createCoordinatorMemory(settings.memory.coordinatorBytes, clock, log),
       brokerAuthenticator,

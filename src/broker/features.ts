@@ -29,6 +29,7 @@ import { createLoginHandlers } from './logins/handlers.ts';
 import type { AdvertisedCluster } from './membership/advertised-controller.ts';
 import type { DeadBrokerDetector } from './membership/dead-broker-detector.ts';
 import { createMembershipHandlers } from './membership/handlers.ts';
+import type { IdentityCheck } from './membership/identity-check.ts';
 import { BatchValidator } from './produce/batch-validator.ts';
 import { createProduceHandlers } from './produce/handlers.ts';
 import type { ClientQuotas } from './quotas/client-quotas.ts';
@@ -63,6 +64,7 @@ export interface FeatureOptions extends Pick<GroupServiceOptions, 'onRebalance' 
   readonly logDirectory: LogDirectory;
   readonly raft: Raft;
   readonly controller: Pick<ControllerService, 'handle'>;
+  readonly identityCheck: Pick<IdentityCheck, 'respond'>;
   readonly goals: Pick<GoalService, 'runner'>;
   readonly backup: BackupDependencies;
   readonly replicaManager: ReplicaManager;
@@ -183,7 +185,7 @@ export class Features {
         quotas,
         responses,
       }),
-      ...createTopicHandlers({ ...common, ...cluster, topicCreator }),
+      ...createTopicHandlers({ ...common, ...cluster, partitions, topicCreator }),
       ...createCoordinationHandlers({ ...common, addressOf, coordinators, topicCreator }),
       ...createGroupHandlers({ ...common, audit, groups, share, topicCreator }),
       ...createShareHandlers({ ...common, addressOf, random, partitions, groups, share, topicCreator, responses, hasBrokerSession }),
@@ -201,7 +203,7 @@ export class Features {
       ...createAdminHandlers({ ...common, controller, partitions, localLogs, logDirectory, quotas, deadBrokerDetector }),
       ...createGoalHandlers(options.goals),
       ...createBackupHandlers(options.backup),
-      ...createMembershipHandlers({ ...cluster, raft, brokerAuthenticator }),
+      ...createMembershipHandlers({ ...cluster, raft, brokerAuthenticator, identityCheck: options.identityCheck }),
       ...createLoginHandlers({ audit, clientLogins, certificates }),
       ...createClientMetricsHandlers(clientMetrics),
       ...createActivityHandlers(options.activity, options.groupHistories, clock),

@@ -46,7 +46,7 @@ export function createHttpBackend({
     brokers: () => cluster.metadata.brokers.all(),
     readiness: () => status.readiness(),
     // Waiting does not help a retired broker. Its HTTP clients should try another one at once.
-    whenReady: async (timeoutMs: number) => !status.isRetired && status.whenReady(cluster.clock, timeoutMs),
+    whenReady: (timeoutMs: number) => status.whenReadyForRequest(cluster.clock, timeoutMs),
     broker: {
       id: cluster.nodeId,
       quotas: services.quotas,
@@ -61,6 +61,7 @@ export function createHttpBackend({
       addressOf: advertised.addressOf,
       hasController: () => status.hasController,
       health: () => status.health(),
+      explainIsolation: () => status.explainIsolation(),
       catchUp: status.catchUp,
       findStopObstacles: () => safeToStop.findObstacles(),
       replicaStatus(topic: string, index: number) {

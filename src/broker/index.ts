@@ -7,6 +7,7 @@ export type { BucketOptions } from './bucket/backup-service.ts';
 export type { MoreListener } from './config.ts';
 export { type CommittedPartition, listCommittedOffsets } from './groups/committed-offsets.ts';
 export { ListenerCertificates } from './listeners/listener-certificates.ts';
+export { RejoinError } from './membership/claim.ts';
 export { recoverCluster } from './membership/recover-cluster.ts';
 export type { HandlerResult } from './requests/handler.ts';
 export type { InterceptedRequest, Interceptor } from './requests/interceptor.ts';

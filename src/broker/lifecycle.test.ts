@@ -60,6 +60,8 @@ class LifecycleTest {
       endpoints: [{ name: 'PLAINTEXT', host: 'localhost', port: 8080, securityProtocol: 0 }],
       rack: 'a',
       mayVote: true,
+      lostPartitions: [],
+      logPositions: () => [],
       isRetired: () => this.isRetired,
       features: [{ name: 'metadata.version', minSupportedVersion: 7, maxSupportedVersion: 33 }],
       previousBrokerEpoch: 42n,

@@ -28,6 +28,7 @@ export interface StartupSettings {
   readonly fetchSessionSlots: number;
   readonly fetcher: FetcherSettings;
   readonly replicaLagTimeMaxMs: number;
+  readonly replicaSocketTimeoutMs: number;
   readonly telemetryMaxBytes: number;
 }
 
@@ -66,6 +67,7 @@ export function readStartupSettings(configs: EffectiveConfigs, memoryBytes: numb
       backoffMs: number('replica.fetch.backoff.ms'),
     },
     replicaLagTimeMaxMs: number('replica.lag.time.max.ms'),
+    replicaSocketTimeoutMs: number('replica.socket.timeout.ms'),
     telemetryMaxBytes: number('telemetry.max.bytes'),
   };
 }

@@ -224,6 +224,7 @@ export class TestBroker {
       directoryId: ordersId,
       peers: { fetch: noResponse, alterPartition: noResponse, assignReplicasToDirs: noResponse, ...options.peers },
       brokerEpoch: () => 1n,
+      hasBrokerSession: () => true,
       logDirectory,
       clock,
       logger: log,
@@ -253,6 +254,7 @@ export class TestBroker {
     this.groupHistories = new GroupHistories(clock);
     this.features = new Features({
       ...shared,
+      identityCheck: { respond: noResponse },
       random,
       configs,
       settings,

@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { Broker, rolesOf } from '#broker';
+import { Broker, RejoinError, rolesOf } from '#broker';
 import type { BucketAccess } from '#bucket';
 import { createHttpListener } from '#http';
 import type { Description } from '#init';
@@ -77,7 +77,14 @@ export async function runBroker(
   const onRejection = createRejectionListener(logger, unhandled.reject);
   process.on('unhandledRejection', onRejection);
   const ending = new Promise<ExitCode>((resolve, reject) => {
-    const starting = startBroker(platform, settings, { supervisor, certificates, init, bucket }, reject);
+    const start = () => startBroker(platform, settings, { supervisor, certificates, init, bucket }, handleFatalError);
+    const handleFatalError = (error: unknown) => {
+      if (!(error instanceof RejoinError)) return reject(asFatalError(error, settings));
+      // The next start joins the cluster that has claimed this broker.
+      starting = starting.then((broker) => broker.stop()).then(start);
+      serve(starting);
+    };
+    let starting = start();
     const stopRequested = Promise.withResolvers<void>();
     stopRequested.promise
       .then(async () => (await starting).stop())
@@ -96,43 +103,47 @@ export async function runBroker(
       // After SIGHUP, a broker cannot wait for `up`: Windows ends the processes of a closed console within 5 s.
       onStopSignals(platform.clock, handlers, ['SIGTERM', 'SIGHUP']);
     }
-    starting.then(
-      async (broker) => {
-        void lateRefusal?.then((refusal) => broker.stop().finally(() => reject(refusal)));
-        supervisor?.notifyListening();
-        void supervisor?.reportReadiness(broker.status);
-        if (settings.directory !== undefined)
-          saveSettings(platform.disk, settings.directory, settings).catch((error: unknown) =>
-            logger.warn({ error: String(error) }, 'could not save the settings of this broker for `graduate`'),
-          );
-        if (settings.directory !== undefined && bucket !== undefined)
-          background(rememberBucket(bucket, settings.directory, platform.disk), logger, 'save the location of the bucket', 'debug');
-        if (isContainer() && supervisor === undefined) {
-          const announce = asJson ? printNotice : (line: string) => print(`${line}\n`);
-          void reportStatus(nodePlatform(), broker.status, { id: settings.id, address: localAddressOf(settings) }, announce);
-        }
-        // Scripts send requests as soon as they see the "running" line, so wait until the broker is ready. Wait only 1.5 s, because the
-        // other brokers may start later.
-        let ready = init === undefined && (await broker.whenReady(readinessTimeoutMs));
-        const securing = certificates?.handleStart(broker, platform);
-        if (init !== undefined) {
-          const { applyInit } = await import('./apply-init.ts');
-          ready = await applyInit(broker, platform, { description: init, settings, securing }).catch((error: unknown) => {
-            void broker.stop().finally(() => reject(error));
-            return false;
-          });
-          if (!ready) return;
-        }
-        if (ready) await securing;
-        // `up` prints one message when all of its brokers are ready.
-        if (supervisor !== undefined) return;
-        const { id } = settings;
-        const { port } = broker;
-        const address = formatAddress({ host: findSpecificHost(settings.hosts) ?? 'localhost', port });
-        print(asJson ? `${JSON.stringify({ id, port, address, ready })}\n` : `Broker ${id} running on :${port}\n`);
-      },
-      (error: unknown) => reject(asCliError(error, settings)),
-    );
+    let isAnnounced = false;
+    const serve = (run: Promise<Broker>): void =>
+      void run.then(
+        async (broker) => {
+          void lateRefusal?.then((refusal) => broker.stop().finally(() => reject(refusal)));
+          supervisor?.notifyListening();
+          void supervisor?.reportReadiness(broker.status);
+          if (settings.directory !== undefined)
+            saveSettings(platform.disk, settings.directory, settings).catch((error: unknown) =>
+              logger.warn({ error: String(error) }, 'could not save the settings of this broker for `graduate`'),
+            );
+          if (settings.directory !== undefined && bucket !== undefined)
+            background(rememberBucket(bucket, settings.directory, platform.disk), logger, 'save the location of the bucket', 'debug');
+          if (isContainer() && supervisor === undefined) {
+            const announce = asJson ? printNotice : (line: string) => print(`${line}\n`);
+            void reportStatus(nodePlatform(), broker.status, { id: settings.id, address: localAddressOf(settings) }, announce);
+          }
+          // Scripts send requests as soon as they see the "running" line, so wait until the broker is ready. Wait only 1.5 s, because the
+          // other brokers may start later.
+          let ready = init === undefined && (await broker.whenReady(readinessTimeoutMs));
+          const securing = certificates?.handleStart(broker, platform);
+          if (init !== undefined) {
+            const { applyInit } = await import('./apply-init.ts');
+            ready = await applyInit(broker, platform, { description: init, settings, securing }).catch((error: unknown) => {
+              if (run === starting) void broker.stop().finally(() => reject(error));
+              return false;
+            });
+            if (!ready) return;
+          }
+          if (ready) await securing;
+          // `up` prints one message when all of its brokers are ready.
+          if (supervisor !== undefined || isAnnounced) return;
+          isAnnounced = true;
+          const { id } = settings;
+          const { port } = broker;
+          const address = formatAddress({ host: findSpecificHost(settings.hosts) ?? 'localhost', port });
+          print(asJson ? `${JSON.stringify({ id, port, address, ready })}\n` : `Broker ${id} running on :${port}\n`);
+        },
+        (error: unknown) => reject(asCliError(error, settings)),
+      );
+    serve(starting);
   });
   return Promise.race([ending, unhandled.promise]).finally(() => {
     process.off('unhandledRejection', onRejection);
@@ -196,15 +207,18 @@ function startBroker(
         access: { ...httpAccessOf(settings, hostname(), isContainer()), defaultTicketSecret: () => certificates?.ticketSecret },
         ...(supervisor !== undefined && { controls: supervisor, gate: () => supervisor.network.waitUntilReachable() }),
       }),
-    onFatal: (error) => {
-      const code = error instanceof ClusterMismatchError ? exitCodes.usage : exitCodes.failed;
-      onFatal(new CliError(`Broker ${nodeId} stopped after a fatal error: ${errorMessage(error)}`, code, { cause: error }));
-    },
+    onFatal,
   });
+}
+
+function asFatalError(error: unknown, { id }: BrokerSettings): CliError {
+  const code = error instanceof ClusterMismatchError ? exitCodes.usage : exitCodes.failed;
+  return new CliError(`Broker ${id} stopped after a fatal error: ${errorMessage(error)}`, code, { cause: error });
 }
 
 /** Converts a startup error to a message that tells the user what to do. */
 function asCliError(error: unknown, { id, port, hosts, directory, sources }: BrokerSettings): unknown {
+  if (error instanceof ClusterMismatchError) return new CliError(error.message, exitCodes.usage, { cause: error });
   if (error instanceof NetworkError && error.code === 'EADDRINUSE') {
     return new CliError(
       `--port=${port}: the port is already in use. Stop the other process, or choose another port for broker ${id}.`,

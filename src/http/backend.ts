@@ -62,6 +62,8 @@ export interface BrokerInfo {
   /** Whether the cluster has an active controller, as far as this broker knows. */
   hasController(): boolean;
   health(): BrokerHealth;
+  /** Why clients should use another broker, although this one is ready. Undefined unless it is cut off from the others. */
+  explainIsolation(): string | undefined;
   /** The first catch-up of this broker after its start. */
   readonly catchUp: {
     /** Why the catch-up is not complete; undefined if it is. */

@@ -125,6 +125,7 @@ export class FakeBackend implements HttpBackend, Cluster {
     rightsOf: () => this.caller,
     addressOf: (id) => this.metadata.brokers.get(id)?.endpoints[0],
     hasController: () => this.hasController,
+    explainIsolation: () => undefined,
     health: () => this.missing,
     catchUp: { explain: () => this.lag, explainUnlessStuck: () => (this.isCatchUpStuck ? undefined : this.lag) },
     findStopObstacles: async () => this.stopObstacles,

@@ -44,8 +44,10 @@ export { findOfflineReplicas, isDiskReplaced, type MetadataView } from './contro
 export { initialPartitionState } from './controller/partition-records.ts';
 export { chooseFirstLeader, choosePartitionReplicas } from './controller/placement.ts';
 export { PreferredLeaders } from './controller/preferred-leaders.ts';
+export type { ReportedLog } from './controller/sessions.ts';
 export { type ControllerState, isActive } from './controller/state.ts';
 export { type TieredStart, tieredStartRecord, tieringChangesOfConfigs } from './controller/tiered-start.ts';
+export { compareLogPositions, type LogPosition, needsUncleanRecovery } from './controller/unclean-recovery.ts';
 export {
   groupVersionFeature,
   kraftVersionFeature,

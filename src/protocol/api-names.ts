@@ -100,6 +100,7 @@ export type ApiName = (typeof apiNames)[number];
 export type PrivateApiName =
   | 'BrokerReport'
   | 'AwaitTopics'
+  | 'CompareClusters'
   | 'DescribeCertificates'
   | 'IssueCertificate'
   | 'AlterCertificates'

@@ -93,6 +93,8 @@ export class RaftContext {
   initialVotersCommitted: boolean;
   /** Epoch and end offset that a node with a corrupt log must reach before it is allowed to vote (R13). Undefined if the log is intact. */
   repairTarget: EpochEnd | undefined;
+  /** The voter set with which this node has started, until it may lead; see {@link RaftConfig.holdsOnlyVoter}. */
+  heldVoters: readonly Voter[] | undefined;
   transitionTo!: StateTransitions;
   current!: RaftState;
   formation!: ClusterFormation;
@@ -172,7 +174,7 @@ export class RaftContext {
    */
   nextEpoch(): number {
     const { skippedEpochs } = this.config;
-    const skips = this.#hasJustRestarted && skippedEpochs > 0 && this.voters.latest.length > 1;
+    const skips = this.#hasJustRestarted && skippedEpochs > 0 && (this.voters.latest.length > 1 || this.config.holdsOnlyVoter);
     this.#hasJustRestarted = false;
     return this.#election.epoch + 1 + (skips ? skippedEpochs + this.random.below(skippedEpochs) : 0);
   }
@@ -197,7 +199,7 @@ export class RaftContext {
    * 4.2.2).
    */
   get canStartElection(): boolean {
-    if (this.repairTarget !== undefined) return false;
+    if (this.repairTarget !== undefined || this.isHeld) return false;
     const { latest, latestOffset, previous } = this.voters;
     if (latest.length > 0) {
       return (
@@ -205,6 +207,11 @@ export class RaftContext {
       );
     }
     return this.config.formsCluster && this.clusterId === undefined && this.log.endOffset === 0n;
+  }
+
+  /** Whether this node is the only voter in its log, but must not lead yet. A later voter set ends this too. */
+  get isHeld(): boolean {
+    return this.heldVoters === this.voters.latest;
   }
 
   /** Whether `replica`, the receiver named in a request, is this node. Broker id -1 and the zero directory id match every node. */

@@ -6,7 +6,7 @@ import type { RecoveredRaftState } from './recovery.ts';
 /** Delivers the snapshot and the whole log to the listener, including uncommitted records. */
 export function deliverLog(
   log: Log,
-  { loaded }: RecoveredRaftState,
+  { loaded }: Pick<RecoveredRaftState, 'loaded'>,
   listener: RaftListener,
   platform: Pick<Platform, 'clock' | 'log'>,
 ): Promise<void> {

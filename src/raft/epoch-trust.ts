@@ -124,9 +124,9 @@ export class EpochTrust {
 
   /** Whether a turn of the strangers is running or can start. */
   get #isStrangersTurn(): boolean {
-    const { config, now, self, voters } = this.#context;
-    // The only voter elects itself, and no voter change can be committed without it.
-    if (voters.latest.length === 1 && isSameReplica(voters.latest[0]!, self)) return false;
+    const { config, isHeld, now, self, voters } = this.#context;
+    // The only voter elects itself, and no voter change can be committed without it. Only an older copy of its log can miss one.
+    if (voters.latest.length === 1 && isSameReplica(voters.latest[0]!, self) && !isHeld) return false;
     if (now < this.#strangersTurnEndsAt) return true;
     return now >= Math.max(this.#lastProgressAt, this.#strangersTurnEndsAt) + votersTurnTimeouts * config.electionTimeoutMs;
   }

@@ -198,7 +198,12 @@ export class Follower implements RaftState {
       return;
     }
     if (response.diverging !== undefined) {
-      context.truncate(this.#commonOffset(response.diverging));
+      const offset = this.#commonOffset(response.diverging);
+      if (offset < context.highWatermark || offset < (context.log.savedHighWatermark ?? 0n)) {
+        context.emit({ type: 'fatal', message: explainLostMetadata(this.leader.id, offset) });
+        return;
+      }
+      context.truncate(offset);
       this.#flushBeforeNextFetch();
       return;
     }
@@ -266,4 +271,12 @@ export class Follower implements RaftState {
       voter: self,
     });
   }
+}
+
+/** Only a restore can take committed records from a leader (R10). */
+function explainLostMetadata(leaderId: number, offset: bigint): string {
+  return (
+    `The controller, broker ${leaderId}, lacks metadata from offset ${offset} on that this broker knows to be committed. The voters were restored from older copies. ` +
+    'Nothing was deleted here. To continue from this broker, or to let it join the others, see "A majority of the voters" in docs/operating/lost-disks.md.'
+  );
 }

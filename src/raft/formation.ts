@@ -16,6 +16,8 @@ const peerTimeoutMs = 1000;
  * election, so that the broker with the lowest id starts the first election.
  */
 const formationElectionTimeoutMs = 100;
+/** How long a broker waits for peers that it has found, but that have not found it. Their `--peers` may lack this broker. */
+const mutualDiscoveryGraceMs = 400;
 /** DNS may still give the name of a peer the address that this broker has now. Caches usually expire within this time. */
 const staleDnsMs = 30_000;
 
@@ -28,8 +30,6 @@ interface Peer {
   lastResponseAt: number;
   requestPending: boolean;
   nextRequestAt: number;
-  wasContacted: boolean;
-  clusterId: string | undefined;
 }
 
 /**
@@ -45,7 +45,6 @@ export class ClusterFormation implements RequestSender {
   #lastDiscoveryAt: number;
   #allFoundAt = Number.POSITIVE_INFINITY;
   #elections = 0;
-  #clusterIdChecked = false;
   #maxVotersSeen = 0;
 
   constructor(context: RaftContext, remembered: FormationState | undefined, now: number) {
@@ -61,8 +60,6 @@ export class ClusterFormation implements RequestSender {
       lastResponseAt: Number.NEGATIVE_INFINITY,
       requestPending: false,
       nextRequestAt: now,
-      wasContacted: false,
-      clusterId: undefined,
     }));
     if (this.brokerCount === 1) this.#allFoundAt = now;
   }
@@ -92,6 +89,11 @@ export class ClusterFormation implements RequestSender {
    */
   get addsLateBrokers(): boolean {
     return this.#persisted?.founded === true;
+  }
+
+  /** The addresses at which no new broker has responded recently. */
+  get silentAddresses(): readonly Address[] {
+    return this.#peers.filter(({ lastResponseAt }) => this.#context.now - lastResponseAt > peerTimeoutMs).map(({ address }) => address);
   }
 
   /** The initial voters if the cluster were formed now: this broker and the live peers that it has found. */
@@ -135,7 +137,8 @@ export class ClusterFormation implements RequestSender {
     // Brokers with a higher id wait longer, so that brokers that find each other at the same moment do not split the vote.
     const delay = initialVoters.filter(({ id }) => id < self.id).length * formationElectionTimeoutMs;
     const allKnowUs = this.#peers.every((peer) => peer.knowsUs || peer.replica?.directoryId === self.directoryId);
-    if (initialVoters.length < this.brokerCount || !allKnowUs) return this.#lastDiscoveryAt + config.formationGraceMs + delay;
+    if (initialVoters.length < this.brokerCount) return this.#lastDiscoveryAt + config.formationGraceMs + delay;
+    if (!allKnowUs) return this.#lastDiscoveryAt + (Number.isFinite(config.formationGraceMs) ? mutualDiscoveryGraceMs : Infinity) + delay;
     return Math.min(this.#allFoundAt, now) + delay;
   }
 
@@ -165,9 +168,10 @@ export class ClusterFormation implements RequestSender {
   }
 
   tick(): void {
-    const now = this.#context.now;
+    const { clusterId, now } = this.#context;
+    if (clusterId !== undefined) return;
     for (const peer of this.#peers) {
-      if (peer.requestPending || now < peer.nextRequestAt || !this.#needsRequest(peer)) continue;
+      if (peer.requestPending || now < peer.nextRequestAt) continue;
       peer.requestPending = true;
       this.#context.send(this, { id: 'anyone', address: peer.address }, { type: 'discover' });
     }
@@ -175,7 +179,8 @@ export class ClusterFormation implements RequestSender {
 
   deadline(): number {
     let next = Number.POSITIVE_INFINITY;
-    for (const peer of this.#peers) if (!peer.requestPending && this.#needsRequest(peer)) next = Math.min(next, peer.nextRequestAt);
+    if (this.#context.clusterId !== undefined) return next;
+    for (const peer of this.#peers) if (!peer.requestPending) next = Math.min(next, peer.nextRequestAt);
     return next;
   }
 
@@ -185,20 +190,16 @@ export class ClusterFormation implements RequestSender {
     if (response.clusterId === undefined) this.#handleNewBroker(peer, response);
     else this.#handleExistingCluster(peer, response.clusterId);
     this.#scheduleNextRequest(peer);
-    this.#checkClusterId();
   }
 
   handleFailure(_request: RaftRequest, _refused: boolean, to: Address): void {
     const peer = this.#peers.find(({ address }) => isSameAddress(address, to));
-    if (peer === undefined) return;
-    this.#scheduleNextRequest(peer);
-    this.#checkClusterId();
+    if (peer !== undefined) this.#scheduleNextRequest(peer);
   }
 
   #scheduleNextRequest(peer: Peer): void {
     const { now, config } = this.#context;
     peer.requestPending = false;
-    peer.wasContacted = true;
     const isEarly = now - Math.max(this.#startedAt, this.#lastDiscoveryAt) < initialDiscoveryPeriodMs;
     const interval = !isEarly
       ? config.discoveryIntervalMs
@@ -206,14 +207,6 @@ export class ClusterFormation implements RequestSender {
         ? mutualDiscoveryIntervalMs
         : initialDiscoveryIntervalMs;
     peer.nextRequestAt = now + Math.min(interval, config.discoveryIntervalMs);
-  }
-
-  /**
-   * Whether to send a discovery request to this peer. A broker that already has a cluster id contacts each peer once, to check that the
-   * peer belongs to the same cluster.
-   */
-  #needsRequest(peer: Peer): boolean {
-    return this.#context.clusterId === undefined || !peer.wasContacted;
   }
 
   #handleNewBroker(peer: Peer, response: DiscoveryResponse): void {
@@ -239,31 +232,11 @@ export class ClusterFormation implements RequestSender {
   #handleExistingCluster(peer: Peer, clusterId: string): void {
     const context = this.#context;
     peer.lastResponseAt = Number.NEGATIVE_INFINITY;
-    peer.clusterId = clusterId;
     if (context.clusterId !== undefined) return;
     this.persistPeers();
     context.clusterId = clusterId;
     context.emit({ type: 'persistClusterId', clusterId });
     if (!context.canStartElection) context.transitionTo.unattached(context.election.epoch);
-  }
-
-  /** Reports a fatal error if all peers were contacted and every peer that responded belongs to another cluster. */
-  #checkClusterId(): void {
-    const own = this.#context.clusterId;
-    if (own === undefined || this.#clusterIdChecked || this.#peers.some((peer) => !peer.wasContacted)) return;
-    this.#clusterIdChecked = true;
-    const otherCluster = this.#peers.find((peer) => peer.clusterId !== undefined && peer.clusterId !== own && !this.#mayBeStale(peer));
-    if (otherCluster === undefined || this.#peers.some((peer) => peer.clusterId === own)) return;
-    const { host, port } = otherCluster.address;
-    this.#context.emit({
-      type: 'fatal',
-      message: `The data directory belongs to cluster ${own}, but ${host}:${port} belongs to cluster ${otherCluster.clusterId}. Correct --peers, and remove retired brokers from it. To join that cluster, start with an empty data directory.`,
-    });
-  }
-
-  /** Whether DNS may be at fault instead of `--peers`: the metadata log of this broker has a voter with this name. */
-  #mayBeStale({ address }: Peer): boolean {
-    return isDnsName(address.host) && this.#context.voters.latest.some((voter) => isSameAddress(voter.address, address));
   }
 
   #handleInitialVotersCommitted(): void {

@@ -6,11 +6,13 @@
 export { ClusterMismatchError } from './cluster-mismatch-error.ts';
 export type { RaftListener } from './commit-feed.ts';
 export { listenerName as controllerListenerName } from './control-records.ts';
+export { leaveQuorum } from './leave-quorum.ts';
 export { metadataLogConfig, metadataTopicId, metadataTopicName } from './metadata-log.ts';
 export { unknownAddress, writeNewQuorum } from './new-quorum.ts';
 export { Raft } from './raft.ts';
 export { recoverQuorum, type SurvivingLog } from './recover-quorum.ts';
+export { readJsonWithChecksum, removeFile, writeJsonWithChecksum } from './small-files.ts';
 export { StoppedQuorum } from './stopped-quorum.ts';
 export { readStoredVoters } from './stored-voters.ts';
-export type { RaftConfig, Voter } from './types.ts';
+export { defaultRaftConfig, type RaftConfig, type Voter } from './types.ts';
 export { majorityOf } from './voters.ts';

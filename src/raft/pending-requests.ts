@@ -3,8 +3,9 @@ import { CorruptLogError, type Log } from '#storage';
 import type { SnapshotStore } from './snapshot-store.ts';
 import type { RaftFetchResponse, RaftFetchSnapshotResponse, RaftResponse } from './types.ts';
 
-const maxFetchBytes = 8 * 1024 * 1024;
-const maxSnapshotChunkBytes = 1024 * 1024;
+/** Responses are small, because each must arrive within controller.quorum.fetch.timeout.ms, also over a slow link. */
+const maxFetchBytes = 256 * 1024;
+const maxSnapshotChunkBytes = 256 * 1024;
 
 export interface PendingRequestsOptions {
   readonly log: Log;

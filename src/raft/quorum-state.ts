@@ -1,6 +1,6 @@
 import type { Disk } from '#platform';
 import { zeroUuid } from '#protocol';
-import { malformedFileError, readJson, readJsonWithChecksum, writeJsonWithChecksum } from './small-files.ts';
+import { malformedFileError, readJson, readJsonWithChecksum, removeFile, writeJsonWithChecksum } from './small-files.ts';
 import type { ElectionState } from './types.ts';
 
 const quorumStateFile = 'quorum-state';
@@ -64,6 +64,11 @@ export async function writeElection({ disk, directory, root }: ElectionFiles, el
   };
   await disk.replace(`${directory}/${quorumStateFile}`, Buffer.from(JSON.stringify(state)));
   await writeJsonWithChecksum(disk, `${root}/${electionCopyFile}`, state);
+}
+
+/** Deletes the copy of `quorum-state`. Only a replica that also gives up its directory id may forget its votes (R2). */
+export function forgetElection({ disk, root }: ElectionFiles): Promise<void> {
+  return removeFile(disk, root, electionCopyFile);
 }
 
 /** Reads the ids in `controller.quorum.voters` from the `quorum-state` of Apache Kafka. Returns none for a dynamic quorum. */

@@ -305,7 +305,11 @@ test('a follower fails with an error instead of truncating a committed record (R
     diverging: { epoch: 1, endOffset: 1n },
   };
 
-  expect(() => node.step({ type: 'response', requestId: sent(next, 'fetch')[0]!.requestId, response: diverging })).toThrow(/R10/);
+  const effects = node.step({ type: 'response', requestId: sent(next, 'fetch')[0]!.requestId, response: diverging });
+
+  expect(effects.filter(({ type }) => type === 'fatal' || type === 'truncate')).toEqual([
+    { type: 'fatal', message: expect.stringContaining('lacks metadata from offset 1') },
+  ]);
 });
 
 test('a leader rejects a voter change while another change is pending, and before it has committed a record of its epoch (R12)', () => {

@@ -74,6 +74,7 @@ export class RaftNode {
     // If this node was the leader of this epoch, it has voted for itself, even if the saved state contains no vote.
     const votedFor = election.leaderId === context.self.id ? context.self : election.votedFor;
     const isOnlyVoter = context.electionVoters().length === 1 && context.quorumSize() === 1;
+    if (isOnlyVoter && !isEmpty && context.canStartElection && context.config.holdsOnlyVoter) context.heldVoters = context.voters.latest;
     const firstElectionAt = now + 100 + context.random.below(Math.max(1, Math.ceil(context.config.electionTimeoutMs / 2)));
     this.#state = new Unattached(context, votedFor, isOnlyVoter || (clusterId === undefined && isEmpty) ? now : firstElectionAt);
     context.current = this.#state;
@@ -155,6 +156,15 @@ export class RaftNode {
     return Math.min(this.#state.deadline(), this.#context.nextRequestTimeout(), this.#context.formation.deadline());
   }
 
+  /** See {@link RaftContext.isHeld}. */
+  get isHeld(): boolean {
+    return this.#context.isHeld;
+  }
+
+  get formation(): Pick<ClusterFormation, 'addsLateBrokers' | 'silentAddresses'> {
+    return this.#context.formation;
+  }
+
   /** The live peers that this broker has found. Only used before the cluster is formed. */
   get foundPeers(): readonly ReplicaKey[] {
     return this.#context.formation.foundPeers();
@@ -169,6 +179,7 @@ export class RaftNode {
     else if (event.type === 'response') this.#handleResponse(event.requestId, event.response);
     else if (event.type === 'failed') this.#handleFailure(event.requestId, event.refused);
     else if (event.type === 'flushed') this.#state.flushed();
+    else if (event.type === 'release') context.heldVoters = undefined;
     else if (event.type === 'resign') this.#handleResign(event.epoch, event.shutdown);
     else if (this.#state instanceof Follower) {
       if (event.type === 'snapshotReady') this.#state.snapshotReady(event.snapshot, event.voters);

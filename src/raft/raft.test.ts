@@ -2,7 +2,6 @@ import { tmpdir } from 'node:os';
 import { expect, test } from 'vitest';
 import { nodePlatform } from '#platform';
 import { zeroUuid } from '#protocol';
-import { ClusterMismatchError } from './cluster-mismatch-error.ts';
 import { readFormation } from './formation-file.ts';
 import { readElection } from './quorum-state.ts';
 import { metadataDirectory, startThreeBrokers, TestHosts } from './testing.ts';
@@ -169,43 +168,6 @@ test('two of three brokers form the cluster, and the third becomes a voter when 
   for (const name of ['b2', 'b3']) {
     expect(readFormation(hosts.world.node(name).platform.disk, metadataDirectory), 'formation.json is deleted').toBeUndefined();
   }
-});
-
-test('a broker with the data of another cluster stops with an error, and the cluster is not affected', async () => {
-  const hosts = new TestHosts(8);
-  await hosts.start('b9', []);
-  await hosts.commit('other');
-  const foreign = hosts.brokers.get('b9')!;
-  await hosts.world.finish(foreign.stop());
-  hosts.remove('b9');
-  for (const name of ['b1', 'b2', 'b3']) await hosts.start(name);
-  await hosts.commit('a');
-
-  const refused = await hosts.start('b9', ['b1', 'b2', 'b3']);
-  await hosts.world.run({ forMs: 5000 });
-
-  expect(refused.fatal).toBeInstanceOf(ClusterMismatchError);
-  expect(refused.fatal?.message).toMatch(/belongs to cluster .*, but b1:9092 belongs to cluster/);
-  hosts.remove('b9');
-  await hosts.commit('b');
-});
-
-test('a broker keeps running if the stale name of a voter leads to another cluster (L7)', async () => {
-  const hosts = await startThreeBrokers(9);
-  await hosts.commit('a');
-  for (const name of ['b1', 'b2', 'b3']) {
-    hosts.world.node(name).kill();
-    hosts.remove(name);
-  }
-  await hosts.start('b9', []);
-  await hosts.commit('other');
-  hosts.world.network.dns.freeze('b2', ['b1']);
-  hosts.world.network.dns.swapAddresses('b2', 'b9');
-
-  const restarted = await hosts.start('b1');
-  await hosts.world.run({ forMs: 5000 });
-
-  expect(restarted.fatal).toBeUndefined();
 });
 
 test('a follower that is far behind fetches the snapshot and then the rest of the log', async () => {

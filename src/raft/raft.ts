@@ -23,10 +23,11 @@ import type { FetchSnapshotRequest, FetchSnapshotResponseInput } from '#protocol
 import type { RemoveRaftVoterRequest, RemoveRaftVoterResponseInput } from '#protocol/apis/remove-raft-voter.ts';
 import type { UpdateRaftVoterRequest, UpdateRaftVoterResponseInput } from '#protocol/apis/update-raft-voter.ts';
 import type { VoteRequest, VoteResponseInput } from '#protocol/apis/vote.ts';
-import { type Log, type LogDirectory, NoSpaceError } from '#storage';
+import { assertOffsetsInOrder, type Log, type LogDirectory, NoSpaceError } from '#storage';
 import type { Peer, PeerClient } from '#transport';
 import { ClusterMismatchError } from './cluster-mismatch-error.ts';
 import { CommitFeed, type CommittedRecords, type RaftListener } from './commit-feed.ts';
+import { deliverLog } from './deliver-log.ts';
 import { writeFormation } from './formation-file.ts';
 import { isFullDisk, retryWhileDiskFull } from './full-disk.ts';
 import { PartitionLogView } from './log-view.ts';
@@ -43,6 +44,7 @@ import * as served from './served-requests.ts';
 import type { SnapshotStore } from './snapshot-store.ts';
 import {
   defaultRaftConfig,
+  type EpochEnd,
   type RaftConfig,
   type RaftEffect,
   type RaftEvent,
@@ -124,7 +126,11 @@ export class Raft {
     const logger = options.platform.log.child({ part: 'raft' });
     const opened = await openLog({ disk, clock, directory, logDirectory, self: { id, directoryId }, clusterId, peers, logger });
     const { formation } = opened;
-    if (formation?.founded === false && !formation.named.every((one) => options.peers.some((peer) => isSameAddress(one, peer)))) {
+    if (
+      formation?.founded === false &&
+      clusterId === undefined &&
+      !formation.named.every((one) => options.peers.some((peer) => isSameAddress(one, peer)))
+    ) {
       logger.warn(
         { remembered: formation.named, given: options.peers },
         'the cluster is already being formed with the previous --peers, ignoring the new list',
@@ -268,6 +274,56 @@ export class Raft {
     if (batch === undefined) return undefined;
     const { baseOffset, lastOffset, partitionLeaderEpoch: leaderEpoch, maxTimestamp } = batch;
     return { baseOffset, lastOffset, leaderEpoch, appendTimestamp: Number(maxTimestamp) };
+  }
+
+  /** Wall-clock time of the first record in the log; 0 if there is none. The cluster is at least that old. */
+  async findFirstTimestamp(): Promise<number> {
+    const { logStartOffset, logEndOffset } = this.#log;
+    const [batch] = batchesIn((await this.#log.read({ fetchOffset: logStartOffset, upTo: logEndOffset, maxBytes: 1 })).records);
+    return Number(batch?.maxTimestamp ?? 0);
+  }
+
+  /** The epoch of the last record, and the end of the records that this node knows to be committed. */
+  get position(): { readonly lastEpoch: number; readonly committed: EpochEnd } {
+    const { highWatermark: endOffset } = this;
+    const epoch = this.#log.epochs.epochOf(endOffset - 1n) ?? this.#view.epochBeforeStart;
+    return { lastEpoch: this.#view.lastEpoch, committed: { epoch, endOffset } };
+  }
+
+  /** Whether this log lacks records that another node knows to be committed. @param committed from its {@link position} */
+  lacks({ epoch, endOffset }: EpochEnd): boolean {
+    if (endOffset <= this.#view.startOffset) return false;
+    const own = this.#view.endOffsetForEpoch(epoch);
+    return own.epoch !== epoch || own.endOffset < endOffset;
+  }
+
+  /** Whether this node is the only voter in its log, and waits for {@link release}; see {@link RaftConfig.holdsOnlyVoter}. */
+  get isHeld(): boolean {
+    return this.#node.isHeld;
+  }
+
+  release(): void {
+    this.#dispatch({ type: 'release' });
+  }
+
+  /** Delivers the whole log to a listener, including uncommitted records. */
+  async replay(listener: RaftListener): Promise<void> {
+    await deliverLog(this.#log, { loaded: await this.#snapshots.loadLatest() }, listener, { clock: this.#clock, log: this.#logger });
+  }
+
+  /** Whether this broker has founded the cluster while an address in `--peers` was silent, and no broker has joined from there since. */
+  get isFounding(): boolean {
+    return this.#node.formation.addsLateBrokers;
+  }
+
+  /** The addresses for which this broker waits before it founds a cluster. */
+  get silentAddresses(): readonly Address[] {
+    return this.#node.formation.silentAddresses;
+  }
+
+  /** The latest voter set in the log, with the awaited voters. */
+  get recordedVoters(): readonly Voter[] {
+    return this.#node.recordedVoters;
   }
 
   /** The latest voter set in the log, committed or not. */
@@ -463,6 +519,7 @@ export class Raft {
           );
           return;
         }
+        assertOffsetsInOrder(this.#log);
         // Listeners may append records, so call them only after all effects of earlier events are carried out.
         this.#feed.run();
         const event = this.#events.shift();

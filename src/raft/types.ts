@@ -63,6 +63,8 @@ export interface LogView {
   readonly endOffset: bigint;
   /** All records below this offset survive a crash. */
   readonly flushedOffset: bigint;
+  /** The records below this offset were committed, maybe in an earlier run. It is only a hint, so it may be too low. */
+  readonly savedHighWatermark?: bigint;
   /** Epoch of the last record in the log, or of the latest snapshot if the log is empty; 0 if there is neither. */
   readonly lastEpoch: number;
   /**
@@ -245,6 +247,8 @@ export type RaftEvent =
   | { readonly type: 'snapshotReady'; readonly snapshot: SnapshotId; readonly voters: readonly Voter[] }
   /** A fetched snapshot was corrupt and has been deleted. */
   | { readonly type: 'snapshotCorrupt'; readonly snapshot: SnapshotId }
+  /** Lets the only voter lead; see {@link RaftConfig.holdsOnlyVoter}. */
+  | { readonly type: 'release' }
   /** Gives up leadership. If `shutdown` is true, the node also leaves the quorum. */
   | { readonly type: 'resign'; readonly epoch: number | undefined; readonly shutdown: boolean };
 
@@ -314,8 +318,8 @@ export interface RaftConfig {
   /** Interval of the discovery requests to each peer before the broker belongs to a cluster. */
   readonly discoveryIntervalMs: number;
   /**
-   * How long a broker that has found a majority of `--peers` waits for the remaining brokers before it forms a cluster. The wait restarts
-   * each time another broker is found. Infinity: a cluster forms only with all of them.
+   * How long a broker that has found a majority of `--peers` waits for the silent addresses before it forms a cluster. One of them may have
+   * a cluster already. The wait restarts each time another broker is found. Infinity: a cluster forms only with all of them.
    */
   readonly formationGraceMs: number;
   /**
@@ -327,6 +331,8 @@ export interface RaftConfig {
   readonly skippedEpochs: number;
   /** Whether this node can form a new cluster. Otherwise it waits until a peer belongs to a cluster, and joins as an observer. */
   readonly formsCluster: boolean;
+  /** Whether a node that starts as the only voter waits for the event `release`. Its log may be a copy from before other voters joined. */
+  readonly holdsOnlyVoter: boolean;
 }
 
 export const defaultRaftConfig: RaftConfig = {
@@ -338,7 +344,8 @@ export const defaultRaftConfig: RaftConfig = {
   requestTimeoutMs: 2000,
   retryBackoffMs: 50,
   discoveryIntervalMs: 200,
-  formationGraceMs: 400,
+  formationGraceMs: 10_000,
   maxVoters: 5,
   formsCluster: true,
+  holdsOnlyVoter: false,
 };

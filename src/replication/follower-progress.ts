@@ -16,11 +16,17 @@ export class FollowerProgress {
   #fetchedAt = Number.NEGATIVE_INFINITY;
   /** The leader's log end offset at the time of the follower's last fetch. */
   #leaderEndAtFetch = -1n;
-  #session: FollowerFetchSession = { lastUsed: Number.NEGATIVE_INFINITY };
+  #session: FollowerFetchSession;
 
   /** @param now time at which this broker became the leader. Every follower counts as caught up at that time. */
   constructor(now: number) {
     this.#caughtUpAt = now;
+    this.#session = { lastUsed: now };
+  }
+
+  /** Monotonic time of the follower's last fetch of any partition, or of the election of this leader. */
+  get lastContactAt(): number {
+    return this.#session.lastUsed;
   }
 
   recordFetch(

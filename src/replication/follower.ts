@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { ignoreError, type Logger } from '#platform';
 import { buildEmptyBatch, KafkaError, minOffset, RecordBatch, recordBatchHeaderSize } from '#protocol';
-import { NoSpaceError, type ReplicaLog } from '#storage';
+import { assertOffsetsInOrder, NoSpaceError, type ReplicaLog } from '#storage';
 import { type EpochEnd, truncationOffset } from './truncation.ts';
 
 /** The leader's log lacks records that this replica knows to be committed. Nothing was truncated; an operator must decide what to do. */
@@ -19,6 +19,8 @@ export interface FollowerOptions {
   readonly isInSync?: boolean;
   /** See `PartitionImage.uncleanLeaderEpoch`. Default: -1. */
   readonly uncleanLeaderEpoch?: number;
+  /** Records from this offset on were never committed unless the leader has them. Without this proof, truncated records are set aside. */
+  readonly uncommittedFrom?: bigint | undefined;
   readonly log: ReplicaLog;
   readonly logger: Logger;
   /** The value of unclean.leader.election.enable for this topic. */
@@ -43,6 +45,9 @@ export class Follower {
   readonly leaderId: number;
   readonly leaderEpoch: number;
   readonly #uncleanLeaderEpoch: number;
+  /** Whether this log has had all committed records of this leader at some time. */
+  hasCaughtUp = false;
+  readonly #uncommittedFrom: bigint | undefined;
   readonly #log: ReplicaLog;
   readonly #logger: Logger;
   readonly #allowsUncleanLeaders: () => boolean;
@@ -60,6 +65,7 @@ export class Follower {
     this.leaderId = options.leaderId;
     this.leaderEpoch = options.leaderEpoch;
     this.#uncleanLeaderEpoch = options.uncleanLeaderEpoch ?? -1;
+    this.#uncommittedFrom = options.uncommittedFrom;
     this.#log = options.log;
     this.#logger = options.logger;
     this.#allowsUncleanLeaders = options.allowsUncleanLeaders;
@@ -84,6 +90,7 @@ export class Follower {
   append({ records, highWatermark, logStartOffset }: FetchedRecords): void {
     this.#assertIsFollowing();
     const log = this.#log;
+    log.assertStartsAtMost(logStartOffset);
     try {
       if (records.length > 0) log.appendAsFollower(trimEmptyBatch(records, log.logEndOffset), logStartOffset);
     } catch (error) {
@@ -98,11 +105,13 @@ export class Follower {
   #updateOffsets(highWatermark: bigint, logStartOffset: bigint): void {
     const log = this.#log;
     this.#isBehind = highWatermark > log.logEndOffset;
+    this.hasCaughtUp ||= !this.#isBehind;
     const newHighWatermark = minOffset(highWatermark, log.logEndOffset);
     if (newHighWatermark > log.highWatermark) {
       log.highWatermark = newHighWatermark;
       this.#onHighWatermark();
     }
+    assertOffsetsInOrder(log);
     const start = minOffset(logStartOffset, log.highWatermark);
     // Ignore errors: the next fetch response causes another attempt to raise the log start offset.
     if (start > log.logStartOffset) void log.incrementLogStartOffset(start).catch(ignoreError);
@@ -110,7 +119,8 @@ export class Follower {
 
   /**
    * Truncates records that the leader does not have. The truncation is durable when the promise resolves. Records below the high watermark
-   * are committed, so the leader should have them. If it lacks some of them, this method throws an error and truncates nothing.
+   * are committed, so the leader should have them. If it lacks some of them, this method throws an error and truncates nothing. The high
+   * watermark is only a hint after a restart, so other records are set aside too, unless they are known to be uncommitted.
    *
    * Exception: compaction can leave an offset gap in the leader's log. The leader does not know where an epoch ended within such a gap. If
    * the logs diverge in a gap below the high watermark, this replica copies the whole log again.
@@ -125,8 +135,13 @@ export class Follower {
     // The next fetch would get the same response. An error makes the fetcher back off and warn.
     if (offset >= log.logEndOffset)
       throw new KafkaError('OFFSET_OUT_OF_RANGE', `${log.name} diverges from its leader, but has no records to truncate`);
-    if (isInGap && offset < log.highWatermark) return this.restartLogAt(logStartOffset);
-    this.#checkTruncation(offset);
+    const copiesAgain = isInGap && offset < log.highWatermark;
+    if (!copiesAgain) this.#checkTruncation(offset);
+    // Without compaction, the gap is a missing segment.
+    const isExplained = copiesAgain ? log.config.cleanupPolicy.includes('compact') : offset >= (this.#uncommittedFrom ?? log.logEndOffset);
+    if (!isExplained) await this.#setAside(copiesAgain ? log.logStartOffset : offset);
+    if (this.#hasEnded) return;
+    if (copiesAgain) return this.restartLogAt(logStartOffset);
     this.#logTruncation('the log diverged from the leader, truncating it', { from: log.logEndOffset, to: offset });
     await log.truncateTo(offset);
   }
@@ -183,8 +198,15 @@ export class Follower {
     if (offset >= highWatermark || config.flush === 'os' || this.#allowsUncleanLeaders()) return;
     throw new CommittedRecordsMissingError(
       `${name}: the log of its leader, broker ${this.leaderId}, diverges at offset ${offset}, below the high watermark ${highWatermark}: the leader lacks ` +
-        'committed records. Nothing was truncated. If you accept losing them, set unclean.leader.election.enable=true for the topic.',
+        'committed records. Nothing was truncated. To set them aside and follow this leader, set unclean.leader.election.enable=true for the topic.',
     );
+  }
+
+  #setAside(offset: bigint): Promise<void> {
+    const reason = `offsets ${offset} to ${this.#log.logEndOffset - 1n} differ from the log of the leader, broker ${this.leaderId}`;
+    const advice =
+      'After a crash of a leader, these are usually records that were never acknowledged. If you miss none, delete the directory';
+    return this.#log.setAsideFrom(offset, `${reason}. ${advice}`);
   }
 
   #assertIsFollowing(): void {

@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 /** The ISR that the controller has committed, with the partition epoch of that change. */
 export interface CommittedIsr {
   readonly isr: readonly number[];
+  /** The eligible leader replicas. Only the metadata log has them, not the responses of the controller. */
+  readonly elr?: readonly number[];
   readonly partitionEpoch: number;
 }
 
@@ -36,6 +38,11 @@ export class IsrState {
 
   get isr(): readonly number[] {
     return this.#committed.isr;
+  }
+
+  /** Whether the controller may elect this replica, because it must have all committed records. */
+  isEligible(brokerId: number): boolean {
+    return this.#committed.isr.includes(brokerId) || this.#committed.elr?.includes(brokerId) === true;
   }
 
   get partitionEpoch(): number {

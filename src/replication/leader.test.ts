@@ -131,7 +131,7 @@ describe('ISR expansion (P6)', () => {
   });
 
   test('before the leader proposes to add a follower to the ISR, it checks the broker epoch of the follower’s latest fetch', () => {
-    const checked: [number, bigint][] = [];
+    const checked: [number, bigint | undefined][] = [];
     const leader = createLeader({ isr: [1] }, { mayJoinIsr: (id, epoch) => checked.push([id, epoch]) > 0 });
     const ends = log({ logEndOffset: 10n });
     recordFetch(leader, 2, 10n, ends);
@@ -229,6 +229,7 @@ function createLeader(leadership: Partial<Leadership>, context: Partial<LeaderCo
     mayJoinIsr: () => true,
     minInsyncReplicas: () => 1,
     replicaLagTimeMaxMs: lagMs,
+    maxSilenceMs: 3000,
     ...context,
   };
   return new Leader(

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { compareLogPositions, type LogPosition } from '#metadata';
 import { type FollowerFetchSession, FollowerProgress } from './follower-progress.ts';
 import { type CommittedIsr, type InSyncReplica, type IsrProposal, IsrState } from './isr-state.ts';
 
@@ -7,6 +8,8 @@ export interface Leadership extends CommittedIsr {
   readonly partition: number;
   readonly leaderEpoch: number;
   readonly replicas: readonly number[];
+  /** See `PartitionImage.uncleanLeaderEpoch`. Default: -1. */
+  readonly uncleanLeaderEpoch?: number;
 }
 
 /** The fields of a follower's fetch request that the leader needs. */
@@ -19,6 +22,8 @@ export interface FollowerFetch {
   /** Leader epoch of the last record before `fetchOffset`; -1 if there is none. */
   readonly lastFetchedEpoch: number;
   readonly logStartOffset: bigint;
+  /** The high watermark of the follower. Above `fetchOffset` if the request does not contain it (KIP-1166). */
+  readonly highWatermark?: bigint;
   /**
    * The follower's fetch session. Each request in a session counts as a fetch of all partitions in the session, although it contains only
    * changed partitions.
@@ -31,11 +36,16 @@ export interface LeaderContext {
   readonly nodeId: number;
   /** Broker epoch of this broker; -1 before the broker is registered. */
   brokerEpoch(): bigint;
-  /** Whether a follower may join the ISR: it must be registered, unfenced and not shutting down (KIP-841, KAFKA-14617). */
-  mayJoinIsr(brokerId: number, brokerEpoch: bigint): boolean;
+  /**
+   * Whether a follower may join the ISR: it must be registered, unfenced and not shutting down (KIP-841, KAFKA-14617).
+   * @param brokerEpoch default: that of its registration
+   */
+  mayJoinIsr(brokerId: number, brokerEpoch?: bigint): boolean;
   /** Returns the value of min.insync.replicas for a partition of this topic. */
   minInsyncReplicas(partition: number): number;
   readonly replicaLagTimeMaxMs: number;
+  /** A follower that has not fetched for this long is silent. */
+  readonly maxSilenceMs: number;
 }
 
 /** Offsets of the leader's own log. */
@@ -63,10 +73,16 @@ export class Leader {
   readonly #context: LeaderContext;
   readonly #isr: IsrState;
   readonly #followers = new Map<number, FollowerProgress>();
+  readonly #uncleanLeaderEpoch: number;
+  /** A follower with a more recent log, and the time of its last fetch; see {@link considerSuccessor}. */
+  #successor: (InSyncReplica & { readonly at: number }) | undefined;
+  /** False after the controller has rejected a handover in this epoch. */
+  #mayHandOver = true;
 
   constructor(leadership: Leadership, startOffset: bigint, context: LeaderContext, now: number) {
     this.epoch = leadership.leaderEpoch;
     this.#partition = leadership.partition;
+    this.#uncleanLeaderEpoch = leadership.uncleanLeaderEpoch ?? -1;
     this.startOffset = startOffset;
     this.#context = context;
     this.#isr = new IsrState(leadership);
@@ -92,6 +108,16 @@ export class Leader {
   /** Whether the ISR has at least min.insync.replicas members. */
   get hasEnoughReplicas(): boolean {
     return this.#isr.isr.length >= this.#context.minInsyncReplicas(this.#partition);
+  }
+
+  /** The follower to which this leader is about to hand the partition over. It must keep its log, so its fetches fail. */
+  get successorId(): number | undefined {
+    return this.#successor?.brokerId;
+  }
+
+  /** Whether this leader can commit records without the controller: its ISR is large enough, and no member is silent. */
+  canCommit(now: number): boolean {
+    return this.hasEnoughReplicas && this.#isr.maximalIsr.every((id) => !this.#isSilent(id, now));
   }
 
   /** Progress of the followers, by broker id. */
@@ -121,6 +147,10 @@ export class Leader {
 
   /** Called when the controller has definitely rejected an ISR change. */
   dropRejectedIsr(): void {
+    if (this.#isr.proposal?.isr.every(({ brokerId }) => brokerId !== this.#context.nodeId)) {
+      this.#mayHandOver = false;
+      this.#successor = undefined;
+    }
     this.#isr.dropProposal();
   }
 
@@ -131,6 +161,29 @@ export class Leader {
     now: number,
   ): void {
     this.#followers.get(fetch.replicaId)?.recordFetch(fetch, log.logEndOffset, now);
+  }
+
+  /**
+   * Decides whether a follower with a diverging log should lead instead. A log from disk can have lost records without a trace, for example
+   * if it is a snapshot. The follower takes over if its log is more recent, and if no committed record is lost by that: it is
+   * eligible, or has all records of this leader, or knows that its further records are committed.
+   * @param own where the log of this leader ended at its election. Nothing above that may be committed yet
+   */
+  considerSuccessor(fetch: FollowerFetch, own: LogPosition, now: number): void {
+    const { replicaId: brokerId, brokerEpoch, lastFetchedEpoch: lastEpoch, fetchOffset: logEndOffset, highWatermark = 0n } = fetch;
+    if (!this.#mayHandOver || lastEpoch < this.#uncleanLeaderEpoch || compareLogPositions({ lastEpoch, logEndOffset }, own) <= 0) return;
+    const provesLoss = highWatermark > own.logEndOffset && highWatermark <= logEndOffset;
+    const hasAllOfOwn = own.logEndOffset === 0n || own.lastEpoch === lastEpoch;
+    if (provesLoss || hasAllOfOwn || this.#isr.isEligible(brokerId)) this.#successor = { brokerId, brokerEpoch, at: now };
+  }
+
+  /** Proposes an ISR with only the successor, as soon as the controller can elect it. Gives up on a successor that no longer fetches. */
+  proposeHandover(now: number): IsrProposal | undefined {
+    if (this.#successor === undefined || this.#isr.proposal !== undefined) return undefined;
+    const { brokerId, brokerEpoch, at } = this.#successor;
+    if (now - at > this.#context.maxSilenceMs) this.#successor = undefined;
+    else if (this.#context.mayJoinIsr(brokerId, brokerEpoch)) return this.#isr.propose(this.epoch, [{ brokerId, brokerEpoch }]);
+    return undefined;
   }
 
   /** Called before records are appended at `endOffset`; see {@link FollowerProgress.beforeAppend}. */
@@ -153,17 +206,26 @@ export class Leader {
   /**
    * Proposes to remove lagging followers from the ISR: those that have not caught up for replica.lag.time.max.ms. Also proposes to remove
    * followers that fetch below the high watermark. Such a follower has lost committed records, so it must not be elected as the leader.
+   *
+   * If too few replicas would remain, and the others are silent although the controller hears them, they probably cannot connect to this
+   * broker. Then the leader leaves the ISR instead. The others are still in it, so they have all committed records.
    */
   proposeShrinkage(log: LogOffsets, now: number): IsrProposal | undefined {
     if (this.#isr.proposal !== undefined) return undefined;
-    const stays = (id: number): boolean => {
-      if (id === this.#context.nodeId) return true;
-      const progress = this.#followers.get(id);
-      if (progress === undefined) return false;
-      const hasLostRecords = progress.logEndOffset >= 0n && progress.logEndOffset < log.highWatermark;
-      return !hasLostRecords && progress.isCaughtUp(log.logEndOffset, now, this.#context.replicaLagTimeMaxMs);
+    const hasLostRecords = (id: number) => {
+      const offset = this.#followers.get(id)?.logEndOffset ?? -1n;
+      return offset >= 0n && offset < log.highWatermark;
     };
-    return this.#isr.isr.every(stays) ? undefined : this.#propose(this.#isr.isr.filter(stays));
+    const stays = (id: number) =>
+      id === this.#context.nodeId ||
+      (!hasLostRecords(id) && this.#followers.get(id)?.isCaughtUp(log.logEndOffset, now, this.#context.replicaLagTimeMaxMs) === true);
+    const { isr } = this.#isr;
+    if (isr.every(stays)) return undefined;
+    const staying = isr.filter(stays);
+    const isWritable = staying.length >= this.#context.minInsyncReplicas(this.#partition);
+    const cutOff = isr.filter((id) => !stays(id) && !hasLostRecords(id) && this.#isSilent(id, now) && this.#context.mayJoinIsr(id));
+    if (isWritable || cutOff.length === 0 || !this.#mayHandOver) return this.#propose(staying);
+    return this.#propose([...staying.filter((id) => id !== this.#context.nodeId), ...cutOff]);
   }
 
   /**
@@ -172,7 +234,7 @@ export class Leader {
    * (P8, KIP-966).
    */
   committedOffset(log: LogOffsets, now: number): bigint | undefined {
-    if (!this.hasEnoughReplicas) return undefined;
+    if (!this.hasEnoughReplicas || this.#successor !== undefined) return undefined;
     let offset = log.flushedOffset;
     const { maximalIsr } = this.#isr;
     for (const [id, progress] of this.#followers) {
@@ -205,6 +267,10 @@ export class Leader {
       progress.isCaughtUp(log.logEndOffset, now, this.#context.replicaLagTimeMaxMs) &&
       this.#context.mayJoinIsr(id, progress.brokerEpoch)
     );
+  }
+
+  #isSilent(id: number, now: number): boolean {
+    return now - (this.#followers.get(id)?.lastContactAt ?? now) > this.#context.maxSilenceMs;
   }
 
   #propose(isr: readonly number[]): IsrProposal {

@@ -123,6 +123,12 @@ export class LocalLogs {
     if (missing) log.markCorrupt(new CorruptLogError(log.directory, `${missing}: copying the log from broker ${leader}`));
   }
 
+  hasMissingOffsets(topic: string, partition: number): boolean {
+    const { logDirectory } = this.#options;
+    const log = logDirectory.partition(topic, partition);
+    return log !== undefined && logDirectory.findMissingOffsets(log) !== undefined;
+  }
+
   /** The error of a corrupt log. Undefined if the log is intact or missing, or if it belongs to another topic. */
   findCorruption(topic: { readonly name: string; readonly id: string }, index: number) {
     const { logDirectory } = this.#options;
@@ -180,6 +186,11 @@ export class LocalLogs {
     if (this.#salvages.size > 0) await this.#waitForSalvage(topic.name, index);
     const log = logDirectory.partition(topic.name, index) ?? logDirectory.failedPartition(topic.name, index);
     if (log?.topicId === topic.id) await logDirectory.deletePartition(topic.name, index);
+  }
+
+  /** Removes all that was set aside of a partition of a deleted topic. */
+  deleteSetAside(topic: string, index: number): void {
+    this.#options.logDirectory.setAside.removeItemsOf(`${topic}-${index}`, { includingKept: true });
   }
 
   delete(topic: string, index: number): Promise<void> {

@@ -61,6 +61,11 @@ export class LocalPartitions {
     return this.#byTopic.get(topic)?.get(index);
   }
 
+  /** See {@link Partition.hasLostLease}. This broker must not name itself as the leader of such a partition. */
+  hasLostLease(topic: string, index: number): boolean {
+    return this.replica(topic, index)?.hasLostLease ?? false;
+  }
+
   /** All replicas of a topic, in no particular order. */
   ofTopic(topic: string): Iterable<Partition> {
     return this.#byTopic.get(topic)?.values() ?? [];

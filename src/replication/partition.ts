@@ -1,7 +1,16 @@
 import assert from 'node:assert/strict';
+import type { LogPosition } from '#metadata';
 import { type Clock, ignoreError, type Logger } from '#platform';
-import { KafkaError, RecordBatch } from '#protocol';
-import type { AppendInfo, AppendOptions, FlushListener, RecordsFor, ReplicaLog, TimestampedOffset } from '#storage';
+import { KafkaError, maxOffset, RecordBatch } from '#protocol';
+import {
+  type AppendInfo,
+  type AppendOptions,
+  assertOffsetsInOrder,
+  type FlushListener,
+  type RecordsFor,
+  type ReplicaLog,
+  type TimestampedOffset,
+} from '#storage';
 import { Follower } from './follower.ts';
 import type { HighWatermarkHold } from './high-watermark-hold.ts';
 import type { CommittedIsr, IsrProposal } from './isr-state.ts';
@@ -53,6 +62,8 @@ export interface PartitionDependencies extends LeaderContext {
   readonly traffic: TopicTraffic;
   readonly highWatermarks?: HighWatermarkHold;
   readonly tiering?: TieringDependencies | undefined;
+  /** Whether this broker's session with the controller is active, so that no other broker takes over its partitions. */
+  hasBrokerSession(): boolean;
   /** Whether `brokerEpoch` is the epoch of the current broker registration in the metadata. */
   isRegisteredEpoch(brokerId: number, brokerEpoch: bigint): boolean;
   /** Sends an ISR change to the controller, which responds through {@link Partition.handleIsrAccepted} or {@link Partition.handleIsrRejected}. */
@@ -91,6 +102,12 @@ export class Partition {
    */
   #roleChanges = 0;
   #closed = false;
+  /** Whether this log has matched another one, and has stayed in sync since. Otherwise it may lack records without knowing. */
+  #isVerified = false;
+  /** Where the log ended when this broker was elected with an unverified log. */
+  #electedAt: LogPosition | undefined;
+  /** The last leader epoch in which this replica had a role, and the offset from which its records were neither committed nor acknowledged. */
+  #lastRole: { readonly leaderEpoch: number; readonly uncommittedFrom: bigint | 'if in sync' } | undefined;
 
   constructor(options: { topic: string; topicId: string; index: number; log: ReplicaLog; host: PartitionDependencies }) {
     this.topic = options.topic;
@@ -128,6 +145,15 @@ export class Partition {
 
   get isClosed(): boolean {
     return this.#closed;
+  }
+
+  /**
+   * Whether this broker leads the partition, but hears neither from the controller nor from all in-sync followers. It then cannot commit
+   * records, and another broker may lead already. It refuses writes, so that clients look elsewhere. Reads continue.
+   */
+  get hasLostLease(): boolean {
+    const leader = this.#leader;
+    return leader !== undefined && leader.followers.size > 0 && !this.#host.hasBrokerSession() && !leader.canCommit(this.#now);
   }
 
   /** Traffic counters of the topic on this broker. */
@@ -196,6 +222,7 @@ export class Partition {
       // The log start offset of a tiered partition can be ahead of the high watermark that this replica knows.
       if (this.highWatermark < this.logStartOffset) this.log.highWatermark = this.logStartOffset;
       this.#tier?.deleteBelowStart();
+      this.#electedAt = this.#isVerified ? undefined : { lastEpoch: this.log.lastEpoch ?? -1, logEndOffset: this.log.logEndOffset };
     }
     this.#leader = new Leader(leadership, this.log.logEndOffset, this.#host, this.#now);
     this.#raiseHighWatermark();
@@ -223,7 +250,20 @@ export class Partition {
     this.resign();
     const { logger, allowsUncleanLeaders } = this.#host;
     const onHighWatermark = () => this.changes.notifyAll();
-    this.#following = new Follower({ ...following, log: this.log, logger, allowsUncleanLeaders, onHighWatermark });
+    if (!following.isInSync) this.#isVerified = false;
+    const uncommittedFrom = this.#findUncommittedOffset(following);
+    this.#following = new Follower({ ...following, log: this.log, logger, allowsUncleanLeaders, onHighWatermark, uncommittedFrom });
+  }
+
+  /**
+   * The offset from which a record that the next leader lacks was never committed; undefined without proof. The proof is that this process
+   * has seen the previous leader epoch, as its leader or as a follower that is still in sync.
+   */
+  #findUncommittedOffset({ leaderEpoch, isInSync }: FollowedLeader): bigint | undefined {
+    if (this.#lastRole?.leaderEpoch !== leaderEpoch - 1) return undefined;
+    const { uncommittedFrom } = this.#lastRole;
+    if (uncommittedFrom !== 'if in sync') return uncommittedFrom;
+    return isInSync ? this.highWatermark : undefined;
   }
 
   /** Stops leading or following. Fails waiting writes with NOT_LEADER_OR_FOLLOWER. */
@@ -231,6 +271,8 @@ export class Partition {
     this.#roleChanges++;
     this.#stopFollowing();
     if (this.#leader !== undefined) {
+      const { epoch: leaderEpoch, startOffset, acknowledgedOffset } = this.#leader;
+      this.#lastRole = { leaderEpoch, uncommittedFrom: maxOffset(this.highWatermark, maxOffset(startOffset, acknowledgedOffset)) };
       this.#leader = undefined;
       this.#host.leadershipChanged?.(this, undefined);
       this.#createdWrites?.fail(() => new KafkaError('NOT_LEADER_OR_FOLLOWER', `this broker is no longer the leader of ${this.name}`));
@@ -404,6 +446,7 @@ export class Partition {
         `broker ${fetch.replicaId} is not registered with broker epoch ${fetch.brokerEpoch}: it has restarted, or this broker has not read its registration yet`,
       );
     const { fetchOffset, lastFetchedEpoch } = fetch;
+    if (this.#electedAt !== undefined) this.#compareLogs(fetch, this.#electedAt);
     if (fetchOffset < this.log.logStartOffset || fetchOffset > this.log.logEndOffset) return;
     if (this.#tier?.isMovedFor(fetchOffset, lastFetchedEpoch)) return;
     if (findDivergingEpoch(this, lastFetchedEpoch, fetchOffset) !== undefined) return;
@@ -419,6 +462,26 @@ export class Partition {
   checkFollower(brokerId: number): void {
     this.checkLeader(-1);
     this.#assertHasReplica(brokerId);
+    if (this.#leader!.successorId === brokerId)
+      throw new KafkaError('NOT_LEADER_OR_FOLLOWER', `broker ${brokerId} has more records of ${this.name}, and is about to lead it`);
+  }
+
+  /** Hands the partition over if a follower has records that this unverified log has lost. @throws KafkaError as {@link checkFollower} */
+  #compareLogs(fetch: FollowerFetch, electedAt: LogPosition): void {
+    const { replicaId, fetchOffset, lastFetchedEpoch } = fetch;
+    if (this.highWatermark > electedAt.logEndOffset) {
+      this.#isVerified = true;
+      this.#electedAt = undefined;
+    } else if (fetchOffset > this.log.logEndOffset || findDivergingEpoch(this, lastFetchedEpoch, fetchOffset) !== undefined) {
+      this.#leader!.considerSuccessor(fetch, electedAt, this.#now);
+      this.#handOver();
+      this.checkFollower(replicaId);
+    }
+  }
+
+  #handOver(): void {
+    const handover = this.#leader?.proposeHandover(this.#now);
+    if (handover !== undefined) this.#propose(handover, 'a follower has records that this leader lacks');
   }
 
   #assertHasReplica(brokerId: number): void {
@@ -480,6 +543,8 @@ export class Partition {
   /** Called periodically. Fails produce requests that have timed out, and removes lagging followers from the ISR. */
   tick(): void {
     this.#createdWrites?.expire(this.#now);
+    if (this.hasWaitingProducers && this.hasLostLease) this.#writes.producers.fail(this.#lostLeaseError());
+    this.#handOver();
     // A follower that is about to join the ISR limits the high watermark only for some time, so check again periodically.
     if (this.highWatermark < this.log.logEndOffset) this.#raiseHighWatermark();
     this.#shrinkIsr();
@@ -510,6 +575,7 @@ export class Partition {
   ): AppendResult {
     this.checkLeader();
     const leader = this.#leader!;
+    if (this.hasLostLease) throw this.#lostLeaseError();
     // Even a transaction marker would take the offset of a restored record. Producers and coordinators retry after this error.
     if (this.log.config.restoreId !== undefined && origin !== 'restore')
       throw new KafkaError('NOT_ENOUGH_REPLICAS', `topic ${this.topic} is being restored, and accepts records when the restore is done`);
@@ -572,17 +638,27 @@ export class Partition {
     );
   }
 
+  #lostLeaseError(): KafkaError {
+    const reason = 'it hears neither from the controller nor from enough followers';
+    return new KafkaError('NOT_LEADER_OR_FOLLOWER', `this broker may no longer be the leader of ${this.name}: ${reason}`);
+  }
+
   #isrTooSmallMessage({ isr }: Leader): string {
     return `${this.name} has ${isr.length} in-sync replicas (${isr.join(', ')}), but min.insync.replicas is ${this.#host.minInsyncReplicas(this.index)}`;
   }
 
   #shrinkIsr(): void {
     const shrinkage = this.#leader?.proposeShrinkage(this.log, this.#now);
-    if (shrinkage !== undefined) this.#propose(shrinkage, 'a follower is lagging');
+    if (shrinkage === undefined) return;
+    const stays = shrinkage.isr.some(({ brokerId }) => brokerId === this.#host.nodeId);
+    this.#propose(shrinkage, stays ? 'a follower is lagging' : 'its followers do not reach this broker');
   }
 
   #propose(proposal: IsrProposal, why: string): void {
-    this.#host.logger.info({ partition: this.name, isr: proposal.isr.map(({ brokerId }) => brokerId) }, `changing the ISR: ${why}`);
+    const { logger, nodeId } = this.#host;
+    const fields = { partition: this.name, isr: proposal.isr.map(({ brokerId }) => brokerId) };
+    if (fields.isr.includes(nodeId)) logger.info(fields, `changing the ISR: ${why}`);
+    else logger.warn(fields, `handing the partition over: ${why}`);
     this.#host.proposeIsr(this, proposal);
   }
 
@@ -610,14 +686,17 @@ export class Partition {
   }
 
   #stopFollowing(): void {
-    this.#following?.end();
+    const following = this.#following;
+    if (following === undefined) return;
+    this.#isVerified ||= following.hasCaughtUp;
+    this.#lastRole = following.hasCaughtUp ? { leaderEpoch: following.leaderEpoch, uncommittedFrom: 'if in sync' } : undefined;
+    following.end();
     this.#following = undefined;
   }
 
   #raiseHighWatermark(): void {
     const { log } = this;
-    if (log.flushedOffset > log.logEndOffset)
-      assert.fail(`${this.name}: flushed offset ${log.flushedOffset} is above the log end offset ${log.logEndOffset}`);
+    assertOffsetsInOrder(log);
     if (this.highWatermark === log.logEndOffset) return;
     const offset = this.#leader?.committedOffset(this.log, this.#now);
     if (offset === undefined || offset <= this.highWatermark || this.#host.highWatermarks?.defers(this)) return;

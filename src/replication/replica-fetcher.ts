@@ -60,6 +60,9 @@ const noRecords = Buffer.alloc(0);
 const maxBackoffFactor = 8;
 /** A few errors in a row are normal after a leader election. This many take about 15 s with the default backoff. */
 const failuresBeforeWarning = 20;
+/** Failed requests are normal until the controller has replaced a leader that is down. */
+const firstWarningMs = 15_000;
+const warningIntervalMs = 60_000;
 
 /**
  * Fetches records from one leader broker, for all local replicas that follow it. Repeats three steps: fetch, append and fsync. The next
@@ -76,6 +79,8 @@ export class ReplicaFetcher {
   readonly #changed = new Set<Partition>();
   /** Number of consecutive errors, by partition. */
   readonly #failures = new Map<Partition, number>();
+  /** Monotonic time of the next warning, while all requests fail. */
+  #warnAt: number | undefined;
   #running = false;
   /** Interrupts the wait for a fetch response or for the end of a backoff. */
   #interrupt: (() => void) | undefined;
@@ -203,13 +208,23 @@ export class ReplicaFetcher {
   async #send(
     part: Pick<FetchRequestInput, 'maxWaitMs' | 'minBytes' | 'sessionId' | 'sessionEpoch' | 'topics' | 'forgottenTopicsData'>,
   ): Promise<FetchResponse | undefined> {
-    const { nodeId, brokerEpoch, settings, send, logger } = this.#options;
+    const { nodeId, brokerEpoch, settings, send, logger, clock } = this.#options;
     const replicaState = { replicaId: nodeId, replicaEpoch: brokerEpoch() };
     try {
-      return await send(this.leaderId, { replicaState, maxBytes: settings.maxResponseBytes, isolationLevel: 0, ...part });
+      const response = await send(this.leaderId, { replicaState, maxBytes: settings.maxResponseBytes, isolationLevel: 0, ...part });
+      this.#warnAt = undefined;
+      return response;
     } catch (error) {
       if (!(error instanceof NetworkError || error instanceof KafkaError)) throw error;
-      logger.debug({ leader: this.leaderId, error: error.message }, 'a fetch from the leader failed, retrying');
+      const fields = { leader: this.leaderId, partitions: this.#partitions.size, error: error.message };
+      const now = clock.monotonic();
+      this.#warnAt ??= now + firstWarningMs;
+      if (now < this.#warnAt) {
+        logger.debug(fields, 'a fetch from the leader failed, retrying');
+      } else {
+        logger.warn(fields, 'replicas cannot catch up, because all fetches from their leader fail; still retrying');
+        this.#warnAt = now + warningIntervalMs;
+      }
       return undefined;
     }
   }

@@ -4,7 +4,9 @@ import {
   hasRemoteStorage,
   type MetadataDelta,
   type MetadataImage,
+  needsUncleanRecovery,
   type PartitionImage,
+  type ReportedLog,
   type TopicImage,
 } from '#metadata';
 import { backoffMs, backoffs, type Clock, type Logger, LogLimiter, Semaphore, type Timer } from '#platform';
@@ -55,6 +57,10 @@ export interface ReplicaManagerOptions {
   readonly tiering?: TieringDependencies;
   readonly fetcherSettings: FetcherSettings;
   readonly replicaLagTimeMaxMs: number;
+  /** A follower or leader that this broker has not heard from for this long is silent. */
+  readonly maxSilenceMs: number;
+  /** See {@link PartitionDependencies.hasBrokerSession}. */
+  readonly hasBrokerSession: () => boolean;
   /** Broker epoch of this broker process; -1 before the broker is registered. */
   readonly brokerEpoch: () => bigint;
   /** Returns the replication quota and the throttled replicas, from leader.replication.throttled.* or follower.replication.throttled.*. */
@@ -107,6 +113,10 @@ export class ReplicaManager {
   #hasStarted = false;
   #closed = false;
   #checks = 0;
+  /** The replicas of partitions that need an unclean recovery. */
+  readonly #awaitingRecovery = new Set<Partition>();
+  /** Monotonic time of the last fetch response from any leader. */
+  #lastFetchedAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: ReplicaManagerOptions) {
     this.#options = options;
@@ -132,7 +142,11 @@ export class ReplicaManager {
       logger,
       settings: options.fetcherSettings,
       throttle: this.throttles.follower,
-      send: (leaderId, request) => peers.fetch(leaderId, request),
+      send: async (leaderId, request) => {
+        const response = await peers.fetch(leaderId, request);
+        this.#lastFetchedAt = clock.monotonic();
+        return response;
+      },
       onFailed: (partition, error) => this.#takeReplicaOffline(partition, error),
       onFatalError: (error) => this.#handleError(error),
     });
@@ -146,6 +160,26 @@ export class ReplicaManager {
   /** The last metadata offset whose changes are applied to all replicas on this broker; -1 before the first change. */
   get appliedOffset(): bigint {
     return this.#appliedOffset;
+  }
+
+  /** Whether this broker exchanges records with other brokers: a leader responds to it, or all in-sync followers of a partition fetch. */
+  get isReplicating(): boolean {
+    const { clock, maxSilenceMs } = this.#options;
+    const now = clock.monotonic();
+    if (now - this.#lastFetchedAt <= maxSilenceMs) return true;
+    for (const { leader } of this.partitions) if (leader !== undefined && leader.isr.length > 1 && leader.canCommit(now)) return true;
+    return false;
+  }
+
+  /** Describes the logs among which the controller must choose, because no replica is known to have all committed records. */
+  describeLogsForRecovery(): ReportedLog[] {
+    return [...this.#awaitingRecovery].flatMap(({ topic, topicId, index: partition, log }) => {
+      const leaderEpoch = this.#image?.topics.byId(topicId)?.partitions[partition]?.leaderEpoch;
+      if (leaderEpoch === undefined || log.failure !== undefined) return [];
+      const { lastEpoch = -1, logStartOffset, logEndOffset } = log;
+      const hasMissingOffsets = this.logs.hasMissingOffsets(topic, partition);
+      return [{ topicId, partition, leaderEpoch, lastEpoch, logStartOffset, logEndOffset, hasMissingOffsets }];
+    });
   }
 
   onApplied(callback: (offset: bigint) => void): void {
@@ -333,11 +367,13 @@ export class ReplicaManager {
   #createDependencies(topic: string): PartitionDependencies {
     const traffic = new TopicTraffic();
     this.partitions.traffic.set(topic, traffic);
-    const { nodeId, brokerEpoch, replicaLagTimeMaxMs, clock, logger, allowsUncleanLeaders } = this.#options;
+    const { nodeId, brokerEpoch, replicaLagTimeMaxMs, maxSilenceMs, hasBrokerSession, clock, logger, allowsUncleanLeaders } = this.#options;
     return {
       nodeId,
       brokerEpoch,
       replicaLagTimeMaxMs,
+      maxSilenceMs,
+      hasBrokerSession,
       clock,
       logger,
       traffic,
@@ -365,14 +401,14 @@ export class ReplicaManager {
    * Whether a follower may join the ISR. A follower with an old broker epoch cannot join, because it has restarted since it sent the fetch.
    * Brokers with a full disk cannot join either.
    */
-  #mayJoinIsr(brokerId: number, brokerEpoch: bigint): boolean {
+  #mayJoinIsr(brokerId: number, brokerEpoch?: bigint): boolean {
     const broker = this.#image?.brokers.get(brokerId);
     return (
       broker !== undefined &&
       !broker.fenced &&
       !broker.inControlledShutdown &&
       !areAllDirectoriesCordoned(broker) &&
-      broker.epoch === brokerEpoch
+      broker.epoch === (brokerEpoch ?? broker.epoch)
     );
   }
 
@@ -385,6 +421,8 @@ export class ReplicaManager {
     const { nodeId, logger } = this.#options;
     const now = this.#image?.topics.byId(partition.topicId)?.partitions[partition.index];
     if (now !== undefined) this.#updateTiering(partition, now);
+    if (now !== undefined && needsUncleanRecovery(now)) this.#awaitingRecovery.add(partition);
+    else this.#awaitingRecovery.delete(partition);
     if (now === undefined || now.leader === -1 || !now.replicas.includes(nodeId)) {
       this.#stopReplicating(partition);
       return;
@@ -425,6 +463,7 @@ export class ReplicaManager {
       const partition = this.partitions.replica(topic.name, index);
       if (partition?.topicId === topic.id) await this.#deletePartition(partition, deleted);
       await this.logs.deleteOffline(topic, index);
+      this.logs.deleteSetAside(topic.name, index);
     });
     if (this.partitions.hasTopic(topic.name)) return;
     this.partitions.traffic.delete(topic.name);
@@ -453,6 +492,7 @@ export class ReplicaManager {
     partition.close(reason);
     this.#fetchers.remove(partition);
     this.partitions.remove(partition);
+    this.#awaitingRecovery.delete(partition);
   }
 
   /**

@@ -27,6 +27,7 @@ export { checkMetaProperties, type MetaProperties, readMetaProperties, writeMeta
 export { explainUnfinishedRestore, restoreMarkerFile } from './format/restore-marker.ts';
 export { checkBatchSize } from './log/append-checks.ts';
 export type { AppendInfo, AppendOptions, Log, ReplicaLog } from './log/log.ts';
+export { assertOffsetsInOrder } from './log/log.ts';
 export { PartitionLog } from './log/partition-log.ts';
 export type { FileBatches } from './read/file-batches.ts';
 export { findTimestampInBatches, type RecordsFor, type TimestampedOffset } from './read/log-reader.ts';

@@ -106,6 +106,8 @@ export class BrokerConnection {
   readonly #inFlight = new Map<number, PendingRequest>();
   #outgoing: Uint8Array[] = [];
   #flushScheduled = false;
+  /** Monotonic time at which the last part of an incomplete response has arrived from another broker. */
+  #progressAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: BrokerConnectionOptions) {
     this.#options = options;
@@ -139,7 +141,7 @@ export class BrokerConnection {
    */
   rejectTimedOutRequests(now: number): void {
     for (const [correlationId, exchange] of this.#inFlight) {
-      if (exchange.deadline > now) continue;
+      if (this.#deadlineOf(exchange) > now) continue;
       this.#inFlight.delete(correlationId);
       exchange.reject(
         new NetworkError('ETIMEDOUT', `${describeRequest(exchange)} to ${this.#peer}: no response within ${exchange.timeoutMs} ms`),
@@ -167,7 +169,7 @@ export class BrokerConnection {
   /** Monotonic time at which the next request times out and {@link rejectTimedOutRequests} must be called. */
   nextDeadline(): number {
     let next = this.#state === 'setup' ? this.#setupEndsAt : Number.POSITIVE_INFINITY;
-    for (const exchange of this.#inFlight.values()) next = Math.min(next, exchange.deadline);
+    for (const exchange of this.#inFlight.values()) next = Math.min(next, this.#deadlineOf(exchange));
     for (const exchange of this.#unsent) next = Math.min(next, exchange.deadline);
     return next;
   }
@@ -179,6 +181,11 @@ export class BrokerConnection {
   /** Closes the connection and rejects all pending requests with this reason. */
   close(code: string, reason: string): void {
     this.#fail(new NetworkError(code, reason));
+  }
+
+  /** Between brokers, a timeout measures progress. Otherwise, a large response would never arrive over a slow link. */
+  #deadlineOf({ deadline, timeoutMs }: PendingRequest): number {
+    return Math.max(deadline, this.#progressAt + timeoutMs);
   }
 
   get #isGone(): boolean {
@@ -271,6 +278,8 @@ export class BrokerConnection {
     try {
       for (;;) {
         const frame = this.#splitter.next();
+        if (frame === undefined && this.#options.peer !== undefined && this.#splitter.hasPartialFrame)
+          this.#progressAt = this.#options.now();
         if (frame === undefined || this.#isGone) return;
         // While the client logs in again, responses to earlier requests still arrive.
         if (this.#state === 'setup' && !this.#inFlight.has(frame.readInt32BE(0))) this.#handleSetupResponse(frame);

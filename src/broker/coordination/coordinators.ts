@@ -37,8 +37,11 @@ export class Coordinators {
   readonly #registered = new Map<CoordinatorKind, RegisteredCoordinator>();
   readonly #logs = new WeakMap<Partition, CoordinatorPartition>();
 
+  readonly #partitions: ReplicaManager['partitions'];
+
   constructor(replicaManager: ReplicaManager, image: () => MetadataImage) {
     this.#image = image;
+    this.#partitions = replicaManager.partitions;
     replicaManager.onLeadershipChange((partition, leaderEpoch) => this.#handleLeadershipChange(partition, leaderEpoch));
   }
 
@@ -81,7 +84,7 @@ export class Coordinators {
       throw new KafkaError('COORDINATOR_NOT_AVAILABLE', `the internal topic ${served.topic.name} does not exist yet; retry`);
     const index = partitionForKey(key, topic.partitions.length);
     const { leader = -1 } = topic.partitions[index] ?? {};
-    const broker = this.#image().brokers.get(leader);
+    const broker = this.#partitions.hasLostLease(topic.name, index) ? undefined : this.#image().brokers.get(leader);
     if (broker === undefined || broker.fenced)
       throw new KafkaError('COORDINATOR_NOT_AVAILABLE', `no coordinator for ${key}: ${topic.name}-${index} has no leader; retry`);
     return broker;

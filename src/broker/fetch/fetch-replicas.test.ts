@@ -50,6 +50,7 @@ async function startWithCompactionGap() {
   ] as const;
   for (const [baseOffset, leaderEpoch] of batches) log.appendAsFollower(buildBatch(['x'], { baseOffset, leaderEpoch }));
   await broker.done(log.flush());
+  log.highWatermark = 1n;
   return broker;
 }
 
@@ -179,6 +180,8 @@ describe('Fetch requests of followers', () => {
   test("a follower whose log diverges from the leader's log gets the diverging epoch", async () => {
     const broker = await startLeader();
     await appendTexts(broker, 'a');
+    // A leader that has committed nothing would hand the partition over to the longer log.
+    broker.leader().log.highWatermark = 1n;
     broker.commitMetadata(newLeaderRecord(ordersId, 0, 1));
     await broker.waitUntilApplied();
 

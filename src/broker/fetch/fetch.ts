@@ -167,8 +167,8 @@ async function updateFollowerProgress(
     // While this loop was paused, the follower's next fetch may have removed the partition from the fetch session.
     if (!targets.has(target)) continue;
     const { requested } = target;
-    const { currentLeaderEpoch, fetchOffset, lastFetchedEpoch, logStartOffset } = requested;
-    const progress = { replicaId, brokerEpoch, session, currentLeaderEpoch, fetchOffset, lastFetchedEpoch, logStartOffset };
+    const { currentLeaderEpoch, fetchOffset, lastFetchedEpoch, logStartOffset, highWatermark } = requested;
+    const progress = { replicaId, brokerEpoch, session, currentLeaderEpoch, fetchOffset, lastFetchedEpoch, logStartOffset, highWatermark };
     try {
       findPartition(requested, context, dependencies, 'leader').handleFollowerFetch(progress);
     } catch (error) {

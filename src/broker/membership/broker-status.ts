@@ -7,9 +7,9 @@ import {
   isRetired,
   type MetadataImage,
 } from '#metadata';
-import { type Clock, sleep } from '#platform';
+import { type Clock, formatAddress, sleep } from '#platform';
 import { asSentence } from '#protocol';
-import type { Raft } from '#raft';
+import { defaultRaftConfig, type Raft } from '#raft';
 import { certificateAdvice, describeExpiry } from '#security';
 import type { LogDirectory } from '#storage';
 import type { KafkaServer } from '#transport';
@@ -44,11 +44,16 @@ export interface BrokerStatusOptions {
   image(): MetadataImage;
   /** See BrokerClient.describePeerProblems. */
   describePeerProblems(): string | undefined;
+  /** See IdentityCheck.explainWait. */
+  explainWait(): string | undefined;
   /** See Membership.whenRunning. */
   isRunning(): boolean;
   isStopping(): boolean;
+  /** See ReplicaManager.isReplicating. */
+  isReplicating(): boolean;
 }
 
+const { formationGraceMs } = defaultRaftConfig;
 const noControllerMessage = 'the cluster has no controller: a majority of its voters must be up';
 
 /** Readiness of this broker and health of the cluster, for /readyz, /healthz, logs and metrics. */
@@ -80,6 +85,34 @@ export class BrokerStatus {
       ready,
       why: (this.#options.raft.isFormed ? explainLostMajority(this.#options.raft) : undefined) ?? `${why}${this.#unreachablePeers()}`,
     };
+  }
+
+  /**
+   * Why clients should use another broker, although this one is ready: it hears neither from the controller nor from other brokers. It
+   * still serves reads, because it may be the last survivor. Undefined if it is not isolated.
+   */
+  explainIsolation(): string | undefined {
+    const { lifecycle, raft, nodeId, isReplicating } = this.#options;
+    if (!lifecycle.isRunning || !lifecycle.hasLostController || raft.leader.leaderId === nodeId || isReplicating()) return undefined;
+    return `this broker is cut off from the other brokers, or they are down; ${this.#noControllerReason}`;
+  }
+
+  /** Whether enough new brokers have met to found a cluster, and only wait a little for silent addresses. */
+  get #isAboutToFound(): boolean {
+    const { raft, brokerCount } = this.#options;
+    const silent = raft.isFormed ? 0 : raft.silentAddresses.length;
+    return silent > 0 && brokerCount - silent >= this.#foundersNeeded;
+  }
+
+  get #foundersNeeded(): number {
+    const { brokerCount, configs, image } = this.#options;
+    return configs.brokerBoolean(image(), 'controller.quorum.formation.require.all') ? brokerCount : Math.floor(brokerCount / 2) + 1;
+  }
+
+  /** Like {@link whenReady}, for a request. The wait of the founders does not count, because brokers may start at any time. */
+  async whenReadyForRequest(clock: Clock, timeoutMs: number): Promise<boolean> {
+    if (this.isRetired) return false;
+    return (await this.whenReady(clock, timeoutMs)) || (this.#isAboutToFound && this.whenReady(clock, formationGraceMs + timeoutMs));
   }
 
   /** Waits until this broker can serve requests. Returns false after a timeout, or if the broker is stopping. */
@@ -170,10 +203,10 @@ export class BrokerStatus {
     if (this.#options.isStopping()) return { ready: false, why: 'this broker is shutting down' };
     if (this.isRetired) return { ready: false, why: explainRetirement(this.#options.nodeId) };
     if (!this.#options.raft.isFormed) {
-      const named = this.#options.brokerCount;
-      const needsAll = this.#options.configs.brokerBoolean(this.#options.image(), 'controller.quorum.formation.require.all');
-      const needed = needsAll ? named : Math.floor(named / 2) + 1;
-      return { ready: false, why: `the cluster is not formed yet: it needs ${needed} of the ${named} brokers in --peers to be up` };
+      const why = this.#isAboutToFound
+        ? `it waits up to ${formationGraceMs / 1000} s for ${this.#options.raft.silentAddresses.map(formatAddress).join(', ')}, which may have a cluster`
+        : `it needs ${this.#foundersNeeded} of the ${this.#options.brokerCount} brokers in --peers to be up`;
+      return { ready: false, why: `the cluster is not formed yet: ${why}` };
     }
     if (this.#options.disk.wantsFence)
       return { ready: false, why: this.#options.logDirectory.monitor.problem ?? 'the disk of this broker does not accept writes' };
@@ -186,7 +219,7 @@ export class BrokerStatus {
         ready: false,
         why: 'the metadata log of this broker was corrupt, so this broker does not vote. It will copy the log from the controller that the other voters elect',
       };
-    if (this.#options.raft.leader.leaderId === -1) return { ready: false, why: noControllerMessage };
+    if (this.#options.raft.leader.leaderId === -1) return { ready: false, why: this.#options.explainWait() ?? noControllerMessage };
     return { ready: false, why: this.#options.lifecycle.notRunningReason };
   }
 

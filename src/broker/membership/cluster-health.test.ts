@@ -41,7 +41,7 @@ test('cluster health counts partitions with a problem, and names up to three of 
 
   expect(checkClusterHealth(image, () => 2, [])).toEqual({
     trouble:
-      'brokers 2 and 3 are fenced; 4 partitions have no leader (orders-0, orders-1, orders-2, ...); ' +
+      'brokers 2 and 3 are fenced; 4 partitions have no leader (orders-0, orders-1, orders-2, ...): "topic recover" shows the ways back; ' +
       '1 partition has fewer replicas in sync than min.insync.replicas (orders-4); 6 partitions have out-of-sync replicas',
     brokersOutOfService: [2, 3],
     partitionsWithoutLeader: 4,

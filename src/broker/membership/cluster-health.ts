@@ -60,7 +60,7 @@ export function checkClusterHealth(
     ...problems,
     ...(brokersOutOfService.length === 0 ? [] : [describeFencedBrokers(brokersOutOfService)]),
     ...(brokersWithFullDisk.length === 0 ? [] : [describeFullDisks(brokersWithFullDisk)]),
-    ...describeAffectedPartitions(leaderless, 'no leader'),
+    ...describeAffectedPartitions(leaderless, 'no leader').map((text) => `${text}: "topic recover" shows the ways back`),
     ...describeAffectedPartitions(belowMin, 'fewer replicas in sync than min.insync.replicas'),
     ...(partitionsUnderReplicated === 0 ? [] : [`${countPartitions(partitionsUnderReplicated)} out-of-sync replicas`]),
   ];

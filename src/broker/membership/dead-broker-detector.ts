@@ -1,5 +1,15 @@
 import type { MetadataDelta, MetadataImage } from '#metadata';
-import { type Address, backoffMs, backoffs, type Clock, ignoreError, isDnsName, type Logger, type Network } from '#platform';
+import {
+  type Address,
+  backoffMs,
+  backoffs,
+  type Clock,
+  ignoreError,
+  isDnsName,
+  type Logger,
+  type Network,
+  type NetworkError,
+} from '#platform';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import type { PeerClient } from '#transport';
 
@@ -85,6 +95,19 @@ export class DeadBrokerDetector {
     }
   }
 
+  /** Whether the address of a broker accepts a new connection. */
+  canReach(brokerId: number): Promise<boolean> {
+    const address = this.#options.addressOf(brokerId);
+    return address === undefined ? Promise.resolve(false) : this.#connect(address).then((error) => error === undefined);
+  }
+
+  /** Opens a connection, and closes it. Resolves with the error, if there is one. */
+  #connect(address: Address): Promise<NetworkError | undefined> {
+    const connection = this.#options.network.connect(address, { timeoutMs: probeTimeoutMs });
+    connection.onConnect(() => connection.destroy());
+    return new Promise((resolve) => connection.onClose(resolve));
+  }
+
   #confirmAddress(id: number): void {
     const epoch = this.#unconfirmed.get(id);
     const address = epoch === undefined ? undefined : this.#options.addressOf(id);
@@ -95,12 +118,10 @@ export class DeadBrokerDetector {
   }
 
   #probe(brokerId: number, brokerEpoch: bigint, attempts = 0): void {
-    const { clock, controller, network, log, addressOf } = this.#options;
+    const { clock, controller, log, addressOf } = this.#options;
     const address = addressOf(brokerId);
     if (address === undefined || !this.#shouldFence(brokerId, brokerEpoch)) return;
-    const connection = network.connect(address, { timeoutMs: probeTimeoutMs });
-    connection.onConnect(() => connection.destroy());
-    connection.onClose((error) => {
+    void this.#connect(address).then((error) => {
       if (!this.#shouldFence(brokerId, brokerEpoch)) return;
       if (error?.code === 'ECONNREFUSED') {
         log.warn(

@@ -1,7 +1,8 @@
+import type { ReportedLog } from '#metadata';
 import { backoffMs, backoffs, type Clock, type Logger, LogLimiter, NetworkError, type Timer, waitUpTo } from '#platform';
 import { type ErrorName, KafkaError } from '#protocol';
 import { brokerHeartbeat } from '#protocol/apis/broker-heartbeat.ts';
-import { brokerRegistration } from '#protocol/apis/broker-registration.ts';
+import { type BrokerRegistrationRequest, brokerRegistration } from '#protocol/apis/broker-registration.ts';
 import type { Endpoint } from '../config.ts';
 import type { ControllerChannel } from '../requests/controller-channel.ts';
 import type { DiskReport } from './disk-report.ts';
@@ -30,6 +31,10 @@ export interface LifecycleOptions {
   readonly storedBrokerEpoch: bigint;
   /** The incarnations since that epoch was stored. */
   readonly laterIncarnationIds: readonly string[];
+  /** The replicas that may have lost acknowledged records. */
+  readonly lostPartitions: BrokerRegistrationRequest['lostPartitions'];
+  /** The logs of the partitions that need an unclean recovery. */
+  readonly logPositions: () => readonly ReportedLog[];
   readonly heartbeatIntervalMs: number;
   /** The broker config broker.session.timeout.ms. */
   readonly sessionTimeoutMs: number;
@@ -101,6 +106,11 @@ export class BrokerLifecycle {
    */
   get hasBrokerSession(): boolean {
     return this.isRunning && this.#options.clock.monotonic() < this.#sessionEndMs;
+  }
+
+  /** Whether the session has expired a whole session timeout ago. The election of another controller takes less time. */
+  get hasLostController(): boolean {
+    return this.#options.clock.monotonic() >= this.#sessionEndMs + this.#options.sessionTimeoutMs;
   }
 
   /** The reason why the broker is not registered or still fenced. */
@@ -213,6 +223,7 @@ export class BrokerLifecycle {
         previousBrokerEpoch,
         storedBrokerEpoch,
         laterIncarnationIds: this.#options.laterIncarnationIds,
+        lostPartitions: this.#options.lostPartitions,
       },
       { timeoutMs: 2000, refusal: (result) => result.errorCode },
     );
@@ -253,6 +264,7 @@ export class BrokerLifecycle {
         wantShutDown: this.#state === 'stopping',
         cordonedLogDirs,
         mayVote: this.#options.mayVote,
+        logPositions: this.#options.logPositions(),
       },
       { timeoutMs: this.#state === 'stopping' ? 1000 : 2000, channel: 'heartbeat', refusal: (result) => result.errorCode },
     );

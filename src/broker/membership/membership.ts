@@ -10,6 +10,7 @@ import { BrokerStatus } from './broker-status.ts';
 import { CatchUp } from './catch-up.ts';
 import { DeadBrokerDetector } from './dead-broker-detector.ts';
 import { DiskReport } from './disk-report.ts';
+import { IdentityCheck } from './identity-check.ts';
 import { BrokerLifecycle } from './lifecycle.ts';
 import { ReadinessLogger } from './readiness-logger.ts';
 import { StallDetector } from './stall-detector.ts';
@@ -17,7 +18,7 @@ import { StallDetector } from './stall-detector.ts';
 const shutdownTimeoutMs = 3000;
 const catchUpPollMs = 20;
 
-export interface MembershipOptions extends Pick<BrokerOptions, 'platform' | 'config'> {
+export interface MembershipOptions extends Pick<BrokerOptions, 'platform' | 'config' | 'onFatal'> {
   readonly parts: BrokerParts;
   readonly channel: ControllerChannel;
   readonly controller: ControllerService;
@@ -29,6 +30,7 @@ export interface MembershipOptions extends Pick<BrokerOptions, 'platform' | 'con
 export class Membership {
   readonly lifecycle: BrokerLifecycle;
   readonly deadBrokerDetector: DeadBrokerDetector;
+  readonly identityCheck: IdentityCheck;
   readonly status: BrokerStatus;
   readonly #options: MembershipOptions;
   readonly #disk: DiskReport;
@@ -78,6 +80,8 @@ export class Membership {
       previousBrokerEpoch: logDirectory.lastCleanShutdown?.brokerEpoch ?? -1n,
       storedBrokerEpoch: logDirectory.lastBrokerEpoch,
       laterIncarnationIds: logDirectory.laterIncarnationIds,
+      lostPartitions: [...logDirectory.lostPartitions],
+      logPositions: () => replicaManager.describeLogsForRecovery(),
       heartbeatIntervalMs: settings.heartbeatIntervalMs,
       sessionTimeoutMs: settings.sessionTimeoutMs,
       channel,
@@ -107,7 +111,20 @@ export class Membership {
       addressOf: (brokerId) => interBrokerAddress(brokerId, image()),
       controller,
     });
+    this.identityCheck = new IdentityCheck({
+      platform,
+      parts,
+      peers: config.peers,
+      image,
+      hasJoined: () => (this.#isBroker ? this.lifecycle.brokerEpoch >= 0n : this.#hasCaughtUp),
+      hasController: () => this.status.hasController,
+      onConflict: (error) => {
+        this.#isStopping = true;
+        options.onFatal?.(error);
+      },
+    });
     this.status = new BrokerStatus({
+      explainWait: () => this.identityCheck.explainWait(),
       nodeId,
       brokerCount: config.peers.length + (rolesOf(config.properties).isController ? 1 : 0),
       clock,
@@ -130,6 +147,7 @@ export class Membership {
       image,
       isRunning: () => (this.#isBroker ? this.lifecycle.isRunning : this.#hasCaughtUp),
       isStopping: () => this.#isStopping,
+      isReplicating: () => replicaManager.isReplicating,
     });
     replicaManager.onApplied(() => this.lifecycle.sendHeartbeatNow());
   }
@@ -177,6 +195,7 @@ export class Membership {
     const { monitor } = logDirectory;
     if (this.#isBroker) this.lifecycle.start();
     else this.#pollUntilCaughtUp();
+    this.identityCheck.start();
     this.#readinessLogger = new ReadinessLogger({
       clock: this.#options.platform.clock,
       log,
@@ -198,6 +217,7 @@ export class Membership {
     this.#isStopping = true;
     this.#readinessLogger?.stop();
     this.#stallDetector.stop();
+    this.identityCheck.stop();
     if (this.#options.parts.raft.leader.leaderId !== -1) await this.lifecycle.requestControlledShutdown(shutdownTimeoutMs);
     this.lifecycle.stop();
   }

@@ -209,8 +209,11 @@ class Appends implements BatchSource, SchemaCheckSource {
     const leaderIds: number[] = [];
     for (const { topic, response } of this.#failures) {
       if (response.errorCode !== 'NOT_LEADER_OR_FOLLOWER' || apiVersion < 10) continue;
-      const leader = currentLeaderOf(topic, response.index, apiVersion >= 13, this.#dependencies.image());
-      if (leader === undefined) continue;
+      const image = this.#dependencies.image();
+      const leader = currentLeaderOf(topic, response.index, apiVersion >= 13, image);
+      const { name } = image.topics.byId(topic.topicId) ?? topic;
+      // A hint at this broker would keep the client from looking for the new leader.
+      if (leader === undefined || this.#dependencies.partitions.hasLostLease(name, response.index)) continue;
       response.currentLeader = leader;
       leaderIds.push(leader.leaderId);
     }

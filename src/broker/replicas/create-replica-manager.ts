@@ -7,6 +7,7 @@ type ReplicaManagerOptions = ConstructorParameters<typeof ReplicaManager>[0];
 type ConfiguredOptions =
   | 'fetcherSettings'
   | 'replicaLagTimeMaxMs'
+  | 'maxSilenceMs'
   | 'throttleOf'
   | 'logConfigOf'
   | 'minInsyncReplicasOf'
@@ -23,6 +24,7 @@ export function createReplicaManager(
     ...options,
     fetcherSettings: settings.fetcher,
     replicaLagTimeMaxMs: settings.replicaLagTimeMaxMs,
+    maxSilenceMs: Math.max(settings.sessionTimeoutMs, 2 * settings.fetcher.maxWaitMs),
     throttleOf: (role, image) => throttled[role].settings(image),
     logConfigOf: (topic, image) => configs.logConfig(image, topic),
     minInsyncReplicasOf: (topic, partition, image) => configs.minInsyncReplicas(image, topic, partition),

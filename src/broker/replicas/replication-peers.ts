@@ -1,5 +1,5 @@
 import type { MetadataDelta, MetadataImage } from '#metadata';
-import type { Address } from '#platform';
+import { type Address, backoffMs, NetworkError } from '#platform';
 import { KafkaError } from '#protocol';
 import { alterPartition } from '#protocol/apis/alter-partition.ts';
 import { assignReplicasToDirs } from '#protocol/apis/assign-replicas-to-dirs.ts';
@@ -10,7 +10,10 @@ import type { ControllerChannel } from '../requests/controller-channel.ts';
 
 /** Timeout for AlterPartition and AssignReplicasToDirs requests to the controller. */
 const controllerTimeoutMs = 2000;
-/** Time added to replica.fetch.wait.max.ms to get the timeout of a follower's fetch request. */
+/**
+ * How long a follower waits for the next bytes of a response, in addition to replica.fetch.wait.max.ms. It is short, so that a dead connection
+ * is replaced before the follower leaves the ISR. The leader may only be slow, so each timeout doubles it, up to replica.socket.timeout.ms.
+ */
 const fetchTimeoutMarginMs = 2000;
 
 /** Sends the fetch requests of followers to partition leaders, and ISR changes to the controller. */
@@ -19,18 +22,28 @@ export function createReplicationPeers(options: {
   readonly channel: ControllerChannel;
   /** The broker config replica.fetch.wait.max.ms. */
   readonly fetchMaxWaitMs: number;
+  /** The broker config replica.socket.timeout.ms. */
+  readonly socketTimeoutMs: number;
   readonly image: () => MetadataImage;
 }): ReplicationPeers {
-  const { client, channel, fetchMaxWaitMs, image } = options;
+  const { client, channel, fetchMaxWaitMs, socketTimeoutMs, image } = options;
+  /** The number of timeouts in a row, by leader. */
+  const timeouts = new Map<number, number>();
   return {
-    fetch: (leaderId, request) => {
+    async fetch(leaderId, request) {
       const address = interBrokerAddress(leaderId, image());
       if (address === undefined)
-        return Promise.reject(new KafkaError('BROKER_NOT_AVAILABLE', `cannot fetch from broker ${leaderId}: the broker is not registered`));
-      return client.send({ id: leaderId, address }, fetch, request, {
-        channel: 'replica',
-        timeoutMs: fetchMaxWaitMs + fetchTimeoutMarginMs,
-      });
+        throw new KafkaError('BROKER_NOT_AVAILABLE', `cannot fetch from broker ${leaderId}: the broker is not registered`);
+      const failures = timeouts.get(leaderId) ?? 0;
+      const timeoutMs = fetchMaxWaitMs + backoffMs({ initialMs: fetchTimeoutMarginMs, maxMs: socketTimeoutMs }, failures);
+      try {
+        const response = await client.send({ id: leaderId, address }, fetch, request, { channel: 'replica', timeoutMs });
+        timeouts.delete(leaderId);
+        return response;
+      } catch (error) {
+        if (error instanceof NetworkError && error.code === 'ETIMEDOUT') timeouts.set(leaderId, failures + 1);
+        throw error;
+      }
     },
     alterPartition: (request) =>
       channel.send(alterPartition, request, { timeoutMs: controllerTimeoutMs, channel: 'isr', refusal: ({ errorCode }) => errorCode }),

@@ -50,6 +50,7 @@ const allowed: Record<string, readonly string[]> = {
     'BeginQuorumEpoch',
     'BrokerHeartbeat',
     'BrokerRegistration',
+    'CompareClusters',
     'DeleteShareGroupState',
     'EndQuorumEpoch',
     'FetchSnapshot',

@@ -119,12 +119,16 @@ function describeTopic(topic: TopicImage, dependencies: TopicDependencies): Topi
     name: topic.name,
     topicId: topic.id,
     isInternal: isInternalTopic(topic.name),
-    partitions: topic.partitions.map((partition) => describePartition(partition, dependencies)),
+    partitions: topic.partitions.map((partition) => describePartition(topic, partition, dependencies)),
   };
 }
 
-function describePartition(partition: PartitionImage, { image }: TopicDependencies): TopicResponse['partitions'][number] {
-  const hasLeader = image().brokers.get(partition.leader) !== undefined;
+function describePartition(
+  topic: TopicImage,
+  partition: PartitionImage,
+  { image, partitions }: TopicDependencies,
+): TopicResponse['partitions'][number] {
+  const hasLeader = image().brokers.get(partition.leader) !== undefined && !partitions.hasLostLease(topic.name, partition.partition);
   return {
     errorCode: hasLeader ? 'NONE' : 'LEADER_NOT_AVAILABLE',
     partitionIndex: partition.partition,

@@ -33,7 +33,7 @@ export const healthRoutes: readonly Route[] = [
     path: '/readyz',
     summary: 'Check that the broker is ready, and list problems of the cluster',
     description:
-      'The status is 200 if this broker has joined the cluster, and has caught up or cannot do so. Problems of other brokers do not affect it.',
+      'The status is 200 if this broker has joined the cluster, has caught up or cannot do so, and hears from the controller or from other brokers.',
     response: Type.Object({ status: Type.String() }, { additionalProperties: true }),
     async handle(_, context) {
       const { server, broker } = context;
@@ -46,6 +46,8 @@ export const healthRoutes: readonly Route[] = [
         trouble: trouble === undefined ? null : maySeeTopicNames(context) ? trouble : hiddenTrouble,
         ...counts,
       };
+      const isolation = broker?.explainIsolation();
+      if (isolation !== undefined) throw new HttpProblem(503, 'NOT_READY', isolation, { details: { status: 'isolated', ...health } });
       const lag = broker?.catchUp.explainUnlessStuck();
       if (lag !== undefined) throw catchingUpError(lag, health);
       return { status: 'ready', ...health };

@@ -397,6 +397,13 @@ const clusterConfigs: readonly ConfigDefinition[] = [
   defineConfig('replica.fetch.max.bytes', 'int', 1_048_576, 'Maximum bytes per partition in a fetch request of a follower.', {
     rule: atLeast(0),
   }),
+  defineConfig(
+    'replica.socket.timeout.ms',
+    'int',
+    30_000,
+    'Maximum time that a follower waits for the next bytes from its leader. The first attempt waits 2 s, and each retry twice as long.',
+    { rule: atLeast(1) },
+  ),
   defineConfig('replica.fetch.response.max.bytes', 'int', 10_485_760, 'Maximum bytes of all partitions in a fetch request of a follower.', {
     rule: atLeast(0),
   }),

@@ -81,7 +81,7 @@ const namesByReason: readonly (readonly [reason: string, names: string])[] = [
     'Requests between brokers have built-in sizes, timeouts and retries.',
     `add.partitions.to.txn.retry.backoff.max.ms add.partitions.to.txn.retry.backoff.ms controller.quorum.fetch.max.bytes
     controller.quorum.fetch.snapshot.max.bytes controller.quorum.retry.backoff.ms controller.socket.timeout.ms
-    group.share.initialize.retry.interval.ms replica.fetch.min.bytes replica.socket.receive.buffer.bytes replica.socket.timeout.ms
+    group.share.initialize.retry.interval.ms replica.fetch.min.bytes replica.socket.receive.buffer.bytes
     replication.quota.window.num replication.quota.window.size.seconds sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms
     sasl.oauthbearer.jwks.endpoint.retry.backoff.ms share.coordinator.write.timeout.ms socket.connection.setup.timeout.max.ms
     socket.connection.setup.timeout.ms`,

@@ -27,13 +27,21 @@ test('a repeated AlterPartition request changes nothing and returns the current 
   expect(cluster.alterPartition('orders', [1, 2, 3])).toMatchObject({ errorCode: 'NONE', isr: [1, 2, 3], partitionEpoch: 0 });
 });
 
+test('a leader hands the partition over by leaving the ISR', () => {
+  const cluster = createReplicatedCluster();
+
+  expect(cluster.alterPartition('orders', [3, 2]).errorCode).toBe('NEW_LEADER_ELECTED');
+
+  expect(cluster.partition('orders')).toMatchObject({ leader: 2, leaderEpoch: 1, leaderRecoveryState: 0 });
+});
+
 test.each([
   { because: 'the leader epoch is old', change: { leaderEpoch: 0 }, error: 'FENCED_LEADER_EPOCH' },
   { because: 'the controller does not know the leader epoch yet', change: { leaderEpoch: 2 }, error: 'NOT_CONTROLLER' },
   { because: 'the controller does not know the partition epoch yet', change: { partitionEpoch: 3 }, error: 'NOT_CONTROLLER' },
   { because: 'the partition epoch is old', change: { partitionEpoch: 1 }, error: 'INVALID_UPDATE_VERSION' },
   { because: 'the broker is not the leader', change: { brokerId: 3 }, error: 'INVALID_REQUEST' },
-  { because: 'the new ISR does not contain the leader', change: { isr: [3] }, error: 'INVALID_REQUEST' },
+  { because: 'the new ISR is empty', change: { isr: [] }, error: 'INVALID_REQUEST' },
   { because: 'a member of the new ISR is not a replica', change: { isr: [2, 3, 4] }, error: 'INVALID_REQUEST' },
   { because: 'a member is listed twice', change: { isr: [2, 3, 3] }, error: 'INVALID_REQUEST' },
   { because: 'a member is fenced (KIP-841)', change: { isr: [2, 3, 1] }, error: 'INELIGIBLE_REPLICA' },

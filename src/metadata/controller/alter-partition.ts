@@ -15,7 +15,7 @@ type IsrMember = { readonly brokerId: number; readonly brokerEpoch: bigint };
 /**
  * AlterPartition: changes the ISR of partitions at the request of their leader (KIP-497). Rejects requests with an old leader epoch or
  * partition epoch. A replica can join the ISR only if its broker is unfenced, and has not restarted since the replica caught up (KIP-841,
- * KIP-903; P6).
+ * KIP-903; P6). Unlike in Kafka, the leader may leave itself out, to hand the partition over to a member of the new ISR.
  * @param version request version; since version 3 the ISR contains broker epochs
  */
 export function alterPartition(
@@ -108,9 +108,10 @@ function findIsrChangeError(
   if (requested.partitionEpoch < partition.partitionEpoch) return 'INVALID_UPDATE_VERSION';
   const ids = isr.map((member) => member.brokerId);
   if (new Set(ids).size !== ids.length || !ids.every((id) => partition.replicas.includes(id))) return 'INVALID_REQUEST';
-  if (!ids.includes(partition.leader)) return 'INVALID_REQUEST';
+  if (ids.length === 0) return 'INVALID_REQUEST';
   if (requested.leaderRecoveryState !== 0 && requested.leaderRecoveryState !== 1) return 'INVALID_REQUEST';
-  if (requested.leaderRecoveryState === 1 && (ids.length > 1 || partition.leaderRecoveryState === 0)) return 'INVALID_REQUEST';
+  if (requested.leaderRecoveryState === 1 && (ids.some((id) => id !== brokerId) || partition.leaderRecoveryState === 0))
+    return 'INVALID_REQUEST';
   return isr.every((member) => mayBeInIsr(state, topic, partition, member)) ? undefined : 'INELIGIBLE_REPLICA';
 }
 

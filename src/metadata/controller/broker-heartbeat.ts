@@ -6,6 +6,7 @@ import { findJoiningBrokers, findStoppingBrokers, waitsForStartingBrokers, waits
 import { defineControllerApi } from './controller-api.ts';
 import { cordonRecords, directoryFailureRecords, fencingRecords, leadershipTransferRecords, unfencingRecords } from './fencing.ts';
 import type { ControllerState, Decision } from './state.ts';
+import { uncleanRecoveryRecords } from './unclean-recovery.ts';
 
 type HeartbeatResponse = BrokerHeartbeatResponseInput;
 
@@ -28,6 +29,7 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
   const joining = broker.fenced && isCaughtUp && !wantFence && !request.wantShutDown;
   const intent = { joining: joining ? { cordoned } : undefined, stopping: request.wantShutDown, mayVote: request.mayVote };
   state.sessions.renew(broker.id, broker.epoch, request.currentMetadataOffset, intent, now);
+  state.sessions.reportLogs(broker.id, request.logPositions);
   const respond = (isFenced: boolean, shouldShutDown: boolean): HeartbeatResponse => ({
     throttleTimeMs: 0,
     errorCode: 'NONE',
@@ -43,7 +45,11 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
   }
   const failed = yield* directoryFailureRecords(state, broker, request.offlineLogDirs);
   const records = failed.length > 0 || broker.fenced ? failed : yield* cordonRecords(state, broker, cordoned);
-  return { records, response: respond(broker.fenced, false) };
+  if (records.length > 0) return { records, response: respond(broker.fenced, false) };
+  const elections = yield* uncleanRecoveryRecords(state, request.logPositions);
+  const message = 'no replica is known to have all committed records: electing the replica with the most recent log';
+  const warnings = elections.length === 0 ? [] : [{ fields: { partitions: elections.length }, message }];
+  return { records: elections, response: respond(broker.fenced, false), warnings };
 }
 
 /**

@@ -38,6 +38,8 @@ export interface ControllerServiceOptions {
   readonly settings?: Partial<ControllerSettings>;
   /** Expected number of brokers in the cluster, from --peers. */
   readonly expectedBrokers?: number;
+  /** Whether this controller can open a connection to another broker. Default: yes */
+  readonly canReach?: (brokerId: number) => Promise<boolean>;
 }
 
 /**
@@ -225,7 +227,14 @@ export class ControllerService {
       };
       return (await this.#change(active, act, { dependsOn })).records;
     };
-    active.periodicTasks = new PeriodicTasks({ nodeId: this.#options.nodeId, controller, clock, log, change });
+    active.periodicTasks = new PeriodicTasks({
+      nodeId: this.#options.nodeId,
+      controller,
+      clock,
+      log,
+      change,
+      canReach: this.#options.canReach,
+    });
   }
 
   #tryBootstrapRecords(active: ActiveController): void {

@@ -118,9 +118,9 @@ export class Controller implements ControllerState {
   }
 
   /** Creates the records that make preferred replicas the leaders again, if auto.leader.rebalance.enable is set. */
-  *balanceLeaders(): Steps<MetadataRecord[]> {
+  *balanceLeaders(mayLead?: (brokerId: number) => boolean): Steps<MetadataRecord[]> {
     const isEnabled = this.configs.brokerBoolean(this.#image, 'auto.leader.rebalance.enable');
-    return isEnabled ? yield* balanceLeaders(this) : [];
+    return isEnabled ? yield* balanceLeaders(this, mayLead) : [];
   }
 
   /** Creates the records that fence a broker whose process has crashed, before its session times out. */

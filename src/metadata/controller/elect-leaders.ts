@@ -59,8 +59,11 @@ export function electLeaders(state: ControllerState, request: ElectLeadersReques
   };
 }
 
-/** Makes preferred replicas the leaders again if they are in sync, for up to {@link maxRebalancedPartitions} partitions. */
-export function* balanceLeaders(state: ControllerState): Steps<MetadataRecord[]> {
+/**
+ * Makes preferred replicas the leaders again if they are in sync, for up to {@link maxRebalancedPartitions} partitions.
+ * @param mayLead asked for each election, with the id of the broker that would lead
+ */
+export function* balanceLeaders(state: ControllerState, mayLead: (brokerId: number) => boolean = () => true): Steps<MetadataRecord[]> {
   const records: MetadataRecord[] = [];
   for (const topic of state.image.topics.all()) {
     for (const partition of topic.partitions) {
@@ -68,7 +71,7 @@ export function* balanceLeaders(state: ControllerState): Steps<MetadataRecord[]>
       if (partition.leader === -1 || partition.leader === partition.replicas[0]) continue;
       yield;
       const record = electPreferredLeader(state, topic, partition);
-      if (record !== undefined) records.push(record);
+      if (record !== undefined && mayLead(partition.replicas[0]!)) records.push(record);
     }
   }
   return records;

@@ -11,8 +11,8 @@ import { changePartitions } from './partition-records.ts';
  * Creates the partition changes for a broker that has restarted. The broker leaves every ISR, because its replicas may have lost records.
  * - After an unclean shutdown, replicas of topics with flush.mode=os cannot become leader, because they may lack acknowledged records
  *   (KIP-966). With flush.mode=fsync, all acknowledged records are on disk.
- * - If the data directory is an older copy, its replicas cannot become leader before they have caught up, unless no other replica is
- *   eligible. Such a directory has the broker epoch of an earlier registration.
+ * - The same applies to the replicas in which the broker has found a loss, and to all replicas of an older copy of the data directory. Such a
+ *   directory has the broker epoch of an earlier registration. If no eligible replica remains, see unclean-recovery.ts.
  * - If the data directory was replaced, the replicas start with empty logs, and leave the ISR and the ELR. The last eligible leader replica
  *   of a partition is an exception: the metadata keeps its old directory. The partition then has no leader until the old directory is back,
  *   or an operator runs an unclean election.
@@ -22,12 +22,14 @@ export function newIncarnationRecords(view: MetadataView, request: BrokerRegistr
   const known = view.image.brokers.get(brokerId);
   const isUnclean = known === undefined || known.epoch !== request.previousBrokerEpoch;
   const isOlderCopy = hasOlderCopy(known, request);
+  const lost = new Set(request.lostPartitions.map(({ topic, partition }) => `${topic}-${partition}`));
   const withoutBroker = known === undefined || known.fenced ? view : applyToView(view, [brokerRegistrationChange(known, { fenced: 1 })]);
   const newDirectory = logDirs.length === 1 ? logDirs[0]! : unassignedDirectory;
   return changePartitions(withoutBroker, (partition, topic): PartitionTarget | undefined => {
     if (!partition.replicas.includes(brokerId)) return undefined;
     const mayLackRecords =
-      (isOlderCopy && !isLastEligibleReplica(partition, brokerId)) ||
+      isOlderCopy ||
+      lost.has(`${topic.name}-${partition.partition}`) ||
       (isUnclean && view.configs.topic(view.image, topic.name, 'flush.mode').trim() === 'os');
     const isEmpty = isDirectoryReplaced(partition, brokerId, logDirs) && !isLastEligibleReplica(partition, brokerId);
     // After a clean shutdown, the broker has already left the ISR of thousands of partitions.

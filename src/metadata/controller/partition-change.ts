@@ -48,6 +48,8 @@ export interface PartitionTarget {
   readonly election?: Election;
   /** The replica that an operator has chosen for an unclean election. It becomes the leader, whatever records it has. */
   readonly designatedLeader?: number;
+  /** The replica with the most recent log, in an unclean recovery. Unlike with `designatedLeader`, nobody has accepted a loss. */
+  readonly recoveredLeader?: number;
 }
 
 type MutablePartition = { -readonly [K in keyof PartitionImage]: PartitionImage[K] };
@@ -128,6 +130,7 @@ export function changePartition(
   draft.elr = withElr ? findEligibleLeaders(partition, draft, lost) : [];
   const mayLead = (id: number) => canLead(view.image, draft, id);
   if (target.designatedLeader !== undefined) electUncleanly(draft, target.designatedLeader, { isLossAccepted: true });
+  if (target.recoveredLeader !== undefined) electUncleanly(draft, target.recoveredLeader, { isLossAccepted: false });
   electLeader(draft, target.election === 'preferred', withElr, {
     mayLead,
     mayWrite: (id) => canWriteTo(topic.name, view.image.brokers.get(id)),
@@ -197,11 +200,11 @@ function electLeader(
     draft.elr = elr.filter((id) => !draft.isr.includes(id));
     return;
   }
-  // No replica is known to have all committed records. Prefer the last known leader, which probably lacks the fewest records (KIP-966).
-  const [lastKnown] = lastKnownElr;
-  const mayUseLastKnown = withElr && isr.length + elr.length === 0 && lastKnownElr.length === 1 && replicas.includes(lastKnown!);
+  // No replica is known to have all committed records. A single replica has the most; others wait for unclean-recovery.ts.
   const isLossAccepted = isUncleanAllowed();
-  const unclean = [...(mayUseLastKnown ? [lastKnown!] : []), ...(isLossAccepted ? replicas : [])].find(mayLead);
+  const mayUseLastKnown = withElr && isr.length + elr.length === 0 && (isLossAccepted || replicas.length === 1);
+  const lastKnown = mayUseLastKnown ? lastKnownElr.filter((id) => replicas.includes(id)) : [];
+  const unclean = [...lastKnown, ...(isLossAccepted ? replicas : [])].find(mayLead);
   if (unclean === undefined) draft.leader = -1;
   else electUncleanly(draft, unclean, { isLossAccepted });
 }

@@ -93,7 +93,7 @@ type FindTarget = (partition: PartitionImage, topic: TopicImage) => PartitionTar
 /**
  * Creates the change records of all partitions for which `targetOf` requests a change. Partitions of a topic that differ only in their id
  * and partition epoch get the same change, which is calculated only once. This is much faster for topics with thousands of partitions.
- * @param targetOf must not depend on the id or the epochs of the partition
+ * @param targetOf must not depend on the id or the epochs of the partition, except for `uncleanReplicas`
  */
 export function* changePartitions(view: MetadataView, targetOf: FindTarget): Steps<MetadataRecord[]> {
   const records: MetadataRecord[] = [];
@@ -103,7 +103,7 @@ export function* changePartitions(view: MetadataView, targetOf: FindTarget): Ste
       yield;
       const target = targetOf(partition, topic);
       if (target === undefined) continue;
-      const state = describeState(partition);
+      const state = `${describeState(partition)} ${target.uncleanReplicas}`;
       if (!changes.has(state)) changes.set(state, changePartition(view, topic, partition, target));
       const change = changes.get(state);
       if (change?.name === 'PartitionChangeRecord')

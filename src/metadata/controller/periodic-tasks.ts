@@ -14,6 +14,8 @@ export interface PeriodicTasksOptions {
   readonly controller: Controller;
   readonly clock: Clock;
   readonly log: Logger;
+  /** Whether this controller can open a connection to another broker. Default: yes */
+  readonly canReach?: ((brokerId: number) => Promise<boolean>) | undefined;
   /**
    * Creates records, appends them to the metadata log and applies them.
    * @param dependsOn returns what only these records depend on. If it changes, the records are created again.
@@ -90,10 +92,16 @@ export class PeriodicTasks {
     });
   }
 
+  /** An in-sync replica has only shown that it can reach its leader. As a leader, it must be reachable itself. */
   async electPreferredLeaders(): Promise<void> {
-    const { controller, change, log } = this.#options;
+    const { nodeId, controller, change, log, canReach } = this.#options;
+    const wanted = new Set<number>();
+    const reached = new Set([nodeId]);
+    const mayLead = (id: number) => canReach === undefined || (wanted.add(id) && reached.has(id));
     try {
-      const records = await change(() => controller.balanceLeaders());
+      const records = [...(await change(() => controller.balanceLeaders(mayLead)))];
+      await Promise.all([...wanted].map(async (id) => id !== nodeId && (await canReach!(id)) && reached.add(id)));
+      if (reached.size > 1 && !this.#isClosed) records.push(...(await change(() => controller.balanceLeaders(mayLead))));
       if (records.length > 0) log.info({ partitions: records.length }, 'electing preferred leaders');
     } catch (error) {
       log.debug({ error: String(error) }, 'could not elect preferred leaders; will retry at the next check');

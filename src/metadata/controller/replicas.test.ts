@@ -167,7 +167,11 @@ describe('broker restarts', () => {
     expect(cluster.partition('orders')).toMatchObject({ leader: 2, isr: [2], elr: [1], leaderRecoveryState: 0 });
   });
 
-  test('if all replicas crash with flush.mode=os, the last leader becomes leader again', () => {
+  test.each([
+    { best: 'the highest epoch', logs: [{ logEndOffset: 9n }, {}, { lastEpoch: 1, logEndOffset: 2n }], leader: 3 },
+    { best: 'the longest log', logs: [{}, { logEndOffset: 6n }, { lastEpoch: -1, logEndOffset: 0n }], leader: 2 },
+    { best: 'no missing segment', logs: [{ hasMissingOffsets: true }, { logStartOffset: 2n }, {}], leader: 3 },
+  ])('if all replicas may have lost records, the controller waits for all of them, and elects $best', ({ logs, leader }) => {
     const cluster = createReplicatedCluster({ 'flush.mode': 'os' });
     cluster.advanceClock(3500, 1, 3);
     cluster.advanceClock(3500, 1);
@@ -175,11 +179,18 @@ describe('broker restarts', () => {
     for (const id of [2, 3, 1]) crash(cluster, id);
     expect(cluster.partition('orders')).toMatchObject({ leader: -1, isr: [], elr: [], lastKnownElr: [1] });
 
-    cluster.heartbeat(3);
-    expect(cluster.partition('orders').leader).toBe(-1);
-    cluster.heartbeat(1);
+    const report = (id: number) => {
+      const at = { topicId: cluster.image.topics.byName('orders')!.id, partition: 0, leaderEpoch: cluster.partition('orders').leaderEpoch };
+      const log = { ...at, lastEpoch: 0, logStartOffset: 0n, logEndOffset: 5n, hasMissingOffsets: false, ...logs[id - 1] };
+      cluster.heartbeat(id, { logPositions: [log] });
+    };
 
-    expect(cluster.partition('orders')).toMatchObject({ leader: 1, isr: [1], elr: [], leaderRecoveryState: 1, lastKnownElr: [] });
+    for (const id of [1, 2, 3]) cluster.heartbeat(id);
+    for (const id of [1, 3]) report(id);
+    expect(cluster.partition('orders').leader).toBe(-1);
+    report(2);
+
+    expect(cluster.partition('orders')).toMatchObject({ leader, isr: [leader], elr: [], leaderRecoveryState: 1, lastKnownElr: [] });
   });
 
   test('the last known leader does not become leader again if its disk was replaced (P5)', () => {

@@ -1,3 +1,8 @@
+import type { BrokerHeartbeatRequest } from '#protocol/apis/broker-heartbeat.ts';
+
+/** A broker's log of a partition that needs an unclean recovery. */
+export type ReportedLog = BrokerHeartbeatRequest['logPositions'][number];
+
 /** State change that a broker has requested with its last heartbeat. */
 export interface BrokerIntent {
   /** Set if the broker is about to be unfenced. Topic changes then wait until this broker has applied them. */
@@ -16,6 +21,8 @@ interface Session {
   intent: BrokerIntent;
   /** Monotonic time of the first heartbeat that requested a controlled shutdown. */
   stoppingSince: number | undefined;
+  /** The logs in the last heartbeat, by topic id and partition. */
+  logs?: ReadonlyMap<string, ReportedLog>;
 }
 
 /**
@@ -48,6 +55,16 @@ export class BrokerSessions {
     const stoppingSince = intent.stopping ? (previous?.stoppingSince ?? now) : undefined;
     if (JSON.stringify(previous?.intent) !== JSON.stringify(intent)) this.#intentChanges++;
     this.#byBroker.set(brokerId, { brokerEpoch, expiresAt: now + this.#timeoutMs, metadataOffset, intent, stoppingSince });
+  }
+
+  /** Stores the logs of the heartbeat that has just renewed the session. */
+  reportLogs(brokerId: number, logs: readonly ReportedLog[]): void {
+    if (logs.length > 0) this.#byBroker.get(brokerId)!.logs = new Map(logs.map((log) => [`${log.topicId}/${log.partition}`, log]));
+  }
+
+  /** A log in the last heartbeat of a broker's current incarnation. */
+  reportedLog(brokerId: number, topicId: string, partition: number): ReportedLog | undefined {
+    return this.#byBroker.get(brokerId)?.logs?.get(`${topicId}/${partition}`);
   }
 
   /**

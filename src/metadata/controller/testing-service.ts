@@ -92,6 +92,7 @@ export class TestService {
       offlineLogDirs: [],
       cordonedLogDirs: null,
       mayVote: true,
+      logPositions: [],
       ...changes,
     };
     return responseOrError(this.service.handle(brokerHeartbeatApi, request, 2));

@@ -18,6 +18,7 @@ import { Controller } from './controller.ts';
 import { createTopics } from './create-topics.ts';
 import { electLeaders } from './elect-leaders.ts';
 import { registerBroker } from './register-broker.ts';
+import type { ReportedLog } from './sessions.ts';
 import type { ControllerSettings, Decision, Warning } from './state.ts';
 
 const clusterId = 'a-cluster';
@@ -49,6 +50,7 @@ export function createRegistration(
     previousBrokerEpoch: -1n,
     storedBrokerEpoch: -1n,
     laterIncarnationIds: [],
+    lostPartitions: [],
     ...changes,
   };
 }
@@ -137,6 +139,7 @@ export class TestCluster {
       brokerEpoch?: bigint;
       offlineLogDirs?: string[];
       cordonedLogDirs?: string[];
+      logPositions?: ReportedLog[];
     } = {},
   ): BrokerHeartbeatResponseInput {
     const request = {
@@ -148,6 +151,7 @@ export class TestCluster {
       offlineLogDirs: [],
       cordonedLogDirs: null,
       mayVote: true,
+      logPositions: [],
       ...changes,
     };
     return this.execute(finishSteps(brokerHeartbeat(this.controller, request, this.now)));

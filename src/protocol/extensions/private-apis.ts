@@ -4,6 +4,7 @@ import { awaitBackup, takeBackupCut } from './backup.ts';
 import { brokerReport } from './broker-report.ts';
 import { alterCertificates, describeCertificates, issueCertificate } from './certificates.ts';
 import { alterClusterGoals, describeClusterGoals } from './cluster-goals.ts';
+import { compareClusters } from './compare-clusters.ts';
 import { describeBackup } from './describe-backup.ts';
 import { describeGroupHistory } from './group-history.ts';
 import { describeReplicas, electDesignatedLeaders, salvageReplica } from './offline-partitions.ts';
@@ -29,5 +30,6 @@ export const privateApis: ReadonlyMap<number, Api> = new Map(
     describeBackup,
     raiseTieredStart,
     awaitBackup,
+    compareClusters,
   ].map((api: Api) => [api.key, api]),
 );

@@ -28,12 +28,30 @@ export const brokerRegistrationRequestExtensions = {
   storedBrokerEpoch: int64({ versions: '0+', tag: 10_000, default: -1n }),
   /** The incarnations since that epoch was stored. If one of them has registered last, the directory is no older copy. */
   laterIncarnationIds: array(uuid(), { versions: '0+', tag: 10_001 }),
+  /** The replicas in which recovery has found that acknowledged records may be lost. */
+  lostPartitions: array({ topic: string('topicName'), partition: int32() }, { versions: '0+', tag: 10_002 }),
 };
 
 /** Fields of a BrokerHeartbeat request. */
 export const brokerHeartbeatRequestExtensions = {
   /** True if the broker has the role controller. The controller may then make it a voter, at the first address of its registration. */
   mayVote: bool({ versions: '0+', tag: 10_000, default: false }),
+  /** The broker's logs of the partitions that have neither a leader nor an eligible replica. The controller elects the best log. */
+  logPositions: array(
+    {
+      topicId: uuid(),
+      partition: int32(),
+      /** The leader epoch in which the broker has seen the partition without a leader. */
+      leaderEpoch: int32(),
+      /** The leader epoch of the last record; -1 if the log has none. */
+      lastEpoch: int32(),
+      logStartOffset: int64(),
+      logEndOffset: int64(),
+      /** Whether a segment is missing. */
+      hasMissingOffsets: bool(),
+    },
+    { versions: '0+', tag: 10_001 },
+  ),
 };
 
 /** Fields of a partition in a Fetch response. Consumers get only `isDownloading`. */

@@ -24,7 +24,7 @@ import { hasDiskFailureMarker, markDiskFailure, removeDiskFailureMarker } from '
 import { DiskMonitor } from '../disk/disk-monitor.ts';
 import { Flusher } from '../durability/flusher.ts';
 import { writeCleanShutdownMarker } from '../format/clean-shutdown.ts';
-import { fsync, NoSpaceError, PartitionNameError } from '../format/errors.ts';
+import { fsync, LaterEpochError, NoSpaceError, PartitionNameError } from '../format/errors.ts';
 import {
   deletedPartitionDirectoryName,
   isDeletedPartitionDirectoryName,
@@ -208,6 +208,7 @@ export class LogDirectory {
       monitor: this.monitor,
       checkpoints: this.#checkpoints,
       removals: this.#removals,
+      setAside: this.setAside,
       writes: this.#writes,
       flusher: new Flusher({
         clock,
@@ -272,7 +273,7 @@ export class LogDirectory {
 
   /**
    * Broker epoch of the last run in this directory, even if that run has crashed; -1n if it is unknown. If the broker has registered with a
-   * higher epoch since then, the directory is an older copy. The epoch is 0n if recovery has found that records may be lost.
+   * higher epoch since then, the directory is an older copy. The epoch is 0n if any partition may have lost records.
    */
   get lastBrokerEpoch(): bigint {
     return this.#lastRun.marker.brokerEpoch;
@@ -283,11 +284,19 @@ export class LogDirectory {
     return this.#lastRun.marker.laterIncarnationIds;
   }
 
+  /** The partitions in which recovery has found that acknowledged records may be lost, until the next registration. */
+  get lostPartitions(): readonly { readonly topic: string; readonly partition: number }[] {
+    return this.#lastRun.lostPartitions;
+  }
+
   /** Saves the epoch of a new registration for {@link lastBrokerEpoch}, in the background. */
   saveBrokerEpoch(brokerEpoch: bigint): void {
     if (this.#isClosing) return;
     // An error takes the data directory offline.
-    const save = () => writeRunMarker(this.#host.disk, this.path, { brokerEpoch, laterIncarnationIds: [] });
+    const save = async () => {
+      this.#lastRun.forgetLostPartitions();
+      await writeRunMarker(this.#host.disk, this.path, { brokerEpoch, laterIncarnationIds: [] });
+    };
     background(this.#health.runDiskOperation(save), this.#logger, 'save the broker epoch', 'debug');
   }
 
@@ -414,6 +423,7 @@ export class LogDirectory {
     if (readMarker(this.#host.disk, `${this.path}/${name}`))
       await this.#health.runDiskOperation(() => unmarkSalvage(this.#host.disk, `${this.path}/${name}`));
     await this.#closeAndRename(topic, partition, stray);
+    if (failure.errorName === 'UNKNOWN_TOPIC_ID' || failure instanceof LaterEpochError) this.setAside.keep(`${this.path}/${stray}`);
     return this.setAside.added(`${this.path}/${stray}`, failure.message).path;
   }
 

@@ -17,6 +17,7 @@
  *
  * Replication and Raft see {@link Durability.flushedOffset}. That is `durableOffset`, except with flush.mode=os, which waives the invariant.
  */
+import assert from 'node:assert/strict';
 
 /** With more busy logs than this, an append must be larger to skip the journal, because each log needs its own fsync. */
 const maxLogsWithSmallFsyncs = 16;
@@ -130,6 +131,7 @@ export class Durability {
     if (journaledBytes === 0) this.#hole = { from: this.#hasHole ? this.#hole.from : this.#logEndOffset, to: logEndOffset };
     this.#journaledBytesSinceSync += journaledBytes;
     this.#logEndOffset = logEndOffset;
+    this.#assertOrder();
   }
 
   /** The journal has fsynced all records below `offset` that it had taken. */
@@ -171,12 +173,20 @@ export class Durability {
     this.#deferredOffset = min(this.#deferredOffset, logEndOffset);
     this.#hole = { from: this.#syncedOffset, to: logEndOffset };
     this.#isTruncating = true;
+    this.#assertOrder();
   }
 
   /** Applies the two rules at the top of this file. */
   #advance(): void {
     const journaled = this.#hasHole ? min(this.#journaledOffset, this.#hole.from) : this.#journaledOffset;
     this.#durableOffset = max(this.#durableOffset, max(this.#syncedOffset, journaled));
+    this.#assertOrder();
+  }
+
+  #assertOrder(): void {
+    // With `needsRecoveryPoint`, synced records count only later.
+    if ((this.#syncedOffset <= this.#durableOffset || this.#needsRecoveryPoint) && this.#durableOffset <= this.#logEndOffset) return;
+    assert.fail(`offsets out of order: synced ${this.#syncedOffset}, durable ${this.#durableOffset}, end ${this.#logEndOffset}`);
   }
 
   get #hasHole(): boolean {

@@ -65,6 +65,9 @@ export class CorruptLogError extends KafkaError {
   }
 }
 
+/** The records of a log are intact, but do not fit the metadata, which may have been restored from an older copy. */
+export class LaterEpochError extends CorruptLogError {}
+
 /**
  * The leader's log start offset is in the middle of a batch, which can happen after DeleteRecords. An empty follower log that starts at
  * this offset cannot accept the batch, because the batch starts at a lower offset. To recover, call `truncateFullyAndStartAt(baseOffset)`

@@ -3,6 +3,7 @@ import type { DecompressionAccount } from '#protocol';
 import type { Flusher } from '../durability/flusher.ts';
 import type { ReadAhead } from '../read/read-ahead.ts';
 import type { TailCache } from '../read/tail-cache.ts';
+import type { SetAside } from '../recovery/set-aside.ts';
 import type { SegmentsHost } from '../segment/segments.ts';
 import type { RetentionClock } from './retention-clock.ts';
 
@@ -32,6 +33,7 @@ export interface LogHost extends SegmentsHost {
   readonly readAhead: ReadAhead;
   readonly decompression: DecompressionAccount | undefined;
   readonly checkpoints: LogCheckpoints;
+  readonly setAside: Pick<SetAside, 'add'>;
   /**
    * Whether the last producer snapshot of a log ends before the recent batches of its producers. Apache Kafka can then detect duplicates of
    * all these batches, not only of the last one.

@@ -1,4 +1,5 @@
 /** What the rest of the broker can do with a log. Everything else in PartitionLog is for the data directory and the log cleaner. */
+import assert from 'node:assert/strict';
 import type { KafkaError } from '#protocol';
 import type { FlushListener } from '../durability/flusher.ts';
 import type { EpochCache } from '../format/epoch-cache.ts';
@@ -64,6 +65,14 @@ export interface Log {
   incrementLogStartOffset(offset: bigint): Promise<void>;
 }
 
+/** Checks the offsets of a log. Raft and replication call it after their events, so that a simulation fails where the bug is. */
+export function assertOffsetsInOrder({ logStartOffset, highWatermark, flushedOffset, logEndOffset }: Log): void {
+  if (logStartOffset <= highWatermark && highWatermark <= logEndOffset && flushedOffset <= logEndOffset) return;
+  assert.fail(
+    `offsets out of order: start ${logStartOffset}, high watermark ${highWatermark}, flushed ${flushedOffset}, end ${logEndOffset}`,
+  );
+}
+
 /** The log of a topic partition, as replication and the request handlers use it. */
 export interface ReplicaLog extends Log {
   /** Topic and partition, such as `orders-3`. */
@@ -102,6 +111,13 @@ export interface ReplicaLog extends Log {
    * @throws CorruptLogError
    */
   assertLastEpochAtMost(leaderEpoch: number): void;
+  /**
+   * Marks the log as corrupt if it lacks the records from `offset` on, and recovery has found no sign that they were deleted on purpose.
+   * @throws CorruptLogError
+   */
+  assertStartsAtMost(offset: bigint): void;
+  /** Copies the batch that contains `offset`, and all later ones, into a `-stray` directory. Durable when the promise resolves. */
+  setAsideFrom(offset: bigint, reason: string): Promise<void>;
   /** Registers a callback for when records are deleted: at the start by retention or DeleteRecords, or at the end by a truncation. */
   onRecordsRemoved(callback: () => void): void;
 }

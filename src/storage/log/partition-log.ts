@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { background } from '#platform';
-import { buildEmptyBatch, KafkaError, minOffset, RecordBatch } from '#protocol';
+import { buildEmptyBatch, KafkaError, maxOffset, minOffset, RecordBatch } from '#protocol';
 import { type FlushListener, LogFlusher } from '../durability/flusher.ts';
 import { epochCheckpointFile } from '../format/checkpoint-files.ts';
 import { EpochCache } from '../format/epoch-cache.ts';
-import { CorruptLogError, NoSpaceError } from '../format/errors.ts';
+import { CorruptLogError, LaterEpochError, NoSpaceError } from '../format/errors.ts';
 import { partitionDirectoryName } from '../format/file-names.ts';
 import { isCompacted, type LogConfig } from '../format/log-config.ts';
 import { decodeProducerSnapshot, encodeProducerSnapshot } from '../format/producer-snapshot.ts';
@@ -77,6 +77,8 @@ export class PartitionLog implements ReplicaLog {
   /** Log end offset at the last call of {@link saveIfIdle}. */
   #lastSeenEnd = -1n;
   #onRecordsRemoved: (() => void) | undefined;
+  /** The log start offset, if recovery has only guessed it from the first segment. */
+  readonly #guessedStart: bigint | undefined;
 
   /** @param recovered undefined for a new log */
   constructor(options: PartitionLogOptions, recovered?: RecoveredLog & SavedCompaction) {
@@ -90,6 +92,7 @@ export class PartitionLog implements ReplicaLog {
     this.#usesReserve = options.usesReserve;
     this.#config = options.config;
     this.#highWatermark = recovered?.logStartOffset ?? 0n;
+    this.#guessedStart = recovered?.findings.some(({ kind }) => kind === 'unknownLogStart') ? recovered.logStartOffset : undefined;
     if (recovered) {
       this.#parts = this.#createParts(recovered);
       used(this);
@@ -325,9 +328,35 @@ export class PartitionLog implements ReplicaLog {
     if (lastEpoch <= leaderEpoch) return;
     const path = this.segments.active.location;
     const fault = `its last records have leader epoch ${lastEpoch}, but the current leader epoch is ${leaderEpoch}`;
-    const error = new CorruptLogError(path, `${path} is corrupt: ${fault}`);
+    const error = new LaterEpochError(path, `${path} is corrupt, or the metadata is an older copy: ${fault}`);
     this.markCorrupt(error);
     throw error;
+  }
+
+  assertStartsAtMost(offset: bigint): void {
+    if (this.#guessedStart === undefined || offset >= this.#guessedStart || this.logStartOffset !== this.#guessedStart) return;
+    const error = new CorruptLogError(this.directory, `offsets ${offset} to ${this.#guessedStart - 1n} are missing in ${this.directory}`);
+    this.markCorrupt(error);
+    throw error;
+  }
+
+  async setAsideFrom(offset: bigint, reason: string): Promise<void> {
+    const { segments } = this.#usableParts();
+    const { health, setAside } = this.#host;
+    const from = maxOffset(offset, segments.localLogStartOffset);
+    if (from >= this.logEndOffset) return;
+    // The newest records may be only in memory and in the journal.
+    await this.syncFiles();
+    const copy = async (view: SegmentView<Segment>) => {
+      const { position } = view.segments[0]!.findBatch(from);
+      const ranges = view.segments.map(({ location: path, size: to }, index) => ({ path, from: index === 0 ? position : 0, to }));
+      return setAside.add(this, reason, { ranges: ranges.filter((range) => range.from < range.to), isKept: true });
+    };
+    const item = await segments.read(from, copy).catch((error: unknown) => {
+      if (error instanceof CorruptLogError) this.markCorrupt(error);
+      throw error instanceof KafkaError ? error : health.handleDiskError(error, this.directory);
+    });
+    if (item === undefined) throw new NoSpaceError(this.directory);
   }
 
   onRecordsRemoved(callback: () => void): void {

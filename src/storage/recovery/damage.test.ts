@@ -84,13 +84,13 @@ describe('recovery reports a partition with a corrupt log as failed, but only re
     expect(restarted.failedPartitions()[0]?.failure.message).toContain('below the recovery point 3');
   });
 
-  test('a log file that ends below the recovery point marks the directory as outdated, and gets its records from the journal', async () => {
+  test('a log file that ends below the recovery point counts as a loss, and gets its records from the journal', async () => {
     const world = await logOfKilledProcess({ checkpoint: true });
     world.disk.open(file, 'write').truncate(filePositionOfBatch(world, 5));
 
     const directory = await openDirectory(world);
 
-    expect([directory.lastBrokerEpoch, directory.partition('orders', 0)!.logEndOffset]).toEqual([0n, 8n]);
+    expect([directory.lostPartitions.length, directory.partition('orders', 0)!.logEndOffset]).toEqual([1, 8n]);
   });
 
   test('recovery removes an incomplete last write from the log: half a batch, followed by zeros', async () => {

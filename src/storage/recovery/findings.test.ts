@@ -80,6 +80,9 @@ interface Case {
   readonly also?: (directory: LogDirectory) => void;
 }
 
+/** Whether the next registration says that orders-0, or any partition, may have lost records. */
+const reportsLoss = ({ lastBrokerEpoch, lostPartitions }: LogDirectory) => lastBrokerEpoch === 0n || lostPartitions.length > 0;
+
 const segment = (offset: number) => segmentFileName(BigInt(offset), '.log');
 
 const cases: Record<FindingKind, Case> = {
@@ -195,6 +198,15 @@ const cases: Record<FindingKind, Case> = {
     offsets: [0, 1, 4, 5],
     also: (directory) => expect(directory.findMissingOffsets(directory.partition('orders', 0)!)).toContain('offsets 2 to 3 are missing'),
   },
+  unknownLogStart: {
+    after: 'kill',
+    change: (s) => s.remove(/00\.log|leader-epoch-checkpoint|log-start-offset-checkpoint/),
+    offsets: [2, 3, 4, 5],
+    also(directory) {
+      const log = directory.partition('orders', 0)!;
+      log.assertStartsAtMost(2n);
+    },
+  },
   corruptLog: { after: 'kill', change: (s) => s.disk.flipBit(s.path(4), 65), offsets: undefined },
   incompleteMetadataLog: { after: 'kill', topic: '__cluster_metadata', change: (s) => s.remove(/02\.log/), offsets: undefined },
   unknownTopicId: { after: 'kill', change: (s) => s.remove(/partition.metadata/), offsets: undefined },
@@ -249,7 +261,7 @@ test.each(Object.entries(cases) as [FindingKind, Case][])('%s is reported, and h
   const log = directory.partition(stopped.topic, 0);
   expect(log && (await contentOf(log))).toEqual(expected.offsets?.map((offset) => `${offset}:${offset}`));
   expect(directory.failedPartitions()).toHaveLength(action === 'fail' ? 1 : 0);
-  expect(directory.lastBrokerEpoch).toBe(mayLoseRecords ? 0n : 7n);
+  expect(reportsLoss(directory)).toBe(mayLoseRecords);
   const after = snapshot();
   if (action === 'fail') for (const [path, bytes] of before) if (path.endsWith('.log')) expect(after.get(path), path).toEqual(bytes);
   if (expected.gone) expect([...after.keys()].filter((path) => expected.gone!.test(path))).toEqual([]);
@@ -263,7 +275,7 @@ test.each(Object.entries(cases) as [FindingKind, Case][])('%s is reported, and h
   if (!mayLoseRecords) return;
   // The controller must learn of the loss even if the broker stops before it has registered.
   await directory.close();
-  expect((await openDirectory(world, { config })).lastBrokerEpoch).toBe(0n);
+  expect(reportsLoss(await openDirectory(world, { config }))).toBe(true);
 });
 
 test.each(['shutdown', 'kill', 'journal'] as const)('recovery finds nothing, and sets nothing aside, after a normal %s', async (end) => {
@@ -329,7 +341,7 @@ test('zeros before flushed segments count as a loss, even if the recovery point 
 
   const directory = await openDirectory(stopped.world);
 
-  expect([reported[0], directory.lastBrokerEpoch]).toEqual(['shortenedLog', 0n]);
+  expect([reported[0], reportsLoss(directory)]).toEqual(['shortenedLog', true]);
 });
 
 test('a gap before the last batch is kept without a cleaner checkpoint', async () => {

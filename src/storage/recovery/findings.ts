@@ -35,7 +35,6 @@ const rows = {
     means: 'lost records cannot be detected',
     action: 'keep',
     besides: 'check every batch after a crash',
-    mayLoseRecords: true,
   },
   missingPartition: {
     found: 'a partition has a recovery point, but no directory',
@@ -149,6 +148,13 @@ const rows = {
     besides: 'copy the log from the leader, if there is another one',
     mayLoseRecords: true,
   },
+  unknownLogStart: {
+    found: 'the first segment starts above offset 0, and neither a log start offset nor leader epochs say why',
+    means: 'retention has deleted the earlier segments, or they were removed',
+    action: 'keep',
+    besides: 'copy the log from the leader, if its log starts earlier',
+    mayLoseRecords: true,
+  },
   corruptLog: {
     found: 'any other invalid bytes, or no segment despite a recovery point above the log start offset',
     means: 'the log is corrupt',
@@ -232,6 +238,8 @@ export interface Finding {
   readonly path: string;
   /** A sentence with the paths and offsets, without a final period. */
   readonly detail: string;
+  /** The directory names of the affected partitions, if the finding is about the data directory. Default: all. */
+  readonly partitions?: readonly string[];
   /** The files to which the action of the row applies, in this order. */
   readonly files?: readonly string[];
   /** The end of a file, to which the action applies after the {@link files}. */

@@ -181,9 +181,13 @@ class Inspection {
       return 0n;
     }
     // Either hint may be older than the last deletion of segments.
-    const expected = [saved, firstEpochStart].filter((offset) => offset !== undefined).sort((a, b) => (a < b ? 1 : -1))[0] ?? first;
+    const [expected] = [saved, firstEpochStart].filter((offset) => offset !== undefined).sort((a, b) => (a < b ? 1 : -1));
     // Raft compares the start of the metadata log with its snapshots.
-    if (expected >= first || isStrict) return first;
+    if ((expected ?? 0n) >= first || isStrict) return first;
+    if (expected === undefined) {
+      this.#add('unknownLogStart', segments[0]!.location, `${directory} starts at offset ${first}`);
+      return first;
+    }
     // Keep the log start offset. Otherwise, if this replica leads, its followers would delete the missing records too.
     this.#add('missingOffsets', segments[0]!.location, `offsets ${expected} to ${first - 1n} are missing before ${segments[0]!.location}`);
     return expected;

@@ -1,10 +1,13 @@
-import type { Disk } from '#platform';
+import { type Disk, DiskError, readTextIfExists } from '#platform';
 import { type PartitionOffset, recoveryPointFile } from '../format/checkpoint-files.ts';
 import { readCleanShutdownMarker, removeCleanShutdownMarker } from '../format/clean-shutdown.ts';
 import { parsePartitionDirectoryName, partitionDirectoryName } from '../format/file-names.ts';
 import { outdatedBrokerEpoch, type RunMarker, readRunMarker, writeRunMarker } from '../format/run-marker.ts';
 import { journalFileNames } from '../journal/read-journal.ts';
 import type { Finding } from './findings.ts';
+
+/** Lists the directory names of the partitions that may have lost records, one per line, until the controller knows of them. */
+const lostPartitionsFile = '.lost-partitions';
 
 /**
  * How the last run has ended.
@@ -32,11 +35,13 @@ export class LastRun {
   readonly findings: Finding[] = [];
   readonly #options: LastRunOptions;
   #marker: RunMarker;
+  readonly #lost: Set<string>;
 
   constructor(options: LastRunOptions) {
     const { disk, path, recoveryPoints, isStrict, isCopy } = options;
     this.#options = options;
     const names = disk.list(path);
+    this.#lost = new Set(readTextIfExists(disk, `${path}/${lostPartitionsFile}`)?.split('\n'));
     const partitions = names.flatMap((name) => parsePartitionDirectoryName(name) ?? []);
     const shutdown = readCleanShutdownMarker(disk, path);
     const running = readRunMarker(disk, path);
@@ -62,12 +67,18 @@ export class LastRun {
     const missing = (recoveryPoints ?? [])
       .flatMap(({ topic, partition, offset }) => (offset > 0n ? partitionDirectoryName(topic, partition) : []))
       .filter((name) => !present.has(name));
-    if (missing.length > 0) add('missingPartition', `${missing.length} partition directories have disappeared, such as ${missing[0]}`);
+    const detail = `${missing.length} partition directories have disappeared, such as ${missing[0]}`;
+    if (missing.length > 0) this.findings.push({ kind: 'missingPartition', path, detail, partitions: missing });
   }
 
   /** The broker epoch and the incarnations that the next registration reports. */
   get marker(): RunMarker {
     return this.#marker;
+  }
+
+  /** The partitions that the next registration reports, because they may have lost acknowledged records. */
+  get lostPartitions(): { topic: string; partition: number }[] {
+    return [...this.#lost].flatMap((name) => parsePartitionDirectoryName(name) ?? []);
   }
 
   /** The epoch for the marker of a clean shutdown, if this run has not registered. An unclean shutdown must not look clean afterwards. */
@@ -86,10 +97,26 @@ export class LastRun {
     await disk.syncDirectory(path);
   }
 
-  /**
-   * Durably notes that the directory may lack acknowledged records. The controller treats it like an older copy: at the next registration,
-   * its replicas leave the ISR and the ELR, except where no other replica is eligible.
-   */
+  /** Durably notes that partitions may lack acknowledged records. At the next registration, these replicas leave the ISR and the ELR. */
+  async markLost(names: readonly string[]): Promise<void> {
+    const { disk, path } = this.#options;
+    if (names.every((name) => this.#lost.has(name))) return;
+    for (const name of names) this.#lost.add(name);
+    try {
+      await disk.replace(`${path}/${lostPartitionsFile}`, Buffer.from([...this.#lost].join('\n')));
+    } catch (error) {
+      if (!(error instanceof DiskError && error.isDiskFull)) throw error;
+      await this.markOutdated();
+    }
+  }
+
+  /** Call this when the controller has accepted a registration with {@link lostPartitions}. */
+  forgetLostPartitions(): void {
+    if (this.#lost.size > 0) this.#options.disk.remove(`${this.#options.path}/${lostPartitionsFile}`);
+    this.#lost.clear();
+  }
+
+  /** Like {@link markLost}, for all partitions. The controller treats the directory like an older copy. This needs no disk space. */
   async markOutdated(): Promise<void> {
     const { brokerEpoch, laterIncarnationIds } = this.#marker;
     if (brokerEpoch === outdatedBrokerEpoch && laterIncarnationIds.length === this.#ownIds.length) return;

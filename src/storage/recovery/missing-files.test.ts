@@ -108,18 +108,19 @@ describe.each(['kill', 'shutdown'] as const)('after a %s', (end) => {
     expect((await openDirectory(world)).failedPartitions()).toHaveLength(1);
   });
 
-  test('a missing partition directory marks the data directory as outdated, until the broker has registered', async () => {
+  test('a missing partition directory counts as a loss of that partition, until the broker has registered', async () => {
     const { world } = await createStoppedLog([[0n, 1n]], end);
+    const lost = [{ topic: 'orders', partition: 0 }];
 
     world.disk.rename('/data/orders-0', '/data/orders-0.0a1b-stray');
 
-    expect((await openDirectory(world)).lastBrokerEpoch).toBe(0n);
+    expect((await openDirectory(world)).lostPartitions).toMatchObject(lost);
     world.disk = world.disk.restart();
     const restarted = await openDirectory(world);
-    expect(restarted.lastBrokerEpoch).toBe(0n);
+    expect(restarted.lostPartitions).toMatchObject(lost);
     restarted.saveBrokerEpoch(9n);
     world.disk = world.disk.restart();
-    expect((await openDirectory(world)).lastBrokerEpoch).toBe(9n);
+    expect((await openDirectory(world)).lostPartitions).toEqual([]);
   });
 });
 

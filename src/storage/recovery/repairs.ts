@@ -1,8 +1,9 @@
 import { type Disk, DiskError, type Logger } from '#platform';
 import { CorruptLogError, fsync } from '../format/errors.ts';
+import { partitionDirectoryName } from '../format/file-names.ts';
 import { type Finding, findingRows } from './findings.ts';
 import type { LastRun } from './last-run.ts';
-import type { ByteRange, Owner, SetAside } from './set-aside.ts';
+import { type ByteRange, journalOwner, type Owner, type SetAside } from './set-aside.ts';
 
 const comparedAtOnce = 1024 * 1024;
 
@@ -10,7 +11,7 @@ export interface RepairsOptions {
   readonly disk: Disk;
   readonly logger: Logger;
   readonly setAside: SetAside;
-  readonly lastRun: Pick<LastRun, 'markOutdated'>;
+  readonly lastRun: Pick<LastRun, 'markLost' | 'markOutdated'>;
 }
 
 /** Carries out the rows of findings.ts. A crash at any point leaves files from which the next start gets the same log. */
@@ -33,7 +34,11 @@ export class Repairs {
     const failure = findings.find(({ kind }) => findingRows[kind].action === 'fail');
     if (failure) throw this.fail(failure);
     // Save this first, because a repair removes the evidence.
-    if (findings.some(({ kind }) => findingRows[kind].mayLoseRecords)) await lastRun.markOutdated();
+    for (const { kind, partitions } of findings) {
+      if (!findingRows[kind].mayLoseRecords) continue;
+      const names = partitions ?? (owner === journalOwner ? undefined : [partitionDirectoryName(owner.topic, owner.partition)]);
+      await (names === undefined ? lastRun.markOutdated() : lastRun.markLost(names));
+    }
     for (const finding of findings) {
       const { action, means, isNormal } = findingRows[finding.kind];
       // Thousands of partitions can have the same normal finding, for example after a run of Apache Kafka.

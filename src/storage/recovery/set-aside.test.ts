@@ -25,6 +25,21 @@ test('files and parts of files that are set aside survive a power failure, and t
   expect(world.disk.stat('/data/other')).toBeUndefined();
 });
 
+test('neither the size limit nor a moved replica removes intact records, also after a restart (C3)', async () => {
+  const world = startWorld();
+  const ranges = [{ path: await createFile(world, 'records'), from: 0, to: 7 }];
+  await (await openDirectory(world)).setAside.add(owner, 'kept', { ranges, isKept: true });
+  world.disk = world.disk.restart();
+  const { setAside } = await openDirectory(world, { setAsideBytes: 8 });
+
+  for (const reason of ['old', 'new']) await setAside.add(owner, reason, { ranges });
+  expect(setAside.items.map(({ reason }) => reason)).toEqual(['kept', 'new']);
+  setAside.removeItemsOf('orders-0');
+  expect(setAside.items.map(({ reason }) => reason)).toEqual(['kept']);
+  setAside.removeItemsOf('orders-0', { includingKept: true });
+  expect(setAside.items).toEqual([]);
+});
+
 test('above the size limit the oldest directories are removed, but never the newest one or those of Apache Kafka', async () => {
   const world = startWorld();
   const ofKafka = `orders-0.${'0'.repeat(32)}-stray`;

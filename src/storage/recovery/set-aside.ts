@@ -8,6 +8,8 @@ export const defaultSetAsideBytes = 1024 * 1024 * 1024;
 export const journalOwner = { topic: '__journal', partition: 0 };
 
 const reasonFile = 'reason.txt';
+/** Marks a directory that may have the last copy of acknowledged records. */
+const keepFile = 'keep';
 const copiedAtOnce = 1024 * 1024;
 /** The id of a directory starts with the time in milliseconds, as this many hexadecimal digits. */
 const timeDigits = 12;
@@ -22,6 +24,8 @@ export interface SetAsideItem {
   readonly timeMs: number;
   /** Empty if the disk had no space for it. */
   readonly reason: string;
+  /** Whether these are intact records that no other disk may have. Only an operator, or the deletion of the topic, removes them. */
+  readonly isKept: boolean;
 }
 
 /** A part of a file that is copied. The file itself does not change. */
@@ -54,7 +58,7 @@ export interface SetAsideOptions {
  * Bytes that the broker cannot use, and keeps for an operator: invalid tails, segments after lost records, corrupt partitions, journal
  * frames. Each incident gets a directory `orders-3.<id>-stray` in the data directory. Apache Kafka starts with such directories.
  *
- * Above the size limit, the oldest directories are removed. One that is larger than the limit may be the only copy of a large log.
+ * Above the size limit, the oldest directories are removed, except for kept ones. One that is larger than the limit may be the only copy of a large log.
  * It stays until the newer ones exceed the limit, so that the torn write of the next crash does not remove it.
  */
 export class SetAside {
@@ -88,13 +92,14 @@ export class SetAside {
   async add(
     owner: Owner,
     reason: string,
-    { files = [], ranges = [] }: { files?: readonly string[]; ranges?: readonly ByteRange[] },
+    { files = [], ranges = [], isKept = false }: { files?: readonly string[]; ranges?: readonly ByteRange[]; isKept?: boolean },
   ): Promise<SetAsideItem | undefined> {
     const { disk } = this.#options;
     const path = `${this.#options.path}/${this.nameFor(owner)}`;
     let moved = 0;
     try {
       disk.makeDirectory(path);
+      if (isKept) this.keep(path);
       for (const range of ranges) await copyRange(disk, range, `${path}/${baseName(range.path)}.from-byte-${range.from}`);
       // The directory must be on disk before files are moved into it.
       await this.#sync(this.#options.path);
@@ -110,6 +115,15 @@ export class SetAside {
     return this.added(path, reason);
   }
 
+  /** Exempts a directory from the size limit. Call this before {@link added}. */
+  keep(path: string): void {
+    writeNote(
+      this.#options.disk,
+      `${path}/${keepFile}`,
+      'The broker does not remove this directory, because it may have the last copy of records.',
+    );
+  }
+
   /** Returns an unused name for a directory. To set a whole partition aside, durably rename its directory, then call {@link added}. */
   nameFor({ topic, partition }: Owner): string {
     const { clock, random } = this.#options;
@@ -122,7 +136,7 @@ export class SetAside {
   added(path: string, reason: string): SetAsideItem {
     const { disk, logger } = this.#options;
     const item = { ...readItem(disk, path)!, reason };
-    writeReason(disk, path, reason);
+    writeNote(disk, `${path}/${reasonFile}`, reason);
     this.#items.push(item);
     this.addedBytes += item.bytes;
     logger.warn({ partition: item.partition, directory: path, bytes: item.bytes }, `set aside bytes that cannot be used: ${reason}`);
@@ -130,18 +144,20 @@ export class SetAside {
     return item;
   }
 
-  /** Removes everything of a deleted partition. @param partition such as `orders-3` */
-  removeItemsOf(partition: string): void {
-    for (const item of this.#items) if (item.partition === partition) this.#options.remove(item.path);
-    this.#items = this.#items.filter((item) => item.partition !== partition);
+  /** Removes what belongs to a deleted partition or a moved replica. @param partition such as `orders-3` */
+  removeItemsOf(partition: string, { includingKept = false } = {}): void {
+    const isRemoved = (item: SetAsideItem) => item.partition === partition && (includingKept || !item.isKept);
+    for (const item of this.#items) if (isRemoved(item)) this.#options.remove(item.path);
+    this.#items = this.#items.filter((item) => !isRemoved(item));
   }
 
   #applyLimit(): void {
     const { logger, maxBytes, remove } = this.#options;
-    let bytes = this.items.reduce((sum, item) => sum + item.bytes, 0);
-    while (bytes > maxBytes) {
-      if (this.#items[0]!.bytes > maxBytes && bytes - this.#items[0]!.bytes <= maxBytes) return;
-      const oldest = this.#items.shift()!;
+    const removable = this.items.filter(({ isKept }) => !isKept);
+    let bytes = removable.reduce((sum, item) => sum + item.bytes, 0);
+    for (const oldest of removable) {
+      if (bytes <= maxBytes || (oldest.bytes > maxBytes && bytes - oldest.bytes <= maxBytes)) return;
+      this.#items.splice(this.#items.indexOf(oldest), 1);
       bytes -= oldest.bytes;
       logger.warn({ directory: oldest.path, bytes: oldest.bytes }, 'removing the oldest bytes that were set aside: log.set.aside.bytes');
       remove(oldest.path);
@@ -164,10 +180,11 @@ function readItem(disk: Disk, path: string): SetAsideItem | undefined {
   const stat = name && disk.stat(path);
   if (!name || stat?.kind !== 'directory') return undefined;
   const timeMs = name.uniqueId.length > timeDigits ? Number.parseInt(name.uniqueId.slice(0, timeDigits), 16) : Math.trunc(stat.modifiedMs);
-  const item = { path, partition: name.partition, timeMs, bytes: 0, reason: '' };
+  const item = { path, partition: name.partition, timeMs, bytes: 0, reason: '', isKept: false };
   try {
     for (const file of disk.list(path)) {
       if (file === reasonFile) item.reason = disk.readFile(`${path}/${file}`).toString('utf8').trim();
+      else if (file === keepFile) item.isKept = true;
       else item.bytes += disk.stat(`${path}/${file}`)?.size ?? 0;
     }
   } catch (error) {
@@ -178,9 +195,9 @@ function readItem(disk: Disk, path: string): SetAsideItem | undefined {
 }
 
 /** Ignores errors, because the log of the broker has the reason too. */
-function writeReason(disk: Disk, directory: string, reason: string): void {
+function writeNote(disk: Disk, path: string, text: string): void {
   try {
-    disk.append(`${directory}/${reasonFile}`, Buffer.from(`${reason}\n`));
+    disk.append(path, Buffer.from(`${text}\n`));
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
   }

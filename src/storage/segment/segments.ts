@@ -332,6 +332,7 @@ export class Segments {
     }
     for (const batch of batches) active.addToIndexes(batch);
     this.#logEndOffset = active.endOffset;
+    this.#assertOrder();
   }
 
   /** Starts a new active segment. @param snapshot returns the producer snapshot for the log end offset */
@@ -377,6 +378,7 @@ export class Segments {
       if (segment === this.active) segment.release();
     });
     this.#runOrGoOffline(() => this.#snapshots.remove((snapshotOffset) => snapshotOffset > previousEnd));
+    this.#assertOrder();
     return baseOffset;
   }
 
@@ -527,6 +529,15 @@ export class Segments {
   #setLogStart(offset: bigint, epoch: number): void {
     this.#logStartOffset = offset;
     this.#logStartEpoch = Math.max(this.#logStartEpoch, epoch);
+    this.#assertOrder();
+  }
+
+  #assertOrder(): void {
+    const { baseOffset } = this.active;
+    if (this.#logStartOffset <= this.#logEndOffset && baseOffset <= this.#logEndOffset) return;
+    assert.fail(
+      `${this.#name}: offsets out of order: start ${this.#logStartOffset}, active segment ${baseOffset}, end ${this.#logEndOffset}`,
+    );
   }
 
   /** Leader epoch of the last batch in the segments that start below an offset; -1 if there is none. */

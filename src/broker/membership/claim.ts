@@ -1,0 +1,61 @@
+/** A broker that has found out that its address belongs to another cluster, or to a later state of its own, leaves its history. */
+import { type Address, type Disk, formatAddress, type Logger, type Random } from '#platform';
+import { ClusterMismatchError, leaveQuorum, metadataTopicName, readJsonWithChecksum, removeFile, writeJsonWithChecksum } from '#raft';
+import { type LogDirectory, readMetaProperties, writeMetaProperties } from '#storage';
+
+/** Keeps the claim until the broker has followed it, so that a restart does not serve the abandoned history again. */
+const claimFile = 'claim.json';
+
+/** The cluster that a broker's address belongs to. */
+export type Claim = {
+  readonly clusterId: string;
+  /** Brokers of that cluster. The first one is the witness. */
+  readonly addresses: readonly Address[];
+};
+
+/** The broker must be stopped and started again. It then joins the cluster that has claimed it. */
+export class RejoinError extends ClusterMismatchError {}
+
+/** Whether a broker has accepted anything that it cannot give up. */
+export function hasRecords(logDirectory: LogDirectory): boolean {
+  const isData = ({ topic }: { topic: string }) => topic !== metadataTopicName;
+  return logDirectory.failedPartitions().some(isData) || logDirectory.partitions().some((log) => isData(log) && log.logEndOffset > 0n);
+}
+
+export function saveClaim(disk: Disk, logDirectory: LogDirectory, claim: Claim): Promise<void> {
+  return writeJsonWithChecksum(disk, `${logDirectory.path}/${claimFile}`, claim);
+}
+
+/** The error with which a claimed broker ends its run. @param clusterId the cluster of its data directory */
+export function claimError(logDirectory: LogDirectory, clusterId: string | undefined, claim: Claim): ClusterMismatchError {
+  const { path } = logDirectory;
+  const peers = claim.addresses.map(formatAddress);
+  const conflict =
+    claim.clusterId === clusterId
+      ? `${path} is an older copy: the broker at ${peers[0]} has later metadata of this cluster`
+      : `${path} belongs to cluster ${clusterId}, but the broker at ${peers[0]} shows that this broker is a member of cluster ${claim.clusterId}`;
+  if (!hasRecords(logDirectory)) return new RejoinError(`${conflict}. This broker has no records, so it joins that broker's cluster.`);
+  return new ClusterMismatchError(
+    `${conflict}. Its records may exist nowhere else, and nothing was deleted. ` +
+      `To rejoin the cluster, move the directory away, and start with a new one and --peers=${peers.join(',')}. ` +
+      `To get the records out, delete ${claimFile} in the directory, start it with another --port and without --peers, and use "topic copy". ` +
+      'See "Two clusters" in docs/operating/lost-disks.md.',
+  );
+}
+
+/**
+ * Prepares a data directory for the cluster that has claimed it, if there is one. The broker then joins as if it had a new disk.
+ * @throws ClusterMismatchError if the directory has records
+ */
+export async function followClaim(disk: Disk, logDirectory: LogDirectory, random: Random, log: Logger): Promise<void> {
+  const { path } = logDirectory;
+  const claim = readJsonWithChecksum(disk, `${path}/${claimFile}`) as Claim | undefined;
+  const properties = claim && readMetaProperties(disk, path);
+  if (claim === undefined || properties === undefined) return;
+  const error = claimError(logDirectory, properties.clusterId, claim);
+  if (!(error instanceof RejoinError)) throw error;
+  log.warn({ clusterId: claim.clusterId }, error.message);
+  await leaveQuorum(disk, logDirectory, claim.addresses, `this broker has left it, and has joined cluster ${claim.clusterId}`);
+  await writeMetaProperties(disk, path, { ...properties, clusterId: claim.clusterId, directoryId: random.uuid() });
+  await removeFile(disk, path, claimFile);
+}

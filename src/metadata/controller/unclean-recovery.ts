@@ -1,0 +1,53 @@
+/**
+ * Unclean recovery (KIP-966): elects a leader for a partition in which every eligible replica has lost records. Any replica may have the
+ * most records, so the controller waits until all of them have described their logs. `topic recover` elects without waiting.
+ */
+import type { Steps } from '#platform';
+import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import type { PartitionImage } from '../image/image.ts';
+import { canLead, changePartition } from './partition-change.ts';
+import type { ReportedLog } from './sessions.ts';
+import type { ControllerState } from './state.ts';
+
+/** Where a log ends. */
+export interface LogPosition {
+  /** The leader epoch of the last record; -1 if the log has none. */
+  readonly lastEpoch: number;
+  readonly logEndOffset: bigint;
+}
+
+/** Positive if log `a` is more recent than log `b`. Retention can empty a log, which then keeps only its end offset. */
+export function compareLogPositions(a: LogPosition, b: LogPosition): number {
+  const byEpoch = a.lastEpoch < 0 || b.lastEpoch < 0 ? 0 : a.lastEpoch - b.lastEpoch;
+  return byEpoch || Number(a.logEndOffset - b.logEndOffset);
+}
+
+/** Whether no replica of a partition is known to have all committed records. */
+export function needsUncleanRecovery({ leader, isr, elr }: PartitionImage): boolean {
+  return leader === -1 && isr.length + elr.length === 0;
+}
+
+/** Elects leaders for those of the reported partitions whose other replicas have reported too. */
+export function* uncleanRecoveryRecords(state: ControllerState, reported: readonly ReportedLog[]): Steps<MetadataRecord[]> {
+  const { image, sessions } = state;
+  const records = new Map<PartitionImage, MetadataRecord>();
+  for (const { topicId, partition: index } of reported) {
+    yield;
+    const topic = image.topics.byId(topicId);
+    const partition = topic?.partitions[index];
+    if (topic === undefined || partition === undefined || !needsUncleanRecovery(partition)) continue;
+    const logs = partition.replicas.flatMap((id) => {
+      const log = canLead(image, partition, id) ? sessions.reportedLog(id, topicId, index) : undefined;
+      return log?.leaderEpoch === partition.leaderEpoch ? [{ ...log, id }] : [];
+    });
+    if (logs.length < partition.replicas.length) continue;
+    const best = logs.reduce((best, next) => (compareLogs(next, best) > 0 ? next : best));
+    records.set(partition, changePartition(state, topic, partition, { recoveredLeader: best.id })!);
+  }
+  return [...records.values()];
+}
+
+function compareLogs(a: ReportedLog, b: ReportedLog): number {
+  const byGaps = Number(b.hasMissingOffsets) - Number(a.hasMissingOffsets);
+  return compareLogPositions(a, b) || byGaps || Number(b.logStartOffset - a.logStartOffset);
+}

@@ -1,0 +1,40 @@
+import { array, bool, defineApi, errorCode, int32, int64, type ResponseOf, string, struct, uuid } from '../schema/index.ts';
+
+const node = () => ({ id: int32({ default: -1 }), host: string('identifier'), port: int32() });
+
+/** What a broker knows about the cluster that its data directory belongs to. */
+const standing = () =>
+  struct({
+    ...node(),
+    directoryId: uuid(),
+    /** Null if the broker has no cluster yet. */
+    clusterId: string('identifier', { nullable: '0+', default: null }),
+    /** Wall-clock time of the first record in its metadata log. */
+    sinceMs: int64(),
+    voters: array(node()),
+    /** Whether it has founded the cluster without all brokers in its `--peers`, and still waits for one. */
+    isFounding: bool(),
+    /** Whether any of its partitions has had a record. */
+    hasRecords: bool(),
+    /** The epoch of the last record in its metadata log. */
+    lastEpoch: int32(),
+    /** The end of the metadata that it knows to be committed. */
+    committed: struct({ epoch: int32(), endOffset: int64() }),
+  });
+
+/** CompareClusters: two brokers tell each other which cluster they belong to. Only brokers may send it, also those of another cluster. */
+export const compareClusters = defineApi({
+  key: 10_017,
+  name: 'CompareClusters',
+  versions: '0',
+  flexible: '0+',
+  listeners: ['broker', 'controller'],
+  request: {
+    sender: standing(),
+    /** The member of the sender's cluster that should be at this address. The id is -1 if the sender only asks. */
+    claimed: struct(node()),
+  },
+  response: { errorCode: errorCode(), responder: standing() },
+});
+
+export type Standing = ResponseOf<typeof compareClusters>['responder'];
