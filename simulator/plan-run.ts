@@ -160,6 +160,8 @@ export class PlanRun {
         return new GroupsWorkload(context);
       case 'queues':
         return new QueuesWorkload(context);
+      case 'careless':
+        throw new Error('the careless workload needs a CarelessRun');
     }
   }
 

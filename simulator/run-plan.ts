@@ -1,4 +1,5 @@
 import { type DiskPersonalityName, SimulatedWorld } from '#platform';
+import { CarelessRun } from './careless/careless-run.ts';
 import { describePlan } from './plan/describe-plan.ts';
 import { drawPlan } from './plan/draw-plan.ts';
 import type { Plan, WorkloadKind } from './plan/plan.ts';
@@ -51,7 +52,7 @@ export async function runPlan(plan: Plan, options: RunOptions = {}): Promise<Run
   });
   timeline = new Timeline(() => world.nowMs, options.trace);
   for (const line of describePlan(plan)) timeline.note(line);
-  const run = new PlanRun(plan, world, timeline);
+  const run = plan.workload.kind === 'careless' ? new CarelessRun(plan, world, timeline) : new PlanRun(plan, world, timeline);
   let failure: Error | undefined;
   const onUnhandledRejection = (error: unknown) => run.recordFailure(error);
   process.on('unhandledRejection', onUnhandledRejection);

@@ -47,6 +47,10 @@ class PlanShrinker {
         (best, operations) => changeWorkload(best, { operations }),
       );
       await this.#minimize(
+        (best) => best.workload.steps ?? [],
+        (best, steps) => changeWorkload(best, { steps }),
+      );
+      await this.#minimize(
         (best) => best.workload.clients,
         (best, clients) => changeWorkload(best, { clients }),
       );
@@ -91,7 +95,10 @@ class PlanShrinker {
   }
 
   async #minimizeTime(): Promise<void> {
-    const last = Math.max(this.#best.faults.at(-1)?.atMs ?? 0, this.#best.workload.operations?.at(-1)?.atMs ?? 0);
+    const last = Math.max(
+      this.#best.faults.at(-1)?.atMs ?? 0,
+      (this.#best.workload.operations ?? this.#best.workload.steps)?.at(-1)?.atMs ?? 0,
+    );
     for (const faultMs of [last + 500, last + 2000, last + 6000]) {
       if (faultMs < this.#best.faultMs && (await this.#tryPlan({ ...this.#best, faultMs }))) return;
     }
@@ -117,7 +124,13 @@ function changeWorkload(plan: Plan, changed: Partial<Plan['workload']>): Plan {
 }
 
 function countParts({ faults, workload }: Plan): number {
-  return faults.length + workload.clients.length + workload.acts.length + workload.topics.length + (workload.operations?.length ?? 0);
+  return (
+    faults.length +
+    workload.clients.length +
+    workload.acts.length +
+    workload.topics.length +
+    (workload.operations ?? workload.steps ?? []).length
+  );
 }
 
 /** Identifies a failure by its invariant, or by its message without numbers. */

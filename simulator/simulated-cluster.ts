@@ -89,6 +89,7 @@ export class SimulatedCluster {
   peers: readonly string[];
   readonly #options: SimulatedClusterOptions;
   readonly #members: readonly HostState[];
+  readonly #ownPeers = new Map<string, readonly string[]>();
   readonly #byProcess = new Map<number, HostState>();
   #running: { name: string; broker: Broker; raft: Raft }[] | undefined;
 
@@ -130,6 +131,16 @@ export class SimulatedCluster {
     this.#updateBootstrap();
     if (duty === 'off' && this.isUp(name)) this.kill(name);
     if (wasOff) this.startIfDown(name);
+  }
+
+  /** The other hosts in --peers of the next broker on a host. */
+  peersOf(name: string): readonly string[] {
+    return (this.#ownPeers.get(name) ?? this.peers).filter((peer) => peer !== name);
+  }
+
+  /** Gives one host its own --peers, instead of {@link peers}. */
+  setPeers(name: string, peers: readonly string[]): void {
+    this.#ownPeers.set(name, peers);
   }
 
   /** The broker that runs on the host. Returns undefined while the broker is down or starting. */
@@ -241,7 +252,7 @@ export class SimulatedCluster {
         port: brokerPort,
         hosts: [this.world.network.dns.addressOf(name)!],
         advertisedHost: name,
-        peers: this.addresses.filter(({ host }) => host !== name && this.peers.includes(host)),
+        peers: this.addresses.filter(({ host }) => this.peersOf(name).includes(host)),
         directory: dataDirectory,
         properties,
       },

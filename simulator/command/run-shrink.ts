@@ -21,7 +21,7 @@ export async function runShrinkCommand(plan: Plan): Promise<number> {
     'npm run simulate -- --plan FILE --trace, with the JSON below in FILE',
   );
   console.log('\nsmallest failing plan:');
-  const steps = [...smallest.faults, ...(smallest.workload.operations ?? [])].sort((a, b) => a.atMs - b.atMs);
+  const steps = [...smallest.faults, ...(smallest.workload.operations ?? smallest.workload.steps ?? [])].sort((a, b) => a.atMs - b.atMs);
   for (const line of [...describePlan(smallest), ...describeFaults(steps)]) console.log(line);
   console.log(`\n${writePlan(smallest)}`);
   return 1;

@@ -1,5 +1,6 @@
 import type { WorkloadKind } from '../plan/plan.ts';
 import { backupMutants } from './backup.ts';
+import { carelessMutants } from './careless.ts';
 import { cleanerMutants } from './cleaner.ts';
 import { coordinatorMutants } from './coordinators.ts';
 import { dataLossMutants } from './data-loss.ts';
@@ -35,6 +36,7 @@ export const mutants: Readonly<Record<string, Mutant>> = {
   ...operationsMutants,
   ...schemasMutants,
   ...backupMutants,
+  ...carelessMutants,
 };
 
 /** The mutants that each workload must detect. */
@@ -46,5 +48,6 @@ export const mutantsOfWorkload: Readonly<Record<WorkloadKind, readonly string[]>
   operations: Object.keys(operationsMutants),
   schemas: Object.keys(schemasMutants),
   backup: Object.keys(backupMutants),
+  careless: Object.keys(carelessMutants),
   storage: Object.keys({ ...dataLossMutants, ...durabilityMutants }),
 };

@@ -1,3 +1,4 @@
+import type { Step } from '../careless/steps.ts';
 import type { Fault } from '../faults/fault.ts';
 import type { Operation, Plan } from './plan.ts';
 
@@ -8,7 +9,7 @@ export function describePlan(plan: Plan): string[] {
   const properties = Object.entries(configuration.properties).map(([name, value]) => `${name}=${value}`);
   const kinds = [...new Set(faults.map(({ kind }) => kind))];
   const spares = topology.brokers.filter(({ startMs }) => startMs === null).length;
-  const operations = workload.operations?.map(({ kind }) => kind) ?? [];
+  const operations = (workload.operations ?? workload.steps)?.map(({ kind }) => kind) ?? [];
   return [
     `seed ${plan.seed}: ${topology.brokers.length - spares} brokers${spares === 0 ? '' : ` and ${spares} spare hosts`} (racks ${racks}), ${plan.disk ?? 'linux'} disks, fsync takes ${configuration.syncMs} ms${plan.mayLose ? ', power failures may lose records' : ''}`,
     `  ${properties.join(' ')}`,
@@ -19,10 +20,16 @@ export function describePlan(plan: Plan): string[] {
 }
 
 /** Formats faults or operations as lines of text, with the start time first. */
-export function describeFaults(faults: readonly (Fault | Operation)[]): string[] {
+export function describeFaults(faults: readonly (Fault | Operation | Step)[]): string[] {
   return faults.map((fault) => {
     const { atMs, kind, ...details } = fault;
-    const words = Object.entries(details).map(([name, value]) => `${name} ${Array.isArray(value) ? `[${value}]` : value}`);
+    const words = Object.entries(details).map(
+      ([name, value]) => `${name} ${Array.isArray(value) ? `[${value.map(describeItem)}]` : value}`,
+    );
     return `${(atMs / 1000).toFixed(3).padStart(9)} s  ${kind}  ${words.join(', ')}`;
   });
+}
+
+function describeItem(item: unknown): string {
+  return typeof item === 'object' ? JSON.stringify(item) : String(item);
 }

@@ -3,6 +3,7 @@ import { drawFaults, faultKinds, type TimedFaultKind } from '../faults/draw-faul
 import { drawTriggeredFaults } from '../faults/draw-triggered-faults.ts';
 import { damagingFaultKinds, type Fault, type FaultKind, triggeredFaultKinds } from '../faults/fault.ts';
 import { drawBackupPlan } from './draw-backup-plan.ts';
+import { drawCarelessPlan } from './draw-careless-plan.ts';
 import { drawCoordinatorPlan } from './draw-coordinator-plan.ts';
 import { drawOperationsPlan } from './draw-operations-plan.ts';
 import { drawSchemasPlan } from './draw-schemas-plan.ts';
@@ -50,6 +51,7 @@ function drawPlanOfKind(seed: number, kind: WorkloadKind): Plan {
   if (kind === 'operations') return drawOperationsPlan(seed);
   if (kind === 'schemas') return drawSchemasPlan(seed);
   if (kind === 'backup') return drawBackupPlan(seed);
+  if (kind === 'careless') return drawCarelessPlan(seed);
   if (kind !== 'records') return drawCoordinatorPlan(seed, kind);
   const randomFor = (name: string) => new SeededRandom(seed).fork(`plan ${name}`);
   const topology = drawTopology(randomFor('topology'));

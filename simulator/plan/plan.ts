@@ -1,5 +1,6 @@
 import type { BucketLimits } from '#bucket';
 import type { DiskPersonalityName } from '#platform';
+import type { Step } from '../careless/steps.ts';
 import type { Fault } from '../faults/fault.ts';
 
 /**
@@ -50,9 +51,20 @@ export interface Configuration {
  * topics. `transactions`: clients use transactions. `groups`: clients are members of consumer groups. `queues`: clients are members of
  * share groups. `storage`: like `records`, but with retention, compaction, cold caches, and an operator who changes the brokers' files.
  * `operations`: like `records`, but with an operator who adds, retires and balances brokers. `schemas`: clients use the schema registry.
- * `backup`: clients write, copy and delete records, while the cluster uploads them to a bucket.
+ * `backup`: clients write, copy and delete records, while the cluster uploads them to a bucket. `careless`: clients write, while an
+ * operator grows, restores and damages the cluster without looking.
  */
-export const workloadKinds = ['records', 'transactions', 'groups', 'queues', 'storage', 'operations', 'schemas', 'backup'] as const;
+export const workloadKinds = [
+  'records',
+  'transactions',
+  'groups',
+  'queues',
+  'storage',
+  'operations',
+  'schemas',
+  'backup',
+  'careless',
+] as const;
 export type WorkloadKind = (typeof workloadKinds)[number];
 
 export interface Workload {
@@ -63,6 +75,8 @@ export interface Workload {
   readonly acts: readonly AdminAction[];
   /** The steps of the operator in the operations workload, sorted by time. */
   readonly operations?: readonly Operation[];
+  /** The steps of the operator in the careless workload, sorted by time. */
+  readonly steps?: readonly Step[];
   /** Whether the backup workload also starts a new cluster from the bucket. */
   readonly endsWithRestore?: boolean;
 }

@@ -1,0 +1,92 @@
+import { expect, test } from 'vitest';
+import type { Change, Step } from '../careless/steps.ts';
+import { type RunResult, runPlan, runSeed } from '../run-plan.ts';
+
+type Untimed<T> = T extends unknown ? Omit<T, 'atMs'> : never;
+
+const hosts = ['broker-1', 'broker-2', 'broker-3'];
+const nothing: Change = { kind: 'nothing' };
+const noHints: Change = { kind: 'delete-hints', share: 1 };
+const restore: Change = { kind: 'restore', which: 0 };
+const noPartition = (partition: 0 | 1, withHints: boolean): Change => ({ kind: 'delete-partition', which: partition / 2, withHints });
+
+/** Stops the first brokers, one for each change, and starts them in their order. */
+function work(...changes: Change[]): Untimed<Step> {
+  return { kind: 'work', how: 'clean-stop', hosts: changes.map((change, index) => ({ host: hosts[index]!, change, downMs: 100 * index })) };
+}
+
+function expectNoFailure({ failure, timeline }: RunResult): void {
+  expect(failure, timeline.slice(-60).join('\n')).toBeUndefined();
+}
+
+test.each<{ story: string; brokers: number; steps: Untimed<Step>[] }>([
+  { story: 'the old broker starts after two new ones', brokers: 1, steps: [{ kind: 'grow', oldDownMs: 3000 }] },
+  {
+    story: 'the first broker is restored from the time when it was alone',
+    brokers: 1,
+    steps: [work({ kind: 'copy' }), { kind: 'grow', oldDownMs: 0 }, work(restore)],
+  },
+  {
+    story: 'one broker lacks a partition, and all lack their hints',
+    brokers: 3,
+    steps: [work(noPartition(0, true), noHints, noHints), work(noHints, noPartition(1, true), noHints)],
+  },
+  { story: 'two brokers lack different partitions', brokers: 3, steps: [work(noPartition(0, false), noPartition(1, false), noHints)] },
+  {
+    story: 'a broker lacks a first segment and its hints',
+    brokers: 3,
+    steps: [0, 0.5].map((which) => work({ kind: 'delete-first-segment', which, withHints: true }, nothing, nothing)),
+  },
+  {
+    story: 'a snapshot of a running broker is restored',
+    brokers: 3,
+    steps: [{ kind: 'snapshot', hosts }, work(restore, nothing, nothing)],
+  },
+  {
+    story: 'a broker on a slow link gets a new disk',
+    brokers: 3,
+    steps: [work(nothing), { kind: 'link', host: 'broker-1', state: 'slow', forMs: 1e6, waits: false }, work({ kind: 'new-disk' })],
+  },
+  {
+    story: 'a leader is cut off in each possible way',
+    brokers: 3,
+    steps: (['isolated', 'firewalled'] as const).map((state, index) => ({
+      kind: 'link',
+      host: hosts[index]!,
+      state,
+      forMs: 13_000,
+      waits: true,
+    })),
+  },
+  { story: 'a voter is removed', brokers: 3, steps: [{ kind: 'remove-voter', host: 'broker-2' }] },
+])('the cluster serves every acknowledged record after this: $story', { timeout: 120_000 }, async ({ brokers, steps }) => {
+  const timed = steps.map((step, index) => ({ ...step, atMs: 7000 * (index + 1) }) as Step);
+  const properties = {
+    'num.partitions': '2',
+    'replica.lag.time.max.ms': '4000',
+    'log.index.size.max.bytes': '120',
+    'log.index.interval.bytes': '1',
+  };
+
+  const result = await runPlan({
+    seed: 1,
+    topology: { brokers: hosts.map((_, index) => ({ rack: null, startMs: index < brokers ? 0 : null })) },
+    configuration: { properties, syncMs: 0.8 },
+    workload: { kind: 'careless', topics: [], clients: [], acts: [], steps: timed },
+    faultMs: timed.at(-1)!.atMs,
+    faults: [],
+    mayLose: false,
+  });
+
+  expectNoFailure(result);
+  expect(result.acknowledged).toBeGreaterThan(50);
+  expect(result.read).toBe(result.acknowledged);
+});
+
+test('two runs of the same seed have the same events', { timeout: 120_000 }, async () => {
+  const once = await runSeed(97, { workload: 'careless' });
+  const again = await runSeed(97, { workload: 'careless' });
+
+  expectNoFailure(once);
+  expect(again.digest).toBe(once.digest);
+});
