@@ -155,6 +155,19 @@ test('the consent to fewer replicas covers only the number that the operator has
   expect(() => cluster.alter({ retire: [1, 2], allowFewerReplicas: true })).toThrow('no broker would stay');
 });
 
+test('a retirement with fewer replicas also lowers a replication factor that is not reached yet (O6)', () => {
+  const cluster = fourBrokers().withTopic('orders', [1, 2]);
+  cluster.alter({ replicationFactors: [{ topic: 'orders', replicationFactor: 4 }] });
+  cluster.advanceClock(3500, 1, 2, 4);
+  cluster.alter({ retire: [4], allowFewerReplicas: true });
+  cluster.settle();
+
+  cluster.heartbeat(3);
+  cluster.settle();
+
+  expect([cluster.replicas(), hasOpenGoals(readGoals(cluster.image))]).toEqual([['1,2,3'], false]);
+});
+
 test('the consent to fewer replicas does not cover the retirement of another broker (O4)', () => {
   const cluster = fourBrokers().withTopic('orders', [1, 2, 3]);
   cluster.alter({ retire: [2, 3, 4], allowFewerReplicas: true });
