@@ -5,7 +5,8 @@ import { type Acknowledged, recordPattern, topicName } from './writer.ts';
 
 /** Where a disk has a record: in the log of a partition, in a `-stray` directory, or only in the journal. */
 export type Place = 'log' | 'set aside' | 'journal';
-export type Copies = ReadonlyMap<number, readonly { readonly host: string; readonly place: Place }[]>;
+export type Copy = { readonly host: string; readonly place: Place };
+export type Copies = ReadonlyMap<number, readonly Copy[]>;
 
 export function describeRecord({ id, partition, offset, by }: Acknowledged): string {
   return `record ${id}, which ${by} has acknowledged at offset ${offset} of ${topicName}-${partition}`;
@@ -30,7 +31,7 @@ export class LastCopyChecker {
 
   /** Finds all records on all disks. Directories of deleted partitions do not count, because a broker is about to remove them. */
   findCopies(): Copies {
-    const copies = new Map<number, { host: string; place: Place }[]>();
+    const copies = new Map<number, Copy[]>();
     for (const host of this.#cluster.names) {
       const { disk } = this.#cluster.world.node(host);
       for (const { path } of disk.files().filter(({ path }) => /\.log|journal/.test(path) && !/-delete\/|__cluster_metadata/.test(path))) {

@@ -2,7 +2,7 @@
 import type { Broker } from '#broker';
 import { batchesIn } from '#protocol';
 import type { Hosts } from './hosts.ts';
-import { type Copies, describeRecord } from './last-copy.ts';
+import { type Copies, type Copy, describeRecord } from './last-copy.ts';
 import { type Acknowledged, recordPattern, topicName } from './writer.ts';
 
 /** @returns the first problem, and the number of records that are served */
@@ -14,7 +14,7 @@ export async function findUnexplainedProblem(
   const served = await readFromLeaders(hosts);
   const missing = records.filter(({ id, offset }) => served.get(id) !== offset);
   const holdersOf = ({ id }: Acknowledged) => copies.get(id) ?? [];
-  const hidden = missing.find((record) => !holdersOf(record).some(({ host }) => explainsAbsence(hosts, host, record)));
+  const hidden = missing.find((record) => !holdersOf(record).some((copy) => explainsAbsence(hosts, copy, record)));
   const where = hidden && holdersOf(hidden).map(({ host, place }) => `${host} (${place})`);
   const problem = hidden && `nobody serves ${describeRecord(hidden)}, and nobody says why. It is on ${where}`;
   return { problem: problem ?? findLaggingReplica(hosts), served: records.length - missing.length };
@@ -41,13 +41,16 @@ async function readFromLeaders(hosts: Hosts): Promise<Map<number, bigint>> {
 }
 
 /** Whether the broker on a host tells an operator that a record on its disk is not served. */
-function explainsAbsence(hosts: Hosts, host: string, { topicId, partition }: Acknowledged): boolean {
+function explainsAbsence(hosts: Hosts, { host, place }: Copy, { topicId, partition, offset }: Acknowledged): boolean {
   const broker = hosts.cluster.broker(host);
   if (broker === undefined) return hosts.refusals.has(host) || !hosts.cluster.switchedOn.includes(host);
   if (!broker.status.readiness().ready) return true;
   const image = broker.cluster.metadata.topics.byId(topicId)?.partitions[partition];
   // The metadata of the topic is gone on all voters. Its directories are then set aside with a warning.
   if (image === undefined) return true;
+  // If each replica has lost something, no log has all records. The followers set aside what the most recent one lacks at its start.
+  const start = broker.partitions.replica(topicName, partition)?.logStartOffset ?? 0n;
+  if (place === 'set aside' && offset < start) return true;
   const { trouble = '' } = broker.status.health();
   return (
     trouble.includes('no controller') || (image.leader === -1 ? trouble.includes('topic recover') : trouble.includes('min.insync.replicas'))

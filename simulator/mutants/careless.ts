@@ -65,11 +65,14 @@ export const carelessMutants: Readonly<Record<string, Mutant>> = {
   },
   'truncation-erases': {
     breaks: 'a follower deletes the records above its high watermark that the leader lacks',
-    plant: () => replaceMethod(PartitionLog.prototype, 'setAsideFrom', () => async () => {}),
+    plant: () => replaceMethod(PartitionLog.prototype, 'setAside', () => async () => {}),
   },
   'first-segment-sets-log-start': {
     breaks: 'a log without hints starts at its first segment, and the followers delete what is before it',
-    plant: () => void Object.assign(findingRows.unknownLogStart, { mayLoseRecords: false }),
+    plant() {
+      Object.assign(findingRows.unknownLogStart, { mayLoseRecords: false });
+      replaceGetter(PartitionLog.prototype, 'isStartGuessed', () => () => false);
+    },
   },
   'isolated-broker-is-ready': {
     breaks: 'a broker that hears from nobody stays ready',

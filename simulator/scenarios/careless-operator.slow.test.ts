@@ -43,6 +43,11 @@ test.each<{ story: string; brokers: number; steps: Untimed<Step>[] }>([
     steps: [{ kind: 'snapshot', hosts }, work(restore, nothing, nothing)],
   },
   {
+    story: 'a snapshot is restored after several elections, and only a replica without hints is complete',
+    brokers: 3,
+    steps: [{ kind: 'snapshot', hosts }, work(nothing), work(restore, noHints, noPartition(0, false))],
+  },
+  {
     story: 'a broker on a slow link gets a new disk',
     brokers: 3,
     steps: [work(nothing), { kind: 'link', host: 'broker-1', state: 'slow', forMs: 1e6, waits: false }, work({ kind: 'new-disk' })],

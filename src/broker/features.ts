@@ -68,7 +68,7 @@ export interface FeatureOptions extends Pick<GroupServiceOptions, 'onRebalance' 
   readonly goals: Pick<GoalService, 'runner'>;
   readonly backup: BackupDependencies;
   readonly replicaManager: ReplicaManager;
-  readonly deadBrokerDetector: Pick<DeadBrokerDetector, 'heartbeatReceived'>;
+  readonly deadBrokerDetector: Pick<DeadBrokerDetector, 'heartbeatReceived' | 'isKnownToBeDead'>;
   readonly newTopics: NewTopics;
   /** Memory for requests and responses. */
   readonly memory: MemoryBudget;
@@ -185,7 +185,7 @@ export class Features {
         quotas,
         responses,
       }),
-      ...createTopicHandlers({ ...common, ...cluster, partitions, topicCreator }),
+      ...createTopicHandlers({ ...common, ...cluster, partitions, deadBrokerDetector, topicCreator }),
       ...createCoordinationHandlers({ ...common, addressOf, coordinators, topicCreator }),
       ...createGroupHandlers({ ...common, audit, groups, share, topicCreator }),
       ...createShareHandlers({ ...common, addressOf, random, partitions, groups, share, topicCreator, responses, hasBrokerSession }),

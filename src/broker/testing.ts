@@ -299,7 +299,7 @@ export class TestBroker {
         }),
       },
       replicaManager: this.replicaManager,
-      deadBrokerDetector: { heartbeatReceived() {} },
+      deadBrokerDetector: { heartbeatReceived() {}, isKnownToBeDead: () => false },
       newTopics: this.newTopics,
       memory: this.memory,
       stateMemory: options.memory ?? new StateMemory(),

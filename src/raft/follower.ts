@@ -276,7 +276,7 @@ export class Follower implements RaftState {
 /** Only a restore can take committed records from a leader (R10). */
 function explainLostMetadata(leaderId: number, offset: bigint): string {
   return (
-    `The controller, broker ${leaderId}, lacks metadata from offset ${offset} on that this broker knows to be committed. The voters were restored from older copies. ` +
-    'Nothing was deleted here. To continue from this broker, or to let it join the others, see "A majority of the voters" in docs/operating/lost-disks.md.'
+    `The controller, broker ${leaderId}, lacks metadata from offset ${offset} on that this broker knows to be committed. The cluster has two histories, ` +
+    'because most voters were restored from older copies. Nothing was deleted. Continue from a broker that was not restored: see "Restored voters" in docs/operating/lost-disks.md.'
   );
 }

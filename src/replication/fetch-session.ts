@@ -10,6 +10,7 @@ export interface FetchPosition {
   readonly lastFetchedEpoch: number;
   readonly logStartOffset: bigint;
   readonly highWatermark: bigint;
+  readonly commonEndOffset?: bigint;
 }
 
 type RequestedTopics = FetchRequestInput['topics'];
@@ -150,7 +151,8 @@ function isSamePosition(a: FetchPosition, b: FetchPosition): boolean {
     a.currentLeaderEpoch === b.currentLeaderEpoch &&
     a.lastFetchedEpoch === b.lastFetchedEpoch &&
     a.logStartOffset === b.logStartOffset &&
-    a.highWatermark === b.highWatermark
+    a.highWatermark === b.highWatermark &&
+    a.commonEndOffset === b.commonEndOffset
   );
 }
 
@@ -167,6 +169,7 @@ function groupRequestedByTopic(positions: Iterable<FetchPosition>, maxBytes: num
       partitionMaxBytes: maxBytes,
       replicaDirectoryId: zeroUuid,
       highWatermark: position.highWatermark,
+      commonEndOffset: position.commonEndOffset ?? -1n,
     })),
   }));
 }

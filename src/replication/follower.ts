@@ -47,6 +47,9 @@ export class Follower {
   readonly #uncleanLeaderEpoch: number;
   /** Whether this log has had all committed records of this leader at some time. */
   hasCaughtUp = false;
+  /** Where the leader's log ends within this log, from the first diverging response until the truncation; otherwise -1. */
+  commonEndOffset = -1n;
+  #hasKeptStart = false;
   readonly #uncommittedFrom: bigint | undefined;
   readonly #log: ReplicaLog;
   readonly #logger: Logger;
@@ -139,6 +142,12 @@ export class Follower {
     if (!copiesAgain) this.#checkTruncation(offset);
     // Without compaction, the gap is a missing segment.
     const isExplained = copiesAgain ? log.config.cleanupPolicy.includes('compact') : offset >= (this.#uncommittedFrom ?? log.logEndOffset);
+    const hasAllOfLeader = offset === epochEnd.endOffset && (offset === 0n || log.epochs.epochOf(offset - 1n) === epochEnd.epoch);
+    // The leader may have lost these records. Tell it once, so that it can hand over. Below the high watermark, each fetch tells it.
+    const asksAgain =
+      !isExplained && !isInGap && offset >= log.highWatermark && hasAllOfLeader && !log.isStartGuessed && this.commonEndOffset !== offset;
+    this.commonEndOffset = asksAgain ? offset : -1n;
+    if (asksAgain) return;
     if (!isExplained) await this.#setAside(copiesAgain ? log.logStartOffset : offset);
     if (this.#hasEnded) return;
     if (copiesAgain) return this.restartLogAt(logStartOffset);
@@ -202,11 +211,26 @@ export class Follower {
     );
   }
 
-  #setAside(offset: bigint): Promise<void> {
-    const reason = `offsets ${offset} to ${this.#log.logEndOffset - 1n} differ from the log of the leader, broker ${this.leaderId}`;
-    const advice =
-      'After a crash of a leader, these are usually records that were never acknowledged. If you miss none, delete the directory';
-    return this.#log.setAsideFrom(offset, `${reason}. ${advice}`);
+  /** Keeps the records below the log start offset of a leader that has only guessed it. Call it before they are deleted. */
+  async setAsideBefore(leaderLogStartOffset: bigint): Promise<void> {
+    const { logStartOffset: from, logEndOffset } = this.#log;
+    const to = minOffset(leaderLogStartOffset, logEndOffset);
+    if (this.#hasKeptStart || from >= to) return;
+    const reason = `the leader, broker ${this.leaderId}, lacks offsets ${from} to ${to - 1n}. Retention has deleted them there, or they were lost`;
+    await this.#log.setAside({ from, to }, reason);
+    this.#hasKeptStart = true;
+  }
+
+  #setAside(from: bigint): Promise<void> {
+    const { logEndOffset: to, highWatermark } = this.#log;
+    const meaning =
+      from < highWatermark
+        ? `Those below ${highWatermark} were committed, and this may be their last copy`
+        : 'They may have been acknowledged, unless a leader had just crashed';
+    return this.#log.setAside(
+      { from, to },
+      `offsets ${from} to ${to - 1n} differ from the log of the leader, broker ${this.leaderId}. ${meaning}`,
+    );
   }
 
   #assertIsFollowing(): void {

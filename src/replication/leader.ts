@@ -24,6 +24,8 @@ export interface FollowerFetch {
   readonly logStartOffset: bigint;
   /** The high watermark of the follower. Above `fetchOffset` if the request does not contain it (KIP-1166). */
   readonly highWatermark?: bigint;
+  /** The follower has all records of the leader below this offset, although its log has diverged. */
+  readonly commonEndOffset?: bigint | undefined;
   /**
    * The follower's fetch session. Each request in a session counts as a fetch of all partitions in the session, although it contains only
    * changed partitions.
@@ -173,7 +175,7 @@ export class Leader {
     const { replicaId: brokerId, brokerEpoch, lastFetchedEpoch: lastEpoch, fetchOffset: logEndOffset, highWatermark = 0n } = fetch;
     if (!this.#mayHandOver || lastEpoch < this.#uncleanLeaderEpoch || compareLogPositions({ lastEpoch, logEndOffset }, own) <= 0) return;
     const provesLoss = highWatermark > own.logEndOffset && highWatermark <= logEndOffset;
-    const hasAllOfOwn = own.logEndOffset === 0n || own.lastEpoch === lastEpoch;
+    const hasAllOfOwn = (fetch.commonEndOffset ?? -1n) >= own.logEndOffset;
     if (provesLoss || hasAllOfOwn || this.#isr.isEligible(brokerId)) this.#successor = { brokerId, brokerEpoch, at: now };
   }
 

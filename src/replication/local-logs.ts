@@ -180,17 +180,18 @@ export class LocalLogs {
     return this.#salvages.get(`${topic}-${index}`.toLowerCase())?.catch(ignoreError);
   }
 
-  /** Deletes the log of an offline replica, for example a corrupt or a salvaged one. */
-  async deleteOffline(topic: TopicImage, index: number): Promise<void> {
+  /** Deletes the log of an offline replica, for example a corrupt or a salvaged one. @param reasonToKeep sets it aside instead */
+  async deleteOffline(topic: TopicImage, index: number, reasonToKeep?: KafkaError): Promise<void> {
     const { logDirectory } = this.#options;
     if (this.#salvages.size > 0) await this.#waitForSalvage(topic.name, index);
     const log = logDirectory.partition(topic.name, index) ?? logDirectory.failedPartition(topic.name, index);
-    if (log?.topicId === topic.id) await logDirectory.deletePartition(topic.name, index);
+    if (log?.topicId !== topic.id) return;
+    await (reasonToKeep ? logDirectory.renameToStray(topic.name, index, reasonToKeep) : logDirectory.deletePartition(topic.name, index));
   }
 
   /** Removes all that was set aside of a partition of a deleted topic. */
-  deleteSetAside(topic: string, index: number): void {
-    this.#options.logDirectory.setAside.removeItemsOf(`${topic}-${index}`, { includingKept: true });
+  deleteSetAside(topic: TopicImage, index: number): void {
+    this.#options.logDirectory.setAside.removeItemsOf(`${topic.name}-${index}`, topic.id);
   }
 
   delete(topic: string, index: number): Promise<void> {

@@ -104,6 +104,8 @@ export class Partition {
   #closed = false;
   /** Whether this log has matched another one, and has stayed in sync since. Otherwise it may lack records without knowing. */
   #isVerified = false;
+  /** The first leader epoch that this log has followed while unverified. What it lacks from there on, its disk has not lost. */
+  #followsSinceEpoch = Number.POSITIVE_INFINITY;
   /** Where the log ended when this broker was elected with an unverified log. */
   #electedAt: LogPosition | undefined;
   /** The last leader epoch in which this replica had a role, and the offset from which its records were neither committed nor acknowledged. */
@@ -250,6 +252,7 @@ export class Partition {
     this.resign();
     const { logger, allowsUncleanLeaders } = this.#host;
     const onHighWatermark = () => this.changes.notifyAll();
+    this.#followsSinceEpoch = this.#isVerified ? following.leaderEpoch : Math.min(this.#followsSinceEpoch, following.leaderEpoch);
     if (!following.isInSync) this.#isVerified = false;
     const uncommittedFrom = this.#findUncommittedOffset(following);
     this.#following = new Follower({ ...following, log: this.log, logger, allowsUncleanLeaders, onHighWatermark, uncommittedFrom });
@@ -473,7 +476,7 @@ export class Partition {
       this.#isVerified = true;
       this.#electedAt = undefined;
     } else if (fetchOffset > this.log.logEndOffset || findDivergingEpoch(this, lastFetchedEpoch, fetchOffset) !== undefined) {
-      this.#leader!.considerSuccessor(fetch, electedAt, this.#now);
+      if (lastFetchedEpoch < this.#followsSinceEpoch) this.#leader!.considerSuccessor(fetch, electedAt, this.#now);
       this.#handOver();
       this.checkFollower(replicaId);
     }

@@ -122,9 +122,13 @@ describe('truncation of a diverging follower log', () => {
 
     leader.send({ divergingEpoch: { epoch: 1, endOffset: 1n }, highWatermark: 3n });
     await host.advance(100);
+    // It first tells the leader that it has all of its records, because the leader may have lost the others.
+    expect(leader.requests[1]?.topics[0]?.partitions[0]).toMatchObject({ fetchOffset: 3n, commonEndOffset: 1n });
+    leader.send({ divergingEpoch: { epoch: 1, endOffset: 1n }, highWatermark: 3n });
+    await host.advance(100);
 
     expect([partition.log.logEndOffset, partition.highWatermark]).toEqual([1n, 0n]);
-    expect(leader.requests[1]?.topics[0]?.partitions[0]).toMatchObject({ fetchOffset: 1n, lastFetchedEpoch: 1 });
+    expect(leader.requests[2]?.topics[0]?.partitions[0]).toMatchObject({ fetchOffset: 1n, lastFetchedEpoch: 1 });
   });
 
   test('a follower truncates only later epochs if the leader has more records of the last common epoch (KIP-279)', async () => {

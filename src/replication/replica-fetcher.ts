@@ -335,6 +335,7 @@ function fetchPositionOf(replica: Partition, follower: Follower): RequestedPosit
     lastFetchedEpoch: log.lastEpoch ?? replica.tier?.range?.lastEpoch ?? -1,
     logStartOffset: log.logStartOffset,
     highWatermark: log.highWatermark,
+    commonEndOffset: follower.commonEndOffset,
   };
 }
 
@@ -343,6 +344,10 @@ async function applyFetchResponse(
   { replica: partition, follower, fetchOffset }: RequestedPosition,
   response: PartitionResponse,
 ): Promise<void> {
+  if (response.isLogStartGuessed) {
+    await follower.setAsideBefore(response.logStartOffset);
+    if (partition.following !== follower || partition.log.logEndOffset !== fetchOffset) return;
+  }
   if (response.errorCode === 'OFFSET_OUT_OF_RANGE' && response.logStartOffset > fetchOffset)
     return follower.restartLogAt(response.logStartOffset);
   if (response.errorCode === 'OFFSET_MOVED_TO_TIERED_STORAGE' && response.localLogStart.offset >= fetchOffset)

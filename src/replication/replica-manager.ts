@@ -16,6 +16,7 @@ import type { AssignReplicasToDirsRequestInput, AssignReplicasToDirsResponse } f
 import type { FetchRequestInput, FetchResponse } from '#protocol/apis/fetch.ts';
 import { CorruptLogError, type LogConfig, type LogDirectory, NoSpaceError, PartitionNameError } from '#storage';
 import { DirectoryAssignments, mayReplaceCorruptLog } from './directory-assignments.ts';
+import { CommittedRecordsMissingError } from './follower.ts';
 import { HighWatermarkHold } from './high-watermark-hold.ts';
 import { IsrChanges } from './isr-changes.ts';
 import { LocalLogs } from './local-logs.ts';
@@ -169,6 +170,16 @@ export class ReplicaManager {
     if (now - this.#lastFetchedAt <= maxSilenceMs) return true;
     for (const { leader } of this.partitions) if (leader !== undefined && leader.isr.length > 1 && leader.canCommit(now)) return true;
     return false;
+  }
+
+  /** Says which replicas are offline because they have committed records that their leader lacks; undefined if there is none. */
+  describeRecordsMissingOnLeaders(): string | undefined {
+    const names = [...this.partitions.offline.values()]
+      .filter(({ failure }) => failure instanceof CommittedRecordsMissingError)
+      .map(({ topicId, index }) => `${this.#image?.topics.byId(topicId)?.name}-${index}`);
+    if (names.length === 0) return undefined;
+    const listed = `${names.slice(0, 3).join(', ')}${names.length > 3 ? ', ...' : ''}`;
+    return `broker ${this.#options.nodeId} has committed records of ${listed} that the leader lacks: see "Brokers from a backup" in docs/operating/lost-disks.md`;
   }
 
   /** Describes the logs among which the controller must choose, because no replica is known to have all committed records. */
@@ -463,7 +474,7 @@ export class ReplicaManager {
       const partition = this.partitions.replica(topic.name, index);
       if (partition?.topicId === topic.id) await this.#deletePartition(partition, deleted);
       await this.logs.deleteOffline(topic, index);
-      this.logs.deleteSetAside(topic.name, index);
+      this.logs.deleteSetAside(topic, index);
     });
     if (this.partitions.hasTopic(topic.name)) return;
     this.partitions.traffic.delete(topic.name);
@@ -473,10 +484,13 @@ export class ReplicaManager {
   /** Deletes a replica that a partition reassignment has moved to another broker. */
   async #deleteIfReassigned(topic: TopicImage, image: PartitionImage): Promise<void> {
     if (image.replicas.includes(this.#options.nodeId)) return;
-    this.partitions.offline.delete(replicaKey(topic.id, image.partition));
+    const key = replicaKey(topic.id, image.partition);
+    const { failure } = this.partitions.offline.get(key) ?? {};
+    this.partitions.offline.delete(key);
     const partition = this.partitions.replica(topic.name, image.partition);
     if (partition?.topicId === topic.id) await this.#deletePartition(partition);
-    await this.logs.deleteOffline(topic, image.partition);
+    // The new replicas are copies of the leader, so they lack these records too.
+    await this.logs.deleteOffline(topic, image.partition, failure instanceof CommittedRecordsMissingError ? failure : undefined);
   }
 
   async #deletePartition(

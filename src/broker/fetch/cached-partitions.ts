@@ -18,6 +18,8 @@ export interface RequestedPartition {
   readonly logStartOffset: bigint;
   /** High watermark that the follower knows. The maximum int64 means that the follower needs no high watermark updates (KIP-1166). */
   readonly highWatermark: bigint;
+  /** See `fetchRequestPartitionExtensions`. */
+  readonly commonEndOffset?: bigint;
 }
 
 const maxInt64 = 0x7fff_ffff_ffff_ffffn;
@@ -206,6 +208,7 @@ function toRequestedPartition({ topic, topicId }: RequestedTopic, requested: Req
     maxBytes: requested.partitionMaxBytes,
     logStartOffset: requested.logStartOffset,
     highWatermark: requested.highWatermark,
+    commonEndOffset: requested.commonEndOffset,
   };
 }
 

@@ -167,8 +167,18 @@ async function updateFollowerProgress(
     // While this loop was paused, the follower's next fetch may have removed the partition from the fetch session.
     if (!targets.has(target)) continue;
     const { requested } = target;
-    const { currentLeaderEpoch, fetchOffset, lastFetchedEpoch, logStartOffset, highWatermark } = requested;
-    const progress = { replicaId, brokerEpoch, session, currentLeaderEpoch, fetchOffset, lastFetchedEpoch, logStartOffset, highWatermark };
+    const { currentLeaderEpoch, fetchOffset, lastFetchedEpoch, logStartOffset, highWatermark, commonEndOffset } = requested;
+    const progress = {
+      replicaId,
+      brokerEpoch,
+      session,
+      currentLeaderEpoch,
+      fetchOffset,
+      lastFetchedEpoch,
+      logStartOffset,
+      highWatermark,
+      commonEndOffset,
+    };
     try {
       findPartition(requested, context, dependencies, 'leader').handleFollowerFetch(progress);
     } catch (error) {
@@ -398,7 +408,7 @@ async function readPartition(
   const { requested } = target;
   let partition: Partition | undefined;
   const result = (found: FetchedPartition, isLimited = false): ReadResult => ({
-    found,
+    found: reader.type === 'follower' && partition?.log.isStartGuessed ? { ...found, isLogStartGuessed: true } : found,
     isLimited,
     isFirst,
     mustReadAgain:

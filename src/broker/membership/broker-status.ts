@@ -51,6 +51,8 @@ export interface BrokerStatusOptions {
   isStopping(): boolean;
   /** See ReplicaManager.isReplicating. */
   isReplicating(): boolean;
+  /** See ReplicaManager.describeRecordsMissingOnLeaders. */
+  describeMissingRecords?(): string | undefined;
 }
 
 const { formationGraceMs } = defaultRaftConfig;
@@ -164,7 +166,9 @@ export class BrokerStatus {
     const noController = this.#options.raft.isFormed && !this.hasController ? this.#noControllerReason : undefined;
     const missing = describeMissingVoters(this.#options.raft.committedVoters, image);
     const clockProblem = this.#options.logDirectory.retentionClock.problem;
-    const problems = [noController, diskProblem, clockProblem, ...missing].filter((problem) => problem !== undefined);
+    const problems = [noController, diskProblem, clockProblem, this.#options.describeMissingRecords?.(), ...missing].filter(
+      (problem) => problem !== undefined,
+    );
     return this.#checkHealth(image, problems);
   }
 

@@ -38,8 +38,7 @@ export function claimError(logDirectory: LogDirectory, clusterId: string | undef
   return new ClusterMismatchError(
     `${conflict}. Its records may exist nowhere else, and nothing was deleted. ` +
       `To rejoin the cluster, move the directory away, and start with a new one and --peers=${peers.join(',')}. ` +
-      `To get the records out, delete ${claimFile} in the directory, start it with another --port and without --peers, and use "topic copy". ` +
-      'See "Two clusters" in docs/operating/lost-disks.md.',
+      'To get the records out, see "Records in an old directory" in docs/operating/lost-disks.md.',
   );
 }
 

@@ -20,6 +20,8 @@ import type { PeerClient } from '#transport';
 const probeTimeoutMs = 1000;
 /** Number of further connection attempts, over 1.5 s. The port of a killed process may still accept connections for a moment. */
 const maxRetries = 5;
+/** Clients repeat a Metadata request within this time. */
+const refusalLifetimeMs = 5000;
 const confirmationRequest = { clientSoftwareName: 'kafka-lite-cluster', clientSoftwareVersion: '0' };
 
 export interface DeadBrokerDetectorOptions {
@@ -53,6 +55,8 @@ export class DeadBrokerDetector {
   readonly #lastSenders = new WeakMap<HeartbeatConnection, { brokerId: number; brokerEpoch: bigint }>();
   /** The epochs of brokers that have not answered under their name since their registration, by broker id. */
   readonly #unconfirmed = new Map<number, bigint>();
+  /** Monotonic times of the checks of {@link isKnownToBeDead}, by broker id. */
+  readonly #checks = new Map<number, { startedAt: number; refusedAt: number }>();
 
   constructor(options: DeadBrokerDetectorOptions) {
     this.#options = options;
@@ -93,6 +97,22 @@ export class DeadBrokerDetector {
     for (const { id, epoch, fenced } of this.#options.image().brokers.all()) {
       if (!fenced && id !== this.#options.nodeId) this.#probe(id, epoch);
     }
+  }
+
+  /** Whether the address of a broker has just refused a connection. Checks again in the background, so the first answer is no. */
+  isKnownToBeDead(brokerId: number): boolean {
+    const { clock, addressOf } = this.#options;
+    const now = clock.monotonic();
+    const check = this.#checks.get(brokerId) ?? { startedAt: Number.NEGATIVE_INFINITY, refusedAt: Number.NEGATIVE_INFINITY };
+    this.#checks.set(brokerId, check);
+    const address = addressOf(brokerId);
+    if (address !== undefined && now - check.startedAt > probeTimeoutMs) {
+      check.startedAt = now;
+      void this.#connect(address).then((error) => {
+        check.refusedAt = error?.code === 'ECONNREFUSED' ? clock.monotonic() : Number.NEGATIVE_INFINITY;
+      });
+    }
+    return now - check.refusedAt < refusalLifetimeMs;
   }
 
   /** Whether the address of a broker accepts a new connection. */

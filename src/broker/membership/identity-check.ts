@@ -2,6 +2,7 @@ import { isRetired, type MetadataImage, MetadataLoader, readGoals } from '#metad
 import {
   type Address,
   background,
+  type Disk,
   formatAddress,
   ignoreError,
   isDnsName,
@@ -13,12 +14,13 @@ import {
 } from '#platform';
 import { KafkaError, type RequestOf, type ResponseInput } from '#protocol';
 import { compareClusters, type Standing } from '#protocol/extensions/compare-clusters.ts';
-import { ClusterMismatchError } from '#raft';
+import { ClusterMismatchError, readJsonWithChecksum, writeJsonWithChecksum } from '#raft';
 import type { BrokerParts } from '../broker-parts.ts';
 import { interBrokerAddress } from '../replicas/replication-peers.ts';
 import { claimError, hasRecords, saveClaim } from './claim.ts';
 import { isOtherCluster, mayLeadAlone, yieldsToClaim, yieldsToLateBroker } from './identity-rules.ts';
 
+const peersFile = 'peers.json';
 const intervalMs = 1000;
 /** The interval while this broker is the only voter and waits for its peers. */
 const heldIntervalMs = 100;
@@ -55,12 +57,15 @@ export class IdentityCheck {
   #storedImage: MetadataImage | undefined;
   /** The only voter has led all epochs up to this one. Its log may lack the last one, after a power failure. */
   readonly #epochAtStart: number;
+  /** `--peers` of the last run that has joined the cluster. Only these addresses can belong to brokers that it has retired. */
+  #formerPeers: readonly string[];
   #lastNewAnswerAt = 0;
   #timer: Timer | undefined;
   #isStopped = false;
 
   constructor(options: IdentityCheckOptions) {
     this.#options = options;
+    this.#formerPeers = readPeers(options.platform.disk, options.parts.logDirectory.path);
     this.#epochAtStart = options.parts.raft.leader.leaderEpoch;
     this.#warnings = new LogLimiter(options.platform.clock, { intervalMs: 60_000 });
   }
@@ -117,7 +122,9 @@ export class IdentityCheck {
     if (this.#isStopped) return;
     this.#timer = platform.clock.after(raft.isHeld ? heldIntervalMs : intervalMs, () => this.#callAll());
     if (!raft.isFormed) return;
-    for (const member of this.#findMissingMembers()) this.#inBackground(this.#claim(member, member));
+    for (const member of this.#findMissingMembers())
+      for (const address of this.#findPeersOf(member)) this.#inBackground(this.#claim(address, member));
+    if (hasJoined()) this.#rememberPeers();
     if (!hasJoined() || raft.isFounding) for (const address of peers) this.#inBackground(this.#ask(address));
     this.#decide();
   }
@@ -148,9 +155,34 @@ export class IdentityCheck {
     return [...brokers, ...voters].filter(({ id }) => id !== raft.nodeId);
   }
 
+  /**
+   * The addresses in `--peers` that may lead to a member. Its address in the metadata is no evidence: the cluster may have moved to other
+   * ports since, and another cluster may run on the old ones.
+   */
+  #findPeersOf(member: Member): readonly Address[] {
+    const { peers } = this.#options;
+    const same = peers.filter((address) => isSameAddress(address, member));
+    return same.length > 0 ? same : peers;
+  }
+
+  #rememberPeers(): void {
+    const { platform, parts, peers } = this.#options;
+    const addresses = peers.map(formatAddress);
+    if (addresses.join() === this.#formerPeers.join()) return;
+    this.#formerPeers = addresses;
+    this.#inBackground(writeJsonWithChecksum(platform.disk, `${parts.logDirectory.path}/${peersFile}`, { addresses }));
+  }
+
   async #claim(address: Address, member: Member): Promise<void> {
     const { own, other } = (await this.#call(address, member)) ?? {};
-    if (own === undefined || typeof other !== 'object' || !isOtherCluster(own, other) || !this.#warnings.admit(`${member.id}`)) return;
+    if (
+      own === undefined ||
+      typeof other !== 'object' ||
+      !isOtherCluster(own, other) ||
+      other.id !== member.id ||
+      !this.#warnings.admit(`${member.id}`)
+    )
+      return;
     const outcome = yieldsToClaim(other, own, member) ? 'it joins this cluster, or stops' : 'clients that connect to it use that cluster';
     const fields = { address: formatAddress(address), clusterId: other.clusterId };
     this.#options.parts.log.warn(fields, `a broker of another cluster runs at the address of broker ${member.id}: ${outcome}`);
@@ -199,7 +231,8 @@ export class IdentityCheck {
     if (this.#isStopped || hasJoined() || (raft.isHeld && this.#storedImage === undefined)) return;
     if (raft.isHeld) {
       const silent = this.#silentPeers();
-      const retired = readGoals(this.#storedImage!).retired.size;
+      const former = this.#others.filter((address) => this.#formerPeers.includes(formatAddress(address)));
+      const retired = Math.min(readGoals(this.#storedImage!).retired.size, former.filter((address) => silent.includes(address)).length);
       const waitedMs = platform.clock.monotonic() - this.#lastNewAnswerAt;
       const isConfirmed =
         this.#findLaterPeer() === undefined && mayLeadAlone({ peers: this.#others.length, silent: silent.length, retired, waitedMs });
@@ -306,5 +339,14 @@ export class IdentityCheck {
       hasRecords: hasRecords(logDirectory),
       ...raft.position,
     };
+  }
+}
+
+/** The file is only a hint: without it, the only voter waits for more peers. */
+function readPeers(disk: Disk, directory: string): readonly string[] {
+  try {
+    return (readJsonWithChecksum(disk, `${directory}/${peersFile}`)?.['addresses'] as string[] | undefined) ?? [];
+  } catch {
+    return [];
   }
 }

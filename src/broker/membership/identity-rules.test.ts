@@ -8,6 +8,12 @@ const standing = (id: number, changes: Partial<Standing>) =>
 
 test.each([
   { when: 'it is alone, and its cluster is younger', yields: true },
+  {
+    when: 'it is older, but the others have several voters',
+    own: { sinceMs: 1n },
+    sender: { voters: [member(2), member(3)] },
+    yields: true,
+  },
   { when: 'the claim names another id', claimed: { id: 7 }, yields: false },
   { when: 'the claim names another address', claimed: { port: 1 }, yields: false },
   { when: 'its quorum has several voters', own: { voters: [member(1), member(5)] }, yields: false },

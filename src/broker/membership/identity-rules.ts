@@ -11,12 +11,12 @@ export function isOtherCluster(own: Standing, other: Standing): boolean {
 
 /**
  * Whether a broker gives way to a claim of another cluster. A quorum of several voters never does, so a claim cannot stop a real cluster. A
- * cluster that was founded by mistake is younger than the real one.
+ * single voter gives way to several, unless these have only just founded their cluster. Otherwise the younger cluster is the mistake.
  * @param claimed the member that the sender expects at this address
  */
 export function yieldsToClaim(own: Standing, sender: Standing, claimed: Address & { readonly id: number }): boolean {
   if (claimed.id !== own.id || !isSameAddress(claimed, own) || own.voters.length !== 1) return false;
-  return sender.sinceMs < own.sinceMs || (sender.isFounding && !own.hasRecords);
+  return sender.sinceMs < own.sinceMs || (sender.isFounding ? !own.hasRecords : sender.voters.length > 1);
 }
 
 /**
@@ -30,7 +30,7 @@ export function yieldsToLateBroker(own: Standing, late: Standing, hasTopics: boo
 /**
  * Whether the only voter may lead, if none of the peers that have responded knows a later voter set.
  * @param silent the number of peers that have not responded, or belong to an unrelated cluster
- * @param retired the number of brokers that the cluster has retired. Their addresses are unknown, and may still be in `--peers`
+ * @param retired how many of the silent peers may be brokers that the cluster has retired
  * @param waitedMs the time since the last peer has first responded
  */
 export function mayLeadAlone({ peers, silent, retired, waitedMs }: Record<'peers' | 'silent' | 'retired' | 'waitedMs', number>): boolean {

@@ -57,7 +57,7 @@ export interface LifecycleOptions {
 
 /** The readiness message of a retired broker, with the operator's options. */
 export function explainRetirement(nodeId: number): string {
-  return `broker ${nodeId} is retired: stop it and delete its data directory (keep security/ca-key.pem if it has one), or let it join again with \`kafka-lite-cluster cluster retire ${nodeId} --cancel\``;
+  return `broker ${nodeId} is retired: stop it and delete its data directory (keep security/ca-key.pem and -stray directories if it has any), or let it join again with \`kafka-lite-cluster cluster retire ${nodeId} --cancel\``;
 }
 
 type LifecycleState = 'starting' | 'registered' | 'running' | 'stopping' | 'stopped';

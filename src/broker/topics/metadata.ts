@@ -126,9 +126,13 @@ function describeTopic(topic: TopicImage, dependencies: TopicDependencies): Topi
 function describePartition(
   topic: TopicImage,
   partition: PartitionImage,
-  { image, partitions }: TopicDependencies,
+  { image, partitions, deadBrokerDetector }: TopicDependencies,
 ): TopicResponse['partitions'][number] {
-  const hasLeader = image().brokers.get(partition.leader) !== undefined && !partitions.hasLostLease(topic.name, partition.partition);
+  // Without its lease, a leader sends clients to the other replicas. If these are dead, consumers can read only here.
+  const mayBeReplaced =
+    partitions.hasLostLease(topic.name, partition.partition) &&
+    partition.replicas.filter((id) => id !== partition.leader && !deadBrokerDetector.isKnownToBeDead(id)).length > 0;
+  const hasLeader = image().brokers.get(partition.leader) !== undefined && !mayBeReplaced;
   return {
     errorCode: hasLeader ? 'NONE' : 'LEADER_NOT_AVAILABLE',
     partitionIndex: partition.partition,

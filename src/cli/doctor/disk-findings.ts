@@ -16,7 +16,7 @@ export interface DirectoryStatus {
   readonly setAside?: readonly ListedItem[];
 }
 
-type ListedItem = Omit<SetAsideItem, 'partition' | 'isKept'>;
+type ListedItem = Omit<SetAsideItem, 'partition'>;
 
 /**
  * A volume is almost full if its free space is below both limits: 15% of the volume, and 4 GiB. Brokers log a warning at the same limits.

@@ -31,7 +31,8 @@ export function retirementGoal(ids: readonly number[], mayHaveCaKey = false): Go
     request: { retire: [...ids] },
     name: `the retirement of ${brokers}`,
     command: `cluster retire ${ids.join(' ')}`,
-    reachedMessage: (wasAlready) => `B${brokers.slice(1)} ${is} ${wasAlready ? 'already ' : ''}retired. You can stop ${stop}.${keyAdvice}`,
+    reachedMessage: (wasAlready) =>
+      `B${brokers.slice(1)} ${is} ${wasAlready ? 'already ' : ''}retired. You can stop ${stop}. Keep what ends with -stray: it was not moved.${keyAdvice}`,
     pending: ({ retiring, retired }) => {
       if (!ids.some((id) => retiring.includes(id))) return 'none';
       return ids.every((id) => retiring.includes(id) || retired.includes(id)) ? 'all' : 'some';

@@ -1,4 +1,4 @@
-import { fetchPartitionExtensions } from '../extensions/tagged-fields.ts';
+import { fetchPartitionExtensions, fetchRequestPartitionExtensions } from '../extensions/tagged-fields.ts';
 import {
   array,
   defineApi,
@@ -66,6 +66,7 @@ export const fetch = defineApi({
          * (KIP-1166). The maximum int64 value disables this check.
          */
         highWatermark: int64({ versions: '18+', tag: 1, default: 9223372036854775807n, ignorable: true }),
+        ...fetchRequestPartitionExtensions,
       }),
     }),
     /** Partitions to remove from the fetch session. */

@@ -54,6 +54,12 @@ export const brokerHeartbeatRequestExtensions = {
   ),
 };
 
+/** Fields of a partition in the Fetch request of a follower. */
+export const fetchRequestPartitionExtensions = {
+  /** The follower's log has diverged, but it has all records of the leader below this offset. It asks again before it truncates. */
+  commonEndOffset: int64({ versions: '12+', tag: 10_000, default: -1n }),
+};
+
 /** Fields of a partition in a Fetch response. Consumers get only `isDownloading`. */
 export const fetchPartitionExtensions = {
   /**
@@ -74,6 +80,8 @@ export const fetchPartitionExtensions = {
    * record. Otherwise -1.
    */
   compactionGapEnd: int64({ versions: '12+', tag: 10_001, default: -1n }),
+  /** Whether the leader knows no reason for its log start offset but its first segment. Earlier records may have been removed by mistake. */
+  isLogStartGuessed: bool({ versions: '12+', tag: 10_004, default: false }),
   /** Set with OFFSET_MOVED_TO_TIERED_STORAGE: where the follower restarts its log. */
   localLogStart: struct(
     {

@@ -24,7 +24,7 @@ import { hasDiskFailureMarker, markDiskFailure, removeDiskFailureMarker } from '
 import { DiskMonitor } from '../disk/disk-monitor.ts';
 import { Flusher } from '../durability/flusher.ts';
 import { writeCleanShutdownMarker } from '../format/clean-shutdown.ts';
-import { fsync, LaterEpochError, NoSpaceError, PartitionNameError } from '../format/errors.ts';
+import { CorruptLogError, fsync, LaterEpochError, NoSpaceError, PartitionNameError } from '../format/errors.ts';
 import {
   deletedPartitionDirectoryName,
   isDeletedPartitionDirectoryName,
@@ -418,12 +418,14 @@ export class LogDirectory {
     const name = partitionDirectoryName(topic, partition);
     const failure = this.#partitions.get(name)?.failure ?? this.#failed.get(name)?.failure ?? found;
     assert(failure, `${this.path}/${name} cannot be renamed to -stray, because its log is not corrupt`);
+    const { topicId } = this.#partitions.get(name) ?? this.#failed.get(name) ?? {};
     const stray = this.setAside.nameFor({ topic, partition });
     // Otherwise, the next start would put the corrupt log back.
     if (readMarker(this.#host.disk, `${this.path}/${name}`))
       await this.#health.runDiskOperation(() => unmarkSalvage(this.#host.disk, `${this.path}/${name}`));
     await this.#closeAndRename(topic, partition, stray);
-    if (failure.errorName === 'UNKNOWN_TOPIC_ID' || failure instanceof LaterEpochError) this.setAside.keep(`${this.path}/${stray}`);
+    const isIntact = !(failure instanceof CorruptLogError) || failure instanceof LaterEpochError;
+    if (isIntact && topic !== '__cluster_metadata') this.setAside.keep(`${this.path}/${stray}`, topicId ?? '');
     return this.setAside.added(`${this.path}/${stray}`, failure.message).path;
   }
 

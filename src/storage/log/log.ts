@@ -111,13 +111,15 @@ export interface ReplicaLog extends Log {
    * @throws CorruptLogError
    */
   assertLastEpochAtMost(leaderEpoch: number): void;
+  /** Whether the log starts at its first segment, and recovery has found no sign that earlier records were deleted on purpose. */
+  readonly isStartGuessed: boolean;
   /**
-   * Marks the log as corrupt if it lacks the records from `offset` on, and recovery has found no sign that they were deleted on purpose.
+   * Marks the log as corrupt if {@link isStartGuessed}, and it lacks the records from `offset` on.
    * @throws CorruptLogError
    */
   assertStartsAtMost(offset: bigint): void;
-  /** Copies the batch that contains `offset`, and all later ones, into a `-stray` directory. Durable when the promise resolves. */
-  setAsideFrom(offset: bigint, reason: string): Promise<void>;
+  /** Copies at least the records of a range into a `-stray` directory. `to` is exclusive. Durable when the promise resolves. */
+  setAside(range: { readonly from: bigint; readonly to: bigint }, reason: string): Promise<void>;
   /** Registers a callback for when records are deleted: at the start by retention or DeleteRecords, or at the end by a truncation. */
   onRecordsRemoved(callback: () => void): void;
 }

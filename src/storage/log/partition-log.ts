@@ -333,24 +333,30 @@ export class PartitionLog implements ReplicaLog {
     throw error;
   }
 
+  get isStartGuessed(): boolean {
+    return this.#guessedStart !== undefined && this.#guessedStart === this.logStartOffset;
+  }
+
   assertStartsAtMost(offset: bigint): void {
-    if (this.#guessedStart === undefined || offset >= this.#guessedStart || this.logStartOffset !== this.#guessedStart) return;
-    const error = new CorruptLogError(this.directory, `offsets ${offset} to ${this.#guessedStart - 1n} are missing in ${this.directory}`);
+    if (!this.isStartGuessed || offset >= this.logStartOffset) return;
+    const error = new CorruptLogError(this.directory, `offsets ${offset} to ${this.logStartOffset - 1n} are missing in ${this.directory}`);
     this.markCorrupt(error);
     throw error;
   }
 
-  async setAsideFrom(offset: bigint, reason: string): Promise<void> {
+  async setAside(range: { readonly from: bigint; readonly to: bigint }, reason: string): Promise<void> {
     const { segments } = this.#usableParts();
     const { health, setAside } = this.#host;
-    const from = maxOffset(offset, segments.localLogStartOffset);
-    if (from >= this.logEndOffset) return;
+    const from = maxOffset(range.from, segments.localLogStartOffset);
+    if (from >= minOffset(range.to, this.logEndOffset)) return;
     // The newest records may be only in memory and in the journal.
     await this.syncFiles();
     const copy = async (view: SegmentView<Segment>) => {
       const { position } = view.segments[0]!.findBatch(from);
-      const ranges = view.segments.map(({ location: path, size: to }, index) => ({ path, from: index === 0 ? position : 0, to }));
-      return setAside.add(this, reason, { ranges: ranges.filter((range) => range.from < range.to), isKept: true });
+      const ranges = view.segments
+        .filter(({ baseOffset }) => baseOffset < range.to)
+        .map(({ location: path, size: to }, index) => ({ path, from: index === 0 ? position : 0, to }));
+      return setAside.add(this, reason, { ranges: ranges.filter((bytes) => bytes.from < bytes.to), keptFor: this.topicId ?? '' });
     };
     const item = await segments.read(from, copy).catch((error: unknown) => {
       if (error instanceof CorruptLogError) this.markCorrupt(error);

@@ -28,15 +28,16 @@ test('files and parts of files that are set aside survive a power failure, and t
 test('neither the size limit nor a moved replica removes intact records, also after a restart (C3)', async () => {
   const world = startWorld();
   const ranges = [{ path: await createFile(world, 'records'), from: 0, to: 7 }];
-  await (await openDirectory(world)).setAside.add(owner, 'kept', { ranges, isKept: true });
+  await (await openDirectory(world)).setAside.add(owner, 'kept', { ranges, keptFor: 'id' });
   world.disk = world.disk.restart();
   const { setAside } = await openDirectory(world, { setAsideBytes: 8 });
 
   for (const reason of ['old', 'new']) await setAside.add(owner, reason, { ranges });
   expect(setAside.items.map(({ reason }) => reason)).toEqual(['kept', 'new']);
   setAside.removeItemsOf('orders-0');
+  setAside.removeItemsOf('orders-0', 'id of a later topic');
   expect(setAside.items.map(({ reason }) => reason)).toEqual(['kept']);
-  setAside.removeItemsOf('orders-0', { includingKept: true });
+  setAside.removeItemsOf('orders-0', 'id');
   expect(setAside.items).toEqual([]);
 });
 

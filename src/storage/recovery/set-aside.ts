@@ -8,7 +8,7 @@ export const defaultSetAsideBytes = 1024 * 1024 * 1024;
 export const journalOwner = { topic: '__journal', partition: 0 };
 
 const reasonFile = 'reason.txt';
-/** Marks a directory that may have the last copy of acknowledged records. */
+/** Marks a directory that may have the last copy of acknowledged records. It contains their topic id. */
 const keepFile = 'keep';
 const copiedAtOnce = 1024 * 1024;
 /** The id of a directory starts with the time in milliseconds, as this many hexadecimal digits. */
@@ -24,8 +24,8 @@ export interface SetAsideItem {
   readonly timeMs: number;
   /** Empty if the disk had no space for it. */
   readonly reason: string;
-  /** Whether these are intact records that no other disk may have. Only an operator, or the deletion of the topic, removes them. */
-  readonly isKept: boolean;
+  /** The topic id, if these are intact records that no other disk may have. Only an operator, or the deletion of that topic, removes them. */
+  readonly keptFor?: string;
 }
 
 /** A part of a file that is copied. The file itself does not change. */
@@ -92,14 +92,14 @@ export class SetAside {
   async add(
     owner: Owner,
     reason: string,
-    { files = [], ranges = [], isKept = false }: { files?: readonly string[]; ranges?: readonly ByteRange[]; isKept?: boolean },
+    { files = [], ranges = [], keptFor }: { files?: readonly string[]; ranges?: readonly ByteRange[]; keptFor?: string },
   ): Promise<SetAsideItem | undefined> {
     const { disk } = this.#options;
     const path = `${this.#options.path}/${this.nameFor(owner)}`;
     let moved = 0;
     try {
       disk.makeDirectory(path);
-      if (isKept) this.keep(path);
+      if (keptFor !== undefined) this.keep(path, keptFor);
       for (const range of ranges) await copyRange(disk, range, `${path}/${baseName(range.path)}.from-byte-${range.from}`);
       // The directory must be on disk before files are moved into it.
       await this.#sync(this.#options.path);
@@ -116,12 +116,8 @@ export class SetAside {
   }
 
   /** Exempts a directory from the size limit. Call this before {@link added}. */
-  keep(path: string): void {
-    writeNote(
-      this.#options.disk,
-      `${path}/${keepFile}`,
-      'The broker does not remove this directory, because it may have the last copy of records.',
-    );
+  keep(path: string, topicId: string): void {
+    writeNote(this.#options.disk, `${path}/${keepFile}`, topicId);
   }
 
   /** Returns an unused name for a directory. To set a whole partition aside, durably rename its directory, then call {@link added}. */
@@ -145,15 +141,16 @@ export class SetAside {
   }
 
   /** Removes what belongs to a deleted partition or a moved replica. @param partition such as `orders-3` */
-  removeItemsOf(partition: string, { includingKept = false } = {}): void {
-    const isRemoved = (item: SetAsideItem) => item.partition === partition && (includingKept || !item.isKept);
+  removeItemsOf(partition: string, deletedTopicId?: string): void {
+    const isRemoved = (item: SetAsideItem) =>
+      item.partition === partition && (item.keptFor === undefined || item.keptFor === deletedTopicId);
     for (const item of this.#items) if (isRemoved(item)) this.#options.remove(item.path);
     this.#items = this.#items.filter((item) => !isRemoved(item));
   }
 
   #applyLimit(): void {
     const { logger, maxBytes, remove } = this.#options;
-    const removable = this.items.filter(({ isKept }) => !isKept);
+    const removable = this.items.filter(({ keptFor }) => keptFor === undefined);
     let bytes = removable.reduce((sum, item) => sum + item.bytes, 0);
     for (const oldest of removable) {
       if (bytes <= maxBytes || (oldest.bytes > maxBytes && bytes - oldest.bytes <= maxBytes)) return;
@@ -180,11 +177,11 @@ function readItem(disk: Disk, path: string): SetAsideItem | undefined {
   const stat = name && disk.stat(path);
   if (!name || stat?.kind !== 'directory') return undefined;
   const timeMs = name.uniqueId.length > timeDigits ? Number.parseInt(name.uniqueId.slice(0, timeDigits), 16) : Math.trunc(stat.modifiedMs);
-  const item = { path, partition: name.partition, timeMs, bytes: 0, reason: '', isKept: false };
+  const item: { -readonly [K in keyof SetAsideItem]: SetAsideItem[K] } = { path, partition: name.partition, timeMs, bytes: 0, reason: '' };
   try {
     for (const file of disk.list(path)) {
       if (file === reasonFile) item.reason = disk.readFile(`${path}/${file}`).toString('utf8').trim();
-      else if (file === keepFile) item.isKept = true;
+      else if (file === keepFile) item.keptFor = disk.readFile(`${path}/${file}`).toString('utf8').trim();
       else item.bytes += disk.stat(`${path}/${file}`)?.size ?? 0;
     }
   } catch (error) {
