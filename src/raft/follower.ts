@@ -193,6 +193,10 @@ export class Follower implements RaftState {
   #handleFetch(response: RaftFetchResponse): void {
     const context = this.#context;
     if (response.snapshot !== undefined) {
+      if (response.snapshot.endOffset <= context.highWatermark) {
+        context.emit({ type: 'fatal', message: explainLostMetadata(this.leader.id, response.snapshot.endOffset) });
+        return;
+      }
       const position = context.log.partialSnapshotSize(response.snapshot);
       this.#snapshot = new SnapshotFetch(context, response.snapshot, position);
       return;
@@ -277,6 +281,6 @@ export class Follower implements RaftState {
 function explainLostMetadata(leaderId: number, offset: bigint): string {
   return (
     `The controller, broker ${leaderId}, lacks metadata from offset ${offset} on that this broker knows to be committed. The cluster has two histories, ` +
-    'because most voters were restored from older copies. Nothing was deleted. Continue from a broker that was not restored: see "Restored voters" in docs/operating/lost-disks.md.'
+    'because a voter was restored from an older copy. Nothing was deleted. See "Restored voters" in docs/operating/lost-disks.md.'
   );
 }
