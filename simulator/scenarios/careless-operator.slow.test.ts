@@ -15,6 +15,26 @@ function work(...changes: Change[]): Untimed<Step> {
   return { kind: 'work', how: 'clean-stop', hosts: changes.map((change, index) => ({ host: hosts[index]!, change, downMs: 100 * index })) };
 }
 
+function runSteps(brokers: number, steps: readonly Untimed<Step>[]): Promise<RunResult> {
+  const timed = steps.map((step, index) => ({ ...step, atMs: 7000 * (index + 1) }) as Step);
+  const properties = {
+    'num.partitions': '2',
+    'replica.lag.time.max.ms': '4000',
+    'log.index.size.max.bytes': '120',
+    'log.index.interval.bytes': '1',
+  };
+
+  return runPlan({
+    seed: 1,
+    topology: { brokers: hosts.map((_, index) => ({ rack: null, startMs: index < brokers ? 0 : null })) },
+    configuration: { properties, syncMs: 0.8 },
+    workload: { kind: 'careless', topics: [], clients: [], acts: [], steps: timed },
+    faultMs: timed.at(-1)!.atMs,
+    faults: [],
+    mayLose: false,
+  });
+}
+
 function expectNoFailure({ failure, timeline }: RunResult): void {
   expect(failure, timeline.slice(-60).join('\n')).toBeUndefined();
 }
@@ -65,27 +85,25 @@ test.each<{ story: string; brokers: number; steps: Untimed<Step>[] }>([
   },
   { story: 'a voter is removed', brokers: 3, steps: [{ kind: 'remove-voter', host: 'broker-2' }] },
 ])('the cluster serves every acknowledged record after this: $story', { timeout: 120_000 }, async ({ brokers, steps }) => {
-  const timed = steps.map((step, index) => ({ ...step, atMs: 7000 * (index + 1) }) as Step);
-  const properties = {
-    'num.partitions': '2',
-    'replica.lag.time.max.ms': '4000',
-    'log.index.size.max.bytes': '120',
-    'log.index.interval.bytes': '1',
-  };
-
-  const result = await runPlan({
-    seed: 1,
-    topology: { brokers: hosts.map((_, index) => ({ rack: null, startMs: index < brokers ? 0 : null })) },
-    configuration: { properties, syncMs: 0.8 },
-    workload: { kind: 'careless', topics: [], clients: [], acts: [], steps: timed },
-    faultMs: timed.at(-1)!.atMs,
-    faults: [],
-    mayLose: false,
-  });
+  const result = await runSteps(brokers, steps);
 
   expectNoFailure(result);
   expect(result.acknowledged).toBeGreaterThan(50);
   expect(result.read).toBe(result.acknowledged);
+});
+
+test('a broker stops instead of following restored voters that lack its committed metadata', { timeout: 120_000 }, async () => {
+  const restored = hosts.map((host, index) => (index < 2 ? { host, change: restore, downMs: 0 } : { host, change: nothing, downMs: 5000 }));
+
+  const result = await runSteps(3, [
+    { kind: 'snapshot', hosts },
+    work(nothing),
+    { kind: 'work', how: 'clean-stop', hosts: restored },
+    { kind: 'snapshot', hosts },
+  ]);
+
+  expectNoFailure(result);
+  expect(result.counts['runs that end with a broker that refuses to serve']).toBe(1);
 });
 
 test('two runs of the same seed have the same events', { timeout: 120_000 }, async () => {

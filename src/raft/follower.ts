@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { type Address, isSameAddress } from '#platform';
 import type { RaftContext, RaftState } from './context.ts';
+import { explainLostMetadata } from './lost-metadata.ts';
 import { SnapshotFetch } from './snapshot-fetch.ts';
 import type { BatchInfo, RaftFetchResponse, RaftRequest, RaftResponse, ReplicaKey, ResponseBase, SnapshotId, Voter } from './types.ts';
 import { findVoter, isSameReplica } from './voters.ts';
@@ -203,7 +204,7 @@ export class Follower implements RaftState {
     }
     if (response.diverging !== undefined) {
       const offset = this.#commonOffset(response.diverging);
-      if (offset < context.highWatermark || offset < (context.log.savedHighWatermark ?? 0n)) {
+      if (offset < context.highWatermark) {
         context.emit({ type: 'fatal', message: explainLostMetadata(this.leader.id, offset) });
         return;
       }
@@ -275,12 +276,4 @@ export class Follower implements RaftState {
       voter: self,
     });
   }
-}
-
-/** Only a restore can take committed records from a leader (R10). */
-function explainLostMetadata(leaderId: number, offset: bigint): string {
-  return (
-    `The controller, broker ${leaderId}, lacks metadata from offset ${offset} on that this broker knows to be committed. The cluster has two histories, ` +
-    'because a voter was restored from an older copy. Nothing was deleted. See "Restored voters" in docs/operating/lost-disks.md.'
-  );
 }

@@ -24,10 +24,6 @@ export class PartitionLogView implements LogView {
     return this.#log.flushedOffset;
   }
 
-  get savedHighWatermark(): bigint {
-    return this.#log.highWatermark;
-  }
-
   get lastEpoch(): number {
     return this.#log.lastEpoch ?? this.epochBeforeStart;
   }

@@ -31,6 +31,7 @@ import { deliverLog } from './deliver-log.ts';
 import { writeFormation } from './formation-file.ts';
 import { isFullDisk, retryWhileDiskFull } from './full-disk.ts';
 import { PartitionLogView } from './log-view.ts';
+import { checkTruncationOfCommitted } from './lost-metadata.ts';
 import { LostVoters } from './lost-voters.ts';
 import { MetadataLogWriter } from './metadata-log-writer.ts';
 import { type OpenedLog, openLog } from './open-log.ts';
@@ -571,7 +572,10 @@ export class Raft {
       case 'appendFetched':
         return this.#logWriter.appendFetched(effect);
       case 'truncate':
-        return this.#logWriter.truncate(effect.offset);
+        if (effect.offset >= this.#log.highWatermark) return this.#logWriter.truncate(effect.offset);
+        return checkTruncationOfCommitted(this.#log, effect.offset, this.leader.leaderId).then(() =>
+          this.#logWriter.truncate(effect.offset),
+        );
       case 'flush':
         this.#logWriter.flush();
         return undefined;

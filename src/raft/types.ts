@@ -63,8 +63,6 @@ export interface LogView {
   readonly endOffset: bigint;
   /** All records below this offset survive a crash. */
   readonly flushedOffset: bigint;
-  /** The records below this offset were committed, maybe in an earlier run. It is only a hint, so it may be too low. */
-  readonly savedHighWatermark?: bigint;
   /** Epoch of the last record in the log, or of the latest snapshot if the log is empty; 0 if there is neither. */
   readonly lastEpoch: number;
   /**

@@ -1,0 +1,33 @@
+import { batchesIn } from '#protocol';
+import { decodeMetadataRecord, type MetadataRecordName } from '#protocol/stored/metadata-record.ts';
+import type { Log } from '#storage';
+import { ClusterMismatchError } from './cluster-mismatch-error.ts';
+
+/** What a controller writes while brokers stop. The next controller decides all of it again. */
+const shutdownRecords: readonly MetadataRecordName[] = ['BrokerRegistrationChangeRecord', 'PartitionChangeRecord', 'NoOpRecord'];
+
+/** Only a restore can take committed records from a leader (R10). */
+export function explainLostMetadata(leaderId: number, offset: bigint): string {
+  return (
+    `The controller, broker ${leaderId}, lacks metadata from offset ${offset} on that this broker knows to be committed. The cluster has two histories, ` +
+    'because a voter was restored from an older copy. Nothing was deleted. See "Restored voters" in docs/operating/lost-disks.md.'
+  );
+}
+
+/**
+ * Checks a truncation below the high watermark of an earlier run. If the broker that has stopped last is restored, the others can lose the
+ * end of the shutdown, which does no harm.
+ * @throws ClusterMismatchError if the truncation would remove any other committed record
+ */
+export async function checkTruncationOfCommitted(log: Log, offset: bigint, leaderId: number): Promise<void> {
+  for (let fetchOffset = offset; fetchOffset < log.highWatermark; ) {
+    const { records } = await log.read({ fetchOffset, upTo: log.highWatermark, maxBytes: 1 << 20 });
+    if (records.length === 0) return;
+    for (const batch of batchesIn(records)) {
+      fetchOffset = batch.lastOffset + 1n;
+      if (batch.isControl || [...batch.records()].every(({ value }) => shutdownRecords.includes(decodeMetadataRecord(value!).name)))
+        continue;
+      throw new ClusterMismatchError(explainLostMetadata(leaderId, offset));
+    }
+  }
+}
