@@ -58,7 +58,7 @@ export class LastCopyChecker {
       const left = after.get(id) ?? [];
       const directory = `${dataDirectory}/${topicName}-${this.records.get(id)?.partition}`;
       const isReplayed = (host: string) =>
-        left.length === copies.length && this.#cluster.world.node(host).disk.stat(directory) !== undefined;
+        (this.#cluster.isUp(host) || left.length === copies.length) && this.#cluster.world.node(host).disk.stat(directory) !== undefined;
       if (left.some(({ host, place }) => place !== 'journal' || isReplayed(host))) continue;
       this.records.delete(id);
       for (const { host } of copies) this.#removed.set(host, (this.#removed.get(host) ?? new Set()).add(id));

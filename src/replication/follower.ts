@@ -47,6 +47,8 @@ export class Follower {
   readonly #uncleanLeaderEpoch: number;
   /** Whether this log has had all committed records of this leader at some time. */
   hasCaughtUp = false;
+  /** Whether the leader has responded as the leader of this epoch. After a restart, the metadata may name one that has restarted too. */
+  hasReachedLeader = false;
   /** Where the leader's log ends within this log, from the first diverging response until the truncation; otherwise -1. */
   commonEndOffset = -1n;
   #hasKeptStart = false;

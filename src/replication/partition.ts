@@ -104,7 +104,7 @@ export class Partition {
   #closed = false;
   /** Whether this log has matched another one, and has stayed in sync since. Otherwise it may lack records without knowing. */
   #isVerified = false;
-  /** The first leader epoch that this log has followed while unverified. What it lacks from there on, its disk has not lost. */
+  /** The first leader epoch whose leader has responded to this unverified log. What it lacks from there on, its disk has not lost. */
   #followsSinceEpoch = Number.POSITIVE_INFINITY;
   /** Where the log ended when this broker was elected with an unverified log. */
   #electedAt: LogPosition | undefined;
@@ -252,7 +252,7 @@ export class Partition {
     this.resign();
     const { logger, allowsUncleanLeaders } = this.#host;
     const onHighWatermark = () => this.changes.notifyAll();
-    this.#followsSinceEpoch = this.#isVerified ? following.leaderEpoch : Math.min(this.#followsSinceEpoch, following.leaderEpoch);
+    if (this.#isVerified) this.#followsSinceEpoch = Number.POSITIVE_INFINITY;
     if (!following.isInSync) this.#isVerified = false;
     const uncommittedFrom = this.#findUncommittedOffset(following);
     this.#following = new Follower({ ...following, log: this.log, logger, allowsUncleanLeaders, onHighWatermark, uncommittedFrom });
@@ -466,7 +466,7 @@ export class Partition {
     this.checkLeader(-1);
     this.#assertHasReplica(brokerId);
     if (this.#leader!.successorId === brokerId)
-      throw new KafkaError('NOT_LEADER_OR_FOLLOWER', `broker ${brokerId} has more records of ${this.name}, and is about to lead it`);
+      throw new KafkaError('OFFSET_NOT_AVAILABLE', `broker ${brokerId} has more records of ${this.name}, and is about to lead it`);
   }
 
   /** Hands the partition over if a follower has records that this unverified log has lost. @throws KafkaError as {@link checkFollower} */
@@ -692,6 +692,7 @@ export class Partition {
     const following = this.#following;
     if (following === undefined) return;
     this.#isVerified ||= following.hasCaughtUp;
+    if (following.hasReachedLeader) this.#followsSinceEpoch = Math.min(this.#followsSinceEpoch, following.leaderEpoch);
     this.#lastRole = following.hasCaughtUp ? { leaderEpoch: following.leaderEpoch, uncommittedFrom: 'if in sync' } : undefined;
     following.end();
     this.#following = undefined;

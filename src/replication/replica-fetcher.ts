@@ -344,6 +344,8 @@ async function applyFetchResponse(
   { replica: partition, follower, fetchOffset }: RequestedPosition,
   response: PartitionResponse,
 ): Promise<void> {
+  // A leader that is about to hand over to this replica responds with OFFSET_NOT_AVAILABLE.
+  follower.hasReachedLeader ||= response.errorCode === 'NONE' || response.errorCode === 'OFFSET_NOT_AVAILABLE';
   if (response.isLogStartGuessed) {
     await follower.setAsideBefore(response.logStartOffset);
     if (partition.following !== follower || partition.log.logEndOffset !== fetchOffset) return;
