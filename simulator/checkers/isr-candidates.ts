@@ -22,7 +22,9 @@ export function checkIsrCandidate(
     const registered = broker!.cluster.metadata.brokers.get(brokerId)?.epoch;
     if (brokerEpoch !== -1n && brokerEpoch !== registered) continue;
     const end = copy.log.flushedOffset;
-    if (end < startOffset)
+    // A successor replaces the leader, like an eligible replica after an election. It needs only the committed records.
+    const isHandover = !proposal!.isr.some((member) => isr.includes(member.brokerId));
+    if (end < startOffset && !isHandover)
       throw new Violation(
         'P6',
         `${where}: broker ${brokerId} would join the ISR with log end ${end}, but the leader epoch starts at ${startOffset}`,

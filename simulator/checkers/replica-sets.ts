@@ -42,8 +42,11 @@ export function compareReplicas(cluster: SimulatedCluster, wasCompacted: (topicI
       for (const id of replicas) {
         const name = cluster.hostNameOf(id)!;
         if (cluster.damagedReplicas.has(`${name}:${topic}-${partition}`)) continue;
+        const logStartOffset = cluster.broker(name)?.partitions.replica(topic, partition)?.logStartOffset ?? 0n;
         const digestsOf = isCompacted ? hashRecords : hashBatches;
         for (const [offset, digest] of digestsOf(readLogFromDisk(cluster, name, `${topic}-${partition}`))) {
+          // A follower that ends at the leader's log start offset never learns that its deleted records had diverged.
+          if (offset < logStartOffset) continue;
           const known = seen.get(offset);
           if (known === undefined) seen.set(offset, { digest, by: name });
           else if (known.digest !== digest)
