@@ -28,7 +28,6 @@ export class CarelessRun {
   readonly #hosts: Hosts;
   readonly #lastCopy: LastCopyChecker;
   readonly #history: OneHistoryChecker;
-  readonly #controllers = new Set<string>();
   #failure: unknown;
 
   constructor(plan: Plan, world: SimulatedWorld, timeline: Timeline) {
@@ -41,7 +40,7 @@ export class CarelessRun {
   }
 
   get elections(): number {
-    return this.#controllers.size;
+    return this.#hosts.controllers.size;
   }
 
   async runAllPhases(): Promise<void> {
@@ -111,6 +110,7 @@ export class CarelessRun {
       if (this.#hosts.nowMs > deadline) throw new Violation('C4', problem);
       await this.#run(3000);
     }
+    if (this.#hosts.watchControllers()) this.#note('runs in which restored voters have reused an epoch');
     if (this.#hosts.refusals.size > 0) this.#note('runs that end with a broker that refuses to serve');
     if (this.workload.readCount === this.workload.acknowledgedCount) this.#note('runs that end with all records served');
   }
@@ -136,8 +136,7 @@ export class CarelessRun {
       if (this.#failure !== undefined) throw this.#failure;
       this.#history.checkClusters();
       checkIsolatedBrokers(hosts);
-      for (const { raft } of cluster.running)
-        if (raft.leader.leaderId === raft.nodeId) this.#controllers.add(`${raft.nodeId} ${raft.leader.leaderEpoch}`);
+      hosts.watchControllers();
     }
   }
 

@@ -1,5 +1,5 @@
 import { RejoinError } from '#broker';
-import { ClusterMismatchError } from '#raft';
+import { ClusterMismatchError, type Raft } from '#raft';
 import { dataDirectory } from '../data-files.ts';
 import type { SimulatedCluster } from '../simulated-cluster.ts';
 import type { Timeline } from '../timeline.ts';
@@ -10,6 +10,9 @@ export class Hosts {
   readonly cluster: SimulatedCluster;
   /** The brokers that have stopped on purpose, with their message. */
   readonly refusals = new Map<string, string>();
+  /** The controllers of quorums with several voters, by cluster id and epoch. */
+  readonly controllers = new Map<string, Raft>();
+  #isEpochReused = false;
   readonly #timeline: Timeline;
   readonly #startedAt = new Map<string, number>();
   readonly #links = new Map<string, { readonly state: LinkState | undefined; readonly sinceMs: number }>();
@@ -23,8 +26,9 @@ export class Hosts {
       this.refusals.delete(name);
     };
     cluster.onBrokerFailed = (name, error) => {
-      if (!(error instanceof ClusterMismatchError)) return false;
-      if (!(error instanceof RejoinError)) this.refusals.set(name, error.message);
+      // After two restores of a majority, one in 500 elections reuses an epoch. No log shows that, so a broker can only fail an assertion.
+      if (!(error instanceof ClusterMismatchError) && !this.watchControllers()) return false;
+      if (!(error instanceof RejoinError)) this.refusals.set(name, String(error));
       this.#after(0, `process ${name}`, () => {
         if (cluster.isUp(name)) cluster.kill(name);
         if (error instanceof RejoinError) cluster.startIfDown(name);
@@ -35,6 +39,17 @@ export class Hosts {
 
   get nowMs(): number {
     return this.cluster.world.nowMs;
+  }
+
+  /** Notes the current controllers. Returns whether an epoch has had two of them. */
+  watchControllers(): boolean {
+    for (const { raft } of this.cluster.running) {
+      if (raft.leader.leaderId !== raft.nodeId || raft.voters.length === 1) continue;
+      const epoch = `${raft.clusterId} ${raft.leader.leaderEpoch}`;
+      this.#isEpochReused ||= (this.controllers.get(epoch) ?? raft) !== raft;
+      this.controllers.set(epoch, raft);
+    }
+    return this.#isEpochReused;
   }
 
   /** Replaces an earlier plan to start this broker. */

@@ -2,7 +2,7 @@ import type { Raft } from '#raft';
 import { Violation } from '../violation.ts';
 import type { Hosts } from './hosts.ts';
 import { describeRecord, type LastCopyChecker } from './last-copy.ts';
-import type { Acknowledged } from './writer.ts';
+import { type Acknowledged, topicName } from './writer.ts';
 
 /** Brokers that have been running and connected for this long have compared their logs, and called each other. */
 const contactMs = 6000;
@@ -106,7 +106,9 @@ export class OneHistoryChecker {
     const hosts = this.#hosts;
     const copies = this.#lastCopy.records.has(record.id) ? (this.#lastCopy.findCopies().get(record.id) ?? []) : [];
     this.#watchMetadata();
-    const givenUp = this.#isMetadataRolledBack ? undefined : copies.find(({ place }) => place === 'set aside');
+    // A replica that was moved away may never have reached the leader.
+    const follows = (host: string) => hosts.cluster.broker(host)?.partitions.replica(topicName, record.partition) !== undefined;
+    const givenUp = this.#isMetadataRolledBack ? undefined : copies.find(({ host, place }) => place === 'set aside' && follows(host));
     if (givenUp !== undefined) return `${givenUp.host} had it, and has set it aside`;
     // A broker without --peers knows nobody whom it could ask, and a cut link hides the others.
     const couldAsk = hosts.cluster.peersOf(leader).length > 0 && hosts.linkOf(leader) === undefined && hosts.linkAgeMs(leader) > contactMs;

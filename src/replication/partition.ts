@@ -106,6 +106,7 @@ export class Partition {
   #isVerified = false;
   /** The first leader epoch whose leader has responded to this unverified log. What it lacks from there on, its disk has not lost. */
   #followsSinceEpoch = Number.POSITIVE_INFINITY;
+  #isUncompared: boolean;
   /** Where the log ended when this broker was elected with an unverified log. */
   #electedAt: LogPosition | undefined;
   /** The last leader epoch in which this replica had a role, and the offset from which its records were neither committed nor acknowledged. */
@@ -113,6 +114,7 @@ export class Partition {
 
   constructor(options: { topic: string; topicId: string; index: number; log: ReplicaLog; host: PartitionDependencies }) {
     this.topic = options.topic;
+    this.#isUncompared = options.log.logEndOffset > options.log.logStartOffset;
     this.topicId = options.topicId;
     this.index = options.index;
     this.log = options.log;
@@ -156,6 +158,11 @@ export class Partition {
   get hasLostLease(): boolean {
     const leader = this.#leader;
     return leader !== undefined && leader.followers.size > 0 && !this.#host.hasBrokerSession() && !leader.canCommit(this.#now);
+  }
+
+  /** Whether this replica has records, but has neither led nor reached a leader since it was opened. The others may lack these records. */
+  get hasUncomparedRecords(): boolean {
+    return this.#isUncompared && !this.#following?.hasReachedLeader;
   }
 
   /** Traffic counters of the topic on this broker. */
@@ -226,6 +233,7 @@ export class Partition {
       this.#tier?.deleteBelowStart();
       this.#electedAt = this.#isVerified ? undefined : { lastEpoch: this.log.lastEpoch ?? -1, logEndOffset: this.log.logEndOffset };
     }
+    this.#isUncompared = false;
     this.#leader = new Leader(leadership, this.log.logEndOffset, this.#host, this.#now);
     this.#raiseHighWatermark();
     this.#host.leadershipChanged?.(this, leaderEpoch);
@@ -692,6 +700,7 @@ export class Partition {
     const following = this.#following;
     if (following === undefined) return;
     this.#isVerified ||= following.hasCaughtUp;
+    this.#isUncompared &&= !following.hasReachedLeader;
     if (following.hasReachedLeader) this.#followsSinceEpoch = Math.min(this.#followsSinceEpoch, following.leaderEpoch);
     this.#lastRole = following.hasCaughtUp ? { leaderEpoch: following.leaderEpoch, uncommittedFrom: 'if in sync' } : undefined;
     following.end();

@@ -488,8 +488,15 @@ export class ReplicaManager {
     const { failure } = this.partitions.offline.get(key) ?? {};
     this.partitions.offline.delete(key);
     const partition = this.partitions.replica(topic.name, image.partition);
-    if (partition?.topicId === topic.id) await this.#deletePartition(partition);
-    // The new replicas are copies of the leader, so they lack these records too.
+    const open = partition?.topicId === topic.id ? partition : undefined;
+    // The new replicas are copies of the leader, so they lack whatever the leader lacks.
+    if (open?.hasUncomparedRecords) {
+      const reason = new KafkaError('NOT_LEADER_OR_FOLLOWER', 'the replica was moved before this broker could compare it with the leader');
+      this.#assignments.stopReporting(open.topicId, open.index);
+      this.#drop(open, reason);
+      return this.logs.deleteOffline(topic, image.partition, reason);
+    }
+    if (open !== undefined) await this.#deletePartition(open);
     await this.logs.deleteOffline(topic, image.partition, failure instanceof CommittedRecordsMissingError ? failure : undefined);
   }
 
