@@ -51,6 +51,8 @@ function explainsAbsence(hosts: Hosts, { host, place }: Copy, { topicId, partiti
   // If each replica has lost something, no log has all records. The followers set aside what the most recent one lacks at its start.
   const start = broker.partitions.replica(topicName, partition)?.logStartOffset ?? 0n;
   if (place === 'set aside' && offset < start) return true;
+  const leader = hosts.cluster.running.find(({ raft }) => raft.nodeId === image.leader)?.broker;
+  if (leader?.status.health().trouble?.includes('the leader lacks committed records')) return true;
   const { trouble = '' } = broker.status.health();
   return (
     trouble.includes('no controller') || (image.leader === -1 ? trouble.includes('topic recover') : trouble.includes('min.insync.replicas'))

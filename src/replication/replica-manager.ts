@@ -116,6 +116,8 @@ export class ReplicaManager {
   #checks = 0;
   /** The replicas of partitions that need an unclean recovery. */
   readonly #awaitingRecovery = new Set<Partition>();
+  /** The replicas that were elected with a missing segment, in partitions with several replicas. */
+  readonly #withMissingOffsets = new Set<Partition>();
   /** Monotonic time of the last fetch response from any leader. */
   #lastFetchedAt = Number.NEGATIVE_INFINITY;
 
@@ -172,14 +174,16 @@ export class ReplicaManager {
     return false;
   }
 
-  /** Says which replicas are offline because they have committed records that their leader lacks; undefined if there is none. */
+  /** Names the partitions whose leader lacks committed records that another replica may have; undefined if there is none. */
   describeRecordsMissingOnLeaders(): string | undefined {
-    const names = [...this.partitions.offline.values()]
+    const followed = [...this.partitions.offline.values()]
       .filter(({ failure }) => failure instanceof CommittedRecordsMissingError)
       .map(({ topicId, index }) => `${this.#image?.topics.byId(topicId)?.name}-${index}`);
+    const led = [...this.#withMissingOffsets].filter(({ leader, topic, index }) => leader && this.logs.hasMissingOffsets(topic, index));
+    const names = [...followed, ...led.map(({ name }) => name)];
     if (names.length === 0) return undefined;
     const listed = `${names.slice(0, 3).join(', ')}${names.length > 3 ? ', ...' : ''}`;
-    return `broker ${this.#options.nodeId} has committed records of ${listed} that the leader lacks: see "Brokers from a backup" in docs/operating/lost-disks.md`;
+    return `the leader lacks committed records of ${listed}, which another replica may have: see docs/operating/lost-disks.md`;
   }
 
   /** Describes the logs among which the controller must choose, because no replica is known to have all committed records. */
@@ -446,6 +450,7 @@ export class ReplicaManager {
     }
     if (now.leader === nodeId) {
       this.#fetchers.remove(partition);
+      if (now.replicas.length > 1 && this.logs.hasMissingOffsets(partition.topic, partition.index)) this.#withMissingOffsets.add(partition);
       await partition.becomeLeader(now).catch((error: unknown) => {
         if (error instanceof AssertionError) this.#handleError(error);
         else logger.error({ partition: partition.name, error: String(error) }, 'could not become the leader of a partition');
@@ -514,6 +519,7 @@ export class ReplicaManager {
     this.#fetchers.remove(partition);
     this.partitions.remove(partition);
     this.#awaitingRecovery.delete(partition);
+    this.#withMissingOffsets.delete(partition);
   }
 
   /**

@@ -119,7 +119,7 @@ describe.each(['kill', 'shutdown'] as const)('after a %s', (end) => {
     const restarted = await openDirectory(world);
     expect(restarted.lostPartitions).toMatchObject(lost);
     restarted.saveBrokerEpoch(9n);
-    world.disk = world.disk.restart();
+    await restarted.close();
     expect((await openDirectory(world)).lostPartitions).toEqual([]);
   });
 });
