@@ -110,6 +110,8 @@ export class OneHistoryChecker {
     const follows = (host: string) => hosts.cluster.broker(host)?.partitions.replica(topicName, record.partition) !== undefined;
     const givenUp = this.#isMetadataRolledBack ? undefined : copies.find(({ host, place }) => place === 'set aside' && follows(host));
     if (givenUp !== undefined) return `${givenUp.host} had it, and has set it aside`;
+    // One broker must not be able to stop a quorum of several voters, even if they are restored.
+    if (this.#isMetadataRolledBack && (hosts.cluster.broker(leader)?.raft.voters.length ?? 0) > 1) return undefined;
     // A broker without --peers knows nobody whom it could ask, and a cut link hides the others.
     const couldAsk = hosts.cluster.peersOf(leader).length > 0 && hosts.linkOf(leader) === undefined && hosts.linkAgeMs(leader) > contactMs;
     if (!couldAsk && hosts.reachableMs(leader) < contactMs) return undefined;

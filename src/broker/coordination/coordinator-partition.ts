@@ -1,5 +1,6 @@
 import type { CoordinatorLog } from '#coordinators';
 import type { Partition } from '#replication';
+import { transactionsTopic } from './internal-topics.ts';
 
 const maxReadBytes = 1024 * 1024;
 
@@ -9,6 +10,11 @@ export class CoordinatorPartition implements CoordinatorLog {
 
   constructor(partition: Partition) {
     this.#partition = partition;
+  }
+
+  /** A transaction that cannot end would keep its producer retrying CONCURRENT_TRANSACTIONS here. Groups leave when a commit fails. */
+  get isCutOff(): boolean {
+    return this.#partition.topic === transactionsTopic.name && this.#partition.hasLostLease;
   }
 
   get logStartOffset(): bigint {

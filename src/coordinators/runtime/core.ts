@@ -43,6 +43,8 @@ export interface RecordCodec<CoordinatorRecord> {
 
 /** Log of one partition of `__consumer_offsets` or `__transaction_state`, on its leader. */
 export interface CoordinatorLog {
+  /** Whether clients must look for another coordinator, because this broker is cut off from the cluster. */
+  readonly isCutOff?: boolean;
   readonly logStartOffset: bigint;
   readonly logEndOffset: bigint;
   readonly highWatermark: bigint;

@@ -91,6 +91,7 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
    * @throws KafkaError COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE, and errors of the request itself
    */
   request<Response>(decide: Decide<Core, Response, CoordinatorRecord, Effect>): Promise<Response> {
+    if (this.#options.log.isCutOff) return Promise.reject(new KafkaError('NOT_COORDINATOR', 'this broker is cut off from the cluster'));
     return new Promise((resolve, reject) => {
       const request = { resolve: resolve as (response: unknown) => void, reject };
       this.#tasks.add({ steps: this.#handleRequest(decide, request), fail: reject });

@@ -81,7 +81,7 @@ export class PartitionLog implements ReplicaLog {
   readonly #guessedStart: bigint | undefined;
 
   /** @param recovered undefined for a new log */
-  constructor(options: PartitionLogOptions, recovered?: RecoveredLog & SavedCompaction) {
+  constructor(options: PartitionLogOptions, recovered?: RecoveredLog & SavedCompaction & { readonly mayLackStart?: boolean }) {
     const { host, used } = options;
     this.topic = options.topic;
     this.partition = options.partition;
@@ -92,7 +92,7 @@ export class PartitionLog implements ReplicaLog {
     this.#usesReserve = options.usesReserve;
     this.#config = options.config;
     this.#highWatermark = recovered?.logStartOffset ?? 0n;
-    this.#guessedStart = recovered?.findings.some(({ kind }) => kind === 'unknownLogStart') ? recovered.logStartOffset : undefined;
+    this.#guessedStart = recovered?.mayLackStart ? recovered.logStartOffset : undefined;
     if (recovered) {
       this.#parts = this.#createParts(recovered);
       used(this);
