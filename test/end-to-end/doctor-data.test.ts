@@ -1,7 +1,9 @@
-import { appendFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { appendFileSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { expect, onTestFinished, test } from 'vitest';
 import { runInProcess } from '#cli/testing-in-process.ts';
 import { BrokerProcesses } from '../support/broker-processes.ts';
+import { freePorts } from '../support/ports.ts';
+import { runCommand, temporaryDirectory } from './cluster.ts';
 
 async function doctor(...args: string[]): Promise<{ code: unknown; problems: string[] }> {
   const { code, output } = await runInProcess(['doctor', '--json', ...args]);
@@ -58,12 +60,14 @@ test('doctor and cluster status warn about a first broker without --peers, until
 });
 
 test.runIf(process.platform === 'linux')('a broker that gets EIO for meta.properties reports a failed disk', async () => {
-  await using brokers = await BrokerProcesses.prepare(1);
-  mkdirSync(brokers.dataDirectoryOf(1), { recursive: true });
+  const directory = temporaryDirectory();
+  onTestFinished(() => rmSync(directory, { recursive: true }));
   // Reading the start of this file fails with EIO.
-  symlinkSync('/proc/self/mem', `${brokers.dataDirectoryOf(1)}/meta.properties`);
+  symlinkSync('/proc/self/mem', `${directory}/meta.properties`);
+  const [port] = await freePorts(1);
 
-  brokers.startBroker(1);
+  const broker = runCommand(['broker', '--id=1', `--port=${port}`, `--data=${directory}`]);
 
-  await expect.poll(() => brokers.stderr(1), { timeout: 30_000 }).toMatch(/meta\.properties: I\/O error \(EIO\)\. The disk has failed\./);
+  expect(await broker.ended).toBe(2);
+  expect(broker.errors).toContain('meta.properties: I/O error (EIO). The disk has failed.');
 });
