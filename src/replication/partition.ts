@@ -338,6 +338,8 @@ export class Partition {
   ): AppendResult | Promise<AppendResult> {
     this.checkLeader();
     const append = () => this.append(records, acks, timeoutMs);
+    // The verification would fail with an error after which the producer retries here, instead of looking for the new leader.
+    if (this.hasLostLease) throw this.#lostLeaseError();
     return this.#writes.transactional.append(new RecordBatch(records, 0), verification, this.#now, append);
   }
 
