@@ -19,8 +19,16 @@ export const carelessMutants: Readonly<Record<string, Mutant>> = {
     plant: () => void Object.assign(defaultRaftConfig, { formationGraceMs: 400 }),
   },
   'only-voter-does-not-ask': {
-    breaks: 'a broker that is the only voter in its log leads at once',
+    breaks: 'a broker that is the only voter in its log leads at once, whatever its peers know',
     plant() {
+      replaceMethod(
+        Raft.prototype,
+        'lacks',
+        (lacks) =>
+          function (this: Raft, ...args: unknown[]) {
+            return this.voters.length > 1 && lacks.apply(this, args);
+          },
+      );
       replaceMethod(
         Raft,
         'open',
