@@ -166,9 +166,9 @@ export class Leader {
   }
 
   /**
-   * Decides whether a follower with a diverging log should lead instead. A log from disk can have lost records without a trace, for example
-   * if it is a snapshot. The follower takes over if its log is more recent, and if no committed record is lost by that: it is
-   * eligible, or has all records of this leader, or knows that its further records are committed.
+   * Decides whether to hand over to a follower whose log is more recent. A log that was restored from a disk snapshot lacks records, and
+   * only a comparison can show that. The follower must be in the ISR or ELR, have all records of this leader, or have a high watermark
+   * above this leader's log end offset.
    * @param own where the log of this leader ended at its election. Nothing above that may be committed yet
    */
   considerSuccessor(fetch: FollowerFetch, own: LogPosition, now: number): void {

@@ -10,8 +10,8 @@ export function isOtherCluster(own: Standing, other: Standing): boolean {
 }
 
 /**
- * Whether a broker gives way to a claim of another cluster. A quorum of several voters never does, so a claim cannot stop a real cluster. A
- * single voter gives way to several, unless these have only just founded their cluster. Otherwise the younger cluster is the mistake.
+ * Whether a broker accepts the claim of another cluster. Only a broker that is its own only voter does, so a claim cannot stop a quorum.
+ * It accepts the claim of an older cluster, or of one with several voters. Founders of a younger cluster can claim it only if it is empty.
  * @param claimed the member that the sender expects at this address
  */
 export function yieldsToClaim(own: Standing, sender: Standing, claimed: Address & { readonly id: number }): boolean {
