@@ -36,6 +36,8 @@ export const handleMetadata = handler(
     if (!requestsAllTopics(request, context))
       await topicCreator.waitUntilUsable(await requestedTopicNames(request, context, dependencies), request.allowAutoTopicCreation, caller);
     const topics = await findTopics(request, context, dependencies);
+    // librdkafka asks the broker that it has used last, so it would ask this one until the network heals.
+    if (mustAskAnotherBroker(topics, dependencies)) caller.connection?.closeAfterResponses();
     return {
       throttleTimeMs: 0,
       brokers: dependencies
@@ -62,6 +64,15 @@ export const handleMetadata = handler(
     };
   },
 );
+
+/** Whether the response hides a leader because this broker has lost its lease, and gives the client no partition to use here. */
+function mustAskAnotherBroker(topics: readonly TopicResponse[], { nodeId, partitions: local }: TopicDependencies): boolean {
+  return (
+    topics.some(({ name, partitions }) =>
+      partitions.some(({ leaderId, partitionIndex }) => leaderId === -1 && local.hasLostLease(name!, partitionIndex)),
+    ) && !topics.some(({ partitions }) => partitions.some(({ leaderId }) => leaderId === nodeId))
+  );
+}
 
 function requestsAllTopics({ topics }: MetadataRequest, { apiVersion }: Context): boolean {
   return topics === null || (apiVersion === 0 && topics.length === 0);
