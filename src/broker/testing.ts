@@ -224,7 +224,7 @@ export class TestBroker {
       directoryId: ordersId,
       peers: { fetch: noResponse, alterPartition: noResponse, assignReplicasToDirs: noResponse, ...options.peers },
       brokerEpoch: () => 1n,
-      hasBrokerSession: () => true,
+      hasBrokerSession: () => this.hasBrokerSession,
       logDirectory,
       clock,
       logger: log,

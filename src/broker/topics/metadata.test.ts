@@ -257,3 +257,25 @@ describe('Controller id in Metadata responses', () => {
     expect((await broker.send(metadata, 9, { topics: [] })).controllerId).toBe(expected);
   });
 });
+
+test('a leader without a lease closes the connection, unless the client can still use a partition on it', async () => {
+  const broker = await TestBroker.start();
+  const replicated = topicRecords('orders', ordersId, [1]).map((record) =>
+    record.name === 'PartitionRecord'
+      ? { ...record, value: { ...record.value, replicas: [1, 2], isr: [1, 2], directories: [zeroUuid, zeroUuid] } }
+      : record,
+  );
+  broker.commitMetadata(...replicated, ...topicRecords('bills', billsId, [1]));
+  await broker.waitUntilApplied();
+  const leadersOf = async (...names: string[]) => {
+    const { topics } = await broker.send(metadata, 12, { topics: names.map((name) => ({ name })) });
+    return { leaders: topics.map(({ partitions }) => partitions[0]!.leaderId), isClosed: broker.client.isEnding };
+  };
+  expect(await leadersOf('orders')).toEqual({ leaders: [1], isClosed: false });
+
+  broker.hasBrokerSession = false;
+  await broker.world.run({ forMs: 60_000 });
+
+  expect(await leadersOf('orders', 'bills')).toEqual({ leaders: [-1, 1], isClosed: false });
+  expect(await leadersOf('orders')).toEqual({ leaders: [-1], isClosed: true });
+});
