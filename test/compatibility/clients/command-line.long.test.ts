@@ -68,7 +68,9 @@ describe.runIf(thirdParty.kafkaTools !== undefined).each(clusters)(
     }
 
     async function rowsByOurs(group: string): Promise<Row[]> {
-      const [, , ...lines] = (await succeed('group', 'describe', group)).trimEnd().split('\n');
+      // An explanation of the lag can follow the table.
+      const [table] = (await succeed('group', 'describe', group)).trimEnd().split('\n\n');
+      const [, , ...lines] = table!.split('\n');
       return lines.map((line) => {
         const [topic, partition, current, end, lag, , member, host, client] = line.trim().split(/\s+/);
         return {

@@ -69,7 +69,7 @@ export const shortenedBenchmarks: readonly ShortRun[] = [
 
 /** The rules for the campaigns that the documentation mentions and that no other test runs. */
 export const shortenedCampaigns: readonly ShortRun[] = [
-  { script: 'campaign pause', shorter: [[/--kills \d+/, '--kills 1']], more: '', expectedOutput: /^http +all +1 /m },
+  { script: 'campaign pause', shorter: [[/ --kills \d+/, '']], more: '--kills 1', expectedOutput: /^http +all +1 /m },
   { script: 'campaign crash-points', shorter: [], more: '--seeds 1 --every 20000', expectedOutput: /failed: 0$/m },
   {
     script: 'campaign copy',
