@@ -161,7 +161,8 @@ export class PlanRun {
       case 'queues':
         return new QueuesWorkload(context);
       case 'careless':
-        throw new Error('the careless workload needs a CarelessRun');
+      case 'redeploy':
+        throw new Error('this workload has a run of its own');
     }
   }
 

@@ -5,8 +5,12 @@ import { drawPlan } from './plan/draw-plan.ts';
 import type { Plan, WorkloadKind } from './plan/plan.ts';
 import { PlanRun } from './plan-run.ts';
 import { preloadHttpServer, preloadRegistry } from './preload-http-server.ts';
+import { RedeployRun } from './redeploy/redeploy-run.ts';
 import { timelineLogger } from './simulated-cluster.ts';
 import { Timeline } from './timeline.ts';
+
+/** These operators can break the promises that the checkers of the other workloads rely on. */
+const ownRuns: Partial<Record<WorkloadKind, typeof CarelessRun | typeof RedeployRun>> = { careless: CarelessRun, redeploy: RedeployRun };
 
 export interface RunOptions {
   /** Called with each line of the timeline during the run, including the brokers' log lines. */
@@ -52,7 +56,7 @@ export async function runPlan(plan: Plan, options: RunOptions = {}): Promise<Run
   });
   timeline = new Timeline(() => world.nowMs, options.trace);
   for (const line of describePlan(plan)) timeline.note(line);
-  const run = plan.workload.kind === 'careless' ? new CarelessRun(plan, world, timeline) : new PlanRun(plan, world, timeline);
+  const run = new (ownRuns[plan.workload.kind] ?? PlanRun)(plan, world, timeline);
   let failure: Error | undefined;
   const onUnhandledRejection = (error: unknown) => run.recordFailure(error);
   process.on('unhandledRejection', onUnhandledRejection);

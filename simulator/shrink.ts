@@ -51,6 +51,10 @@ class PlanShrinker {
         (best, steps) => changeWorkload(best, { steps }),
       );
       await this.#minimize(
+        (best) => best.workload.redeploys ?? [],
+        (best, redeploys) => changeWorkload(best, { redeploys }),
+      );
+      await this.#minimize(
         (best) => best.workload.clients,
         (best, clients) => changeWorkload(best, { clients }),
       );
@@ -129,7 +133,7 @@ function countParts({ faults, workload }: Plan): number {
     workload.clients.length +
     workload.acts.length +
     workload.topics.length +
-    (workload.operations ?? workload.steps ?? []).length
+    (workload.operations ?? workload.steps ?? workload.redeploys ?? []).length
   );
 }
 

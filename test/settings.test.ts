@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { brokerConfigs, type ConfigDefinition, ignoredConfigs, topicConfigs } from '#metadata';
+import { brokerConfigs, bucketOwnershipConfig, type ConfigDefinition, ignoredConfigs, topicConfigs } from '#metadata';
 import { groupConfigs } from '#metadata/configs/group-configs.ts';
 import { groupLimitConfigs } from '#metadata/configs/group-limits.ts';
 
@@ -28,6 +28,7 @@ const removeGroupType = (name: string) => name.replace(/^(consumer|share|streams
 
 const isRead = ({ name }: { name: string }) =>
   limits.has(name) ||
+  (name === bucketOwnershipConfig && code.includes('bucketOwnershipConfig')) ||
   code.includes(`'${name}'`) ||
   (removeGroupType(name) !== name && code.includes(`'${removeGroupType(name)}'`)) ||
   (removeThrottledRole(name) !== name && code.includes(`}${removeThrottledRole(name)}\``));

@@ -11,6 +11,7 @@ import type { Mutant } from './mutant.ts';
 import { operationsMutants } from './operations.ts';
 import { producerMutants } from './producers.ts';
 import { queueMutants } from './queues.ts';
+import { redeployMutants } from './redeploy.ts';
 import { replicationMutants } from './replication.ts';
 import { schemasMutants } from './schemas.ts';
 import { storageMutants } from './storage.ts';
@@ -37,6 +38,7 @@ export const mutants: Readonly<Record<string, Mutant>> = {
   ...schemasMutants,
   ...backupMutants,
   ...carelessMutants,
+  ...redeployMutants,
 };
 
 /** The mutants that each workload must detect. */
@@ -49,5 +51,6 @@ export const mutantsOfWorkload: Readonly<Record<WorkloadKind, readonly string[]>
   schemas: Object.keys(schemasMutants),
   backup: Object.keys(backupMutants),
   careless: Object.keys(carelessMutants),
+  redeploy: Object.keys(redeployMutants),
   storage: Object.keys({ ...dataLossMutants, ...durabilityMutants }),
 };

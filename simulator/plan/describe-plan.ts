@@ -9,7 +9,7 @@ export function describePlan(plan: Plan): string[] {
   const properties = Object.entries(configuration.properties).map(([name, value]) => `${name}=${value}`);
   const kinds = [...new Set(faults.map(({ kind }) => kind))];
   const spares = topology.brokers.filter(({ startMs }) => startMs === null).length;
-  const operations = (workload.operations ?? workload.steps)?.map(({ kind }) => kind) ?? [];
+  const operations = (workload.operations ?? workload.steps ?? workload.redeploys)?.map(({ kind }) => kind) ?? [];
   return [
     `seed ${plan.seed}: ${topology.brokers.length - spares} brokers${spares === 0 ? '' : ` and ${spares} spare hosts`} (racks ${racks}), ${plan.disk ?? 'linux'} disks, fsync takes ${configuration.syncMs} ms${plan.mayLose ? ', power failures may lose records' : ''}`,
     `  ${properties.join(' ')}`,

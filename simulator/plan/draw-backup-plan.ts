@@ -81,6 +81,7 @@ function drawConfiguration(generator: FaultGenerator): Configuration {
       'log.retention.check.interval.ms': '300',
       'bucket.upload.interval.ms': String(choose(150, 250, 400)),
       'bucket.idle.interval.ms': '500',
+      'bucket.shutdown.timeout.ms': '1000',
       'remote.log.manager.task.interval.ms': '500',
       'bucket.retention.ms': String(choose(1000, 1000, 2500)),
     },

@@ -6,6 +6,7 @@ import { drawBackupPlan } from './draw-backup-plan.ts';
 import { drawCarelessPlan } from './draw-careless-plan.ts';
 import { drawCoordinatorPlan } from './draw-coordinator-plan.ts';
 import { drawOperationsPlan } from './draw-operations-plan.ts';
+import { drawRedeployPlan } from './draw-redeploy-plan.ts';
 import { drawSchemasPlan } from './draw-schemas-plan.ts';
 import { drawStoragePlan } from './draw-storage-plan.ts';
 import {
@@ -51,6 +52,7 @@ function drawPlanOfKind(seed: number, kind: WorkloadKind): Plan {
   if (kind === 'operations') return drawOperationsPlan(seed);
   if (kind === 'schemas') return drawSchemasPlan(seed);
   if (kind === 'backup') return drawBackupPlan(seed);
+  if (kind === 'redeploy') return drawRedeployPlan(seed);
   if (kind === 'careless') return drawCarelessPlan(seed);
   if (kind !== 'records') return drawCoordinatorPlan(seed, kind);
   const randomFor = (name: string) => new SeededRandom(seed).fork(`plan ${name}`);

@@ -2,6 +2,7 @@ import type { BucketLimits } from '#bucket';
 import type { DiskPersonalityName } from '#platform';
 import type { Step } from '../careless/steps.ts';
 import type { Fault } from '../faults/fault.ts';
+import type { RedeployStep } from '../redeploy/steps.ts';
 
 /**
  * Describes a whole simulation run: brokers, configuration, clients and faults. A plan is generated from a seed, and can be saved and
@@ -43,7 +44,12 @@ export interface Configuration {
   /** The memory of each host. Brokers derive the size of their caches from it. Default: 1 GiB */
   readonly memoryBytes?: number;
   /** Gives the brokers a bucket. */
-  readonly bucket?: { readonly limits: BucketLimits; readonly meanDelayMs: number; readonly isEncrypted: boolean };
+  readonly bucket?: {
+    readonly limits: BucketLimits;
+    readonly meanDelayMs: number;
+    readonly isEncrypted: boolean;
+    readonly ignoresChecksums?: boolean;
+  };
 }
 
 /**
@@ -52,7 +58,7 @@ export interface Configuration {
  * share groups. `storage`: like `records`, but with retention, compaction, cold caches, and an operator who changes the brokers' files.
  * `operations`: like `records`, but with an operator who adds, retires and balances brokers. `schemas`: clients use the schema registry.
  * `backup`: clients write, copy and delete records, while the cluster uploads them to a bucket. `careless`: clients write, while an
- * operator grows, restores and damages the cluster without looking.
+ * operator grows, restores and damages the cluster without looking. `redeploy`: that operator with a bucket.
  */
 export const workloadKinds = [
   'records',
@@ -64,6 +70,7 @@ export const workloadKinds = [
   'schemas',
   'backup',
   'careless',
+  'redeploy',
 ] as const;
 export type WorkloadKind = (typeof workloadKinds)[number];
 
@@ -77,6 +84,8 @@ export interface Workload {
   readonly operations?: readonly Operation[];
   /** The steps of the operator in the careless workload, sorted by time. */
   readonly steps?: readonly Step[];
+  /** The steps of the operator in the redeploy workload. */
+  readonly redeploys?: readonly RedeployStep[];
   /** Whether the backup workload also starts a new cluster from the bucket. */
   readonly endsWithRestore?: boolean;
 }

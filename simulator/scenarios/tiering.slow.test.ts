@@ -163,7 +163,7 @@ scenario('an empty bucket in place of the right one deletes nothing', single, as
   expect(await bench.logStartOffset()).toBe(0n);
   expect((await bench.fetch([0n])).errorCode).toBe('KAFKA_STORAGE_ERROR');
   expect(cluster.cluster.broker(name!)!.backup.status!.problem).toContain(
-    'orders-0 has tiered records before offset 2 that this bucket lacks',
+    'the old records of orders are only in the bucket of this cluster, and memory: is another bucket',
   );
 
   cluster.crash(name!);

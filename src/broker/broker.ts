@@ -15,6 +15,7 @@ import { createReportReader, type ReportReader } from './activity/report-request
 import type { BrokerOptions, HttpListener } from './broker-options.ts';
 import { type BrokerParts, closeBrokerParts, openBrokerParts } from './broker-parts.ts';
 import { BackupService } from './bucket/backup-service.ts';
+import { readClaim } from './bucket/stored-ownership.ts';
 import { sendTieredStart } from './bucket/tiering.ts';
 import { createCoordinatorMemory } from './coordination/coordinator-memory.ts';
 import { Features } from './features.ts';
@@ -190,6 +191,7 @@ export class Broker {
         },
         raiseStart: (request, timeoutMs) => sendTieredStart(channel, { ...request, brokerId: nodeId }, timeoutMs),
       },
+      explainReadOnly: options.bucket && ((partition) => backup.explainReadOnly(partition)),
       brokerEpoch: () => this.#membership.brokerEpoch,
       hasBrokerSession: () => this.#membership.lifecycle.hasBrokerSession,
       isCurrentIncarnation: (applied) => this.#membership.isRegisteredIn(applied),
@@ -254,6 +256,10 @@ export class Broker {
       ...shared,
       nodeId,
       bucket: options.bucket,
+      claim: options.bucket && readClaim(platform.disk, config.directory),
+      isSecure: configs.hasAuthorizer || servers.some(({ listener }) => listener.protocol !== 'PLAINTEXT'),
+      isRegistered: () => membership.isRegisteredIn(image()),
+      whenRunning: () => membership.whenRunning(),
       tieredCacheBytes: settings.memory.tieredCacheBytes,
       random: random.fork('bucket'),
       log: log.child({ part: 'bucket' }),
@@ -264,7 +270,7 @@ export class Broker {
       onFatalError,
     });
     this.backup = backup;
-    status.backupWarnings = () => backup.monitor.warnings();
+    status.backup = backup;
     const features = new Features({
       ...shared,
       random,

@@ -274,7 +274,7 @@ export class TestBroker {
         },
       },
       backup: {
-        uploadNow: async () => {},
+        awaitUpload: async () => ({ errorCode: 'NONE' }),
         monitor: new BackupMonitor({
           clock,
           log,
@@ -285,13 +285,16 @@ export class TestBroker {
           logDirectory,
           location: undefined,
           uploaderStatus: () => undefined,
+          ownProblem: () => undefined,
           readBacklog: async () => ({ hasBucket: false, pendingBytes: 0, diskFullInMs: null }),
         }),
         participant: new CutParticipant({
           nodeId,
           clock,
           log,
-          hasBucket: false,
+          proof: undefined,
+          idleIntervalMs: () => 60_000,
+          writeState: () => 0,
           replicaManager: this.replicaManager,
           image: () => ({ offset: -1n }),
           controllerEpoch: () => 0,

@@ -1,9 +1,9 @@
 import { type Clock, ignoreError, type ObjectStore, ObjectStoreError, type Random } from '#platform';
 import { batchesIn } from '#protocol';
-import { Catalog } from './catalog.ts';
+import { Catalog, type UnreadableObject } from './catalog.ts';
 import { BucketError, DamagedBackupError, isMissingObject } from './errors.ts';
 import { decodeEntry, type Entry, type Extent, encodeEntry } from './format.ts';
-import { folders, numberedName, sequenceOfNumbered } from './names.ts';
+import { expiringName, folders, numberedName, sequenceOfNumbered } from './names.ts';
 import { Seal } from './seal.ts';
 
 /** A bucket as the user has named it. */
@@ -18,6 +18,11 @@ const parallelReads = 8;
 const spareNames = 9;
 /** Extents of one pack are read with one request if at most this many bytes are between them. */
 const maxSkippedBytes = 128 * 1024;
+/** A sweep deletes the probe of a broker that was killed after this time. */
+const probeLifetimeMs = 10 * 60_000;
+/** Of a long run of missing entries, only the newest ones are tried again. */
+const maxRetriedEntries = 20;
+const maxRepairs = 5;
 
 /**
  * Reads and writes the objects of a backup. It returns only verified content.
@@ -29,6 +34,8 @@ export class Bucket {
   readonly seal: Seal;
   readonly clock: Clock;
   readonly random: Random;
+  /** False until {@link probe} has seen it. Uploads are read back until then. */
+  #rejectsDamagedUploads = false;
 
   constructor({ store, key }: BucketAccess, { clock, random }: { readonly clock: Clock; readonly random: Random }) {
     this.store = store;
@@ -45,20 +52,31 @@ export class Bucket {
   /** Checks that a broker can use the store. Some servers ignore conditional writes without an error. */
   async probe(): Promise<void> {
     const { store } = this;
-    const name = folders.probes + this.random.bytes(8).toString('hex');
+    const name = expiringName('probes', this.clock.now() + probeLifetimeMs, this.random.bytes(8));
     const lacks = (what: string) => new BucketError(`${store.location} ${what}. Use another server, or a directory (file:///path)`);
-    await store.put(name, [Buffer.from('first')], { ifAbsent: true });
+    await this.put(name, [Buffer.from('first')], { ifAbsent: true });
     try {
       if (await this.#putIfAbsent(name, [Buffer.from('other')]))
         throw lacks('ignores conditional writes (If-None-Match), so two brokers could overwrite each other');
       if (String(await store.get(name, { position: 1, length: 2 })) !== 'ir') throw lacks('does not support reads of a range');
       if (!(await Array.fromAsync(store.list(folders.probes))).some((object) => object.name === name))
         throw lacks('does not list an object that was just written');
+      this.#rejectsDamagedUploads = await store.rejectsDamagedUploads(name);
     } catch (error) {
       await store.delete(name).catch(ignoreError);
       throw error;
     }
     await store.delete(name);
+  }
+
+  /** Writes an object under a new name. Resolves only with proof that the store has the same bytes. */
+  async put(name: string, parts: readonly Buffer[], options?: { readonly ifAbsent: boolean }): Promise<void> {
+    const { store } = this;
+    await store.put(name, parts, options);
+    for (let repairs = 0; !this.#rejectsDamagedUploads && !isSameContent(await store.get(name), parts); repairs++) {
+      if (repairs === maxRepairs) throw new ObjectStoreError('unavailable', `${this.locate(name)} is damaged after each upload`);
+      await store.put(name, parts);
+    }
   }
 
   /**
@@ -91,21 +109,36 @@ export class Bucket {
     return 0;
   }
 
-  /** Reads the newest intact catalog, and the entries after it. Skips damaged objects, and lists them in {@link Catalog.damage}. */
+  /** The newest entry; undefined for an empty bucket. */
+  async readHead(): Promise<Entry | undefined> {
+    const sequence = await this.findHead();
+    return sequence === 0 ? undefined : this.readEntry(sequence);
+  }
+
+  /** Reads the newest intact catalog, and the entries after it. Skips damaged objects, and lists them in {@link Catalog.unreadable}. */
   async loadCatalog(): Promise<Catalog> {
     // A running cluster may delete a catalog and its entries while they are read. Its next catalog is then complete.
     const first = await this.#loadCatalog();
-    return first.damage.length === 0 ? first : this.#loadCatalog();
+    return first.unreadable.size === 0 ? first : this.#loadCatalog();
   }
 
   /** Returns the current catalog. Usually, it only has to apply the new entries to `known`. */
   async refreshCatalog(known: Catalog | undefined): Promise<Catalog> {
-    if (known === undefined) return this.loadCatalog();
+    if (known === undefined || (await this.isAnyReadable(known.unreadable.values()))) return this.loadCatalog();
     const head = await this.findHead();
-    const damaged = known.damage.length;
+    const damaged = known.unreadable.size;
     if (head < known.sequence || head > known.sequence + 100) return this.loadCatalog();
     await this.#applyEntries(known, head);
-    return known.damage.length === damaged ? known : this.loadCatalog();
+    return known.unreadable.size === damaged ? known : this.loadCatalog();
+  }
+
+  /** Tries entries and stored catalogs again. */
+  async isAnyReadable(objects: Iterable<UnreadableObject>): Promise<boolean> {
+    for (const { object, sequence } of [...objects]) {
+      const entry = await this.readEntry(sequence, object.startsWith(folders.entries) ? 'entries' : 'catalogs').catch(returnDamage);
+      if (!(entry instanceof DamagedBackupError)) return true;
+    }
+    return false;
   }
 
   /** Whether an object exists. A listing would cost ten times as much. */
@@ -146,18 +179,21 @@ export class Bucket {
     return extents.map((extent) => results.get(extent)!);
   }
 
+  /** A catalog that lacks an entry does not count once that entry is back. No sweep has deleted the catalog before it. */
   async #loadCatalog(): Promise<Catalog> {
     const catalog = new Catalog();
+    let base: Entry | undefined;
     for await (const sequence of this.listSequences('catalogs')) {
       const stored = await this.readEntry(sequence, 'catalogs').catch(returnDamage);
       if (stored instanceof DamagedBackupError) {
-        catalog.skip(sequence, stored.message);
+        catalog.skip([{ object: numberedName('catalogs', sequence), sequence, message: stored.message }]);
         continue;
       }
-      await this.clock.scheduler.run(catalog.apply(stored));
-      catalog.savedSequence = sequence;
-      break;
+      base = stored;
+      if (!(await this.isAnyReadable(stored.unreadable))) break;
     }
+    if (base !== undefined) await this.clock.scheduler.run(catalog.apply(base));
+    catalog.savedSequence = base?.sequence ?? 0;
     await this.#applyEntries(catalog, await this.findHead());
     return catalog;
   }
@@ -174,17 +210,20 @@ export class Bucket {
       const entries = await scheduler.map(sequences, (sequence) => this.readEntry(sequence).catch(returnDamage));
       for (const [index, entry] of entries.entries()) {
         const sequence = sequences[index]!;
-        if (sequence > expected) catalog.skip(sequence - 1, this.#describeMissing(expected, sequence));
+        if (sequence > expected) catalog.skip(this.#describeMissing(expected, sequence));
         expected = sequence + 1;
-        if (entry instanceof DamagedBackupError) catalog.skip(sequence, entry.message);
+        if (entry instanceof DamagedBackupError)
+          catalog.skip([{ object: numberedName('entries', sequence), sequence, message: entry.message }]);
         else await scheduler.run(catalog.apply(entry));
       }
     }
   }
 
-  #describeMissing(from: number, end: number): string {
+  #describeMissing(from: number, end: number): UnreadableObject[] {
     const first = this.locate(numberedName('entries', from));
-    return end === from + 1 ? `${first} is missing` : `${first} and the ${end - from - 1} entries after it are missing`;
+    const message = end === from + 1 ? `${first} is missing` : `${first} and the ${end - from - 1} entries after it are missing`;
+    const sequences = Array.from({ length: Math.min(end - from, maxRetriedEntries) }, (_, index) => end - 1 - index);
+    return sequences.map((sequence) => ({ object: numberedName('entries', sequence), sequence, message }));
   }
 
   async #get(name: string, range?: { position: number; length: number }): Promise<Buffer> {
@@ -197,7 +236,7 @@ export class Bucket {
 
   async #putIfAbsent(name: string, parts: readonly Buffer[]): Promise<boolean> {
     try {
-      await this.store.put(name, parts, { ifAbsent: true });
+      await this.put(name, parts, { ifAbsent: true });
       return true;
     } catch (error) {
       if (error instanceof ObjectStoreError && error.failure === 'exists') return false;
@@ -235,6 +274,11 @@ export function batchesBelow(records: Buffer, endOffset: bigint): Buffer {
 export function returnDamage(error: unknown): DamagedBackupError {
   if (error instanceof DamagedBackupError) return error;
   throw error;
+}
+
+function isSameContent(bytes: Buffer, parts: readonly Buffer[]): boolean {
+  let end = 0;
+  return parts.every((part) => part.equals(bytes.subarray(end, (end += part.length)))) && end === bytes.length;
 }
 
 interface Span {

@@ -34,6 +34,12 @@ test('an extent replaces the extents that it overlaps', () => {
   expect(finishSteps(catalog.measurePacks()).get('b')).toEqual({ bytes: 30, usedBytes: 10 });
 });
 
+test('an extent keeps its start if a later one overlaps only its end', () => {
+  const catalog = apply(threeExtents(), { logs: [header(0n, 12n)], extents: [extent('c', 7n, 12n)] });
+
+  expect([packsOf(catalog), findHole(catalog.log(1)!, header(0n, 12n))]).toEqual([['a', 'b', 'b', 'c'], undefined]);
+});
+
 test('an extent with deleted records stays until the last restore point with them has expired', () => {
   const catalog = apply(apply(threeExtents(), {}), { logs: [header(4n, 9n)] });
 

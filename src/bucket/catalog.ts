@@ -1,6 +1,13 @@
 import type { Steps } from '#platform';
 import { firstIndexWhere } from '#storage';
 import type { Entry, EntryHead, Extent, LogHeader, LogRange, PointReference } from './format.ts';
+import { folders } from './names.ts';
+
+/** More logs than one entry can create. */
+const maxLogsPerEntry = 2 ** 18;
+
+/** An entry or a stored catalog that could not be read. */
+export type UnreadableObject = EntryHead['unreadable'][number];
 
 /** A log in the bucket, with its extents in ascending order. */
 export interface StoredLog extends LogHeader {
@@ -59,10 +66,8 @@ export class Catalog {
   head: EntryHead | undefined;
   /** The sequence number of the newest stored catalog. */
   savedSequence = 0;
-  /** Describes the entries and stored catalogs that could not be read. */
-  readonly damage: string[] = [];
-  /** The highest sequence number of these objects. */
-  damagedSequence = 0;
+  /** The entries and stored catalogs that could not be read, by name. */
+  readonly unreadable = new Map<string, UnreadableObject>();
   readonly #logs = new Map<number, MutableLog>();
   readonly #openIds = new Map<string, number>();
   #marks: PointReference[] = [];
@@ -70,6 +75,17 @@ export class Catalog {
 
   get sequence(): number {
     return this.head?.sequence ?? 0;
+  }
+
+  /** Describes the objects that could not be read. */
+  get damage(): string[] {
+    return [...new Set(Array.from(this.unreadable.values(), ({ message }) => message))];
+  }
+
+  /** The newest entry whose content is unknown; 0 if there is none. It may refer to any pack up to its sequence number. */
+  get unknownSequence(): number {
+    const entries = this.unreadable.values().filter(({ object }) => object.startsWith(folders.entries));
+    return entries.reduce((newest, { sequence }) => Math.max(newest, sequence), 0);
   }
 
   /** Restore points at regular intervals. The first one is the oldest restore point. */
@@ -97,19 +113,22 @@ export class Catalog {
     return this.#logs.get(this.#openIds.get(partitionKey(partition)) ?? 0);
   }
 
-  /** Notes an entry or a stored catalog that cannot be read. */
-  skip(sequence: number, damage: string): void {
-    this.damage.push(damage);
-    this.damagedSequence = Math.max(this.damagedSequence, sequence);
+  /** Notes objects that cannot be read. Later logs get other ids than theirs, so that they can still be applied when they are back. */
+  skip(objects: readonly UnreadableObject[]): void {
+    const { unknownSequence } = this;
+    for (const unreadable of objects) this.unreadable.set(unreadable.object, unreadable);
+    if (this.unknownSequence > unknownSequence) this.#maxLogId += maxLogsPerEntry;
   }
 
   /** Applies the next entry, or a stored catalog. */
   *apply({ ranges, logs, extents, ...head }: Entry): Steps<void> {
+    for (const unreadable of head.unreadable) this.unreadable.set(unreadable.object, unreadable);
+    this.#maxLogId = Math.max(this.#maxLogId, head.maxLogId);
     for (const header of logs) yield this.#setHeader(header, head.sequence);
     for (const extent of extents) yield this.#insert(extent, head.sequence);
-    if (this.damage.length > 0) for (const range of ranges) yield this.#reserve(range);
+    if (this.unreadable.size > 0) for (const range of ranges) yield this.#reserve(range);
     const hasExpired = head.oldestSequence > (this.head?.oldestSequence ?? 0);
-    this.head = head;
+    this.head = { ...head, unreadable: [], maxLogId: 0 };
     this.#marks = [...this.#marks, ...head.marks].filter(({ sequence }) => sequence >= head.oldestSequence);
     if (hasExpired) for (const log of this.#logs.values()) yield this.#expire(log, head.oldestSequence);
   }
@@ -117,14 +136,22 @@ export class Catalog {
   /** The entry from which an empty catalog rebuilds this one. */
   toEntry(): Entry {
     const logs = [...this.#logs.values()];
-    return { ...this.head!, marks: this.#marks, ranges: [], logs, extents: logs.flatMap((log) => log.extents) };
+    const gaps = this.unknownSequence === 0 ? {} : { unreadable: [...this.unreadable.values()], maxLogId: this.#maxLogId };
+    return { ...this.head!, ...gaps, marks: this.#marks, ranges: [], logs, extents: logs.flatMap((log) => log.extents) };
   }
 
-  /** The size of each pack, and how much of it the logs still need. */
-  *measurePacks(): Steps<Map<string, { bytes: number; usedBytes: number }>> {
+  /** The oldest restore point that must stay if all points up to a wall-clock time may expire. */
+  findOldestSequence(expiredUpToMs: number): number {
+    return this.#marks.findLast(({ timeMs }) => timeMs <= expiredUpToMs)?.sequence ?? this.head?.oldestSequence ?? 0;
+  }
+
+  /** The size of each pack, and how much of it the logs still need. @param oldestSequence leaves out what only earlier points need */
+  *measurePacks(oldestSequence = 0): Steps<Map<string, { bytes: number; usedBytes: number }>> {
     const packs = new Map<string, { bytes: number; usedBytes: number }>();
-    for (const { extents } of [...this.#logs.values()]) {
-      for (const { object, objectBytes, bytes } of extents) {
+    for (const { extents, closedAt } of [...this.#logs.values()]) {
+      if (isOver(closedAt, oldestSequence)) continue;
+      for (const { object, objectBytes, bytes, expiredAt } of extents) {
+        if (isOver(expiredAt, oldestSequence)) continue;
         const pack = packs.get(object);
         if (pack === undefined) packs.set(object, { bytes: objectBytes, usedBytes: bytes });
         else pack.usedBytes += bytes;
@@ -162,7 +189,11 @@ export class Catalog {
     const log = this.#logs.get(extent.logId);
     // The entry that has created the log is damaged.
     if (log === undefined) return;
-    const first = extentIndexOf(log, extent.baseOffset);
+    let first = extentIndexOf(log, extent.baseOffset);
+    const overlapped = log.extents[first];
+    // An uploader that could not read an entry continues before the end of the log. The start of a merged extent must stay.
+    if (overlapped !== undefined && overlapped.baseOffset < extent.baseOffset)
+      log.extents[first++] = { ...overlapped, endOffset: extent.baseOffset };
     let end = first;
     while (end < log.extents.length && log.extents[end]!.baseOffset < extent.endOffset) end++;
     const hasExpired = extent.expiredAt === 0 && extent.endOffset <= log.startOffset;
@@ -170,9 +201,13 @@ export class Catalog {
   }
 
   #expire({ id, closedAt, extents }: MutableLog, oldestSequence: number): void {
-    const isOver = (sequence: number) => sequence > 0 && sequence <= oldestSequence;
-    if (isOver(closedAt)) this.#logs.delete(id);
-    const kept = extents.findIndex(({ expiredAt }) => !isOver(expiredAt));
+    if (isOver(closedAt, oldestSequence)) this.#logs.delete(id);
+    const kept = extents.findIndex(({ expiredAt }) => !isOver(expiredAt, oldestSequence));
     extents.splice(0, kept < 0 ? extents.length : kept);
   }
+}
+
+/** Whether no restore point from `oldestSequence` on needs what an entry has retired. @param retiredAt 0 if none has */
+function isOver(retiredAt: number, oldestSequence: number): boolean {
+  return retiredAt > 0 && retiredAt <= oldestSequence;
 }

@@ -1,6 +1,6 @@
 import type { Bucket } from './bucket.ts';
 import { type Catalog, partitionKey } from './catalog.ts';
-import type { Entry, Extent, LogHeader, Writer } from './format.ts';
+import type { Entry, EntryHead, Extent, LogHeader } from './format.ts';
 import { PackWriter } from './pack-writer.ts';
 import type { PartitionId } from './source.ts';
 
@@ -10,11 +10,12 @@ const marksPerRetention = 256;
 /** Another entry has taken the sequence number: one of another broker, or one of this broker whose response was lost. */
 export class EntryConflictError extends Error {}
 
-export interface EntryContext {
-  readonly writer: Writer;
-  /** Wall-clock time of the cut. */
-  readonly timeMs: number;
-  readonly retentionMs: number;
+/** The fields of an entry that do not follow from its changes. */
+export interface EntryContext
+  extends Pick<
+    EntryHead,
+    'writer' | 'timeMs' | 'retentionMs' | 'prefixId' | 'writerToken' | 'isReleased' | 'idleIntervalMs' | 'topicDefaults' | 'isSecure'
+  > {
   /** Wall-clock time without jumps into the future. */
   readonly retentionNowMs: number;
 }
@@ -74,21 +75,21 @@ export class EntryWriter {
   async commit(context: EntryContext, problems?: readonly string[]): Promise<void> {
     const { sequence } = this;
     const catalog = this.#catalog;
-    const { writer, timeMs, retentionMs, retentionNowMs } = context;
+    const { retentionNowMs, ...head } = context;
+    const { timeMs, retentionMs } = head;
     const extents = [...this.#sharedExtents, ...(await this.packs.finish())];
     const isPoint = problems?.length === 0;
     // A mark in the future would prevent further marks, and so the expiry of all later points.
     const markMs = Math.min(timeMs, retentionNowMs);
     const isMark = isPoint && markMs >= (catalog.marks.at(-1)?.timeMs ?? Number.NEGATIVE_INFINITY) + retentionMs / marksPerRetention;
-    const oldest = catalog.marks.findLast((mark) => mark.timeMs <= retentionNowMs - retentionMs);
     const entry: Entry = {
+      ...head,
       sequence,
-      timeMs,
       writtenAtMs: this.#bucket.clock.now(),
-      writer,
       latestPoint: isPoint ? { sequence, timeMs } : (catalog.head?.latestPoint ?? { sequence: 0, timeMs: 0 }),
-      oldestSequence: oldest?.sequence ?? catalog.head?.oldestSequence ?? 0,
-      retentionMs,
+      oldestSequence: catalog.findOldestSequence(retentionNowMs - retentionMs),
+      unreadable: [],
+      maxLogId: 0,
       marks: isMark ? [{ sequence, timeMs: markMs }] : [],
       hasCut: problems !== undefined,
       problems: [...(problems ?? [])],

@@ -1,13 +1,15 @@
 /** Continuous backup to a bucket, and reading it back. See docs/internals/bucket.md. */
-export { Bucket, type BucketAccess } from './bucket.ts';
+export { Bucket, type BucketAccess, returnDamage } from './bucket.ts';
 export { Catalog, extentIndexOf, findHole, partitionKey, type StoredLog } from './catalog.ts';
+export { emptyClaimBase, renewClaim, writeClaim } from './claim.ts';
+export { copyBackup } from './copy.ts';
 export { BucketError, DamagedBackupError, TieredReadError } from './errors.ts';
-export type { Extent, PointReference } from './format.ts';
+export type { EntryHead, Extent, PointReference } from './format.ts';
 export { decodeBucketKey, minKeyBytes } from './key.ts';
 export { type BucketLimits, defaultBucketLimits } from './limits.ts';
 export { bytesOf } from './merging.ts';
 export { type BackupOverview, readOverview } from './overview.ts';
-export { takeOverDelayMs, takeOverToken } from './ownership.ts';
+export { describeWriter, explainOtherPrefix, isTakenOver, Silence, takeOverDelayMs, takeOverToken } from './ownership.ts';
 export {
   DamagedPointError,
   type PointChoice,
@@ -16,9 +18,19 @@ export {
   RestorePoint,
   RestoreSource,
 } from './restore-source.ts';
-export type { BackupSource, Cut, CutPartition, FetchedRecords, FetchPosition, MetadataBatch, UploadedRange } from './source.ts';
+export type {
+  BackupSource,
+  Cut,
+  CutPartition,
+  EntryIdentity,
+  FetchedRecords,
+  FetchPosition,
+  MetadataBatch,
+  Ownership,
+  UploadedRange,
+} from './source.ts';
 export { TieredReader } from './tiered-reader.ts';
-export { type PlannedStart, planTieredStarts, reachesLocalLog, type TieringRound } from './tiering.ts';
+export { findTieredTopics, type PlannedStart, planTieredStarts, reachesLocalLog, type TieringRound } from './tiering.ts';
 export { findIncarnations, type TopicIncarnation } from './topic-history.ts';
-export { Uploader, type UploaderStatus } from './uploader.ts';
+export { Uploader, type UploaderSettings, type UploaderStatus } from './uploader.ts';
 export { Verification, type VerifyPosition, type VerifyReport } from './verify.ts';

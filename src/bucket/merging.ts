@@ -7,23 +7,26 @@ import type { EntryWriter } from './entry-writer.ts';
 import { DamagedBackupError } from './errors.ts';
 import type { Extent } from './format.ts';
 import type { BucketLimits } from './limits.ts';
+import { numberOf } from './names.ts';
 
 /** Consecutive extents of one log, which become one. */
 export type Run = readonly Extent[];
 
-/** Finds the runs to rewrite. Skips damaged packs. */
+/** Finds the runs to rewrite. Skips damaged packs, and those whose extents an unknown entry may have merged in another way. */
 export function* planMerges(catalog: Catalog, limits: BucketLimits, damaged: ReadonlyMap<string, unknown>): Steps<Run[]> {
   const packs = yield* catalog.measurePacks();
+  const { unknownSequence } = catalog;
+  const isMovable = ({ object }: Extent) => !damaged.has(object) && (unknownSequence === 0 || numberOf(object)! > unknownSequence);
   const isSparse = ({ object }: Extent) => packs.get(object)!.usedBytes < packs.get(object)!.bytes / 2;
   const runs: Run[] = [];
   for (const log of [...catalog.logs()]) {
-    const groups = groupExtents(log, limits, damaged);
+    const groups = groupExtents(log, limits, isMovable);
     for (const [index, group] of groups.entries()) {
       const next = groups[index + 1]?.[0];
       // New extents of the same level can still join the last group, and a group before lower levels.
       const mayGrow = log.closedAt === 0 && (next === undefined || (next.level < group[0]!.level && next.bytes < limits.smallExtentBytes));
       if (group.length >= (mayGrow ? limits.mergedExtents : 2)) runs.push(group);
-      else for (const extent of group) if (isSparse(extent) && !damaged.has(extent.object)) runs.push([extent]);
+      else for (const extent of group) if (isSparse(extent) && isMovable(extent)) runs.push([extent]);
     }
     yield;
   }
@@ -65,10 +68,10 @@ export function bytesOf(extents: readonly Extent[]): number {
 }
 
 /** Splits the extents of a log into groups that may be merged. Only extents of the same level are, so each record is copied a few times. */
-function groupExtents(log: StoredLog, limits: BucketLimits, damaged: ReadonlyMap<string, unknown>): Extent[][] {
+function groupExtents(log: StoredLog, limits: BucketLimits, isMovable: (extent: Extent) => boolean): Extent[][] {
   // Deleted records must not stay in the bucket because they share an extent with ever newer ones.
-  const isMergeable = ({ bytes, object, expiredAt, baseOffset }: Extent) =>
-    bytes < limits.smallExtentBytes && !damaged.has(object) && (expiredAt > 0 || baseOffset >= log.startOffset);
+  const isMergeable = (extent: Extent) =>
+    extent.bytes < limits.smallExtentBytes && isMovable(extent) && (extent.expiredAt > 0 || extent.baseOffset >= log.startOffset);
   const groups: Extent[][] = [];
   let bytes = 0;
   for (const extent of log.extents) {

@@ -21,12 +21,12 @@ export function packName(sequence: number, unique: Buffer): string {
   return `${folders.packs}${String(sequence).padStart(digits, '0')}-${unique.toString('hex')}`;
 }
 
-/** @param expiresAtMs wall-clock time */
-export function leaseName(expiresAtMs: number, unique: Buffer): string {
-  return `${folders.leases}${Math.ceil(expiresAtMs)}-${unique.toString('hex')}`;
+/** The name of an object that a sweep deletes if its writer does not. @param expiresAtMs wall-clock time */
+export function expiringName(folder: 'leases' | 'probes', expiresAtMs: number, unique: Buffer): string {
+  return `${folders[folder]}${Math.ceil(expiresAtMs)}-${unique.toString('hex')}`;
 }
 
-/** The sequence number of a pack, or the expiry of a lease; undefined for an object that another program has written. */
+/** The sequence number of a pack, or the expiry of a lease or a probe; undefined for an object that another program has written. */
 export function numberOf(name: string): number | undefined {
   const match = /^\w+\/(\d+)-[0-9a-f]+$/.exec(name);
   return match === null ? undefined : Number(match[1]);

@@ -58,6 +58,6 @@ export class PackWriter {
     if (this.#uploads.length === maxRunningUploads) await this.#uploads.shift();
     for (const extent of pack.extents) this.#extents.push({ ...extent, objectBytes: pack.bytes });
     this.packCount++;
-    this.#uploads.push(awaitLater(this.#bucket.store.put(pack.object, pack.parts)));
+    this.#uploads.push(awaitLater(this.#bucket.put(pack.object, pack.parts)));
   }
 }

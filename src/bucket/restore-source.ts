@@ -1,5 +1,5 @@
 import { applyRecords, type MetadataImage } from '#metadata';
-import { awaitLater, ignoreError, ObjectStoreError } from '#platform';
+import { awaitLater, ignoreError, resultWithin } from '#platform';
 import { batchesIn, buildEndTransactionMarker, decodeMessageAt } from '#protocol';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { transactionLogKey, transactionLogValue } from '#protocol/stored/transactions.ts';
@@ -9,11 +9,12 @@ import { BucketError, DamagedBackupError } from './errors.ts';
 import type { Entry, LogRange, PointReference } from './format.ts';
 import { bytesOf } from './merging.ts';
 import { decodeSnapshot, metadataPartition } from './metadata-log.ts';
-import { leaseName } from './names.ts';
+import { expiringName } from './names.ts';
 import { OpenTransactions } from './open-transactions.ts';
 
 /** A restore that was killed delays deletions for this long. */
 const leaseMs = 30 * 60_000;
+const leaseTimeoutMs = 5000;
 /** Limits the memory of one running read of a partition. */
 const readBytes = 4 * 1024 * 1024;
 const readsAhead = 3;
@@ -75,8 +76,8 @@ export class RestoreSource {
   #lease: Lease | undefined;
 
   /**
-   * @param options.takesLease whether to keep a running cluster from deleting objects until {@link close}. Without a lease, or without the
-   * right to write one, a read fails if its point expires meanwhile
+   * @param options.takesLease whether to keep a running cluster from deleting objects until {@link close}. Without a lease, or if the bucket
+   * accepts none, a read fails if its point expires meanwhile
    */
   static async open(bucket: Bucket, { takesLease }: { readonly takesLease: boolean }): Promise<RestoreSource> {
     const lease = takesLease && (await bucket.findHead()) > 0 ? await takeLease(bucket) : undefined;
@@ -86,6 +87,11 @@ export class RestoreSource {
       await releaseLease(bucket, lease);
       throw error;
     }
+  }
+
+  /** Reads without a lease, from a catalog that the caller has loaded. */
+  static of(bucket: Bucket, catalog: Catalog): RestoreSource {
+    return new RestoreSource(bucket, catalog, undefined);
   }
 
   private constructor(bucket: Bucket, catalog: Catalog, lease: Lease | undefined) {
@@ -117,6 +123,12 @@ export class RestoreSource {
     throw new BucketError(
       `${location} has no such restore point${damage === undefined ? '' : `: ${damage}`}. Its points are from ${from} to ${to}`,
     );
+  }
+
+  /** The latest point, even if it is incomplete; undefined if there is none. */
+  async findNewestCut(): Promise<RestorePoint | undefined> {
+    const entry = await this.#search(this.#catalog.sequence, true, () => true);
+    return entry && new RestorePoint(entry, this);
   }
 
   /** The latest point before the damaged one that does not need the damaged records. */
@@ -206,15 +218,24 @@ export class RestorePoint {
   readonly clusterId: string;
   /** Why the point may be inconsistent. Empty unless {@link PointChoice.acceptsIncomplete} was set. */
   readonly problems: readonly string[];
+  /** Whether the cluster has stopped cleanly with this point, so that it has acknowledged no later record. */
+  readonly isFinal: boolean;
+  /** Whether the clients of the cluster needed TLS, a login or ACLs. */
+  readonly isSecure: boolean;
+  /** The retention and cleanup configs that the brokers had set for all topics. */
+  readonly topicDefaults: ReadonlyMap<string, string>;
   readonly #ranges: readonly LogRange[];
   readonly #source: RestoreSource;
   #transactions: Promise<RestoredTransaction[]> | undefined;
 
-  constructor({ sequence, timeMs, writer, problems, ranges }: Entry, source: RestoreSource) {
+  constructor({ sequence, timeMs, writer, problems, ranges, isReleased, isSecure, topicDefaults }: Entry, source: RestoreSource) {
     this.sequence = sequence;
     this.timeMs = timeMs;
     this.clusterId = writer.clusterId;
     this.problems = problems;
+    this.isFinal = isReleased;
+    this.isSecure = isSecure;
+    this.topicDefaults = new Map(topicDefaults.map(({ name, value }) => [name, value]));
     this.#ranges = ranges;
     this.#source = source;
   }
@@ -339,16 +360,13 @@ interface Lease {
   renewAtMs: number;
 }
 
-/** @returns undefined if the credentials can only read */
+/** @returns undefined if the bucket accepts no writes. Reading must not depend on them */
 async function takeLease({ store, clock, random }: Bucket): Promise<Lease | undefined> {
-  const name = leaseName(clock.now() + leaseMs, random.bytes(8));
-  try {
-    await store.put(name, [Buffer.from('A restore is running.\n')]);
-    return { name, renewAtMs: clock.now() + leaseMs / 3 };
-  } catch (error) {
-    if (error instanceof ObjectStoreError && error.failure === 'refused') return undefined;
-    throw error;
-  }
+  const name = expiringName('leases', clock.now() + leaseMs, random.bytes(8));
+  // A store does not repeat a conditional write.
+  const written = store.put(name, [Buffer.from('A restore is running.\n')], { ifAbsent: true });
+  const lease = written.then(() => ({ name, renewAtMs: clock.now() + leaseMs / 3 }), ignoreError);
+  return resultWithin(clock, leaseTimeoutMs, lease);
 }
 
 async function releaseLease({ store }: Bucket, lease: Lease | undefined): Promise<void> {

@@ -1,4 +1,4 @@
-import { createCipheriv, createDecipheriv, createHmac, createSecretKey, type KeyObject } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createHash, createHmac, createSecretKey, type KeyObject } from 'node:crypto';
 import type { Random } from '#platform';
 import { crc32c } from '#protocol';
 import { BucketError } from './errors.ts';
@@ -35,6 +35,16 @@ export class Seal {
     this.#key = key && createSecretKey(key);
     this.#random = random;
     if (key !== undefined) this.#header.writeInt32BE(this.#derive('key id').readInt32BE(0) | 1, 4);
+  }
+
+  /** How much larger a block is than its content. */
+  get overheadBytes(): number {
+    return headerBytes + checksumBytes + (this.#key === undefined ? 0 : nonceBytes + tagBytes);
+  }
+
+  /** Eight bytes that depend on a text and on the id of the key. */
+  fingerprint(text: string): Buffer {
+    return createHash('sha256').update(this.#header).update(text).digest().subarray(0, 8);
   }
 
   /** @returns the parts of the block. Without a key, `content` is one of them */
@@ -90,7 +100,7 @@ export class Seal {
     if (header[3] !== formatVersion) return `the backup has format version ${header[3]}. Use a newer version of this program`;
     if (this.#key === undefined) return 'the backup is encrypted. Pass its key with --bucket-key-file';
     if (header.readInt32BE(4) === 0)
-      return 'the backup is not encrypted. Remove --bucket-key-file, or use a new prefix for an encrypted backup';
+      return 'the backup is not encrypted. Remove --bucket-key-file. To encrypt it, run `kafka-lite-cluster backup copy`';
     return 'the backup is encrypted with another key. Pass that key with --bucket-key-file';
   }
 }

@@ -1,6 +1,23 @@
 /** What the uploader needs from its cluster. `broker/bucket/` implements it. */
 import type { MetadataImage } from '#metadata';
 import type { ErrorName } from '#protocol';
+import type { EntryHead } from './format.ts';
+
+/** What a cluster stores about its prefix. */
+export interface Ownership {
+  readonly prefixId: string;
+  /** The prefix has at least this many entries. */
+  readonly sequence: number;
+  /** The writers of this cluster that may have written the newest entry. */
+  readonly tokens: readonly string[];
+  /** Describes the cluster that has taken over the prefix. */
+  readonly displacedBy?: string | undefined;
+  /** Set in a claim: the logs of the cluster start as copies of this restore point. */
+  readonly restoredPoint?: number | undefined;
+}
+
+/** Tells an entry from those with the same number in other buckets, and in copies of this one. */
+export type EntryIdentity = Pick<EntryHead, 'sequence' | 'writtenAtMs' | 'writerToken'>;
 
 export interface PartitionId {
   readonly topicId: string;
@@ -48,6 +65,10 @@ export interface Cut {
   readonly partitions: readonly CutPartition[];
   /** Why partitions are missing, or their offsets are not from the same instant. If empty, the cut can become a restore point. */
   readonly problems: readonly string[];
+  /** Whether a broker accepts records. */
+  readonly isServing: boolean;
+  /** Whether all brokers are stopping, and the cut has every record that they have acknowledged. */
+  readonly isFinal: boolean;
 }
 
 export interface FetchPosition extends PartitionId {
@@ -77,8 +98,12 @@ export interface BackupSource {
   image(): MetadataImage;
   /** The committed batch of the metadata log with this offset, or the first one if a snapshot has replaced that batch. */
   findMetadataBatch(offset: bigint): Promise<MetadataBatch | undefined>;
-  /** Tells all brokers what is uploaded. Partitions that are not in the list have nothing uploaded. */
-  announce(uploaded: readonly UploadedRange[]): Promise<void>;
+  /** What this cluster has stored about its prefix; undefined if it has never owned one. */
+  ownership(): Ownership | undefined;
+  /** Resolves when the metadata log has committed it. Undefined in a broker that uploads without a controller. @throws KafkaError */
+  readonly saveOwnership: ((ownership: Ownership) => Promise<void>) | undefined;
+  /** Tells all brokers what is uploaded as of an entry. Partitions that are not in the list have nothing uploaded. */
+  announce(uploaded: readonly UploadedRange[], entry?: EntryIdentity): Promise<void>;
   /** Call {@link announce} first. */
   takeCut(): Promise<Cut>;
   /** Reads committed batches, in the order of `positions`. @throws KafkaError, NetworkError */

@@ -1,3 +1,4 @@
+import type { StoredObject } from '#platform';
 import type { Bucket } from './bucket.ts';
 import { folders, numberedName, numberOf } from './names.ts';
 
@@ -7,7 +8,7 @@ const parallelDeletions = 8;
 export interface Needed {
   readonly sequence: number;
   readonly oldestSequence: number;
-  /** The newest stored catalog. */
+  /** The stored catalog from which readers rebuild this one. */
   readonly savedSequence: number;
   readonly packs: ReadonlySet<string>;
 }
@@ -15,7 +16,7 @@ export interface Needed {
 /**
  * Deletes the objects that nothing needs. This is the only code that deletes a part of a backup. It can run beside later uploads: a later
  * entry can only add packs with its own sequence number, and never brings back a pack that the catalog has dropped.
- * @param options.mayDelete false to only search for missing objects
+ * @param options.mayDelete true only if all entries are known. A pack that `needed` lacks is then retired, or its entry has never added it
  * @param options.nowMs wall-clock time, for the expiry of leases
  * @returns the missing objects that the latest restore point needs, and all other missing packs
  */
@@ -32,6 +33,9 @@ export async function sweep(
   const catalogs = await Array.fromAsync(bucket.listSequences('catalogs'));
   if (needed.savedSequence > (catalogs[0] ?? 0)) missing.add(numberedName('catalogs', needed.savedSequence));
   for (const sequence of await findMissingEntries(bucket, needed)) missing.add(numberedName('entries', sequence));
+  const isAbandoned = ({ name }: StoredObject) => (numberOf(name) ?? 0) <= nowMs;
+  const probes = (await Array.fromAsync(store.list(folders.probes))).filter(isAbandoned);
+  await clock.scheduler.forEach(probes, ({ name }) => store.delete(name), { parallel: parallelDeletions });
   // A restore takes its lease before it reads the catalog. So a later lease cannot need anything that `needed` lacks.
   for await (const { name } of store.list(folders.leases)) {
     const expiresAtMs = numberOf(name);
@@ -41,9 +45,10 @@ export async function sweep(
   if (!mayDelete) return [...missing];
   // The second newest catalog and the entries after it replace the newest one if it is damaged.
   const [, spare, ...older] = catalogs;
-  unneeded.push(...older.map((sequence) => numberedName('catalogs', sequence)));
+  // Catalogs after the saved one can lack an entry that is back.
+  unneeded.push(...older.filter((sequence) => sequence < needed.savedSequence).map((sequence) => numberedName('catalogs', sequence)));
   if (spare !== undefined)
-    for await (const sequence of bucket.listSequences('entries', { below: Math.min(spare, needed.oldestSequence) }))
+    for await (const sequence of bucket.listSequences('entries', { below: Math.min(spare, needed.savedSequence, needed.oldestSequence) }))
       unneeded.push(numberedName('entries', sequence));
   await clock.scheduler.forEach(unneeded, (name) => store.delete(name), { parallel: parallelDeletions });
   return [...missing];

@@ -8,7 +8,7 @@ import { Bucket } from './bucket.ts';
 import { type BucketLimits, defaultBucketLimits } from './limits.ts';
 import { numberedName } from './names.ts';
 import { type PointChoice, type RestorePoint, RestoreSource } from './restore-source.ts';
-import type { BackupSource, Cut, FetchedRecords, FetchPosition, MetadataBatch, RemoteEnd, UploadedRange } from './source.ts';
+import type { BackupSource, Cut, FetchedRecords, FetchPosition, MetadataBatch, Ownership, RemoteEnd, UploadedRange } from './source.ts';
 import { Uploader, type UploaderSettings } from './uploader.ts';
 
 interface TestPartition {
@@ -31,6 +31,9 @@ export class TestCluster implements BackupSource {
   /** Why cuts are no restore points. */
   problems: string[] = [];
   metadataLog: MetadataBatch[] = [];
+  /** Whether all brokers are stopping. */
+  isStopping = false;
+  stored: Ownership | undefined;
   onFetch: ((positions: readonly FetchPosition[]) => void) | undefined;
   readonly #clock: Clock;
   #image = emptyImage;
@@ -47,6 +50,7 @@ export class TestCluster implements BackupSource {
     const copy = new TestCluster(this.#clock, this.clusterId);
     copy.controllerEpoch = this.controllerEpoch;
     copy.metadataLog = [...this.metadataLog];
+    copy.stored = this.stored;
     copy.#image = this.#image;
     copy.#partitions = new Map(
       Array.from(this.#partitions, ([id, all]) => [id, all.map((each) => ({ ...each, batches: [...each.batches] }))]),
@@ -119,6 +123,14 @@ export class TestCluster implements BackupSource {
     return this.metadataLog.find(({ baseOffset }) => baseOffset >= offset);
   }
 
+  ownership(): Ownership | undefined {
+    return this.stored;
+  }
+
+  readonly saveOwnership = async (ownership: Ownership) => {
+    this.stored = ownership;
+  };
+
   async announce(uploaded: readonly UploadedRange[]): Promise<void> {
     this.uploaded = uploaded;
   }
@@ -133,7 +145,14 @@ export class TestCluster implements BackupSource {
         tiering: remote && { partitionEpoch: 0, remote },
       })),
     );
-    return { timeMs: this.#clock.now(), image: this.#image, partitions, problems: this.problems };
+    return {
+      timeMs: this.#clock.now(),
+      image: this.#image,
+      partitions,
+      problems: this.problems,
+      isServing: !this.isStopping,
+      isFinal: this.isStopping,
+    };
   }
 
   async fetch(_leaderId: number, positions: readonly FetchPosition[], maxBytes: number): Promise<FetchedRecords[]> {
@@ -168,7 +187,7 @@ export class TestBackup {
   readonly #key: Buffer | undefined;
 
   constructor({ key, retentionMs = 3_600_000, ...limits }: Partial<BucketLimits> & { key?: Buffer; retentionMs?: number } = {}) {
-    this.settings = { intervalMs: 1000, idleIntervalMs: 10_000, retentionMs, takeOver: '' };
+    this.settings = { intervalMs: 1000, idleIntervalMs: 10_000, retentionMs, takeOver: '', topicDefaults: [], isSecure: false };
     this.#limits = { ...defaultBucketLimits, ...limits };
     this.#key = key;
     this.bucket = new Bucket({ store: this.server.store, key }, this.world.node('reader').platform);

@@ -3,6 +3,7 @@ import { MemoryObjectStore, SimulatedWorld, silentLogger, sleep } from '#platfor
 import { batchesIn, buildRecordBatch } from '#protocol';
 import { Bucket } from './bucket.ts';
 import { Catalog } from './catalog.ts';
+import { emptyClaimBase } from './claim.ts';
 import { EntryWriter } from './entry-writer.ts';
 import { appendBatches, emptyLog } from './log-upload.ts';
 import { TieredReader } from './tiered-reader.ts';
@@ -39,7 +40,12 @@ async function setUp(extents: readonly ExtentInput[], { valueBytes = 1, cacheByt
   }
   entry.set(log);
   const writer = { clusterId: 'c', controllerEpoch: 1, metadataOffset: 0n, metadataEpoch: 1, metadataTimeMs: 0 };
-  await world.finish(entry.commit({ writer, timeMs: 0, retentionMs: 1000, retentionNowMs: 0 }, []));
+  await world.finish(
+    entry.commit(
+      { ...emptyClaimBase('prefix', 1000), writerToken: '', isReleased: false, writer, timeMs: 0, retentionMs: 1000, retentionNowMs: 0 },
+      [],
+    ),
+  );
 
   const downloads = { count: 0, running: 0, maxRunning: 0 };
   const get = store.get.bind(store);

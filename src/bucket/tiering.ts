@@ -1,5 +1,5 @@
 /** The decisions about tiered partitions that need the catalog. They do no I/O. See docs/internals/bucket.md. */
-import { hasRemoteStorage, notTiered, type TieredStart } from '#metadata';
+import { hasRemoteStorage, type MetadataImage, notTiered, type TieredStart } from '#metadata';
 import type { Steps } from '#platform';
 import { EpochCache, type LogConfig } from '#storage';
 import { type Catalog, extentIndexOf, type StoredLog } from './catalog.ts';
@@ -25,6 +25,12 @@ export interface TieringRules {
   configOf(topic: string): Pick<LogConfig, 'cleanupPolicy' | 'retentionMs' | 'retentionBytes'>;
   /** The time of the retention clock; undefined if no retention check is due. */
   readonly nowMs: number | undefined;
+}
+
+/** The topics whose oldest records may be only in the bucket. */
+export function findTieredTopics({ topics }: MetadataImage): string[] {
+  const isTiered = ({ tieredLogStartOffset }: { readonly tieredLogStartOffset: bigint }) => tieredLogStartOffset !== notTiered;
+  return topics.all().flatMap(({ name, partitions }) => (partitions.some(isTiered) ? [name] : []));
 }
 
 /** Whether a log in the bucket reaches the local log of a replica, with the same history. */
@@ -58,7 +64,7 @@ function findStart(reported: CutPartition, { catalog, cut, isIntact }: TieringRo
   if (remote !== undefined && !reachesLocalLog(log, remote)) {
     // A wrong or incomplete bucket must not delete anything. A log that is long enough has other records at the same offset.
     const isExplained = log !== undefined && (uncleanLeaderEpoch >= 0 || log.endOffset >= remote.endOffset);
-    return isExplained ? { offset: remote.endOffset, reason: 'unclean election' } : undefined;
+    return isExplained && catalog.unknownSequence === 0 ? { offset: remote.endOffset, reason: 'unclean election' } : undefined;
   }
   // After a failed upload, the bucket may have records that the leader lacks.
   if ((log?.endOffset ?? 0n) !== endOffset || (log !== undefined && isOtherHistory(log, lastEpoch))) return undefined;

@@ -4,7 +4,7 @@ import type { RestorePoint, RestoreSource } from './restore-source.ts';
 /** One of the topics that have had the same name. */
 export interface TopicIncarnation {
   readonly topicId: string;
-  /** The latest restore point that has this topic. */
+  /** The latest cut that has this topic. It can be incomplete. */
   readonly point: RestorePoint;
   readonly isDeleted: boolean;
   /** About the size of its records in that point. */
@@ -14,12 +14,15 @@ export interface TopicIncarnation {
 /** Finds the restorable topics with a name, newest first. Omits those that have never had records. */
 export async function findIncarnations(source: RestoreSource, name: string): Promise<TopicIncarnation[]> {
   const logs = [...source.catalog.logs()].filter(({ topic }) => topic === name);
-  const latest = await source.findPoint();
+  const latest = await source.findPoint({ acceptsIncomplete: true });
   const incarnations: TopicIncarnation[] = [];
   for (const [topicId, own] of Map.groupBy(logs, ({ topicId }) => topicId)) {
     // Truncation and compaction also close logs, so only the last one tells when the topic was deleted.
     const closedAt = own.reduce((last, log) => Math.max(last, log.closedAt || Number.POSITIVE_INFINITY), 0);
-    const point = closedAt > latest.sequence ? latest : await source.findPoint({ sequence: closedAt - 1 }).catch(ignoreMissingPoint);
+    const point =
+      closedAt > latest.sequence
+        ? latest
+        : await source.findPoint({ sequence: closedAt - 1, acceptsIncomplete: true }).catch(ignoreMissingPoint);
     const partitions = point?.partitions().filter((partition) => partition.topicId === topicId) ?? [];
     if (point === undefined || partitions.length === 0) continue;
     const bytes = partitions.reduce((sum, partition) => sum + partition.bytes, 0);

@@ -1,9 +1,9 @@
 import { NetworkError } from '#platform';
 import { KafkaError, minOffset } from '#protocol';
 import { type Bucket, batchesBelow } from './bucket.ts';
-import { type Catalog, partitionKey } from './catalog.ts';
+import { type Catalog, findHole, partitionKey, type StoredLog } from './catalog.ts';
 import type { EntryWriter } from './entry-writer.ts';
-import type { LogHeader } from './format.ts';
+import type { LogHeader, LogRange } from './format.ts';
 import type { BucketLimits } from './limits.ts';
 import { appendBatches, divergenceOffset, emptyLog, forkLog, isOtherHistory, lastEpochOf, withStartOffset } from './log-upload.ts';
 import { encodeSnapshot, metadataPartition } from './metadata-log.ts';
@@ -21,6 +21,12 @@ export interface UploadRoundOptions {
   readonly copiedInEpoch: Map<number, number>;
   /** Whether the metadata in the bucket differs from that of the cut. */
   readonly hasNewMetadata: boolean;
+  /** The restore point from which this cluster was restored, if it has not written an entry yet. */
+  readonly restoredRanges: readonly LogRange[];
+  /** Whether the bucket has the only copy of some records of a log. */
+  isTiered(log: StoredLog): boolean;
+  /** Whether a new log can take over the extents below an offset. An unknown entry may have other ones, which the new log would never get. */
+  mayShare(log: StoredLog, endOffset: bigint): boolean;
   /** The entry that collects the changes. */
   entry(): EntryWriter;
   /** Writes that entry without a restore point, and starts the next one. */
@@ -33,11 +39,17 @@ export class UploadRound {
   readonly #cut: Cut;
   readonly #options: UploadRoundOptions;
   readonly #problems: string[];
+  #isComplete = true;
 
   constructor(cut: Cut, options: UploadRoundOptions) {
     this.#cut = cut;
     this.#options = options;
     this.#problems = [...cut.problems];
+  }
+
+  /** Whether {@link run} has uploaded all partitions of the cut. The cut itself can lack partitions. */
+  get isComplete(): boolean {
+    return this.#isComplete;
   }
 
   /** @returns why the last entry is no restore point; empty if it is one */
@@ -48,6 +60,7 @@ export class UploadRound {
       const exists = log.topicId === metadataPartition.topicId || image.topics.byId(log.topicId) !== undefined;
       if (!exists || log.clusterId !== source.clusterId) entry().close(log);
     }
+    for (const range of this.#options.restoredRanges) await this.#inherit(range);
     const behind: CutPartition[] = [];
     for (const partition of partitions) {
       if (await this.#start(partition)) behind.push(partition);
@@ -56,6 +69,16 @@ export class UploadRound {
     for (const [leaderId, led] of Map.groupBy(behind, ({ leaderId }) => leaderId)) await this.#copyFrom(leaderId, led);
     await this.#copyMetadata();
     return this.#problems;
+  }
+
+  /** A restored cluster shares the extents of its restore point, so that its first upload is small. */
+  async #inherit({ logId, startOffset, endOffset }: LogRange): Promise<void> {
+    const { bucket, catalog, source, entry, mayShare } = this.#options;
+    const old = catalog.log(logId);
+    if (old?.closedAt !== 0 || old.startOffset !== startOffset || this.#cut.image.topics.byId(old.topicId) === undefined) return;
+    if (!mayShare(old, endOffset)) return;
+    const { log, extents } = await forkLog({ ...old, clusterId: source.clusterId }, entry().newLogId(), endOffset, bucket);
+    entry().set(log, extents);
   }
 
   /** Opens the log of a partition, and raises its start offset. @returns whether the log differs from the partition */
@@ -71,6 +94,13 @@ export class UploadRound {
       return !this.#fail(partition, `has tiered records before offset ${remote.endOffset} that this bucket lacks. ${advice}`);
     }
     const log = withStartOffset(known ?? this.#newLog(partition, partition.startOffset), partition.startOffset);
+    // The log stays as it is, so that the entry with these records fits when it is back.
+    const stored = this.#options.catalog.log(log.id);
+    const hole = stored !== undefined && this.#options.isTiered(stored) ? findHole(stored, log) : undefined;
+    if (hole !== undefined) {
+      const advice = 'Put the missing objects back, or delete the records before the next readable offset';
+      return !this.#fail(partition, `has tiered records at offset ${hole} that the catalog lacks. ${advice}`);
+    }
     entry.set(log);
     if (partition.purge !== undefined && log.startOffset === log.endOffset)
       this.#options.copiedInEpoch.set(log.id, partition.purge.leaderEpoch);
@@ -82,7 +112,7 @@ export class UploadRound {
    * then shares them.
    */
   async #reopenTieredLog(partition: CutPartition): Promise<void> {
-    const { bucket, catalog, source, entry } = this.#options;
+    const { bucket, catalog, source, entry, mayShare } = this.#options;
     const remote = partition.tiering?.remote;
     const open = entry().openLog(partition);
     if (remote === undefined || reachesLocalLog(open, remote)) return;
@@ -93,7 +123,7 @@ export class UploadRound {
         log.clusterId === source.clusterId &&
         reachesLocalLog(log, remote),
     );
-    if (old === undefined) return;
+    if (old === undefined || !mayShare(old, remote.endOffset)) return;
     if (open !== undefined) entry().close(open);
     const { log, extents } = await forkLog({ ...old, closedAt: 0 }, entry().newLogId(), remote.endOffset, bucket);
     entry().set(log, extents);
@@ -138,6 +168,7 @@ export class UploadRound {
         if (responses.length !== positions.length) throw new KafkaError('UNKNOWN_SERVER_ERROR', 'the response lacks partitions');
       } catch (error) {
         if (!(error instanceof KafkaError || error instanceof NetworkError)) throw error;
+        this.#isComplete = false;
         this.#problems.push(`could not read from broker ${leaderId}: ${error.message}`);
         return;
       }
@@ -183,11 +214,12 @@ export class UploadRound {
   }
 
   async #fork(partition: CutPartition, offset: bigint): Promise<boolean> {
-    const { bucket, catalog, entry, commit } = this.#options;
+    const { bucket, catalog, entry, commit, mayShare } = this.#options;
     if (offset >= entry().openLog(partition)!.endOffset) return this.#fail(partition, 'has a leader that has not caught up yet');
     // The new log shares extents of the old one, which must be in the catalog.
     if (entry().openLog(partition) !== catalog.openLog(partition)) await commit();
     const old = catalog.openLog(partition)!;
+    if (!mayShare(old, offset)) return this.#fail(partition, `was truncated, and waits for a missing object: ${catalog.damage[0]}`);
     const { log, extents } = await forkLog(old, entry().newLogId(), offset, bucket);
     entry().close(old);
     entry().set(log, extents);
@@ -196,6 +228,7 @@ export class UploadRound {
   }
 
   #fail({ topic, partition }: CutPartition, problem: string): true {
+    this.#isComplete = false;
     this.#problems.push(`${topic}-${partition} ${problem}`);
     return true;
   }

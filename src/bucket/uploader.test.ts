@@ -70,7 +70,7 @@ describe('restore points', () => {
 
     expect([marker.baseOffset, marker.producerId, marker.producerEpoch]).toEqual([4n, 7n, 4]);
     expect(readEndTransactionMarker([...marker.records()][0]!)?.type).toBe('ABORT');
-    expect(backup.cluster.uploaded).toMatchObject([{ endOffset: 3n, stableOffset: 1n }]);
+    expect(backup.cluster.uploaded).toMatchObject([{ endOffset: 4n, stableOffset: 1n }]);
   });
 
   test('the extent with an abort marker lists its transaction', async () => {
@@ -196,7 +196,10 @@ describe('merging and deleting', () => {
     }
 
     expect(backup.list('packs')).toEqual(expect.arrayContaining(packs));
-    expect(backup.uploader.status.damage).toEqual(['the catalog lacks the records of orders-0 at offset 2']);
+    expect(backup.uploader.status.damage).toEqual([
+      expect.stringContaining('is missing'),
+      'the catalog lacks the records of orders-0 at offset 2',
+    ]);
   });
 
   test('a log with a missing pack is uploaded again without waiting for the next merge', async () => {
@@ -285,7 +288,7 @@ describe('ownership', () => {
     expect(backup.uploader.status.problem).toContain('the bucket belongs to another copy of this cluster');
   });
 
-  test('the next controller continues after a wait if a snapshot has replaced the metadata of the last entry', async () => {
+  test('the next controller continues at once if a snapshot has replaced the metadata of the last entry', async () => {
     const backup = new TestBackup();
     await backup.write('a');
     backup.cluster.restart();
@@ -293,7 +296,6 @@ describe('ownership', () => {
     backup.restart();
 
     await backup.write('b');
-    await backup.runForMs(26_000);
 
     expect(await backup.read()).toBe('ab');
   });
@@ -305,7 +307,7 @@ describe('ownership', () => {
     const other = backup.start(new TestCluster(backup.host.platform.clock, 'other'));
     await backup.runForMs(100);
 
-    expect(other.status.problem).toMatch(/belongs to cluster original, .* run the command restore.* bucket.take.over=original:1 /);
+    expect(other.status.problem).toMatch(/belongs to cluster original, .* run the command restore.* bucket.take.over=original:1`/);
   });
 
   test('litestream#781: a restored cluster continues the numbers of the bucket after the original has fallen silent', async () => {

@@ -1,27 +1,29 @@
 import { AssertionError } from 'node:assert/strict';
-import { Backoff, background, backoffs, type Logger, LogLimiter, waitUpTo } from '#platform';
-import type { Bucket } from './bucket.ts';
+import { Backoff, background, backoffs, ignoreError, type Logger, LogLimiter, ObjectStoreError, waitUpTo } from '#platform';
+import { type Bucket, returnDamage } from './bucket.ts';
 import { type Catalog, extentIndexOf, findHole, type StoredLog } from './catalog.ts';
-import { EntryConflictError, type EntryContext, EntryWriter } from './entry-writer.ts';
-import { BucketError } from './errors.ts';
+import { EntryConflictError, EntryWriter } from './entry-writer.ts';
+import { BucketError, DamagedBackupError } from './errors.ts';
+import type { EntryHead, LogRange } from './format.ts';
+import { KnownDamage } from './known-damage.ts';
 import type { BucketLimits } from './limits.ts';
 import { uploadedRangeOf } from './log-upload.ts';
 import { bytesOf, mergeRuns, planMerges, type Run } from './merging.ts';
 import { metadataPartition } from './metadata-log.ts';
 import { folders, numberedName } from './names.ts';
-import { findObstacle, takeOverToken } from './ownership.ts';
+import { claimantId, OwnerAliveError, Tenure, takeOverToken } from './ownership.ts';
 import type { BackupSource, Cut } from './source.ts';
-import { sweep } from './sweep.ts';
+import { type Needed, sweep } from './sweep.ts';
 import { repairTieredLog } from './tiered-repair.ts';
-import type { TieringRound } from './tiering.ts';
+import { reachesLocalLog, type TieringRound } from './tiering.ts';
 import { UploadRound } from './upload-round.ts';
 
 const maxListedProblems = 5;
 /** An election or a new topic spoils a cut for a moment. This many attempts follow without a full interval. */
 const quickAttempts = 4;
 
-/** The `bucket.*` configs. They can change at any time. */
-export interface UploaderSettings {
+/** The `bucket.*` configs, and those that a restore point stores. They can change at any time. */
+export interface UploaderSettings extends Pick<EntryHead, 'topicDefaults' | 'isSecure'> {
   readonly intervalMs: number;
   readonly idleIntervalMs: number;
   readonly retentionMs: number;
@@ -45,6 +47,12 @@ export interface UploaderOptions {
 export interface UploaderStatus {
   /** Why the last attempt has not created a restore point; undefined if it has, or if it has found nothing new. */
   readonly problem: string | undefined;
+  /** Whether another attempt would fail too, until an operator acts. */
+  readonly needsOperator: boolean;
+  /** Whether this cluster has released the prefix, and has not served since. */
+  readonly isReleased: boolean;
+  /** Whether the latest restore point has all uploaded records, and the current metadata. */
+  readonly isAtPoint: boolean;
   /** Describes missing and damaged objects. */
   readonly damage: readonly string[];
   /** Wall-clock times; undefined without a restore point. */
@@ -67,33 +75,39 @@ export class Uploader {
   readonly #options: UploaderOptions;
   readonly #closed = new AbortController();
   readonly #warnings: LogLimiter;
+  readonly #tenure: Tenure;
+  readonly #damage: KnownDamage;
   #catalog: Catalog | undefined;
-  /** Undefined until the catalog is known to be current. */
+  /** Undefined until the catalog is known to be current, and to belong to this cluster. */
   #entry: EntryWriter | undefined;
+  /** Undefined until the first write after the catalog was read. */
+  #signature: Pick<EntryHead, 'prefixId' | 'writerToken'> | undefined;
   #cut: Cut | undefined;
   /** The offset of the metadata that this uploader has written last. */
   #metadataOffset: bigint | undefined;
-  /** The errors of damaged packs, by their names. */
-  readonly #damagedPacks = new Map<string, string>();
-  /** Describes the tiered records that a damaged entry has left without an extent. */
-  #holes: string[] = [];
   /** Ids of the open logs to upload again. */
   readonly #outdatedLogs = new Set<number>();
   readonly #copiedInEpoch = new Map<number, number>();
   /** Whether the logs have not changed since the latest restore point. */
   #isAtPoint = false;
+  /** Whether a broker has accepted records since the last release. */
+  #hasServed = false;
   /** Callers of {@link uploadNow} that wait for the next upload. */
   #callers: PromiseWithResolvers<void> | undefined;
   #wakeUp: PromiseWithResolvers<void> | undefined;
   /** Whether readers cannot rebuild the catalog, because a stored catalog or an entry after it is missing. */
   #needsCatalog = false;
+  /** Set if the last sweep has found all packs of this catalog. */
+  #completeCatalog: Catalog | undefined;
   #isProbed = false;
   #hasReported = false;
   #mergeAt = 0;
   /** Infinite while a sweep is running. */
   #sweepAt = 0;
+  #freeAt = 0;
   #checkAt = 0;
   #problem: string | undefined;
+  #needsOperator = false;
   #currentAsOfMs: number | undefined;
   #storedBytes = 0;
   #uploadedBytes = 0;
@@ -102,6 +116,8 @@ export class Uploader {
   constructor(options: UploaderOptions) {
     this.#options = options;
     this.#warnings = new LogLimiter(options.bucket.clock, { intervalMs: 60_000 });
+    this.#tenure = new Tenure(options.bucket, options.source);
+    this.#damage = new KnownDamage(options.bucket, options.log);
   }
 
   get status(): UploaderStatus {
@@ -110,7 +126,13 @@ export class Uploader {
     const latestPointMs = isOwn ? catalog.head!.latestPoint.timeMs : undefined;
     return {
       problem: this.#problem,
-      damage: [...(catalog?.damage ?? []), ...this.#damagedPacks.values(), ...this.#holes],
+      needsOperator: this.#needsOperator,
+      isReleased: this.#isReleased,
+      isAtPoint:
+        isOwn &&
+        catalog.head!.writer.metadataOffset >= this.#options.source.image().offset &&
+        (this.#isAtPoint || catalog.sequence === catalog.head!.latestPoint.sequence),
+      damage: [...(catalog?.damage ?? []), ...this.#damage.objects.values(), ...this.#damage.holes],
       oldestPointMs: isOwn ? catalog.marks[0]?.timeMs : undefined,
       latestPointMs,
       currentAsOfMs: this.#currentAsOfMs ?? latestPointMs,
@@ -133,18 +155,22 @@ export class Uploader {
       this.#callers = undefined;
       let delayMs: number;
       try {
-        const problems = await this.#upload().finally(() => callers?.resolve());
+        const problems = await this.#upload();
         incomplete = problems.length === 0 ? 0 : incomplete + 1;
         const isQuick = incomplete > 0 && incomplete <= quickAttempts;
         if (!isQuick) this.#report(problems.length === 0 ? undefined : summarize(problems).join('; '));
-        await this.#maintain(startedAt + intervalMs);
+        // A broker that is stopping must learn that its records are in the bucket.
+        if (callers !== undefined) await this.#announce();
+        callers?.resolve();
+        if (this.#signature !== undefined && this.#cut!.isServing) await this.#maintain(startedAt + intervalMs);
         backoff.reset();
         delayMs = isQuick ? intervalMs / (2 * quickAttempts) : startedAt + intervalMs - clock.monotonic();
       } catch (error) {
         if (error instanceof AssertionError) throw error;
+        if (!signal.aborted && !(error instanceof EntryConflictError)) this.#report((error as Error).message, needsOperator(error));
+        callers?.resolve();
+        if (error instanceof ObjectStoreError && this.#entry !== undefined) await this.#sweepWithoutUpload(error).catch(ignoreError);
         this.#entry = undefined;
-        this.#metadataOffset = undefined;
-        if (!signal.aborted && !(error instanceof EntryConflictError)) this.#report((error as Error).message);
         delayMs = Math.min(backoff.nextDelayMs(), intervalMs);
       }
       this.#wakeUp = Promise.withResolvers();
@@ -154,47 +180,74 @@ export class Uploader {
 
   /** Starts an upload without waiting for the interval. Resolves when it has ended, even if it has failed. */
   uploadNow(): Promise<void> {
+    if (this.#closed.signal.aborted) return Promise.resolve();
     this.#wakeUp?.resolve();
     return (this.#callers ??= Promise.withResolvers()).promise;
   }
 
   close(): void {
     this.#closed.abort();
+    this.#callers?.resolve();
+  }
+
+  get #isReleased(): boolean {
+    const head = this.#entry && this.#catalog!.head;
+    return head?.isReleased === true && head.writer.clusterId === this.#options.source.clusterId && !this.#hasServed;
   }
 
   /** Uploads all records up to a new cut. @returns why that is no restore point */
   async #upload(): Promise<string[]> {
-    const { bucket, source, limits, settings } = this.#options;
+    const { bucket, source, limits, settings, isTiered } = this.#options;
     const catalog = await this.#open();
-    for (const log of catalog.openLogs()) if (this.#outdatedLogs.has(log.id)) this.#entry!.close(log);
     await this.#announce();
     const cut = await source.takeCut();
     this.#cut = cut;
-    const problems = await new UploadRound(cut, {
+    this.#hasServed ||= cut.isServing;
+    // Another entry would take the prefix back, while the last brokers are stopping.
+    if (this.#isReleased && cut.partitions.every((each) => each.endOffset <= (catalog.openLog(each)?.endOffset ?? 0n))) return [];
+    if (!this.#isProbed) await bucket.probe();
+    this.#isProbed = true;
+    this.#signature ??= await this.#tenure.begin(catalog.head);
+    for (const log of catalog.openLogs()) if (this.#outdatedLogs.has(log.id)) this.#entry!.close(log);
+    const round = new UploadRound(cut, {
       bucket,
       source,
       catalog,
       limits,
       copiedInEpoch: this.#copiedInEpoch,
       hasNewMetadata: cut.image.offset !== this.#metadataOffset,
+      restoredRanges: await this.#readRestoredRanges(catalog),
+      isTiered,
+      mayShare: (log, endOffset) => this.#damage.isSelfContained(catalog, log, endOffset),
       entry: () => this.#entry!,
       commit: async () => {
         await this.#commit('backup');
         await this.#announce();
       },
       pause: () => bucket.clock.scheduler.pause(),
-    }).run();
-    if (problems.length === 0 && this.#damagedPacks.size > 0) await this.#repairTieredLogs(catalog, cut);
+    });
+    const problems = await round.run();
+    if (problems.length === 0 && this.#damage.objects.size > 0) await this.#repairTieredLogs(catalog, cut);
     const { head } = catalog;
     const isDue = head === undefined || Math.abs(bucket.clock.now() - head.writtenAtMs) >= settings().idleIntervalMs;
     const lacksPoint = problems.length === 0 && !this.#isAtPoint;
-    if (this.#entry!.hasChanges || isDue || lacksPoint || this.#needsCatalog) await this.#commit('backup', summarize(problems));
+    const isReleased = cut.isFinal && round.isComplete;
+    if (this.#entry!.hasChanges || isDue || lacksPoint || this.#needsCatalog || isReleased || head.isReleased)
+      await this.#commit('backup', summarize(problems), isReleased);
     this.#metadataOffset = cut.image.offset;
     this.#outdatedLogs.clear();
     if (problems.length === 0) this.#copiedInEpoch.clear();
     if (problems.length === 0) this.#currentAsOfMs = cut.timeMs;
-    await this.#options.afterRound?.({ catalog, cut, isIntact: (log) => this.#isIntact(log) });
+    if (cut.isServing) await this.#options.afterRound?.({ catalog, cut, isIntact: (log) => this.#damage.isIntact(log) });
     return problems;
+  }
+
+  async #readRestoredRanges({ head }: Catalog): Promise<readonly LogRange[]> {
+    const { bucket, source } = this.#options;
+    const { restoredPoint, tokens = [] } = source.ownership() ?? {};
+    if (restoredPoint === undefined || head?.writer.clusterId !== claimantId || !tokens.includes(head.writerToken)) return [];
+    const entry = await bucket.readEntry(restoredPoint).catch(returnDamage);
+    return entry instanceof BucketError ? [] : entry.ranges;
   }
 
   async #repairTieredLogs(catalog: Catalog, { partitions }: Cut): Promise<void> {
@@ -202,26 +255,25 @@ export class Uploader {
     for (const partition of partitions) {
       const log = catalog.openLog(partition);
       if (log !== undefined && isTiered(log))
-        await repairTieredLog(log, partition, { source, packs: this.#entry!.packs, damagedPacks: this.#damagedPacks });
+        await repairTieredLog(log, partition, { source, packs: this.#entry!.packs, damagedPacks: this.#damage.objects });
     }
   }
 
-  /** Reads what others have written, and checks that this cluster may continue. */
+  /** Reads what others have written, and checks that this cluster may continue. It writes nothing to the bucket. */
   async #open(): Promise<Catalog> {
     const { bucket, source, settings, limits } = this.#options;
-    if (this.#entry !== undefined) return this.#catalog!;
-    if (!this.#isProbed) await bucket.probe();
-    this.#isProbed = true;
-    // A damaged entry keeps its sequence number. Read it first, so that no entry can slip in between unchecked.
-    const lastSequence = await bucket.findHead();
+    if (this.#entry !== undefined && !(await bucket.isAnyReadable(this.#catalog!.unreadable.values()))) return this.#catalog!;
+    this.#entry = this.#signature = this.#metadataOffset = undefined;
     const catalog = await bucket.refreshCatalog(this.#catalog);
     this.#catalog = catalog;
-    const obstacle = await findObstacle(catalog.head, source, { ...settings(), nowMs: bucket.clock.now() });
-    if (obstacle !== undefined) throw new BucketError(obstacle);
-    if (catalog.head === undefined && lastSequence > 0)
-      throw new BucketError(`${catalog.damage[0]}, so the owner of the bucket is unknown. Use another prefix`);
-    this.#entry = new EntryWriter(bucket, catalog, Math.max(catalog.sequence, lastSequence) + 1, limits.packBytes);
     this.#isAtPoint = false;
+    await this.#tenure.check(catalog, settings().takeOver).catch(async (error: unknown) => {
+      // What this cluster has uploaded is no reason to delete records any more.
+      if (error instanceof BucketError) await source.announce([]);
+      throw error;
+    });
+    // An unknown entry keeps its sequence number.
+    this.#entry = new EntryWriter(bucket, catalog, Math.max(catalog.sequence, catalog.unknownSequence) + 1, limits.packBytes);
     // A copy of the data directories has the same cluster id, and can have other records with the same offsets and leader epochs.
     if (catalog.head !== undefined && settings().takeOver === takeOverToken(catalog.head))
       for (const { id } of catalog.openLogs()) this.#outdatedLogs.add(id);
@@ -229,21 +281,24 @@ export class Uploader {
     return catalog;
   }
 
+  /** Leaves out the logs with a hole, so that their replicas keep all records. */
   #announce(): Promise<void> {
     const { source } = this.#options;
-    const logs = this.#catalog!.openLogs().filter(
-      ({ id, topicId, clusterId }) =>
-        clusterId === source.clusterId && topicId !== metadataPartition.topicId && !this.#outdatedLogs.has(id),
-    );
+    const catalog = this.#catalog!;
+    const hasUnknownEntry = catalog.unknownSequence > 0;
+    const isReliable = (log: StoredLog) => !this.#outdatedLogs.has(log.id) && !(hasUnknownEntry && findHole(log, log) !== undefined);
+    const logs = catalog
+      .openLogs()
+      .filter(({ topicId, clusterId }) => clusterId === source.clusterId && topicId !== metadataPartition.topicId);
     this.#closed.signal.throwIfAborted();
-    return source.announce(logs.map(uploadedRangeOf));
+    return source.announce(logs.filter(isReliable).map(uploadedRangeOf), catalog.head);
   }
 
-  async #commit(purpose: 'backup' | 'merging', problems?: readonly string[]): Promise<void> {
+  async #commit(purpose: 'backup' | 'merging', problems?: readonly string[], isReleased = false): Promise<void> {
     const { bucket, source, settings, limits, retentionNow } = this.#options;
     const { image, timeMs } = this.#cut!;
     const { clusterId, controllerEpoch } = source;
-    const { retentionMs } = settings();
+    const { retentionMs, idleIntervalMs, topicDefaults, isSecure } = settings();
     const writer = {
       clusterId,
       controllerEpoch,
@@ -251,16 +306,18 @@ export class Uploader {
       metadataEpoch: image.leaderEpoch,
       metadataTimeMs: image.timestamp,
     };
-    const context: EntryContext = { writer, timeMs, retentionMs, retentionNowMs: retentionNow() };
+    const head = { ...this.#signature!, writer, timeMs, isReleased, retentionMs, idleIntervalMs, topicDefaults, isSecure };
     const entry = this.#entry!;
+    const catalog = this.#catalog!;
     this.#closed.signal.throwIfAborted();
-    await entry.commit(context, problems);
-    this.#entry = new EntryWriter(bucket, this.#catalog!, entry.sequence + 1, limits.packBytes);
+    await entry.commit({ ...head, retentionNowMs: retentionNow() }, problems);
+    this.#entry = new EntryWriter(bucket, catalog, entry.sequence + 1, limits.packBytes);
     if (purpose === 'backup') this.#isAtPoint = problems?.length === 0;
     this.#puts[purpose] += entry.packs.packCount + 1;
     this.#uploadedBytes += entry.packs.bytes;
     this.#storedBytes += entry.packs.bytes;
-    const catalog = this.#catalog!;
+    if (isReleased) this.#hasServed = false;
+    else await this.#tenure.confirm(catalog.head!);
     // The first catalog is a second copy of the first entry, without which no restore point is complete.
     const isDue = catalog.savedSequence === 0 || catalog.sequence >= catalog.savedSequence + limits.entriesPerCatalog;
     if (!isDue && !this.#needsCatalog) return;
@@ -272,40 +329,79 @@ export class Uploader {
 
   /** Merges until the next upload is due, and starts a sweep. */
   async #maintain(deadline: number): Promise<void> {
-    const { bucket, limits, log, retentionNow } = this.#options;
+    const { bucket, limits } = this.#options;
     const { clock } = bucket;
     const catalog = this.#catalog!;
     if (clock.monotonic() >= this.#mergeAt) {
-      const runs = await clock.scheduler.run(planMerges(catalog, limits, this.#damagedPacks));
+      const runs = await clock.scheduler.run(planMerges(catalog, limits, this.#damage.objects));
       await this.#merge(runs, deadline);
       if (runs.length === 0) this.#mergeAt = clock.monotonic() + limits.mergeIntervalMs;
       const packs = await clock.scheduler.run(catalog.measurePacks());
       this.#storedBytes = packs.values().reduce((sum, { bytes }) => sum + bytes, 0);
-      for (const name of this.#damagedPacks.keys()) if (!packs.has(name)) this.#damagedPacks.delete(name);
+      for (const name of this.#damage.objects.keys()) if (!packs.has(name)) this.#damage.objects.delete(name);
       this.#findCompactedLogs(catalog);
       this.#findDamagedLogs(catalog);
     }
     if (clock.monotonic() < this.#sweepAt && !(await this.#hasLostCatalog(catalog))) return;
-    const { sequence, oldestSequence } = catalog.head!;
-    const { savedSequence } = catalog;
-    // No restore point needs the damaged objects any more, and no reader looks at them.
-    if (Math.min(oldestSequence, savedSequence) > catalog.damagedSequence) catalog.damage.length = 0;
-    const packs = new Set((await clock.scheduler.run(catalog.measurePacks())).keys());
+    this.#forgetExpiredDamage(catalog);
+    const needed = await this.#findNeeded(catalog, catalog.head!.oldestSequence);
+    this.#startSweep(catalog, needed);
+  }
+
+  /**
+   * No restore point needs unreadable objects once all points up to them have expired, and a later one is complete. An unknown entry may
+   * have merged packs that are gone since, so only a sweep can show that a point is complete.
+   */
+  #forgetExpiredDamage(catalog: Catalog): void {
+    const end = Math.min(catalog.head!.oldestSequence, catalog.savedSequence);
+    if (!this.#isAtPoint || this.#completeCatalog !== catalog || catalog.unreadable.values().some(({ sequence }) => sequence >= end))
+      return;
+    this.#needsCatalog ||= catalog.unknownSequence > 0;
+    catalog.unreadable.clear();
+  }
+
+  /** @throws EntryConflictError if the catalog is outdated */
+  async #findNeeded(catalog: Catalog, oldestSequence: number): Promise<Needed> {
+    const { bucket } = this.#options;
+    const { sequence, savedSequence } = catalog;
+    const packs = new Set((await bucket.clock.scheduler.run(catalog.measurePacks(oldestSequence))).keys());
     // A broker that was paused for days may have written an entry whose original has expired.
     if ((await bucket.findHead()) !== sequence) throw new EntryConflictError(`entry ${sequence} is not the newest`);
+    return { sequence, oldestSequence, savedSequence, packs };
+  }
+
+  #startSweep(catalog: Catalog, needed: Needed): void {
+    const { bucket, limits, log, retentionNow } = this.#options;
     this.#sweepAt = Number.POSITIVE_INFINITY;
-    // Packs of a damaged entry only seem to be unneeded. A later catalog hides the damage, but not its holes.
-    this.#holes = this.#describeTieredHoles(catalog);
-    const options = { mayDelete: catalog.damage.length === 0 && this.#holes.length === 0, nowMs: retentionNow() };
-    const swept = sweep(bucket, { sequence, oldestSequence, savedSequence, packs }, options)
+    this.#damage.holes = this.#describeTieredHoles(catalog);
+    // The store may have lost the newest entries, whose numbers were then used again. Their packs only seem to be orphans.
+    const lacksRecords = this.#cut!.partitions.some(
+      (each) => each.tiering?.remote && !reachesLocalLog(catalog.openLog(each), each.tiering.remote),
+    );
+    const mayDelete = catalog.unreadable.size === 0 && !this.#needsCatalog && this.#damage.holes.length === 0 && !lacksRecords;
+    const swept = sweep(bucket, needed, { mayDelete, nowMs: retentionNow() })
       .then((missing) => {
-        for (const name of missing) this.#noteDamage(name, `${bucket.locate(name)} is missing`);
+        // The next merge finds the logs to upload again. Until then, new restore points need the missing packs too.
+        if (this.#damage.setMissing(missing)) this.#mergeAt = 0;
+        this.#completeCatalog = missing.some((name) => name.startsWith(folders.packs)) ? undefined : catalog;
         this.#needsCatalog ||= missing.some((name) => !name.startsWith(folders.packs));
       })
       .finally(() => {
-        this.#sweepAt = clock.monotonic() + limits.sweepIntervalMs;
+        this.#sweepAt = bucket.clock.monotonic() + limits.sweepIntervalMs;
       });
     background(swept, log, 'delete expired objects of the backup');
+  }
+
+  /** Frees room while writes fail. In a full bucket, restore points expire although no entry can say so. */
+  async #sweepWithoutUpload({ failure }: ObjectStoreError): Promise<void> {
+    const { bucket, settings, retentionNow } = this.#options;
+    const catalog = this.#catalog!;
+    const now = bucket.clock.monotonic();
+    const isDue = failure === 'unavailable' ? now >= this.#sweepAt : now >= this.#freeAt && this.#sweepAt !== Number.POSITIVE_INFINITY;
+    if (!isDue || catalog.head === undefined || this.#cut === undefined || this.#closed.signal.aborted) return;
+    this.#freeAt = now + Math.min(settings().idleIntervalMs, settings().retentionMs);
+    const expiredUpToMs = failure === 'unavailable' ? Number.NEGATIVE_INFINITY : retentionNow() - settings().retentionMs;
+    this.#startSweep(catalog, await this.#findNeeded(catalog, catalog.findOldestSequence(expiredUpToMs)));
   }
 
   /** Notices within an idle interval that somebody has emptied the bucket. Writes would still succeed. */
@@ -323,19 +419,12 @@ export class Uploader {
     while (runs.length > 0) {
       let count = 0;
       for (let bytes = 0; count < runs.length && bytes < limits.packBytes; count++) bytes += bytesOf(runs[count]!);
-      await mergeRuns(runs.splice(0, count), bucket, this.#entry!, ({ object }, { message }) => this.#noteDamage(object, message));
+      await mergeRuns(runs.splice(0, count), bucket, this.#entry!, ({ object }, { message }) => {
+        if (this.#damage.add(object, message)) this.#mergeAt = 0;
+      });
       if (bucket.clock.monotonic() > deadline) break;
     }
     if (this.#entry!.hasChanges) await this.#commit('merging');
-  }
-
-  #noteDamage(pack: string, message: string): void {
-    if (!this.#damagedPacks.has(pack)) {
-      this.#options.log.error({}, `the backup is damaged: ${message}`);
-      // The next merge finds the logs to upload again. Until then, new restore points need the damaged pack too.
-      this.#mergeAt = 0;
-    }
-    this.#damagedPacks.set(pack, message);
   }
 
   /** The bucket keeps every value of a compacted log. A new upload lets the old values expire. */
@@ -348,10 +437,19 @@ export class Uploader {
     }
   }
 
-  /** A new upload makes the next restore point complete again. */
+  /** A new upload makes the next restore point complete again. For a tiered log with a hole, the leader must still have those records. */
   #findDamagedLogs(catalog: Catalog): void {
-    if (this.#damagedPacks.size === 0 && catalog.damage.length === 0) return;
-    for (const log of catalog.openLogs()) if (!this.#isIntact(log) && !this.#options.isTiered(log)) this.#outdatedLogs.add(log.id);
+    const { isTiered } = this.#options;
+    const damage = this.#damage;
+    if (damage.objects.size === 0 && catalog.unreadable.size === 0) return;
+    for (const log of catalog.openLogs()) if (!damage.isIntact(log) && !isTiered(log)) this.#outdatedLogs.add(log.id);
+    for (const partition of this.#cut?.partitions ?? []) {
+      const log = catalog.openLog(partition);
+      if (log === undefined || partition.tiering === undefined || findHole(log, log) === undefined) continue;
+      const { remote } = partition.tiering;
+      if (remote === undefined || (reachesLocalLog(log, remote) && damage.isSelfContained(catalog, log, remote.endOffset)))
+        this.#outdatedLogs.add(log.id);
+    }
   }
 
   #describeTieredHoles(catalog: Catalog): string[] {
@@ -361,19 +459,20 @@ export class Uploader {
     });
   }
 
-  #isIntact(log: StoredLog): boolean {
-    const hasDamagedPack = log.extents.some(({ object, expiredAt }) => expiredAt === 0 && this.#damagedPacks.has(object));
-    return !hasDamagedPack && findHole(log, log) === undefined;
-  }
-
-  #report(problem: string | undefined): void {
+  #report(problem: string | undefined, isPermanent = false): void {
     const { log, bucket } = this.#options;
     const fields = { bucket: bucket.store.location };
     if (problem !== undefined && this.#warnings.admit()) log.warn(fields, `the backup has no new restore point: ${problem}`);
     if (problem === undefined && (this.#problem !== undefined || !this.#hasReported)) log.info(fields, 'the backup is current');
     this.#problem = problem;
+    this.#needsOperator = isPermanent;
     this.#hasReported = true;
   }
+}
+
+function needsOperator(error: unknown): boolean {
+  if (error instanceof ObjectStoreError) return error.failure === 'refused';
+  return error instanceof BucketError && !(error instanceof OwnerAliveError || error instanceof DamagedBackupError);
 }
 
 function summarize(problems: readonly string[]): string[] {

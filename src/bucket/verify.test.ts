@@ -6,6 +6,7 @@ import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { offsetCommitKey, offsetCommitValue } from '#protocol/stored/offsets.ts';
 import { Bucket } from './bucket.ts';
 import { Catalog } from './catalog.ts';
+import { emptyClaimBase } from './claim.ts';
 import { EntryWriter } from './entry-writer.ts';
 import { appendBatches, emptyLog } from './log-upload.ts';
 import { mergeRuns } from './merging.ts';
@@ -54,7 +55,18 @@ class TestBackup {
 
   async commit(): Promise<void> {
     const writer = { clusterId: 'c', controllerEpoch: 1, metadataOffset: 0n, metadataEpoch: 1, metadataTimeMs: 0 };
-    await this.entry.commit({ writer, timeMs: this.entry.sequence * 1000, retentionMs, retentionNowMs: retentionMs }, []);
+    await this.entry.commit(
+      {
+        ...emptyClaimBase('prefix', 1000),
+        writerToken: '',
+        isReleased: false,
+        writer,
+        timeMs: this.entry.sequence * 1000,
+        retentionMs,
+        retentionNowMs: retentionMs,
+      },
+      [],
+    );
     this.entry = this.#nextEntry();
   }
 

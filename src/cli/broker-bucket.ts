@@ -1,7 +1,8 @@
 /** The bucket of `broker` and `up`: opens it, and checks it before the start. */
 import { isAbsolute, relative, sep } from 'node:path';
+import type { BucketOptions } from '#broker';
 import type { BucketAccess } from '#bucket';
-import { type Disk, directoryOfObjectStore, ObjectStoreError, type Platform, readTextIfExists, resultWithin } from '#platform';
+import { type Disk, directoryOfObjectStore, isError, ObjectStoreError, type Platform, readTextIfExists, resultWithin } from '#platform';
 import { CliError, UsageError } from './cli-error.ts';
 import { type BucketFlags, explainBucketError, findBucketUrl, openBucket } from './common/bucket-flags.ts';
 import { printNotice } from './print.ts';
@@ -14,6 +15,8 @@ const locationFile = 'bucket.location';
 export interface BrokerBucket {
   /** Undefined without --bucket. The caller closes its store. */
   readonly bucket: BucketAccess | undefined;
+  /** Whether a broker has used this bucket before. */
+  readonly wasUsed: boolean;
   /** Warnings that {@link checkBucket} prints. */
   readonly notes: readonly string[];
 }
@@ -36,14 +39,14 @@ export async function openBrokerBucket(flags: BucketFlags, directories: readonly
   const url = findBucketUrl(flags);
   if (url === undefined) {
     const note = `--bucket is missing, so the backup in ${earlier[0]} has stopped. If you want that, delete ${files.join(', ')}.`;
-    return { bucket: undefined, notes: earlier.length === 0 ? [] : [note] };
+    return { bucket: undefined, wasUsed: false, notes: earlier.length === 0 ? [] : [note] };
   }
   const root = directoryOfObjectStore(url);
-  const wasUsed = root !== undefined && earlier.some((location) => directoryOfObjectStore(location) === root);
-  const bucket = await openBucket(flags, { create: true, wasUsed, retries: false });
+  const hasUsedRoot = root !== undefined && earlier.some((location) => directoryOfObjectStore(location) === root);
+  const bucket = await openBucket(flags, { create: true, wasUsed: hasUsedRoot, retries: false });
   const parent = root === undefined ? undefined : directories.find((directory) => isInside(root, directory));
   const note = `the bucket is inside the data directory ${parent}, so both would be lost together. Put it on another disk.`;
-  return { bucket, notes: parent === undefined ? [] : [note] };
+  return { bucket, wasUsed: earlier.includes(bucket.store.location), notes: parent === undefined ? [] : [note] };
 }
 
 function isInside(path: string, directory: string): boolean {
@@ -52,33 +55,44 @@ function isInside(path: string, directory: string): boolean {
 }
 
 /**
- * Checks the rights, conditional writes and the key. A bucket that is only unreachable causes a warning, because producers must not
- * depend on it.
+ * Checks the key, the rights and conditional writes. A bucket that is unreachable or full causes only a warning, because producers must not
+ * depend on it. So does one that refuses a broker which has used it before.
+ * @param options.isSupervised `up` has checked the bucket for all of its brokers, and has printed the warnings
+ * @returns the bucket with its newest entry
  * @throws CliError if an operator must act
  */
-export async function checkBucket({ bucket: access, notes }: BrokerBucket, platform: Platform): Promise<void> {
-  for (const note of notes) printNotice(`note: ${note}`);
-  if (access === undefined) return;
-  const { Bucket, DamagedBackupError } = await import('#bucket');
+export async function checkBucket(
+  { bucket: access, wasUsed, notes }: BrokerBucket,
+  platform: Platform,
+  { isSupervised = false } = {},
+): Promise<BucketOptions | undefined> {
+  const print = (note: string) => void (isSupervised || printNotice(`note: ${note}`));
+  for (const note of notes) print(note);
+  if (access === undefined) return undefined;
+  const { Bucket, returnDamage } = await import('#bucket');
   const bucket = new Bucket(access, platform);
+  let head: BucketOptions['head'];
   const check = async () => {
-    await bucket.probe();
-    const head = await bucket.findHead();
-    if (head > 0) await bucket.readEntry(head);
+    // The uploader reports a damaged entry.
+    const found = await bucket.readHead().catch(returnDamage);
+    if (!isError(found)) head = found ?? null;
+    if (!isSupervised) await bucket.probe();
     return true;
   };
-  const warn = (problem: string) => printNotice(`note: ${problem}. Starting anyway; the backup continues when the bucket is available.`);
+  const warn = (problem: string) =>
+    print(
+      `${problem}. Starting anyway; the backup continues when the bucket is available. Until then, this broker cannot notice a successor.`,
+    );
   try {
     if (!(await resultWithin(platform.clock, checkTimeoutMs, check())))
       warn(`${access.store.location} has not responded within ${checkTimeoutMs / 1000} s`);
   } catch (error) {
-    // The uploader continues after a damaged entry, and reports it.
-    if (error instanceof DamagedBackupError) return;
-    if (error instanceof ObjectStoreError && error.failure !== 'refused') return warn(error.message);
     const explained = explainBucketError(error);
     if (!(explained instanceof CliError)) throw error;
-    throw new CliError(`Cannot use the bucket: ${explained.message}`, explained.exitCode, { cause: error });
+    if (error instanceof ObjectStoreError && (error.failure !== 'refused' || wasUsed || isSupervised)) warn(error.message);
+    else throw new CliError(`Cannot use the bucket: ${explained.message}`, explained.exitCode, { cause: error });
   }
+  return { ...access, head };
 }
 
 /** Saves the location of the bucket in a data directory, if the bucket responds. See {@link openBrokerBucket}. */

@@ -47,6 +47,7 @@ ${exitCodesHelp({ 0: 'clean shutdown (Ctrl-C, SIGTERM)', 3: null, 4: null, 130: 
       const { estimateClusterSize } = await import('./broker-options.ts');
       const { loadInit } = await import('./load-init.ts');
       const { checkBucket, checkBucketFlags, openBrokerBucket } = await import('./broker-bucket.ts');
+      const { isSecureBroker, readSecurityFlags, requireRestoredSecurity } = await import('./security/security-choice.ts');
       await checkBucketFlags(flags);
       const restore = flags.restoreIfEmpty ? await import('./backup/restore-if-empty.ts') : undefined;
       restore?.checkRestoreIfEmpty(flags, flags.join !== undefined);
@@ -62,15 +63,17 @@ ${exitCodesHelp({ 0: 'clean shutdown (Ctrl-C, SIGTERM)', 3: null, 4: null, 130: 
       const { settings, certificates } = await loadBrokerSettings(flags, platform, environment, host);
       if (!settings.isSupervised) (await import('./heap-limit.ts')).restartWithHeapLimit(settings.properties);
       restore?.checkRestoreIfEmpty(flags, settings.peers.length > 0);
-      if (restore?.needsRestore(platform.disk, [settings.directory!])) await restore.restoreUnlessFirstStart(flags, [settings], platform);
+      const security = { isSecure: isSecureBroker(settings), ...readSecurityFlags(flags, host.environment) };
+      if (restore?.needsRestore(platform.disk, [settings.directory!]))
+        await restore.restoreIfEmpty(flags, { brokers: [settings], ...settings, security }, platform);
+      requireRestoredSecurity(platform.disk, [settings.directory], security);
       const { runBroker } = await import('./run-broker.ts');
-      const { bucket, notes } = await openBrokerBucket(flags, settings.directory === undefined ? [] : [settings.directory], platform.disk);
+      const opened = await openBrokerBucket(flags, settings.directory === undefined ? [] : [settings.directory], platform.disk);
       try {
-        // `up` checks the bucket once for all of its brokers.
-        if (!settings.isSupervised) await checkBucket({ bucket, notes }, platform);
+        const bucket = await checkBucket(opened, platform, settings);
         done(await runBroker(settings, { asJson: flags.json, certificates, init, lateRefusal, bucket }));
       } finally {
-        bucket?.store.close();
+        opened.bucket?.store.close();
       }
       await leave?.();
     });

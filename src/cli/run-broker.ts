@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
-import { Broker, RejoinError, rolesOf } from '#broker';
-import type { BucketAccess } from '#bucket';
+import { Broker, type BucketOptions, RejoinError, rolesOf } from '#broker';
+import { BucketError } from '#bucket';
 import { createHttpListener } from '#http';
 import type { Description } from '#init';
 import {
@@ -52,7 +52,7 @@ export interface RunOptions {
   readonly certificates?: BrokerCertificateFiles | undefined;
   /** Applied before the broker is ready. */
   readonly init?: Description | undefined;
-  readonly bucket?: BucketAccess | undefined;
+  readonly bucket?: BucketOptions | undefined;
   /** Stops the broker with an error, if it resolves. */
   readonly lateRefusal?: Promise<CliError> | undefined;
 }
@@ -87,7 +87,7 @@ export async function runBroker(
     let starting = start();
     const stopRequested = Promise.withResolvers<void>();
     stopRequested.promise
-      .then(async () => (await starting).stop())
+      .then(async () => stopBroker(await starting, settings, supervisor))
       .then(
         // A clean shutdown on request is a success for service managers, so the exit code is 0.
         () => resolve(exitCodes.ok),
@@ -151,6 +151,16 @@ export async function runBroker(
   });
 }
 
+/** @throws CliError if the bucket lacks records. Whoever deletes this disk next must know that */
+async function stopBroker(broker: Broker, { id, directory }: BrokerSettings, supervisor: SupervisorConnection | undefined): Promise<void> {
+  const { backup } = broker;
+  supervisor?.extendStop(backup.shutdownTimeoutMs);
+  await broker.stop();
+  if (backup.leftBehind === undefined) return;
+  const help = directory && `Keep ${directory}. The broker uploads them when it runs with a bucket that accepts them.`;
+  throw new CliError(`Broker ${id} has stopped, but ${backup.leftBehind}.`, exitCodes.failed, help === undefined ? {} : { help });
+}
+
 function createPlatform(
   { directory, hosts, port, advertisedHost, advertisedPort = port, advertisesLocalAddress }: BrokerSettings,
   log: Logger,
@@ -212,6 +222,7 @@ function startBroker(
 }
 
 function asFatalError(error: unknown, { id }: BrokerSettings): CliError {
+  if (error instanceof BucketError) return new CliError(`Cannot use the bucket: ${error.message}.`, exitCodes.usage, { cause: error });
   const code = error instanceof ClusterMismatchError ? exitCodes.usage : exitCodes.failed;
   return new CliError(`Broker ${id} stopped after a fatal error: ${errorMessage(error)}`, code, { cause: error });
 }

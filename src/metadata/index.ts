@@ -1,5 +1,6 @@
 /** Cluster metadata: the image that is built from the metadata log, the configs, and the controller that appends new records. */
 export { brokerConfigs } from './configs/broker-configs.ts';
+export { bucketOwnershipConfig } from './configs/bucket-configs.ts';
 export { type ClientSelector, parseClientSelector } from './configs/client-metrics-configs.ts';
 export { type ConfigDefinition, configTypeCodes } from './configs/definition.ts';
 export {
@@ -11,7 +12,7 @@ export {
   clusterConfigRecords,
   goalRecords,
   hasOpenGoals,
-  isGoalConfig,
+  isControllerConfig,
   isRetired,
   readGoals,
   throttledRateOf,

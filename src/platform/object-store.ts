@@ -19,10 +19,12 @@ export interface ObjectStore {
   /** The URL without credentials, such as `s3://name/prefix`. */
   readonly location: string;
   /**
-   * Writes an object durably. The caller must not change `parts` afterwards.
+   * Writes an object durably, and sends a checksum if the store has a way to do so. The caller must not change `parts` afterwards.
    * @param options.ifAbsent fail with 'exists' instead of replacing an object. Of several concurrent calls, at most one succeeds
    */
   put(name: string, parts: readonly Uint8Array[], options?: { readonly ifAbsent?: boolean }): Promise<void>;
+  /** Whether the store rejects an upload that was damaged on its way. To find out, it may write this object. The caller deletes it. */
+  rejectsDamagedUploads(name: string): Promise<boolean>;
   /** Reads an object or a part of it. Returns fewer bytes than the range has only if the object ends earlier. */
   get(name: string, range?: ByteRange): Promise<Buffer>;
   /**
@@ -42,9 +44,10 @@ export interface ObjectStore {
  * - `missing`: the object does not exist.
  * - `exists`: a conditional write has found an object.
  * - `refused`: the store has refused the request, and an operator must act: the credentials, the rights or the bucket are missing.
+ * - `full`: the store has no room, or its quota is used up.
  * - `unavailable`: a timeout, or an error of the network or the server. A write may have taken effect, or may still take effect later.
  */
-export type ObjectStoreFailure = 'missing' | 'exists' | 'refused' | 'unavailable';
+export type ObjectStoreFailure = 'missing' | 'exists' | 'refused' | 'full' | 'unavailable';
 
 /** The message names the object, and says what an operator can do. It never contains credentials. */
 export class ObjectStoreError extends Error {

@@ -64,6 +64,8 @@ export interface PartitionDependencies extends LeaderContext {
   readonly tiering?: TieringDependencies | undefined;
   /** Whether this broker's session with the controller is active, so that no other broker takes over its partitions. */
   hasBrokerSession(): boolean;
+  /** Why this broker accepts no records for a partition that it leads; undefined if it does. */
+  explainReadOnly?: ((partition: Partition) => string | undefined) | undefined;
   /** Whether `brokerEpoch` is the epoch of the current broker registration in the metadata. */
   isRegisteredEpoch(brokerId: number, brokerEpoch: bigint): boolean;
   /** Sends an ISR change to the controller, which responds through {@link Partition.handleIsrAccepted} or {@link Partition.handleIsrRejected}. */
@@ -158,6 +160,12 @@ export class Partition {
   get hasLostLease(): boolean {
     const leader = this.#leader;
     return leader !== undefined && leader.followers.size > 0 && !this.#host.hasBrokerSession() && !leader.canCommit(this.#now);
+  }
+
+  /** No record from this offset on was acknowledged to a producer, as far as this replica can tell. */
+  get acknowledgedEndOffset(): bigint {
+    const { startOffset = 0n, acknowledgedOffset = 0n } = this.#leader ?? {};
+    return maxOffset(this.highWatermark, maxOffset(startOffset, acknowledgedOffset));
   }
 
   /** Whether this replica has records, but has neither led nor reached a leader since it was opened. The others may lack these records. */
@@ -282,8 +290,7 @@ export class Partition {
     this.#roleChanges++;
     this.#stopFollowing();
     if (this.#leader !== undefined) {
-      const { epoch: leaderEpoch, startOffset, acknowledgedOffset } = this.#leader;
-      this.#lastRole = { leaderEpoch, uncommittedFrom: maxOffset(this.highWatermark, maxOffset(startOffset, acknowledgedOffset)) };
+      this.#lastRole = { leaderEpoch: this.#leader.epoch, uncommittedFrom: this.acknowledgedEndOffset };
       this.#leader = undefined;
       this.#host.leadershipChanged?.(this, undefined);
       this.#createdWrites?.fail(() => new KafkaError('NOT_LEADER_OR_FOLLOWER', `this broker is no longer the leader of ${this.name}`));
@@ -589,6 +596,8 @@ export class Partition {
     this.checkLeader();
     const leader = this.#leader!;
     if (this.hasLostLease) throw this.#lostLeaseError();
+    const readOnly = this.#host.explainReadOnly?.(this);
+    if (readOnly !== undefined) throw new KafkaError('NOT_ENOUGH_REPLICAS', readOnly);
     // Even a transaction marker would take the offset of a restored record. Producers and coordinators retry after this error.
     if (this.log.config.restoreId !== undefined && origin !== 'restore')
       throw new KafkaError('NOT_ENOUGH_REPLICAS', `topic ${this.topic} is being restored, and accepts records when the restore is done`);

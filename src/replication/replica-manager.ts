@@ -62,6 +62,7 @@ export interface ReplicaManagerOptions {
   readonly maxSilenceMs: number;
   /** See {@link PartitionDependencies.hasBrokerSession}. */
   readonly hasBrokerSession: () => boolean;
+  readonly explainReadOnly?: PartitionDependencies['explainReadOnly'];
   /** Broker epoch of this broker process; -1 before the broker is registered. */
   readonly brokerEpoch: () => bigint;
   /** Returns the replication quota and the throttled replicas, from leader.replication.throttled.* or follower.replication.throttled.*. */
@@ -394,6 +395,7 @@ export class ReplicaManager {
       traffic,
       highWatermarks: this.highWatermarks,
       tiering: this.#options.tiering,
+      explainReadOnly: this.#options.explainReadOnly,
       mayJoinIsr: (brokerId, epoch) => this.#mayJoinIsr(brokerId, epoch),
       isRegisteredEpoch: (brokerId, epoch) => this.#image?.brokers.get(brokerId)?.epoch === epoch,
       minInsyncReplicas: (partition) => this.#minInsyncReplicas(topic, partition),

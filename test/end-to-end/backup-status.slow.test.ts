@@ -48,7 +48,7 @@ test('an idle cluster stays current, although its newest restore point grows old
   const status = await eventually(readStatus, ({ state, latestPointMs }) => state === 'current' && latestPointMs! < Date.now() - 1700);
 
   expect(status).toMatchObject({ bucket: 'memory:', problem: null, damage: [], maxAgeMs: 1600 });
-  expect(status.brokers).toEqual([1, 2, 3].map((id) => ({ id, pendingBytes: 0, diskFullInMs: null })));
+  expect(status.brokers).toEqual([1, 2, 3].map((id) => ({ id, pendingBytes: 0, diskFullInMs: null, problem: null })));
   const metrics = await readMetrics(cluster.controller);
   expect(metrics['age_seconds']).toBeLessThan(Date.now() / 1000 - status.latestPointMs! / 1000 - 0.1);
   expect(metrics['puts_total{purpose="backup"}']).toBeGreaterThan(2);

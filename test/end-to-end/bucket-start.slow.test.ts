@@ -65,7 +65,7 @@ test('a missing permission stops the start, and the error names it', async () =>
 
   const up = await start('up', ['--memory', `--bucket=s3://name/prefix?endpoint=${url}`], keys);
 
-  expect([await up.ended, up.errors]).toEqual([1, expect.stringContaining('s3:PutObject on arn:aws:s3:::name/prefix/*')]);
+  expect([await up.ended, up.errors]).toEqual([1, expect.stringContaining('s3:ListBucket on arn:aws:s3:::name.')]);
 });
 
 test('a bucket that never responds only causes a warning', async () => {

@@ -68,8 +68,11 @@ test('the commands of the page restore a lost cluster as one broker, with up, an
   const others = printed.match(/\S*kafka-lite-cluster restore .*/g)!;
   await Promise.all(others.map((line, index) => finish(run(line.replace('server-1', `server-${index + 2}`)))));
   const peers = `--peers=${ports.map((port) => `localhost:${port}`).join()}`;
-  for (const [index, port] of ports.entries())
-    run(`kafka-lite-cluster broker --id=${index + 1} --port=${port} --data=server-${index + 1}`, peers);
+  const start = (id: number, ...flags: string[]) =>
+    run(`kafka-lite-cluster broker --id=${id} --port=${ports[id - 1]} --data=server-${id}`, peers, ...flags);
+  const open = start(1);
+  expect([await open.ended, open.errors]).toEqual([2, expect.stringContaining('is from a secure cluster')]);
+  for (const id of [1, 2, 3]) start(id, '--insecure');
   const read = async () => (await http('GET', `http://localhost:${ports[2]}/v1/topics/orders/records`)).body;
   await expect.poll(read, { timeout: 60_000, interval: 250 }).toContain('paid');
 });

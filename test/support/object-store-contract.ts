@@ -31,6 +31,13 @@ export function testObjectStore(open: () => Promise<ObjectStore>, { racesCanFail
     expect(await store.get('packs/empty')).toHaveLength(0);
   });
 
+  test('an upload with a wrong checksum is rejected', async () => {
+    const store = await withObjects();
+
+    expect(await store.rejectsDamagedUploads('probes/a')).toBe(true);
+    expect(await namesIn(store.list('probes/'))).toEqual([]);
+  });
+
   test('a range returns fewer bytes only at the end of the object', async () => {
     const store = await withObjects({ 'packs/a': '0123456789' });
     const read = async (position: number, length: number) => String(await store.get('packs/a', { position, length }));

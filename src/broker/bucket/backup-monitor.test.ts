@@ -24,6 +24,7 @@ test('without a restore point, a broker logs its backlog and the forecast for it
     logDirectory: { monitor: Object.defineProperty({}, 'status', { get: readDisk }) as never },
     location: 's3://backups/kafka',
     uploaderStatus: () => undefined,
+    ownProblem: () => undefined,
     readBacklog: () => expect.unreachable(),
   });
   monitor.start();

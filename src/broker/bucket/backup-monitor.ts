@@ -16,7 +16,7 @@ const forecastLogIntervalMs = 5 * 60_000;
 const maxListedDamage = 20;
 
 /** What a broker knows about the bucket. Times are those of its own wall clock. */
-interface Facts extends Partial<Pick<UploaderStatus, 'oldestPointMs' | 'latestPointMs' | 'currentAsOfMs' | 'problem'>> {
+interface Facts extends Partial<Pick<UploaderStatus, 'oldestPointMs' | 'latestPointMs' | 'currentAsOfMs' | 'problem' | 'needsOperator'>> {
   readonly storedBytes?: number | undefined;
   readonly damage: readonly string[];
   readonly damageCount: number;
@@ -41,6 +41,8 @@ export interface BackupMonitorOptions {
   readonly location: string | undefined;
   /** Undefined unless this broker runs the uploader. */
   readonly uploaderStatus: () => UploaderStatus | undefined;
+  /** Why this broker cannot read what the controller has uploaded, or accepts no records. The subject of the sentence is missing. */
+  readonly ownProblem: () => string | undefined;
   readonly readBacklog: (brokerId: number) => Promise<BackupBacklog>;
 }
 
@@ -79,7 +81,7 @@ export class BackupMonitor {
     const ageMs = facts.currentAsOfMs === undefined ? undefined : Math.max(0, Math.round(clock.now() - facts.currentAsOfMs));
     const withState = (state: BackupState) => ({ ...facts, state, ageMs, maxAgeMs });
     if (location === undefined) return withState('off');
-    if ((ageMs ?? clock.monotonic() - this.#startedAt) > maxAgeMs) return withState('stale');
+    if (facts.needsOperator || (ageMs ?? clock.monotonic() - this.#startedAt) > maxAgeMs) return withState('stale');
     if (facts.damageCount > 0) return withState('damaged');
     return withState(ageMs === undefined ? 'starting' : 'current');
   }
@@ -95,6 +97,15 @@ export class BackupMonitor {
     ];
   }
 
+  /** Says why the backup has stopped, or would stop with this broker as the controller. Everyone may read it. */
+  trouble(): string | undefined {
+    const { location, ownProblem } = this.#options;
+    if (location === undefined) return undefined;
+    const advice = 'run `kafka-lite-cluster backup status`';
+    if (this.summarize().state === 'stale') return `the backup has stopped: ${advice}`;
+    return ownProblem() && `this broker cannot read the backup of its cluster: ${advice}`;
+  }
+
   async measureBacklog(): Promise<BackupBacklog> {
     const { clock, location, replicaManager } = this.#options;
     if (location === undefined) return { hasBucket: false, pendingBytes: 0, diskFullInMs: null };
@@ -103,7 +114,7 @@ export class BackupMonitor {
       if (log.uploaded !== undefined && log.failure === undefined) pendingBytes += log.segments.sizeFrom(log.uploaded.endOffset);
     });
     const diskFullInMs = this.summarize().state === 'stale' ? this.#forecast.fullInMs : undefined;
-    return { hasBucket: true, pendingBytes, diskFullInMs: diskFullInMs ?? null };
+    return { hasBucket: true, pendingBytes, diskFullInMs: diskFullInMs ?? null, problem: this.#options.ownProblem() };
   }
 
   /** DescribeBackup. Only the active controller handles it. */
@@ -133,14 +144,15 @@ export class BackupMonitor {
         brokerId: id,
         pendingBytes: backlogs[index]?.pendingBytes ?? -1,
         diskFullInMs: backlogs[index]?.diskFullInMs ?? -1,
+        problem: backlogs[index]?.problem ?? '',
       })),
     };
   }
 
   #readFacts(): Facts {
     const own = this.#options.uploaderStatus();
-    if (own === undefined) return this.#known;
-    if (own.currentAsOfMs === undefined) return { ...this.#known, problem: own.problem };
+    if (own === undefined) return { ...this.#known, needsOperator: false };
+    if (own.currentAsOfMs === undefined) return { ...this.#known, problem: own.problem, needsOperator: own.needsOperator };
     return { ...own, damage: own.damage.slice(0, maxListedDamage), damageCount: own.damage.length };
   }
 

@@ -1,26 +1,58 @@
-import { Bucket, type BucketAccess, type BucketLimits, defaultBucketLimits, Uploader, type UploaderStatus } from '#bucket';
+import {
+  Bucket,
+  type BucketAccess,
+  BucketError,
+  type BucketLimits,
+  defaultBucketLimits,
+  describeWriter,
+  type EntryHead,
+  explainOtherPrefix,
+  findTieredTopics,
+  isTakenOver,
+  type Ownership,
+  Uploader,
+  type UploaderStatus,
+} from '#bucket';
 import { type ControllerService, type ControllerState, type EffectiveConfigs, notTiered } from '#metadata';
-import { ignoreError, type Logger, type Random, waitUpTo } from '#platform';
-import { awaitBackup } from '#protocol/extensions/backup.ts';
-import type { ReplicaManager, TieredStorage } from '#replication';
+import { type Logger, type Random, resultWithin, waitUpTo } from '#platform';
+import { KafkaError, type ResponseInput } from '#protocol';
+import { type awaitBackup, writeStates } from '#protocol/extensions/backup.ts';
+import type { Raft } from '#raft';
+import type { Partition, ReplicaManager, TieredStorage } from '#replication';
 import type { LogDirectory } from '#storage';
 import type { MemoryBudget } from '#transport';
 import { BackupMonitor, type BackupMonitorOptions } from './backup-monitor.ts';
+import { BucketProof } from './bucket-proof.ts';
 import { ClusterSource, type ClusterSourceOptions } from './cluster-source.ts';
 import { CutParticipant } from './cut-participant.ts';
+import { LastUpload } from './last-upload.ts';
+import { ownershipRecords, readOwnership, type StoredClaim } from './stored-ownership.ts';
 import { createTieredStorage, TieredStarts } from './tiering.ts';
+import { readUploaderSettings } from './uploader-settings.ts';
 
-const lastUploadTimeoutMs = 3000;
+/** A broker that is stopped during its start may get this much time, to release the prefix that it has claimed. */
+const startGraceMs = 1000;
 
 /** The bucket of a broker. */
 export interface BucketOptions extends BucketAccess {
+  /** The newest entry just before the start; null for an empty bucket, and undefined if it could not be read. */
+  readonly head?: EntryHead | null | undefined;
   /** For tests. */
   readonly limits?: BucketLimits;
 }
 
-export interface BackupServiceOptions extends ClusterSourceOptions, Pick<BackupMonitorOptions, 'readBacklog'> {
+export interface BackupServiceOptions
+  extends Omit<ClusterSourceOptions, 'raft' | 'ownership' | 'saveOwnership'>,
+    Pick<BackupMonitorOptions, 'readBacklog'> {
   /** Undefined without `--bucket`. */
   readonly bucket: BucketOptions | undefined;
+  readonly raft: Pick<Raft, 'clusterId' | 'leader' | 'voters' | 'findBatch'>;
+  readonly claim: StoredClaim | undefined;
+  /** Whether the clients of this broker need TLS, a login or ACLs. */
+  readonly isSecure: boolean;
+  /** Whether the metadata has the registration of this run, and so everything from before it. */
+  readonly isRegistered: () => boolean;
+  readonly whenRunning: () => Promise<void>;
   readonly random: Random;
   readonly log: Logger;
   readonly configs: EffectiveConfigs;
@@ -39,17 +71,35 @@ export class BackupService {
   readonly monitor: BackupMonitor;
   readonly bucket: Bucket | undefined;
   readonly tieredStorage: TieredStorage & { close(): void };
+  /** Describes the records that {@link close} could not upload. */
+  leftBehind: string | undefined;
   readonly #options: BackupServiceOptions;
-  #term: { readonly state: ControllerState; readonly uploader: Uploader } | undefined;
+  /** Without a state, this is the last broker, and there is no controller. */
+  #term: { readonly state: ControllerState | undefined; readonly uploader: Uploader } | undefined;
+  #lastUpload: LastUpload | undefined;
+  /** Names the cluster that has taken over the prefix. */
+  #successor: string | undefined;
+  #hasCheckedPrefix = false;
   #isClosed = false;
 
   constructor(options: BackupServiceOptions) {
     this.#options = options;
     this.bucket = options.bucket && new Bucket(options.bucket, options);
-    this.monitor = new BackupMonitor({ ...options, location: options.bucket?.store.location, uploaderStatus: () => this.status });
-    const controllerEpoch = () => options.raft.leader.leaderEpoch;
-    const retentionNow = () => options.logDirectory.retentionClock.now();
-    this.participant = new CutParticipant({ ...options, hasBucket: this.bucket !== undefined, controllerEpoch, retentionNow });
+    const proof = this.bucket && new BucketProof(this.bucket, options.log);
+    this.monitor = new BackupMonitor({
+      ...options,
+      location: options.bucket?.store.location,
+      uploaderStatus: () => this.status,
+      ownProblem: () => (this.#successor === undefined ? proof?.problem : describeDisplacement(this.#successor)),
+    });
+    this.participant = new CutParticipant({
+      ...options,
+      proof,
+      controllerEpoch: () => options.raft.leader.leaderEpoch,
+      retentionNow: () => options.logDirectory.retentionClock.now(),
+      idleIntervalMs: () => options.configs.brokerNumber(options.image(), 'bucket.idle.interval.ms'),
+      writeState: () => this.#lastUpload?.writeState ?? writeStates.open,
+    });
     this.tieredStorage = createTieredStorage(this.bucket, {
       log: options.log,
       cacheBytes: options.tieredCacheBytes,
@@ -63,52 +113,119 @@ export class BackupService {
     return this.#term?.uploader.status;
   }
 
+  /** How long {@link close} may wait for the bucket. */
+  get shutdownTimeoutMs(): number {
+    return this.bucket === undefined ? 0 : this.#options.configs.brokerNumber(this.#options.image(), 'bucket.shutdown.timeout.ms');
+  }
+
+  /** Why this cluster accepts no records; undefined unless another one has taken over its prefix. */
+  get displacement(): string | undefined {
+    return this.#successor && `this cluster ${describeDisplacement(this.#successor)}. Run \`kafka-lite-cluster backup status\``;
+  }
+
+  /** Why this broker accepts no records for a partition that it leads; undefined if it does. */
+  explainReadOnly(partition: Partition): string | undefined {
+    return this.displacement ?? (this.#lastUpload?.closes(partition) ? `broker ${this.#options.nodeId} is stopping` : undefined);
+  }
+
   /** Starts or stops the uploader. Call it after each change of the controller or of the metadata. */
   update(): void {
-    const { bucket } = this;
-    const { controller, image, raft, configs, log, logDirectory, onFatalError } = this.#options;
+    const { controller, image, raft, isRegistered } = this.#options;
     const { state } = controller;
-    if (bucket === undefined || state === this.#term?.state) return;
+    if (this.bucket === undefined || this.#isClosed) return;
+    if (isRegistered()) this.#checkOwnership();
+    // A cluster that runs again takes its prefix back as soon as a broker serves.
+    if (this.status?.isReleased) void this.#term!.uploader.uploadNow();
+    if (this.#term !== undefined && (this.#term.state ?? state) === state) return;
     this.#term?.uploader.close();
     this.#term = undefined;
     // A new cluster has nothing to back up before its first broker has registered.
-    if (state === undefined || this.#isClosed || raft.clusterId === undefined || image().brokers.all().length === 0) return;
+    if (state !== undefined && raft.clusterId !== undefined && image().brokers.all().length > 0) this.#startUploader(state);
+  }
+
+  /** AwaitBackup. @param timeoutMs how long to wait for a new upload; 0 for none */
+  async awaitUpload(timeoutMs: number): Promise<ResponseInput<typeof awaitBackup>> {
+    const uploader = timeoutMs > 0 ? this.#term?.uploader : undefined;
+    if (uploader !== undefined) await waitUpTo(this.#options.clock, timeoutMs, uploader.uploadNow());
+    const { isReleased = false, problem = '', needsOperator = false, isAtPoint = false } = uploader?.status ?? {};
+    const isStopping = this.#lastUpload !== undefined;
+    const errorCode = timeoutMs > 0 && uploader === undefined ? 'NOT_CONTROLLER' : 'NONE';
+    return { errorCode, isStopping, isWaiting: isStopping && !this.#isClosed, isReleased, problem, needsOperator, isAtPoint };
+  }
+
+  /** Finishes the upload while this broker still leads its partitions. See {@link leftBehind}. */
+  async close(): Promise<void> {
+    const { clock, logDirectory, whenRunning } = this.#options;
+    this.monitor.close();
+    if (this.bucket !== undefined) {
+      const uploadAlone = () => {
+        this.#term?.uploader.close();
+        this.#startUploader(undefined);
+      };
+      this.#lastUpload = new LastUpload({ ...this.#options, timeoutMs: this.shutdownTimeoutMs, uploadAlone });
+      const hasServed = await resultWithin(
+        clock,
+        startGraceMs,
+        whenRunning().then(() => true),
+      );
+      if (hasServed) this.leftBehind = await this.#lastUpload.run();
+      else if (logDirectory.partitions().some(({ logEndOffset }) => logEndOffset > 0n))
+        this.leftBehind = 'the backup may lack records of this broker: it had not joined its cluster yet, so it cannot tell';
+    }
+    this.#isClosed = true;
+    this.#term?.uploader.close();
+    this.#term = undefined;
+  }
+
+  #ownership(): Ownership | undefined {
+    const { image, claim, raft } = this.#options;
+    const isOwnClaim = claim !== undefined && (claim.clusterId ?? raft.clusterId) === raft.clusterId;
+    return readOwnership(image()) ?? (isOwnClaim ? claim.ownership : undefined);
+  }
+
+  /** The entry from before the start shows a successor before the first write, and a wrong bucket before the first read. */
+  #checkOwnership(): void {
+    const { bucket, image, raft, log, onFatalError } = this.#options;
+    const { head, store } = bucket!;
+    const known = this.#ownership();
+    if (!this.#hasCheckedPrefix && known !== undefined && head !== undefined && head?.prefixId !== known.prefixId) {
+      const topics = findTieredTopics(image());
+      if (topics.length > 0) onFatalError?.(new BucketError(explainOtherPrefix(store.location, topics)));
+    }
+    this.#hasCheckedPrefix = true;
+    const successor = known?.displacedBy ?? (head && isTakenOver(known, head) ? describeWriter(head, raft.clusterId) : undefined);
+    if (successor === this.#successor) return;
+    this.#successor = successor;
+    if (successor === undefined) log.info({}, 'this cluster has a bucket of its own, and accepts records again');
+    else log.error({}, this.displacement!);
+  }
+
+  #startUploader(state: ControllerState | undefined): void {
+    const { controller, image, configs, log, logDirectory, isSecure, onFatalError } = this.#options;
     const retentionNow = () => logDirectory.retentionClock.now();
     const tieredStarts = new TieredStarts({ ...this.#options, retentionNow });
+    const saveOwnership = (ownership: Ownership) =>
+      controller.change((current) => {
+        if (current !== state) throw new KafkaError('NOT_CONTROLLER', 'another controller has been elected');
+        return { records: ownershipRecords(current.image, ownership), response: undefined };
+      });
     const uploader = new Uploader({
-      bucket,
-      source: new ClusterSource(this.#options),
+      bucket: this.bucket!,
+      source: new ClusterSource({ ...this.#options, ownership: () => this.#ownership(), saveOwnership: state && saveOwnership }),
       log,
       limits: this.#options.bucket!.limits ?? defaultBucketLimits,
-      settings: () => ({
-        intervalMs: configs.brokerNumber(image(), 'bucket.upload.interval.ms'),
-        idleIntervalMs: configs.brokerNumber(image(), 'bucket.idle.interval.ms'),
-        retentionMs: configs.brokerNumber(image(), 'bucket.retention.ms'),
-        takeOver: configs.broker(image(), 'bucket.take.over') ?? '',
-      }),
+      settings: () => readUploaderSettings(configs, image(), isSecure),
       retentionNow,
       // The state of the controller includes a change that is not committed yet.
       isTiered: ({ topicId, partition }) =>
-        (state.image.topics.byId(topicId)?.partitions[partition]?.tieredLogStartOffset ?? notTiered) !== notTiered,
+        ((state?.image ?? image()).topics.byId(topicId)?.partitions[partition]?.tieredLogStartOffset ?? notTiered) !== notTiered,
       afterRound: (round) => tieredStarts.update(round),
     });
     this.#term = { state, uploader };
     uploader.run().catch((error: unknown) => onFatalError?.(error));
   }
+}
 
-  /** Waits for an upload, if this broker runs the uploader and it takes only a moment. */
-  async uploadNow(): Promise<void> {
-    const uploader = this.#term?.uploader;
-    if (uploader !== undefined) await waitUpTo(this.#options.clock, lastUploadTimeoutMs, uploader.uploadNow());
-  }
-
-  /** Asks for a restore point while this broker still leads its partitions, so that a stopped cluster has a complete backup. */
-  async close(): Promise<void> {
-    this.#isClosed = true;
-    this.monitor.close();
-    const { nodeId: brokerId, raft, cluster } = this.#options;
-    if (this.bucket !== undefined && raft.leader.leaderId >= 0)
-      await cluster().send(raft.leader.leaderId, awaitBackup, { brokerId }, { timeoutMs: lastUploadTimeoutMs }).catch(ignoreError);
-    this.#term?.uploader.close();
-  }
+function describeDisplacement(successor: string): string {
+  return `accepts no records, because ${successor} has taken over its bucket. It keeps its data, and serves reads`;
 }

@@ -16,6 +16,8 @@ test.each([
     clock,
     raft: { clusterId: 'cluster', leader: { leaderId: 1, leaderEpoch: 1, address: undefined }, findBatch: () => expect.unreachable() },
     image: () => image,
+    ownership: () => undefined,
+    saveOwnership: undefined,
     cluster: () => ({ send }) as unknown as Cluster,
   });
 

@@ -2,9 +2,11 @@ import {
   type BackupSource,
   type Cut,
   type CutPartition,
+  type EntryIdentity,
   type FetchedRecords,
   type FetchPosition,
   type MetadataBatch,
+  type Ownership,
   partitionKey,
   type UploadedRange,
 } from '#bucket';
@@ -13,12 +15,15 @@ import type { MetadataImage } from '#metadata';
 import { type Clock, NetworkError, type Steps } from '#platform';
 import { KafkaError, type ResponseOf } from '#protocol';
 import { fetch } from '#protocol/apis/fetch.ts';
-import { cutSteps, takeBackupCut } from '#protocol/extensions/backup.ts';
+import { cutSteps, takeBackupCut, writeStates } from '#protocol/extensions/backup.ts';
 import type { Raft } from '#raft';
+import type { Announcement } from './bucket-proof.ts';
 import { maxHoldMs } from './cut-participant.ts';
 
 const announceTimeoutMs = 2000;
 const fetchTimeoutMs = 10_000;
+/** The last broker continues in the epoch of the last controller, so its cuts must count as newer. */
+const firstCutIdWithoutController = 2 ** 30;
 const noRecords = Buffer.alloc(0);
 
 type Responses = ReadonlyMap<number, ResponseOf<typeof takeBackupCut>>;
@@ -30,14 +35,17 @@ export interface ClusterSourceOptions {
   readonly image: () => MetadataImage;
   /** Sends requests with the rights of this broker. */
   readonly cluster: () => Cluster;
+  readonly ownership: BackupSource['ownership'];
+  readonly saveOwnership: BackupSource['saveOwnership'];
 }
 
 /** The cluster as the uploader of one controller term sees it. */
 export class ClusterSource implements BackupSource {
   readonly clusterId: string;
   readonly controllerEpoch: number;
+  readonly saveOwnership: BackupSource['saveOwnership'];
   readonly #options: ClusterSourceOptions;
-  #cutId = 0;
+  #cutId: number;
   /** The brokers that have responded to all steps of this cut. Only they hold, so that producers do not wait for a dead broker. */
   #participants: number[] = [];
   #failures = new Map<number, string>();
@@ -46,6 +54,12 @@ export class ClusterSource implements BackupSource {
     this.#options = options;
     this.clusterId = options.raft.clusterId!;
     this.controllerEpoch = options.raft.leader.leaderEpoch;
+    this.saveOwnership = options.saveOwnership;
+    this.#cutId = options.saveOwnership === undefined ? firstCutIdWithoutController : 0;
+  }
+
+  ownership(): Ownership | undefined {
+    return this.#options.ownership();
   }
 
   image(): MetadataImage {
@@ -56,14 +70,15 @@ export class ClusterSource implements BackupSource {
     return this.#options.raft.findBatch(offset);
   }
 
-  async announce(uploaded: readonly UploadedRange[]): Promise<void> {
+  async announce(uploaded: readonly UploadedRange[], entry?: EntryIdentity): Promise<void> {
     const { brokers, topics } = this.image();
     this.#cutId++;
     this.#failures = new Map();
     this.#participants = brokers.all().flatMap(({ id, fenced }) => (fenced ? [] : [id]));
-    await this.#sendStep(cutSteps.announce, announceTimeoutMs, (brokerId) =>
-      uploaded.filter(({ topicId, partition }) => topics.byId(topicId)?.partitions[partition]?.replicas.includes(brokerId)),
-    );
+    await this.#sendStep(cutSteps.announce, announceTimeoutMs, (brokerId) => ({
+      uploaded: uploaded.filter(({ topicId, partition }) => topics.byId(topicId)?.partitions[partition]?.replicas.includes(brokerId)),
+      ...(entry && { entry }),
+    }));
   }
 
   async takeCut(): Promise<Cut> {
@@ -80,7 +95,7 @@ export class ClusterSource implements BackupSource {
       Map.groupBy(positions, ({ topicId }) => topicId),
       ([topicId, partitions]) => ({ topicId, partitions: partitions.map((position) => ({ ...position, partitionMaxBytes: maxBytes })) }),
     );
-    const request = { maxWaitMs: 0, minBytes: 0, maxBytes, isolationLevel: 0, topics };
+    const request = { maxWaitMs: 0, minBytes: 0, maxBytes, isolationLevel: 0, topics, isUpload: true };
     const response = await this.#options.cluster().send(leaderId, fetch, request, { channel: 'backup', timeoutMs: fetchTimeoutMs });
     if (response.errorCode !== 'NONE') throw new KafkaError(response.errorCode);
     return response.responses.flatMap(({ topicId, partitions }) =>
@@ -97,11 +112,15 @@ export class ClusterSource implements BackupSource {
   }
 
   /** Sends a step to all participants, and drops those that fail. */
-  async #sendStep(step: number, timeoutMs: number, uploadedOf = (_: number): readonly UploadedRange[] => []): Promise<Responses> {
+  async #sendStep(
+    step: number,
+    timeoutMs: number,
+    announcementOf = (_: number): Pick<Announcement, 'uploaded'> => ({ uploaded: [] }),
+  ): Promise<Responses> {
     const { nodeId, cluster } = this.#options;
     const responses = new Map<number, ResponseOf<typeof takeBackupCut>>();
     const send = async (brokerId: number) => {
-      const request = { brokerId: nodeId, controllerEpoch: this.controllerEpoch, cutId: this.#cutId, step, uploaded: uploadedOf(brokerId) };
+      const request = { brokerId: nodeId, controllerEpoch: this.controllerEpoch, cutId: this.#cutId, step, ...announcementOf(brokerId) };
       try {
         const response = await cluster().send(brokerId, takeBackupCut, request, { timeoutMs });
         if (response.errorCode !== 'NONE') throw new KafkaError(response.errorCode, response.errorMessage ?? undefined);
@@ -117,12 +136,15 @@ export class ClusterSource implements BackupSource {
   }
 
   /** Takes the offsets of each partition from the broker that leads it in the metadata. */
-  *#combine({ topics, offset }: MetadataImage, leaders: Responses): Steps<Pick<Cut, 'partitions' | 'problems'>> {
+  *#combine({ brokers, topics, offset }: MetadataImage, leaders: Responses): Steps<Omit<Cut, 'timeMs' | 'image'>> {
     const reports = new Map(
       Array.from(leaders, ([id, led]) => [id, new Map(led.partitions.map((report) => [partitionKey(report), report]))]),
     );
     const partitions: CutPartition[] = [];
     const problems = new Set<string>();
+    const states = Array.from(leaders.values(), ({ writeState }) => writeState);
+    const hasLeft = (id: number) => brokers.get(id)?.inControlledShutdown === true;
+    let isFinal = states.length > 0 && states.every((state) => state === writeStates.closed) && this.#failures.keys().every(hasLeft);
     // That broker may lead a partition that this one does not know yet.
     for (const [id, { metadataOffset }] of leaders)
       if (metadataOffset > offset) problems.add(`broker ${id} has newer metadata than the controller`);
@@ -132,6 +154,7 @@ export class ClusterSource implements BackupSource {
         const failure = this.#failures.get(leaderId);
         const report = reports.get(leaderId)?.get(partitionKey({ topicId, partition }));
         if (failure !== undefined) problems.add(failure);
+        if (leaderId >= 0 && report?.leaderEpoch !== leaderEpoch) isFinal = false;
         if (report?.leaderEpoch !== leaderEpoch || report.isCatchingUp) {
           const reason = leaderId < 0 ? 'has no leader' : `has a new leader, broker ${leaderId}, which is not ready yet`;
           if (failure === undefined) problems.add(`${topic}-${partition} ${reason}`);
@@ -145,6 +168,6 @@ export class ClusterSource implements BackupSource {
         partitions.push({ topicId, topic, partition, leaderId, startOffset, endOffset, lastEpoch, compactedBytes, purge, tiering });
       }
     }
-    return { partitions, problems: [...problems] };
+    return { partitions, problems: [...problems], isServing: states.includes(writeStates.open), isFinal };
   }
 }

@@ -4,6 +4,7 @@ import { KafkaError, minOffset, type RequestOf, type ResponseInput } from '#prot
 import { cutSteps, type takeBackupCut } from '#protocol/extensions/backup.ts';
 import type { ReplicaManager } from '#replication';
 import type { ReplicaLog } from '#storage';
+import type { Announcement, BucketProof } from './bucket-proof.ts';
 
 /** A hold ends by itself after this time, because producers wait for it. It usually takes one round trip. */
 export const maxHoldMs = 500;
@@ -15,7 +16,12 @@ export interface CutParticipantOptions {
   readonly nodeId: number;
   readonly clock: Clock;
   readonly log: Logger;
-  readonly hasBucket: boolean;
+  /** Undefined without `--bucket`. */
+  readonly proof: BucketProof | undefined;
+  /** `bucket.idle.interval.ms`. */
+  readonly idleIntervalMs: () => number;
+  /** One of `writeStates`. */
+  readonly writeState: () => number;
   readonly replicaManager: Pick<ReplicaManager, 'partitions' | 'highWatermarks'>;
   readonly image: () => { readonly offset: bigint };
   /** The latest epoch of the metadata log that this broker knows. */
@@ -29,6 +35,7 @@ export class CutParticipant {
   /** The newest request so far. A request that has timed out can still arrive after later ones. */
   #last = { controllerEpoch: -1, cutId: 0, step: 0 };
   #holdTimer: Timer | undefined;
+  #announcement: Announcement | undefined;
 
   constructor(options: CutParticipantOptions) {
     this.#options = options;
@@ -36,22 +43,33 @@ export class CutParticipant {
 
   /** @throws KafkaError STALE_CONTROLLER_EPOCH, INVALID_CONFIG, REQUEST_TIMED_OUT */
   async handle(request: Request): Promise<Response> {
-    const { nodeId, clock, hasBucket, replicaManager, image, controllerEpoch: knownEpoch } = this.#options;
+    const { nodeId, clock, proof, replicaManager, image, controllerEpoch: knownEpoch, writeState } = this.#options;
     const { controllerEpoch, cutId, step } = request;
     const last = this.#last;
-    if (!hasBucket) throw new KafkaError('INVALID_CONFIG', `broker ${nodeId} was started without --bucket`);
+    if (proof === undefined) throw new KafkaError('INVALID_CONFIG', `broker ${nodeId} was started without --bucket`);
     if (controllerEpoch < knownEpoch() || (controllerEpoch - last.controllerEpoch || cutId - last.cutId || step - last.step) <= 0)
       throw new KafkaError('STALE_CONTROLLER_EPOCH', `broker ${nodeId} knows a newer controller or a newer cut`);
     this.#last = { controllerEpoch, cutId, step };
     const wasHeld = this.#holdTimer !== undefined && controllerEpoch === last.controllerEpoch && cutId === last.cutId;
     this.#release();
     if (step === cutSteps.release && !wasHeld) throw new KafkaError('REQUEST_TIMED_OUT', `the cut took more than ${maxHoldMs} ms`);
-    if (step === cutSteps.announce) await clock.scheduler.run(this.#storeUploaded(request));
+    if (step === cutSteps.announce) await this.#handleAnnouncement(request, proof);
     if (step !== cutSteps.hold) return { errorCode: 'NONE', partitions: [] };
     replicaManager.highWatermarks.hold();
     this.#holdTimer = clock.after(maxHoldMs, () => this.#release());
+    const state = writeState();
     const partitions = await clock.scheduler.run(this.#listLeaders());
-    return { errorCode: 'NONE', metadataOffset: image().offset, partitions };
+    return { errorCode: 'NONE', metadataOffset: image().offset, partitions, writeState: state };
+  }
+
+  /** The response never waits for the bucket. */
+  async #handleAnnouncement(announcement: Announcement, proof: BucketProof): Promise<void> {
+    const { clock, log } = this.#options;
+    this.#announcement = announcement;
+    const needsProof = await clock.scheduler.run(this.#storeUploaded(proof));
+    if (!needsProof || announcement.entry.sequence === 0) return;
+    const proven = proof.prove(announcement).then((isProven) => isProven && clock.scheduler.run(this.#storeUploaded(proof)));
+    background(proven, log, 'read the newest entry of the bucket');
   }
 
   #release(): void {
@@ -63,19 +81,32 @@ export class CutParticipant {
     background(advanced, log, 'advance the high watermarks');
   }
 
-  *#storeUploaded({ uploaded }: Request): Steps<void> {
-    const byKey = new Map(uploaded.map((range) => [partitionKey(range), range]));
-    for (const { topicId, index, log } of this.#options.replicaManager.partitions) {
-      const { endOffset = 0n, stableOffset = 0n, lastEpoch = -1 } = byKey.get(partitionKey({ topicId, partition: index })) ?? {};
+  /** @returns whether a new proof is worth a request: a tiered segment waits for it, or the last one is old */
+  *#storeUploaded(proof: BucketProof): Steps<boolean> {
+    const { clock, replicaManager, idleIntervalMs } = this.#options;
+    const announcement = this.#announcement!;
+    const byKey = new Map(announcement.uploaded.map((range) => [partitionKey(range), range]));
+    const isOld = clock.monotonic() - proof.provenAt >= idleIntervalMs();
+    let needsProof = !Number.isFinite(proof.provenAt) || proof.problem !== undefined;
+    for (const { topicId, index, log } of replicaManager.partitions) {
+      if (announcement !== this.#announcement) break;
+      const key = partitionKey({ topicId, partition: index });
+      const { endOffset = 0n, stableOffset: announced = 0n, lastEpoch = -1 } = byKey.get(key) ?? {};
       // After an unclean election, the bucket can have other records at the same offsets.
       const own = log.endOffsetForEpoch(lastEpoch);
       // Only records of the same leader epoch prove the same history. A tiered log needs that proof, because it deletes its copy.
       const isProven = log.tiering === 'off' || own?.leaderEpoch === lastEpoch;
       const sharedEnd = minOffset(endOffset, isProven ? (own?.endOffset ?? log.logEndOffset) : (log.uploaded?.endOffset ?? 0n));
-      log.uploaded = { endOffset: sharedEnd, stableOffset: minOffset(stableOffset, sharedEnd) };
-      if (log.tiering === 'on') this.#applyLocalRetention(log);
+      const stableOffset = minOffset(announced, sharedEnd);
+      const provenOffset = minOffset(stableOffset, proof.offsetOf(key));
+      log.uploaded = { endOffset: sharedEnd, stableOffset, provenOffset };
+      if (log.tiering === 'on') {
+        needsProof ||= provenOffset < stableOffset && (isOld || provenOffset < log.segments.active.baseOffset);
+        this.#applyLocalRetention(log);
+      }
       yield;
     }
+    return needsProof;
   }
 
   /** The periodic retention check would let gigabytes pile up. */

@@ -3,7 +3,7 @@ import { describeBackup } from '#protocol/extensions/describe-backup.ts';
 import { bindHandlers, type Handler, handler } from '../requests/handler.ts';
 import type { BackupService } from './backup-service.ts';
 
-export type BackupDependencies = Pick<BackupService, 'participant' | 'monitor' | 'uploadNow'>;
+export type BackupDependencies = Pick<BackupService, 'participant' | 'monitor' | 'awaitUpload'>;
 
 const handleTakeBackupCut = handler(
   takeBackupCut,
@@ -14,7 +14,7 @@ const handleTakeBackupCut = handler(
 const handleAwaitBackup = handler(
   awaitBackup,
   { versions: '0', access: 'broker', sender: ({ brokerId }) => brokerId },
-  (_request, _context, backup: BackupDependencies) => backup.uploadNow().then(() => ({ errorCode: 'NONE' as const })),
+  ({ timeoutMs }, _context, backup: BackupDependencies) => backup.awaitUpload(timeoutMs),
 );
 
 const handleDescribeBackup = handler(

@@ -125,7 +125,7 @@ async function readUntilDue(
       for (const target of rejected) if (plan.targets.has(target)) plan.targets.markChanged(target);
       const throttleTimeMs = quotasFor(reader, context, dependencies)?.countFetched(reading.bytes, caller) ?? 0;
       if (throttleTimeMs > 0) return { throttleTimeMs, errorCode: 'NONE', sessionId: plan.throttled(reading.reads), responses: [] };
-      countTraffic(reading.reads, reader, dependencies);
+      if (!request.isUpload || caller.brokerId === undefined) countTraffic(reading.reads, reader, dependencies);
       return buildResponse(plan, reading.reads, context, dependencies);
     }
     const holdsRecords = reading.bytes > 0;
@@ -468,8 +468,8 @@ async function readPartition(
     const purgedTombstones = reader.type === 'follower' ? findPurgedTombstones(requested.fetchOffset, partition) : undefined;
     return result(purgedTombstones === undefined ? read : { ...read, purgedTombstones }, isLimited);
   } catch (error) {
-    const failed = result(partitionErrorResponse(requested, asKafkaError(error), partition, context, dependencies));
-    return error instanceof TieredReadError ? { ...failed, isInBucket: true } : failed;
+    const failed = partitionErrorResponse(requested, asKafkaError(error), partition, context, dependencies);
+    return error instanceof TieredReadError ? { ...result({ ...failed, hasBucketFailed: true }), isInBucket: true } : result(failed);
   }
 }
 

@@ -13,6 +13,7 @@ import { defaultRaftConfig, type Raft } from '#raft';
 import { certificateAdvice, describeExpiry } from '#security';
 import type { LogDirectory } from '#storage';
 import type { KafkaServer } from '#transport';
+import type { BackupService } from '../bucket/backup-service.ts';
 import type { Telemetry } from '../telemetry.ts';
 import type { CatchUp } from './catch-up.ts';
 import { type ClusterHealth, checkClusterHealth } from './cluster-health.ts';
@@ -64,7 +65,8 @@ export class BrokerStatus {
   awaitsInit = false;
   /** Why the init file cannot be applied at the moment. */
   initObstacle: string | undefined;
-  backupWarnings: () => readonly ClusterWarning[] = () => [];
+  /** Set when the broker has built its backup. */
+  backup: Pick<BackupService, 'monitor' | 'displacement'> | undefined;
   readonly catchUp: CatchUp;
   readonly #options: BrokerStatusOptions;
   readonly #countNotInSync = oncePerImage((image) => countPartitionsNotInSync(this.#options.nodeId, image));
@@ -90,11 +92,12 @@ export class BrokerStatus {
   }
 
   /**
-   * Why clients should use another broker, although this one is ready: it hears neither from the controller nor from other brokers. It
-   * still serves reads, because it may be the last survivor. Undefined if it is not isolated.
+   * Why clients should use another broker, although this one is ready: it hears neither from the controller nor from other brokers, or
+   * a successor has taken over its bucket. It still serves reads, because it may be the last survivor. Undefined if it is not isolated.
    */
   explainIsolation(): string | undefined {
     const { lifecycle, raft, nodeId, isReplicating } = this.#options;
+    if (this.backup?.displacement !== undefined) return this.backup.displacement;
     if (!lifecycle.isRunning || !lifecycle.hasLostController || raft.leader.leaderId === nodeId || isReplicating()) return undefined;
     return `this broker is cut off from the other brokers, or they are down; ${this.#noControllerReason}`;
   }
@@ -146,7 +149,7 @@ export class BrokerStatus {
     const { raft } = this.#options;
     const image = this.#options.image();
     const ofQuorum = findQuorumWarnings(raft.committedVoters.length, findDownVoters(raft, image), image.brokers.all().length);
-    return [...ofQuorum, ...this.#findLayoutWarnings(image), ...this.backupWarnings()];
+    return [...ofQuorum, ...this.#findLayoutWarnings(image), ...(this.backup?.monitor.warnings() ?? [])];
   }
 
   #certificateWarnings(): Omit<ClusterWarning, 'kind'>[] {
@@ -166,7 +169,8 @@ export class BrokerStatus {
     const noController = this.#options.raft.isFormed && !this.hasController ? this.#noControllerReason : undefined;
     const missing = describeMissingVoters(this.#options.raft.committedVoters, image);
     const clockProblem = this.#options.logDirectory.retentionClock.problem;
-    const problems = [noController, diskProblem, clockProblem, this.#options.describeMissingRecords?.(), ...missing].filter(
+    const backupProblem = this.backup?.displacement ?? this.backup?.monitor.trouble();
+    const problems = [noController, diskProblem, clockProblem, backupProblem, this.#options.describeMissingRecords?.(), ...missing].filter(
       (problem) => problem !== undefined,
     );
     return this.#checkHealth(image, problems);

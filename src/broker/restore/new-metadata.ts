@@ -13,13 +13,15 @@ import {
   imageToRecords,
   initialPartitionState,
   internalReplicationFactor,
-  isGoalConfig,
+  isControllerConfig,
+  isInternalTopic,
   type MetadataImage,
   type MetadataView,
   PreferredLeaders,
   replicationFactorOf,
   supportedFeatures,
   type TopicImage,
+  topicConfigs,
 } from '#metadata';
 import { pluralize } from '#notation';
 import type { Random, Steps } from '#platform';
@@ -48,13 +50,15 @@ export interface ClusterShape {
   /** For all topics except the internal ones. Default: that of each topic, at most `count`. */
   readonly replicationFactor?: number | undefined;
   readonly excludedTopics?: readonly string[] | undefined;
+  /** The configs with which the new brokers start, if they are known. */
+  readonly properties?: ReadonlyMap<string, string> | undefined;
 }
 
 export interface NewMetadata {
   readonly image: MetadataImage;
   /** The first of the producer ids that are reserved for the transactional ids. */
   readonly firstProducerId: bigint;
-  /** Describes the topics whose replication differs from what the user may expect. */
+  /** Describes the topics whose replication or configs differ from what the user may expect. */
   readonly notes: readonly string[];
 }
 
@@ -64,13 +68,15 @@ interface RestoreInput {
   /** The last value of bucket.retention.ms. */
   readonly retentionMs: number;
   readonly transactionCount: number;
+  /** See `RestorePoint.topicDefaults`. */
+  readonly topicDefaults: ReadonlyMap<string, string>;
 }
 
 /** The result depends only on the arguments. @throws RestoreError */
 export function* createMetadata(
   old: MetadataImage,
   shape: ClusterShape,
-  { random, takeOver, retentionMs, transactionCount }: RestoreInput,
+  { random, takeOver, retentionMs, transactionCount, topicDefaults }: RestoreInput,
 ): Steps<NewMetadata> {
   const { count, firstId = 1, replicationFactor = 1, excludedTopics = [] } = shape;
   if (replicationFactor > count)
@@ -84,8 +90,11 @@ export function* createMetadata(
   const nextProducerId = firstProducerId + BigInt(transactionCount);
   const brokers = Array.from({ length: count }, (_, index) => newBroker(firstId + index, random));
   const configs = new EffectiveConfigs({ nodeId: -1 });
+  const topics = old.topics.all().filter(({ name }) => !excludedTopics.includes(name));
+  const kept = findMissingDefaults(topicDefaults, old, shape);
   const image = applyRecords([
     ...imageToRecords(old).filter((record) => isKept(record, excludedTopics)),
+    ...topics.flatMap(({ name }) => topicDefaultRecords(name, kept, old)),
     ...brokers.map(brokerRecord),
     { name: 'ProducerIdsRecord', value: { brokerId: -1, brokerEpoch: -1n, nextProducerId } },
     ...clusterConfigRecords(old, 'bucket.take.over', takeOver),
@@ -95,11 +104,32 @@ export function* createMetadata(
       : []),
   ]);
   const empty = { image, configs };
-  const topics = old.topics.all().filter(({ name }) => !excludedTopics.includes(name));
   const factorOf = (topic: TopicImage) => chooseReplicationFactor(topic, old, empty, shape);
   const running = applyToView(empty, yield* placeTopics(topics, factorOf, image));
   const stopped = applyToView(running, yield* fencingRecords(running, brokers, { inControlledShutdown: 1 }));
-  return { image: stopped.image, firstProducerId, notes: describeReplication(topics, factorOf, old, shape) };
+  const notes = describeReplication(topics, factorOf, old, shape);
+  if (kept.length > 0)
+    notes.push(
+      `The old brokers had set ${kept.map(([name, value]) => `${name}=${value}`).join(' and ')} for all topics. The restored topics keep that as their own config. New topics get the defaults of the new brokers.`,
+    );
+  return { image: stopped.image, firstProducerId, notes };
+}
+
+/** The defaults for topics that the new brokers would not have. A value that the operator has given to them is a choice, and wins. */
+function findMissingDefaults(defaults: ReadonlyMap<string, string>, old: MetadataImage, { properties }: ClusterShape): [string, string][] {
+  const configs = new EffectiveConfigs({ nodeId: -1, ...(properties && { properties }) });
+  return [...defaults].filter(([name, value]) => {
+    const fallback = configs.configFallbacks(old, topicConfigs.get(name)!)[0]!;
+    return fallback.source !== 'static' && fallback.value !== value;
+  });
+}
+
+function topicDefaultRecords(topic: string, defaults: readonly [string, string][], old: MetadataImage): MetadataRecord[] {
+  const missing = isInternalTopic(topic) ? [] : defaults.filter(([name]) => !old.configs.of('topic', topic).has(name));
+  return missing.map(([name, value]) => ({
+    name: 'ConfigRecord',
+    value: { resourceType: configResourceCodes.topic, resourceName: topic, name, value },
+  }));
 }
 
 /** The controller must know the brokers. Otherwise it would take their start for an unclean shutdown, and add replicas to them. */
@@ -124,7 +154,7 @@ function isKept({ name, value }: MetadataRecord, excludedTopics: readonly string
   if (name === 'RegisterBrokerRecord' || name === 'RegisterControllerRecord' || name === 'TopicRecord' || name === 'PartitionRecord')
     return false;
   if (name !== 'ConfigRecord') return true;
-  if (isGoalConfig(value.name) || value.name.includes('.replication.throttled.')) return false;
+  if (isControllerConfig(value.name) || value.name.includes('.replication.throttled.')) return false;
   if (value.resourceType === configResourceCodes.broker) return value.resourceName === '';
   return value.resourceType !== configResourceCodes.topic || !excludedTopics.includes(value.resourceName);
 }

@@ -96,7 +96,7 @@ export async function restoreDirectories(options: RestoreOptions): Promise<Resto
 
   for (const target of targets) await markUnfinished(target, { choice, sequence: point.sequence, clusterId });
   await writeDirectories(content, partitions, { ...options, targets });
-  for (const target of targets) await markFinished(target);
+  for (const target of targets) await markFinished(target, point.isSecure);
   return plan;
 }
 
@@ -131,6 +131,7 @@ async function createContent(point: RestorePoint, earlierId: string | undefined,
     takeOver: takeOverToken(head),
     retentionMs: head.retentionMs,
     transactionCount: transactions.length,
+    topicDefaults: point.topicDefaults,
   };
   const { image, firstProducerId, notes } = await platform.clock.scheduler.run(createMetadata(old, options, input));
   const records = await platform.clock.scheduler.map(imageToRecords(image), (record) => encodeRecord(record, metadataVersionOf(image)));

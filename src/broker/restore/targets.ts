@@ -2,6 +2,8 @@
 import { formatBytes } from '#notation';
 import { type Disk, ifExists, readTextIfExists } from '#platform';
 import { findFullVolume, readMetaProperties, restoreMarkerFile } from '#storage';
+import { secureMarkerFile } from '#storage/format/restore-marker.ts';
+import { claimFile } from '../bucket/stored-ownership.ts';
 import { RestoreError } from './restore-error.ts';
 
 /** The data directory of one broker. */
@@ -71,15 +73,16 @@ export async function markUnfinished(target: RestoreTarget, content: Omit<Restor
   }
 }
 
-export async function markFinished({ disk, path }: RestoreTarget): Promise<void> {
+export async function markFinished({ disk, path }: RestoreTarget, isSecure: boolean): Promise<void> {
+  if (isSecure) await disk.replace(`${path}/${secureMarkerFile}`, Buffer.from('This is the restore of a secure cluster.\n'));
   disk.remove(`${path}/${restoreMarkerFile}`);
   await disk.syncDirectory(path);
 }
 
-/** Leaves out what a new volume has, and the certificates that `--secure` creates before `--restore-if-empty` runs. */
+/** Leaves out what a new volume has, and what `--secure` and `--restore-if-empty` create before the restore. */
 function listContent({ disk, path }: RestoreTarget): string[] {
   const isContent = (name: string) =>
-    !['lost+found', 'security'].includes(name) && !name.startsWith('.lock') && !name.startsWith(restoreMarkerFile);
+    !['lost+found', 'security'].includes(name) && !['.lock', restoreMarkerFile, claimFile].some((start) => name.startsWith(start));
   return (ifExists(() => disk.list(path)) ?? []).filter(isContent);
 }
 

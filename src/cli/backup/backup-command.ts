@@ -2,12 +2,13 @@ import type { Command } from 'commander';
 import { addBucketFlags } from '../common/bucket-flags.ts';
 import { addClusterOptions } from '../common/command-help.ts';
 import { type ExitCode, exitCodesHelp } from '../exit-codes.ts';
+import type { BackupCopyFlags } from './backup-copy.ts';
 import type { BackupStatusFlags } from './backup-status.ts';
 import type { BackupVerifyFlags } from './backup-verify.ts';
 
-/** Adds `backup status` and `backup verify`. */
+/** Adds `backup status`, `backup verify` and `backup copy`. */
 export function addBackupCommands(program: Command, done: (code: ExitCode) => void): void {
-  const backup = program.command('backup').description('check the backup in a bucket');
+  const backup = program.command('backup').description('check or move the backup in a bucket');
   backup.addHelpText(
     'after',
     `
@@ -48,4 +49,19 @@ Examples:
 ${exitCodesHelp({ 0: 'the backup is intact', 3: 'the bucket has no restore point', 4: 'the bucket does not respond', 8: 'the backup is damaged' })}`,
     )
     .action(async (flags: BackupVerifyFlags) => done(await (await import('./backup-verify.ts')).backupVerify(flags)));
+  addBucketFlags(backup.command('copy').description('copy the backup to another bucket or prefix, or to change its key'))
+    .requiredOption('--to <url>', 'empty prefix for the copy')
+    .option('--to-key-file <file>', 'file with the key of the copy (default: that of the backup)')
+    .option('--unencrypted', 'do not encrypt the copy')
+    .addHelpText(
+      'after',
+      `
+Tiered topics stay readable. While the cluster runs, the command copies only the records. Stop all brokers, run it again, and start them
+with the new bucket and key. Both buckets get their credentials from the same AWS_ variables.
+
+Examples:
+  kafka-lite-cluster backup copy --bucket=s3://backups/kafka --to=s3://backups/encrypted --to-key-file=bucket.key
+${exitCodesHelp({ 0: 'the copy is complete', 3: null, 4: 'the cluster still runs, or a bucket does not respond' })}`,
+    )
+    .action(async (flags: BackupCopyFlags) => done(await (await import('./backup-copy.ts')).backupCopy(flags)));
 }

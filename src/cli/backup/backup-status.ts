@@ -83,6 +83,7 @@ function formatCluster(status: BackupStatus): string {
   return joinSections([
     formatFacts(facts),
     formatTable(['BROKER', 'NOT UPLOADED', 'DISK FULL IN'], rows),
+    brokers.map(({ id, problem }) => (problem === null ? '' : `Broker ${id} ${problem}.\n`)).join(''),
     formatDamage(damage, damageCount),
   ]);
 }
@@ -128,7 +129,7 @@ function formatBucket(status: Verdict, overview: BackupOverview): string {
 
 function formatState({ state, ageMs, maxAgeMs }: Verdict): string {
   if (ageMs === null) return `${state}, no known restore point`;
-  return `${state}, ${formatDuration(ageMs / 1000)} old${state === 'stale' ? ` (limit: ${formatDuration(maxAgeMs / 1000)})` : ''}`;
+  return `${state}, ${formatDuration(ageMs / 1000)} old${ageMs > maxAgeMs ? ` (limit: ${formatDuration(maxAgeMs / 1000)})` : ''}`;
 }
 
 function formatDamage(damage: readonly string[], count: number): string {

@@ -67,7 +67,7 @@ test('restore uses the latest complete point, and mentions the newer incomplete 
   expect(errors).toMatch(/The newer point \d+ of \S+ is incomplete: unreplicated-\d has no leader. .* --incomplete/);
   expect(errors).toContain('The replication factor of 1 topic is lowered to 1');
   expect(output).toContain(`up --count=1 --data=${data}`);
-  expect(output).toContain('once the original has been silent for 2 min 30 s');
+  expect(output).toContain('once the original has been silent for 2.5 s');
   expect(await readOrders({ directory: data })).toEqual(['first', 'second']);
   expect(await restore()).toMatchObject({ code: 2, errors: expect.stringContaining('is not empty') });
 });

@@ -11,7 +11,8 @@ import { checkBrokerDirectory, checkClusterDirectory, maxBrokers } from '../data
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { printExplanation, printJson } from '../print.ts';
 import { quoteForShell } from '../quote-for-shell.ts';
-import { explainTakeOver, restoreWithProgress, withRestoreSource } from './restore-with-progress.ts';
+import { withInterruption } from './interruption.ts';
+import { explainTakeOver, howToContinue, restoreWithProgress, withRestoreSource } from './restore-with-progress.ts';
 
 /** The flags of `restore` that select a point. */
 export interface PointFlags {
@@ -47,11 +48,16 @@ export async function restoreCluster(flags: RestoreFlags): Promise<ExitCode> {
 
   const access = await openBucket(flags);
   const options = { platform, choice, count, targets, replicationFactor, excludedTopics: flags.excludeTopic, clusterId: flags.clusterId };
-  const plan = await withRestoreSource(access, platform, (source) => restoreWithProgress({ ...options, source }));
+  const { plan, head } = await withRestoreSource(access, platform, (source) =>
+    withInterruption(source.bucket, `The restore was interrupted. ${howToContinue}`, async (signal) => ({
+      plan: await restoreWithProgress({ ...options, source, signal }),
+      head: source.catalog.head!,
+    })),
+  );
 
   const { point, clusterId, image, bytes } = plan;
   const bucket = repeatBucketFlags(flags);
-  const hasAccessRules = image.acls.size > 0 || image.scramCredentials.users().length > 0;
+  const hasAccessRules = point.isSecure || image.acls.size > 0 || image.scramCredentials.users().length > 0;
   const topics = image.topics.all().filter(({ name }) => !isSystemTopic(name)).length;
   const start = startCommand({ count, id, data }, hasAccessRules ? ['--secure', ...bucket] : bucket);
   const others = id === undefined || flags.clusterId !== undefined ? [] : idsUpTo(count).filter((other) => other !== id);
@@ -69,10 +75,10 @@ export async function restoreCluster(flags: RestoreFlags): Promise<ExitCode> {
     `  ${start}`,
     ...(hasAccessRules
       ? [
-          'The cluster has users or ACLs, so it needs --secure or your own security settings. All passwords are as before. The backup has no certificates and no client.properties: see docs/operating/restore.md.',
+          'The cluster needs --secure or your own security settings. All passwords are as before. The backup has no certificates and no client.properties: see docs/operating/restore.md.',
         ]
       : []),
-    explainTakeOver(plan),
+    explainTakeOver(head),
   ];
   printExplanation(`${paragraphs.join('\n\n')}\n`);
   return exitCodes.ok;

@@ -33,7 +33,6 @@ export async function restoreOneTopic(flags: RestoreTopicFlags): Promise<ExitCod
   const choice = readPointChoice(flags);
   const run = async (cluster: Cluster, source: RestoreSource) => {
     const point = await choosePoint(cluster, source, flags, choice);
-    for (const warning of await findWarnings(source, point, { ...choice, sequence: point.sequence })) printNotice(`warning: ${warning}`);
     const restore = (signal: AbortSignal) => restoreWithProgress(cluster, point, flags, signal);
     const result = await withInterruption(source.bucket, 'The restore was interrupted.', restore).catch(async (error: unknown) => {
       throw await explainFailure(cluster, source, flags, error);
@@ -57,7 +56,9 @@ async function choosePoint(cluster: Cluster, source: RestoreSource, flags: Resto
   }
   const incarnations = await findIncarnations(source, topic);
   const meant = isChosen ? undefined : await chooseIncarnation(cluster, topic, incarnations);
-  const point = meant?.isDeleted ? meant.point : await source.findPoint(choice);
+  const limited = meant?.isDeleted ? { ...choice, sequence: meant.point.sequence } : choice;
+  const point = await source.findPoint(limited);
+  for (const warning of await findWarnings(source, point, limited)) printNotice(`warning: ${warning}`);
   const { topics } = (await point.readMetadata()).image;
   const found = topics.byName(topic);
   const others = incarnations.filter(({ topicId }) => topicId !== found?.id);
@@ -86,7 +87,7 @@ async function chooseIncarnation(cluster: Cluster, name: string, all: readonly T
 }
 
 function describeIncarnation({ point, isDeleted, bytes }: TopicIncarnation): string {
-  return `  --point=${point.sequence}  ${formatBytes(bytes)} at ${new Date(point.timeMs).toISOString()}, ${isDeleted ? 'then deleted' : 'not deleted'}`;
+  return `  --point=${point.sequence}${point.problems.length === 0 ? '' : ' --incomplete'}  ${formatBytes(bytes)} at ${new Date(point.timeMs).toISOString()}, ${isDeleted ? 'then deleted' : 'not deleted'}`;
 }
 
 async function restoreWithProgress(

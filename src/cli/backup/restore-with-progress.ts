@@ -1,7 +1,15 @@
-/** The part of a restore that `restore` and `--restore-if-empty` share: notes, the progress bar, Ctrl-C and errors. */
+/** The part of a restore that `restore` and `--restore-if-empty` share: notes, the progress bar and errors. */
 import { RestoreError, type RestoreOptions, type RestorePlan, restoreDirectories } from '#broker/restore/index.ts';
-import { Bucket, type BucketAccess, DamagedPointError, type PointChoice, type RestorePoint, RestoreSource, takeOverDelayMs } from '#bucket';
-import { EffectiveConfigs } from '#metadata';
+import {
+  Bucket,
+  type BucketAccess,
+  DamagedPointError,
+  type EntryHead,
+  type PointChoice,
+  type RestorePoint,
+  RestoreSource,
+  takeOverDelayMs,
+} from '#bucket';
 import { formatBytes, formatDuration } from '#notation';
 import type { Platform } from '#platform';
 import { KafkaError } from '#protocol';
@@ -12,10 +20,12 @@ import { type Progress, progressBar } from '../common/progress.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { printNotice } from '../print.ts';
 import { keepProcessAlive } from '../signals.ts';
-import { withInterruption } from './interruption.ts';
 
 export const progressLineIntervalMs = 10_000;
-const howToContinue = 'Run the same command again to continue.';
+export const howToContinue = 'Run the same command again to continue.';
+const adminLogin =
+  'This cluster is secure. All users keep their passwords, so the admin logs in with the one in the old client.properties. ' +
+  'If that is lost, set KAFKA_LITE_ADMIN=NEW-NAME:PASSWORD for the first start with --secure, which replaces the admin. Clients need the new ca.pem.';
 
 /** Opens the backup, by default with a lease, and closes it and its store afterwards. @throws CliError */
 export async function withRestoreSource<Result>(
@@ -30,7 +40,7 @@ export async function withRestoreSource<Result>(
     source = await RestoreSource.open(new Bucket(access, platform), { takesLease });
     return await use(source);
   } catch (error) {
-    throw explainBucketError(error);
+    throw explainRestoreError(error);
   } finally {
     await source?.close();
     access.store.close();
@@ -38,45 +48,42 @@ export async function withRestoreSource<Result>(
   }
 }
 
-/** @throws CliError, also after Ctrl-C; errors of the bucket */
+/** Prints the plan and the progress of a restore. @throws CliError for a damaged point; the errors of `restoreDirectories` */
 export async function restoreWithProgress(options: RestoreOptions): Promise<RestorePlan> {
-  const { source, choice = {} } = options;
+  const { source, choice = {}, signal } = options;
   let progress: Progress | undefined;
   let totalBytes = 0;
-  const restore = async (signal: AbortSignal) => {
+  try {
     const plan = await restoreDirectories({
       ...options,
-      signal,
-      onPlan: async ({ point, bytes, notes }) => {
+      onPlan: async (planned) => {
+        const { point, bytes, notes } = planned;
+        await options.onPlan?.(planned);
         printNotice(`Restoring ${describePoint(point)} from ${source.bucket.store.location}: ${formatBytes(bytes)}.`);
         for (const warning of await findWarnings(source, point, choice)) printNotice(`warning: ${warning}`);
-        for (const note of notes) printNotice(`note: ${note}`);
+        for (const note of point.isSecure ? [...notes, adminLogin] : notes) printNotice(`note: ${note}`);
         totalBytes = bytes;
         progress = await progressBar('Restoring', bytes, formatBytes, { lineIntervalMs: progressLineIntervalMs });
       },
       onProgress: (bytes) => progress?.at(Math.min(bytes, totalBytes)),
     });
     // A broker must not start after the user has asked it to stop.
-    const { aborted, reason } = signal;
-    if (aborted) throw new CliError('The command was interrupted, but the restore is complete.', (reason as CliError).exitCode);
+    if (signal?.reason instanceof CliError)
+      throw new CliError('The command was interrupted, but the restore is complete.', signal.reason.exitCode);
     return plan;
-  };
-  try {
-    return await withInterruption(source.bucket, `The restore was interrupted. ${howToContinue}`, restore);
   } catch (error) {
-    throw await explainRestoreError(error, source);
+    throw error instanceof DamagedPointError ? await explainDamagedPoint(error, source) : error;
   } finally {
     progress?.end();
   }
 }
 
 /** Says when the restored cluster continues the backup. */
-export function explainTakeOver({ image }: RestorePlan): string {
-  const idleIntervalMs = new EffectiveConfigs({ nodeId: -1 }).brokerNumber(image, 'bucket.idle.interval.ms');
-  return (
-    `With the same --bucket, this cluster continues the backup once the original has been silent for ${formatDuration(takeOverDelayMs(idleIntervalMs) / 1000)}. ` +
-    'A copy beside a running original needs another prefix, or no --bucket.'
-  );
+export function explainTakeOver(head: EntryHead): string {
+  const when = head.isReleased
+    ? 'at once, because the original has stopped'
+    : `once the original has been silent for ${formatDuration(takeOverDelayMs(head) / 1000)}`;
+  return `With the same --bucket, this cluster takes over the backup ${when}. The original then accepts no more records. A copy beside the original needs another prefix, or no --bucket.`;
 }
 
 export function describePoint({ sequence, timeMs }: RestorePoint): string {
@@ -89,7 +96,9 @@ export async function findWarnings(source: RestoreSource, point: RestorePoint, c
     (damage) => `Skipped a damaged part of the backup: ${damage}.`,
   );
   if (point.problems.length > 0)
-    warnings.push(`This point is incomplete: ${point.problems.join('; ')}. Transactions and committed offsets may not match the records.`);
+    warnings.push(
+      `This point is incomplete: ${point.problems.join('; ')}. Unless their brokers have stopped cleanly, these partitions lack their newest records. Transactions and committed offsets may not match the records.`,
+    );
   if (newest.sequence > point.sequence && newest.problems.length > 0)
     warnings.push(
       `The newer ${describePoint(newest)} is incomplete: ${newest.problems.join('; ')}. To use it anyway, run restore with --incomplete.`,
@@ -97,17 +106,21 @@ export async function findWarnings(source: RestoreSource, point: RestorePoint, c
   return warnings;
 }
 
-async function explainRestoreError(error: unknown, source: RestoreSource): Promise<unknown> {
+/** Converts the errors of a restore to a CliError. Returns other errors unchanged. */
+export function explainRestoreError(error: unknown): unknown {
   const options = { cause: error };
   if (error instanceof RestoreError) return new CliError(`${error.message}.`, exitCodes.usage, options);
   if (error instanceof LogDirectoryError) return new CliError(error.message, exitCodes.usage, options);
   if (error instanceof KafkaError) return new CliError(`${error.message}. ${howToContinue}`, exitCodes.failed, options);
-  if (!(error instanceof DamagedPointError)) return error;
+  return explainBucketError(error);
+}
+
+async function explainDamagedPoint(error: DamagedPointError, source: RestoreSource): Promise<CliError> {
   const earlier = await source.findPointBefore(error);
   const exclude = error.topic === undefined ? '' : ` To leave out their topic, run restore with --exclude-topic=${error.topic}.`;
   const help =
     earlier === undefined
       ? `All restore points need these records.${exclude}`
       : `The last point without these records is ${describePoint(earlier)}. To use it, run restore with --point=${earlier.sequence}.`;
-  return new CliError(`${error.message}.`, exitCodes.failed, { ...options, help });
+  return new CliError(`${error.message}.`, exitCodes.failed, { cause: error, help });
 }

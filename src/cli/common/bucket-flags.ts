@@ -1,7 +1,15 @@
 /** The flags that name a bucket. Every --help loads this file, so it imports `#bucket` only on demand. */
 import type { Command } from 'commander';
 import type { BucketAccess } from '#bucket';
-import { DiskError, type Environment, NodeDisk, ObjectStoreError, type ObjectStoreOptions, openObjectStore } from '#platform';
+import {
+  DiskError,
+  type Environment,
+  NodeDisk,
+  type ObjectStore,
+  ObjectStoreError,
+  type ObjectStoreOptions,
+  openObjectStore,
+} from '#platform';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 
@@ -39,11 +47,21 @@ export async function openBucket(
   const keyFile = flags.bucketKeyFile ?? (environment[keyVariable] || undefined);
   const key =
     keyFile === undefined ? undefined : await readKey(keyFile, flags.bucketKeyFile === undefined ? keyVariable : '--bucket-key-file');
+  return { store: await openStore(url, flags.bucket === undefined ? urlVariable : '--bucket', options, environment), key };
+}
+
+/** @param source the flag or variable with the URL @throws CliError */
+export async function openStore(
+  url: string,
+  source: string,
+  options: ObjectStoreOptions,
+  environment: Environment = process.env,
+): Promise<ObjectStore> {
   try {
-    return { store: await openObjectStore(url, environment, { retries: true, ...options }), key };
+    return await openObjectStore(url, environment, { retries: true, ...options });
   } catch (error) {
     if (!(error instanceof ObjectStoreError)) throw error;
-    throw new CliError(`${flags.bucket === undefined ? urlVariable : '--bucket'}: ${error.message}.`, exitCodes.usage, { cause: error });
+    throw new CliError(`${source}: ${error.message}.`, exitCodes.usage, { cause: error });
   }
 }
 
@@ -57,7 +75,8 @@ export function explainBucketError(error: unknown): unknown {
   return error;
 }
 
-async function readKey(path: string, source: string): Promise<Buffer> {
+/** @param source the flag or variable with the path @throws UsageError */
+export async function readKey(path: string, source: string): Promise<Buffer> {
   const { decodeBucketKey, minKeyBytes } = await import('#bucket');
   const fix = `Create a key with: openssl rand -hex ${minKeyBytes} > FILE. Keep a copy elsewhere, because a restore needs it`;
   try {

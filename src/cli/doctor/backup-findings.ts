@@ -9,9 +9,18 @@ const what = 'Backup';
 export async function backupFindings(cluster: Cluster): Promise<Finding[]> {
   const status = await ifAvailable(() => readBackupStatus(new ClusterWithTimeouts(cluster, 0, timeoutMs)));
   if (status === undefined || status.state === 'off') return [];
-  if (status.damageCount === 0) return [ageFinding(status)];
+  const findings = [ageFinding(status)];
+  for (const { id, problem } of status.brokers)
+    if (problem !== null)
+      findings.push({
+        what,
+        level: 'fail',
+        seen: `broker ${id} ${problem}`,
+        advice: 'Check its --bucket and --bucket-key-file, and run `kafka-lite-cluster backup status`.',
+      });
+  if (status.damageCount === 0) return findings;
   const seen = `${pluralize(status.damageCount, 'missing or damaged object')}: ${status.damage[0]}`;
-  return [ageFinding(status), { what, level: 'warn', seen, advice: 'Run `kafka-lite-cluster backup verify` with --bucket.' }];
+  return [...findings, { what, level: 'warn', seen, advice: 'Run `kafka-lite-cluster backup verify` with --bucket.' }];
 }
 
 function ageFinding({ state, bucket, ageMs, problem, brokers }: BackupStatus): Finding {

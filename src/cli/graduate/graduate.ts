@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import {
   configResourceCodes,
   encodeRecord,
-  isGoalConfig,
+  isControllerConfig,
   isMissingInKafka,
   kafkaReleaseOf,
   type MetadataImage,
@@ -164,7 +164,7 @@ function recordsForKafka(image: MetadataImage, level: number): MetadataRecord[] 
     for (const resourceName of image.configs.names(resource))
       for (const name of image.configs.of(resource, resourceName).keys()) {
         // The list of retired brokers stays for `adopt`. Apache Kafka accepts unknown configs of brokers.
-        if (isGoalConfig(name) || !isMissingInKafka(resource, name, level)) continue;
+        if (isControllerConfig(name) || !isMissingInKafka(resource, name, level)) continue;
         printNotice(
           `note: Removed the setting ${name} from ${resource} ${resourceName || 'defaults'}, because Apache Kafka does not have it.`,
         );

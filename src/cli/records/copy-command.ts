@@ -1,5 +1,6 @@
 import {
   type Cluster,
+  describeBrokers,
   ExactCopy,
   isRetriableFailure,
   type KnownTopic,
@@ -51,8 +52,8 @@ export function runCopy(sourceName: string, targetName: string | undefined, flag
     withCluster(targetFlags(flags), async (target) => {
       const from = await requireTopic(source, sourceName);
       const to = await findOrCreateTarget(target, as, source, from);
-      // If --to contains brokers of the source cluster, the target may be the source topic itself. The topic ids are equal in that case.
-      if (to.id === from.id && to.id !== zeroUuid) throw sameTopicError(sourceName);
+      // If --to contains brokers of the source cluster, the target may be the source topic itself. A restored cluster has its topic ids too.
+      if (to.id === from.id && to.id !== zeroUuid && (await isSameCluster(source, target))) throw sameTopicError(sourceName);
       const name = flags.name ?? `copy-of-${sourceName}`;
       const mayAppend = flags.append === true;
       const id = `${sourceName} with id ${from.id}`;
@@ -72,6 +73,10 @@ export function runCopy(sourceName: string, targetName: string | undefined, flag
 /** Flags for the connection to the target. Another cluster never gets the password of the source cluster. */
 function targetFlags(flags: CopyFlags): AdminFlags {
   return flags.to === undefined ? flags : { bootstrapServer: flags.to, commandConfig: flags.toCommandConfig ?? null };
+}
+
+async function isSameCluster(source: Cluster, target: Cluster): Promise<boolean> {
+  return (await describeBrokers(source)).clusterId === (await describeBrokers(target)).clusterId;
 }
 
 function sameTopicError(topic: string): CliError {

@@ -12,6 +12,9 @@ import { clientProperties, explainConnections, updateClientSettings } from './cl
 import { createFirstAdmin } from './first-admin.ts';
 
 const renewalCheckIntervalMs = 60_000;
+const existingAdmin =
+  'the admin user keeps its password, so this broker cannot write client.properties. Copy the old file into the folder security of its data, and restart it. ' +
+  'If the password is lost, see "If the password of admin is lost" in docs/operating/security.md';
 const peerCheckDelayMs = 5_000;
 const renewalWarningIntervalMs = 86_400_000;
 
@@ -49,8 +52,12 @@ export class BrokerCertificateFiles {
     const address = { host: advertisedHost, port: advertisedPort ?? broker.port };
     await this.#files.write('address', formatAddress(address));
     const isFirstVoter = () => this.#settings.id === Math.min(...broker.raft.voters.map(({ id }) => id));
+    const isFirstStart = this.#files.find('newAdmin') !== undefined;
     const admin = await createFirstAdmin(this.#files, broker, { ...platform, isFirstVoter });
-    if (admin === undefined) return;
+    if (admin === undefined) {
+      if (isFirstStart && isFirstVoter() && this.#files.find('clientSettings') === undefined) platform.log.warn({}, existingAdmin);
+      return;
+    }
     await this.#files.write('clientSettings', clientProperties([address], admin, this.#files.find('authority')!));
     // `up` waits until this file is gone.
     this.#files.remove('newAdmin');

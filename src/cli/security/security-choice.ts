@@ -1,4 +1,5 @@
-import { isLoopback } from '#platform';
+import { type Disk, isLoopback } from '#platform';
+import { secureMarkerFile } from '#storage/format/restore-marker.ts';
 import type { BrokerSettings } from '../broker-options.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
@@ -48,6 +49,35 @@ export function requireSecurityChoice(settings: ListenerSettings, { insecure = f
     exitCodes.usage,
     { help: explainChoice(command) },
   );
+}
+
+/** Whether the brokers that a command starts check their clients, and whether the user has chosen that they do not. */
+export interface StartSecurity {
+  readonly isSecure: boolean;
+  readonly insecure: boolean;
+}
+
+/** Whether clients need TLS, a login or ACLs. A restore point stores the same fact. */
+export function isSecureBroker(settings: ListenerSettings): boolean {
+  return hasSecureListener(settings) || Boolean(settings.properties?.get('authorizer.class.name'));
+}
+
+/** Keeps the data of a secure cluster from being served without logins by accident. @throws CliError */
+export function requireSameSecurity(source: string, { isSecure, insecure }: StartSecurity): void {
+  if (isSecure || insecure) return;
+  throw new CliError(
+    `${source} is from a secure cluster, but everybody could read it here. Add --secure, or your own security settings.`,
+    exitCodes.usage,
+    {
+      help: `To serve it without logins, add --insecure. In a container, set ${variables.secure}=true or ${variables.insecure}=true.`,
+    },
+  );
+}
+
+/** Calls {@link requireSameSecurity} if a restore has written one of these data directories. */
+export function requireRestoredSecurity(disk: Disk, directories: readonly (string | undefined)[], security: StartSecurity): void {
+  const restored = directories.find((path) => path !== undefined && disk.stat(`${path}/${secureMarkerFile}`) !== undefined);
+  if (restored !== undefined) requireSameSecurity(`The data in ${restored}`, security);
 }
 
 function explainChoice(command: string): string {

@@ -11,6 +11,8 @@ export type MessageToSupervisor =
    * A retired broker stays outside the cluster.
    */
   | { readonly type: 'readiness'; readonly problem?: string; readonly hasJoined?: boolean; readonly isRetired?: boolean }
+  /** The broker may need this much longer to stop, for its last upload. */
+  | { readonly type: 'stopping'; readonly delayMs: number }
   /** Lists the faults of all brokers, after an optional change. */
   | { readonly type: 'faults'; readonly request: number; readonly change?: readonly [broker: number, changes: Partial<BrokerFaults>] };
 

@@ -1,7 +1,7 @@
 import { type Disk, DiskError, type Platform } from '#platform';
 import { explainUnfinishedRestore } from '#storage/format/restore-marker.ts';
 import { warnIfUnknown } from '../advertised-host.ts';
-import { checkRestoreIfEmpty, needsRestore, restoreUnlessFirstStart } from '../backup/restore-if-empty.ts';
+import { checkRestoreIfEmpty, needsRestore, restoreIfEmpty } from '../backup/restore-if-empty.ts';
 import { checkBucket, checkBucketFlags, openBrokerBucket } from '../broker-bucket.ts';
 import { defaultDataDirectory } from '../broker-options.ts';
 import { CliError } from '../cli-error.ts';
@@ -11,7 +11,7 @@ import { hostEnvironment } from '../host-environment.ts';
 import { explainHostError, portDenied } from '../listen-error.ts';
 import { loadInit } from '../load-init.ts';
 import { printNotice } from '../print.ts';
-import { readSecurityFlags, requireSecurityChoice } from '../security/security-choice.ts';
+import { isSecureBroker, readSecurityFlags, requireRestoredSecurity, requireSecurityChoice } from '../security/security-choice.ts';
 import { loadEnvironment } from '../settings.ts';
 import { checkMajority } from './check-majority.ts';
 import { choosePort, findListenError } from './free-ports.ts';
@@ -50,10 +50,12 @@ export async function prepareCluster(flags: UpFlags, platform: Platform): Promis
   for (const note of plan.notes) printNotice(`note: ${note}`);
   await checkPorts(plan);
   if (plan.advertisedHost !== undefined) void warnIfUnknown(plan.advertisedHost);
-  if (restores) await restoreUnlessFirstStart(flags, plan.brokers, platform);
+  const startSecurity = { ...security, isSecure: files !== undefined || isSecureBroker(plan) };
+  if (restores) await restoreIfEmpty(flags, { ...plan, security: startSecurity }, platform);
   const directories = [plan.dataDirectory, ...plan.brokers.map(({ directory }) => directory)].filter((path) => path !== undefined);
-  const { bucket, notes } = await openBrokerBucket(flags, directories, platform.disk);
-  await checkBucket({ bucket, notes }, platform).finally(() => bucket?.store.close());
+  requireRestoredSecurity(platform.disk, directories, startSecurity);
+  const opened = await openBrokerBucket(flags, directories, platform.disk);
+  const bucket = await checkBucket(opened, platform).finally(() => opened.bucket?.store.close());
   return { ...plan, securityFiles: files, bucket: bucket?.store.location };
 }
 

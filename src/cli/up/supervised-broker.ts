@@ -34,11 +34,14 @@ export class SupervisedBroker {
   hasJoined = false;
   /** True if the broker has started with the data of a retired broker, so that it does not get ready. */
   isRetired = false;
+  /** True if the broker has reported an error when it was stopped, such as records that the bucket lacks. */
+  hasFailedToStop = false;
   readonly #clock: Clock;
   readonly #events: SupervisorEvents;
   #child: ChildProcess | undefined;
   #faults: BrokerFaults = { state: 'running', delayMs: 0, isIsolated: false };
   #restart: Timer | undefined;
+  #killTimer: Timer | undefined;
   #startedAt = 0;
   readonly #backoff = new Backoff(restartDelays);
   #problem: string | undefined = stillStarting;
@@ -123,18 +126,22 @@ export class SupervisedBroker {
 
   #stop(): Promise<void> {
     this.#restart?.cancel();
-    const child = this.#child;
-    if (child === undefined) return Promise.resolve();
+    if (this.#child === undefined) return Promise.resolve();
     if (this.#stopping !== undefined) return this.#stopping.promise;
     this.#stopping = Promise.withResolvers();
-    const killTimer = this.#clock.after(stopTimeoutMs, () => {
-      this.#events.note(`Broker ${this.plan.id} did not stop within ${stopTimeoutMs / 1000} s. Killing it.`);
-      child.kill('SIGKILL');
-    });
+    this.#killAfter(stopTimeoutMs);
     this.#send({ type: 'stop' });
     // A paused process would not read the message.
     this.#continue();
-    return this.#stopping.promise.finally(() => killTimer.cancel());
+    return this.#stopping.promise;
+  }
+
+  #killAfter(timeoutMs: number): void {
+    this.#killTimer?.cancel();
+    this.#killTimer = this.#clock.after(timeoutMs, () => {
+      this.#events.note(`Broker ${this.plan.id} did not stop within ${timeoutMs / 1000} s. Killing it.`);
+      this.#child?.kill('SIGKILL');
+    });
   }
 
   #pause(): void {
@@ -152,6 +159,7 @@ export class SupervisedBroker {
       return;
     }
     if (message.type === 'hangup') return this.change({ state: 'stopped' });
+    if (message.type === 'stopping') return this.#stopping && this.#killAfter(stopTimeoutMs + message.delayMs);
     if (message.type === 'readiness') {
       this.#problem = message.problem;
       this.isRetired = message.isRetired === true;
@@ -181,6 +189,8 @@ export class SupervisedBroker {
   #handleExit(code: number | null, signal: NodeJS.Signals | null): void {
     const stopping = this.#stopping;
     this.#stopping = undefined;
+    this.#killTimer?.cancel();
+    this.hasFailedToStop = stopping !== undefined && code === exitCodes.failed;
     stopping?.resolve();
     if (this.#isClosed || this.#faults.state === 'stopped') return;
     if (stopping !== undefined) {

@@ -1,5 +1,6 @@
 import type { BrokerFaults, ClusterControls } from '#http/cluster-controls.ts';
 import type { Clock } from '#platform';
+import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { SupervisedBroker, type SupervisorEvents } from './supervised-broker.ts';
 import type { PlannedBroker } from './up-options.ts';
 
@@ -15,4 +16,10 @@ export function superviseBrokers(
   };
   const brokers = plans.map((plan) => new SupervisedBroker(plan, clock, { ...events, controls }));
   return brokers;
+}
+
+/** Stops all brokers. @returns `code`, or an error in place of a success if a broker has failed to stop cleanly */
+export async function closeBrokers(brokers: readonly SupervisedBroker[], code: ExitCode): Promise<ExitCode> {
+  await Promise.all(brokers.map((broker) => broker.close()));
+  return code === exitCodes.ok && brokers.some(({ hasFailedToStop }) => hasFailedToStop) ? exitCodes.failed : code;
 }

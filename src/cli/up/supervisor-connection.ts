@@ -44,6 +44,11 @@ export class SupervisorConnection implements ClusterControls {
     this.#send({ type: 'listening' });
   }
 
+  /** Keeps `up` from killing the broker for this much longer. */
+  extendStop(delayMs: number): void {
+    this.#send({ type: 'stopping', delayMs });
+  }
+
   /** Tells `up` when the broker is ready, and until then, why it is not. This is faster than an HTTP request of `up`. */
   async reportReadiness(status: Pick<Broker['status'], 'readiness' | 'state' | 'isRetired'>): Promise<void> {
     let reported: string | undefined;

@@ -5,7 +5,7 @@ import { keepProcessAlive, onStopSignals } from '../signals.ts';
 import { readyMessage, readyMessageAsJson } from './banner.ts';
 import { prepareCluster } from './prepare-cluster.ts';
 import type { SupervisedBroker } from './supervised-broker.ts';
-import { superviseBrokers } from './supervised-brokers.ts';
+import { closeBrokers, superviseBrokers } from './supervised-brokers.ts';
 import type { ClusterPlan, PlannedBroker, UpFlags } from './up-options.ts';
 
 const pollIntervalMs = 5;
@@ -32,7 +32,7 @@ export async function runUp(flags: UpFlags): Promise<ExitCode> {
         if (isStopping) return;
         isStopping = true;
         printNotice(reason ?? 'Stopping all brokers (Ctrl-C again kills them).');
-        Promise.all(brokers.map((broker) => broker.close())).then(() => resolve(code), reject);
+        closeBrokers(brokers, code).then(resolve, reject);
       };
       onStopSignals(clock, {
         // A clean shutdown on request is a success, so the exit code is 0.

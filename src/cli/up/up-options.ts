@@ -52,6 +52,8 @@ export interface ClusterPlan {
   hosts: readonly string[];
   /** The host advertised to clients; undefined to advertise to each client the host that it connected to. */
   advertisedHost: string | undefined;
+  /** The configs that all brokers get. */
+  properties: ReadonlyMap<string, string>;
   /** Warnings to print before the brokers start. */
   notes: readonly string[];
   /** The CA and the client settings of a secure cluster. */
@@ -103,6 +105,7 @@ export function planCluster(flags: UpFlags, disk: Disk, environment: Environment
     isDurable: dataDirectory !== undefined && !acknowledgesBeforeSync(settings),
     hosts: listen.length === 0 ? loopbackHosts : listen,
     advertisedHost,
+    properties: settings,
     notes: [
       ...environment.notes,
       ...(advertisedHost !== undefined && listen.length === 0 ? [loopbackOnlyNote(advertisedHost)] : []),

@@ -7,7 +7,7 @@ import { keepProcessAlive, onStopSignals } from '../signals.ts';
 import { ChildCommand, CommandStartError, checkCommand, commandEnvironment } from './child-command.ts';
 import { prepareCluster } from './prepare-cluster.ts';
 import type { SupervisedBroker } from './supervised-broker.ts';
-import { superviseBrokers } from './supervised-brokers.ts';
+import { closeBrokers, superviseBrokers } from './supervised-brokers.ts';
 import { startBrokers } from './up-command.ts';
 import type { UpFlags } from './up-options.ts';
 
@@ -42,7 +42,7 @@ async function runWithCluster(words: readonly string[], flags: UpFlags, hasPort:
   let isStopping = false;
   let brokers: SupervisedBroker[] = [];
   try {
-    return await new Promise<ExitCode>((resolve, reject) => {
+    const exitCode = await new Promise<ExitCode>((resolve, reject) => {
       const stopBefore = (code: ExitCode) => {
         isStopping = true;
         resolve(code);
@@ -75,9 +75,11 @@ async function runWithCluster(words: readonly string[], flags: UpFlags, hasPort:
         })
         .catch(reject);
     });
+    isStopping = true;
+    return await closeBrokers(brokers, exitCode);
   } finally {
     isStopping = true;
-    await Promise.all(brokers.map((broker) => broker.close()));
+    await closeBrokers(brokers, exitCodes.failed);
     removeSignalHandlers();
     if (temporary !== undefined) await platform.disk.removeInBackground(temporary);
     releaseProcess();

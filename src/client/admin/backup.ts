@@ -15,7 +15,12 @@ export interface BackupStatus {
   readonly problem: string | null;
   readonly damageCount: number;
   readonly damage: string[];
-  readonly brokers: { readonly id: number; readonly pendingBytes: number | null; readonly diskFullInMs: number | null }[];
+  readonly brokers: {
+    readonly id: number;
+    readonly pendingBytes: number | null;
+    readonly diskFullInMs: number | null;
+    readonly problem: string | null;
+  }[];
 }
 
 /**
@@ -35,10 +40,11 @@ export function readBackupStatus(cluster: Cluster): Promise<BackupStatus> {
       ageMs: known(response.ageMs),
       storedBytes: known(response.storedBytes),
       damage: [...response.damage],
-      brokers: response.brokers.map(({ brokerId, pendingBytes, diskFullInMs }) => ({
+      brokers: response.brokers.map(({ brokerId, pendingBytes, diskFullInMs, problem }) => ({
         id: brokerId,
         pendingBytes: known(pendingBytes),
         diskFullInMs: known(diskFullInMs),
+        problem: problem || null,
       })),
     };
   });

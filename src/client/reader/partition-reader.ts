@@ -237,6 +237,8 @@ async function fetchFrom(
   });
 }
 
+const bucketFailure = 'These records are in the bucket, and the broker could not read them from there. Its log says why.';
+
 function interpret(
   cluster: Cluster,
   position: LogPosition,
@@ -246,10 +248,10 @@ function interpret(
 ): ReadOutcome | Promise<ReadOutcome> {
   const { errorCode, divergingEpoch, lastStableOffset, highWatermark } = fetched;
   if (errorCode === 'OFFSET_OUT_OF_RANGE') return moveIntoRange(cluster, position).catch(failure);
-  if (errorCode !== 'NONE')
-    return failure(
-      new KafkaError(errorCode, `reading ${nameOf(position)} at offset ${position.offset} failed: ${errorSentence(errorCode)}`),
-    );
+  if (errorCode !== 'NONE') {
+    const reason = fetched.hasBucketFailed ? bucketFailure : errorSentence(errorCode);
+    return failure(new KafkaError(errorCode, `reading ${nameOf(position)} at offset ${position.offset} failed: ${reason}`));
+  }
   if (divergingEpoch.endOffset >= 0n) {
     position.leaderEpoch = divergingEpoch.epoch;
     if (divergingEpoch.endOffset < position.offset) return { type: 'gap', gap: moveTo(position, divergingEpoch.endOffset) };

@@ -1,6 +1,6 @@
 /** Brings one topic of a restore point back into a running cluster. */
 import type { RestoredPartition, RestorePoint } from '#bucket';
-import { type MetadataImage, managedByRegistry, replicationFactorOf, restoreInProgress, type TopicImage } from '#metadata';
+import { managedByRegistry, replicationFactorOf, restoreInProgress, type TopicImage } from '#metadata';
 import { formatBytes, formatSetting, pluralize } from '#notation';
 import { KafkaError } from '#protocol';
 import { deleteRecordsBefore } from '../admin/change-topics.ts';
@@ -42,7 +42,7 @@ export interface TopicRestoreResult {
   readonly warnings: readonly string[];
 }
 
-type Point = Pick<RestorePoint, 'sequence' | 'timeMs' | 'partitions' | 'read' | 'readMetadata'>;
+type Point = Pick<RestorePoint, 'sequence' | 'timeMs' | 'partitions' | 'read' | 'readMetadata' | 'topicDefaults'>;
 
 /** The source of the unfinished restore into a topic; undefined if there is none. */
 export async function findUnfinishedRestore(cluster: Cluster, name: string): Promise<{ topic: string; sequence: number } | undefined> {
@@ -66,7 +66,7 @@ export async function restoreTopic(cluster: Cluster, point: Point, options: Topi
   const stored = point.partitions().filter(({ topicId }) => topicId === source.id);
   const offsets = restoresOffsets ? await readStoredOffsets(point, source) : [];
   const restoreId = `${sourceName} from point ${point.sequence} at ${new Date(point.timeMs).toISOString()}`;
-  const layout = await planLayout(cluster, name, source, image);
+  const layout = await planLayout(cluster, name, source, new Map([...point.topicDefaults, ...image.configs.of('topic', sourceName)]));
   signal?.throwIfAborted();
 
   const warnings: string[] = [];
@@ -99,10 +99,10 @@ export async function restoreTopic(cluster: Cluster, point: Point, options: Topi
   return { partitions: layout.partitions, bytes, groups, warnings };
 }
 
-async function planLayout(cluster: Cluster, name: string, source: TopicImage, { configs }: MetadataImage): Promise<TopicLayout> {
+async function planLayout(cluster: Cluster, name: string, source: TopicImage, configs: ReadonlyMap<string, string>): Promise<TopicLayout> {
   const { brokers } = await readMetadata(cluster, []);
   const replicationFactor = Math.min(replicationFactorOf(source.partitions[0]!), brokers.size);
-  const settings = Object.fromEntries([...configs.of('topic', source.name)].filter(([setting]) => !omittedSettings.has(setting)));
+  const settings = Object.fromEntries([...configs].filter(([setting]) => !omittedSettings.has(setting)));
   return { name, partitions: source.partitions.length, replicationFactor, settings };
 }
 

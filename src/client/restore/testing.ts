@@ -35,6 +35,7 @@ export function fakePoint(logs: readonly FakeLog[], more: { settings?: Record<st
   ];
   return {
     sequence: 5,
+    topicDefaults: new Map<string, string>(),
     timeMs: 1_000_000,
     partitions: () => partitions,
     readMetadata: async () => ({ records, image: applyRecords(records) }),

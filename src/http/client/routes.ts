@@ -888,6 +888,8 @@ export interface RouteMethods {
       pendingBytes: number | null;
       /** Time until its disk is full. `null` unless the backup is stale and the free space shrinks */
       diskFullInMs: number | null;
+      /** Why it cannot read what the controller has uploaded */
+      problem: string | null;
     }[];
   }>;
   /**

@@ -30,6 +30,7 @@ export const backupRoute: Route = jsonRoute({
         id: Type.Integer(),
         pendingBytes: amount('Size of its records that are not uploaded yet. `null` if the broker does not respond'),
         diskFullInMs: amount('Time until its disk is full. `null` unless the backup is stale and the free space shrinks'),
+        problem: nullable(Type.String(), 'Why it cannot read what the controller has uploaded'),
       }),
       { description: 'The running brokers' },
     ),

@@ -1,7 +1,7 @@
 import type { KnownPartition, KnownTopic } from '#client';
 import { formatBrokerIds } from '#notation';
 import { NetworkError } from '#platform';
-import type { KafkaError } from '#protocol';
+import { asSentence, type KafkaError } from '#protocol';
 import { isValidationPostponed } from '#schemas/model/errors.ts';
 import { brokerAddress, type ClusterView } from '../backend.ts';
 import { HttpProblem, httpProblemOfErrorCode, type RequestEffect } from './problem.ts';
@@ -25,6 +25,9 @@ export function httpProblemOfPartition(view: ClusterView, key: PartitionKey, err
     return new HttpProblem(404, 'UNKNOWN_TOPIC_OR_PARTITION', 'The topic was deleted during the request.');
   if (isValidationPostponed(error)) return new HttpProblem(503, 'SCHEMA_REGISTRY_FAILED', error.message);
   const partition = topic?.partitions[key.partition];
+  // A leader gives its own reason if it refuses records for a while, for example during a restore.
+  if (error.errorName === 'NOT_ENOUGH_REPLICAS' && partition !== undefined && hasEnoughReplicas(view, topic!, partition))
+    return new HttpProblem(503, error.errorName, `${asSentence(error.message)} ${retryAdvice}`);
   const reason = partition && explainUnavailability(view, `${topic!.name}-${key.partition}`, partition.leader, error);
   if (reason === undefined) return httpProblemOfErrorCode(error.errorName, effect, error.message);
   // Without a controller, the metadata is out of date, so do not say which replicas are down.
@@ -61,6 +64,10 @@ function explainUnavailability(view: ClusterView, name: string, leaderId: number
     default:
       return undefined;
   }
+}
+
+function hasEnoughReplicas({ broker }: ClusterView, { name }: KnownTopic, { partition, replicas, isr }: KnownPartition): boolean {
+  return isr.length >= (broker?.replicaStatus(name, partition).minInsyncReplicas ?? replicas.length);
 }
 
 function describeMissingReplicas(

@@ -1,5 +1,8 @@
 import { atLeast, type ConfigDefinition, defineConfig } from './definition.ts';
 
+/** The config in which the controller stores the `Ownership` of the bucket. */
+export const bucketOwnershipConfig = 'bucket.ownership';
+
 /** The settings of the backup to a bucket. Apache Kafka has none of them. */
 export const bucketConfigs: readonly ConfigDefinition[] = [
   defineConfig(
@@ -29,6 +32,20 @@ export const bucketConfigs: readonly ConfigDefinition[] = [
     7 * 24 * 60 * 60 * 1000,
     'How long restore points, and so deleted topics and records, stay in the bucket. The latest point never expires.',
     { rule: atLeast(1000), dynamic: true },
+  ),
+  defineConfig(
+    'bucket.shutdown.timeout.ms',
+    'int',
+    20_000,
+    'How long a stopping broker waits for the upload of its last records. If some are missing afterwards, it exits with an error.',
+    { rule: atLeast(0), dynamic: true },
+  ),
+  defineConfig(
+    bucketOwnershipConfig,
+    'string',
+    '',
+    'The id of the prefix that this cluster owns, and its last writers. The controller sets this config.',
+    { dynamic: true },
   ),
   defineConfig(
     'bucket.take.over',

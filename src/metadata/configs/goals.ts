@@ -1,6 +1,8 @@
 /** The goals of a cluster. They are stored as configs of all brokers, so Apache Kafka can read the metadata log at any time. */
+
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { configResourceCodes, type MetadataImage } from '../image/image.ts';
+import { bucketOwnershipConfig } from './bucket-configs.ts';
 import type { EffectiveConfigs } from './effective-configs.ts';
 
 export interface Goals {
@@ -24,9 +26,9 @@ export const maxGoalEntries = 900;
 
 const parsedGoals = new WeakMap<ReadonlyMap<string, string>, Goals>();
 
-/** True for the configs that store goals. They belong to one cluster, and must not be copied to another one. */
-export function isGoalConfig(name: string): boolean {
-  return name.startsWith('cluster.goal.');
+/** True for the configs that only the controller sets, such as goals. They belong to one cluster, and must not be copied to another one. */
+export function isControllerConfig(name: string): boolean {
+  return name.startsWith('cluster.goal.') || name === bucketOwnershipConfig;
 }
 
 /** Reads the goals. Returns the same object until a config of all brokers changes. */

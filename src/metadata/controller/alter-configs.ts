@@ -6,7 +6,8 @@ import {
   incrementalAlterConfigs as incrementalApi,
 } from '#protocol/apis/incremental-alter-configs.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
-import { isGoalConfig } from '../configs/goals.ts';
+import { bucketOwnershipConfig } from '../configs/bucket-configs.ts';
+import { isControllerConfig } from '../configs/goals.ts';
 import { checkGroupLimits } from '../configs/group-limits.ts';
 import { escapeUserInput } from '../configs/parse.ts';
 import { checkRegistryTopicConfigs, managedByRegistry } from '../configs/registry-topic.ts';
@@ -43,7 +44,7 @@ interface ResourceChange {
  */
 export function alterConfigs(state: ControllerState, request: AlterConfigsRequest): Steps<Decision<AlterConfigsResponseInput>> {
   return alterResources(state, request, ({ configs }, change) => {
-    for (const name of change.before.keys()) if (!isGoalConfig(name) && name !== managedByRegistry) change.after.delete(name);
+    for (const name of change.before.keys()) if (!isControllerConfig(name) && name !== managedByRegistry) change.after.delete(name);
     for (const { name, value } of configs) {
       if (value === null) throw new KafkaError('INVALID_REQUEST', `the request contains no value for config ${escapeUserInput(name)}`);
       change.after.set(name, value);
@@ -181,12 +182,11 @@ function validateChange(state: ControllerState, change: ResourceChange): void {
     throw new KafkaError('POLICY_VIOLATION', `a ${change.resource} can have at most ${maxConfigsPerResource} configs`);
   for (const name of changed) checkConfigLength(name, change.after.get(name)!);
   // A tool that copies the configs of another cluster must not retire brokers here.
-  const goal = change.resource === 'broker' ? changed.find(isGoalConfig) : undefined;
-  if (goal !== undefined)
-    throw new KafkaError(
-      'INVALID_CONFIG',
-      `only the controller sets ${escapeUserInput(goal)}; use \`cluster retire\`, \`cluster balance\` or \`topic alter --replicas\``,
-    );
+  const own = change.resource === 'broker' ? changed.find(isControllerConfig) : undefined;
+  if (own !== undefined) {
+    const commands = own === bucketOwnershipConfig ? 'bucket.take.over' : '`cluster retire`, `cluster balance` or `topic alter --replicas`';
+    throw new KafkaError('INVALID_CONFIG', `only the controller sets ${escapeUserInput(own)}; use ${commands}`);
+  }
   if (change.resource === 'broker' && change.name !== '' && changed.includes('min.insync.replicas')) {
     throw new KafkaError(
       'INVALID_CONFIG',

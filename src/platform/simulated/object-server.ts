@@ -1,5 +1,5 @@
 import type { Clock } from '../clock.ts';
-import { type ObjectStore, ObjectStoreError } from '../object-store.ts';
+import { type ObjectStore, ObjectStoreError, type StoredObject } from '../object-store.ts';
 import { MemoryObjectStore } from './object-store.ts';
 import type { SeededRandom } from './random.ts';
 import type { SimulatedWorld } from './world.ts';
@@ -19,6 +19,16 @@ export class SimulatedObjectServer {
   readonly unreachableFrom = new Set<string>();
   /** How often writes and deletions fail, and how long after its timeout a late request can take effect. Its sender may be dead by then. */
   faults: { readonly probability: number; readonly maxLateMs: number } | undefined;
+  /** All writes fail while the store is full. All requests fail while it refuses the credentials. */
+  condition: 'full' | 'refused' | undefined;
+  /** How often a bit of an upload flips on its way. */
+  damageProbability = 0;
+  /** Whether the server stores such an upload, instead of rejecting it. */
+  ignoresChecksums = false;
+  /** Objects that the server has, but reports as missing. Listings omit those with `isUnlisted`. */
+  readonly denied = new Map<string, { readonly isUnlisted: boolean }>();
+  /** Average delay of a request, and of a response. */
+  meanDelayMs: number;
   /** Hosts whose requests never fail. */
   readonly reliableHosts = new Set<string>();
   /** Called after each write. @param previous the content that it has replaced */
@@ -27,33 +37,46 @@ export class SimulatedObjectServer {
   onEvent: ((what: string) => void) | undefined;
   readonly #world: SimulatedWorld;
   readonly #random: SeededRandom;
-  readonly #meanDelayMs: number;
 
-  /** @param options.meanDelayMs average delay of a request, and of a response */
   constructor(world: SimulatedWorld, { meanDelayMs }: { readonly meanDelayMs: number }) {
     this.#world = world;
     this.#random = world.random.fork('object server');
-    this.#meanDelayMs = meanDelayMs;
+    this.meanDelayMs = meanDelayMs;
   }
 
   /** Creates a client for the process that runs on a host. */
   connect(host: string): ObjectStore {
     const { store } = this;
     const { clock } = this.#world.node(host).platform;
-    const send = <Result>(operation: string, act: () => Promise<Result>) => this.#send(host, clock, operation, act);
+    const { denied } = this;
+    const send = <Result>(operation: string, act: () => Promise<Result>) =>
+      this.#send(host, clock, operation, async () => {
+        const { condition } = this;
+        if (condition === 'refused' || (condition === 'full' && operation === 'put'))
+          throw new ObjectStoreError(condition, `${store.location} is ${condition === 'full' ? 'full' : 'refusing the credentials'}`);
+        return act();
+      });
     return {
       location: store.location,
       put: (name, parts, options) =>
         send('put', async () => {
           const previous = store.objects.get(name);
-          await store.put(name, parts, options);
+          await store.put(name, this.#transfer(parts), options);
           this.onWritten?.(name, previous);
         }),
-      get: (name, range) => send('get', () => store.get(name, range)),
+      rejectsDamagedUploads: () => send('put', async () => !this.ignoresChecksums),
+      get: (name, range) =>
+        send('get', async () => {
+          if (denied.has(name)) throw new ObjectStoreError('missing', `${store.location}/${name} does not exist`);
+          return store.get(name, range);
+        }),
       async *list(folder, { after = '', limit = Number.POSITIVE_INFINITY } = {}) {
+        const isListed = ({ name }: StoredObject) => denied.get(name)?.isUnlisted !== true;
         for (let [last, left] = [after, limit]; left > 0; left -= pageSize) {
-          const options = { after: last, limit: Math.min(left, pageSize) };
-          const page = await send('list', () => Array.fromAsync(store.list(folder, options)));
+          const [count, options] = [Math.min(left, pageSize), { after: last, limit: pageSize + denied.size }];
+          const page = await send('list', async () =>
+            (await Array.fromAsync(store.list(folder, options))).filter(isListed).slice(0, count),
+          );
           yield* page;
           if (page.length < pageSize) return;
           last = page.at(-1)!.name;
@@ -66,6 +89,16 @@ export class SimulatedObjectServer {
         }),
       close() {},
     };
+  }
+
+  /** The bytes of an upload as the server stores them. @throws ObjectStoreError if it notices damage */
+  #transfer(parts: readonly Uint8Array[]): readonly Uint8Array[] {
+    if (this.damageProbability === 0 || !this.#random.chance(this.damageProbability)) return parts;
+    this.onEvent?.('damaged upload');
+    if (!this.ignoresChecksums) throw new ObjectStoreError('unavailable', `${this.store.location} has got a wrong checksum`);
+    const bytes = Buffer.concat(parts);
+    bytes[this.#random.below(bytes.length)]! ^= 1;
+    return [bytes];
   }
 
   #send<Result>(host: string, clock: Clock, operation: string, act: () => Promise<Result>): Promise<Result> {
@@ -99,6 +132,6 @@ export class SimulatedObjectServer {
   }
 
   #drawDelayMs(): number {
-    return this.#random.exponential(this.#meanDelayMs);
+    return this.#random.exponential(this.meanDelayMs);
   }
 }

@@ -11,6 +11,10 @@ export class MemoryObjectStore implements ObjectStore {
     this.objects.set(name, Buffer.concat(parts));
   }
 
+  async rejectsDamagedUploads(): Promise<boolean> {
+    return true;
+  }
+
   async get(name: string, range?: ByteRange): Promise<Buffer> {
     const bytes = this.objects.get(name);
     if (bytes === undefined) throw new ObjectStoreError('missing', `${this.location}/${name} does not exist`);

@@ -1,4 +1,4 @@
-import { fetchPartitionExtensions, fetchRequestPartitionExtensions } from '../extensions/tagged-fields.ts';
+import { fetchPartitionExtensions, fetchRequestExtensions, fetchRequestPartitionExtensions } from '../extensions/tagged-fields.ts';
 import {
   array,
   defineApi,
@@ -79,6 +79,7 @@ export const fetch = defineApi({
       { versions: '7+' },
     ),
     rackId: string('identifier', { versions: '11+', default: '', ignorable: true }),
+    ...fetchRequestExtensions,
   },
   response: {
     throttleTimeMs: int32({ ignorable: true }),

@@ -1,8 +1,11 @@
 /** The APIs of the backup to a bucket. */
-import { array, bool, defineApi, errorCode, int8, int32, int64, string, uuid } from '../schema/index.ts';
+import { array, bool, defineApi, errorCode, float64, int8, int32, int64, string, struct, uuid } from '../schema/index.ts';
 
 /** The steps of a cut, in their order. */
 export const cutSteps = { announce: 0, hold: 1, release: 2 } as const;
+
+/** Whether a broker can still acknowledge records. One that is `draining` accepts no new ones, but waits for the commit of earlier ones. */
+export const writeStates = { open: 0, draining: 1, closed: 2 } as const;
 
 /**
  * TakeBackupCut: the controller collects the high watermarks of one instant. It tells each broker what is uploaded, then makes all brokers
@@ -22,6 +25,8 @@ export const takeBackupCut = defineApi({
     cutId: int32(),
     /** For the step `announce`: the partitions of this broker that have records in the bucket. */
     uploaded: array({ topicId: uuid(), partition: int32(), endOffset: int64(), lastEpoch: int32(), stableOffset: int64() }),
+    /** For the step `announce`: the entry that has these records. A broker reads it to prove that it has the same bucket. */
+    entry: struct({ sequence: float64(), writtenAtMs: float64(), writerToken: string('text') }, { tag: 0 }),
   },
   response: {
     /** REQUEST_TIMED_OUT for a release if the hold had ended earlier. */
@@ -51,16 +56,37 @@ export const takeBackupCut = defineApi({
       /** Leader epoch of the record before `remoteEndOffset`; -1 if unknown. */
       remoteLastEpoch: int32({ default: -1 }),
     }),
+    /** For the step `hold`: one of {@link writeStates}. */
+    writeState: int8({ tag: 0, default: 0 }),
   },
 });
 
-/** AwaitBackup: a broker that is about to stop asks the controller for one more restore point. The response follows the attempt. */
+/** AwaitBackup: a broker that is about to stop asks the others whether they stay, and the controller for one more upload. */
 export const awaitBackup = defineApi({
   key: 10_016,
   name: 'AwaitBackup',
   versions: '0',
   flexible: '0+',
-  listeners: ['controller'],
-  request: { brokerId: int32() },
-  response: { errorCode: errorCode() },
+  listeners: ['broker', 'controller'],
+  request: {
+    brokerId: int32(),
+    /** How long the response may wait for a new upload. With 0, there is none. */
+    timeoutMs: int32({ tag: 0, default: 3000 }),
+  },
+  response: {
+    /** NOT_CONTROLLER if the recipient runs no uploader, although it should upload. */
+    errorCode: errorCode(),
+    /** Whether the recipient is stopping too. */
+    isStopping: bool({ tag: 0, default: false }),
+    /** Whether the newest entry has released the prefix. */
+    isReleased: bool({ tag: 1, default: false }),
+    /** Why the last upload has not created a restore point; empty if it has. */
+    problem: string({ tag: 2, default: '' }),
+    /** Whether another attempt would fail too, until an operator acts. */
+    needsOperator: bool({ tag: 3, default: false }),
+    /** Whether the latest restore point has all uploaded records, and the current metadata. */
+    isAtPoint: bool({ tag: 4, default: false }),
+    /** Whether the recipient still waits for its last upload. */
+    isWaiting: bool({ tag: 5, default: false }),
+  },
 });

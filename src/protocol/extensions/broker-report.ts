@@ -42,6 +42,8 @@ export interface BackupBacklog {
   readonly pendingBytes: number;
   /** Time until the disk is full, at the recent rate. Null unless the backup is stale and the free space shrinks. */
   readonly diskFullInMs: number | null;
+  /** Why this broker cannot read what the controller has uploaded. */
+  readonly problem?: string | undefined;
 }
 
 /** The values in each sample of a broker's history. Records and bytes are per second, and `cpu` is a number of cores. */

@@ -35,6 +35,22 @@ export const bucketEntryHead = defineMessage({
     hasCut: bool(),
     /** Why the cut is no restore point. */
     problems: array(string()),
+    /** The first entry chooses it, and all others repeat it. */
+    prefixId: string({ tag: 0, default: '' }),
+    /** Random for each uploader and each claim. The cluster stores it before it writes. */
+    writerToken: string({ tag: 1, default: '' }),
+    /** Whether the writer has stopped cleanly, so that a successor may take over at once. */
+    isReleased: bool({ tag: 2, default: false }),
+    /** `bucket.idle.interval.ms` of the writer. */
+    idleIntervalMs: int32({ tag: 3, default: 60_000 }),
+    /** The retention and cleanup configs that the brokers have set for all topics, under their names in a topic. */
+    topicDefaults: array({ name: string(), value: string() }, { tag: 4 }),
+    /** Whether clients need TLS, a login or ACLs. */
+    isSecure: bool({ tag: 5, default: false }),
+    /** In a stored catalog: the objects that its writer could not read. It lacks their content. */
+    unreadable: array({ object: string(), sequence: number(), message: string() }, { tag: 6 }),
+    /** In a stored catalog: no log has a higher id, not even one of an unreadable entry. */
+    maxLogId: int32({ tag: 7, default: 0 }),
   },
 });
 

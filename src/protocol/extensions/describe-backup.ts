@@ -3,7 +3,8 @@ import { array, bool, defineApi, errorCode, float64, int32, string } from '../sc
 /**
  * - `off`: no broker has a bucket.
  * - `starting`: the first restore point is not known yet, and not overdue.
- * - `stale`: the newest restore point is older than `bucket.upload.interval.ms` plus `bucket.stale.after.ms`.
+ * - `stale`: the newest restore point is older than `bucket.upload.interval.ms` plus `bucket.stale.after.ms`, or uploads fail until an
+ *   operator acts.
  * - `damaged`: the backup is current, but objects are missing or damaged.
  */
 export const backupStates = ['off', 'starting', 'current', 'stale', 'damaged'] as const;
@@ -45,6 +46,6 @@ export const describeBackup = defineApi({
     damageCount: int32(),
     damage: array(string()),
     /** The fields are those of `BackupBacklog`. Both amounts are unknown if the broker has not responded. */
-    brokers: array({ brokerId: int32(), pendingBytes: amount(), diskFullInMs: amount() }),
+    brokers: array({ brokerId: int32(), pendingBytes: amount(), diskFullInMs: amount(), problem: string({ tag: 0, default: '' }) }),
   },
 });

@@ -54,13 +54,19 @@ export const brokerHeartbeatRequestExtensions = {
   ),
 };
 
+/** Fields of a Fetch request. */
+export const fetchRequestExtensions = {
+  /** Set by the uploader of the backup. It reads like a consumer, but does not count as one. */
+  isUpload: bool({ versions: '12+', tag: 10_000, default: false, ignorable: true }),
+};
+
 /** Fields of a partition in the Fetch request of a follower. */
 export const fetchRequestPartitionExtensions = {
   /** The follower's log has diverged, but it has all records of the leader below this offset. It asks again before it truncates. */
   commonEndOffset: int64({ versions: '12+', tag: 10_000, default: -1n }),
 };
 
-/** Fields of a partition in a Fetch response. Consumers get only `isDownloading`. */
+/** Fields of a partition in a Fetch response. Consumers get only those about the bucket. */
 export const fetchPartitionExtensions = {
   /**
    * Set if compaction has removed tombstones above the fetch offset. The follower may still have records that these tombstones deleted
@@ -93,6 +99,8 @@ export const fetchPartitionExtensions = {
   ),
   /** The response has no records only because the broker is still downloading them from the bucket. */
   isDownloading: bool({ versions: '12+', tag: 10_003, default: false, ignorable: true }),
+  /** Set with KAFKA_STORAGE_ERROR if the bucket has failed, and not the disk. */
+  hasBucketFailed: bool({ versions: '12+', tag: 10_005, default: false, ignorable: true }),
 };
 
 /** Fields of a directory in a DescribeLogDirs response. */

@@ -90,7 +90,7 @@ export interface ReplicaLog extends Log {
   tiering: 'off' | 'starting' | 'on';
   /** Leader epoch of the deleted record before the first segment; -1 if unknown. */
   readonly epochBeforeStart: number;
-  readonly segments: Pick<Segments, 'size' | 'sizeFrom' | 'count' | 'localLogStartOffset' | 'readStartSnapshot'>;
+  readonly segments: Pick<Segments, 'size' | 'sizeFrom' | 'active' | 'count' | 'localLogStartOffset' | 'readStartSnapshot'>;
   /** The idempotent and transactional producers. */
   readonly producers: Pick<ProducerStates, 'get' | 'all' | 'duplicateOf' | 'hasOpenTransaction'>;
   readonly reader: Pick<LogReader, 'offsetForTimestamp' | 'offsetOfMaxTimestamp'>;
@@ -126,6 +126,8 @@ export interface ReplicaLog extends Log {
 
 export interface UploadedOffsets {
   readonly endOffset: bigint;
+  /** This broker has itself read an entry of the bucket with this stable offset. Default: 0. */
+  readonly provenOffset?: bigint;
   /** All transactions with records below this offset have their marker in the bucket. */
   readonly stableOffset: bigint;
 }

@@ -480,7 +480,7 @@ export class PartitionLog implements ReplicaLog {
 
   #findDeletableEnd(uploadedOffset: bigint, needsSpace: boolean): bigint {
     // Readers of the bucket must find the end of each transaction there.
-    if (this.tiering === 'on') return minOffset(this.uploaded?.stableOffset ?? 0n, this.lastStableOffset);
+    if (this.tiering === 'on') return minOffset(this.uploaded?.provenOffset ?? 0n, this.lastStableOffset);
     if (needsSpace) return this.#highWatermark;
     return this.tiering === 'starting' && this.uploaded !== undefined ? 0n : uploadedOffset;
   }
@@ -626,6 +626,7 @@ export class PartitionLog implements ReplicaLog {
       this.uploaded &&= {
         endOffset: minOffset(this.uploaded.endOffset, logEndOffset),
         stableOffset: minOffset(this.uploaded.stableOffset, logEndOffset),
+        provenOffset: minOffset(this.uploaded.provenOffset ?? 0n, logEndOffset),
       };
       flusher.truncated();
       compaction.truncated();

@@ -35,6 +35,14 @@ export function BackupCard(): JSX.Element | null {
           <strong>{bucket}</strong> <span class={badges[state].class}>{badges[state].text}</span>
           <FactList facts={facts} />
           {problem !== null && <p class="muted">No new restore point: {problem}.</p>}
+          {brokers.map(
+            ({ id, problem: own }) =>
+              own !== null && (
+                <p key={id} class="muted">
+                  Broker {id} {own}.
+                </p>
+              ),
+          )}
           {damage.length > 0 && <p class="muted">{damage[0]}.</p>}
         </section>
       </Section>

@@ -47,7 +47,7 @@ test('an unmounted disk is unavailable, also after a restart, and nothing is wri
 test.each([
   ['EACCES', 'refused'],
   ['EROFS', 'refused'],
-  ['ENOSPC', 'unavailable'],
+  ['ENOSPC', 'full'],
   ['EIO', 'unavailable'],
 ])('a write that fails with %s is %s, and leaves no file', async (code, failure) => {
   const root = temporaryDirectory();

@@ -73,6 +73,11 @@ export class FileObjectStore implements ObjectStore {
     });
   }
 
+  /** A file takes the same way as the logs themselves, and reading it back would only check the page cache. */
+  async rejectsDamagedUploads(): Promise<boolean> {
+    return true;
+  }
+
   get(name: string, range?: ByteRange): Promise<Buffer> {
     return this.#request('read', name, range?.length ?? 0, async () => {
       const file = await this.#ifExists(fs.promises.open(join(this.#root, name), 'r'));
@@ -125,8 +130,9 @@ export class FileObjectStore implements ObjectStore {
     } catch (error) {
       const code = errorCode(error);
       if (code === undefined) throw error;
+      const failure = code === 'ENOSPC' || code === 'EDQUOT' ? 'full' : 'unavailable';
       if (!['EACCES', 'EPERM', 'EROFS', 'ENOTDIR'].includes(code))
-        throw new ObjectStoreError('unavailable', `${what}: ${(error as Error).message}`, { cause: error });
+        throw new ObjectStoreError(failure, `${what}: ${(error as Error).message}`, { cause: error });
       const fix = code === 'ENOTDIR' ? 'Choose a directory' : 'Give this user access to the directory, and mount its disk for writing';
       throw new ObjectStoreError('refused', `${what}: ${(error as Error).message}. ${fix}`, { cause: error });
     }
@@ -148,7 +154,10 @@ export class FileObjectStore implements ObjectStore {
       await syncDirectory(this.#root);
       this.#needsMarker = true;
     } else if (!(await exists(this.#root))) {
-      throw new ObjectStoreError('refused', `${this.location} does not exist. Check the path, and mount its disk`);
+      throw new ObjectStoreError(
+        'refused',
+        `${this.location} does not exist. Check the path, and mount its disk. For a new backup, create the directory`,
+      );
     }
     this.#hasCheckedRoot = true;
   }

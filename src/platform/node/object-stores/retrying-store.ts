@@ -26,6 +26,10 @@ export class RetryingObjectStore implements ObjectStore {
     return options.ifAbsent ? put() : this.#retry(`write ${this.location}/${name}`, put);
   }
 
+  rejectsDamagedUploads(name: string): Promise<boolean> {
+    return this.#retry(`write ${this.location}/${name}`, () => this.#store.rejectsDamagedUploads(name));
+  }
+
   get(name: string, range?: ByteRange): Promise<Buffer> {
     return this.#retry(`read ${this.location}/${name}`, () => this.#store.get(name, range));
   }

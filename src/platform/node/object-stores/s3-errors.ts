@@ -8,7 +8,8 @@ import type { S3Address } from './s3-address.ts';
 import { textOf } from './xml.ts';
 
 const permissions = { read: 's3:GetObject', write: 's3:PutObject', list: 's3:ListBucket', delete: 's3:DeleteObject' } as const;
-const transientCodes = /^(RequestTimeout|IncompleteBody|SlowDown|InternalError|OperationAborted)$/;
+const transientCodes = /^(RequestTimeout|IncompleteBody|SlowDown|InternalError|OperationAborted|BadDigest)$/;
+const fullCodes = /QuotaExceeded|StorageFull|InsufficientStorage/;
 const invalidCredentialsCodes = /^(InvalidAccessKeyId|SignatureDoesNotMatch|InvalidToken|ExpiredToken|TokenRefreshRequired)$/;
 const untrustedCertificateCodes = /SELF_SIGNED_CERT|^UNABLE_TO_(VERIFY_LEAF_SIGNATURE|GET_ISSUER_CERT)/;
 
@@ -35,6 +36,7 @@ export function explainResponse(
   if (status === 412 && wasRepeated) return ['unavailable', 'the connection was closed, and the write may have taken effect'];
   if (status === 412) return ['exists', 'it already exists'];
   if (code === 'NoSuchBucket') return ['refused', `${host} has no bucket ${address.bucket}. Create it, or check the name and the endpoint`];
+  if (status === 507 || fullCodes.test(code)) return ['full', `${response}. Give the bucket more room, or lower bucket.retention.ms`];
   // A 404 without a code comes from a proxy whose server is down. AWS sends 307 while a new bucket is not yet in DNS.
   if (status >= 500 ? status !== 501 : [307, 404, 408, 409, 429].includes(status) || transientCodes.test(code))
     return ['unavailable', response];

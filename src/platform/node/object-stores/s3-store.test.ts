@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import type { ServerResponse } from 'node:http';
 import { expect, onTestFinished, test } from 'vitest';
 import { openObjectStore } from './open.ts';
@@ -164,4 +165,16 @@ test.each([
   const { store } = await storeAt((response) => response.end(page));
 
   await expect(Array.fromAsync(store.list('a/'))).rejects.toThrow(problem);
+});
+
+test.each([true, false])('an upload has a checksum, and a wrong one shows whether the server checks it (%s)', async (checks) => {
+  const { store, requests } = await storeAt((response, { headers, body }) =>
+    checks && headers['content-md5'] !== createHash('md5').update(body).digest('base64')
+      ? response.writeHead(400).end('<Error><Code>BadDigest</Code></Error>')
+      : response.end(),
+  );
+
+  await store.put('packs/a', [Buffer.alloc(1_500_000, 'a'), ...content]);
+
+  expect([await store.rejectsDamagedUploads('probes/a'), requests.length]).toEqual([checks, 2]);
 });

@@ -1,3 +1,5 @@
+import { createHash } from 'node:crypto';
+import { setImmediate } from 'node:timers/promises';
 import { AwsV4Signer } from 'aws4fetch';
 import type { Clock } from '../../clock.ts';
 import { type ByteRange, type ObjectStore, ObjectStoreError, type StoredObject } from '../../object-store.ts';
@@ -12,13 +14,18 @@ import { elementsOf, textOf } from './xml.ts';
 
 const defaultIdleTimeoutMs = 30_000;
 const maxKeysPerPage = 1000;
+/** MD5 needs about 2 ms for this many bytes. */
+const hashedBytesPerTurn = 1024 * 1024;
 const methods = { read: 'GET', write: 'PUT', list: 'GET', delete: 'DELETE' } as const;
 
-type S3Request = Partial<Pick<HttpRequest, 'url' | 'headers' | 'body' | 'range'>>;
+type S3Request = Partial<Pick<HttpRequest, 'url' | 'headers' | 'body' | 'range'>> & {
+  /** A response with this status is a result, and no error. */
+  readonly expectedStatus?: number;
+};
 
 /**
  * A prefix of an S3-compatible bucket. Signatures do not cover the bodies (UNSIGNED-PAYLOAD): SHA-256 would cost more CPU time than the rest
- * of an upload, and the objects have their own checksums.
+ * of an upload. Uploads have a Content-MD5 instead, the only checksum that all providers know. Buckets with Object Lock require it.
  */
 export class S3ObjectStore implements ObjectStore {
   readonly location: string;
@@ -44,7 +51,13 @@ export class S3ObjectStore implements ObjectStore {
 
   async put(name: string, parts: readonly Uint8Array[], { ifAbsent = false } = {}): Promise<void> {
     const headers = { 'content-type': 'application/octet-stream', ...(ifAbsent && { 'if-none-match': '*' }) };
-    await this.#request('write', name, { headers, body: parts });
+    await this.#request('write', name, { headers: { ...headers, 'content-md5': await md5Of(parts) }, body: parts });
+  }
+
+  async rejectsDamagedUploads(name: string): Promise<boolean> {
+    const headers = { 'content-type': 'application/octet-stream', 'content-md5': await md5Of([Buffer.from('intact')]) };
+    const response = await this.#request('write', name, { headers, body: [Buffer.from('broken')], expectedStatus: 400 });
+    return /Digest/.test(textOf(String(response), 'Code') ?? '');
   }
 
   get(name: string, range?: ByteRange): Promise<Buffer> {
@@ -113,7 +126,7 @@ export class S3ObjectStore implements ObjectStore {
         const [failure, reason] = explainError(cause, address);
         throw new ObjectStoreError(failure, `${what}: ${reason}`, { cause });
       });
-      if (response.status < 300) return response.body;
+      if (response.status < 300 || response.status === request.expectedStatus) return response.body;
       // The range starts behind the end of the object.
       if (response.status === 416) return Buffer.alloc(0);
       if ([400, 401, 403].includes(response.status)) this.#credentials.forget();
@@ -140,4 +153,17 @@ export class S3ObjectStore implements ObjectStore {
     });
     return Object.fromEntries((await signer.sign()).headers);
   }
+}
+
+async function md5Of(parts: readonly Uint8Array[]): Promise<string> {
+  const hash = createHash('md5');
+  let bytesInTurn = 0;
+  for (const part of parts)
+    for (let at = 0; at < part.length; at += hashedBytesPerTurn) {
+      const slice = part.subarray(at, at + hashedBytesPerTurn);
+      hash.update(slice);
+      bytesInTurn += slice.length;
+      if (bytesInTurn >= hashedBytesPerTurn) bytesInTurn = await setImmediate(0);
+    }
+  return hash.digest('base64');
 }

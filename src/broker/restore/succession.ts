@@ -1,0 +1,141 @@
+/** `--restore-if-empty`: first own the prefix, then restore, and only then accept records. */
+import {
+  type Bucket,
+  type Catalog,
+  describeWriter,
+  emptyClaimBase,
+  findHole,
+  type PointChoice,
+  RestoreSource,
+  renewClaim,
+  Silence,
+  writeClaim,
+} from '#bucket';
+import { formatDuration } from '#notation';
+import { ignoreError, ObjectStoreError, SingleFlight, sleep } from '#platform';
+import { readMetaProperties } from '#storage';
+import { readClaim, type StoredClaim, saveClaim } from '../bucket/stored-ownership.ts';
+import type { RestoreOptions } from './restore-directories.ts';
+import { RestoreError } from './restore-error.ts';
+import { type RestoreTarget, readMarker } from './targets.ts';
+
+const pollIntervalMs = 500;
+/** An election spoils cuts for a moment. After a longer time without a complete one, only the operator can choose between them. */
+const maxIncompleteMs = 60_000;
+const fullBucket =
+  'the bucket is full. Make room, or run the command restore, which needs none. The restored cluster then deletes what has expired';
+const damageAdvice = 'Put it back, or choose an earlier point with the command restore';
+
+export interface SuccessionOptions {
+  readonly bucket: Bucket;
+  /** The data directories of all brokers. */
+  readonly targets: readonly RestoreTarget[];
+  /** `bucket.idle.interval.ms` of the new brokers. */
+  readonly idleIntervalMs: number;
+  readonly signal: AbortSignal;
+  /** Called for each attempt that must wait. */
+  onWait(reason: string): void;
+  /** Can refuse a backup, before anything is claimed or waited for. */
+  check(catalog: Catalog): void;
+  /** Calls `restoreDirectories` with these options. */
+  restore(options: Required<Pick<RestoreOptions, 'source' | 'choice' | 'signal' | 'onPlan'>>): Promise<unknown>;
+}
+
+/** A reason to wait, and to begin again. */
+class TryAgainError extends Error {}
+
+/**
+ * Waits until the owner of a prefix has released it, or has fallen silent. Then claims the prefix, and restores its newest records. The
+ * brokers that start in the targets continue the backup at once.
+ * @returns false if there was no backup to restore
+ * @throws RestoreError, BucketError, ObjectStoreError, the errors of `restore`, the reason of the signal
+ */
+export async function succeedOwner(options: SuccessionOptions): Promise<boolean> {
+  const { bucket, targets, signal, onWait } = options;
+  const { clock, random } = bucket;
+  // An interrupted restore continues its claim.
+  const token = targets.map(({ disk, path }) => readClaim(disk, path)?.token).find(Boolean) ?? random.uuid();
+  const silence = new Silence(clock);
+  for (let catalog: Catalog | undefined; ; await sleep(clock, pollIntervalMs, signal)) {
+    signal.throwIfAborted();
+    try {
+      catalog = await bucket.refreshCatalog(catalog);
+      options.check(catalog);
+      const obstacle = findObstacle(catalog, token, silence);
+      if (obstacle === undefined) return await claimAndRestore(RestoreSource.of(bucket, catalog), token, options);
+      onWait(obstacle);
+    } catch (error) {
+      // A bucket that has never responded probably has a wrong address.
+      const isOutage = error instanceof ObjectStoreError && error.failure !== 'refused' && catalog !== undefined;
+      if (!isOutage && !(error instanceof TryAgainError)) throw error;
+      onWait(error instanceof ObjectStoreError && error.failure === 'full' ? fullBucket : error.message);
+    }
+  }
+}
+
+function findObstacle(catalog: Catalog, token: string, silence: Silence): string | undefined {
+  const { head, unknownSequence, damage } = catalog;
+  // A restore without that entry could lack records, and would make the loss final.
+  if (unknownSequence > 0 && !isComplete(catalog)) return `${damage.at(-1)}. ${damageAdvice}`;
+  const waitMs = head === undefined || head.writerToken === token ? 0 : silence.remainingMs(catalog);
+  if (waitMs === 0) return undefined;
+  return `the bucket belongs to ${describeWriter(head!)}. This broker takes over when that has stopped, or in ${formatDuration(waitMs / 1000)} if it stays silent`;
+}
+
+/** Whether the latest restore point is newer than all unknown entries, and lacks nothing. */
+function isComplete(catalog: Catalog): boolean {
+  const isNewer = (catalog.head?.latestPoint.sequence ?? 0) > catalog.unknownSequence && catalog.savedSequence > 0;
+  return isNewer && catalog.openLogs().every((log) => findHole(log, log) === undefined);
+}
+
+async function claimAndRestore(source: RestoreSource, token: string, options: SuccessionOptions): Promise<boolean> {
+  const { bucket, targets, idleIntervalMs } = options;
+  const { head } = source.catalog;
+  const choice = await choosePoint(source);
+  if (choice === undefined && targets.some(readMarker))
+    throw new RestoreError(`${bucket.store.location} has no backup, but a restore into ${targets[0]!.path} has begun. Check the bucket`);
+  const prefixId = head?.prefixId || bucket.random.uuid();
+  const base = { ...(head ?? emptyClaimBase(prefixId, idleIntervalMs)), prefixId };
+  const save = (claim: Omit<StoredClaim, 'token'>) =>
+    Promise.all(targets.map(({ disk, path }) => saveClaim(disk, path, { token, ...claim })));
+  await save({});
+  if (!(await writeClaim(bucket, base, token))) throw new TryAgainError('another broker has just written to the bucket');
+  const ownership = { prefixId, sequence: base.sequence + 1, tokens: [token] };
+  if (choice === undefined) return save({ ownership }).then(() => false);
+
+  const lost = new AbortController();
+  const renewal = new SingleFlight(async () => {
+    if (!(await renewClaim(bucket, token))) lost.abort(new TryAgainError('another broker has taken over the bucket during the restore'));
+  });
+  const timer = bucket.clock.every(base.idleIntervalMs, () => void renewal.run().catch(ignoreError));
+  try {
+    await options.restore({
+      source,
+      choice,
+      signal: AbortSignal.any([options.signal, lost.signal]),
+      onPlan: async ({ clusterId, point }) => void (await save({ clusterId, ownership: { ...ownership, restoredPoint: point.sequence } })),
+    });
+    return true;
+  } catch (error) {
+    // The next successor need not wait. A complete restore keeps the prefix, because its broker may still start.
+    const isUnfinished = targets.some((target) => readMarker(target) || !readMetaProperties(target.disk, target.path));
+    if (isUnfinished && !(error instanceof ObjectStoreError)) await renewClaim(bucket, token, { releaseTo: head! }).catch(ignoreError);
+    throw error;
+  } finally {
+    timer.cancel();
+  }
+}
+
+/** @returns undefined if the backup has no records yet @throws RestoreError */
+async function choosePoint(source: RestoreSource): Promise<PointChoice | undefined> {
+  const newest = await source.findNewestCut();
+  if (source.skipped.length > 0) throw new TryAgainError(`${source.skipped[0]}. ${damageAdvice}`);
+  if (newest === undefined || (source.range === undefined && newest.partitions().length === 0)) return undefined;
+  const { sequence, timeMs, problems, isFinal } = newest;
+  if (problems.length === 0 || isFinal) return { sequence, acceptsIncomplete: true };
+  const latest = source.range?.latest;
+  if (latest !== undefined && timeMs - latest.timeMs <= maxIncompleteMs) return { sequence };
+  throw new RestoreError(
+    `the newest records are only in an incomplete restore point: ${problems.join('; ')}. Run the command restore, with or without --incomplete`,
+  );
+}

@@ -1,0 +1,78 @@
+import { expect, test } from 'vitest';
+import { MemoryObjectStore } from '#platform';
+import { batchesIn } from '#protocol';
+import { Bucket } from './bucket.ts';
+import { copyBackup } from './copy.ts';
+import { RestoreSource } from './restore-source.ts';
+import { TestBackup } from './testing.ts';
+import { Verification } from './verify.ts';
+
+const [oldKey, newKey] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)];
+
+function copier(backup: TestBackup, key: Buffer | undefined) {
+  const store = new MemoryObjectStore();
+  const target = new Bucket({ store, key }, backup.bucket);
+  return { store, target, copy: async () => backup.world.finish(copyBackup(await backup.open(), target)) };
+}
+
+async function stop(backup: TestBackup): Promise<void> {
+  backup.cluster.isStopping = true;
+  await backup.runForMs(2000);
+}
+
+test.each([
+  { change: 'adds a key', from: undefined, to: newKey },
+  { change: 'changes the key', from: oldKey, to: newKey },
+  { change: 'removes the key', from: oldKey, to: undefined },
+])('a copy that $change has all restore points, also those before a truncation', async ({ from, to }) => {
+  const backup = new TestBackup({ ...(from && { key: from }), mergedExtents: 2, mergeIntervalMs: 1000 });
+  await backup.write('abcd');
+  const { sequence } = await backup.findPoint();
+  backup.cluster.electUncleanly(3n);
+  await backup.runForMs(1000);
+  await backup.write('X');
+  await stop(backup);
+  const { target, copy } = copier(backup, to);
+
+  expect(await copy()).toBe(true);
+
+  const source = await backup.world.finish(RestoreSource.open(target, { takesLease: false }));
+  const read = async (choice = {}) => {
+    const point = await source.findPoint(choice);
+    const batches = Buffer.concat(await Array.fromAsync(point.read(point.partitions()[0]!)));
+    return [...batchesIn(batches)].flatMap((batch) => Array.from(batch.records(), ({ value }) => value)).join('');
+  };
+  expect(await backup.world.finish(Promise.all([read({ sequence }), read()]))).toEqual(['abcd', 'abcX']);
+  expect((await backup.world.finish(new Verification(source).run())).damage).toEqual([]);
+  expect(source.catalog.head!.prefixId).toBe(backup.cluster.stored!.prefixId);
+});
+
+test('the copy of a running cluster has no entry, and the second run writes only the new packs', async () => {
+  const backup = new TestBackup();
+  await backup.write('ab');
+  const { store, target, copy } = copier(backup, newKey);
+
+  expect([await copy(), await target.findHead()]).toEqual([false, 0]);
+  const first = new Map(store.objects);
+  await backup.write('c');
+  await stop(backup);
+
+  expect([await copy(), await copy()]).toEqual([true, true]);
+  for (const [name, bytes] of first) expect(store.objects.get(name)).toBe(bytes);
+  expect(
+    store.objects
+      .keys()
+      .filter((name) => name.startsWith('packs/'))
+      .toArray(),
+  ).toHaveLength(first.size + 1);
+});
+
+test('a prefix with another backup is refused', async () => {
+  const [backup, other] = [new TestBackup(), new TestBackup()];
+  await backup.write('ab');
+  await other.write('x');
+
+  const copy = copyBackup(await backup.open(), new Bucket({ store: other.server.store }, backup.bucket));
+
+  await expect(backup.world.finish(copy)).rejects.toThrow('has another backup');
+});

@@ -1,0 +1,94 @@
+/** Copies a backup to another prefix, with another key. The copy has the same id, so tiered topics stay readable. */
+import type { Bucket } from './bucket.ts';
+import { BucketError, DamagedBackupError } from './errors.ts';
+import type { Entry, Extent } from './format.ts';
+import { folders, numberOf, packName } from './names.ts';
+import { Silence } from './ownership.ts';
+import type { RestoreSource } from './restore-source.ts';
+
+/** Each running copy holds one pack in memory twice. */
+const parallelPacks = 4;
+const parallelEntries = 16;
+const endlessOffset = 2n ** 63n;
+
+export interface CopyOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** Called once. @param total bytes of all packs */
+  observe?(total: number): Promise<{ at(done: number): void; end(): void }>;
+}
+
+/**
+ * Copies the packs that the target lacks. If the cluster has stopped, it also copies the restore points. Until then, the target has no entry,
+ * so that no broker mistakes it for the whole backup.
+ * @returns whether the copy is complete
+ * @throws BucketError, DamagedBackupError, ObjectStoreError, the reason of the signal
+ */
+export async function copyBackup(source: RestoreSource, target: Bucket, { signal, observe }: CopyOptions = {}): Promise<boolean> {
+  const { bucket, catalog } = source;
+  const { scheduler } = bucket.clock;
+  const { head } = catalog;
+  if (catalog.unknownSequence > 0) throw new DamagedBackupError(catalog.damage[0]);
+  if (head === undefined) throw new BucketError(`${bucket.store.location} has no backup`);
+  const copied = await target.readHead();
+  const isSame = (entry: Entry) =>
+    entry.prefixId === head.prefixId && entry.sequence === head.sequence && entry.writtenAtMs === head.writtenAtMs;
+  if (copied !== undefined && !isSame(copied)) throw new BucketError(`${target.store.location} has another backup. Use an empty prefix`);
+  await target.probe();
+  const hasStopped = new Silence(bucket.clock).remainingMs(catalog) === 0;
+
+  const whole = catalog.toEntry();
+  const existing = new Set(await Array.fromAsync(target.store.list(folders.packs), ({ name }) => name));
+  const packs = [...Map.groupBy(whole.extents, ({ object }) => object).values()];
+  const progress = await observe?.(packs.reduce((sum, [first]) => sum + first!.objectBytes, 0));
+  const extents: Extent[] = [];
+  let doneBytes = 0;
+  const copy = async (old: readonly Extent[]) => {
+    signal?.throwIfAborted();
+    await source.renewLease();
+    for (const extent of await copyPack(old, bucket, target, existing)) extents.push(extent);
+    progress?.at((doneBytes += old[0]!.objectBytes));
+  };
+  await scheduler.forEach(packs, copy, { parallel: parallelPacks }).finally(() => progress?.end());
+  if (!hasStopped || (await bucket.findHead()) !== head.sequence) return false;
+
+  // The newest entry gets all logs and extents, so the others need only their restore points.
+  const items = { logs: whole.logs, extents: extents.sort((a, b) => Number(a.baseOffset - b.baseOffset)) };
+  await target.writeEntry({ ...(await bucket.readEntry(head.sequence)), ...items });
+  await target.writeEntry({ ...whole, ...items }, 'catalogs');
+  const copyEntry = async (sequence: number) => {
+    signal?.throwIfAborted();
+    await target.writeEntry({ ...(await bucket.readEntry(sequence)), logs: [], extents: [] });
+  };
+  const first = Math.max(1, head.oldestSequence);
+  const earlier = Array.from({ length: head.sequence - first }, (_, index) => head.sequence - 1 - index);
+  await scheduler.forEach(earlier, copyEntry, { parallel: parallelEntries });
+  return true;
+}
+
+/**
+ * Writes the blocks that are still needed. The name of the new pack depends on them and on the key, so a second run finds it.
+ * @param extents all extents of one pack
+ * @returns the extents with their new places
+ */
+async function copyPack(extents: readonly Extent[], from: Bucket, to: Bucket, existing: ReadonlySet<string>): Promise<Extent[]> {
+  // After a truncation, two logs share a block.
+  const blocks = [...new Map(extents.map(({ position, bytes }) => [position, bytes]))].sort(([a], [b]) => a - b);
+  const oldName = extents[0]!.object;
+  const object = packName(numberOf(oldName)!, to.seal.fingerprint(`${oldName} ${blocks}`));
+  const growth = to.seal.overheadBytes - from.seal.overheadBytes;
+  const places = new Map<number, { position: number; bytes: number }>();
+  let objectBytes = 0;
+  for (const [position, bytes] of blocks) {
+    places.set(position, { position: objectBytes, bytes: bytes + growth });
+    objectBytes += bytes + growth;
+  }
+  if (!existing.has(object)) {
+    const whole = blocks.map(([position, bytes]) => ({ ...extents[0]!, position, bytes, endOffset: endlessOffset }));
+    const parts = (await from.readExtents(whole)).flatMap((content, index) => {
+      if (content instanceof DamagedBackupError) throw content;
+      return to.seal.seal(content, { object, position: places.get(whole[index]!.position)!.position });
+    });
+    await to.put(object, parts);
+  }
+  return extents.map((extent) => ({ ...extent, ...places.get(extent.position)!, object, objectBytes }));
+}

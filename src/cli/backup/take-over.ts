@@ -1,0 +1,65 @@
+import { succeedOwner } from '#broker/restore/index.ts';
+import { Bucket } from '#bucket';
+import { EffectiveConfigs, emptyImage } from '#metadata';
+import { LogLimiter, type Platform } from '#platform';
+import { type BucketFlags, openBucket } from '../common/bucket-flags.ts';
+import { printNotice } from '../print.ts';
+import { requireSameSecurity, type StartSecurity } from '../security/security-choice.ts';
+import { keepProcessAlive } from '../signals.ts';
+import { withInterruption } from './interruption.ts';
+import { explainRestoreError, progressLineIntervalMs, restoreWithProgress } from './restore-with-progress.ts';
+import { type WaitingListeners, WaitingServer } from './waiting-server.ts';
+
+/** The brokers that a command is about to start. */
+export interface NewBrokers extends WaitingListeners {
+  /** With consecutive ids. */
+  readonly brokers: readonly { readonly id: number; readonly port: number; readonly directory: string | undefined }[];
+  readonly security: StartSecurity;
+}
+
+/**
+ * Waits until the bucket is free, claims it, and restores its backup if it has one. Meanwhile, the ports of the brokers answer health checks.
+ * @throws CliError if the bucket cannot be read. An empty start would hide the loss from the clients
+ */
+export async function takeOverBucket(flags: BucketFlags, newBrokers: NewBrokers, platform: Platform): Promise<void> {
+  const { brokers, properties, security } = newBrokers;
+  const targets = brokers.map(({ id, directory }) => ({ id, disk: platform.disk, path: directory! }));
+  // The directory of a `file:` URL must exist, because its disk may not be mounted yet.
+  const bucket = new Bucket(await openBucket(flags), platform);
+  const { location } = bucket.store;
+  const releaseProcess = keepProcessAlive();
+  const notes = new LogLimiter(platform.clock, { intervalMs: progressLineIntervalMs });
+  let server: WaitingServer | undefined;
+  const takeOver = (signal: AbortSignal) =>
+    succeedOwner({
+      bucket,
+      targets,
+      signal,
+      idleIntervalMs: new EffectiveConfigs({ nodeId: -1, properties }).brokerNumber(emptyImage, 'bucket.idle.interval.ms'),
+      check: ({ head }) => void (head?.isSecure && requireSameSecurity(`The backup in ${location}`, security)),
+      onWait(reason) {
+        server!.reason = reason;
+        if (notes.admit()) printNotice(`Waiting, because ${reason}.`);
+      },
+      restore: async (options) => {
+        server!.reason = 'this broker restores the backup';
+        const shape = { count: targets.length, firstId: targets[0]!.id, properties };
+        const { point } = await restoreWithProgress({ ...options, ...shape, platform, targets });
+        if (!point.isFinal)
+          printNotice(
+            `warning: The previous cluster has not stopped cleanly. Its records after ${new Date(point.timeMs).toISOString()} are not in the backup.`,
+          );
+      },
+    });
+  try {
+    server = await WaitingServer.open(newBrokers, platform);
+    const hasRestored = await withInterruption(bucket, 'The start was interrupted. Run the same command again to continue.', takeOver);
+    printNotice(hasRestored ? 'The restore is complete.' : `note: ${location} has no backup yet, so the cluster starts empty.`);
+  } catch (error) {
+    throw explainRestoreError(error);
+  } finally {
+    await server?.close();
+    bucket.store.close();
+    releaseProcess();
+  }
+}
