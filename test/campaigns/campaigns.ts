@@ -36,6 +36,7 @@ export const campaigns: NamedPrograms = {
     summary: 'lose all disks under Kafka Streams, and restore the cluster from a bucket',
     command: ['test/campaigns/backup/main.ts'],
   },
+  redeploy: { summary: 'replace a broker without a lasting disk under load', command: ['test/campaigns/redeploy/main.ts'] },
   upgrade: { summary: 'upgrade a cluster broker by broker under load', command: ['test/campaigns/upgrade/main.ts'] },
   graduate: { summary: 'move a cluster to Apache Kafka and back under load', command: ['test/campaigns/graduate/main.ts'] },
   resize: {
