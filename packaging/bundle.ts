@@ -100,7 +100,7 @@ export async function bundle(
   shape: { isOneFile: boolean; hasNodeModules?: boolean },
 ): Promise<void> {
   const replaced = new Set<string>();
-  const plugins = [includeConsole(), includeSearchProgram(), omitUnusedCode(replaced), inlineLazyModules(replaced)];
+  const plugins = [includeConsole(), includeThreadProgram(), omitUnusedCode(replaced), inlineLazyModules(replaced)];
   if (!(shape.hasNodeModules ?? !shape.isOneFile)) plugins.unshift(omitOptionalPackages());
   if (shape.isOneFile) {
     await build(configure(entries, outDir, { plugins, minify: true, output: { codeSplitting: false } }));
@@ -211,12 +211,12 @@ function includeConsole(): Plugin {
   };
 }
 
-/** Replaces the module that names the program of the search thread with the code of this program, in one CommonJS script. */
-function includeSearchProgram(): Plugin {
+/** Replaces the module that names the program of the record thread with the code of this program, in one CommonJS script. */
+function includeThreadProgram(): Plugin {
   return {
-    name: 'include-search-program',
+    name: 'include-thread-program',
     async load(id) {
-      if (id !== moduleId('src/http/records/search-program.ts')) return null;
+      if (id !== moduleId('src/client/thread/program-source.ts')) return null;
       const result = await build({
         configFile: false,
         root,
@@ -224,7 +224,7 @@ function includeSearchProgram(): Plugin {
         ssr: { noExternal: true, external: [] },
         plugins: [omitOptionalPackages(), inlineLazyModules(new Set())],
         build: {
-          ssr: moduleId('src/http/records/search-thread.ts'),
+          ssr: moduleId('src/client/thread/thread-program.ts'),
           write: false,
           target: 'node22',
           minify: true,
@@ -236,7 +236,7 @@ function includeSearchProgram(): Plugin {
         },
       });
       const { output } = result as { output: readonly { code?: string }[] };
-      return `export const searchProgram = ${JSON.stringify(output[0]!.code)};`;
+      return `export const programSource = ${JSON.stringify(output[0]!.code)};`;
     },
   };
 }

@@ -56,6 +56,7 @@ export function createHttpBackend({
       metricsSource: { telemetry, cluster },
       schemaRegistry: () => schemas.registry(),
       schemaCodecs: () => schemas.codecs(),
+      schemaContexts: schemas,
       rightsOf,
       isOnlyForBrokers,
       addressOf: advertised.addressOf,

@@ -135,6 +135,7 @@ export { isRetriableFailure, TopicDeletedError, withRetry } from './retry.ts';
 export { decodeRecord, namesSchema, type RecordSchemas, recordParts } from './schemas/decode-record.ts';
 export { RecordDecoder, type SchemaAccess } from './schemas/record-decoder.ts';
 export { asGivenText, RecordEncoder, type SchemaChoice, SchemaMismatch } from './schemas/record-encoder.ts';
+export { TopicContexts } from './schemas/topic-contexts.ts';
 export {
   acknowledgeClaim,
   type Claim,
@@ -146,6 +147,11 @@ export {
 } from './share/claims.ts';
 export { prepareShareGroup } from './share/prepare-group.ts';
 export { deleteShareOffsets } from './share/share-offsets.ts';
+export { blockingRunner, type PayloadRunner, type RunnableSchema, SharingRunner } from './thread/payload-runner.ts';
+export { runInRecordThread, startRecordThread } from './thread/record-thread.ts';
+export { maxUnknownIds, type SearchSchema, type UnknownSchema } from './thread/search-decoder.ts';
+export { textLengthOf, toSentSchema } from './thread/sent-schemas.ts';
+export type { ThreadOutcome } from './thread/thread-tasks.ts';
 export {
   abortHangingTransaction,
   abortTransaction,

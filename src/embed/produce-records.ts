@@ -15,6 +15,7 @@ import { isBytes } from '#platform';
 import { KafkaError } from '#protocol';
 import type { VersionCodec } from '#schemas';
 import { PayloadError } from '#schemas/model/errors.ts';
+import { qualifySubject } from '#schemas/model/subjects.ts';
 import { addIdPrefix } from '#schemas/model/wire.ts';
 import { OptionError } from './option-error.ts';
 import type { ProduceRecord } from './record.ts';
@@ -65,7 +66,9 @@ export class RecordProducer {
     const needsSchema = records.some((record) => typeof record !== 'string' && !isUnchanged(record.value)) && schemas?.hasRegistry();
     const codec =
       schemas && (await needsSchema)
-        ? await (await schemas.codecs()).findVersion(`${topic}-value`, 'latest', { isCurrent: true })
+        ? await (await schemas.codecs()).findVersion(qualifySubject(await schemas.contextOf(topic), `${topic}-value`), 'latest', {
+            isCurrent: true,
+          })
         : undefined;
     const partitioned = records.map((record, index) => ({
       ...toRecordInput(record, index, this.#cluster.clock.now(), codec),

@@ -1,4 +1,4 @@
-import type { SchemaAccess } from '#client';
+import { blockingRunner, type SchemaAccess } from '#client';
 import type { DirectCluster } from './direct-cluster.ts';
 
 /** Gives the helper methods the schemas of a reachable broker. Without schemas, they load no code for them. */
@@ -9,6 +9,8 @@ export function schemaAccessOf(cluster: DirectCluster): SchemaAccess {
     // The broker that has just created the topic of the registry may be ahead of the others.
     hasRegistry: () => cluster.reachableBrokers.some(({ broker }) => broker!.schemas.mayHaveSchemas()),
     codecs: () => schemas().codecs(),
+    contextOf: (topic) => schemas().contextOf(topic),
+    payloads: blockingRunner,
     mayRead: () => true,
   };
 }

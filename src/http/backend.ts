@@ -50,6 +50,12 @@ export interface BrokerInfo {
   schemaRegistry?(): Promise<BuiltInRegistry>;
   /** The parsed schemas with which this broker validates records. */
   schemaCodecs?(): Promise<SchemaCodecs>;
+  readonly schemaContexts?: {
+    /** The context of the schemas of a topic. */
+    contextOf(topic: string): string;
+    /** Sets it with the rights of the broker, unless the topic has one or does not exist. @returns whether it did */
+    storeContext(topic: string, context: string): Promise<boolean>;
+  };
   /** Authorizes the actions of a client that do not go through its own {@link Cluster}. */
   rightsOf(client: CallerIdentity): ClientRights;
   /** Whether a listener would let clients bypass the logins of the cluster. It then serves only health checks. Default: no listener would. */

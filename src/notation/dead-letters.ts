@@ -9,6 +9,8 @@ export interface DeadLetterOrigin {
   readonly partition: number | undefined;
   /** Set only for share groups. Their dead letters may lack the key and value, which are then still at this offset. */
   readonly offset: bigint | undefined;
+  /** Set only for share groups. */
+  readonly group: string | undefined;
   /** Whether a header was added to the dead letter, and was no part of the original record. */
   isAdded(name: string): boolean;
 }
@@ -17,6 +19,7 @@ interface Format {
   readonly topic: string;
   readonly partition: string;
   readonly offset?: string;
+  readonly group?: string;
   /** True if the partition is a big-endian int32 instead of text. */
   readonly isBinary?: true;
   readonly added: RegExp;
@@ -26,7 +29,13 @@ const spring = { isBinary: true, added: /^(kafka_(dlt|original|exception|retry_t
 
 const formats: readonly Format[] = [
   // Share groups (KIP-1191)
-  { topic: '__dlq.errors.topic', partition: '__dlq.errors.partition', offset: '__dlq.errors.offset', added: /^__dlq\.errors\./ },
+  {
+    topic: '__dlq.errors.topic',
+    partition: '__dlq.errors.partition',
+    offset: '__dlq.errors.offset',
+    group: '__dlq.errors.group',
+    added: /^__dlq\.errors\./,
+  },
   // Kafka Connect and Kafka Streams
   { topic: '__connect.errors.topic', partition: '__connect.errors.partition', added: /^__connect\.errors\./ },
   { topic: '__streams.errors.topic', partition: '__streams.errors.partition', added: /^__streams\.errors\./ },
@@ -58,10 +67,12 @@ export function originOfDeadLetter(headers: readonly Header[]): DeadLetterOrigin
     return /^\d{1,18}$/.test(text) ? BigInt(text) : undefined;
   };
   const partition = numberIn(format.partition);
+  const group = headers.findLast(([name]) => name === format.group)?.[1];
   return {
     topic: decoder.decode(header![1]!),
     partition: partition === undefined ? undefined : Number(partition),
     offset: numberIn(format.offset),
+    group: group ? decoder.decode(group) : undefined,
     isAdded: (name) => format.added.test(name),
   };
 }

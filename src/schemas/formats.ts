@@ -7,3 +7,4 @@ const parsers: Record<SchemaType, SchemaParser> = { AVRO: parseAvro, JSON: parse
 
 /** Parses a schema of any format. */
 export const parseSchema: SchemaParser = (text, options) => parsers[text.type](text, options);
+export { unknownSchema } from './protobuf/payload/without-schema.ts';

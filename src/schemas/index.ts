@@ -3,7 +3,7 @@
  * folder with `import()` on first use. The small files in model/ may be imported directly.
  */
 export * from './codecs/schema-codecs.ts';
-export { parseSchema } from './formats.ts';
+export { parseSchema, unknownSchema } from './formats.ts';
 export {
   bytesFromJson,
   bytesToJson,
@@ -31,7 +31,6 @@ export * from './model/registry.ts';
 export * from './model/subjects.ts';
 export * from './model/value-type.ts';
 export * from './model/wire.ts';
-export { decodeWithoutSchema } from './protobuf/payload/without-schema.ts';
 export { compareWithVersions, type EarlierVersion } from './registry/compatibility.ts';
 export { isSameContent, tidyContent } from './registry/content.ts';
 export type { EncodedRecord } from './registry/records.ts';

@@ -2,6 +2,7 @@ import { brokerLoggerCode, configSourceCodes, configTypeCodes, type DescribedCon
 import { levelsOf } from '#platform';
 import { asKafkaError, KafkaError, type ResponseInput } from '#protocol';
 import { type DescribeConfigsRequest, describeConfigs } from '#protocol/apis/describe-configs.ts';
+import { topicContextConfig } from '#schemas/model/subjects.ts';
 import { type Context, handler } from '../requests/handler.ts';
 import { configAccessResource } from './config-access.ts';
 import type { AdminDependencies } from './dependencies.ts';
@@ -52,7 +53,9 @@ function describeResource(
   dependencies: AdminDependencies,
 ): ResourceResponse {
   try {
-    caller.authorize('describe-configs', configAccessResource(requested));
+    // Each reader of a topic needs its schema context. Apache Kafka has no such config.
+    const isOnlyContext = requested.configurationKeys?.length === 1 && requested.configurationKeys[0] === topicContextConfig;
+    caller.authorize(isOnlyContext ? 'describe' : 'describe-configs', configAccessResource(requested));
     const wanted =
       requested.configurationKeys === null || requested.configurationKeys.length === 0 ? undefined : new Set(requested.configurationKeys);
     const rows =

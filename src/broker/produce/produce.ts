@@ -135,6 +135,10 @@ class Appends implements BatchSource, SchemaCheckSource {
     return this.#context.caller.clientId;
   }
 
+  get user(): string {
+    return this.#context.caller.principal.name;
+  }
+
   get validationStartedAt(): number {
     return (this.#validationStartedAt ??= this.#dependencies.clock.monotonic());
   }

@@ -1,5 +1,6 @@
 import { type Address, BoundedMap, type Clock, shortText } from '#platform';
 import type { ClientError, ConnectedClient, Refusal } from '#protocol/extensions/broker-report.ts';
+import { withoutContent } from '#schemas/model/errors.ts';
 import { type ClientConnection, isAnonymous } from '#transport';
 import type { ResponseError } from './find-errors.ts';
 
@@ -49,7 +50,7 @@ export class ClientProblems {
     this.#clients.set(key, client);
     for (const { error, ...details } of errors) {
       const topic = details.topic && shortText(details.topic);
-      const texts = { topic, group: group && shortText(group), message: details.message && shortText(details.message) };
+      const texts = { topic, group: group && shortText(group), message: details.message && shortText(withoutContent(details.message)) };
       const errorKey = `${api} ${error} ${topic}`;
       const count = (client.errors.get(errorKey)?.count ?? 0) + 1;
       client.errors.set(errorKey, { api, error, count, lastAt: this.#clock.now(), ...texts });

@@ -1,8 +1,9 @@
+import type { PayloadRunner } from '#client';
 import type { PartValidation } from '#metadata';
 import { asSentence, type LogRecord, truncateText } from '#protocol';
 import type { Codec } from '#schemas';
-import { PayloadError } from '#schemas/model/errors.ts';
-import { splitSubject } from '#schemas/model/subjects.ts';
+import { describeMismatch, PayloadError } from '#schemas/model/errors.ts';
+import { defaultContext, qualifySubject, topicContextConfig } from '#schemas/model/subjects.ts';
 import { findPayload, type RecordPart, type SchemaId } from '#schemas/model/wire.ts';
 import type { Answer, Question, SchemaLookups } from './schema-lookups.ts';
 
@@ -10,6 +11,13 @@ import type { Answer, Question, SchemaLookups } from './schema-lookups.ts';
 export const maxSchemasPerBatch = 1000;
 /** A response can have 1000 messages, and names in a schema can be long. */
 const maxTextLength = 300;
+
+export interface CheckedTopic {
+  readonly topic: string;
+  readonly context: string;
+  readonly lookups: SchemaLookups;
+  readonly payloads: PayloadRunner;
+}
 
 /** Checks the keys or the values of one batch. It keeps each schema until the end, so a repeated pass needs no further look-up. */
 export class RecordChecker {
@@ -23,24 +31,28 @@ export class RecordChecker {
   readonly #validation: PartValidation;
   readonly #lookups: SchemaLookups;
   readonly #topicSubject: string;
+  readonly #context: string;
+  readonly #payloads: PayloadRunner;
 
-  constructor(topic: string, part: RecordPart, validation: PartValidation, lookups: SchemaLookups) {
+  constructor({ topic, context, lookups, payloads }: CheckedTopic, part: RecordPart, validation: PartValidation) {
     this.#topic = topic;
+    this.#context = context;
+    this.#payloads = payloads;
     this.#part = part;
     this.#validation = validation;
     this.#lookups = lookups;
-    this.#topicSubject = `${topic}-${part}`;
+    this.#topicSubject = qualifySubject(context, `${topic}-${part}`);
   }
 
   /** Whether the cache shows that each record with this id has the right subject. */
   isKnownId(id: SchemaId): boolean {
-    const codec = this.#lookups.cached(id, this.#topicSubject);
+    const codec = this.#lookups.cached(id, this.#context);
     const subject = codec && this.#subjectOf(codec, undefined);
-    return subject !== undefined && hasSubject(codec!.subjects, subject);
+    return subject !== undefined && codec!.subjects.has(subject);
   }
 
-  /** Returns why a record is invalid, with the fix. Tombstones and null keys are valid. */
-  check(record: LogRecord): string | undefined {
+  /** Returns why a record is invalid, with the fix. Tombstones and null keys are valid. Returns a promise if that takes long. */
+  check(record: LogRecord): string | undefined | Promise<string | undefined> {
     const part = this.#part;
     if (record.value === null || record[part] === null) return undefined;
     const named = findPayload(part, record[part], record.headers);
@@ -51,20 +63,24 @@ export class RecordChecker {
     if (answer === undefined) return undefined;
     const { codec, isConfirmed } = answer;
     if (codec === undefined)
-      return `The ${part} has schema id ${id}, which the registry does not have. Check schema.registry.url of the producer, or register the schema.`;
+      return `The ${part} has schema id ${id}, which the registry does not have${this.#context === defaultContext ? '' : ` in the context ${this.#context}`}. Check schema.registry.url of the producer and ${topicContextConfig} of the topic, or register the schema.`;
     try {
       const subject = this.#subjectOf(codec, payload);
       if (subject === undefined)
         return `The ${part} has no record name in schema id ${id}, but ${this.#validation.strategy} needs one. Use a named type, or a JSON schema with a title.`;
-      if (!hasSubject(codec.subjects, subject)) return isConfirmed ? this.#explainSubject(codec, subject) : this.#ask(id, true);
-      if (this.#validation.checksPayload) codec.schema.validate(payload, 0, payload.length);
-      return undefined;
+      if (!codec.subjects.has(subject)) return isConfirmed ? this.#explainSubject(codec, subject) : this.#ask(id, true);
+      if (!this.#validation.checksPayload) return undefined;
+      return this.#payloads.run(codec, { action: 'validate', payload })?.catch((error: unknown) => this.#explainMismatch(id, error));
     } catch (error) {
-      if (!(error instanceof PayloadError)) throw error;
-      const field = error.field === '' ? '' : `field ${truncateText(error.field, maxTextLength)}: `;
-      const reason = asSentence(`The ${part} does not match schema id ${id}: ${field}${truncateText(error.reason, maxTextLength)}`);
-      return `${reason} Correct the ${part}, or use the id of its schema.`;
+      return this.#explainMismatch(id, error);
     }
+  }
+
+  #explainMismatch(id: SchemaId, error: unknown): string {
+    if (!(error instanceof PayloadError)) throw error;
+    const field = error.field === '' ? '' : `field ${truncateText(error.field, maxTextLength)}: `;
+    const reason = asSentence(describeMismatch(this.#part, id, `${field}${truncateText(error.reason, maxTextLength)}`));
+    return `${reason} Correct the ${this.#part}, or use the id of its schema.`;
   }
 
   #findCached(id: SchemaId): Answer | undefined {
@@ -73,7 +89,7 @@ export class RecordChecker {
       this.hasTooManySchemas = true;
       return undefined;
     }
-    const codec = this.#lookups.cached(id, this.#topicSubject);
+    const codec = this.#lookups.cached(id, this.#context);
     if (codec === undefined) return this.#ask(id, false);
     const answer = { codec, isConfirmed: false };
     this.answers.set(id, answer);
@@ -82,7 +98,7 @@ export class RecordChecker {
 
   #ask(id: SchemaId, needsConfirmation: boolean): undefined {
     this.answers.delete(id);
-    this.questions.set(id, { id, subject: this.#topicSubject, needsConfirmation });
+    this.questions.set(id, { id, context: this.#context, needsConfirmation });
   }
 
   /** The subject that a record must have. Only a schema with several record types needs the payload. @throws PayloadError */
@@ -90,20 +106,15 @@ export class RecordChecker {
     const { strategy } = this.#validation;
     if (strategy === 'TopicNameStrategy') return this.#topicSubject;
     const name = schema.recordNames.length > 1 ? payload && schema.recordNameOf(payload) : schema.recordNames[0];
-    return name === undefined || strategy === 'RecordNameStrategy' ? name : `${this.#topic}-${name}`;
+    return name && qualifySubject(this.#context, strategy === 'RecordNameStrategy' ? name : `${this.#topic}-${name}`);
   }
 
   /** Names no other subjects of the schema, because the producer may not have the right to see them. */
   #explainSubject({ id, allSubjects }: Codec, subject: string): string {
     const start = `The ${this.#part} has schema id ${id}, which`;
     const shown = truncateText(subject, maxTextLength);
-    return hasSubject(allSubjects, subject)
+    return allSubjects.has(subject)
       ? `${start} was deleted from subject ${shown}. Use a current version, or register the schema again.`
       : `${start} is not registered under subject ${shown}. Register it there, or change confluent.${this.#part}.subject.name.strategy.`;
   }
-}
-
-/** A subject counts in each context, because the registry has chosen the context of the id as it does for consumers. */
-function hasSubject(subjects: ReadonlySet<string>, name: string): boolean {
-  return subjects.has(name) || [...subjects].some((subject) => splitSubject(subject).name === name);
 }

@@ -20,10 +20,10 @@ export interface Answer {
   readonly isConfirmed: boolean;
 }
 
-/** A schema id of a record. `subject` is TOPIC-key or TOPIC-value, and selects the context of the id. */
+/** A schema id of a record. `context` is that of its topic. */
 export interface Question {
   readonly id: SchemaId;
-  readonly subject: string;
+  readonly context: string;
   /** Whether the cached schema would fail a record. */
   readonly needsConfirmation: boolean;
 }
@@ -46,8 +46,8 @@ export class SchemaLookups {
   }
 
   /** Returns a schema without waiting, if the cache has it. */
-  cached(id: SchemaId, subject: string): Codec | undefined {
-    return this.#codecs?.cached(id, subject);
+  cached(id: SchemaId, context: string): Codec | undefined {
+    return this.#codecs?.cached(id, context);
   }
 
   /** @param until monotonic time at which to give up @throws RegistryError */
@@ -74,8 +74,8 @@ export class SchemaLookups {
 
   async #ask(question: Question): Promise<Answer> {
     const codecs = (this.#codecs ??= await this.#openCodecs());
-    const { id, subject, needsConfirmation } = question;
-    const codec = needsConfirmation ? undefined : await codecs.refreshed(id, subject);
+    const { id, context, needsConfirmation } = question;
+    const codec = needsConfirmation ? undefined : await codecs.refreshed(id, context);
     if (codec !== undefined) return { codec, isConfirmed: false };
     const key = keyOf(question);
     const queued = this.#queued.get(key);
@@ -91,7 +91,7 @@ export class SchemaLookups {
     this.#queued.delete(keyOf(question));
     let isMiss = true;
     try {
-      const answer = { codec: await codecs.load(question.id, question.subject), isConfirmed: true };
+      const answer = { codec: await codecs.load(question.id, question.context), isConfirmed: true };
       isMiss = answer.codec === undefined || question.needsConfirmation;
       if (isMiss) this.#misses.set(keyOf(question), { answer, at: this.#clock.monotonic() });
       return answer;
@@ -110,8 +110,8 @@ export class SchemaLookups {
   }
 }
 
-function keyOf({ id, subject }: Question): string {
-  return `${id} ${subject}`;
+function keyOf({ id, context }: Question): string {
+  return `${id} ${context}`;
 }
 
 function tooManyReads(): RegistryError {

@@ -2,7 +2,7 @@ import type { Cluster } from '#client';
 import type { EffectiveConfigs, MetadataImage } from '#metadata';
 import type { Clock, Logger, Random } from '#platform';
 import type { BuiltInRegistry, SchemaCodecs, SchemaRegistry, TopicRegistry } from '#schemas';
-import { schemasTopic } from '#schemas/model/subjects.ts';
+import { contextOfSetting, schemasTopic, topicContextConfig } from '#schemas/model/subjects.ts';
 
 export interface SchemaServiceOptions {
   readonly clock: Clock;
@@ -45,6 +45,21 @@ export class SchemaService {
   mayHaveSchemas(): boolean {
     const { configs, image } = this.#options;
     return Boolean(configs.broker(image(), 'schema.registry.url')) || image().topics.byName(schemasTopic) !== undefined;
+  }
+
+  /** The context in which the ids of a topic's records are looked up. */
+  contextOf(topic: string): string {
+    return contextOfSetting(this.#options.image().configs.of('topic', topic).get(topicContextConfig));
+  }
+
+  /** Sets the context of a topic, unless it has one or does not exist. @returns whether it did @throws KafkaError, NetworkError */
+  async storeContext(topic: string, context: string): Promise<boolean> {
+    const { image, client, log } = this.#options;
+    if (image().topics.byName(topic) === undefined || image().configs.of('topic', topic).has(topicContextConfig)) return false;
+    const { alterSettings } = await import('#client');
+    await alterSettings(client(), { kind: 'topic', name: topic }, { [topicContextConfig]: context });
+    log.info({ topic, context }, 'the topic now uses the schema context of its subjects');
+    return true;
   }
 
   /** Call it when the metadata has changed. */

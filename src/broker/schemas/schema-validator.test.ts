@@ -146,7 +146,7 @@ describe('schema validation', () => {
     { strategy: 'RecordNameStrategy', subject: 'orders-value', expected: 'INVALID_RECORD' },
     { strategy: 'TopicRecordNameStrategy', subject: 'orders-shop.Order', expected: 'NONE' },
     { strategy: 'TopicRecordNameStrategy', subject: 'shop.Order', expected: 'INVALID_RECORD' },
-    { strategy: 'TopicNameStrategy', subject: ':.staging:orders-value', expected: 'NONE' },
+    { strategy: 'TopicNameStrategy', subject: ':.staging:orders-value', expected: 'INVALID_RECORD' },
     { strategy: 'TopicNameStrategy', subject: ':.staging:bills-value', expected: 'INVALID_RECORD' },
   ])('with $strategy, a schema in $subject returns $expected', async ({ strategy, subject, expected }) => {
     const { codeOf, registry } = await start({ ...checksIds, 'confluent.value.subject.name.strategy': strategy });

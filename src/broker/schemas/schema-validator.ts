@@ -1,6 +1,7 @@
 import { AssertionError } from 'node:assert/strict';
+import { SharingRunner } from '#client/thread/payload-runner.ts';
 import { type MetadataImage, readSchemaValidation, type SchemaValidation } from '#metadata';
-import { BoundedMap, type Clock, type Logger, LogLimiter, type Steps, type Task, wait } from '#platform';
+import { BoundedMap, type Clock, type Logger, LogLimiter, type Task, wait } from '#platform';
 import {
   type DecompressionAccount,
   InvalidRecordsError,
@@ -13,7 +14,8 @@ import {
 } from '#protocol';
 import type { Partition } from '#replication';
 import type { SchemaCodecs } from '#schemas';
-import { RegistryError, validationPostponedError } from '#schemas/model/errors.ts';
+import { RegistryError, validationPostponedError, withoutContent } from '#schemas/model/errors.ts';
+import { contextOfSetting, topicContextConfig } from '#schemas/model/subjects.ts';
 import { maxSchemasPerBatch, RecordChecker } from './record-checker.ts';
 import { SchemaIdScan } from './schema-id-scan.ts';
 import { SchemaLookups } from './schema-lookups.ts';
@@ -51,6 +53,8 @@ export interface SchemaCheckSource {
   /** Monotonic time at which the request started its first schema validation. */
   readonly validationStartedAt: number;
   readonly clientId: string | null;
+  /** Users take turns in the record thread. */
+  readonly user: string;
 }
 
 interface Findings {
@@ -102,31 +106,37 @@ export class SchemaValidator {
       partition.traffic.schemaUncheckedBatches++;
       this.#warn(partition, { error: (error as Error).message }, 'could not validate the schemas of a record batch');
       if (!rejects) return;
-      if (!(error instanceof RegistryError)) throw error;
+      const isBusy = error instanceof KafkaError && error.errorName === 'THROTTLING_QUOTA_EXCEEDED';
+      if (!(isBusy || error instanceof RegistryError)) throw error;
       this.#postpone(partition, batch);
       throw validationPostponedError(error.message);
     }
     if (findings === undefined) return;
     partition.traffic.schemaInvalidRecords += findings.count;
     if (rejects) throw new InvalidRecordsError('INVALID_RECORD', findings.errors);
-    const fields = { clientId: source.clientId, records: findings.count, reason: findings.errors[0]!.message };
+    const fields = { clientId: source.clientId, records: findings.count, reason: withoutContent(findings.errors[0]!.message) };
     this.#warn(partition, fields, 'accepted records that fail schema validation, because schema.validation.action is log');
   }
 
   /** Checks all records, and looks up the missing schemas, until none is missing. It holds no memory while it waits. */
   *#findInvalidRecords(check: SchemaCheck, batch: RecordBatch, source: SchemaCheckSource): Task<Findings | undefined> {
     const { partition, validation, scan } = check;
+    const { clock, image } = this.#options;
+    const { topic } = partition;
+    const context = contextOfSetting(image().configs.of('topic', topic).get(topicContextConfig));
+    const time = { threadMs: 0, waitedMs: 0 };
+    const payloads = new SharingRunner(clock, source.user, (busyMs) => void (time.threadMs += busyMs));
     const checkers: RecordChecker[] = [];
     for (const part of ['key', 'value'] as const) {
       if (validation[part] === undefined) continue;
-      const checker = new RecordChecker(partition.topic, part, validation[part], this.#lookups);
+      const checker = new RecordChecker({ topic, context, lookups: this.#lookups, payloads }, part, validation[part]);
       const scanned = scan?.[part];
       if (!(scanned?.isComplete && scanned.ids.every((id) => checker.isKnownId(id)))) checkers.push(checker);
     }
     if (checkers.length === 0) return undefined;
     for (let unknownIds = 0; ; ) {
       const findings = yield* withMemory(this.#options.decompression, (memory) =>
-        this.#checkRecords(check, batch, checkers, memory, source),
+        this.#checkRecords(check, batch, checkers, memory, source, time),
       );
       if (unknownIds >= maxUnknownIds || checkers.every(({ questions }) => questions.size === 0)) {
         if (findings.count > 0) return findings;
@@ -149,17 +159,26 @@ export class SchemaValidator {
     checkers: readonly RecordChecker[],
     memory: MemoryLease,
     { validationStartedAt }: SchemaCheckSource,
-  ): Steps<Findings> {
+    time: { readonly threadMs: number; waitedMs: number },
+  ): Task<Findings> {
     const { clock } = this.#options;
     const findings: Findings = { errors: [], count: 0 };
     const maxErrors = validation.action === 'reject' ? maxListedRecords : Number.POSITIVE_INFINITY;
     const reader = batch.read(memory, Number.POSITIVE_INFINITY, partition.log.config.maxMessageBytes + extraHeaderBytes);
     while (findings.count < maxErrors && (yield* reader.next())) {
-      if (clock.monotonic() > validationStartedAt + maxValidationMs)
+      if (clock.monotonic() > validationStartedAt + maxValidationMs) {
+        // The records of others are no reason to refuse a batch for good.
+        if (time.waitedMs - time.threadMs > maxValidationMs / 2) throw new RegistryError('OPERATION_TIMEOUT', 'The broker is too busy.');
         throw new KafkaError('MESSAGE_TOO_LARGE', `schema validation took more than ${maxValidationMs / 1000} s; send smaller batches`);
+      }
       const record = yield* reader.decode();
       for (const checker of checkers) {
-        const message = checker.check(record);
+        let message = checker.check(record);
+        if (message instanceof Promise) {
+          const startedAt = clock.monotonic();
+          message = yield* wait(message);
+          time.waitedMs += clock.monotonic() - startedAt;
+        }
         if (message === undefined) continue;
         if (findings.count++ < maxListedRecords) findings.errors.push({ batchIndex: reader.count - 1, message });
         break;

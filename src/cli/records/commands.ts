@@ -200,6 +200,7 @@ export function addTopicResendCommand(topic: Command, done: (code: ExitCode) => 
     .addOption(new Option('--dry-run', 'only show what would be written (default)').conflicts('execute'))
     .option('-c, --count <N>', 'stop after this many dead letters')
     .option('--again', 'include dead letters that were resent before')
+    .option('--allow-topics <names>', 'topics that may get records, besides those that the share groups of this topic read')
     .addHelpText(
       'after',
       `

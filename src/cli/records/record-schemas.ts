@@ -1,5 +1,6 @@
 import {
   asGivenText,
+  blockingRunner,
   type Cluster,
   type ParsedRecord,
   RecordEncoder,
@@ -7,6 +8,7 @@ import {
   type SchemaAccess,
   type SchemaChoice,
   SchemaMismatch,
+  TopicContexts,
 } from '#client';
 import type { GivenParts } from '#notation';
 import { formatAddress, programVersion } from '#platform';
@@ -40,6 +42,7 @@ export function connectToSchemas(cluster: Cluster, credentials: ClientCredential
   const { clock } = cluster;
   let codecs: Promise<SchemaCodecs> | undefined;
   let known = { hasRegistry: schemaRegistry !== undefined, until: schemaRegistry === undefined ? 0 : Number.POSITIVE_INFINITY };
+  const contexts = new TopicContexts();
   const check = async () => {
     const isOurs = await isOurCluster(cluster);
     const hasRegistry = isOurs && (await mayHaveSchemas(cluster));
@@ -56,6 +59,8 @@ export function connectToSchemas(cluster: Cluster, credentials: ClientCredential
     clock,
     hasRegistry: () => (clock.monotonic() < known.until ? known.hasRegistry : check()),
     codecs: () => (codecs ??= load()),
+    contextOf: (topic) => contexts.of(cluster, topic),
+    payloads: blockingRunner,
     mayRead: () => true,
   };
 }

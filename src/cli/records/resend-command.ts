@@ -12,6 +12,7 @@ export interface ResendFlags extends AdminFlags {
   dryRun?: boolean;
   again?: boolean;
   count?: string;
+  allowTopics?: string;
 }
 
 /** `topic resend`: sends dead letters back to their original topics. Without --execute, it only prints what it would do. */
@@ -20,7 +21,13 @@ export function runResend(name: string, selection: readonly string[], flags: Res
   if (count !== undefined && !/^[1-9]\d*$/.test(count))
     throw new CliError(`--count=${count}: must be a whole number, 1 or more.`, exitCodes.usage);
   const ranges = selection.length === 0 ? undefined : selection.map(parseRange);
-  const options = { ranges, again, limit: count === undefined ? undefined : Number(count), isDryRun: !execute };
+  const options = {
+    ranges,
+    again,
+    allowedTopics: flags.allowTopics?.split(','),
+    limit: count === undefined ? undefined : Number(count),
+    isDryRun: !execute,
+  };
   return withCluster(flags, async (cluster) => {
     const result = await resendDeadLetters(cluster, await requireTopic(cluster, name), options);
     print(flags.json ? `${exactJson({ topic: name, executed: execute, ...result })}\n` : formatResult(name, result, execute));
@@ -54,6 +61,8 @@ function formatResult(name: string, { resent, skipped, resentBefore, remaining }
       ({ reason, records, partition, offset }) => `Cannot resend ${letters(records)}, such as ${partition}:${offset}: ${reason}.`,
     ),
   ];
+  const unconfirmed = skipped.flatMap(({ unconfirmedTopic }) => unconfirmedTopic ?? []);
+  if (unconfirmed.length > 0) lines.push(`If you trust everybody who may write to ${name}, add --allow-topics=${unconfirmed.join()}.`);
   if (lines.length === 0) lines.push(`No dead letters to resend in ${name}.`);
   if (resentBefore > 0) lines.push(`Already resent: ${letters(resentBefore)}. Add --again to include them.`);
   if (remaining.length > 0) lines.push(`Left out because of --count: ${letters(countOffsets(remaining))}.`);

@@ -36,7 +36,11 @@ export async function schemaConfig(argument: string | undefined, flags: SchemaCo
     // A read-only scope rejects changes of its config.
     const isFreezing = newMode?.startsWith('READONLY');
     if (newMode !== undefined && !isFreezing) await registry.setMode(subject, newMode);
-    if ((level ?? policy) !== undefined) await registry.updateConfig(subject, { compatibilityLevel: level, compatibilityPolicy: policy });
+    if ((level ?? policy) !== undefined) {
+      // A config without a level would mean BACKWARD, instead of the inherited level.
+      const compatibilityLevel = level ?? (await registry.getConfig(subject, { defaultToGlobal: true })).compatibilityLevel;
+      await registry.updateConfig(subject, { compatibilityLevel, compatibilityPolicy: policy });
+    }
     if (newMode !== undefined && isFreezing) await registry.setMode(subject, newMode);
     if (flags.unset) {
       await (subject === undefined ? registry.setMode(subject, 'READWRITE') : ifFound(registry.deleteMode(subject)));

@@ -2,7 +2,7 @@ import { readMetadata } from '#client';
 import { type LocalSchema, toSchemaRequest } from '#init';
 import { isValidTopicName } from '#metadata';
 import { ignoreError } from '#platform';
-import { RegistryError, type SubjectVersion } from '#schemas';
+import { type Registration, RegistryError, type SubjectVersion } from '#schemas';
 import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printJson, printNotice } from '../print.ts';
@@ -22,7 +22,7 @@ export async function schemaRegister(args: SchemaFileArguments, flags: SchemaFil
       const { subject, file } = schema;
       const request = await toSchemaRequest(registry, schema, registered);
       const existing = await ifFound(registry.lookUp(subject, request, options));
-      const stored =
+      const stored: Registration =
         existing ??
         (await registry.register(subject, request, options).catch(async (error: unknown) => {
           // This prints each reason on its own line.
@@ -31,6 +31,7 @@ export async function schemaRegister(args: SchemaFileArguments, flags: SchemaFil
           throw error;
         }));
       registered.set(schema, stored);
+      if (stored.warning !== undefined) printNotice(`warning: ${file}: ${stored.warning}`);
       const { version, id, schemaType } = stored;
       const what = `version ${version} of ${subject}, with id ${id}`;
       if (!flags.json) print(existing === undefined ? `Registered ${file} as ${what}.\n` : `${file} is already ${what}.\n`);

@@ -8,5 +8,5 @@ test('a dead letter is never resent to an internal topic', async () => {
   const headers = [{ key: '__dlq.errors.topic', value: Buffer.from('_schemas') }];
   const letter = { offset: 0n, timestamp: 0n, key: null, value: Buffer.from('forged'), headers };
 
-  expect(await new Originals(cluster).of(letter)).toBe('_schemas is an internal topic');
+  expect(await new Originals(cluster, 'dlq', ['_schemas']).of(letter)).toEqual({ reason: '_schemas is an internal topic' });
 });

@@ -2,18 +2,28 @@ import { originOfDeadLetter } from '#notation';
 import { BoundedMap } from '#platform';
 import { KafkaError, type LogRecord, type RecordInput } from '#protocol';
 import { isSystemTopic } from '../admin/list-topics.ts';
+import { describeSettings } from '../admin/settings.ts';
 import type { Cluster } from '../cluster.ts';
 import { decodeBatches, type ReadBatch } from '../committed-records.ts';
 import type { KnownTopic } from '../metadata.ts';
 import { partitionForRecordKey } from '../partitioner.ts';
 import { readMetadata } from '../read-metadata.ts';
 import { readPartition } from '../reader/partition-reader.ts';
-import { withRetry } from '../retry.ts';
+import { isRetriableFailure, withRetry } from '../retry.ts';
+import { shareGroupOffsets } from '../share/share-offsets.ts';
 import type { Span } from './offset-set.ts';
 
 const readBytes = 256 * 1024;
 /** By this much, the clock of a producer may be ahead of the broker that wrote the dead letter. */
 const maxClockSkewMs = 60_000n;
+const maxGroupLength = 1_000;
+
+/** Why a dead letter cannot be resent. */
+export interface Refusal {
+  readonly reason: string;
+  /** The topic in its headers, if the user only has to allow it. */
+  readonly unconfirmedTopic?: string;
+}
 
 /** The record from which a dead letter was made, and where it belongs. */
 export interface Original {
@@ -42,9 +52,16 @@ export class Originals {
   readonly #cluster: Cluster;
   /** By name: the topic, or why it cannot be used. */
   readonly #topics = new BoundedMap<string, KnownTopic | string>(100);
+  /** By the name of a share group: the topics that it reads, if it has this dead-letter topic. */
+  readonly #topicsOfGroups = new BoundedMap<string, ReadonlySet<string>>(100);
+  readonly #letterTopic: string;
+  readonly #namedTopics: readonly string[];
 
-  constructor(cluster: Cluster) {
+  /** @param namedTopics the topics that the user has allowed as targets */
+  constructor(cluster: Cluster, letterTopic: string, namedTopics: readonly string[]) {
     this.#cluster = cluster;
+    this.#letterTopic = letterTopic;
+    this.#namedTopics = namedTopics;
   }
 
   /**
@@ -53,11 +70,14 @@ export class Originals {
    * @returns the reason if the dead letter cannot be resent
    * @throws KafkaError, NetworkError
    */
-  async of(letter: LogRecord): Promise<Original | string> {
+  async of(letter: LogRecord): Promise<Original | Refusal> {
     const origin = originOfDeadLetter(letter.headers.map(({ key, value }) => [key, value]));
-    if (origin === undefined) return 'the headers name no original topic';
+    if (origin === undefined) return { reason: 'the headers name no original topic' };
     const topic = await this.#findTopic(origin.topic);
-    if (typeof topic === 'string') return topic;
+    if (typeof topic === 'string') return { reason: topic };
+    // Whoever may write a dead letter could otherwise write to any topic, with the rights of the user who resends it.
+    if (!this.#namedTopics.includes(topic.name) && !(origin.group && (await this.#findTopicsOfGroup(origin.group)).has(topic.name)))
+      return { reason: `only their headers say that they are from ${topic.name}`, unconfirmedTopic: topic.name };
     const count = topic.partitions.length;
     const isKnown = origin.partition !== undefined && origin.partition < count;
     const partition = isKnown ? origin.partition! : letter.key === null ? 0 : partitionForRecordKey(letter.key, count);
@@ -69,13 +89,27 @@ export class Originals {
     const source = batches.flatMap(({ records }) => records)[0];
     // A record that is newer than its dead letter belongs to a new topic with the same name.
     if (source === undefined || source.timestamp > letter.timestamp + maxClockSkewMs)
-      return `the dead letter has no value, and its record cannot be read from ${topic.name}`;
+      return { reason: `the dead letter has no value, and its record cannot be read from ${topic.name}` };
     return { topic, partition, record: { key: source.key, value: source.value, headers: source.headers } };
+  }
+
+  async #findTopicsOfGroup(group: string): Promise<ReadonlySet<string>> {
+    const read = async () => {
+      const settings = await describeSettings(this.#cluster, { kind: 'group', name: group });
+      const isOwn = settings.some(({ name, value }) => name === 'errors.deadletterqueue.topic.name' && value === this.#letterTopic);
+      return isOwn ? (await shareGroupOffsets(this.#cluster, group)).map(({ topic }) => topic) : [];
+    };
+    const withoutEvidence = (error: unknown) => {
+      if (!(error instanceof KafkaError) || isRetriableFailure(error)) throw error;
+      return [];
+    };
+    if (!this.#topicsOfGroups.has(group))
+      this.#topicsOfGroups.set(group, new Set(group.length > maxGroupLength ? [] : await read().catch(withoutEvidence)));
+    return this.#topicsOfGroups.get(group)!;
   }
 
   async #findTopic(name: string): Promise<KnownTopic | string> {
     if (!/^[\w.-]{1,249}$/.test(name)) return 'the headers name an invalid topic';
-    // Whoever may write a dead letter could otherwise change schemas with the rights of the user who resends it.
     if (isSystemTopic(name)) return `${name} is an internal topic`;
     let topic = this.#topics.get(name);
     if (topic !== undefined) return topic;

@@ -11,7 +11,7 @@ import { PartitionWriter } from '../producer/partition-writer.ts';
 import { newIdentity } from '../producer/producer.ts';
 import { estimateRecordSize } from '../producer/record-size.ts';
 import { OffsetSet, type Span } from './offset-set.ts';
-import { type Original, Originals, readSpan } from './originals.ts';
+import { type Original, Originals, type Refusal, readSpan } from './originals.ts';
 
 const maxBatchBytes = 256 * 1024;
 /** A little less than the default of offset.metadata.max.bytes, so that there is room for another span. */
@@ -36,6 +36,8 @@ export interface ResendOptions {
   readonly limit?: number | undefined;
   /** Whether to include dead letters that were resent before. */
   readonly again?: boolean | undefined;
+  /** The topics that may get records, besides those that the share groups of this dead-letter topic read. */
+  readonly allowedTopics?: readonly string[] | undefined;
   readonly isDryRun?: boolean | undefined;
 }
 
@@ -44,7 +46,7 @@ export interface ResendResult {
   /** Number of records for each original topic. */
   readonly resent: { readonly topic: string; records: number }[];
   /** Dead letters that cannot be resent, with the first of them for each reason. A later resend tries them again. */
-  readonly skipped: { readonly reason: string; records: number; readonly partition: number; readonly offset: bigint }[];
+  readonly skipped: (Refusal & { records: number; readonly partition: number; readonly offset: bigint })[];
   /** Number of selected offsets that were left out, because they were resent before. */
   resentBefore: number;
   /** The ranges that were not read because of the limit. */
@@ -57,7 +59,7 @@ interface Pending extends Original {
 }
 
 /**
- * Sends dead letters back to the topic and partition in their headers. The dead letters stay in their topic, so {@link resendGroupOf}
+ * Sends dead letters back to the topic and partition in their headers, if a group or the user confirms that topic. The dead letters stay in their topic, so {@link resendGroupOf}
  * remembers them after each write. If a resend is killed between these two steps, or two run at once, records can be written twice.
  * Transactions would not help: share groups read aborted records by default.
  * @throws KafkaError, NetworkError, UnknownOutcomeError
@@ -105,11 +107,15 @@ class Resend {
   /** Number of dead letters that may still be read. */
   #allowance: number;
 
-  constructor(cluster: Cluster, topic: KnownTopic, { limit = Number.POSITIVE_INFINITY, isDryRun = false }: ResendOptions) {
+  constructor(
+    cluster: Cluster,
+    topic: KnownTopic,
+    { limit = Number.POSITIVE_INFINITY, isDryRun = false, allowedTopics = [] }: ResendOptions,
+  ) {
     this.#cluster = cluster;
     this.#topic = topic;
     this.#isDryRun = isDryRun;
-    this.#originals = new Originals(cluster);
+    this.#originals = new Originals(cluster, topic.name, allowedTopics);
     this.#allowance = limit;
   }
 
@@ -143,10 +149,9 @@ class Resend {
       if (this.#allowance === 0) return flush().then(() => next);
       this.#allowance--;
       const original = await this.#originals.of(letter);
-      const isSameTarget =
-        typeof original !== 'string' && original.topic === pending[0]?.topic && original.partition === pending[0].partition;
+      const isSameTarget = 'topic' in original && original.topic === pending[0]?.topic && original.partition === pending[0].partition;
       if (!isSameTarget || bytes >= maxBatchBytes) await flush();
-      if (typeof original === 'string') this.#skip(original, partition, letter.offset);
+      if ('reason' in original) this.#skip(original, partition, letter.offset);
       else {
         pending.push({ ...original, span: { from: next, until: letter.offset + 1n } });
         bytes += estimateRecordSize(original.record);
@@ -175,7 +180,7 @@ class Resend {
     } catch (error) {
       if (!(error instanceof KafkaError && recordErrors.has(error.errorName))) throw error;
       if (records.length === 1)
-        return this.#skip(`${first.topic.name} rejects the record (${error.errorName})`, partition, first.span.until - 1n);
+        return this.#skip({ reason: `${first.topic.name} rejects the record (${error.errorName})` }, partition, first.span.until - 1n);
       await this.#write(partition, records.slice(0, records.length >> 1), done);
       return this.#write(partition, records.slice(records.length >> 1), done);
     }
@@ -185,9 +190,9 @@ class Resend {
     else counted.records += records.length;
   }
 
-  #skip(reason: string, partition: number, offset: bigint): void {
-    const counted = this.result.skipped.find((each) => each.reason === reason);
-    if (counted === undefined) this.result.skipped.push({ reason, records: 1, partition, offset });
+  #skip(refusal: Refusal, partition: number, offset: bigint): void {
+    const counted = this.result.skipped.find((each) => each.reason === refusal.reason);
+    if (counted === undefined) this.result.skipped.push({ ...refusal, records: 1, partition, offset });
     else counted.records++;
   }
 

@@ -2,8 +2,10 @@ import type { DecodedRecord } from '#notation';
 import { BoundedMap, type Clock, TokenBucket } from '#platform';
 import type { Codec, SchemaCodecs } from '#schemas';
 import { RegistryError } from '#schemas/model/errors.ts';
+import { qualifySubject } from '#schemas/model/subjects.ts';
 import { findPayload, type RecordPart, type SchemaId } from '#schemas/model/wire.ts';
-import { decodeRecord, type FoundSchema, namesSchema, type RecordBytes, type RecordSchemas } from './decode-record.ts';
+import type { PayloadRunner } from '../thread/payload-runner.ts';
+import { type FoundSchema, namesSchema, type RecordBytes, type RecordSchemas } from './decode-record.ts';
 
 /** How long a reader reuses its last schema without checking the cache and its rights again. */
 const reuseMs = 1_000;
@@ -21,6 +23,9 @@ export interface SchemaAccess {
   /** False if there is certainly no schema. Keeps topics without schemas from loading any code for them. */
   hasRegistry(): boolean | Promise<boolean>;
   codecs(): Promise<SchemaCodecs>;
+  /** The context of the schemas of a topic. @throws KafkaError, NetworkError */
+  contextOf(topic: string): string | Promise<string>;
+  readonly payloads: PayloadRunner;
   /** Whether the caller may see a schema. Otherwise, a crafted record would reveal the field names of any schema. */
   mayRead(codec: Codec, topic: string): boolean | Promise<boolean>;
 }
@@ -48,23 +53,32 @@ export class RecordDecoder {
     this.#access = access;
   }
 
-  /** Returns undefined if the record names no schema, and a promise only if a schema must be loaded. */
+  /** Returns undefined if the record names no schema, and a promise only if a schema must be loaded, or decoding takes long. */
   decode(topic: string, record: RecordBytes): DecodedRecord | undefined | Promise<DecodedRecord> {
     const schemas = this.findSchemas(topic, record);
-    if (schemas instanceof Promise) return schemas.then((loaded) => decodeRecord(record, loaded));
-    return schemas && decodeRecord(record, schemas);
+    if (schemas instanceof Promise) return schemas.then((loaded) => this.decodeWith(loaded, record));
+    return schemas && this.decodeWith(schemas, record);
+  }
+
+  /** The second half of {@link decode}. */
+  decodeWith(schemas: RecordSchemas<Codec>, record: RecordBytes): DecodedRecord | Promise<DecodedRecord> {
+    const decode = (part: RecordPart) => {
+      const found = schemas[part];
+      if (found === undefined || 'error' in found) return found;
+      return this.#access.payloads.run(found, { action: 'decodePart', ...findPayload(part, record[part], record.headers)! });
+    };
+    return both(decode('key'), decode('value'));
   }
 
   /** The first half of {@link decode}. */
-  findSchemas(topic: string, record: RecordBytes): RecordSchemas | undefined | Promise<RecordSchemas> {
+  findSchemas(topic: string, record: RecordBytes): RecordSchemas<Codec> | undefined | Promise<RecordSchemas<Codec>> {
     if (!namesSchema(record)) return undefined;
     const find = (part: RecordPart) => {
       const id = findPayload(part, record[part], record.headers)?.id;
       return id === undefined ? undefined : this.lookUp(topic, part, id);
     };
     const [key, value] = [find('key'), find('value')];
-    if (key instanceof Promise || value instanceof Promise) return Promise.all([key, value]).then(([key, value]) => ({ key, value }));
-    return key === undefined && value === undefined ? undefined : { key, value };
+    return key === undefined && value === undefined ? undefined : both(key, value);
   }
 
   /** Finds the schema of an id in a record of a topic. */
@@ -75,14 +89,16 @@ export class RecordDecoder {
     const { last, misses } = state;
     if (last?.id === id && last.topic === topic && now < last.until) return last.found;
     const remember = (found: SchemaLookup) => (state.last = { topic, id, found, until: clock.monotonic() + reuseMs }).found;
-    const subject = `${topic}-${part}`;
-    const cached = this.#codecs?.cached(id, subject);
+    // Until there is a registry, nothing asks for the context.
+    const context = this.#codecs && this.#access.contextOf(topic);
+    if (context instanceof Promise) return context.then(() => this.lookUp(topic, part, id));
+    const cached = context === undefined ? undefined : this.#codecs!.cached(id, context);
     if (cached !== undefined) {
       const found = this.#authorize(topic, id, cached);
       return found instanceof Promise ? found.then(remember) : remember(found);
     }
     if (this.#failure !== undefined && now < this.#failure.until) return this.#failure.found;
-    const load = (hasRegistry: boolean) => (hasRegistry ? this.#load(topic, id, subject, misses).then(remember) : undefined);
+    const load = (hasRegistry: boolean) => (hasRegistry ? this.#load(topic, id, misses).then(remember) : undefined);
     if (misses.available(missesPerSecond, now) < 1) {
       const error = `Schema ${id} was not looked up, because too many earlier records named unknown schemas.`;
       const loadIfOwn = (ids: ReadonlySet<SchemaId>) => (ids.has(id) ? load(true) : { error });
@@ -99,26 +115,26 @@ export class RecordDecoder {
     const now = this.#access.clock.monotonic();
     let entry = this.#ownIds.get(subject);
     if (entry === undefined || now >= entry.until) {
-      const ids = this.#listIds(subject).then((listed): ReadonlySet<SchemaId> => (entry!.ids = new Set(listed)));
+      const ids = this.#listIds(topic, subject).then((listed): ReadonlySet<SchemaId> => (entry!.ids = new Set(listed)));
       this.#ownIds.set(subject, (entry = { ids, until: now + ownIdsTtlMs }));
     }
     return entry.ids;
   }
 
-  async #listIds(subject: string): Promise<SchemaId[]> {
+  async #listIds(topic: string, name: string): Promise<SchemaId[]> {
     try {
-      return await (await this.#access.codecs()).listIds(subject);
+      return await (await this.#access.codecs()).listIds(qualifySubject(await this.#access.contextOf(topic), name));
     } catch (error) {
       if (!(error instanceof RegistryError)) throw error;
       return [];
     }
   }
 
-  async #load(topic: string, id: SchemaId, subject: string, misses: TokenBucket): Promise<SchemaLookup> {
+  async #load(topic: string, id: SchemaId, misses: TokenBucket): Promise<SchemaLookup> {
     const { clock } = this.#access;
     try {
       this.#codecs = await this.#access.codecs();
-      const codec = await this.#codecs.find(id, subject);
+      const codec = await this.#codecs.find(id, await this.#access.contextOf(topic));
       const found = await this.#authorize(topic, id, codec);
       // Count a forbidden schema like a missing one, because the reader must not be able to tell them apart.
       if ('error' in found) misses.take(1, missesPerSecond, clock.monotonic());
@@ -140,6 +156,14 @@ export class RecordDecoder {
   }
 }
 
+function both<Part>(
+  key: Part | Promise<Part>,
+  value: Part | Promise<Part>,
+): { key: Part; value: Part } | Promise<{ key: Part; value: Part }> {
+  if (key instanceof Promise || value instanceof Promise) return Promise.all([key, value]).then(([key, value]) => ({ key, value }));
+  return { key, value };
+}
+
 export function unknownSchemaMessage(id: SchemaId): string {
-  return `Schema ${id} does not exist, or you may not read any of its subjects.`;
+  return `Schema ${id} does not exist in the context of the topic, or you may not read any of its subjects.`;
 }

@@ -3,6 +3,8 @@ import type { GivenJson, GivenParts, SchemaName } from '#notation';
 import { ignoreError, type Task, wait } from '#platform';
 import type { Codec, SchemaCodecs } from '#schemas';
 import { PayloadError, RegistryError } from '#schemas/model/errors.ts';
+import { subjectOfReference } from '#schemas/model/references.ts';
+import { defaultContext, qualifySubject, splitSubject, topicContextConfig } from '#schemas/model/subjects.ts';
 import { addIdPrefix, createGuidHeader, type RecordPart, type SchemaId, schemaIdHeaders } from '#schemas/model/wire.ts';
 import type { ParsedRecord } from '../record-json.ts';
 import { recordParts } from './decode-record.ts';
@@ -95,8 +97,8 @@ export class RecordEncoder {
       if (given.schema === undefined && isEncoded) continue;
       if (this.#isNamedByRecord(part, given)) {
         const { id, guid, message } = given.schema!;
-        const codec = yield* wait(this.#findById(part, guid ?? id!));
-        encoded = withPayload(encoded, part, codec, encodePayload(part, codec, given, message));
+        const codec = yield* wait(this.#findById(guid ?? id!));
+        encoded = withPayload(encoded, part, codec, yield* encodePayload(this.#access, part, codec, given, message));
       } else if (this.#schemas[part] !== undefined && (record.sourceOffset === undefined || this.isChosen(part)))
         encoded = yield* this.#encodeWithOwnSchema(encoded, part, given);
     }
@@ -110,32 +112,42 @@ export class RecordEncoder {
   /** The cached latest version can be a second old, so a mismatch is confirmed with the current one. */
   *#encodeWithOwnSchema(record: ParsedRecord, part: RecordPart, given: GivenJson): Task<ParsedRecord> {
     const { id, version, message } = this.#options[part];
-    const encodeWith = (codec: Codec) =>
-      withPayload(record, part, codec, encodePayload(part, codec, given, message ?? knownMessage(codec, given.schema)));
+    const access = this.#access;
+    function* encodeWith(codec: Codec) {
+      return withPayload(
+        record,
+        part,
+        codec,
+        yield* encodePayload(access, part, codec, given, message ?? knownMessage(codec, given.schema)),
+      );
+    }
     try {
-      return encodeWith(this.#schemas[part]!);
+      return yield* encodeWith(this.#schemas[part]!);
     } catch (error) {
       if (id !== undefined || version !== undefined) throw error;
       const current = yield* wait(this.#findSchema(part, true).catch(ignoreError));
       if (current === undefined || current.schema === this.#schemas[part]?.schema) throw error;
-      return encodeWith((this.#schemas[part] = current));
+      return yield* encodeWith((this.#schemas[part] = current));
     }
   }
 
   async #findSchema(part: RecordPart, isCurrent = false): Promise<Codec | undefined> {
     const { topic, encode, [part]: choice } = this.#options;
-    const { id, subject = `${topic}-${part}`, version } = choice;
-    if (id !== undefined) return this.#findById(part, id);
+    const { id, subject: name = `${topic}-${part}`, version } = choice;
+    if (id !== undefined) return this.#findById(id);
+    const codecs = await this.#codecs();
+    const context = codecs === undefined ? defaultContext : await this.#access.contextOf(topic);
+    const subject = subjectOfReference(name, qualifySubject(context, ''));
     const isRequired = Object.values(choice).some((each) => each !== undefined) || (encode === true && part === 'value');
-    const codec = await (await this.#codecs())?.findVersion(subject, version ?? 'latest', { isCurrent });
-    if (codec !== undefined && (await this.#access.mayRead(codec, topic))) return codec;
+    const codec = await codecs?.findVersion(subject, version ?? 'latest', { isCurrent });
+    if (codec !== undefined && (await this.#access.mayRead(codec, topic))) return checkContext(codec, topic, context);
     if (!isRequired) return undefined;
     const missing = `${version === undefined ? 'Subject' : `Version ${version} of subject`} ${JSON.stringify(subject)}`;
     throw new RegistryError('SUBJECT_NOT_FOUND', `${missing} does not exist, or you may not read it.`);
   }
 
-  async #findById(part: RecordPart, id: SchemaId): Promise<Codec> {
-    const codec = await (await this.#codecs())?.find(id, `${this.#options.topic}-${part}`);
+  async #findById(id: SchemaId): Promise<Codec> {
+    const codec = await (await this.#codecs())?.find(id, await this.#access.contextOf(this.#options.topic));
     if (codec === undefined || !(await this.#access.mayRead(codec, this.#options.topic)))
       throw new RegistryError('SCHEMA_NOT_FOUND', unknownSchemaMessage(id));
     return codec;
@@ -151,13 +163,27 @@ export function asGivenText(bytes: Buffer | null): GivenJson | undefined {
   return bytes !== null && isUtf8(bytes) ? { text: bytes.toString('utf8'), isText: true } : undefined;
 }
 
+/** An id of another context would mean another schema to the readers of the topic. */
+function checkContext(codec: Codec, topic: string, context: string): Codec {
+  const [subject] = codec.subjects;
+  if (splitSubject(subject!).context === context) return codec;
+  const problem = `Subject ${JSON.stringify(subject)} is not in the context "${context}" of topic ${topic}`;
+  throw new RegistryError('INVALID_SUBJECT', `${problem}. Use a subject of that context, or set ${topicContextConfig} for the topic.`);
+}
+
 /** The message that a decoded record names, if another schema also has it. */
 function knownMessage({ schema }: Codec, name: SchemaName | undefined): string | undefined {
   return name?.message !== undefined && schema.recordNames.includes(name.message) ? name.message : undefined;
 }
 
 /** Text from a terminal or a URL is JSON if the schema accepts it as such, and otherwise a string without its quotes. */
-function encodePayload(part: RecordPart, codec: Codec, { text, isText }: GivenJson, message: string | undefined): Buffer {
+function* encodePayload(
+  { payloads }: SchemaAccess,
+  part: RecordPart,
+  codec: Codec,
+  { text, isText }: GivenJson,
+  message: string | undefined,
+): Task<Buffer> {
   const { schema } = codec;
   if (message !== undefined && !schema.recordNames.includes(message)) {
     const known = schema.recordNames.slice(0, 20).join(', ');
@@ -166,7 +192,7 @@ function encodePayload(part: RecordPart, codec: Codec, { text, isText }: GivenJs
   let mismatch: PayloadError | undefined;
   for (const json of isText ? [text, JSON.stringify(text)] : [text]) {
     try {
-      return schema.encode(json, message);
+      return yield* wait(payloads.run(codec, { action: 'encode', json, recordName: message }));
     } catch (error) {
       if (!(error instanceof PayloadError)) throw error;
       // Report the mistake in the JSON, unless the text does not even look like JSON.

@@ -682,6 +682,8 @@ export type ResendResult = {
     records: number;
     partition: number;
     offset: Int64;
+    /** If you trust the headers, add this topic to `allowedTopics` */
+    unconfirmedTopic?: string;
   }[];
   /** Number of dead letters that were left out, because they were resent before */
   resentBefore: number;
@@ -1442,6 +1444,8 @@ export interface RouteMethods {
     ranges?: DeadLetterRange[];
     /** Maximum number of dead letters to read. Default: 1000 */
     limit?: number;
+    /** Topics that may get records, besides those that the share groups of this dead-letter topic read */
+    allowedTopics?: string[];
     /** Include dead letters that were resent before */
     again?: boolean;
   }, options?: RequestOptions): Promise<ResendResult>;

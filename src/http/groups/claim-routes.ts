@@ -5,7 +5,6 @@ import {
   type ClaimedRange,
   type ClaimedRecord,
   claimRecords,
-  decodeRecord,
   type KnownTopic,
   prepareShareGroup,
   type RecordDecoder,
@@ -194,7 +193,8 @@ function* formatRecords(records: readonly ClaimedRecord[], decoder: RecordDecode
   for (const { topic, partition, record, deliveryCount } of records) {
     const schemas = yield* waitFor(decoder?.findSchemas(topic, record));
     const usable = length < maxDecodedLength ? schemas : { key: schemas?.key && tooLarge, value: schemas?.value && tooLarge };
-    const json = recordJson.recordAsJson(JSON.stringify(topic), partition, record, 'json', usable && decodeRecord(record, usable));
+    const decoded = usable && (yield* waitFor(decoder!.decodeWith(usable, record)));
+    const json = recordJson.recordAsJson(JSON.stringify(topic), partition, record, 'json', decoded);
     texts.push(`${json.slice(0, -1)},"deliveryCount":${deliveryCount}}`);
     length += json.length;
     yield;

@@ -31,7 +31,7 @@ function readerAt(offset: bigint, leaderEpoch = -1): RecordReader {
 
 function searchFor(text: string): RecordReader {
   const topics = [{ name: 'orders', id: known.id, known, partitions: [{ partition: 0, offset: 0n, leaderEpoch: -1 }] }];
-  const search = { filter: createRecordFilter({ contains: [text] })!, quota: { countSearch: () => 0 } };
+  const search = { filter: createRecordFilter({ contains: [text] })!, quota: { user: 'alice', countSearch: () => 0 } };
   return new RecordReader({ cluster, caller, tails, memory, topics, search, includesNewPartitions: false });
 }
 

@@ -8,10 +8,9 @@ import {
   type PartitionPosition,
   partitionForRecordKey,
   type RecordDecoder,
-  type RecordSchemas,
   type TopicPartition,
 } from '#client';
-import type { ValueFormat } from '#notation';
+import type { DecodedRecord, ValueFormat } from '#notation';
 import { awaitLater } from '#platform';
 import type { LogRecord } from '#protocol';
 import type { MemoryAccount } from '#transport';
@@ -90,8 +89,8 @@ export class RecordReader {
   #timestamp = -1n;
   /** The batch that is being read, the index of its next record, and which records match. Default: all. */
   #current: (PositionedBatch & { index: number; matches: readonly boolean[] | undefined }) | undefined;
-  /** The schemas of the next record, if they had to be loaded. A promise until they are there. */
-  #schemas: RecordSchemas | Promise<RecordSchemas> | undefined;
+  /** The next record, if it had to wait for its schemas or for the record thread. A promise until then. */
+  #decoded: DecodedRecord | Promise<DecodedRecord> | undefined;
   /** Memory of the batches that this thread has compared since the last {@link load}. */
   #comparedBytes = 0;
   #isInterrupted = false;
@@ -136,7 +135,7 @@ export class RecordReader {
         continue;
       }
       const { position, batch } = current;
-      if (this.#schemas instanceof Promise) return undefined;
+      if (this.#decoded instanceof Promise) return undefined;
       const index = current.index++;
       const record = batch.records[index];
       if (record === undefined) {
@@ -148,20 +147,18 @@ export class RecordReader {
         if (batch.isTooLarge) return { position, gap: { topic, partition, from, to: batch.nextOffset, reason: 'tooLarge' } };
       } else if (record.offset >= position.offset && record.offset < position.end) {
         const isMatch = current.matches?.[index] !== false;
-        const schemas = this.#schemas ?? (isMatch ? this.#options.decoding?.decoder.findSchemas(position.topic, record) : undefined);
-        if (schemas instanceof Promise) {
-          this.#schemas = awaitLater(schemas);
+        const decoded = this.#decoded ?? (isMatch ? this.#decode(position.topic, batch, index) : undefined);
+        if (decoded instanceof Promise) {
+          this.#decoded = awaitLater(decoded);
           current.index--;
           return undefined;
         }
-        this.#schemas = undefined;
+        this.#decoded = undefined;
         position.offset = record.offset + 1n;
         position.leaderEpoch = batch.leaderEpoch;
         if (!isMatch) continue;
         const { transaction } = batch;
-        if (schemas === undefined) return { position, record, transaction, toJson: (values) => batch.recordAsJson(index, values) };
-        const { quota } = this.#options.decoding!;
-        return { position, record, transaction, toJson: (values) => quota.measure(() => batch.recordAsJson(index, values, schemas)) };
+        return { position, record, transaction, toJson: (values) => batch.recordAsJson(index, values, decoded) };
       }
     }
   }
@@ -185,11 +182,24 @@ export class RecordReader {
     for (const { name } of this.#topics) this.#options.caller.authorize('read', { topic: name });
   }
 
+  #decode(topic: string, batch: TopicBatch, index: number): DecodedRecord | undefined | Promise<DecodedRecord> {
+    if (this.#options.decoding === undefined) return undefined;
+    const { decoder, quota } = this.#options.decoding;
+    const schemas = decoder.findSchemas(topic, batch.records[index]!);
+    if (schemas === undefined) return undefined;
+    if (!(schemas instanceof Promise)) return quota.measure(() => batch.decode(index, schemas, decoder));
+    return schemas.then(async (loaded) => {
+      // Many readers can wait for the same schema.
+      await this.#options.tails.scheduler.pause();
+      return quota.measure(() => batch.decode(index, loaded, decoder));
+    });
+  }
+
   async #load(until: number, retryUntil: number): Promise<boolean> {
     const { clock } = this.#options.cluster;
-    const loading = this.#schemas;
-    const schemas = loading && (await loading);
-    if (this.#schemas === loading) this.#schemas = schemas;
+    const loading = this.#decoded;
+    const decoded = loading && (await loading);
+    if (this.#decoded === loading) this.#decoded = decoded;
     if (this.#current !== undefined || !this.#log.isEmpty || this.#gaps.length > 0) return true;
     for (;;) {
       if (this.#isInterrupted || this.isFinished) return false;
@@ -289,7 +299,7 @@ export class RecordReader {
   /** Frees the records in memory. The reader fetches them again when it continues. */
   release(): void {
     this.#current = undefined;
-    this.#schemas = undefined;
+    this.#decoded = undefined;
     this.#log.clear();
     for (const topic of this.#topics) {
       for (const position of topic.partitions) position.source = 'log';

@@ -28,7 +28,13 @@ beforeEach(async () => {
   registry = await createTestRegistry();
   await registry.register('orders-value', { schema: order });
   const mayAsFilter = (_: string, resource: Resource) => !JSON.stringify(resource).includes('secret');
-  backend.broker = { ...backend.broker!, schemaRegistry: async () => registry, rightsOf: () => ({ authorize() {}, mayAsFilter }) };
+  const schemaContexts = { contextOf: () => '.', storeContext: async () => false };
+  backend.broker = {
+    ...backend.broker!,
+    schemaRegistry: async () => registry,
+    schemaContexts,
+    rightsOf: () => ({ authorize() {}, mayAsFilter }),
+  };
   memory = new MemoryBudget(64 * 1024 * 1024);
   listener = createHttpListener({ backend, memory, clock: new NodeClock(), log: silentLogger });
 });

@@ -2,11 +2,12 @@ import Type from 'typebox';
 import { resendDeadLetters } from '#client';
 import { authorize, findExistingTopic } from '../route/context.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
-import { dryRun, Int64, maxListItems } from '../route/schemas.ts';
+import { dryRun, Int64, maxListItems, text } from '../route/schemas.ts';
 
 const maxLimit = 1_000;
 const offset = (description: string) => Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER, description });
 const records = Type.Integer({ description: 'Number of records' });
+const unconfirmedTopic = Type.Optional(Type.String({ description: 'If you trust the headers, add this topic to `allowedTopics`' }));
 
 const Range = Type.Object(
   { partition: Type.Integer({ minimum: 0 }), from: offset('The first offset'), until: offset('The offset after the last one') },
@@ -29,6 +30,12 @@ export const resendRoute: Route = jsonRoute({
       limit: Type.Optional(
         Type.Integer({ minimum: 0, maximum: maxLimit, description: `Maximum number of dead letters to read. Default: ${maxLimit}` }),
       ),
+      allowedTopics: Type.Optional(
+        Type.Array(text('topicName'), {
+          maxItems: maxListItems,
+          description: 'Topics that may get records, besides those that the share groups of this dead-letter topic read',
+        }),
+      ),
       again: Type.Optional(Type.Boolean({ description: 'Include dead letters that were resent before' })),
     },
     { examples: [{ limit: 100 }] },
@@ -36,7 +43,7 @@ export const resendRoute: Route = jsonRoute({
   response: Type.Object(
     {
       resent: Type.Array(Type.Object({ topic: Type.String(), records })),
-      skipped: Type.Array(Type.Object({ reason: Type.String(), records, partition: Type.Integer(), offset: Int64 }), {
+      skipped: Type.Array(Type.Object({ reason: Type.String(), records, partition: Type.Integer(), offset: Int64, unconfirmedTopic }), {
         description: 'Dead letters that cannot be resent, with the first one for each reason',
       }),
       resentBefore: Type.Integer({ description: 'Number of dead letters that were left out, because they were resent before' }),
@@ -44,12 +51,13 @@ export const resendRoute: Route = jsonRoute({
     },
     { title: 'ResendResult' },
   ),
-  async handle({ params, query, body: { ranges, limit = maxLimit, again } }, context) {
+  async handle({ params, query, body: { ranges, limit = maxLimit, again, allowedTopics } }, context) {
     authorize(context, 'read', { topic: params['topic']! });
     const result = await resendDeadLetters(context.cluster, await findExistingTopic(params['topic']!, context), {
       ranges: ranges?.map(({ partition, from, until }) => ({ partition, from: BigInt(from), until: BigInt(until) })),
       limit,
       again,
+      allowedTopics,
       isDryRun: query.dryRun,
     });
     return {

@@ -1,16 +1,10 @@
-import type { RecordDecoder } from '#client';
-import { recordParts } from '#client/schemas/decode-record.ts';
-import type { SchemaText } from '#schemas';
+import { maxUnknownIds, type RecordDecoder, recordParts, type SearchSchema, textLengthOf, toSentSchema, type UnknownSchema } from '#client';
 import { HttpProblem } from '../errors/problem.ts';
-import { maxUnknownIds, type SearchSchema, textLengthOf, type UnknownSchema } from './search-decoder.ts';
 
 /** Total length of the schemas that a search keeps between fetches. Each task sends them to the thread. */
 const maxKeptLength = 2_000_000;
 /** The same within one fetch. */
 const maxLength = 16_000_000;
-
-const serials = new WeakMap<SchemaText, number>();
-let lastSerial = 0;
 
 /** The schemas that the thread needs for the search of one client. */
 export class SearchSchemas {
@@ -48,8 +42,7 @@ export class SearchSchemas {
       this.#length += textLengthOf(text);
       if (this.#length > maxLength)
         throw new HttpProblem(413, 'MESSAGE_TOO_LARGE', 'The records have too many large schemas for a search.', { details });
-      if (!serials.has(text)) serials.set(text, ++lastSerial);
-      added.push({ part, id, text, serial: serials.get(text)! });
+      added.push({ part, id, ...toSentSchema(text) });
     }
     if (added.length > 0) this.#byTopic.set(topic, [...this.of(topic), ...added]);
     return added.length > 0;

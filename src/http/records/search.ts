@@ -1,31 +1,25 @@
-import { type Cluster, type DecodeOptions, decodeBatches, type FetchedPartition, maxDecompressedBytes, type ReadBatch } from '#client';
+import {
+  type Cluster,
+  type DecodeOptions,
+  decodeBatches,
+  type FetchedPartition,
+  maxDecompressedBytes,
+  type ReadBatch,
+  runInRecordThread,
+  type ThreadOutcome,
+} from '#client';
 import type { RecordFilter } from '#client/filter/record-filter.ts';
-import { BackgroundThread, ignoreError } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ClientQuota } from '../server/client-quota.ts';
-import type { BatchSearch } from './search-batches.ts';
 import type { SearchSchemas } from './search-schemas.ts';
-import type { SearchOutcome } from './search-thread.ts';
 
 /** Maximum number of matches that the thread returns at once. */
 const maxMatches = 20_000;
 
-let thread: Promise<BackgroundThread<BatchSearch, SearchOutcome>> | undefined;
-
-/** Searches batches for all HTTP clients of this process, one fetch at a time. Its program is large, because it contains all formats. */
-function loadThread(): Promise<BackgroundThread<BatchSearch, SearchOutcome>> {
-  return (thread ??= import('./search-program.ts').then(({ searchProgram }) => new BackgroundThread(searchProgram)));
-}
-
-/** Starts the thread in advance, so that a search does not wait for it. Call this before the first records are fetched. */
-export function startSearchThread(): void {
-  void loadThread().then((loaded) => loaded.start(), ignoreError);
-}
-
 /** The filter of a client, and the quota that pays for it. */
 export interface Search {
   readonly filter: RecordFilter;
-  readonly quota: Pick<ClientQuota, 'countSearch'>;
+  readonly quota: Pick<ClientQuota, 'countSearch' | 'user'>;
   /** Undefined to search the bytes of all records. */
   readonly schemas?: SearchSchemas | undefined;
 }
@@ -45,13 +39,17 @@ export async function findInBatches(
   const limits = { end: options.end, limit: Math.min(options.maxRecords ?? maxMatches, maxMatches), maxBytes: maxDecompressedBytes };
   const task = { aborted: fetched.abortedTransactions ?? [], filter: search.filter.query, offset, ...limits };
   const schemas = search.schemas?.isActive ? search.schemas : undefined;
-  let found: SearchOutcome;
+  let found: ThreadOutcome<'search'>;
   let throttleMs: number;
+  const create = () => {
+    // The fetched batches may belong to the cache of this broker, so the thread gets a copy.
+    const batches = new Uint8Array(fetched.records!);
+    return { task: { ...task, batches, schemas: schemas?.of(topic) }, transferred: [batches.buffer] };
+  };
   // The thread reports the schemas that it lacks. Search the same batches again when it has them.
   do {
-    // The fetched batches may belong to the cache of this broker, so the thread gets a copy.
-    const batches = new Uint8Array(fetched.records);
-    found = await (await loadThread()).run({ ...task, batches, schemas: schemas?.of(topic) }, [batches.buffer]);
+    // The reader counts the memory of its batches.
+    found = await runInRecordThread('search', { user: search.quota.user, bytes: 0, create });
     throttleMs = search.quota.countSearch('bytes' in found ? found.bytes : 0, found.busyMs);
   } while (await schemas?.add(topic, found.unknown));
   schemas?.trim();

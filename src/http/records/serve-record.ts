@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { decodeRecord, type Isolation, recordJson, recordParts } from '#client';
+import { type Isolation, recordJson, recordParts } from '#client';
 import { hasTooManyValues } from '#notation';
 import { HttpProblem } from '../errors/problem.ts';
 import type { RouteContext } from '../route/context.ts';
@@ -45,9 +45,10 @@ export async function serveRecord(
   try {
     const { record, transaction } = await readRecord(reader, BigInt(offset), context);
     const leaderEpoch = reader.topics[0]!.partitions[0]!.leaderEpoch;
+    const decoder = createDecoder(context);
+    const schemas = decode ? await decoder.findSchemas(topic, record) : undefined;
     await context.clock.scheduler.pause();
-    const schemas = decode ? await createDecoder(context).findSchemas(topic, record) : undefined;
-    const decoded = schemas && context.quota.measure(() => decodeRecord(record, schemas));
+    const decoded = schemas && (await context.quota.measure(() => decoder.decodeWith(schemas, record)));
     reader.authorize();
     // The same record has another response when its schemas become available.
     const form = recordParts.map((part) => (decoded?.[part] === undefined ? '' : `-${'json' in decoded[part] ? part : 'bytes'}`)).join('');

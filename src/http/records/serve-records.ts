@@ -1,6 +1,6 @@
 import type { OutgoingHttpHeaders } from 'node:http';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { findOffsets, type Isolation, latestTimestamp, partitionOf, readMetadata } from '#client';
+import { findOffsets, type Isolation, latestTimestamp, partitionOf, readMetadata, startRecordThread } from '#client';
 import { createRecordFilter, type FilterQuery } from '#client/filter/record-filter.ts';
 import { parsePosition, type ValueFormat } from '#notation';
 import { sleep } from '#platform';
@@ -17,7 +17,6 @@ import type { EndOffsets } from './read-position.ts';
 import { type RecordPage, readPage } from './record-page.ts';
 import { type BlockedPartition, RecordReader } from './record-reader.ts';
 import { RecordStream } from './record-stream.ts';
-import { startSearchThread } from './search.ts';
 import { SearchProgress } from './search-progress.ts';
 import { SearchSchemas } from './search-schemas.ts';
 import { findStartPositions, type KnownPositions } from './start-positions.ts';
@@ -66,7 +65,7 @@ export async function serveRecords(
   if (lastEventId === finalEventId) return reply.code(204).send();
   const filter = createRecordFilter(query);
   const waitMs = query.wait === undefined ? undefined : parseWait(query.wait);
-  if (filter !== undefined && query.until !== undefined) startSearchThread();
+  if (filter !== undefined && query.until !== undefined) startRecordThread();
   const from = (typeof lastEventId === 'string' && lastEventId) || query.from || (format === undefined ? 'earliest' : 'latest');
   if (query.offset !== undefined && query.from !== undefined && !isCursor(query.from))
     throw new HttpProblem(400, 'INVALID_REQUEST', 'Use either "from" or "offset", not both.');

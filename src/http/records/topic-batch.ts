@@ -1,6 +1,7 @@
-import { decodeRecord, type LabelledBatch, type RecordSchemas, recordJson } from '#client';
-import type { ValueFormat } from '#notation';
+import { type LabelledBatch, type RecordDecoder, type RecordSchemas, recordJson } from '#client';
+import { type DecodedRecord, jsonOfPart, type ValueFormat } from '#notation';
 import type { LogRecord } from '#protocol';
+import type { Codec } from '#schemas';
 import { toJson } from '../json.ts';
 
 /** Decoded JSON can be far larger than its bytes. A batch keeps at most this multiple of its own memory. */
@@ -20,6 +21,7 @@ export class TopicBatch {
   readonly transaction: LabelledBatch['transaction'];
   readonly #topicAsJson: string;
   readonly #texts = new Map<string, string[]>();
+  readonly #decoded: DecodedRecord[] = [];
   #decodedLength = 0;
 
   constructor(topicAsJson: string, partition: number, from: bigint, batch: LabelledBatch) {
@@ -36,23 +38,26 @@ export class TopicBatch {
     this.transaction = batch.transaction;
   }
 
-  /** Formats the record with this index as one line of JSON. @param schemas decode the record */
-  recordAsJson(index: number, values: ValueFormat, schemas?: RecordSchemas): string {
-    const record = this.records[index]!;
-    const format = () =>
-      withTransaction(
-        recordJson.recordAsJson(this.#topicAsJson, this.partition, record, values, schemas && decodeRecord(record, schemas)),
-        this.transaction,
-      );
-    if (schemas === undefined) return (this.#textsOf(values)[index] ??= format());
+  /** Decodes the record with this index. Returns a promise if that takes long. */
+  decode(index: number, schemas: RecordSchemas<Codec>, decoder: RecordDecoder): DecodedRecord | Promise<DecodedRecord> {
     // A schema can be missing for one reader, and available for another with more rights.
-    if (Object.values(schemas).some((found) => found !== undefined && 'error' in found)) return format();
-    const texts = this.#textsOf(`decoded ${values}`);
-    if (texts[index] !== undefined) return texts[index];
-    const text = format();
-    this.#decodedLength += text.length;
-    if (this.#decodedLength <= this.bytes * maxDecodedRatio) texts[index] = text;
-    return text;
+    const isShared = !Object.values(schemas).some((found) => found !== undefined && 'error' in found);
+    const keep = (decoded: DecodedRecord) => {
+      this.#decodedLength += (jsonOfPart(decoded.key)?.length ?? 0) + (jsonOfPart(decoded.value)?.length ?? 0);
+      if (isShared && this.#decodedLength <= this.bytes * maxDecodedRatio) this.#decoded[index] = decoded;
+      return decoded;
+    };
+    if (isShared && this.#decoded[index] !== undefined) return this.#decoded[index];
+    const decoded = decoder.decodeWith(schemas, this.records[index]!);
+    return decoded instanceof Promise ? decoded.then(keep) : keep(decoded);
+  }
+
+  /** Formats the record with this index as one line of JSON. @param decoded the result of {@link decode} */
+  recordAsJson(index: number, values: ValueFormat, decoded?: DecodedRecord): string {
+    const format = () =>
+      withTransaction(recordJson.recordAsJson(this.#topicAsJson, this.partition, this.records[index]!, values, decoded), this.transaction);
+    if (decoded !== undefined && decoded !== this.#decoded[index]) return format();
+    return (this.#textsOf(decoded === undefined ? values : `decoded ${values}`)[index] ??= format());
   }
 
   #textsOf(form: string): string[] {

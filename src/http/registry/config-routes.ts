@@ -1,12 +1,13 @@
 import Type, { type Static } from 'typebox';
-import type { RegistryConfig } from '#schemas';
+import type { ConfigChange } from '#schemas';
 import { compatibilityLevels, compatibilityPolicies, modes } from '#schemas/model/registry.ts';
+import { parseContext } from '#schemas/model/subjects.ts';
 import type { Route } from '../route/route.ts';
 import { text } from '../route/schemas.ts';
 import { ConfigJson, ConfigResponseJson, Names, queryWith, subjectParameter } from './registry-json.ts';
-import { audited, pageOf, parseName, registryRoute } from './registry-route.ts';
-import { parseContext } from './registry-url.ts';
+import { audited, pageOf, parseName, type RegistryContext, registryRoute } from './registry-route.ts';
 import { subjectActions } from './subject-rights.ts';
+import { storeTopicContexts } from './topic-contexts.ts';
 
 const ModeJson = Type.Object({ mode: Type.String() });
 
@@ -75,10 +76,11 @@ function routesOfScope(scope: 'Global' | 'Subject'): Route[] {
         const { registry, rights } = context;
         await rights.authorize('configure', subject);
         const config = parseConfig(body);
-        // Requests for a subject with an alias act on the other subject, with the ACLs of the first.
+        // Otherwise, an admin who changes this subject would change one that the client has no rights to.
         if (config.alias) for (const action of subjectActions) await rights.authorize(action, config.alias);
         const describe = () => `change the config of ${nameOf(subject)}: set ${Object.keys(config).join(', ')}`;
-        await audited(context, 'AlterSchemaConfig', describe, () => registry.updateConfig(subject, config));
+        const owner = await rights.findOwner();
+        await audited(context, 'AlterSchemaConfig', describe, () => registry.updateConfig(subject, config, { owner }));
         const { compatibilityLevel, ...rest } = config;
         return { compatibility: compatibilityLevel, ...rest };
       },
@@ -122,7 +124,8 @@ function routesOfScope(scope: 'Global' | 'Subject'): Route[] {
         await context.rights.authorize('configure', subject);
         const mode = parseName(body.mode, modes, 'mode', 'INVALID_MODE');
         const describe = () => `set the mode of ${nameOf(subject)} to ${mode}`;
-        await audited(context, 'AlterSchemaMode', describe, () => context.registry.setMode(subject, mode, query));
+        const options = { ...query, owner: await context.rights.findOwner() };
+        await changeMode(context, subject, describe, () => context.registry.setMode(subject, mode, options));
         return { mode };
       },
     }),
@@ -136,19 +139,37 @@ function routesOfScope(scope: 'Global' | 'Subject'): Route[] {
       async handle({ params: { subject } }, context) {
         await context.rights.authorize('configure', subject);
         const describe = () => `reset the mode of ${nameOf(subject)}`;
-        return { mode: await audited(context, 'AlterSchemaMode', describe, () => context.registry.deleteMode(subject)) };
+        return { mode: await changeMode(context, subject, describe, () => context.registry.deleteMode(subject)) };
       },
     }),
   ];
 }
 
+/** The end of an import shows in which contexts a topic has subjects, as a takeover does. */
+async function changeMode<Result>(
+  context: RegistryContext,
+  subject: string | undefined,
+  describe: () => string,
+  change: () => Promise<Result>,
+) {
+  const isImport = async () =>
+    context.broker !== undefined && (await context.registry.getMode(subject, { defaultToGlobal: true })) === 'IMPORT';
+  const wasImport = await isImport();
+  const result = await audited(context, 'AlterSchemaMode', describe, change);
+  if (wasImport && !(await isImport())) await storeTopicContexts(context);
+  return result;
+}
+
 /** The key of the level is `compatibility`. Responses call it `compatibilityLevel`, so users send that too. */
 function parseConfig({ compatibilityLevel, compatibility = compatibilityLevel, compatibilityPolicy, ...rest }: Static<typeof ConfigJson>) {
   const error = 'INVALID_COMPATIBILITY_LEVEL';
-  const config: RegistryConfig = {
-    ...(compatibility !== undefined && { compatibilityLevel: parseName(compatibility, compatibilityLevels, 'compatibility level', error) }),
+  const config: ConfigChange = {
+    ...(compatibility !== undefined && {
+      compatibilityLevel: compatibility === null ? null : parseName(compatibility, compatibilityLevels, 'compatibility level', error),
+    }),
     ...(compatibilityPolicy !== undefined && {
-      compatibilityPolicy: parseName(compatibilityPolicy, compatibilityPolicies, 'compatibility policy', error),
+      compatibilityPolicy:
+        compatibilityPolicy === null ? null : parseName(compatibilityPolicy, compatibilityPolicies, 'compatibility policy', error),
     }),
     ...rest,
   };

@@ -1,4 +1,4 @@
-import type { Cluster } from '#client';
+import { type Cluster, TopicContexts } from '#client';
 import type { Clock } from '#platform';
 import type { BuiltInRegistry, RemoteRegistry, SchemaCodecs, SchemaRegistry } from '#schemas';
 import { schemasTopic } from '#schemas/model/subjects.ts';
@@ -10,6 +10,7 @@ import type { SchemaRegistrySettings } from '../security/access.ts';
 export class Registries {
   readonly #broker: BrokerInfo | undefined;
   readonly #settings: SchemaRegistrySettings | undefined;
+  readonly #contexts = new TopicContexts();
   #external: Promise<RemoteRegistry> | undefined;
   #codecs: SchemaCodecs | undefined;
 
@@ -46,6 +47,11 @@ export class Registries {
   /** False if {@link ofRecords} certainly has no schema. Loads no code. */
   mayHaveSchemas({ metadata }: Cluster): boolean {
     return this.hasExternal || (this.isAvailable && metadata.topics.byName(schemasTopic) !== undefined);
+  }
+
+  /** The context of the schemas of a topic. Authorize the client for the topic first. */
+  contextOf(cluster: Cluster, topic: string): string | Promise<string> {
+    return this.#broker?.schemaContexts?.contextOf(topic) ?? this.#contexts.of(cluster, topic);
   }
 
   /** The parsed schemas of {@link ofRecords}. A broker shares them with the validation of records. @throws HttpProblem 501 */

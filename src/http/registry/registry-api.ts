@@ -28,10 +28,11 @@ export const registryApi: Api = {
 };
 
 /**
- * Accepts what Confluent's server accepts: null for an absent value, `True` as Python prints it, numbers as strings, and the reverse.
+ * Accepts what Confluent's server accepts: null for an absent value that is not nullable, `True` as Python prints it, numbers as strings, and the reverse.
  * Removes unknown keys, so that they are not stored.
  */
-function coerce(value: unknown, { type, items, properties, patternProperties }: JsonSchema): unknown {
+function coerce(value: unknown, { type, items, properties, patternProperties, anyOf }: JsonSchema): unknown {
+  if (anyOf?.at(-1)?.type === 'null') return value === null ? null : coerce(value, anyOf[0]!);
   if (typeof value === 'string') {
     if (type !== 'boolean' && type !== 'integer') return value;
     if (value === '') return undefined;

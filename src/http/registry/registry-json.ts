@@ -1,6 +1,6 @@
 /** The JSON of Confluent's API. */
 import Type from 'typebox';
-import { mapOf, text } from '../route/schemas.ts';
+import { mapOf, nullable, text } from '../route/schemas.ts';
 
 const maxItems = 1_000;
 const name = text('identifier');
@@ -34,23 +34,26 @@ export const SchemaRequestJson = some({
   metadata: Metadata,
   ruleSet: RuleSet,
   id: int32,
+  guid: text('identifier', { pattern: '^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$' }),
   version: int32,
 });
 
-/** The keys that a config has in requests and in responses. */
-const configKeys = {
-  alias: name,
-  normalize: Type.Boolean(),
-  validateFields: Type.Boolean(),
-  validateRules: Type.Boolean(),
-  compatibilityGroup: name,
-  compatibilityPolicy: name,
-  defaultMetadata: Metadata,
-  overrideMetadata: Metadata,
-  defaultRuleSet: RuleSet,
-  overrideRuleSet: RuleSet,
-};
-export const ConfigJson = some({ compatibility: name, compatibilityLevel: name, ...configKeys });
+/** Null removes a key. */
+export const ConfigJson = some({
+  compatibility: nullable(name),
+  compatibilityLevel: nullable(name),
+  alias: nullable(name),
+  normalize: nullable(Type.Boolean()),
+  validateFields: nullable(Type.Boolean()),
+  validateNewSchemas: nullable(Type.Boolean()),
+  validateRules: nullable(Type.Boolean()),
+  compatibilityGroup: nullable(name),
+  compatibilityPolicy: nullable(name),
+  defaultMetadata: nullable(Metadata),
+  overrideMetadata: nullable(Metadata),
+  defaultRuleSet: nullable(RuleSet),
+  overrideRuleSet: nullable(RuleSet),
+});
 
 /** Responses contain what the registry returns. Its interface is their description, so these schemas only name the keys. */
 function withKeys(...keys: readonly string[]) {
@@ -58,9 +61,9 @@ function withKeys(...keys: readonly string[]) {
 }
 
 const contentKeys = ['guid', 'schemaType', 'references', 'metadata', 'ruleSet', 'schema'];
-export const RegisteredJson = withKeys('id', 'version', ...contentKeys);
+export const RegisteredJson = withKeys('id', 'version', ...contentKeys, 'warning');
 export const VersionJson = withKeys('subject', 'version', 'id', 'deleted', ...contentKeys);
-export const SchemaJson = withKeys('maxId', ...contentKeys);
+export const SchemaJson = withKeys('subject', 'version', 'maxId', ...contentKeys);
 export const ConfigResponseJson = Type.Unsafe<object>({ type: 'object' });
 export const Names = Type.Array(Type.String());
 export const Numbers = Type.Array(Type.Integer());
@@ -69,6 +72,7 @@ const flag = Type.Boolean();
 const parameters = {
   deleted: flag,
   deletedOnly: flag,
+  deletedAsNegative: flag,
   latestOnly: flag,
   normalize: flag,
   verbose: flag,

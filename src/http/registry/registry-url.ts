@@ -1,4 +1,4 @@
-import { qualifySubject } from '#schemas/model/subjects.ts';
+import { parseContext, qualifySubject } from '#schemas/model/subjects.ts';
 
 /** Clients append a path to the configured address. If that address ends with a slash, the path starts with two. */
 const registryPath = /^\/+(?:subjects|schemas|compatibility|config|mode|contexts|associations|v1\/metadata)(?:[/?]|$)/;
@@ -25,11 +25,6 @@ export function normalizeRegistryUrl(method: string | undefined, url: string): s
     if (isRegistryUrl(`/${inner.join('/')}`)) return moveIntoContext(parseContext(context.replaceAll(/%3a/gi, ':')), inner, query);
   }
   return `/${segments.join('/')}${query}`;
-}
-
-/** Accepts `name`, `.name` and `:.name:`. */
-export function parseContext(text: string): string {
-  return `.${text.replace(/^:?\.?/, '').replace(/:$/, '')}`;
 }
 
 /** All arguments are percent-encoded. A subject that names its own context stays in it. */

@@ -10,6 +10,7 @@ import { audited } from './registry-route.ts';
 import { schemaIdRoutes } from './schema-routes.ts';
 import { type SubjectAction, SubjectRights } from './subject-rights.ts';
 import { subjectRoutes } from './subject-routes.ts';
+import { storeTopicContexts } from './topic-contexts.ts';
 
 const kinds = ['built-in', 'external'] as const;
 /** Properties of Confluent's routes that do not use the registry. */
@@ -69,6 +70,7 @@ export const registryRoutes: readonly Route[] = [
         throw new HttpProblem(501, 'SCHEMA_REGISTRY_MISSING', 'A gateway has no built-in registry. Send this request to a broker.');
       const describe = () => 'take over the topic _schemas';
       await audited(context, 'TakeOverSchemaRegistry', describe, () => registry.takeOver());
+      await storeTopicContexts(context);
       return undefined;
     },
   }),

@@ -110,9 +110,10 @@ export const schemaIdRoutes: readonly Route[] = [
 ];
 
 async function getSchema(id: SchemaId, options: RegistryOptions, { registry, rights }: RegistryContext) {
-  const readable = (await rights.authorizeSchema(registry, id, options)).map(subjectOf);
+  const readable = await rights.authorizeSchema(registry, id, options);
+  const { subject, version } = readable.findLast((each) => each.subject === options.subject) ?? readable[0]!;
   // The subject selects the context of the id. With a readable one, the registry cannot return the schema of another context.
-  return registry.getSchema(id, { ...options, subject: readable.find((subject) => subject === options.subject) ?? readable[0] });
+  return { ...(typeof id === 'number' && { subject, version }), ...(await registry.getSchema(id, { ...options, subject })) };
 }
 
 async function listVersions(id: number, options: RegistryOptions, { registry, rights }: RegistryContext) {

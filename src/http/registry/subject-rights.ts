@@ -40,9 +40,9 @@ export function resourceOfSubject(subject: string | undefined): 'cluster' | { to
  * lend its own password for the registry to everybody.
  */
 export class SubjectRights {
-  readonly #context: Pick<RouteContext, 'broker' | 'caller' | 'cluster' | 'clock'>;
+  readonly #context: Pick<RouteContext, 'broker' | 'caller' | 'cluster' | 'clock' | 'quota'>;
 
-  constructor(context: Pick<RouteContext, 'broker' | 'caller' | 'cluster' | 'clock'>) {
+  constructor(context: Pick<RouteContext, 'broker' | 'caller' | 'cluster' | 'clock' | 'quota'>) {
     this.#context = context;
   }
 
@@ -53,6 +53,23 @@ export class SubjectRights {
    */
   authorize(action: SubjectAction, subject: string | undefined): Promise<void> {
     return this.authorizeAll(action, [subject]);
+  }
+
+  /**
+   * {@link authorize} for a request that follows an alias. It needs the right on both subjects.
+   * @returns options that make the registry act on the authorized subject
+   */
+  async authorizeResolved(registry: SchemaRegistry, action: SubjectAction, subject: string): Promise<{ resolvedSubject: string }> {
+    await this.authorize(action, subject);
+    const resolvedSubject = await registry.resolveSubject(subject);
+    if (resolvedSubject !== subject) await this.authorize(action, resolvedSubject);
+    return { resolvedSubject };
+  }
+
+  /** The user whose share of the registry a change fills; undefined for one who may change the cluster. */
+  async findOwner(): Promise<string | undefined> {
+    const { broker, quota } = this.#context;
+    return broker === undefined || (await this.may('register', undefined)) ? undefined : quota.user;
   }
 
   /** Like {@link authorize}, with one request to the cluster of a gateway. */

@@ -1,11 +1,13 @@
 import Type, { type Static } from 'typebox';
-import type { SchemaRequest, SubjectVersion, Version } from '#schemas';
+import type { Registration, SchemaRegistry, SchemaRequest, Version } from '#schemas';
 import { RegistryError } from '#schemas/model/errors.ts';
+import { defaultContext, splitSubject } from '#schemas/model/subjects.ts';
 import { invalidRequestError, quote } from '../errors/problem.ts';
 import type { Route } from '../route/route.ts';
 import { text } from '../route/schemas.ts';
 import { Names, Numbers, queryWith, RegisteredJson, SchemaRequestJson, subjectParameter, VersionJson } from './registry-json.ts';
 import { audited, pageOf, type RegistryContext, registryRoute, schemaTextRoute } from './registry-route.ts';
+import { storeTopicContexts } from './topic-contexts.ts';
 
 const ofSubject = Type.Object({ subject: subjectParameter });
 const ofVersion = Type.Object({ subject: subjectParameter, version: text('identifier') });
@@ -39,18 +41,27 @@ export const subjectRoutes: readonly Route[] = [
     response: RegisteredJson,
     async handle({ params: { subject }, query, body }, context) {
       const { registry, rights } = context;
-      await rights.authorize('register', subject);
+      const resolved = await rights.authorizeResolved(registry, 'register', subject);
+      const { context: schemaContext } = splitSubject(resolved.resolvedSubject);
       const request = await readRequest(body, context);
-      // All subjects share the ids. With the highest id, the owner of one subject could block all others.
-      if (request.id !== undefined) await rights.authorize('register', undefined);
-      const describe = (result?: SubjectVersion & { isNew?: boolean }) => {
-        if (result === undefined) return `register a schema in subject ${subject}`;
-        return result.isNew === false ? undefined : `register schema ${result.id} as version ${result.version} of subject ${subject}`;
+      // All subjects share the ids and the contexts. With the highest id, the owner of one subject could block all others.
+      if (request.id !== undefined || (await isNewContext(schemaContext, registry))) await rights.authorize('register', undefined);
+      const owner = await rights.findOwner();
+      const describe = (result?: Registration) => {
+        if (result === undefined) return `register a schema in subject ${resolved.resolvedSubject}`;
+        return result.isNew === false
+          ? undefined
+          : `register schema ${result.id} as version ${result.version} of subject ${resolved.resolvedSubject}`;
       };
-      const registered = await audited(context, 'RegisterSchema', describe, () => registry.register(subject, request, query));
+      const registered = await audited(context, 'RegisterSchema', describe, () =>
+        registry.register(subject, request, { ...query, ...resolved, owner }),
+      );
       await forgetLatest(subject, context);
-      const { id, version, guid, schemaType, references, metadata, ruleSet, schema } = registered;
-      return { id, version, guid, schemaType, references, metadata, ruleSet, schema };
+      // An import can bring further subjects of the topic.
+      if (schemaContext !== defaultContext && request.id === undefined) await storeTopicContexts(context, registered.subject);
+      const { id, version, guid, schemaType, references, metadata, ruleSet, schema, warning } = registered;
+      if (warning !== undefined) context.log.warn({ subject: registered.subject, version }, warning);
+      return { id, version, guid, schemaType, references, metadata, ruleSet, schema, warning };
     },
   }),
   registryRoute({
@@ -64,8 +75,8 @@ export const subjectRoutes: readonly Route[] = [
     body: SchemaRequestJson,
     response: VersionJson,
     async handle({ params: { subject }, query, body }, context) {
-      await context.rights.authorize('read', subject);
-      return context.registry.lookUp(subject, await readRequest(body, context), query);
+      const resolved = await context.rights.authorizeResolved(context.registry, 'read', subject);
+      return context.registry.lookUp(subject, await readRequest(body, context), { ...query, ...resolved });
     },
   }),
   registryRoute({
@@ -74,11 +85,14 @@ export const subjectRoutes: readonly Route[] = [
     path: '/subjects/{subject}/versions',
     summary: 'List the versions of a subject',
     params: ofSubject,
-    query: queryWith('deleted', 'deletedOnly', 'offset', 'limit'),
+    query: queryWith('deleted', 'deletedOnly', 'deletedAsNegative', 'offset', 'limit'),
     response: Numbers,
     async handle({ params: { subject }, query }, { registry, rights }) {
-      await rights.authorize('read', subject);
-      return pageOf(await registry.listVersions(subject, query), query);
+      const resolved = await rights.authorizeResolved(registry, 'read', subject);
+      const versions = await registry.listVersions(subject, { ...query, ...resolved });
+      if (!query.deletedAsNegative) return pageOf(versions, query);
+      const deleted = new Set(await registry.listVersions(subject, { deletedOnly: true, ...resolved }));
+      return pageOf(versions, query).map((version) => (deleted.has(version) ? -version : version));
     },
   }),
   registryRoute({
@@ -90,8 +104,8 @@ export const subjectRoutes: readonly Route[] = [
     query: queryWith('deleted', 'format'),
     response: VersionJson,
     async handle({ params: { subject, version }, query }, { registry, rights }) {
-      await rights.authorize('read', subject);
-      return registry.getVersion(subject, parseVersion(version), query);
+      const resolved = await rights.authorizeResolved(registry, 'read', subject);
+      return registry.getVersion(subject, parseVersion(version), { ...query, ...resolved });
     },
   }),
   schemaTextRoute({
@@ -102,8 +116,8 @@ export const subjectRoutes: readonly Route[] = [
     params: ofVersion,
     query: queryWith('deleted', 'format'),
     async handle({ params: { subject, version }, query }, { registry, rights }) {
-      await rights.authorize('read', subject);
-      return (await registry.getVersion(subject, parseVersion(version), query)).schema;
+      const resolved = await rights.authorizeResolved(registry, 'read', subject);
+      return (await registry.getVersion(subject, parseVersion(version), { ...query, ...resolved })).schema;
     },
   }),
   registryRoute({
@@ -115,8 +129,8 @@ export const subjectRoutes: readonly Route[] = [
     query: queryWith('offset', 'limit'),
     response: Numbers,
     async handle({ params: { subject, version }, query }, { registry, rights }) {
-      await rights.authorize('read', subject);
-      return pageOf(await registry.listReferrers(subject, parseVersion(version)), query);
+      const resolved = await rights.authorizeResolved(registry, 'read', subject);
+      return pageOf(await registry.listReferrers(subject, parseVersion(version), resolved), query);
     },
   }),
   registryRoute({
@@ -128,9 +142,12 @@ export const subjectRoutes: readonly Route[] = [
     query: queryWith('key', 'value', 'deleted', 'format'),
     response: VersionJson,
     async handle({ params: { subject }, query: { key: keys = [], value: values = [], ...options } }, { registry, rights }) {
-      await rights.authorize('read', subject);
+      const resolved = await rights.authorizeResolved(registry, 'read', subject);
       if (keys.length !== values.length) throw invalidRequestError('Each parameter "key" needs one parameter "value".');
-      return registry.getVersionWithMetadata(subject, Object.fromEntries(keys.map((key, index) => [key, values[index]!])), options);
+      return registry.getVersionWithMetadata(subject, Object.fromEntries(keys.map((key, index) => [key, values[index]!])), {
+        ...options,
+        ...resolved,
+      });
     },
   }),
   registryRoute({
@@ -142,9 +159,11 @@ export const subjectRoutes: readonly Route[] = [
     query: queryWith('permanent'),
     response: Numbers,
     async handle({ params: { subject }, query }, context) {
-      await context.rights.authorize('delete', subject);
-      const describe = () => `${deletionOf(query)} subject ${subject}`;
-      const deleted = await audited(context, 'DeleteSubject', describe, () => context.registry.deleteSubject(subject, query));
+      const resolved = await context.rights.authorizeResolved(context.registry, 'delete', subject);
+      const describe = () => `${deletionOf(query)} subject ${resolved.resolvedSubject}`;
+      const deleted = await audited(context, 'DeleteSubject', describe, () =>
+        context.registry.deleteSubject(subject, { ...query, ...resolved }),
+      );
       await forgetLatest(subject, context);
       return deleted;
     },
@@ -158,11 +177,11 @@ export const subjectRoutes: readonly Route[] = [
     query: queryWith('permanent'),
     response: Type.Integer(),
     async handle({ params: { subject, version: versionText }, query }, context) {
-      await context.rights.authorize('delete', subject);
+      const resolved = await context.rights.authorizeResolved(context.registry, 'delete', subject);
       const version = parseVersion(versionText);
-      const describe = (deleted?: number) => `${deletionOf(query)} version ${deleted ?? version} of subject ${subject}`;
+      const describe = (deleted?: number) => `${deletionOf(query)} version ${deleted ?? version} of subject ${resolved.resolvedSubject}`;
       const deleted = await audited(context, 'DeleteSchemaVersion', describe, () =>
-        context.registry.deleteVersion(subject, version, query),
+        context.registry.deleteVersion(subject, version, { ...query, ...resolved }),
       );
       await forgetLatest(subject, context);
       return deleted;
@@ -192,11 +211,15 @@ async function checkCompatibility(
   body: Static<typeof SchemaRequestJson>,
   context: RegistryContext,
 ) {
-  await context.rights.authorize('read', subject);
+  const resolved = await context.rights.authorizeResolved(context.registry, 'read', subject);
   const request = await readRequest(body, context);
   const compared = version === undefined ? undefined : parseVersion(version);
-  const messages = await context.registry.checkCompatibility(subject, compared, request, { normalize });
+  const messages = await context.registry.checkCompatibility(subject, compared, request, { normalize, ...resolved });
   return { is_compatible: messages.length === 0, ...(verbose && { messages }) };
+}
+
+async function isNewContext(context: string, registry: SchemaRegistry): Promise<boolean> {
+  return context !== defaultContext && !(await registry.listContexts()).includes(context);
 }
 
 /** Checks that the client may read the references. Clients send 0 or -1 for an absent id or version. */

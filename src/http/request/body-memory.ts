@@ -16,6 +16,9 @@ const copiesOfRequest = 3;
 /** Copies of a response in memory while it is sent: as text and as UTF-8. */
 const copiesOfResponse = 2;
 
+/** The parts of the memory for HTTP that unread responses can take. */
+const shares = { withoutLogin: 1 / 4, ofUser: 1 / 2 };
+
 interface BodyMemoryOptions {
   readonly memory: MemoryAccount;
   readonly clock: Clock;
@@ -80,22 +83,61 @@ export function limitBodyMemory(application: FastifyInstance, { memory, clock, l
         done(memoryUsedUpError('Nothing was changed; retry later.'));
       });
   });
-  application.addHook('onSend', ({ route, api: { problems } }, reply, payload, done) => {
+  const responses = new ResponseShares(memory);
+  application.addHook('onSend', (request, reply, payload, done) => {
+    const { route, api } = request;
+    const { problems } = api;
     const length = typeof payload === 'string' || Buffer.isBuffer(payload) ? payload.length : 0;
     const bytes = length * copiesOfResponse;
     if (length <= smallBodyBytes) {
       done();
-    } else if (memory.isFull && route?.quota !== 'produced') {
+    } else if (responses.isFull(request) && route?.quota !== 'produced') {
       const problem = memoryUsedUpError('Retry later.');
       reply.code(problem.status).headers(problem.headers).header('content-type', problems.contentType).removeHeader('content-length');
       done(null, problems.serialize(problem));
     } else {
-      memory.add(bytes);
-      onResponseEnd(reply.raw, () => memory.release(bytes));
+      onResponseEnd(reply.raw, responses.add(request, bytes));
       // Encoding a large response takes about as long as building it.
       if (clock.scheduler.admit(() => done())) done();
     }
   });
+}
+
+/** The memory of responses that their clients have not read yet. Neither one user nor the pages without a login can take all of it. */
+class ResponseShares {
+  readonly #memory: MemoryAccount;
+  readonly #bytesByOwner = new Map<string | undefined, number>();
+
+  constructor(memory: MemoryAccount) {
+    this.#memory = memory;
+  }
+
+  isFull(request: FastifyRequest): boolean {
+    const owner = ownerOf(request);
+    const share = owner === undefined ? shares.withoutLogin : shares.ofUser;
+    return this.#memory.isFull || (this.#bytesByOwner.get(owner) ?? 0) >= this.#memory.limitBytes * share;
+  }
+
+  /** @returns a function that releases the memory */
+  add(request: FastifyRequest, bytes: number): () => void {
+    const owner = ownerOf(request);
+    const count = (added: number) => {
+      const total = (this.#bytesByOwner.get(owner) ?? 0) + added;
+      if (total === 0) this.#bytesByOwner.delete(owner);
+      else this.#bytesByOwner.set(owner, total);
+    };
+    count(bytes);
+    this.#memory.add(bytes);
+    return () => {
+      count(-bytes);
+      this.#memory.release(bytes);
+    };
+  }
+}
+
+/** Undefined for a page that needs no login. */
+function ownerOf({ route, headers, login }: FastifyRequest): string | undefined {
+  return route?.needsLogin?.(headers) === false ? undefined : login?.principal.name;
 }
 
 /** True if the route reads the body as an endless stream. Such a route counts the memory of the body itself. */

@@ -1,4 +1,4 @@
-import { RecordDecoder, type SchemaAccess } from '#client';
+import { type PayloadRunner, RecordDecoder, type SchemaAccess, SharingRunner } from '#client';
 import type { Codec } from '#schemas';
 import { resourceOfSubject, SubjectRights } from '../registry/subject-rights.ts';
 import type { RouteContext } from '../route/context.ts';
@@ -16,12 +16,18 @@ export function schemaAccessOf(context: RouteContext): SchemaAccess {
     clock,
     hasRegistry: () => registries.mayHaveSchemas(cluster),
     codecs: () => registries.codecs(clock),
+    contextOf: (topic) => registries.contextOf(cluster, topic),
+    payloads: payloadRunnerOf(context),
     mayRead(codec, topic) {
       if (codec.allSubjects.has(`${topic}-value`) || codec.allSubjects.has(`${topic}-key`)) return true;
       verdicts ??= new WeakMap();
       return verdicts.get(codec) ?? mayReadOneOf([...codec.allSubjects], topic, context).then((may) => verdicts!.set(codec, may) && may);
     },
   };
+}
+
+export function payloadRunnerOf({ clock, quota }: RouteContext): PayloadRunner {
+  return new SharingRunner(clock, quota.user, (busyMs) => quota.countBusyTime(busyMs));
 }
 
 async function mayReadOneOf(subjects: readonly string[], topic: string, context: RouteContext): Promise<boolean> {

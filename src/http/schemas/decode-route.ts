@@ -1,4 +1,5 @@
 import Type, { type Static } from 'typebox';
+import type { PayloadRunner, RunnableSchema } from '#client';
 import { type Task, wait } from '#platform';
 import type { RecordPart } from '#schemas';
 import { PayloadError } from '#schemas/model/errors.ts';
@@ -8,7 +9,7 @@ import { SubjectRights } from '../registry/subject-rights.ts';
 import type { RouteContext } from '../route/context.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { oneOf, text } from '../route/schemas.ts';
-import { createDecoder } from './codecs.ts';
+import { createDecoder, payloadRunnerOf } from './codecs.ts';
 
 const maxItems = 1_000;
 /** The response ends after this much JSON. Field names can make it far larger than the request. */
@@ -67,7 +68,8 @@ export const decodeRoute: Route = jsonRoute({
     const topic = params['topic']!;
     await new SubjectRights(context).authorize('read', `${topic}-${part}`);
     function* decodeAll() {
-      const { decode, messages = [] } = schema === undefined ? withRegistry(topic, part, context) : yield* withOwnSchema(schema, part);
+      const { decode, messages = [] } =
+        schema === undefined ? withRegistry(topic, part, context) : yield* withOwnSchema(schema, part, payloadRunnerOf(context));
       const results: Static<typeof Result>[] = [];
       let length = 0;
       for (const { base64, header } of data) {
@@ -90,41 +92,49 @@ interface Decoding {
 
 function withRegistry(topic: string, part: RecordPart, context: RouteContext): Decoding {
   const decoder = createDecoder(context);
+  const payloads = payloadRunnerOf(context);
   return {
     *decode(bytes, header) {
       const named = findPayload(part, bytes, [{ key: schemaIdHeaders[part], value: header }]);
       const found = named && (yield* wait(decoder.lookUp(topic, part, named.id)));
       if (named === undefined || found === undefined) return {};
-      return 'error' in found ? { error: found.error } : { schemaId: named.id, ...attempt(() => found.schema.decode(named.payload)) };
+      return 'error' in found ? { error: found.error } : { schemaId: named.id, ...(yield* attempt(payloads, found, named.payload)) };
     },
   };
 }
 
 /** @throws RegistryError INVALID_SCHEMA */
-function* withOwnSchema({ type, text, message }: Static<typeof OwnSchema>, part: RecordPart): Task<Decoding> {
+function* withOwnSchema({ type, text, message }: Static<typeof OwnSchema>, part: RecordPart, payloads: PayloadRunner): Task<Decoding> {
   if (type === 'AVRO' && text === undefined) throw new HttpProblem(400, 'INVALID_REQUEST', 'Avro needs a schema. Set "schema.text".');
-  const { parseSchema, decodeWithoutSchema } = yield* wait(import('#schemas'));
+  const { parseSchema, unknownSchema } = yield* wait(import('#schemas'));
   // The imports of a single .proto file are missing, which a registered schema may be, too.
-  const schema = text === undefined ? undefined : yield* parseSchema({ type, schema: text, references: [] }, { isRegistered: true });
+  const source = text === undefined ? undefined : { type, schema: text, references: [] };
+  const schema = source && (yield* parseSchema(source, { isRegistered: true }));
+  const codec = { text: source, schema: schema ?? unknownSchema };
   const messages = type === 'PROTOBUF' ? (schema?.recordNames ?? []) : [];
   return {
     messages,
     *decode(bytes, header) {
-      if (schema === undefined) return attempt(() => decodeWithoutSchema(bytes));
+      if (schema === undefined) return yield* attempt(payloads, codec, bytes);
       const named = findPayload(part, bytes, [{ key: schemaIdHeaders[part], value: header }]);
-      const afterId = named && attempt(() => schema.decode(named.payload));
+      const afterId = named && (yield* attempt(payloads, codec, named.payload));
       if (afterId?.json !== undefined) return afterId;
       yield;
       // Avro without a schema id can also start with a zero byte.
-      const whole = attempt(() => schema.decode(bytes, message ?? messages[0]));
+      const whole = yield* attempt(payloads, codec, bytes, message ?? messages[0]);
       return whole.json === undefined ? (afterId ?? whole) : whole;
     },
   };
 }
 
-function attempt(decode: () => string): { json?: string; error?: string } {
+function* attempt(
+  payloads: PayloadRunner,
+  codec: RunnableSchema,
+  payload: Buffer,
+  recordName?: string,
+): Task<{ json?: string; error?: string }> {
   try {
-    return { json: decode() };
+    return { json: yield* wait(payloads.run(codec, { action: 'decode', payload, recordName })) };
   } catch (error) {
     if (!(error instanceof PayloadError)) throw error;
     return { error: `The data does not match the schema: ${error.message}` };

@@ -4,6 +4,7 @@ import { HttpProblem, quote } from '../errors/problem.ts';
 import { SubjectRights } from '../registry/subject-rights.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { text } from '../route/schemas.ts';
+import { payloadRunnerOf } from './codecs.ts';
 
 export const exampleRoute: Route = jsonRoute({
   id: 'getSchemaExample',
@@ -28,15 +29,19 @@ export const exampleRoute: Route = jsonRoute({
     { title: 'SchemaExample' },
   ),
   async handle({ params: { subject, version }, query: { message } }, context) {
-    await new SubjectRights(context).authorize('read', subject);
+    const rights = new SubjectRights(context);
+    await rights.authorize('read', subject);
     const codecs = await context.registries.codecs(context.clock);
     const codec = await codecs.findVersion(subject, version === 'latest' ? version : Number(version), { isCurrent: true });
     if (codec === undefined) throw new RegistryError('VERSION_NOT_FOUND', `Subject ${quote(subject)} has no version ${version}.`);
+    // The subject can have an alias.
+    await rights.authorizeAll('read', [...codec.subjects]);
     const { type, recordNames } = codec.schema;
     if (message !== undefined && !recordNames.includes(message))
       throw new RegistryError('SCHEMA_NOT_FOUND', `Schema ${codec.id} has no message ${quote(message)}.`);
     try {
-      return { id: codec.id, version: codec.version, type, messages: [...recordNames], json: codec.schema.example(message) };
+      const json = await payloadRunnerOf(context).run(codec, { action: 'example', recordName: message });
+      return { id: codec.id, version: codec.version, type, messages: [...recordNames], json };
     } catch (error) {
       throw error instanceof PayloadError ? new HttpProblem(422, 'INVALID_SCHEMA', `The schema has no example: ${error.message}`) : error;
     }

@@ -26,6 +26,11 @@ export class ClientQuota {
     this.#clock = clock;
   }
 
+  /** The user whose turn it takes in the record thread. */
+  get user(): string {
+    return this.#client.principal.name;
+  }
+
   /** How long the client must pause; 0 if it is within its quotas. */
   get throttleTimeMs(): number {
     return this.#active?.throttleMs(this.#byteRate, this.#client) ?? 0;

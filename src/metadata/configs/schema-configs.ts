@@ -33,6 +33,13 @@ export const schemaConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName(
   ...validationConfigsOf('key'),
   ...validationConfigsOf('value'),
   defineConfig(
+    'confluent.schema.validation.context.name',
+    'string',
+    'default',
+    'The schema context of the topic, such as .prod. Validation, encoding and decoding look up ids only there. Changing it changes the meaning of stored records.',
+    { rule: { text: 'the name of a context', accepts: (value) => /^:?\.?[^:\s]{0,200}:?$/.test(String(value)) } },
+  ),
+  defineConfig(
     'schema.validation.action',
     'string',
     'reject',

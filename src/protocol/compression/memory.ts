@@ -1,4 +1,4 @@
-import { type Steps, type Task, wait } from '#platform/steps.ts';
+import { type Task, wait } from '#platform/steps.ts';
 import { KafkaError } from '../errors.ts';
 
 /** The part of the memory budget for decompression. `MemoryAccount` in transport/ implements it. */
@@ -78,7 +78,7 @@ class AccountFull {
  * @param work must be safe to repeat
  * @throws KafkaError MESSAGE_TOO_LARGE if the work needs more than half of the account
  */
-export function* withMemory<Result>(account: DecompressionAccount | undefined, work: (memory: MemoryLease) => Steps<Result>): Task<Result> {
+export function* withMemory<Result>(account: DecompressionAccount | undefined, work: (memory: MemoryLease) => Task<Result>): Task<Result> {
   for (let reservedBytes = 0; ; ) {
     const memory = new MemoryLease(account, reservedBytes);
     try {

@@ -1,9 +1,10 @@
 import { bytesToJson, doubleToJson, floatToJson } from '../json-text/index.ts';
 import { PayloadError } from '../model/errors.ts';
 import { schemaLimits } from '../model/limits.ts';
+import { PayloadWork, workForPayload } from '../model/payload-work.ts';
 import { ByteReader } from './binary.ts';
 import type { LogicalType } from './logical-types.ts';
-import { Budget, deeper, freeRecordWork, Mismatch } from './mismatch.ts';
+import { deeper, freeRecordWork, Mismatch } from './mismatch.ts';
 import { type AvroType, perType, type RecordType, type UnionType } from './types.ts';
 import { unionToJson } from './unions.ts';
 
@@ -23,13 +24,13 @@ const logicalWork = 4;
 
 class Decoder {
   readonly #reader: ByteReader;
-  readonly #budget: Budget;
+  readonly #budget: PayloadWork;
   /** The key of the last record or map, if it has only one. */
   #onlyKey: string | undefined;
 
   constructor(reader: ByteReader) {
     this.#reader = reader;
-    this.#budget = new Budget(reader.bytes.length);
+    this.#budget = new PayloadWork(workForPayload(reader.bytes.length));
   }
 
   value(type: AvroType, depth: number): string {

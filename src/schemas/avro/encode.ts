@@ -9,9 +9,10 @@ import {
   type JsonObject,
   quote,
 } from '../json-text/index.ts';
+import { PayloadWork, workForPayload } from '../model/payload-work.ts';
 import { ByteWriter } from './binary.ts';
 import type { LogicalType } from './logical-types.ts';
-import { Budget, deeper, freeRecordWork, Mismatch } from './mismatch.ts';
+import { deeper, freeRecordWork, Mismatch } from './mismatch.ts';
 import {
   type AvroType,
   type BytesType,
@@ -35,9 +36,9 @@ import { formOf } from './unions.ts';
  * @param branch if `type` is a union, the index of the branch that a bare value means
  * @throws Mismatch
  */
-export function encode(type: AvroType, node: JsonNode, branch: number | undefined): Buffer {
+export function encode(type: AvroType, node: JsonNode, jsonLength: number, branch: number | undefined): Buffer {
   const writer = new ByteWriter();
-  const encoder = new Encoder(writer, new Budget(), false);
+  const encoder = new Encoder(writer, new PayloadWork(workForPayload(jsonLength)), false);
   if (type.kind === 'union') encoder.union(type, node, 0, branch);
   else encoder.value(type, node, 0);
   return writer.finish();
@@ -48,11 +49,11 @@ const mismatchWork = 10;
 
 class Encoder {
   readonly #writer: ByteWriter;
-  readonly #budget: Budget;
+  readonly #budget: PayloadWork;
   /** Whether the JSON is a default in a schema. There, bytes are characters, logical types are plain, and unions are always bare. */
   readonly #readsDefaults: boolean;
 
-  constructor(writer: ByteWriter, budget: Budget, readsDefaults: boolean) {
+  constructor(writer: ByteWriter, budget: PayloadWork, readsDefaults: boolean) {
     this.#writer = writer;
     this.#budget = budget;
     this.#readsDefaults = readsDefaults;

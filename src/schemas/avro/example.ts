@@ -1,8 +1,9 @@
 import { bytesToJson } from '../json-text/index.ts';
 import { PayloadError } from '../model/errors.ts';
 import { schemaLimits } from '../model/limits.ts';
+import { PayloadWork } from '../model/payload-work.ts';
 import { logicalNameOf, uuid } from './logical-types.ts';
-import { Budget, deeper } from './mismatch.ts';
+import { deeper } from './mismatch.ts';
 import { type AvroType, describeType, type RecordType, type UnionType } from './types.ts';
 import { unionToJson } from './unions.ts';
 
@@ -24,7 +25,7 @@ const maxLevels = 20;
 
 /** Each method returns undefined if it finds no value. A record does not appear inside itself. */
 class ExampleBuilder {
-  readonly #budget = new Budget();
+  readonly #budget = new PayloadWork();
   readonly #openRecords = new Set<RecordType>();
   #values = 0;
 

@@ -27,9 +27,9 @@ const doubling = (levels: number, leaf: unknown, attributes: object = {}) =>
 const list = record('List', { next: ['null', 'List'] });
 
 test.each<[string, unknown, Buffer, string]>([
-  ['an array of 2^60 nulls', array('null'), Buffer.concat([long(2n ** 60n), hex('00')]), 'has more than 1000010 values'],
+  ['an array of 2^60 nulls', array('null'), Buffer.concat([long(2n ** 60n), hex('00')]), 'more than 1000320 steps'],
   ['an array of 2^60 empty records', array(record('R', {})), long(-(2n ** 60n)), 'ends too early'],
-  ['many arrays of many nulls', array(array('null')), hex(`28${'fe7f00'.repeat(20)}`.repeat(10)), 'values'],
+  ['many arrays of many nulls', array(array('null')), hex(`28${'fe7f00'.repeat(20)}`.repeat(10)), 'steps'],
   ['a string of 2^62 bytes', 'string', long(2n ** 62n), 'ends too early'],
   ['a fixed of 2 GiB', fixed('F', 2 ** 31 - 1), hex('00'), 'ends too early'],
   ['a list with 100,000 links', list, Buffer.alloc(100_000, 2), 'nested more than 200 levels'],
@@ -47,7 +47,7 @@ test('validation does not visit values without bytes, so tiny payloads are cheap
   // Visiting each value would take minutes, and exceed the time limit of the test.
   for (let count = 0; count < 50_000; count++) schema.validate(payload, 0, payload.length);
 
-  expect(() => schema.validate(Buffer.concat([long(900_000), hex('00')]), 0, 4)).toThrow('values');
+  expect(() => schema.validate(Buffer.concat([long(900_000), hex('00')]), 0, 4)).toThrow('steps');
 });
 
 test('long names cannot make the JSON of a payload huge', () => {
@@ -69,7 +69,7 @@ test('huge decimals are refused before any arithmetic', () => {
 });
 
 test('defaults and examples that grow exponentially are refused', () => {
-  expect(() => avro(doubling(100, 'null', { default: null })).encode('{}')).toThrow('more than 1000000 values');
+  expect(() => avro(doubling(100, 'null', { default: null })).encode('{}')).toThrow('steps');
   expect(() => avro(doubling(100, 'string', { default: 'a'.repeat(100_000) })).encode('{}')).toThrow('more than 16777216 bytes');
   expect(() => avro(doubling(100, 'int')).example()).toThrow(PayloadError);
   expect(() => avro(fixed('F', 2 ** 31 - 1)).example()).toThrow(PayloadError);
@@ -89,7 +89,7 @@ test('unions cannot make the check of a default, or encoding, take exponential t
   const wrapped = record('a', { a: ['null', 'a'] });
 
   expect(() => avro(record('R', { f: field(twins, { default: value }) }))).toThrow('too complex to check');
-  expect(() => avro(wrapped).encode(JSON.stringify(value))).toThrow('more than 1000000 values');
+  expect(() => avro(wrapped).encode(JSON.stringify(value))).toThrow('steps');
 });
 
 test('a schema of the greatest depth works, and a deeper one is refused', () => {
@@ -194,8 +194,22 @@ test('damaged schemas, payloads and JSON give only our errors, and accepted payl
   expect(accepted).toBeGreaterThan(50);
 });
 
-test('the limit for values does not grow with a huge payload, which compression makes cheap to send', () => {
-  const payload = Buffer.concat([long(4_000_000), Buffer.alloc(4_000_001)]);
+test('the limit for values grows with the payload, but not without end, because compression makes it cheap to send', () => {
+  const schema = avro(array(array('null')));
+  const validate = (nulls: number, emptyArrays: number) => () => {
+    const payload = Buffer.concat([long(1 + emptyArrays), long(nulls), Buffer.alloc(emptyArrays + 2)]);
+    schema.validate(payload, 0, payload.length);
+  };
 
-  expect(() => avro(array('boolean')).validate(payload, 0, payload.length)).toThrow('more than 3000000 values');
+  expect(validate(20_000_000, 1_000_000)).not.toThrow();
+  expect(validate(70_000_000, 3_000_000)).toThrow('more than 68108864 steps');
+});
+
+test.each([
+  ['an array of null', array('null'), 'array of null'],
+  ['records that double', doubling(30, 'null'), 'has more than 1000000 values'],
+  ['a recursive list', list, undefined],
+  ['an array of booleans', array('boolean'), undefined],
+])('the cost of %s is explained', (_, schema, message) => {
+  expect(finishSteps(avro(schema).explainCost!())).toEqual(message && expect.stringContaining(message));
 });

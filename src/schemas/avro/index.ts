@@ -7,6 +7,7 @@ import type { ComparisonOptions, Incompatibility, ParsedSchema, SchemaParser } f
 import type { ValueType } from '../model/value-type.ts';
 import { ByteReader, ByteWriter } from './binary.ts';
 import { findIncompatibilities } from './compatibility.ts';
+import { explainCost } from './cost.ts';
 import { decode } from './decode.ts';
 import { encode } from './encode.ts';
 import { createExample } from './example.ts';
@@ -39,6 +40,14 @@ class ParsedAvro implements ParsedSchema {
     return printSchema(this.#root, this.#referenced, normalize);
   }
 
+  resolvedText(normalize: boolean): Steps<string> {
+    return printSchema(this.#root, [], normalize);
+  }
+
+  explainCost(): Steps<string | undefined> {
+    return explainCost(this.#root);
+  }
+
   findIncompatibilities(writer: ParsedSchema, { readerIsNew }: ComparisonOptions): Steps<Incompatibility[]> {
     assert(writer instanceof ParsedAvro);
     return findIncompatibilities(this.#root, writer.#root, readerIsNew);
@@ -65,7 +74,7 @@ class ParsedAvro implements ParsedSchema {
   }
 
   encode(json: string, recordName?: string): Buffer {
-    const payload = withPayloadErrors(() => encode(this.#root, parsePayloadJson(json), this.#branchNamed(recordName)));
+    const payload = withPayloadErrors(() => encode(this.#root, parsePayloadJson(json), json.length, this.#branchNamed(recordName)));
     return this.#root.kind === 'bytes' ? withoutLength(payload) : payload;
   }
 

@@ -36,24 +36,6 @@ export class Mismatch {
 /** Additional work for a record that needs no input: a default, or one without bytes. A small schema can nest millions of them. */
 export const freeRecordWork = 6;
 
-/** Compression makes a payload of any size cheap to send, so its size raises the limit only by this much. */
-const maxWorkForBytes = 2 * schemaLimits.maxPayloadWork;
-
-/** Counts the work on one payload. A payload over a limit gets a PayloadError at once, so that no union tries another branch. */
-export class Budget {
-  #remaining: number;
-  readonly #limit: number;
-
-  /** @param payloadBytes adds to the limit, so that a large payload with small values is valid */
-  constructor(payloadBytes = 0) {
-    this.#limit = this.#remaining = schemaLimits.maxPayloadWork + Math.min(payloadBytes, maxWorkForBytes);
-  }
-
-  spend(values: number): void {
-    if ((this.#remaining -= values) < 0) throw new PayloadError('', `the payload has more than ${this.#limit} values`);
-  }
-}
-
 /** Returns the depth of the values in a record, array or map. */
 export function deeper(depth: number): number {
   if (depth >= schemaLimits.maxDepth) throw new PayloadError('', `the payload is nested more than ${schemaLimits.maxDepth} levels deep`);

@@ -1,16 +1,17 @@
 import { schemaLimits } from '../model/limits.ts';
+import { PayloadWork, workForPayload } from '../model/payload-work.ts';
 import { ByteReader } from './binary.ts';
-import { Budget, deeper, Mismatch } from './mismatch.ts';
+import { deeper, Mismatch } from './mismatch.ts';
 import type { AvroType, Field, RecordType } from './types.ts';
 
 /** Checks that bytes are exactly one value of a type. It ignores logical types, as Avro's own readers do. @throws Mismatch */
 export function validate(type: AvroType, bytes: Buffer, start: number, end: number): void {
   const reader = new ByteReader(bytes, start, end);
-  skipValue(type, reader, new Budget(end - start), 0);
+  skipValue(type, reader, new PayloadWork(workForPayload(end - start)), 0);
   reader.expectEnd();
 }
 
-function skipValue(type: AvroType, reader: ByteReader, budget: Budget, depth: number): void {
+function skipValue(type: AvroType, reader: ByteReader, budget: PayloadWork, depth: number): void {
   switch (type.kind) {
     case 'string':
       reader.skipString();
@@ -56,7 +57,7 @@ function skipValue(type: AvroType, reader: ByteReader, budget: Budget, depth: nu
   }
 }
 
-function skipRecord(type: RecordType, reader: ByteReader, budget: Budget, depth: number): void {
+function skipRecord(type: RecordType, reader: ByteReader, budget: PayloadWork, depth: number): void {
   const { storedFields, values } = layoutOf(type, 0);
   budget.spend(values);
   let index = 0;
@@ -67,7 +68,7 @@ function skipRecord(type: RecordType, reader: ByteReader, budget: Budget, depth:
   }
 }
 
-function skipArray(items: AvroType, reader: ByteReader, budget: Budget, depth: number): void {
+function skipArray(items: AvroType, reader: ByteReader, budget: PayloadWork, depth: number): void {
   const emptyValues = countEmptyValues(items, 0);
   let index = 0;
   try {
@@ -81,7 +82,7 @@ function skipArray(items: AvroType, reader: ByteReader, budget: Budget, depth: n
   }
 }
 
-function skipMap(values: AvroType, reader: ByteReader, budget: Budget, depth: number): void {
+function skipMap(values: AvroType, reader: ByteReader, budget: PayloadWork, depth: number): void {
   for (let count = reader.readBlockCount(); count > 0; count = reader.readBlockCount()) {
     budget.spend(count);
     for (; count > 0; count--) {

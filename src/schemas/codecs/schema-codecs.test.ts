@@ -3,6 +3,7 @@ import { NodeClock } from '#platform';
 import { RegistryError } from '../model/errors.ts';
 import type { ParsedSchema } from '../model/format.ts';
 import type { BuiltInRegistry } from '../model/registry.ts';
+import { createTestRegistry } from '../testing.ts';
 import { SchemaCodecs } from './schema-codecs.ts';
 
 class StoppedClock extends NodeClock {
@@ -42,19 +43,19 @@ function createCodecs(maxBytes = 1_000_000) {
 
 test('a loaded schema is available without waiting, with its subjects', async () => {
   const { codecs } = createCodecs();
-  expect(codecs.cached(1, 'a-value')).toBeUndefined();
+  expect(codecs.cached(1, '.')).toBeUndefined();
 
-  await codecs.load(1, 'a-value');
+  await codecs.load(1, '.');
 
-  expect(codecs.cached(1, 'a-value')).toMatchObject({ subjects: new Set(['a-value']), allSubjects: new Set(['a-value', 'old']) });
+  expect(codecs.cached(1, '.')).toMatchObject({ subjects: new Set(['a-value']), allSubjects: new Set(['a-value', 'old']) });
 });
 
 test('a load does not join a read that started before it, and later loads share one read', async () => {
   const { codecs, state } = createCodecs();
-  const early = codecs.load(2, 'a-value');
+  const early = codecs.load(2, '.');
   state.schemas.push('"long"');
 
-  const later = await Promise.all([codecs.load(2, 'a-value'), codecs.load(2, 'a-value'), codecs.load(2, 'a-value')]);
+  const later = await Promise.all([codecs.load(2, '.'), codecs.load(2, '.'), codecs.load(2, '.')]);
 
   await early;
   expect(later.map((codec) => codec?.text.schema)).toEqual(['"long"', '"long"', '"long"']);
@@ -63,27 +64,27 @@ test('a load does not join a read that started before it, and later loads share 
 
 test('after an invalidation the registry is asked again, and only a changed schema is parsed again', async () => {
   const { codecs, state } = createCodecs();
-  await codecs.load(1, 'a-value');
+  await codecs.load(1, '.');
 
   state.invalidate();
-  expect(codecs.cached(1, 'a-value')).toBeUndefined();
-  await codecs.find(1, 'a-value');
+  expect(codecs.cached(1, '.')).toBeUndefined();
+  await codecs.find(1, '.');
   expect(state.parses).toBe(1);
 
   state.schemas[0] = '"string"';
   state.invalidate();
-  expect((await codecs.find(1, 'a-value'))?.text.schema).toBe('"string"');
+  expect((await codecs.find(1, '.'))?.text.schema).toBe('"string"');
   expect(state.parses).toBe(2);
 });
 
 test('an old entry is read again in the background, so a deletion is noticed', async () => {
   const { codecs, state, clock } = createCodecs();
-  await codecs.load(1, 'a-value');
+  await codecs.load(1, '.');
   state.schemas.pop();
   clock.time += 5_000;
 
-  expect(codecs.cached(1, 'a-value')).toBeDefined();
-  await expect.poll(() => codecs.cached(1, 'a-value')).toBeUndefined();
+  expect(codecs.cached(1, '.')).toBeDefined();
+  await expect.poll(() => codecs.cached(1, '.')).toBeUndefined();
 });
 
 test('the latest version is current for rare callers, and read once a second for frequent ones', async () => {
@@ -106,20 +107,31 @@ test('while the registry is down, previous answers remain, and new questions fai
   state.isDown = true;
 
   expect((await codecs.findVersion('a-value', 'latest'))?.id).toBe(1);
-  await expect(codecs.find(1, 'a-value')).rejects.toThrow('down');
-  await expect(codecs.find(1, 'a-value')).rejects.toThrow('down');
+  await expect(codecs.find(1, '.')).rejects.toThrow('down');
+  await expect(codecs.find(1, '.')).rejects.toThrow('down');
   expect(state.reads).toBe(3);
 });
 
 test('large schemas are evicted by their size, and unknown ids do not evict a schema in use', async () => {
   const { codecs, state } = createCodecs(200_000);
   state.schemas.push('x'.repeat(10_000), 'y'.repeat(10_000));
-  await codecs.load(2, 'a-value');
-  await codecs.load(3, 'a-value');
-  expect(codecs.cached(2, 'a-value')).toBeUndefined();
+  await codecs.load(2, '.');
+  await codecs.load(3, '.');
+  expect(codecs.cached(2, '.')).toBeUndefined();
 
   for (let id = 100; id < 400; id++) {
-    expect(codecs.cached(3, 'a-value')).toBeDefined();
-    await codecs.load(id, 'a-value');
+    expect(codecs.cached(3, '.')).toBeDefined();
+    await codecs.load(id, '.');
+  }
+});
+
+test('an id is never taken from another context, even if the registry searches it there', async () => {
+  const builtIn = createTestRegistry();
+  await builtIn.register(':.prod:a-value', { schema: '"long"' });
+  const remote = { getSchema: builtIn.getSchema.bind(builtIn), listVersionsOfSchema: builtIn.listVersionsOfSchema.bind(builtIn) };
+
+  for (const registry of [builtIn, remote as BuiltInRegistry]) {
+    const codecs = new SchemaCodecs({ registry, clock: new StoppedClock() });
+    expect([await codecs.load(1, '.'), (await codecs.load(1, '.prod'))?.text.schema]).toEqual([undefined, '"long"']);
   }
 });

@@ -4,6 +4,7 @@ import { RegistryError } from '../model/errors.ts';
 import type { ParsedSchema, SchemaParser, SchemaText } from '../model/format.ts';
 import { resolveReferences } from '../model/references.ts';
 import type { BuiltInRegistry, SchemaContent, SchemaRegistry, Version } from '../model/registry.ts';
+import { defaultContext, qualifySubject, splitSubject } from '../model/subjects.ts';
 import type { SchemaId } from '../model/wire.ts';
 
 /** Age at which a schema is read again in the background, to notice a deletion through another broker. */
@@ -29,13 +30,13 @@ export interface Codec {
   readonly id: SchemaId;
   readonly text: SchemaText;
   readonly schema: ParsedSchema;
-  /** The subjects that have the schema. */
+  /** The subjects that have the schema, in one context. */
   readonly subjects: ReadonlySet<string>;
   /** The same, including those in which it is soft-deleted. */
   readonly allSubjects: ReadonlySet<string>;
 }
 
-/** The schema of a version. Its subjects are only the one that was asked for. */
+/** The schema of a version. Its subjects are only the one that was asked for, or that of its alias. */
 export interface VersionCodec extends Codec {
   readonly id: number;
   readonly version: number;
@@ -75,7 +76,7 @@ type Read = (previous: Codec | undefined) => Promise<Codec | undefined>;
  * The cache of parsed schemas, by id, GUID or version. It is bounded by memory, and reads each schema only once at a time. While the
  * registry is down, it keeps giving its previous answers.
  *
- * An id is looked up with a subject of its topic, such as `orders-value`, which selects the context.
+ * An id is looked up only in the context of its topic. A search would give it another meaning as soon as another context has it too.
  */
 export class SchemaCodecs {
   readonly #options: SchemaCodecsOptions;
@@ -89,8 +90,8 @@ export class SchemaCodecs {
   }
 
   /** Returns the schema of an id without waiting. Undefined only means that the cache does not have it: call {@link load} then. */
-  cached(id: SchemaId, subject: string): Codec | undefined {
-    const entry = this.#entries.get(`id ${id} ${subject}`);
+  cached(id: SchemaId, context: string): Codec | undefined {
+    const entry = this.#entries.get(`id ${id} ${context}`);
     if (entry?.codec === undefined || entry.generation !== this.#generation) return undefined;
     entry.isUsed = true;
     const now = this.#options.clock.monotonic();
@@ -101,8 +102,8 @@ export class SchemaCodecs {
   }
 
   /** {@link find} for a schema that the cache has, however old. Returns undefined at once for other ids. @throws RegistryError */
-  refreshed(id: SchemaId, subject: string): Codec | undefined | Promise<Codec | undefined> {
-    return this.#entries.get(`id ${id} ${subject}`)?.codec && this.find(id, subject);
+  refreshed(id: SchemaId, context: string): Codec | undefined | Promise<Codec | undefined> {
+    return this.#entries.get(`id ${id} ${context}`)?.codec && this.find(id, context);
   }
 
   /**
@@ -110,15 +111,15 @@ export class SchemaCodecs {
    * @returns undefined if the registry has no such schema
    * @throws RegistryError
    */
-  async load(id: SchemaId, subject: string): Promise<Codec | undefined> {
-    const entry = this.#entryOfId(id, subject);
+  async load(id: SchemaId, context: string): Promise<Codec | undefined> {
+    const entry = this.#entryOfId(id, context);
     await this.#read(entry);
     return entry.codec;
   }
 
   /** {@link cached}, or else {@link load}. If callers ask often for a missing id, the answer may be a second old. @throws RegistryError */
-  find(id: SchemaId, subject: string): Codec | undefined | Promise<Codec | undefined> {
-    return this.cached(id, subject) ?? this.#readUnlessFrequent(this.#entryOfId(id, subject));
+  find(id: SchemaId, context: string): Codec | undefined | Promise<Codec | undefined> {
+    return this.cached(id, context) ?? this.#readUnlessFrequent(this.#entryOfId(id, context));
   }
 
   /**
@@ -135,7 +136,7 @@ export class SchemaCodecs {
   /** The ids and GUIDs of the latest versions of a subject, including soft-deleted ones. They are not cached. @throws RegistryError */
   async listIds(subject: string): Promise<SchemaId[]> {
     const found = await this.#options.registry.listSchemas({ subjectPrefix: subject, deleted: true });
-    const versions = found.filter((each) => each.subject === subject).sort((a, b) => b.version - a.version);
+    const versions = found.filter((each) => this.#nameOf(each) === subject).sort((a, b) => b.version - a.version);
     return versions.slice(0, maxListedVersions).flatMap(({ id, guid }) => (guid === undefined ? [id] : [id, guid]));
   }
 
@@ -168,8 +169,8 @@ export class SchemaCodecs {
     return (entry.reading = reading);
   }
 
-  #entryOfId(id: SchemaId, subject: string): Entry {
-    return this.#entry(`id ${id} ${subject}`, (previous) => this.#readId(id, subject, previous));
+  #entryOfId(id: SchemaId, context: string): Entry {
+    return this.#entry(`id ${id} ${context}`, (previous) => this.#readId(id, context, previous));
   }
 
   #entry(key: string, read: Read): Entry {
@@ -228,29 +229,40 @@ export class SchemaCodecs {
     this.#bytes -= entry.bytes;
   }
 
-  async #readId(id: SchemaId, subject: string, previous: Codec | undefined): Promise<Codec | undefined> {
+  async #readId(id: SchemaId, context: string, previous: Codec | undefined): Promise<Codec | undefined> {
     const { registry } = this.#options;
+    // Other registries may not know contexts. They search an id that the default context lacks, so its subjects must confirm the context.
+    const subject = context === defaultContext && !('onInvalidation' in registry) ? undefined : `:${context}:`;
     const content = await registry.getSchema(id, { subject }).catch(ignoreNotFound);
     if (content === undefined) return undefined;
-    const listSubjects = async (deleted: boolean) =>
-      new Set((await registry.listVersionsOfSchema(id, { subject, deleted }).catch(ignoreNotFound))?.map((each) => each.subject));
-    const [subjects, allSubjects] = await Promise.all([listSubjects(false), listSubjects(true)]);
-    // The schema may be in another context than the topic, and its references are in its own.
-    const [referrer = subject] = allSubjects.has(subject) ? [] : allSubjects;
-    return { id, subjects, allSubjects, ...(await this.#parse(content, referrer, previous)) };
+    const list = async (deleted: boolean) =>
+      (await registry.listVersionsOfSchema(id, { subject, deleted }).catch(ignoreNotFound))?.map((each) => this.#nameOf(each)) ?? [];
+    const inContext = (names: readonly string[]) => new Set(names.filter((name) => splitSubject(name).context === context));
+    const [live, all] = await Promise.all([list(false), list(true)]);
+    const [subjects, allSubjects] = [inContext(live), inContext(all)];
+    if (all.length > 0 && allSubjects.size === 0) return undefined;
+    return { id, subjects, allSubjects, ...(await this.#parse(content, qualifySubject(context, ''), previous)) };
   }
 
   async #readVersion(subject: string, version: Version, previous: Codec | undefined): Promise<VersionCodec | undefined> {
     const found = await this.#options.registry.getVersion(subject, version).catch(ignoreNotFound);
     if (found === undefined) return undefined;
-    const subjects = new Set([subject]);
+    const subjects = new Set([this.#nameOf(found)]);
     const parsed = await this.#parse(found, found.subject, previous);
     return { id: found.id, version: found.version, subjects, allSubjects: subjects, ...parsed };
   }
 
+  /** The context in the address of a registry counts as the default context. */
+  #nameOf({ subject }: { readonly subject: string }): string {
+    const { context, name } = splitSubject(subject);
+    return context === this.#options.registry.context ? name : subject;
+  }
+
   async #parse(content: SchemaContent, subject: string, previous: Codec | undefined): Promise<Pick<Codec, 'text' | 'schema'>> {
     const { registry, clock, parse = parseSchema } = this.#options;
-    const findVersion = (name: string, version: number) => wait(registry.getVersion(name, version, { deleted: true }));
+    // A reference never follows an alias.
+    const findVersion = (name: string, version: number) =>
+      wait(registry.getVersion(name, version, { deleted: true, resolvedSubject: name }));
     const text = await clock.scheduler.run(resolveReferences(content, subject, findVersion));
     if (previous !== undefined && isSameText(previous.text, text)) return { text: previous.text, schema: previous.schema };
     return { text, schema: await clock.scheduler.run(parse(text, { isRegistered: true })) };

@@ -16,7 +16,7 @@ export function parseSchemaJson(text: string, options: JsonOptions = {}): Steps<
   return new JsonParser(text, options, (reason, at) => invalidSchema(reason, text, at)).parse();
 }
 
-/** Parses the JSON of a payload. It can have at most `schemaLimits.maxPayloadWork` values. @throws PayloadError */
+/** Parses the JSON of a payload. It can have at most `schemaLimits.maxJsonValues` values. @throws PayloadError */
 export function parsePayloadJson(text: string, options: JsonOptions = {}): JsonNode {
   const parser = new JsonParser(text, options, (reason, at) => new PayloadError('', `invalid JSON at position ${at}: ${reason}`));
   return finishSteps(parser.parse());
@@ -88,8 +88,8 @@ class JsonParser {
     const first = this.#peek();
     const text = this.#text;
     const at = this.#at;
-    if ((this.#values += first === '{' ? valuesPerObject : 1) > schemaLimits.maxPayloadWork)
-      throw this.#createError(`more than ${schemaLimits.maxPayloadWork} values, where an object counts as ${valuesPerObject}`, at);
+    if ((this.#values += first === '{' ? valuesPerObject : 1) > schemaLimits.maxJsonValues)
+      throw this.#createError(`more than ${schemaLimits.maxJsonValues} values, where an object counts as ${valuesPerObject}`, at);
     if (first === '"') return { type: 'string', at, value: this.#readString() };
     if (first === '{' || first === '[') {
       const { maxDepth = 3 * schemaLimits.maxDepth + 1 } = this.#options;

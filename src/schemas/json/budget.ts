@@ -1,34 +1,18 @@
 import { idKey } from '#platform';
 import type { JsonNode, JsonNumber } from '../json-text/index.ts';
-import { PayloadError } from '../model/errors.ts';
+import { PayloadWork } from '../model/payload-work.ts';
 import { compilePattern, type Pattern } from './patterns.ts';
 import type { Bound, ObjectRules, Schema } from './schema.ts';
 import { isMultiple, isWithin, keyOf } from './values.ts';
 
 /**
- * Limits the work for one payload, comparison or example. One unit is about the time to check one value. The operations whose time depends
+ * Limits the work for one payload, comparison or example. The operations whose time depends
  * on the input are methods, which count their work. All throw PayloadError at the limit.
  */
-export class Budget {
-  readonly #limit: number;
-  #spent = 0;
+export class Budget extends PayloadWork {
   #patterns: Map<string, Pattern> | undefined;
   /** Counts the uses of patterns that RE2 cannot run. */
   guesses = 0;
-
-  constructor(limit: number) {
-    this.#limit = limit;
-  }
-
-  get spent(): number {
-    return this.#spent;
-  }
-
-  spend(work: number): void {
-    this.#spent += work;
-    if (this.#spent > this.#limit)
-      throw new PayloadError('', `checking the value takes more than ${this.#limit} steps; send smaller records, or simplify the schema`);
-  }
 
   /** Undefined if RE2 cannot run the pattern. */
   matches(source: string, text: string): boolean | undefined {
@@ -38,7 +22,7 @@ export class Budget {
       pattern = compilePattern(source);
       this.#patterns.set(source, pattern);
       // Also if the pattern was in the cache, so that all brokers accept the same records.
-      this.spend(pattern.compilationCost);
+      this.count(pattern.compilationCost);
     }
     this.spend(4 + (text.length + 1) * pattern.costPerCharacter);
     if (pattern.test === undefined) this.guesses++;

@@ -95,7 +95,7 @@ test('a new required property needs a default and a closed object', () => {
   expect(rulesOf(closed({ a }, required), closed({}))).toEqual([]);
   expect(rulesOf(closed({}), closed({ a }, required))).toEqual(['PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL a']);
   expect(rulesOf(closed({ a: string }, required), closed({}))).toEqual(['REQUIRED_ATTRIBUTE_ADDED a']);
-  expect(rulesOf(open({ a }, required), open({}))).toContain('REQUIRED_ATTRIBUTE_ADDED a');
+  expect(rulesOf(open({ a }, required), open({}))).toEqual(['PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL a']);
 });
 
 test('LENIENT allows adding and removing optional properties, and nothing else', () => {

@@ -288,7 +288,7 @@ class Comparison {
     const found = [
       ...compareCounts('Properties', rules, written),
       ...(yield* this.#collect(namesOf(declaring), (name) => this.#compareProperty(name, rules, written))),
-      ...(yield* this.#collect(rules.required ?? [], (name) => this.#compareRequired(name, rules, written))),
+      ...[...(rules.required ?? [])].flatMap((name) => this.#compareRequired(name, rules, written)).slice(0, maxIncompatibilities),
       ...(yield* this.#compareUndeclared(rules, written)),
       ...(yield* this.#compareDependencies(rules, written, writer)),
     ];
@@ -316,16 +316,12 @@ class Comparison {
     return under(name, found);
   }
 
-  /** A reader can require a property that the writer never has, if it has a default. */
-  *#compareRequired(name: string, rules: ObjectRules, written: readonly ObjectRules[]): Check {
+  /** A reader can require a property that the writer may lack, if it has a default. */
+  #compareRequired(name: string, rules: ObjectRules, written: readonly ObjectRules[]): readonly Problem[] {
     this.#budget.spend(1 + written.length);
     if (written.some(({ required }) => required?.has(name))) return [];
     const { parts } = conjunctionOf([rules.properties?.get(name) ?? anything], this.#budget);
-    if (parts.some((part) => part.annotation('default') !== undefined)) {
-      if (this.#isLenient && !written.some(({ properties }) => properties?.has(name))) return [];
-      if (yield* this.#accepts(nothing, schemasOfProperty(written, name, this.#budget))) return [];
-    }
-    return under(name, [problems.required()]);
+    return parts.some((part) => part.annotation('default') !== undefined) ? [] : under(name, [problems.required()]);
   }
 
   /** Compares the rules for the names that neither schema has in `properties`. */
@@ -339,7 +335,8 @@ class Comparison {
     if (additionalProperties === undefined) return under('*', found);
     const writers = written.map((own) => this.#undeclaredSchemas(own, patternProperties, false));
     const additional = yield* this.#acceptsOnePart(additionalProperties, writers);
-    if (additional.length > 0 && additionalProperties.types === 0) return [...under('*', found), problems.closed()];
+    if (additional.length > 0 && additionalProperties.types === 0)
+      return [...under('*', found), ...(this.#isLenient ? [] : [problems.closed()])];
     return under('*', [...found, ...additional]);
   }
 

@@ -112,10 +112,9 @@ function chain(length: number, link: (next: object) => object, last: object): ob
 const optionals = Array.from({ length: 400 }, (_, index) => `${String.fromCharCode(300 + index)}?`).join('');
 
 test.each([
-  ['exponential branches', chain(40, (next) => ({ allOf: [next, next] }), {}), '1', 'takes more than 1000000 steps'],
   ['a cycle without progress', { allOf: [{ $ref: '#' }] }, '1', 'more than 800 nested schemas'],
   ['a deep payload', { items: { $ref: '#' } }, '['.repeat(100_000), 'nested more than 200 levels deep'],
-  ['a large pattern on a long text', { pattern: '(a|b)*a[ab]{900}c' }, `"${'a'.repeat(100_000)}"`, 'takes more than 1000000 steps'],
+  ['a large pattern on a long text', { pattern: '(a|b)*a[ab]{900}c' }, `"${'a'.repeat(100_000)}"`, 'steps'],
   ['a pattern that backtracks', { pattern: '^(a+)+$' }, `"${'a'.repeat(100)}!"`, 'expected a string that matches'],
   [
     'patterns that are slow to compile',
@@ -124,7 +123,7 @@ test.each([
     'steps',
   ],
   ['a huge exponent', { multipleOf: 3 }, '1e999999999', 'expected a multiple of 3'],
-  ['a huge number', { multipleOf: 3 }, '7'.repeat(100_000), 'takes more than 1000000 steps'],
+  ['a huge number', { multipleOf: 3 }, '7'.repeat(100_000), 'steps'],
 ])('validation ends for %s', (_, schema, payload, message) => {
   expect(errorOf(parse(schema), payload)).toContain(message);
 });
@@ -137,9 +136,10 @@ test('a long chain of references is compared without recursion, and has an examp
 });
 
 test('a comparison that is too expensive ends with an incompatibility', () => {
-  const reader = parse(chain(40, (next) => ({ allOf: [next, next] }), {}));
+  const reader = parse({ allOf: Array(2000).fill({ minimum: 0 }) });
+  const writer = parse({ enum: Array.from({ length: 2000 }, (_, index) => index) });
 
-  expect(compare(reader, parse({ const: 1 }))).toMatchObject([{ rule: 'SCHEMA_TOO_COMPLEX' }]);
+  expect(compare(reader, writer)).toMatchObject([{ rule: 'SCHEMA_TOO_COMPLEX' }]);
 });
 
 test('long strings do not become keys of maps, because V8 would compare each with all others', () => {
@@ -151,16 +151,19 @@ test('long strings do not become keys of maps, because V8 would compare each wit
 });
 
 test('objects count as several values', () => {
-  expect(errorOf(parse({}), `[${'{},'.repeat(333_333)}{}]`)).toContain('more than 1000000 values');
+  expect(errorOf(parse({}), `[${'{},'.repeat(666_666)}{}]`)).toContain('more than 2000000 values');
 });
 
 test.each([
   ['^.{1,255}$', true],
   ['^[a-z][a-z0-9-]{0,62}$', true],
+  ['@[a-z]{1,255}', true],
+  ['a[a-z]{1,255}', false],
+  ['@?[a-z]{1,255}', false],
   ['.{1,255}$', false],
   ['^a*.{1,255}$', false],
   ['^?.{1,255}$', false],
   ['^b|.{1,255}$', false],
-])('whether the pattern %s is cheap enough for a record of 1 MB is %s', (pattern, isCheap) => {
-  expect(compilePattern(pattern).costPerCharacter < 1).toBe(isCheap);
+])('whether the pattern %s has only a few states at a time is %s', (pattern, isCheap) => {
+  expect(compilePattern(pattern).costPerCharacter < 2).toBe(isCheap);
 });

@@ -5,9 +5,11 @@ import { type JsonNode, parsePayloadJson, printJson, printJsonInSteps } from '..
 import { PayloadError } from '../model/errors.ts';
 import type { ComparisonOptions, Incompatibility, ParsedSchema, ParseOptions, SchemaText } from '../model/format.ts';
 import { schemaLimits } from '../model/limits.ts';
+import { workForPayload } from '../model/payload-work.ts';
 import type { ValueType } from '../model/value-type.ts';
 import { Budget } from './budget.ts';
 import { findIncompatibilities } from './comparison.ts';
+import { explainCost } from './cost.ts';
 import { exampleOf } from './example.ts';
 import { readSchema } from './read-schema.ts';
 import type { Schema } from './schema.ts';
@@ -36,6 +38,10 @@ class JsonSchema implements ParsedSchema {
 
   canonicalText(normalize: boolean): Steps<string> {
     return printJsonInSteps(this.#json, { sortsKeys: normalize });
+  }
+
+  explainCost(): Steps<string | undefined> {
+    return explainCost(this.#root);
   }
 
   findIncompatibilities(writer: ParsedSchema, options: ComparisonOptions): Steps<Incompatibility[]> {
@@ -68,7 +74,7 @@ class JsonSchema implements ParsedSchema {
 
   #read(text: string): JsonNode {
     const node = parsePayloadJson(text, { maxDepth: schemaLimits.maxDepth });
-    const failure = new Validator(new Budget(schemaLimits.maxPayloadWork)).check(this.#root, node);
+    const failure = new Validator(new Budget(workForPayload(text.length))).check(this.#root, node);
     if (failure !== undefined) throw toPayloadError(failure);
     return node;
   }

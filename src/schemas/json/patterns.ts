@@ -46,39 +46,53 @@ export function compilePattern(source: string): Pattern {
   return pattern;
 }
 
-function compile(source: string): Pattern {
+/** The costs of a pattern, without compiling it. */
+export function estimatePattern(source: string): Omit<Pattern, 'test'> & { readonly translated?: string } {
+  if (source.length > maxPatternLength) return tooLong;
   const compilationCost = 500 + 20 * source.length;
-  const unsupported = { compilationCost, costPerCharacter: 0, test: undefined };
+  const unsupported = { compilationCost, costPerCharacter: 0 };
   const tokens = source.match(patternTokens) ?? [];
   if (tokens.some(isUnsupported)) return unsupported;
   const translated = translateToRe2(tokens.map(translateToken).join(''));
+  const size = expandedSizeOf(translated);
   // A Unicode class has hundreds of ranges, and RE2 copies them for each repetition.
   const unicodeClasses = source.match(/\\[pP]/g)?.length ?? 0;
-  if (expandedSizeOf(translated) > maxExpandedSize || unicodeClasses > 20) return unsupported;
+  if (size > maxExpandedSize || unicodeClasses > 20) return unsupported;
+  const costPerCharacter = (8 + 2 * expandedSizeOf(withoutIdleStates(tokens).join(''))) / 16;
+  return { compilationCost: compilationCost + 40 * size + 5000 * unicodeClasses, costPerCharacter, translated };
+}
+
+function compile(source: string): Pattern {
+  const { translated, ...costs } = estimatePattern(source);
   try {
-    const expression = compileClientRe2(translated);
-    const size = expression.programSize();
-    return {
-      compilationCost: compilationCost + 20 * size + 5000 * unicodeClasses,
-      costPerCharacter: Math.min(size, maxActiveStates(tokens)) / 16,
-      // `test` would keep up to 8 MB of states for each pattern.
-      test: (text) => expression.matcher(text).find(),
-    };
+    const expression = translated === undefined ? undefined : compileClientRe2(translated);
+    // `test` would keep up to 8 MB of states for each pattern.
+    return { ...costs, test: expression && ((text) => expression.matcher(text).find()) };
   } catch {
-    return unsupported;
+    return { ...costs, costPerCharacter: 0, test: undefined };
   }
 }
 
 /**
- * Limits the states that RE2 follows at the same time. After `^`, there is only one way through characters and classes, up to the end of
- * the first repetition of variable length. So `^.{1,255}$` is cheap, although it has 500 states.
+ * Removes the counts of repetitions in which RE2 follows only one position at a time. That holds if only one way leads to the repetition, or
+ * if it follows a character that it does not match. So `^.{1,255}$` and `@[a-z]{1,255}` are cheap, although they have 500 states.
  */
-function maxActiveStates(tokens: readonly string[]): number {
-  if (tokens[0] !== '^' || tokens.some((token) => token === '|' || token.startsWith('('))) return Infinity;
-  const variable = tokens.findIndex((token) => /^([*+?]|\{\d+,)/.test(token));
-  if (variable === 1 || tokens[1]?.startsWith('{')) return Infinity;
-  const rest = variable < 0 ? '' : tokens.slice(variable + 1).join('');
-  return 12 + 2 * expandedSizeOf(rest);
+function withoutIdleStates(tokens: readonly string[]): string[] {
+  let hasOneWay = tokens[0] === '^' && !tokens.includes('|');
+  return tokens.map((token, index) => {
+    const [before = '', repeated = ''] = [tokens[index - 2], tokens[index - 1]];
+    const isCount = /^\{\d/.test(token) && /^(\[.+|\\[dws]|[^()|^$])$/is.test(repeated);
+    const isIdle = isCount && (hasOneWay || excludes(repeated, before));
+    if (/^([*+?(]|\{\d+,)/.test(token)) hasOneWay = false;
+    return isIdle ? '' : token;
+  });
+}
+
+/** Whether `literal` is one ASCII character, which the token for one character does not match. */
+function excludes(token: string, literal: string): boolean {
+  const [, character = literal] = /^\\(\W)$/.exec(literal) ?? [];
+  const isLiteral = /^[ -~]$/.test(character) && (character !== literal || !'.()|^$*+?'.includes(literal));
+  return isLiteral && !/\\[pPu]|\[:/.test(token) && !isMalformedPattern(token) && !new RegExp(token).test(character);
 }
 
 /** Lookaround, flags, backreferences, Java's quoting and halves of surrogate pairs. */

@@ -32,6 +32,10 @@ import { typeOf } from './values.ts';
 /** Each level of a payload can need several schemas, such as `$ref`, `oneOf` and the object. */
 const maxNestedSchemas = 4 * schemaLimits.maxDepth;
 
+/** Limits for the results that one validation remembers. */
+const minRememberedWork = 32;
+const maxResults = 200_000;
+
 /** Why a value does not match. Most failures belong to branches of `anyOf` or `oneOf` and are dropped, so the text is built on demand. */
 export interface Failure {
   /** From the inside out. */
@@ -39,6 +43,11 @@ export interface Failure {
   readonly reason: () => string;
   /** Whether the value is of another kind than the schema describes. */
   readonly mismatch?: 'type' | 'value' | undefined;
+}
+
+interface Result {
+  readonly failure: Failure | undefined;
+  readonly guesses: number;
 }
 
 /** The keys or indexes that a schema has checked. It exists only if `unevaluatedProperties` or `unevaluatedItems` needs it. */
@@ -56,6 +65,10 @@ export class Validator {
   readonly #budget: Budget;
   /** The resources of the schemas that are being checked, from the outside in. */
   readonly #scope: (Resource | undefined)[] = [];
+  #results: Map<Schema, Map<JsonNode, Result>> | undefined;
+  #resultCount = 0;
+  /** A result that depends on the scope cannot be reused. */
+  #dynamicLookUps = 0;
 
   constructor(budget: Budget) {
     this.#budget = budget;
@@ -78,10 +91,30 @@ export class Validator {
     else if (node.type === 'array') failure = schema.array && this.#checkArray(schema.array, node, own);
     else if (node.type === 'string') failure = schema.string && this.#checkString(schema.string, node);
     else if (node.type === 'number') failure = schema.number && this.#checkNumber(schema.number, node);
-    failure ??= schema.ref && this.check(schema.ref, node, own);
+    failure ??= schema.ref && this.#checkReferenced(schema.ref, node, own);
     failure ??= schema.logic && this.#checkLogic(schema.logic, node, own);
     failure ??= rest && this.#checkUnevaluated(rest, node as JsonObject | JsonArray, own!, evaluated);
     this.#scope.pop();
+    return failure;
+  }
+
+  /** Each branch of a recursive `oneOf` can check the same content again. Without remembered results, that takes exponential time. */
+  #checkReferenced(schema: Schema, node: JsonNode, evaluated: Evaluated): Failure | undefined {
+    if (evaluated !== undefined) return this.check(schema, node, evaluated);
+    const budget = this.#budget;
+    const known = this.#results?.get(schema)?.get(node);
+    if (known !== undefined) {
+      budget.guesses += known.guesses;
+      return copyOf(known.failure);
+    }
+    const [{ spent, guesses }, dynamicLookUps] = [budget, this.#dynamicLookUps];
+    const failure = this.check(schema, node);
+    if (budget.spent - spent < minRememberedWork || dynamicLookUps !== this.#dynamicLookUps || this.#resultCount >= maxResults)
+      return failure;
+    this.#results ??= new Map();
+    const results = this.#results.get(schema) ?? new Map<JsonNode, Result>();
+    this.#results.set(schema, results.set(node, { failure: copyOf(failure), guesses: budget.guesses === guesses ? 0 : 1 }));
+    this.#resultCount++;
     return failure;
   }
 
@@ -209,6 +242,7 @@ export class Validator {
 
   #dynamicTarget({ target, anchor }: NonNullable<LogicRules['dynamicRef']>): Schema {
     if (anchor === undefined) return target;
+    this.#dynamicLookUps++;
     this.#budget.spend((this.#scope.length * (1 + anchor.length / 64)) / 4);
     return this.#scope.find((resource) => resource?.dynamicAnchors.has(anchor))?.dynamicAnchors.get(anchor) ?? target;
   }
@@ -251,6 +285,11 @@ export class Validator {
 
 function fail(reason: () => string, mismatch?: Failure['mismatch']): Failure {
   return { path: [], reason, mismatch };
+}
+
+/** Callers extend the path. */
+function copyOf(failure: Failure | undefined): Failure | undefined {
+  return failure && { ...failure, path: [...failure.path] };
 }
 
 function inside(key: string | number, failure: Failure): Failure {

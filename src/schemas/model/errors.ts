@@ -75,6 +75,16 @@ export function isValidationPostponed({ errorName, message }: KafkaError): boole
   return errorName === 'NOT_ENOUGH_REPLICAS' && message.includes(postponedText);
 }
 
+/** The reason for which a broker rejects a record. It quotes the record, so only its producer may get it: see {@link withoutContent}. */
+export function describeMismatch(part: string, id: number | string, reason: string): string {
+  return `The ${part} does not match schema id ${id}: ${reason}`;
+}
+
+/** Removes the values and the names of fields from a message that contains the result of {@link describeMismatch}. */
+export function withoutContent(message: string): string {
+  return message.replace(/( does not match schema id [\w-]+): .*/s, '$1. Its producer gets the details.');
+}
+
 /** A key or value does not match its schema, as bytes or as JSON. */
 export class PayloadError extends Error {
   /** Path of the field, such as `items[2].price`. Empty for the whole payload. */

@@ -54,6 +54,10 @@ export interface ParsedSchema {
   readonly recordNames: readonly string[];
   /** The text that the registry stores and compares. */
   canonicalText(normalize: boolean): Steps<string>;
+  /** Only for Avro: {@link canonicalText} with the referenced types written out. */
+  resolvedText?(normalize: boolean): Steps<string>;
+  /** Says why a valid payload can need more than `workForPayload` allows; undefined if none can. */
+  explainCost?(): Steps<string | undefined>;
   /** Only for Protobuf: the FileDescriptorProto in base64. @param name the name of the file */
   serializedText?(name: string): Steps<string>;
   /** Compares this schema, as the reader, with a writer of the same type. Returns no reasons if it can read all data of the writer. */

@@ -9,8 +9,12 @@ export const schemaLimits = {
   maxReferencedLength: 4_000_000,
   /** Nesting of a schema, and of a payload. Recursion to this depth must fit the stack. */
   maxDepth: 200,
-  /** Work for one payload, in values visited. Work on a payload cannot pause, so this limits how long it delays other requests. */
+  /** Work for an empty payload, in values visited. See `workForPayload`. */
   maxPayloadWork: 1_000_000,
+  /** Further work for each byte of a payload. A schema that can need more is pathological. */
+  workPerByte: 32,
+  /** Values in the JSON of one payload. Each takes about 80 bytes of memory. */
+  maxJsonValues: 2_000_000,
   /** Length of the JSON of one decoded payload. Field names can make it far larger than its bytes. */
   maxJsonLength: 16 * 1024 * 1024,
   /** Work for one comparison of two schemas, in pairs of types. */

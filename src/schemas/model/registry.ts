@@ -43,7 +43,7 @@ export interface RuleSet {
   readonly encodingRules?: readonly Rule[] | undefined;
 }
 
-/** A schema in a request. `id` and `version` are for the mode IMPORT. */
+/** A schema in a request. `id`, `guid` and `version` are for the mode IMPORT. */
 export interface SchemaRequest {
   readonly schema?: string | undefined;
   /** Default: AVRO. */
@@ -52,6 +52,7 @@ export interface SchemaRequest {
   readonly metadata?: SchemaMetadata | undefined;
   readonly ruleSet?: RuleSet | undefined;
   readonly id?: number | undefined;
+  readonly guid?: string | undefined;
   readonly version?: number | undefined;
 }
 
@@ -75,11 +76,24 @@ export interface SubjectVersion extends SchemaContent {
   readonly deleted?: true | undefined;
 }
 
+/** The result of a registration. */
+export interface Registration extends SubjectVersion {
+  /** False if the subject already had the schema. */
+  readonly isNew?: boolean;
+  /** Says why large records of a new schema can be too expensive to check. */
+  readonly warning?: string | undefined;
+}
+
+/** A change of a config. Null removes a property. */
+export type ConfigChange = { readonly [Name in keyof RegistryConfig]?: RegistryConfig[Name] | null };
+
 export interface RegistryConfig {
   readonly compatibilityLevel?: CompatibilityLevel | undefined;
   readonly alias?: string | undefined;
   readonly normalize?: boolean | undefined;
   readonly validateFields?: boolean | undefined;
+  /** False admits schemas with mistakes that do not affect the data. */
+  readonly validateNewSchemas?: boolean | undefined;
   readonly validateRules?: boolean | undefined;
   readonly compatibilityGroup?: string | undefined;
   readonly compatibilityPolicy?: (typeof compatibilityPolicies)[number] | undefined;
@@ -98,7 +112,7 @@ export interface RegistryOptions {
   readonly subjectPrefix?: string | undefined;
   readonly latestOnly?: boolean | undefined;
   readonly normalize?: boolean | undefined;
-  /** `serialized` returns a Protobuf schema as a FileDescriptorProto in base64. */
+  /** `serialized` returns a Protobuf schema as a FileDescriptorProto in base64, and `resolved` an Avro schema with its referenced types. */
   readonly format?: string | undefined;
   /** Selects the context of an id. */
   readonly subject?: string | undefined;
@@ -106,6 +120,10 @@ export interface RegistryOptions {
   readonly permanent?: boolean | undefined;
   readonly force?: boolean | undefined;
   readonly defaultToGlobal?: boolean | undefined;
+  /** The result of {@link SchemaRegistry.resolveSubject} that the caller has authorized. It counts even if the alias has changed since. */
+  readonly resolvedSubject?: string | undefined;
+  /** The user whose share of the built-in registry a change fills. Undefined for a user who may fill all of it. */
+  readonly owner?: string | undefined;
 }
 
 /**
@@ -113,8 +131,11 @@ export interface RegistryOptions {
  * means the global setting. All methods throw RegistryError.
  */
 export interface SchemaRegistry {
-  /** `isNew` is false if the subject already had the schema. */
-  register(subject: string, request: SchemaRequest, options?: RegistryOptions): Promise<SubjectVersion & { readonly isNew?: boolean }>;
+  /** The context that a subject without one means. Default: the default context. */
+  readonly context?: string | undefined;
+  /** The subject on which requests for this one act: that of its alias, or itself. */
+  resolveSubject(subject: string): Promise<string>;
+  register(subject: string, request: SchemaRequest, options?: RegistryOptions): Promise<Registration>;
   lookUp(subject: string, request: SchemaRequest, options?: RegistryOptions): Promise<SubjectVersion>;
   /**
    * Returns a message for each incompatibility.
@@ -128,7 +149,7 @@ export interface SchemaRegistry {
   /** The latest version whose metadata has these properties. */
   getVersionWithMetadata(subject: string, properties: Readonly<Record<string, string>>, options?: RegistryOptions): Promise<SubjectVersion>;
   /** The ids of the schemas that reference a version. */
-  listReferrers(subject: string, version: Version): Promise<number[]>;
+  listReferrers(subject: string, version: Version, options?: RegistryOptions): Promise<number[]>;
   getSchema(id: SchemaId, options?: RegistryOptions): Promise<SchemaContent & { readonly guid?: string; readonly maxId?: number }>;
   /** The versions that have this schema. */
   listVersionsOfSchema(id: SchemaId, options?: RegistryOptions): Promise<{ subject: string; version: number }[]>;
@@ -137,7 +158,7 @@ export interface SchemaRegistry {
   deleteVersion(subject: string, version: Version, options?: RegistryOptions): Promise<number>;
   getConfig(subject: string | undefined, options?: RegistryOptions): Promise<RegistryConfig>;
   /** Changes only the properties that are present. */
-  updateConfig(subject: string | undefined, config: RegistryConfig): Promise<void>;
+  updateConfig(subject: string | undefined, config: ConfigChange, options?: RegistryOptions): Promise<void>;
   /** Returns the deleted config. */
   deleteConfig(subject: string | undefined): Promise<RegistryConfig>;
   getMode(subject: string | undefined, options?: RegistryOptions): Promise<Mode>;

@@ -17,5 +17,19 @@ export function qualifySubject(context: string, name: string): string {
   return context === defaultContext ? name : `:${context}:${name}`;
 }
 
+/** Accepts `name`, `.name` and `:.name:`. */
+export function parseContext(text: string): string {
+  return `.${text.replace(/^:?\.?/, '').replace(/:$/, '')}`;
+}
+
+/** The topic config that names the context of a topic's schemas. Confluent has the same one. */
+export const topicContextConfig = 'confluent.schema.validation.context.name';
+
+/** @param setting the value of {@link topicContextConfig} */
+export function contextOfSetting(setting: string | null | undefined): string {
+  const name = setting?.trim() ?? 'default';
+  return name === 'default' ? defaultContext : parseContext(name);
+}
+
 /** The compacted topic that contains the state of the registry. */
 export const schemasTopic = '_schemas';

@@ -159,7 +159,7 @@ describe('limits', () => {
     ['nested messages', nested(2, 5000), 'nested more than 100 levels'],
     ['nested unknown groups', Buffer.alloc(100_000, 0x1b), 'nested more than 100 levels'],
     ['a false length', bytes('12 ffffffff0f'), 'expected 4294967295 bytes, but only 0 remain'],
-    ['too many values', new Writer().tag(1, 2).lengthAndBytes(Buffer.alloc(2_000_001)).finish(), 'too many values'],
+    ['too many values', new Writer().tag(1, 2).lengthAndBytes(Buffer.alloc(18_000_000)).finish(), 'too many values'],
   ])('a payload with %s is rejected', (_, payload, message) => {
     expect(() => recursive.validate(payload, 0, payload.length)).toThrow(message);
     expect(() => recursive.decode(payload)).toThrow(message);

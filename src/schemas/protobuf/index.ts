@@ -2,7 +2,6 @@
 import type { Steps } from '#platform';
 import { didYouMean, parsePayloadJson, quote } from '../json-text/index.ts';
 import type { ComparisonOptions, Incompatibility, ParsedSchema, SchemaParser } from '../model/format.ts';
-import { schemaLimits } from '../model/limits.ts';
 import type { ValueType } from '../model/value-type.ts';
 import { compareFiles } from './compatibility.ts';
 import { Message, type ProtoFile } from './definitions.ts';
@@ -16,7 +15,7 @@ import { writeMessage } from './payload/message-value.ts';
 import { messageToJson, readValidMessage } from './payload/to-json.ts';
 import { validateMessage } from './payload/validate.ts';
 import { valueTypeOf } from './payload/value-type.ts';
-import { Mismatch, Reader, toPayloadError, Work } from './payload/wire.ts';
+import { Mismatch, Reader, toPayloadError, Work, workForMessage } from './payload/wire.ts';
 import { printText } from './text/print.ts';
 
 export const parseProtobuf: SchemaParser = function* (text, options) {
@@ -52,13 +51,12 @@ class ProtobufSchema implements ParsedSchema {
   }
 
   validate(bytes: Buffer, start: number, end: number): void {
-    const reader = new Reader(bytes, new Work(), start, end);
+    const reader = new Reader(bytes, workForMessage(end - start), start, end);
     withPayloadError(() => validateMessage(reader, readMessagePath(reader, this.#file), this.#symbols));
   }
 
   decode(payload: Buffer, recordName?: string): string {
-    // Decoding visits a value three times: to check, to read and to print it.
-    const reader = new Reader(payload, new Work(2 * schemaLimits.maxPayloadWork));
+    const reader = new Reader(payload);
     return withPayloadError(() => {
       const type = recordName === undefined ? readMessagePath(reader, this.#file) : this.#findMessage(recordName);
       const value = readValidMessage(reader, type, this.#symbols);
@@ -73,7 +71,10 @@ class ProtobufSchema implements ParsedSchema {
   encode(json: string, recordName?: string): Buffer {
     const payload = withPayloadError(() => {
       const type = this.#findMessage(recordName);
-      return writeMessage(messageFromJson(parsePayloadJson(json), type, this.#symbols), writeMessagePath(type)).finish();
+      return writeMessage(
+        messageFromJson(parsePayloadJson(json), type, this.#symbols, workForMessage(json.length)),
+        writeMessagePath(type),
+      ).finish();
     });
     // This finds missing required fields, and numbers that a closed enum lacks.
     this.validate(payload, 0, payload.length);

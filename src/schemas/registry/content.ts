@@ -1,4 +1,4 @@
-/** The identity of a schema: its canonical text with references, metadata and rule set. */
+/** What an id stands for: a text with references, metadata and rule set. */
 import { createHash } from 'node:crypto';
 import type { Rule, RuleSet, SchemaContent, SchemaMetadata } from '../model/registry.ts';
 import { formatGuid } from '../model/wire.ts';
@@ -63,7 +63,7 @@ export function isSameContent(a: SchemaContent, b: SchemaContent): boolean {
   return a.schema === b.schema && parts.every((part) => isSamePart(a[part], b[part]));
 }
 
-/** The GUID of a tidy content. Without metadata and rules, it is the same as in Confluent's registry. */
+/** The GUID of a tidy content, as Confluent's registry computes it. The parts have no separators, so other contents can have the same one. */
 export function guidOf({ schema, references = [], metadata, ruleSet }: SchemaContent): string {
   const hash = createHash('md5').update(schema);
   for (const { name, subject, version } of references) {
@@ -71,8 +71,37 @@ export function guidOf({ schema, references = [], metadata, ruleSet }: SchemaCon
     number.writeInt32BE(version);
     hash.update(name).update(subject).update(number);
   }
-  for (const part of [metadata, ruleSet]) if (part !== undefined) hash.update('\x01').update(sortedJson(part));
+  const { tags, properties, sensitive } = metadata ?? {};
+  if (metadata !== undefined) hash.update(`\x01${joined([sortedEntries(tags), sortedEntries(properties), sensitive])}`);
+  if (ruleSet !== undefined) hash.update(`\x01${joined(ruleKinds.map((kind) => ruleSet[kind]?.map(hashedPartsOf)))}`);
   return formatGuid(hash.digest());
+}
+
+function hashedPartsOf({
+  name,
+  doc,
+  kind = 'TRANSFORM',
+  mode = 'WRITEREAD',
+  type,
+  tags,
+  params,
+  expr,
+  onSuccess,
+  onFailure,
+  disabled,
+}: Rule) {
+  const sortedTags = Array.isArray(tags) ? sortedSet(tags) : undefined;
+  return [name, doc, kind, mode, type, sortedTags, sortedEntries(params), expr, onSuccess, onFailure, disabled ? '\x01' : undefined];
+}
+
+/** Concatenates nested lists of strings. */
+function joined(parts: readonly unknown[]): string {
+  return parts.flat(5).join('');
+}
+
+/** An object would put the keys that are integers first. */
+function sortedEntries(object: unknown): [string, unknown][] {
+  return Object.entries(object ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
 function sortedJson(value: unknown): string {

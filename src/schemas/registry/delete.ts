@@ -2,7 +2,7 @@
 import type { Steps } from '#platform';
 import { RegistryError } from '../model/errors.ts';
 import type { RegistryOptions, Version } from '../model/registry.ts';
-import { qualifySubject, splitSubject } from '../model/subjects.ts';
+import { parseContext, qualifySubject, splitSubject } from '../model/subjects.ts';
 import type { Change, Decision } from './decision.ts';
 import { findReferrers, requireVersion, requireVersions } from './queries.ts';
 import { checkWritable } from './settings.ts';
@@ -15,7 +15,7 @@ export function* deleteVersion(
   { permanent = false }: RegistryOptions,
 ): Steps<Decision<number>> {
   const isLatest = requested === 'latest' || requested === -1;
-  const { version, schema, isDeleted } = requireVersion(state, subject, requested, permanent || !isLatest);
+  const { version, schema, owner, isDeleted } = requireVersion(state, subject, requested, permanent || !isLatest);
   checkWritable(state, subject);
   const name = `Subject '${subject}' Version ${version}`;
   if (isDeleted && !permanent)
@@ -26,7 +26,7 @@ export function* deleteVersion(
   const { id, content, guid, hash } = schema;
   const value = { id, content, isDeleted: true, guid: guid === hash ? undefined : guid };
   return {
-    records: permanent ? removeVersions(state, subject, [version]) : [{ type: 'SCHEMA', subject, version, value }],
+    records: permanent ? removeVersions(state, subject, [version]) : [{ type: 'SCHEMA', subject, version, value, owner }],
     result: version,
   };
 }
@@ -47,10 +47,11 @@ export function* deleteSubject(state: RegistryState, subject: string, { permanen
 }
 
 export function deleteContext(state: RegistryState, name: string): Decision<void> {
-  const { context } = splitSubject(name.startsWith(':') ? name : `:${name.startsWith('.') ? '' : '.'}${name}:`);
+  const context = parseContext(name);
   if (state.contexts().includes(context))
     throw new RegistryError('CONTEXT_NOT_EMPTY', `Context '${context}' is not empty. Delete its subjects permanently first.`);
-  return { records: removeSettings(state, qualifySubject(context, '')), result: undefined };
+  const declaration = state.declaredContexts.has(context) ? [{ type: 'CONTEXT', context, exists: false } as const] : [];
+  return { records: [...removeSettings(state, qualifySubject(context, '')), ...declaration], result: undefined };
 }
 
 function removeVersions(state: RegistryState, subject: string, versions: readonly number[]): Change[] {

@@ -63,17 +63,18 @@ test('a comparison with many slow versions ends after 20 s, and the next change 
   expect(await registry.register('b', fixed('B'))).toMatchObject({ id: 6 });
 });
 
-test('a look-up parses only the newest of many large Protobuf versions', async () => {
+test('look-ups parse each version only once', async () => {
   const parse = vi.fn(parseSchema);
   const log = new MemorySchemaLog();
   await log.create();
-  const value = (id: number) => JSON.stringify({ id, schemaType: 'PROTOBUF', schema: `message M${id} {}`.padEnd(900_000) });
+  const value = (id: number) => JSON.stringify({ id, schemaType: 'PROTOBUF', schema: `message M${id} {}` });
   log.add([1, 2, 3, 4, 5, 6].map((id) => ({ key: `{"keytype":"SCHEMA","subject":"a","version":${id},"magic":1}`, value: value(id) })));
 
-  const found = createTestRegistry({ log, parse }).lookUp('a', { schemaType: 'PROTOBUF', schema: 'message Other {}' });
+  const registry = createTestRegistry({ log, parse });
 
-  await expect(found).rejects.toMatchObject({ errorCode: 40403 });
-  expect(parse).toHaveBeenCalledTimes(1 + 4);
+  for (const schema of ['message Other {}', 'message Another {}'])
+    await expect(registry.lookUp('a', { schemaType: 'PROTOBUF', schema })).rejects.toMatchObject({ errorCode: 40403 });
+  expect(parse).toHaveBeenCalledTimes(2 + 6);
 });
 
 test.each(['{"defaultMetadata":{"tags":{"a":1}}}', '{"overrideRuleSet":{"domainRules":[null]}}'])('skips the config %s', async (value) => {
@@ -101,4 +102,21 @@ test.each([{ kind: 'CHECK' }, { mode: 'write' }])('rejects the rule %o, which cl
   const request = { ...fixed('A'), ruleSet: { domainRules: [{ name: 'r', ...rule }] } };
 
   await expect(createTestRegistry().register('a', request)).rejects.toMatchObject({ errorCode: 42210 });
+});
+
+test('one user fills only a share of the registry, also after soft deletions and a restart', async () => {
+  const log = new MemorySchemaLog();
+  const start = () => createTestRegistry({ log, maxBytes: 400_000 });
+  const large = (name: string) => ({ schema: JSON.stringify({ type: 'fixed', name, size: 1, doc: 'x'.repeat(60_000) }) });
+  const [greedy, first] = [{ owner: 'greedy' }, start()];
+  await first.register('a', large('A'), greedy);
+  await first.updateConfig('b', { defaultMetadata: { properties: { note: 'x'.repeat(30_000) } } }, greedy);
+  await first.deleteVersion('a', 1);
+  log.compact();
+  const registry = start();
+
+  await expect(registry.register('c', large('C'), greedy)).rejects.toThrow('the share of one user');
+  await registry.register('d', large('D'), { owner: 'shop' });
+  await registry.deleteVersion('a', 1, { permanent: true });
+  await registry.register('c', large('C'), greedy);
 });

@@ -40,8 +40,8 @@ export function versionNotFound(version: Version): RegistryError {
 }
 
 /**
- * Finds an id in the context of `subject`. If the subject is unqualified and the default context lacks the id, searches the other
- * contexts for a subject with the same name and this id.
+ * Finds an id in the context of `subject`. Confluent's clients rely on a search for an unqualified subject: the first context in which the
+ * subject has this id wins over the default context. The codecs of a broker never use that.
  * @throws RegistryError SCHEMA_NOT_FOUND
  */
 export function requireSchema(state: RegistryState, id: SchemaId, subject = ''): StoredSchema {
@@ -49,9 +49,9 @@ export function requireSchema(state: RegistryState, id: SchemaId, subject = ''):
   const hasSubject = ({ versions }: StoredSchema) => name === '' || [...versions].some((each) => splitSubject(each.subject).name === name);
   const findById = (id: number) => {
     const found = state.schema(context, id);
-    if (found !== undefined || name !== subject) return found;
+    if (name !== subject || (found !== undefined && hasSubject(found))) return found;
     const others = state.contexts().sort();
-    return others.flatMap((other) => state.schema(other, id) ?? []).find(hasSubject);
+    return others.flatMap((other) => state.schema(other, id) ?? []).find(hasSubject) ?? found;
   };
   const findByGuid = (schemas: readonly StoredSchema[]) => schemas.find((each) => each.context === context) ?? schemas[0];
   const found = typeof id === 'number' ? findById(id) : findByGuid(state.schemasWithGuid(id.toLowerCase()));
@@ -99,7 +99,7 @@ export function* listSchemas(state: RegistryState, options: RegistryOptions): St
 }
 
 export function listContexts(state: RegistryState): string[] {
-  return [...new Set([defaultContext, ...state.contexts()])].sort();
+  return [...new Set([defaultContext, ...state.contexts(), ...state.declaredContexts])].sort();
 }
 
 /** The versions that reference one of these versions of a subject, including soft-deleted ones. */
@@ -142,8 +142,10 @@ export function* formatContent<Content extends SchemaContent>(
   content: Content,
   { format }: RegistryOptions,
 ): Task<Content> {
-  if (format !== 'serialized' || content.schemaType !== 'PROTOBUF') return content;
+  const isResolved = format === 'resolved' && content.schemaType === 'AVRO' && content.references !== undefined;
+  if (!isResolved && (format !== 'serialized' || content.schemaType !== 'PROTOBUF')) return content;
   const parsed = yield* parseContent(core, subject, content, { isRegistered: true });
+  if (isResolved) return { ...content, schema: yield* parsed.resolvedText!(false) };
   // Confluent's name. Clients rename each file after the reference that leads to it.
   return { ...content, schema: yield* parsed.serializedText!('default') };
 }

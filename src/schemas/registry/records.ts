@@ -2,10 +2,11 @@
  * The records of `_schemas`, in the format of Confluent's registry. Compaction compares the bytes of keys, so the order of their properties
  * must never change: a tombstone with another key would let a deleted schema return.
  */
+import { isNestedDeeper } from '#notation';
 import { schemaTypes } from '../model/format.ts';
 import { compatibilityLevels, type Mode, modes, type RegistryConfig, type SchemaContent } from '../model/registry.ts';
 import { qualifySubject, splitSubject } from '../model/subjects.ts';
-import { guidOf, mergeMetadata, mergeRuleSets, tidyContent, withoutEmpty } from './content.ts';
+import { mergeMetadata, mergeRuleSets, tidyContent, withoutEmpty } from './content.ts';
 
 export interface VersionValue {
   readonly id: number;
@@ -16,12 +17,19 @@ export interface VersionValue {
 }
 
 /** A value of null is a tombstone. The subject of a global config or mode is empty. */
-export type RegistryRecord =
+export type RegistryRecord = RecordContent & {
+  /** The user whose share of the registry the record fills. Other registries ignore it. */
+  readonly owner?: string | undefined;
+};
+
+type RecordContent =
   | { readonly type: 'SCHEMA'; readonly subject: string; readonly version: number; readonly value: VersionValue | null }
   | { readonly type: 'CONFIG'; readonly subject: string; readonly value: RegistryConfig | null }
   | { readonly type: 'MODE'; readonly subject: string; readonly value: Mode | null }
   /** Soft-deletes all versions up to this one. */
   | { readonly type: 'DELETE_SUBJECT'; readonly subject: string; readonly value: number | null }
+  /** Whether a context exists. Confluent's registry lists only the contexts that have this record. */
+  | { readonly type: 'CONTEXT'; readonly context: string; readonly exists: boolean }
   /** Removes soft-deleted versions. Only other registries write it. */
   | { readonly type: 'CLEAR_SUBJECT'; readonly subject: string }
   /**
@@ -35,10 +43,16 @@ export interface EncodedRecord {
   readonly value: string | null;
 }
 
+const maxNesting = 20;
 const highestIdSubject = '__highest_id';
 
 export function encodeRecord(record: Exclude<RegistryRecord, { type: 'CLEAR_SUBJECT' }>): EncodedRecord {
-  const encode = (key: object, value: object | null) => ({ key: JSON.stringify(key), value: value && JSON.stringify(value) });
+  const { owner } = record;
+  const encode = (key: object, value: object | null) => ({ key: JSON.stringify(key), value: value && JSON.stringify({ ...value, owner }) });
+  if (record.type === 'CONTEXT') {
+    const value = { tenant: 'default', context: record.context };
+    return encode({ keytype: 'CONTEXT', ...value, magic: 0 }, record.exists ? value : null);
+  }
   if (record.type === 'HIGHEST_ID')
     return encode({ keytype: 'NOOP', subject: qualifySubject(record.context, highestIdSubject), magic: 0 }, { highestId: record.id });
   const { type: keytype } = record;
@@ -65,20 +79,23 @@ export function encodeRecord(record: Exclude<RegistryRecord, { type: 'CLEAR_SUBJ
 
 /** Returns undefined for a record without a meaning for the state. @throws Error if the record is malformed */
 export function decodeRecord(keyText: string, valueText: string | null): RegistryRecord | undefined {
-  const { keytype: type, subject: name, version } = JSON.parse(keyText);
+  const { keytype: type, subject: name, version, context: named } = JSON.parse(keyText);
   const value = valueText === null ? null : JSON.parse(valueText);
   check(typeof (name ?? '') === 'string', 'subject');
   const { context, name: unqualified } = splitSubject(name ?? '');
   const subject = qualifySubject(context, unqualified);
+  const owner = typeof value?.owner === 'string' ? value.owner : undefined;
   switch (type) {
+    case 'CONTEXT':
+      return typeof named === 'string' && /^\.[^:]*$/.test(named) ? { type, context: named, exists: value !== null } : undefined;
     case 'SCHEMA':
       check(isNumber(version) && unqualified !== '', 'key');
-      return { type, subject, version, value: value && decodeVersion(value) };
+      return { type, subject, version, value: value && decodeVersion(value), owner };
     case 'CONFIG':
-      return { type, subject, value: value === null ? null : decodeConfig(value) };
+      return { type, subject, value: value === null ? null : decodeConfig(value), owner };
     case 'MODE':
       check(value === null || modes.includes(value.mode), 'mode');
-      return { type, subject, value: value?.mode ?? null };
+      return { type, subject, value: value?.mode ?? null, owner };
     case 'DELETE_SUBJECT':
       check(value === null || isNumber(value.version), 'version');
       return { type, subject, value: value?.version ?? null };
@@ -95,11 +112,20 @@ export function decodeRecord(keyText: string, valueText: string | null): Registr
 
 /** Keeps only the known properties that have a value. */
 export function tidyConfig(config: RegistryConfig): RegistryConfig {
-  const { alias, normalize, validateFields, validateRules, compatibilityLevel, compatibilityPolicy, compatibilityGroup } = config;
+  const {
+    alias,
+    normalize,
+    validateFields,
+    validateNewSchemas,
+    validateRules,
+    compatibilityLevel,
+    compatibilityPolicy,
+    compatibilityGroup,
+  } = config;
   const { defaultMetadata, overrideMetadata, defaultRuleSet, overrideRuleSet } = config;
   const text = (value: unknown) => (typeof value === 'string' && value !== '' ? value : undefined);
   const known = {
-    ...{ alias: text(alias), normalize, validateFields, validateRules, compatibilityLevel, compatibilityPolicy },
+    ...{ alias: text(alias), normalize, validateFields, validateNewSchemas, validateRules, compatibilityLevel, compatibilityPolicy },
     ...{ compatibilityGroup: text(compatibilityGroup), defaultMetadata, overrideMetadata, defaultRuleSet, overrideRuleSet },
   };
   return withoutEmpty(known) ?? {};
@@ -109,7 +135,7 @@ function decodeConfig(value: RegistryConfig): RegistryConfig {
   check(typeof value === 'object' && compatibilityLevels.includes(value.compatibilityLevel ?? 'NONE'), 'config');
   // Each registration merges these parts. If that fails, it must fail here.
   const metadata = mergeMetadata(value.defaultMetadata, value.overrideMetadata);
-  guidOf({ schemaType: 'AVRO', schema: '', metadata, ruleSet: mergeRuleSets(value.defaultRuleSet, value.overrideRuleSet) });
+  checkNesting(metadata, mergeRuleSets(value.defaultRuleSet, value.overrideRuleSet));
   return tidyConfig(value);
 }
 
@@ -124,9 +150,13 @@ function decodeVersion(value: Partial<SchemaContent> & { id?: unknown; guid?: un
     'references',
   );
   const content = tidyContent({ schemaType, references, metadata, ruleSet, schema });
-  // Fails for metadata that is nested too deeply, before the state has changed.
-  if (content.metadata !== undefined || content.ruleSet !== undefined) guidOf(content);
+  checkNesting(content.metadata, content.ruleSet);
   return { id, content, isDeleted: value.deleted === true, guid: typeof guid === 'string' ? guid : undefined };
+}
+
+/** Parts that are nested too deeply to compare must fail before the state has changed. */
+function checkNesting(...parts: unknown[]): void {
+  if (parts.some(Boolean)) check(!isNestedDeeper(JSON.stringify(parts), maxNesting), 'metadata or rules');
 }
 
 function isNumber(value: unknown): value is number {

@@ -1,28 +1,29 @@
-/** Registers and looks up schemas. */
+/** A registration finds a schema, admits a new one, or copies one from another registry. */
 import type { Task } from '#platform';
 import { RegistryError } from '../model/errors.ts';
-import { type ParsedSchema, type SchemaType, schemaTypes } from '../model/format.ts';
 import { schemaLimits } from '../model/limits.ts';
 import { subjectOfReference } from '../model/references.ts';
-import type { RegistryOptions, SchemaContent, SchemaReference, SchemaRequest, SubjectVersion, Version } from '../model/registry.ts';
-import { splitSubject } from '../model/subjects.ts';
+import type {
+  Registration,
+  RegistryOptions,
+  SchemaContent,
+  SchemaReference,
+  SchemaRequest,
+  SubjectVersion,
+  Version,
+} from '../model/registry.ts';
+import { defaultContext, qualifySubject, splitSubject } from '../model/subjects.ts';
+import { isDescriptor } from '../protobuf/descriptor/read.ts';
 import { type Candidate, findIncompatibilities } from './compatibility.ts';
-import { guidOf, isSameContent, isSamePart, mergeMetadata, mergeRuleSets, tidyContent } from './content.ts';
+import { guidOf, isSameContent, mergeMetadata } from './content.ts';
 import type { Change, Core, Decision } from './decision.ts';
-import { findReferrers, missingReference, parseContent, requireVersions, toSubjectVersion, versionNotFound } from './queries.ts';
-import { checkRuleSets, checkSubject, checkWritable, effectiveConfig, effectiveMode } from './settings.ts';
+import { findVersion, versionProperty } from './find.ts';
+import { findReferrers, listContexts, missingReference, requireVersions, toSubjectVersion, versionNotFound } from './queries.ts';
+import { checkLength, parseRequest, type RequestedSchema, readRequest } from './request.ts';
+import { checkSubject, checkWritable, effectiveConfig, effectiveMode } from './settings.ts';
 import type { RegistryState, StoredVersion } from './state.ts';
 
 const maxNumber = 2 ** 31 - 1;
-/** A look-up parses at most this many versions and characters to find one that has the same schema in another spelling. */
-const maxRespelled = { versions: 100, length: 4 * schemaLimits.maxLength };
-
-type Registration = SubjectVersion & { readonly isNew: boolean };
-
-interface RequestedSchema extends Candidate {
-  readonly request: SchemaRequest;
-  readonly isNormalized: boolean;
-}
 
 export function* register(core: Core, subject: string, request: SchemaRequest, options: RegistryOptions): Task<Decision<Registration>> {
   const { state } = core;
@@ -30,26 +31,28 @@ export function* register(core: Core, subject: string, request: SchemaRequest, o
   // Some clients send 0 or -1 for an absent number.
   const [id, version] = [request.id, request.version].map((number) => (number !== undefined && number > 0 ? number : undefined));
   const isImport = effectiveMode(state, subject) === 'IMPORT';
-  if (isImport && id !== undefined) {
-    const { content } = yield* readRequest(core, subject, request, { ...options, isImport });
-    return importVersion(state, subject, content, id, version);
-  }
-  const candidate = yield* readRequest(core, subject, request, options);
+  if (isImport && id !== undefined) return yield* copy(core, readRequest(state, subject, request, { isImport }), id, version);
+  const wanted = readRequest(state, subject, request, options);
   // Serializers register their schema at each start. That must also work in a read-only registry.
-  const existing = yield* findVersion(core, state.versionsOf(subject), candidate);
+  const existing = yield* findVersion(core, state.versionsOf(subject), wanted);
   if (existing !== undefined && (id ?? existing.schema.id) !== existing.schema.id)
     throw new RegistryError('ID_MISMATCH', `Subject '${subject}' already has this schema with the id ${existing.schema.id}, not ${id}.`);
   if (existing !== undefined && (version ?? existing.version) === existing.version) return unchanged(existing);
+  const { content, parsed } = yield* readCandidate(core, wanted, existing);
   checkWritable(state, subject);
+  checkNewContext(state, subject);
   if (isImport)
     throw notPermitted(`Subject '${subject}' is in import mode, so a schema needs an id. Set the mode to READWRITE after the import.`);
   if (id !== undefined) throw notPermitted(`Subject '${subject}' is not in import mode. Remove the id, or set the mode to IMPORT.`);
   const next = nextVersion(state, subject);
   if (version !== undefined && version !== next)
     throw new RegistryError('INVALID_SCHEMA', `The next version of subject '${subject}' is ${next}, not ${version}. Remove the version.`);
-  const messages = yield* findIncompatibilities(core, subject, candidate);
+  const messages = yield* findIncompatibilities(core, subject, { content, parsed });
   if (messages.length > 0) throw incompatible(state, subject, messages);
-  return yield* addVersion(state, subject, next, candidate.content);
+  const cost = parsed.explainCost && (yield* parsed.explainCost());
+  const warning = cost && `Large valid records can be too expensive to validate or decode with this schema, because ${cost}.`;
+  const { records, result } = yield* addVersion(state, subject, next, withVersionProperty(content, next));
+  return { records, result: { ...result, ...(warning && { warning }) } };
 }
 
 /** The result of a registration that changes nothing; undefined if the registration needs a decision. */
@@ -61,17 +64,18 @@ export function* findRegistered(
 ): Task<Registration | undefined> {
   const versions = core.state.versionsOf(subject);
   if (versions.length === 0 || (request.id ?? 0) > 0 || (request.version ?? 0) > 0) return undefined;
-  const found = yield* findVersion(core, versions, yield* readRequest(core, subject, request, options));
+  const found = yield* findVersion(core, versions, readRequest(core.state, subject, request, options));
   return found && unchanged(found).result;
 }
 
 export function* lookUp(core: Core, subject: string, request: SchemaRequest, options: RegistryOptions): Task<SubjectVersion> {
   const versions = requireVersions(core.state, subject, options.deleted);
-  const found = yield* findVersion(core, versions, yield* readRequest(core, subject, request, options));
+  const found = yield* findVersion(core, versions, readRequest(core.state, subject, request, options));
   if (found === undefined) throw new RegistryError('SCHEMA_NOT_FOUND', 'Schema not found');
   return toSubjectVersion(found);
 }
 
+/** Also compares an earlier version, although its registration would succeed. That is the check before a rollback. */
 export function* checkCompatibility(
   core: Core,
   subject: string,
@@ -83,103 +87,32 @@ export function* checkCompatibility(
   const isLatest = version === 'latest' || version === -1;
   const only = isLatest ? versions.at(-1) : versions.find((each) => each.version === version);
   if (only === undefined && version !== undefined && !isLatest) throw versionNotFound(version);
-  const candidate = yield* readRequest(core, subject, request, options);
-  // A registration of an earlier version succeeds without a comparison.
-  if (version === undefined && (yield* findVersion(core, versions, candidate)) !== undefined) return [];
+  const wanted = readRequest(core.state, subject, request, options);
+  const candidate = yield* readCandidate(core, wanted, yield* findVersion(core, versions, wanted));
   return yield* findIncompatibilities(core, subject, candidate, only);
 }
 
-/** Parses the schema of a request, and gives it the metadata and rules that it inherits. An import inherits nothing. */
-function* readRequest(
-  core: Core,
-  subject: string,
-  request: SchemaRequest,
-  { normalize, isImport = false }: RegistryOptions & { isImport?: boolean },
-): Task<RequestedSchema> {
-  const { state } = core;
-  const config = isImport ? undefined : effectiveConfig(state, subject);
-  const previous = isImport ? undefined : state.versionsOf(subject).at(-1)?.schema.content;
-  // A request without a schema changes only metadata or rules.
-  const {
-    schema,
-    schemaType,
-    references = [],
-  } = request.schema || !(request.metadata || request.ruleSet) ? request : (previous ?? request);
-  if (!schema) throw new RegistryError('INVALID_SCHEMA', 'Invalid schema: the request has no schema. Send it as a string in "schema".');
-  checkLength(schema);
-  checkRuleSets(request.ruleSet);
-  const isNormalized = normalize || config?.normalize === true;
-  const resolved = resolveVersions(state, subject, references, isImport);
-  if (isNormalized) resolved.sort((a, b) => (a.name < b.name ? -1 : 1));
-  const given = { schemaType: checkType(schemaType), schema, references: resolved };
-  let parsed: ParsedSchema;
-  try {
-    parsed = yield* parseContent(core, subject, given, { isRegistered: isImport });
-  } catch (error) {
-    throw schemaType ? error : suggestType(error, schema);
+/** Gives a schema its canonical text. Applies the rules for new schemas, unless the subject already has it. */
+function* readCandidate(core: Core, wanted: RequestedSchema, existing: StoredVersion | undefined): Task<Candidate> {
+  const { subject, content, isNormalized } = wanted;
+  for (const { subject: name, version } of existing === undefined ? (content.references ?? []) : []) {
+    const referenced = subjectOfReference(name, subject);
+    if (core.state.version(referenced, version)?.isDeleted) throw missingReference(referenced, version);
   }
-  const content = tidyContent({
-    ...given,
-    schema: checkLength(yield* parsed.canonicalText(isNormalized)),
-    metadata: mergeMetadata(config?.defaultMetadata, request.metadata ?? previous?.metadata, config?.overrideMetadata),
-    ruleSet: mergeRuleSets(config?.defaultRuleSet, request.ruleSet ?? previous?.ruleSet, config?.overrideRuleSet),
-  });
-  return { content, parsed, request, isNormalized };
+  const isRegistered = existing !== undefined || effectiveConfig(core.state, subject).validateNewSchemas === false;
+  const parsed = yield* parseRequest(core, wanted, { isRegistered });
+  return { parsed, content: { ...content, schema: checkLength(yield* parsed.canonicalText(isNormalized)) } };
 }
 
-/** Explains the error of a schema that was parsed as Avro only because its request has no type. */
-function suggestType(error: unknown, schema: string): unknown {
-  if (!(error instanceof RegistryError && error.is('INVALID_SCHEMA'))) return error;
-  const [found, protobuf] = /^(syntax|edition|message)\b|"\$schema"|"type"\s*:\s*"object"/m.exec(schema) ?? [];
-  if (found === undefined) return error;
-  const fix = `The default type is AVRO. Add "schemaType": "${protobuf === undefined ? 'JSON' : 'PROTOBUF'}" to the request.`;
-  return new RegistryError('INVALID_SCHEMA', `${error.message.replace(/[^.?]$/, '$&.')} ${fix}`, { cause: error });
+/** A new context has no mode of its own yet. It must not be a way around that of the registry. */
+function checkNewContext(state: RegistryState, subject: string): void {
+  const { context } = splitSubject(subject);
+  if (!state.modes.has(qualifySubject(context, '')) && !listContexts(state).includes(context)) checkWritable(state, '');
 }
 
-/** Replaces -1 with the latest version. Only an import may reference a soft-deleted version. */
-function resolveVersions(state: RegistryState, referrer: string, references: readonly SchemaReference[], isImport: boolean) {
-  return references.map((reference) => {
-    const subject = subjectOfReference(reference.subject, referrer);
-    const found = reference.version === -1 ? state.versionsOf(subject).at(-1) : state.version(subject, reference.version);
-    if (found === undefined || (found.isDeleted && !isImport)) throw missingReference(subject, reference.version);
-    return { ...reference, version: found.version };
-  });
-}
-
-/**
- * Finds the newest version with the schema of a request. Metadata and rules count only if the request has them, because serializers do not
- * know them.
- */
-function* findVersion(core: Core, versions: readonly StoredVersion[], wanted: RequestedSchema): Task<StoredVersion | undefined> {
-  const { content, request, parsed } = wanted;
-  const byName = ({ references = [] }: SchemaContent) => references.toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  const hasSameParts = (other: SchemaContent) =>
-    other.schemaType === content.schemaType &&
-    isSamePart(byName(other), byName(content)) &&
-    (!request.metadata || [content.metadata, mergeMetadata(request.metadata)].some((part) => isSamePart(other.metadata, part))) &&
-    (!request.ruleSet || [content.ruleSet, mergeRuleSets(request.ruleSet)].some((part) => isSamePart(other.ruleSet, part)));
-  const newestFirst = versions.toReversed();
-  for (const each of newestFirst) {
-    if (each.schema.content.schema === content.schema && hasSameParts(each.schema.content)) return each;
-    yield;
-  }
-  // The same Protobuf file has different texts, depending on whether a client sends its source or its descriptor.
-  const normalizes = wanted.isNormalized || content.schemaType === 'PROTOBUF';
-  let text: string | undefined;
-  let length = 0;
-  for (const each of newestFirst.slice(0, maxRespelled.versions)) {
-    if (!(normalizes || each.isForeign) || !hasSameParts(each.schema.content)) continue;
-    length += each.schema.content.schema.length;
-    if (length > maxRespelled.length) break;
-    text ??= yield* parsed.canonicalText(normalizes);
-    try {
-      const other = yield* parseContent(core, each.subject, each.schema.content, { isRegistered: true });
-      if ((yield* other.canonicalText(normalizes)) === text) return each;
-    } catch (error) {
-      if (!(error instanceof RegistryError)) throw error;
-    }
-  }
-  return undefined;
+function withVersionProperty(content: SchemaContent, version: number): SchemaContent {
+  if (content.metadata?.properties?.[versionProperty] === undefined) return content;
+  return { ...content, metadata: mergeMetadata(content.metadata, { properties: { [versionProperty]: String(version) } }) };
 }
 
 /** Equal schemas share an id. A soft-deleted version with the same schema is replaced. */
@@ -195,14 +128,14 @@ function* addVersion(state: RegistryState, subject: string, version: number, con
   return { records: [...records, ...replaced.map((old): Change => ({ type: 'SCHEMA', subject, version: old, value: null }))], result };
 }
 
-/** An import never changes the meaning of an id or a version, even of a soft-deleted one. */
-function importVersion(
-  state: RegistryState,
-  subject: string,
-  content: SchemaContent,
-  id: number,
-  version: number | undefined,
-): Decision<Registration> {
+/** Keeps text, id and GUID, because records depend on them. It never changes the meaning of an id or a version, even of a soft-deleted one. */
+function* copy(core: Core, wanted: RequestedSchema, id: number, version: number | undefined): Task<Decision<Registration>> {
+  const { state } = core;
+  const { subject, request, content: given } = wanted;
+  const parsed = yield* parseRequest(core, wanted, { isRegistered: true });
+  // No registry stores a descriptor, and clients expect text.
+  const isBinary = given.schemaType === 'PROTOBUF' && isDescriptor(given.schema);
+  const content = isBinary ? { ...given, schema: checkLength(yield* parsed.canonicalText(false)) } : given;
   const holder = state.schema(splitSubject(subject).context, id);
   if (holder !== undefined && !isSameContent(holder.content, content))
     throw notPermitted(
@@ -213,16 +146,31 @@ function importVersion(
   if (existing !== undefined && existing.schema !== holder)
     throw notPermitted(`Version ${version} of subject '${subject}' has the id ${existing.schema.id}. Delete it permanently first.`);
   if (existing?.isDeleted === false) return unchanged(existing);
-  return newVersion(state, subject, version ?? nextVersion(state, subject), id, content);
+  const guid = request.guid?.toLowerCase();
+  if (guid !== undefined && state.schemasWithGuid(guid).some((other) => other.hash !== guidOf(content)))
+    throw notPermitted(`Another schema has the GUID ${guid}. Remove the GUID, or delete that schema permanently.`);
+  return newVersion(state, subject, version ?? nextVersion(state, subject), id, content, guid);
 }
 
-function newVersion(state: RegistryState, subject: string, version: number, id: number, content: SchemaContent): Decision<Registration> {
+function newVersion(
+  state: RegistryState,
+  subject: string,
+  version: number,
+  id: number,
+  content: SchemaContent,
+  givenGuid?: string,
+): Decision<Registration> {
   if (state.versionsOf(subject, true).length >= schemaLimits.maxVersions)
     throw notPermitted(`Subject '${subject}' has ${schemaLimits.maxVersions} versions, which is the limit. Delete old ones permanently.`);
   const hash = guidOf(content);
-  const guid = state.schema(splitSubject(subject).context, id)?.guid ?? hash;
+  const { context } = splitSubject(subject);
+  const guid = state.schema(context, id)?.guid ?? givenGuid ?? hash;
+  const isDeclared = context === defaultContext || state.declaredContexts.has(context);
   return {
-    records: [{ type: 'SCHEMA', subject, version, value: { id, content, isDeleted: false, guid: guid === hash ? undefined : guid } }],
+    records: [
+      ...(isDeclared ? [] : [{ type: 'CONTEXT', context, exists: true } as const]),
+      { type: 'SCHEMA', subject, version, value: { id, content, isDeleted: false, guid: guid === hash ? undefined : guid } },
+    ],
     result: { subject, version, id, guid, ...content, isNew: true },
   };
 }
@@ -235,18 +183,6 @@ function nextVersion(state: RegistryState, subject: string): number {
   const highest = state.versionsOf(subject, true).at(-1)?.version ?? 0;
   if (highest === maxNumber) throw notPermitted(`Subject '${subject}' has the highest version, ${maxNumber}. Use a new subject.`);
   return highest + 1;
-}
-
-function checkType(name: string | undefined): SchemaType {
-  const type = schemaTypes.find((each) => each === (name || 'AVRO'));
-  if (type === undefined) throw new RegistryError('INVALID_SCHEMA', `Invalid schema type ${name}. Use ${schemaTypes.join(', ')}.`);
-  return type;
-}
-
-function checkLength(schema: string): string {
-  if (schema.length <= schemaLimits.maxLength) return schema;
-  const limit = `The schema has ${schema.length} characters, but the limit is ${schemaLimits.maxLength}`;
-  throw new RegistryError('SCHEMA_TOO_LARGE', `${limit}. Move some of its types into references.`);
 }
 
 function incompatible(state: RegistryState, subject: string, messages: readonly string[]): RegistryError {

@@ -1,10 +1,12 @@
 /** Configs and modes. They come from the subject, then from its context, then from the context `.__GLOBAL`. */
+import type { Steps } from '#platform';
 import { RegistryError } from '../model/errors.ts';
 import { subjectOfReference } from '../model/references.ts';
-import type { CompatibilityLevel, Mode, RegistryConfig, RegistryOptions } from '../model/registry.ts';
+import type { CompatibilityLevel, ConfigChange, Mode, RegistryConfig, RegistryOptions } from '../model/registry.ts';
 import { qualifySubject, splitSubject } from '../model/subjects.ts';
 import { explainInvalidRuleSet } from './content.ts';
 import type { Decision } from './decision.ts';
+import { findReferrers } from './queries.ts';
 import { tidyConfig } from './records.ts';
 import type { RegistryState } from './state.ts';
 
@@ -18,7 +20,8 @@ export function scopeOf(subject: string | undefined): string {
 }
 
 /** The subject that a request means, after its alias. */
-export function resolveSubject(state: RegistryState, requested: string): string {
+export function resolveSubject(state: RegistryState, requested: string, { resolvedSubject }: RegistryOptions = {}): string {
+  if (resolvedSubject !== undefined) return resolvedSubject;
   const subject = scopeOf(requested);
   const alias = state.configs.get(subject)?.alias;
   return alias === undefined || isContext(subject) ? subject : subjectOfReference(alias, subject);
@@ -48,9 +51,12 @@ function scopesOf(scope: string): string[] {
   return [scope, qualifySubject(splitSubject(scope).context, ''), globalScope];
 }
 
+/** As in Confluent's registry, a subject with a config of its own does not inherit the level. A takeover would change it otherwise. */
 export function effectiveConfig(state: RegistryState, scope: string): RegistryConfig & { compatibilityLevel: CompatibilityLevel } {
   const configs = scopesOf(scope).map((each) => state.configs.get(each));
-  return Object.assign({ compatibilityLevel: 'BACKWARD' }, ...configs.reverse());
+  const [own] = configs;
+  const defaults = { compatibilityLevel: 'BACKWARD' };
+  return Object.assign({}, defaults, ...configs.reverse(), own !== undefined && !isContext(scope) && { ...defaults, ...own });
 }
 
 export function effectiveMode(state: RegistryState, scope: string): Mode {
@@ -74,14 +80,32 @@ export function getMode(state: RegistryState, scope: string, { defaultToGlobal }
   return defaultToGlobal || scope === '' ? effectiveMode(state, scope) : ownMode(state, scope);
 }
 
-export function updateConfig(state: RegistryState, scope: string, change: RegistryConfig): Decision<void> {
+export function* updateConfig(state: RegistryState, scope: string, change: ConfigChange): Steps<Decision<void>> {
   checkScope(scope);
   checkWritable(state, scope);
-  checkRuleSets(change.defaultRuleSet, change.overrideRuleSet);
-  const given = Object.entries(change).filter(([, value]) => value !== undefined && value !== null);
+  checkRuleSets(change.defaultRuleSet ?? undefined, change.overrideRuleSet ?? undefined);
+  if (change.alias && !isContext(scope)) yield* checkAlias(state, scope, subjectOfReference(change.alias, scope));
+  const given = Object.entries(change).filter(([, value]) => value !== undefined);
   const old = state.configs.get(scope);
   const value = tidyConfig({ ...old, ...Object.fromEntries(given) });
   return { records: JSON.stringify(value) === JSON.stringify(old) ? [] : [{ type: 'CONFIG', subject: scope, value }], result: undefined };
+}
+
+/** Clients follow an alias when they read a reference. So it must not change what the schemas of others mean. */
+function* checkAlias(state: RegistryState, subject: string, target: string): Steps<void> {
+  const changed = state
+    .versionsOf(subject, true)
+    .filter(({ version, schema }) => state.version(target, version)?.schema.hash !== schema.hash);
+  const [referrer] = yield* findReferrers(
+    state,
+    subject,
+    changed.map(({ version }) => version),
+  );
+  if (referrer !== undefined)
+    throw new RegistryError(
+      'REFERENCE_EXISTS',
+      `The schema with id ${referrer.schema.id} references subject '${subject}', and '${target}' has other versions. Copy them to it first.`,
+    );
 }
 
 export function deleteConfig(state: RegistryState, scope: string): Decision<RegistryConfig> {

@@ -22,8 +22,7 @@ export interface StoredVersion {
   readonly subject: string;
   readonly version: number;
   readonly schema: StoredSchema;
-  /** Whether another registry has written it. Its text may then differ from our canonical text. */
-  readonly isForeign: boolean;
+  readonly owner: string | undefined;
   isDeleted: boolean;
 }
 
@@ -32,15 +31,25 @@ export class RegistryState {
   /** By subject. The key of a context is its prefix, such as `:.staging:`. That of the default context is empty. */
   readonly configs = new Map<string, RegistryConfig>();
   readonly modes = new Map<string, Mode>();
+  /** The contexts that have a record of their own. */
+  readonly declaredContexts = new Set<string>();
   /** The versions of each subject in ascending order, including soft-deleted ones. No list is empty. */
   readonly #subjects = new Map<string, StoredVersion[]>();
   readonly #contexts = new Map<string, { highestId: number; readonly schemas: Map<number, StoredSchema> }>();
   readonly #byGuid = new Map<string, StoredSchema[]>();
+  /** By type and subject. */
+  readonly #ownersOfSettings = new Map<string, string>();
+  readonly #bytesByOwner = new Map<string, number>();
   #bytes = 0;
 
   /** Estimated memory. */
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** Estimated memory of what a user has added. A schema counts in each of its versions. */
+  bytesOf(owner: string): number {
+    return this.#bytesByOwner.get(owner) ?? 0;
   }
 
   subjects(): string[] {
@@ -85,12 +94,12 @@ export class RegistryState {
   }
 
   /** @returns whether a version was deleted or replaced */
-  apply(record: RegistryRecord, isForeign: boolean): boolean {
+  apply(record: RegistryRecord): boolean {
     switch (record.type) {
       case 'SCHEMA': {
         const old = this.version(record.subject, record.version);
         if (old !== undefined) this.#removeVersion(old);
-        if (record.value !== null) this.#addVersion(record.subject, record.version, record.value, isForeign);
+        if (record.value !== null) this.#addVersion(record.subject, record.version, record.value, record.owner);
         return old !== undefined;
       }
       case 'DELETE_SUBJECT':
@@ -101,10 +110,14 @@ export class RegistryState {
           for (const each of this.versionsOf(subject, true)) if (each.isDeleted) this.#removeVersion(each);
         return true;
       case 'CONFIG':
-        this.#set(this.configs, record.subject, record.value);
+        this.#set(this.configs, record);
         return false;
       case 'MODE':
-        this.#set(this.modes, record.subject, record.value);
+        this.#set(this.modes, record);
+        return false;
+      case 'CONTEXT':
+        if (record.exists) this.declaredContexts.add(record.context);
+        else this.declaredContexts.delete(record.context);
         return false;
       case 'HIGHEST_ID':
         this.#noteId(record.context, record.id);
@@ -118,7 +131,7 @@ export class RegistryState {
     return name === '' ? this.subjects().filter((subject) => splitSubject(subject).context === context) : [scope];
   }
 
-  #addVersion(subject: string, version: number, { id, content, guid, isDeleted }: VersionValue, isForeign: boolean): void {
+  #addVersion(subject: string, version: number, { id, content, guid, isDeleted }: VersionValue, owner: string | undefined): void {
     const { context } = splitSubject(subject);
     const schemas = this.#noteId(context, id);
     let schema = schemas.get(id);
@@ -130,7 +143,8 @@ export class RegistryState {
       for (const key of new Set([schema.guid, hash])) this.#byGuid.set(key, [...this.schemasWithGuid(key), schema]);
       this.#bytes += sizeOf(content);
     }
-    const added = { subject, version, schema, isForeign, isDeleted };
+    const added = { subject, version, schema, owner, isDeleted };
+    this.#charge(owner, sizeOfVersion(added));
     schema.versions.add(added);
     const versions = this.#subjects.get(subject);
     if (versions === undefined) this.#subjects.set(subject, [added]);
@@ -144,6 +158,7 @@ export class RegistryState {
     versions.splice(versions.lastIndexOf(removed), 1);
     if (versions.length === 0) this.#subjects.delete(subject);
     this.#bytes -= entryBytes + subject.length;
+    this.#charge(removed.owner, -sizeOfVersion(removed));
     schema.versions.delete(removed);
     if (schema.versions.size > 0) return;
     const { schemas } = this.#contexts.get(schema.context)!;
@@ -167,12 +182,31 @@ export class RegistryState {
     return context.schemas;
   }
 
-  #set<Value extends object | string>(settings: Map<string, Value>, subject: string, value: Value | null): void {
+  #set<Value extends object | string>(
+    settings: Map<string, Value>,
+    { type, subject, value, owner }: { type: string; subject: string; value: Value | null; owner?: string | undefined },
+  ): void {
     const size = (each: Value | null | undefined) => (each ? entryBytes + subject.length + 2 * JSON.stringify(each).length : 0);
-    this.#bytes += size(value) - size(settings.get(subject));
+    const [key, added, removed] = [`${type} ${subject}`, size(value), size(settings.get(subject))];
+    this.#bytes += added - removed;
+    this.#charge(this.#ownersOfSettings.get(key), -removed);
+    this.#charge(owner, added);
+    if (owner === undefined) this.#ownersOfSettings.delete(key);
+    else this.#ownersOfSettings.set(key, owner);
     if (value === null) settings.delete(subject);
     else settings.set(subject, value);
   }
+
+  #charge(owner: string | undefined, bytes: number): void {
+    if (owner === undefined) return;
+    const total = this.bytesOf(owner) + bytes;
+    if (total === 0) this.#bytesByOwner.delete(owner);
+    else this.#bytesByOwner.set(owner, total);
+  }
+}
+
+function sizeOfVersion({ subject, schema, owner }: StoredVersion): number {
+  return owner === undefined ? 0 : entryBytes + subject.length + sizeOf(schema.content);
 }
 
 /** Metadata, rules and references are small objects, which need about four times the memory of their JSON. */

@@ -1,3 +1,4 @@
+import { formatBytes } from '#notation';
 import {
   type BackoffPolicy,
   backoffs,
@@ -12,6 +13,7 @@ import {
   sleep,
 } from '#platform';
 import { RegistryError } from '../model/errors.ts';
+import type { RegistryOptions } from '../model/registry.ts';
 import { schemasTopic } from '../model/subjects.ts';
 import type { Change, Core, Decision, Query } from './decision.ts';
 import { QueryRunner } from './query-runner.ts';
@@ -26,6 +28,13 @@ const maxWaitWithAnswerMs = 1_000;
 const maxWaitingWrites = 1000;
 /** A broker that has written for this long pauses for longer than a backoff, so that the writes of other brokers can win. */
 const fairness = { afterMs: 500, pauseMs: 2 * backoffs.failover.maxMs };
+
+/** The part of the registry that one user without rights on the cluster can fill. */
+const shareOfUser = 1 / 4;
+
+interface WriteOptions extends Pick<RegistryOptions, 'owner'> {
+  readonly takesOver?: boolean;
+}
 
 export interface StoreOptions {
   readonly log: SchemaLog;
@@ -128,14 +137,14 @@ export class RegistryStore {
   }
 
   /** Appends the records of a decision, exactly once. Decides again if another write was faster. */
-  async write<Result>(decide: Query<Decision<Result>>, { takesOver = false } = {}): Promise<Result> {
+  async write<Result>(decide: Query<Decision<Result>>, options: WriteOptions = {}): Promise<Result> {
     if (this.#writes.waitingCount >= maxWaitingWrites)
       throw new RegistryError('OPERATION_TIMEOUT', `${maxWaitingWrites} changes are waiting for the schema registry. Retry later.`);
     const deadline = this.#options.clock.monotonic() + timeoutMs;
     return this.#writes.run(async () => {
       await this.#letOthersWrite();
       try {
-        return await this.#writeAlone(decide, takesOver, deadline);
+        return await this.#writeAlone(decide, options, deadline);
       } finally {
         this.#write = undefined;
         if (this.#writes.waitingCount === 0) this.#writingSince = undefined;
@@ -158,7 +167,11 @@ export class RegistryStore {
     return `The built-in schema registry is read-only, because ${reason}. ${fix}`;
   }
 
-  async #writeAlone<Result>(decide: Query<Decision<Result>>, takesOver: boolean, deadline: number): Promise<Result> {
+  async #writeAlone<Result>(
+    decide: Query<Decision<Result>>,
+    { takesOver = false, owner }: WriteOptions,
+    deadline: number,
+  ): Promise<Result> {
     const { clock, log, random, maxBytes } = this.#options;
     const write: { readonly id: string; foundAt?: bigint } = { id: random.uuid() };
     this.#write = write;
@@ -180,13 +193,20 @@ export class RegistryStore {
       const refusal = this.explainReadOnly({ takesOver });
       if (refusal !== undefined) throw new RegistryError('OPERATION_NOT_PERMITTED', refusal);
       if (records.some(addsState) && replay.state.bytes > maxBytes) throw tooMuchMemory(maxBytes, 'OPERATION_NOT_PERMITTED');
+      if (records.some(addsState) && owner !== undefined && replay.state.bytesOf(owner) > maxBytes * shareOfUser)
+        throw shareUsedUp(owner, maxBytes * shareOfUser);
       if (topicId === undefined) {
         await log.create();
         throw changedMeanwhile();
       }
       if (takesOver) await log.manage();
       attempts.set(offset, result);
-      await log.append(topicId, offset, records.map(encodeRecord), write.id);
+      await log.append(
+        topicId,
+        offset,
+        records.map((record) => encodeRecord(addsState(record) ? { ...record, owner } : record)),
+        write.id,
+      );
       // The state and the caches of this broker should not outlive a deletion that it has acknowledged.
       if (records.some(isDeletion)) await this.#catchUps.run().catch(ignoreError);
       return result;
@@ -268,10 +288,15 @@ export class RegistryStore {
     try {
       record = decodeRecord(String(key), value && String(value));
     } catch (error) {
-      const fields = { topic: schemasTopic, offset: String(offset), error: (error as Error).message };
+      // The message of a SyntaxError quotes the record.
+      const fields = {
+        topic: schemasTopic,
+        offset: String(offset),
+        error: error instanceof SyntaxError ? 'invalid JSON' : (error as Error).message,
+      };
       this.#options.logger.warn(fields, 'skipping a malformed record of the schema registry');
     }
-    if (record !== undefined && replay.state.apply(record, isForeign) && replay === this.#current) this.#invalidate();
+    if (record !== undefined && replay.state.apply(record) && replay === this.#current) this.#invalidate();
   }
 
   #invalidate(): void {
@@ -303,4 +328,9 @@ function changedMeanwhile(): RegistryError {
 function tooMuchMemory(maxBytes: number, name: 'STORE_ERROR' | 'OPERATION_NOT_PERMITTED'): RegistryError {
   const limit = `The schemas need more than ${Math.round(maxBytes / 1024 / 1024)} MiB, which is this broker's limit`;
   return new RegistryError(name, `${limit}. Delete unused schemas permanently, or raise memory.max.bytes.`);
+}
+
+function shareUsedUp(owner: string, bytes: number): RegistryError {
+  const limit = `The schemas of ${owner} need more than ${formatBytes(bytes)}, which is the share of one user`;
+  return new RegistryError('OPERATION_NOT_PERMITTED', `${limit}. Delete unused schemas permanently, or let an admin register this one.`);
 }

@@ -40,7 +40,30 @@ describe('ids and versions', () => {
     expect(log.records.map(({ key, value }) => `${key} ${value}`)[0]).toBe(
       '{"keytype":"SCHEMA","subject":"a","version":1,"magic":1} {"subject":"a","version":1,"id":1,"schema":"\\"string\\"","deleted":false}',
     );
-    expect(log.records).toHaveLength(3);
+    expect(log.records.slice(2).map(({ key }) => String(key))).toEqual([
+      '{"keytype":"CONTEXT","tenant":"default","context":".x","magic":0}',
+      '{"keytype":"SCHEMA","subject":":.x:a","version":1,"magic":1}',
+    ]);
+  });
+
+  test('a read-only registry gets no new context', async () => {
+    const { registry } = start();
+    await registry.register(':.old:a', text);
+    await registry.setMode(undefined, 'READONLY');
+
+    expect(await failure(registry.register(':.new:a', text))).toMatch(/^42205 /);
+    expect(await failure(registry.register(':.old:b', text))).toBe('no error');
+  });
+
+  test('an alias cannot change what a reference means', async () => {
+    const { registry } = start();
+    await registry.register('order', record('a'));
+    await registry.register('other', record('b'));
+    await registry.register('same', record('a'));
+    await registry.register('list', referrer('order'));
+
+    expect(await failure(registry.updateConfig('order', { alias: 'other' }))).toMatch(/^42206 /);
+    expect(await failure(registry.updateConfig('order', { alias: 'same' }))).toBe('no error');
   });
 
   test('reads and refused changes do not create the topic', async () => {

@@ -1,8 +1,8 @@
 import { RegistryError } from '../model/errors.ts';
-import type { BuiltInRegistry, Mode, RegistryConfig, RegistryOptions, SchemaRequest, Version } from '../model/registry.ts';
+import type { BuiltInRegistry, ConfigChange, Mode, Registration, RegistryOptions, SchemaRequest, Version } from '../model/registry.ts';
 import { defaultContext } from '../model/subjects.ts';
 import type { SchemaId } from '../model/wire.ts';
-import type { Core, Query } from './decision.ts';
+import type { Core, Decision, Query } from './decision.ts';
 import { deleteContext, deleteSubject, deleteVersion } from './delete.ts';
 import * as queries from './queries.ts';
 import { checkCompatibility, findRegistered, lookUp, register } from './register.ts';
@@ -43,21 +43,32 @@ export class TopicRegistry implements BuiltInRegistry {
     return this.#store.write(atOnce(claim), { takesOver: true });
   }
 
+  resolveSubject(subject: string) {
+    return this.#store.read(
+      atOnce(({ state }) => resolveSubject(state, subject)),
+      stable,
+    );
+  }
+
   async register(subject: string, request: SchemaRequest, options: RegistryOptions = {}) {
     // Most registrations come from a producer that starts with a known schema. They need no leader, and do not wait for other writes.
-    const known = await this.#store.read((core) => findRegistered(core, resolveSubject(core.state, subject), request, options), stable);
-    return known ?? this.#store.write((core) => register(core, resolveSubject(core.state, subject), request, options));
+    const known = await this.#store.read(
+      (core) => findRegistered(core, resolveSubject(core.state, subject, options), request, options),
+      stable,
+    );
+    const decide: Query<Decision<Registration>> = (core) => register(core, resolveSubject(core.state, subject, options), request, options);
+    return known ?? this.#store.write(decide, { owner: options.owner });
   }
 
   lookUp(requested: string, request: SchemaRequest, options: RegistryOptions = {}) {
     return this.#store.read(function* (core) {
-      const subject = resolveSubject(core.state, requested);
+      const subject = resolveSubject(core.state, requested, options);
       return yield* queries.formatContent(core, subject, yield* lookUp(core, subject, request, options), options);
     }, stable);
   }
 
   checkCompatibility(subject: string, version: Version | undefined, request: SchemaRequest, options: RegistryOptions = {}) {
-    return this.#store.read((core) => checkCompatibility(core, resolveSubject(core.state, subject), version, request, options));
+    return this.#store.read((core) => checkCompatibility(core, resolveSubject(core.state, subject, options), version, request, options));
   }
 
   listSubjects(options: RegistryOptions = {}) {
@@ -67,7 +78,7 @@ export class TopicRegistry implements BuiltInRegistry {
   listVersions(requested: string, options: RegistryOptions = {}) {
     return this.#store.read(
       atOnce(({ state }) => {
-        const subject = resolveSubject(state, requested);
+        const subject = resolveSubject(state, requested, options);
         queries.requireVersions(state, subject, options.deleted || options.deletedOnly);
         return queries.selectVersions(state, subject, options).map(({ version }) => version);
       }),
@@ -81,7 +92,7 @@ export class TopicRegistry implements BuiltInRegistry {
   getVersion(subject: string, version: Version, options: RegistryOptions = {}) {
     return this.#store.read(
       function* (core) {
-        const found = queries.requireVersion(core.state, resolveSubject(core.state, subject), version, options.deleted);
+        const found = queries.requireVersion(core.state, resolveSubject(core.state, subject, options), version, options.deleted);
         return yield* queries.formatContent(core, found.subject, queries.toSubjectVersion(found), options);
       },
       { isStable: version !== 'latest' && version !== -1 },
@@ -91,16 +102,16 @@ export class TopicRegistry implements BuiltInRegistry {
   getVersionWithMetadata(subject: string, properties: Readonly<Record<string, string>>, options: RegistryOptions = {}) {
     return this.#store.read(function* (core) {
       const found = queries
-        .requireVersions(core.state, resolveSubject(core.state, subject), options.deleted)
+        .requireVersions(core.state, resolveSubject(core.state, subject, options), options.deleted)
         .findLast(({ schema }) => Object.entries(properties).every(([key, value]) => schema.content.metadata?.properties?.[key] === value));
       if (found === undefined) throw new RegistryError('SCHEMA_NOT_FOUND', 'Schema not found');
       return yield* queries.formatContent(core, found.subject, queries.toSubjectVersion(found), options);
     });
   }
 
-  listReferrers(subject: string, version: Version) {
+  listReferrers(subject: string, version: Version, options: RegistryOptions = {}) {
     return this.#store.read(function* ({ state }) {
-      const found = queries.requireVersion(state, resolveSubject(state, subject), version, true);
+      const found = queries.requireVersion(state, resolveSubject(state, subject, options), version, true);
       const referrers = yield* queries.findReferrers(state, found.subject, [found.version]);
       return [...new Set(referrers.flatMap(({ isDeleted, schema }) => (isDeleted ? [] : [schema.id])))].sort((a, b) => a - b);
     });
@@ -126,19 +137,19 @@ export class TopicRegistry implements BuiltInRegistry {
   }
 
   deleteSubject(subject: string, options: RegistryOptions = {}) {
-    return this.#store.write(({ state }) => deleteSubject(state, resolveSubject(state, subject), options));
+    return this.#store.write(({ state }) => deleteSubject(state, resolveSubject(state, subject, options), options));
   }
 
   deleteVersion(subject: string, version: Version, options: RegistryOptions = {}) {
-    return this.#store.write(({ state }) => deleteVersion(state, resolveSubject(state, subject), version, options));
+    return this.#store.write(({ state }) => deleteVersion(state, resolveSubject(state, subject, options), version, options));
   }
 
   getConfig(subject: string | undefined, options: RegistryOptions = {}) {
     return this.#store.read(atOnce(({ state }) => settings.getConfig(state, scopeOf(subject), options)));
   }
 
-  updateConfig(subject: string | undefined, config: RegistryConfig) {
-    return this.#store.write(atOnce(({ state }) => settings.updateConfig(state, scopeOf(subject), config)));
+  updateConfig(subject: string | undefined, config: ConfigChange, { owner }: RegistryOptions = {}) {
+    return this.#store.write(({ state }) => settings.updateConfig(state, scopeOf(subject), config), { owner });
   }
 
   deleteConfig(subject: string | undefined) {
@@ -150,7 +161,10 @@ export class TopicRegistry implements BuiltInRegistry {
   }
 
   setMode(subject: string | undefined, mode: Mode, options: RegistryOptions = {}) {
-    return this.#store.write(atOnce(({ state }) => settings.setMode(state, scopeOf(subject), mode, options)));
+    return this.#store.write(
+      atOnce(({ state }) => settings.setMode(state, scopeOf(subject), mode, options)),
+      { owner: options.owner },
+    );
   }
 
   deleteMode(subject: string | undefined) {

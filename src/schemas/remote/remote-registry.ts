@@ -1,7 +1,20 @@
 import { RegistryError } from '../model/errors.ts';
-import type { Mode, RegistryConfig, RegistryOptions, SchemaRegistry, SchemaRequest, SubjectVersion, Version } from '../model/registry.ts';
-import { defaultContext, qualifySubject } from '../model/subjects.ts';
+import { subjectOfReference } from '../model/references.ts';
+import type {
+  ConfigChange,
+  Mode,
+  Registration,
+  RegistryConfig,
+  RegistryOptions,
+  SchemaContent,
+  SchemaRegistry,
+  SchemaRequest,
+  SubjectVersion,
+  Version,
+} from '../model/registry.ts';
+import { defaultContext, parseContext, qualifySubject } from '../model/subjects.ts';
 import type { SchemaId } from '../model/wire.ts';
+import { guidOf, tidyContent } from '../registry/content.ts';
 import { RegistryConnection, type RemoteRegistryOptions } from './registry-connection.ts';
 import { configOf, contentOf, integerOf, listOf, modeOf, objectOf, textOf, versionNameOf, versionOf } from './responses.ts';
 
@@ -27,10 +40,28 @@ export class RemoteRegistry implements SchemaRegistry {
     return this.#connection.url;
   }
 
-  async register(subject: string, request: SchemaRequest, { normalize }: RegistryOptions = {}): Promise<SubjectVersion> {
+  /** An address can end with `/contexts/.name`. */
+  get context(): string | undefined {
+    const [, name] = /\/contexts\/([^/,]+)\/?$/.exec(this.url) ?? [];
+    return name && parseContext(name.replaceAll(/%3a/gi, ':'));
+  }
+
+  async resolveSubject(subject: string): Promise<string> {
+    const { alias } = await this.getConfig(subject).catch((error: RegistryError): RegistryConfig => {
+      // A registry that refuses to show a config may still follow its alias.
+      if (error.status !== 404 && error.status !== 422) throw error;
+      return {};
+    });
+    return typeof alias === 'string' && alias !== '' ? subjectOfReference(alias, subject) : subject;
+  }
+
+  async register(subject: string, request: SchemaRequest, { normalize }: RegistryOptions = {}): Promise<Registration> {
     const path = `${subjectPath(subject)}/versions${queryOf({ normalize })}`;
     const response = objectOf(await this.#connection.request('POST', path, bodyOf(request)));
-    if (response['schema'] !== undefined && Number(response['version']) > 0) return versionOf({ subject, ...response });
+    if (response['schema'] !== undefined && Number(response['version']) > 0) {
+      const { warning } = response;
+      return { ...versionOf({ subject, ...response }), ...(typeof warning === 'string' && { warning }) };
+    }
     // Before Confluent 8, the response contains only the id.
     const id = integerOf(response['id']);
     if (request.version !== undefined && request.version > 0) return this.getVersion(subject, request.version);
@@ -129,7 +160,7 @@ export class RemoteRegistry implements SchemaRegistry {
     }
   }
 
-  async updateConfig(subject: string | undefined, { compatibilityLevel, ...config }: RegistryConfig): Promise<void> {
+  async updateConfig(subject: string | undefined, { compatibilityLevel, ...config }: ConfigChange): Promise<void> {
     await this.#connection.request('PUT', scopedPath('/config', subject), { compatibility: compatibilityLevel, ...config });
   }
 
@@ -227,7 +258,8 @@ function scopedPath(path: string, subject: string | undefined): string {
 }
 
 /** Older registries reject unknown fields, so the body omits defaults. */
-function bodyOf({ schema, schemaType, references, metadata, ruleSet, id, version }: SchemaRequest): object {
+function bodyOf(request: SchemaRequest): object {
+  const { schema, schemaType, references, metadata, ruleSet, id, guid, version } = request;
   return {
     schema,
     ...(schemaType !== 'AVRO' && { schemaType }),
@@ -235,6 +267,8 @@ function bodyOf({ schema, schemaType, references, metadata, ruleSet, id, version
     metadata,
     ruleSet,
     id,
+    // Each registry that has GUIDs computes the usual one.
+    ...(guid !== undefined && guid !== guidOf(tidyContent(request as SchemaContent)) && { guid }),
     version,
   };
 }

@@ -169,10 +169,12 @@ export function describeHttpApi(name: string, start: () => Promise<HttpTarget>):
         { value: 'copy', key: 'c', headers: { trace: 'b', ...origin(98) } },
         { value: 'lost', headers: origin(0, 'no-such-topic') },
       ]);
-      const resend = async (body: object, query = '') => (await post(`/v1/topics/${letters}/records/resend${query}`, body)).body;
+      const resend = async (body: object, query = '') =>
+        (await post(`/v1/topics/${letters}/records/resend${query}`, { allowedTopics: [topic], ...body })).body;
       const once = [{ topic, records: 1 }];
       const fourth = [{ partition: 0, from: 3, until: 4 }];
 
+      expect(await resend({ ranges: fourth, allowedTopics: [] })).toMatchObject({ resent: [], skipped: [{ unconfirmedTopic: topic }] });
       expect(await resend({ limit: 4 }, '?dryRun=true')).toMatchObject({ resent: [{ records: 2 }], remaining: [{ from: 4, until: 5 }] });
       expect(await resend({ ranges: fourth })).toMatchObject({ resent: once, skipped: [] });
       expect(await resend({})).toMatchObject({ resent: once, resentBefore: 1, skipped: [{ offset: 1 }, { offset: 2 }, { offset: 4 }] });

@@ -27,8 +27,14 @@ export function SendBackDialog({ topic, records, children, onSent, onClose }: Se
   const [again, setAgain] = useState(false);
   const [progress, setProgress] = useState(0);
   const ranges = records?.map(({ partition, offset }) => ({ partition, from: Number(offset), until: Number(offset) + 1 }));
-  const request = { topic, again, ...(ranges && { ranges }) };
-  const { data: plan, error, reload } = useLoad((signal) => api.resendDeadLetters({ ...request, dryRun: true }, { signal }), [again]);
+  const [allowedTopics, setAllowedTopics] = useState<string[]>([]);
+  const request = { topic, again, allowedTopics, ...(ranges && { ranges }) };
+  const {
+    data: plan,
+    error,
+    reload,
+  } = useLoad((signal) => api.resendDeadLetters({ ...request, dryRun: true }, { signal }), [again, allowedTopics]);
+  const unconfirmed = plan?.skipped.flatMap(({ unconfirmedTopic }) => unconfirmedTopic ?? []) ?? [];
   const isClosed = useRef(false);
   useEffect(() => () => void (isClosed.current = true), []);
   const submit = async () => {
@@ -57,6 +63,14 @@ export function SendBackDialog({ topic, records, children, onSent, onClose }: Se
         {plan === undefined ? error === undefined && <p>Reading the dead letters…</p> : <Plan plan={plan} topic={topic} />}
         {progress > 0 && <p>Resent {letters(progress)} so far.</p>}
       </div>
+      {[...new Set([...allowedTopics, ...unconfirmed])].sort().map((name) => (
+        <Choice
+          key={name}
+          label={`Trust the headers that name ${name}`}
+          isChosen={allowedTopics.includes(name)}
+          onChange={(isChosen) => setAllowedTopics(isChosen ? [...allowedTopics, name] : allowedTopics.filter((each) => each !== name))}
+        />
+      ))}
       {(again || (plan?.resentBefore ?? 0) > 0) && (
         <Choice label="Include dead letters that were resent before" isChosen={again} onChange={setAgain} />
       )}

@@ -90,3 +90,7 @@ export function findBuiltInFile(path: string): string | undefined {
   const file = googleFiles.find(({ proto }) => proto.name === path);
   return file && Buffer.from(toBinary(wkt.FileDescriptorProtoSchema, file.proto)).toString('base64');
 }
+
+export function isBuiltInFile(path: string): boolean {
+  return texts.has(path) || googleFiles.some(({ proto }) => proto.name === path);
+}

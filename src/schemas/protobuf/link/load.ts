@@ -5,7 +5,7 @@ import type { SchemaText } from '../../model/format.ts';
 import { type Message, ProtoFile } from '../definitions.ts';
 import { isDescriptor, readDescriptor } from '../descriptor/read.ts';
 import { parseText } from '../text/parse.ts';
-import { descriptorPath, findBuiltInFile } from './built-in-files.ts';
+import { descriptorPath, findBuiltInFile, isBuiltInFile } from './built-in-files.ts';
 import { link } from './link.ts';
 import { Symbols } from './symbols.ts';
 
@@ -51,7 +51,22 @@ export function* loadFile({ schema, references }: SchemaText, isStrict: boolean)
     last = yield* inReference(name, parse(schema, last.definitionCount));
     files.set(name, last);
   }
+  renameUnusedReferences(file, files);
   return { file, symbols: yield* linkWithImports(file, files, isStrict) };
+}
+
+/** Gives the references that nothing imports to the imports that have none. Confluent accepts a reference whose name is not the path. */
+function renameUnusedReferences(main: ProtoFile, references: Map<string, ProtoFile>): void {
+  const paths = new Set([main, ...references.values()].flatMap(({ imports }) => imports.map(({ path }) => path)));
+  const unused = [...references.keys()].filter((name) => !paths.has(name) && !isBuiltInFile(name));
+  for (const path of paths) {
+    if (unused.length === 0) return;
+    if (references.has(path) || isBuiltInFile(path)) continue;
+    const sameName = unused.findIndex((name) => name.split('/').at(-1) === path.split('/').at(-1));
+    const [name] = unused.splice(Math.max(0, sameName), 1);
+    references.set(path, references.get(name!)!);
+    references.delete(name!);
+  }
 }
 
 function* linkWithImports(main: ProtoFile, references: ReadonlyMap<string, ProtoFile>, isStrict: boolean): Steps<Symbols> {
@@ -97,7 +112,7 @@ function checkImports({ imports, source }: ProtoFile, references: ReadonlyMap<st
   for (const { path, at } of imports) {
     if (paths.has(path)) throw invalidSchema(`${quote(path)} is imported twice. Remove one import.`, source, at);
     paths.add(path);
-    if (references.has(path) || builtInFiles.has(path) || findBuiltInFile(path) !== undefined) continue;
+    if (references.has(path) || isBuiltInFile(path)) continue;
     const problem = `the import ${quote(path)} has no reference${didYouMean(path, references.keys()) || '.'}`;
     throw invalidSchema(`${problem} Register the file, and add a reference whose name is this path.`, source, at);
   }

@@ -19,22 +19,23 @@ import { checkDepth, Mismatch, Work, within } from './wire.ts';
 const valueFieldIndexes = { null: 0, number: 1, string: 2, boolean: 3, object: 4, array: 5 } as const;
 
 /** Converts JSON to a message. It does not check required fields. @throws Mismatch */
-export function messageFromJson(node: JsonNode, type: Message, extensions: Extensions): MessageValue {
-  return new JsonReader(extensions).message(node, type, 0);
+export function messageFromJson(node: JsonNode, type: Message, extensions: Extensions, work = new Work()): MessageValue {
+  return new JsonReader(extensions, work).message(node, type, 0);
 }
 
 class JsonReader {
   readonly #extensions: Extensions;
-  readonly #work = new Work();
+  readonly #work: Work;
 
-  constructor(extensions: Extensions) {
+  constructor(extensions: Extensions, work: Work) {
+    this.#work = work;
     this.#extensions = extensions;
   }
 
   message(node: JsonNode, type: Message, depth: number): MessageValue {
     checkDepth(depth);
     const form = jsonFormOf(type);
-    this.#work.add(form?.kind === 'text' ? 10 : 2);
+    this.#work.spend(form?.kind === 'text' ? 10 : 2);
     if (form?.kind === 'wrapper' || form?.kind === 'value') {
       const value = new MessageValue(type);
       this.#field(node, value, type.fields[form.kind === 'value' ? valueFieldIndexes[node.type] : 0]!, depth);
@@ -113,7 +114,7 @@ class JsonReader {
   }
 
   #value(node: JsonNode, field: Field, depth: number): Value {
-    this.#work.add(1);
+    this.#work.spend(1);
     if (field.scalar !== undefined) return scalarFromJson(node, field.scalar);
     if (field.message !== undefined) return this.message(node, field.message, depth + 1);
     if (field.enum !== undefined) return node.type === 'null' && isNullValue(field) ? 0 : enumFromJson(node, field.enum);

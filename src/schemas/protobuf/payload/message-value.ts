@@ -90,7 +90,7 @@ const workPerMessage = 3;
 /** Reads fields into `value`, as Protobuf does: the last value wins, and messages are merged. @throws Mismatch */
 export function readMessage(reader: Reader, value: MessageValue, extensions: Extensions, depth = 0, group = 0): MessageValue {
   checkDepth(depth);
-  reader.work.add(workPerMessage);
+  reader.work.spend(workPerMessage);
   for (;;) {
     const start = reader.at;
     const tag = reader.tag(group);
@@ -104,11 +104,11 @@ export function readMessage(reader: Reader, value: MessageValue, extensions: Ext
     else if (field !== undefined && wireType === wireTypes.length && (scalar === undefined || field.isRepeated)) {
       const end = reader.enter();
       if (scalar === undefined) readMessage(reader, value.child(field), extensions, depth + 1);
-      else for (; reader.at < reader.end; reader.work.add(1)) value.add(field, scalar.read(reader));
+      else for (; reader.at < reader.end; reader.work.spend(1)) value.add(field, scalar.read(reader));
       reader.end = end;
     } else {
       reader.skip(tag, depth);
-      reader.work.add(workPerMessage);
+      reader.work.spend(workPerMessage);
       (value.unknown ??= []).push(reader.bytes.subarray(start, reader.at));
     }
   }

@@ -38,7 +38,7 @@ class JsonPrinter {
 
   message(value: MessageValue, depth: number): void {
     const form = jsonFormOf(value.type);
-    if (form?.kind === 'text') this.#work.add(workOfSlowValue);
+    if (form?.kind === 'text') this.#work.spend(workOfSlowValue);
     const text = form?.kind === 'text' && value.unknown === undefined ? form.toJson(value) : undefined;
     const packed = form?.kind === 'any' ? this.#unpack(value, depth) : undefined;
     if (text !== undefined) this.#add(text);
@@ -71,7 +71,7 @@ class JsonPrinter {
       return readValidMessage(new Reader(any.get(2) as Buffer, this.#work), type, this.#extensions, depth + 1);
     } catch (exception) {
       if (!(exception instanceof Mismatch)) throw exception;
-      this.#work.add(workOfSlowValue * (1 + exception.path.length));
+      this.#work.spend(workOfSlowValue * (1 + exception.path.length));
       return undefined;
     }
   }
@@ -82,7 +82,7 @@ class JsonPrinter {
     if (!fieldsWithoutPresence.has(type)) fieldsWithoutPresence.set(type, type.fields.filter(isAlwaysShown));
     const fields = [...fieldsWithoutPresence.get(type)!];
     for (const field of value.fields.keys()) if (field.extendeeName !== undefined || !isAlwaysShown(field)) fields.push(field);
-    this.#work.add(fields.length);
+    this.#work.spend(fields.length);
     let separator = start;
     for (const field of fields.sort(byNumber)) {
       this.#add(`${separator}"${field.key}":`);

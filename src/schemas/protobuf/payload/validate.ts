@@ -43,7 +43,7 @@ function validateField(reader: Reader, field: Field, wireType: number, extension
   else if (wireType === wireTypes.length && (scalar === undefined ? !field.isDelimited : field.isRepeated)) {
     const end = reader.enter();
     if (scalar === undefined) validateMessage(reader, field.message!, extensions, depth + 1);
-    else for (; reader.at < reader.end; reader.work.add(1)) validateScalar(reader, field, scalar);
+    else for (; reader.at < reader.end; reader.work.spend(1)) validateScalar(reader, field, scalar);
     reader.end = end;
   } else {
     const expected = field.isMap ? 'a map' : (field.scalar?.name ?? (field.message ?? field.enum)!.fullName);

@@ -1,7 +1,7 @@
 /** Protobuf's binary encoding: https://protobuf.dev/programming-guides/encoding/ */
 import { formatPath } from '../../json-text/index.ts';
 import { PayloadError } from '../../model/errors.ts';
-import { schemaLimits } from '../../model/limits.ts';
+import { PayloadWork, workForPayload } from '../../model/payload-work.ts';
 import { protobufLimits } from '../limits.ts';
 
 export const wireTypes = { varint: 0, fixed64: 1, length: 2, groupStart: 3, groupEnd: 4, fixed32: 5 } as const;
@@ -30,18 +30,16 @@ export function checkDepth(depth: number): void {
   if (depth > protobufLimits.maxDepth) throw new Mismatch(`messages are nested more than ${protobufLimits.maxDepth} levels deep`);
 }
 
-/** The values that one operation may still visit. */
-export class Work {
-  readonly #limit: number;
-  #done = 0;
-
-  constructor(limit: number = schemaLimits.maxPayloadWork) {
-    this.#limit = limit;
+/** Reports its limit as a {@link Mismatch}, which gets the path of the field. */
+export class Work extends PayloadWork {
+  protected override limitError(limit: number): Mismatch {
+    return new Mismatch(`too many values; the limit is about ${limit}`);
   }
+}
 
-  add(amount: number): void {
-    if ((this.#done += amount) > this.#limit) throw new Mismatch(`too many values; the limit is about ${this.#limit}`);
-  }
+/** The work on Protobuf is proportional to its bytes, whatever the schema. This lower rate limits the memory of decoded messages. */
+export function workForMessage(bytes: number): Work {
+  return new Work(workForPayload(bytes, 8));
 }
 
 /** All methods throw {@link Mismatch}. */
@@ -54,7 +52,7 @@ export class Reader {
   /** The upper 32 bits of the last varint. */
   high = 0;
 
-  constructor(bytes: Buffer, work = new Work(), start = 0, end = bytes.length) {
+  constructor(bytes: Buffer, work = workForMessage(bytes.length), start = 0, end = bytes.length) {
     this.bytes = bytes;
     this.work = work;
     this.at = start;
@@ -86,7 +84,7 @@ export class Reader {
       if (group !== 0) throw new Mismatch('the data ends in the middle of a group');
       return 0;
     }
-    this.work.add(1);
+    this.work.spend(1);
     const tag = this.varint();
     if (tag < 8 || this.high !== 0 || (tag & 7) > wireTypes.fixed32)
       throw new Mismatch(`expected a Protobuf field, but found the invalid tag ${tag}`);

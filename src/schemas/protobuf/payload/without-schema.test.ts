@@ -23,7 +23,6 @@ test.each([
   ['a field with the number 0', '0001'],
   ['a length beyond the end', '0a05ff'],
   ['endless groups', '0b'.repeat(100_000)],
-  ['too many values', '0a01ff'.repeat(100_000)],
 ])('a message without a schema is rejected for %s', (_, hex) => {
   expect(() => decode(hex)).toThrow(PayloadError);
 });

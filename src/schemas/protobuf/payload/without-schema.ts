@@ -19,6 +19,9 @@ export function decodeWithoutSchema(payload: Buffer): string {
   }
 }
 
+/** Stands in for the schema of such a message. */
+export const unknownSchema = { type: 'PROTOBUF', decode: decodeWithoutSchema } as const;
+
 function messageToJson(reader: Reader, group: number, depth: number): string {
   const fields = new Map<number, string[]>();
   for (let tag = reader.tag(group); tag !== 0; tag = reader.tag(group)) {
@@ -48,7 +51,7 @@ function valueToJson(reader: Reader, tag: number, depth: number): string {
 function guessContent(reader: Reader, depth: number): string {
   const bytes = reader.lengthAndBytes();
   // A guess costs more than a typed value.
-  reader.work.add(10 + (bytes.length >> 6));
+  reader.work.spend(10 + (bytes.length >> 6));
   const text = isUtf8(bytes) ? bytes.toString() : undefined;
   if (text !== undefined && !controlCharacter.test(text)) return JSON.stringify(text);
   try {
@@ -56,7 +59,7 @@ function guessContent(reader: Reader, depth: number): string {
   } catch (exception) {
     if (!(exception instanceof Mismatch)) throw exception;
     // Throws again if the limit of work was the reason.
-    reader.work.add(0);
+    reader.work.spend(0);
   }
   return `"0x${bytes.toString('hex')}"`;
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { createRecordFilter, type FilterQuery } from '#client/filter/record-filter.ts';
 import { buildRecordBatch } from '#protocol';
+import { createRecordFilter, type FilterQuery } from '../filter/record-filter.ts';
 import { searchBatches } from './search-batches.ts';
 
 const json =

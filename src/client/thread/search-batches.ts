@@ -1,5 +1,3 @@
-import type { OffsetSpan, ReadBatch } from '#client';
-import { createRecordFilter, type FilterQuery, type RecordFilter } from '#client/filter/record-filter.ts';
 import { finishSteps, type Steps } from '#platform/steps.ts';
 import {
   type AbortedTransaction,
@@ -10,6 +8,8 @@ import {
   type RecordBatch,
   type RecordReader,
 } from '#protocol/records/index.ts';
+import type { OffsetSpan, ReadBatch } from '../committed-records.ts';
+import { createRecordFilter, type FilterQuery, type RecordFilter } from '../filter/record-filter.ts';
 import { mayNameSchemas, type SearchDecoder, type SearchSchema } from './search-decoder.ts';
 
 /** Fetched batches in which to find records. Another thread can receive it as a message. */

@@ -1,17 +1,16 @@
 /** Decodes records in the thread that searches them. */
-import { decodeRecord, recordParts } from '#client/schemas/decode-record.ts';
+
 import type { DecodedRecord } from '#notation';
-import { finishSteps } from '#platform/steps.ts';
 import type { LogRecord } from '#protocol/records/index.ts';
-import type { ParsedSchema, SchemaText } from '#schemas/model/format.ts';
+import type { ParsedSchema } from '#schemas/model/format.ts';
 import { findPayload, idPrefixLength, type RecordPart, type SchemaId } from '#schemas/model/wire.ts';
+import { decodeRecord, recordParts } from '../schemas/decode-record.ts';
+import { parseOnce, type SentSchema } from './sent-schemas.ts';
 
 /** Maximum number of unknown ids that one task reports, for keys and for values. */
 export const maxUnknownIds = 100;
 /** CPU time after which a task stops decoding, so that the searches of others get a turn. */
 const maxDecodingMs = 200;
-/** Total length of the schemas that stay parsed between tasks. */
-const maxParsedLength = 4_000_000;
 
 export interface UnknownSchema {
   readonly part: RecordPart;
@@ -19,14 +18,7 @@ export interface UnknownSchema {
 }
 
 /** A schema that the client of a search may read. */
-export interface SearchSchema extends UnknownSchema {
-  readonly text: SchemaText;
-  /** Identifies the text in this process. An id does not, because each registry and context has its own. */
-  readonly serial: number;
-}
-
-const parsedSchemas = new Map<number, ParsedSchema>();
-let parsedLength = 0;
+export interface SearchSchema extends UnknownSchema, SentSchema {}
 
 /** Decodes the records of one task, and collects the ids whose schemas the task lacks. */
 export class SearchDecoder {
@@ -38,18 +30,7 @@ export class SearchDecoder {
   /** Loads the code of the formats only if there are schemas. */
   static async create(schemas: readonly SearchSchema[]): Promise<SearchDecoder> {
     const decoder = new SearchDecoder();
-    if (parsedLength > maxParsedLength) {
-      parsedSchemas.clear();
-      parsedLength = 0;
-    }
-    for (const { part, id, text, serial } of schemas) {
-      if (!parsedSchemas.has(serial)) {
-        const { parseSchema } = await import('#schemas/formats.ts');
-        parsedSchemas.set(serial, finishSteps(parseSchema(text, { isRegistered: true })));
-        parsedLength += textLengthOf(text);
-      }
-      decoder.#schemas[part].set(id, parsedSchemas.get(serial)!);
-    }
+    for (const schema of schemas) decoder.#schemas[schema.part].set(schema.id, await parseOnce(schema));
     decoder.#startedAt = process.threadCpuUsage();
     return decoder;
   }
@@ -79,11 +60,6 @@ export class SearchDecoder {
     if (schema === undefined && this.#unknown[part].size < maxUnknownIds) this.#unknown[part].add(id);
     return schema && { schema };
   }
-}
-
-export function textLengthOf({ schema, references }: SchemaText): number {
-  // Count an overhead, so that many tiny schemas are limited, too.
-  return references.reduce((sum, reference) => sum + reference.schema.length, schema.length + 1_000);
 }
 
 /**

@@ -1,0 +1,25 @@
+import { BoundedMap } from '#platform';
+import { contextOfSetting, topicContextConfig } from '#schemas/model/subjects.ts';
+import { readTopicSettings } from '../admin/settings.ts';
+import type { Cluster } from '../cluster.ts';
+import { withRetry } from '../retry.ts';
+
+const maxAgeMs = 5_000;
+
+/** The schema contexts of topics, for a process without the metadata log. Our brokers show them to whoever may describe the topic. */
+export class TopicContexts {
+  readonly #known = new BoundedMap<string, { readonly context: string; readonly until: number }>(1_000);
+
+  /** After a promise has resolved, the next call returns the context itself. @throws KafkaError, NetworkError */
+  of(cluster: Cluster, topic: string): string | Promise<string> {
+    const known = this.#known.get(topic);
+    return known !== undefined && cluster.clock.monotonic() < known.until ? known.context : this.#read(cluster, topic);
+  }
+
+  async #read(cluster: Cluster, topic: string): Promise<string> {
+    const settings = await withRetry(cluster, 'read', () => readTopicSettings(cluster, [topic], [topicContextConfig]));
+    const context = contextOfSetting(settings.get(topic)?.get(topicContextConfig));
+    this.#known.set(topic, { context, until: cluster.clock.monotonic() + maxAgeMs });
+    return context;
+  }
+}

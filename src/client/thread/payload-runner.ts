@@ -1,0 +1,75 @@
+import type { Clock } from '#platform';
+import { PayloadError } from '#schemas/model/errors.ts';
+import type { SchemaText } from '#schemas/model/format.ts';
+import { interrupted, tryBriefly } from '#schemas/model/payload-work.ts';
+import { type PayloadResult, type PayloadSchema, type PayloadTask, runPayloadTask } from '../schemas/payload-tasks.ts';
+import { runInRecordThread } from './record-thread.ts';
+import { toSentSchema } from './sent-schemas.ts';
+
+/** How long one payload may block the event loop. */
+const maxInlineMs = 4;
+/** Parsing JSON and copying text count as no work, so a larger input goes to the thread at once. */
+const maxInlineBytes = 32 * 1024;
+/** The validation of Avro and Protobuf skips text. */
+const maxSkippedBytes = 1024 * 1024;
+
+/** A parsed schema and its text. Protobuf without a schema has none. */
+export interface RunnableSchema {
+  readonly schema: PayloadSchema;
+  readonly text: SchemaText | undefined;
+}
+
+export interface PayloadRunner {
+  /** Returns a promise only if the task runs in another thread. @throws PayloadError; KafkaError if too many tasks of the user wait */
+  run<Task extends PayloadTask>(codec: RunnableSchema, task: Task): PayloadResult<Task> | Promise<PayloadResult<Task>>;
+}
+
+/** For a process that serves nobody else, such as a command. */
+export const blockingRunner: PayloadRunner = { run: ({ schema }, task) => runPayloadTask(schema, task) as never };
+
+/** Works on the payloads of one user of a server. One that takes more than a few milliseconds starts again in the record thread. */
+export class SharingRunner implements PayloadRunner {
+  readonly #clock: Clock;
+  readonly #user: string;
+  readonly #onThreadTime: (busyMs: number) => void;
+
+  /** @param onThreadTime gets the CPU time in the thread */
+  constructor(clock: Clock, user: string, onThreadTime: (busyMs: number) => void) {
+    this.#clock = clock;
+    this.#user = user;
+    this.#onThreadTime = onThreadTime;
+  }
+
+  run<Task extends PayloadTask>(codec: RunnableSchema, task: Task): PayloadResult<Task> | Promise<PayloadResult<Task>> {
+    const { schema } = codec;
+    const bytes = sizeOf(task);
+    if (bytes <= (task.action === 'validate' && schema.type !== 'JSON' ? maxSkippedBytes : maxInlineBytes)) {
+      let deadline: number | undefined;
+      const isOverdue = () => {
+        const now = this.#clock.monotonic();
+        return now > (deadline ??= now + maxInlineMs);
+      };
+      const result = tryBriefly(() => runPayloadTask(schema, task), isOverdue);
+      if (result !== interrupted) return result as PayloadResult<Task>;
+    }
+    return this.#runInThread(codec, task) as Promise<PayloadResult<Task>>;
+  }
+
+  async #runInThread({ text }: RunnableSchema, task: PayloadTask): Promise<unknown> {
+    const create = () => {
+      // A message would contain all the memory that the payload is a part of.
+      const copy = 'payload' in task ? new Uint8Array(task.payload) : undefined;
+      const work = copy === undefined ? task : { ...task, payload: copy as Buffer };
+      return { task: { schema: text && toSentSchema(text), work }, transferred: copy === undefined ? [] : [copy.buffer] };
+    };
+    const outcome = await runInRecordThread('payload', { user: this.#user, bytes: sizeOf(task), create });
+    this.#onThreadTime(outcome.busyMs);
+    if (!('result' in outcome)) throw new PayloadError(outcome.field, outcome.reason);
+    const { result } = outcome;
+    return ArrayBuffer.isView(result) ? Buffer.from(result.buffer, result.byteOffset, result.byteLength) : result;
+  }
+}
+
+function sizeOf(task: PayloadTask): number {
+  return 'payload' in task ? task.payload.length : 'json' in task ? task.json.length : 0;
+}

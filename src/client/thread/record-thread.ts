@@ -1,0 +1,52 @@
+/** The thread for long work on records. All brokers of a process share it, and their users take turns. */
+import { BackgroundThread, ignoreError, Semaphore } from '#platform';
+import { KafkaError } from '#protocol';
+import type { ThreadMessage, ThreadOutcome, ThreadTasks } from './thread-tasks.ts';
+
+/** The input that one user may have waiting. A client that disconnects leaves its tasks behind, so connections do not limit that. */
+const maxWaitingBytes = 128 * 1024 * 1024;
+const bytesOfEmptyTask = 16 * 1024;
+
+let thread: Promise<BackgroundThread<ThreadMessage, unknown>> | undefined;
+/** Only the oldest task of each user waits here. */
+const turn = new Semaphore(1);
+const queues = new Map<string, { readonly order: Semaphore; bytes: number }>();
+
+/** The program is large, because it contains all formats. */
+function loadThread() {
+  return (thread ??= import('./program-source.ts').then(({ programSource }) => new BackgroundThread(programSource)));
+}
+
+/** Starts the thread in advance, so that a task does not wait for it. */
+export function startRecordThread(): void {
+  void loadThread().then((loaded) => loaded.start(), ignoreError);
+}
+
+export interface ThreadRequest<Kind extends keyof ThreadTasks> {
+  readonly user: string;
+  /** Size of the input. */
+  readonly bytes: number;
+  /** Called when it is the task's turn, so that only one copy of an input exists. The thread takes over `transferred`. */
+  create(): { readonly task: ThreadTasks[Kind]['task']; readonly transferred: readonly ArrayBuffer[] };
+}
+
+/** Runs a task after the earlier ones of its user, and at most one of each other user. @throws KafkaError THROTTLING_QUOTA_EXCEEDED */
+export async function runInRecordThread<Kind extends keyof ThreadTasks>(kind: Kind, request: ThreadRequest<Kind>) {
+  const { user, create } = request;
+  const bytes = bytesOfEmptyTask + request.bytes;
+  const queue = queues.get(user) ?? { order: new Semaphore(1), bytes: 0 };
+  if (queue.bytes >= maxWaitingBytes)
+    throw new KafkaError('THROTTLING_QUOTA_EXCEEDED', 'too many large records of this user wait to be decoded or validated; retry later');
+  queues.set(user, queue);
+  queue.bytes += bytes;
+  const send = async () => {
+    const loaded = await loadThread();
+    const { task, transferred } = create();
+    return (await loaded.run({ kind, task } as ThreadMessage, transferred)) as ThreadOutcome<Kind>;
+  };
+  try {
+    return await queue.order.run(() => turn.run(send));
+  } finally {
+    if ((queue.bytes -= bytes) === 0) queues.delete(user);
+  }
+}

@@ -1,0 +1,42 @@
+/** A parsed schema cannot move to another thread. So each task has its text, and the thread parses it once. */
+import { finishSteps } from '#platform/steps.ts';
+import type { ParsedSchema, SchemaText } from '#schemas/model/format.ts';
+
+/** Total length of the schemas that stay parsed between tasks. */
+const maxParsedLength = 4_000_000;
+
+export interface SentSchema {
+  readonly text: SchemaText;
+  /** Identifies the text in this process. An id does not, because each registry and context has its own. */
+  readonly serial: number;
+}
+
+const serials = new WeakMap<SchemaText, number>();
+let lastSerial = 0;
+const parsedSchemas = new Map<number, ParsedSchema>();
+let parsedLength = 0;
+
+/** For the main thread. */
+export function toSentSchema(text: SchemaText): SentSchema {
+  if (!serials.has(text)) serials.set(text, ++lastSerial);
+  return { text, serial: serials.get(text)! };
+}
+
+/** For the background thread. It loads the code of the formats on first use. */
+export async function parseOnce({ text, serial }: SentSchema): Promise<ParsedSchema> {
+  if (!parsedSchemas.has(serial)) {
+    const { parseSchema } = await import('#schemas/formats.ts');
+    if (parsedLength > maxParsedLength) {
+      parsedSchemas.clear();
+      parsedLength = 0;
+    }
+    parsedSchemas.set(serial, finishSteps(parseSchema(text, { isRegistered: true })));
+    parsedLength += textLengthOf(text);
+  }
+  return parsedSchemas.get(serial)!;
+}
+
+export function textLengthOf({ schema, references }: SchemaText): number {
+  // Count an overhead, so that many tiny schemas are limited, too.
+  return references.reduce((sum, reference) => sum + reference.schema.length, schema.length + 1_000);
+}

@@ -1,0 +1,52 @@
+/** The program of the record thread. It searches batches, and works on the payloads that take too long for the main thread. */
+import { getPriority, setPriority } from 'node:os';
+import { parentPort } from 'node:worker_threads';
+import { collectGarbage } from '#platform/node/tricks/heap-flags.ts';
+import { KafkaError } from '#protocol/records/index.ts';
+import { PayloadError } from '#schemas/model/errors.ts';
+import { runPayloadTask } from '../schemas/payload-tasks.ts';
+import { type BatchSearch, searchBatches } from './search-batches.ts';
+import { SearchDecoder } from './search-decoder.ts';
+import { parseOnce } from './sent-schemas.ts';
+import type { ThreadMessage, ThreadTasks } from './thread-tasks.ts';
+
+/** Increase of this thread's nice value, so that requests get the CPU first during a long search. */
+const niceness = 5;
+const maxNiceness = 19;
+/** A search of more bytes triggers a garbage collection. Otherwise, V8 would keep about 100 MB of large buffers. */
+const maxGarbageBytes = 8 * 1024 * 1024;
+/** Number of messages that this thread handles at normal priority, so that the first matches appear soon. */
+let messagesBeforeLowPriority = 200;
+
+// The next message comes only after the response. An unexpected error ends the thread, and fails its task.
+parentPort!.on('message', async ({ kind, task }: ThreadMessage) => {
+  // On Linux, this changes only the current thread. On other systems, it would change the whole process.
+  if (--messagesBeforeLowPriority === 0 && process.platform === 'linux') setPriority(Math.min(getPriority() + niceness, maxNiceness));
+  const before = process.threadCpuUsage();
+  const outcome = await (kind === 'search' ? search(task) : workOnPayload(task));
+  const { user, system } = process.threadCpuUsage(before);
+  parentPort!.postMessage({ ...outcome, busyMs: (user + system) / 1000 });
+  if ('bytes' in outcome && outcome.bytes > maxGarbageBytes) collectGarbage();
+});
+
+async function search(task: BatchSearch): Promise<ThreadTasks['search']['outcome']> {
+  const decoder = task.schemas && (await SearchDecoder.create(task.schemas));
+  try {
+    return { ...searchBatches(task, decoder), unknown: decoder?.unknown ?? [] };
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+    return { invalidRecord: error.message, unknown: decoder?.unknown ?? [] };
+  }
+}
+
+async function workOnPayload({ schema, work }: ThreadTasks['payload']['task']): Promise<ThreadTasks['payload']['outcome']> {
+  const parsed = schema === undefined ? (await import('#schemas/formats.ts')).unknownSchema : await parseOnce(schema);
+  try {
+    // A Buffer arrives as a plain array.
+    const task = 'payload' in work ? { ...work, payload: Buffer.from(work.payload.buffer) } : work;
+    return { result: runPayloadTask(parsed, task) };
+  } catch (error) {
+    if (!(error instanceof PayloadError)) throw error;
+    return { field: error.field, reason: error.reason };
+  }
+}

@@ -1,0 +1,23 @@
+/** The messages to and from the record thread. They are plain data, so errors are fields. */
+
+import type { PayloadTask } from '../schemas/payload-tasks.ts';
+import type { BatchSearch, SearchResult } from './search-batches.ts';
+import type { UnknownSchema } from './search-decoder.ts';
+import type { SentSchema } from './sent-schemas.ts';
+
+export interface ThreadTasks {
+  readonly search: {
+    readonly task: BatchSearch;
+    readonly outcome: (SearchResult | { readonly invalidRecord: string }) & { readonly unknown: readonly UnknownSchema[] };
+  };
+  readonly payload: {
+    /** Without a schema, the payload is Protobuf. */
+    readonly task: { readonly schema: SentSchema | undefined; readonly work: PayloadTask };
+    readonly outcome: { readonly result: unknown } | { readonly field: string; readonly reason: string };
+  };
+}
+
+export type ThreadMessage = { [Kind in keyof ThreadTasks]: { kind: Kind; task: ThreadTasks[Kind]['task'] } }[keyof ThreadTasks];
+
+/** `busyMs` is CPU time. */
+export type ThreadOutcome<Kind extends keyof ThreadTasks> = ThreadTasks[Kind]['outcome'] & { readonly busyMs: number };

@@ -1,0 +1,31 @@
+import { defaultContext, splitSubject } from '#schemas/model/subjects.ts';
+import type { RouteContext } from '../route/context.ts';
+import { audited } from './registry-route.ts';
+import { resourceOfSubject, SubjectRights } from './subject-rights.ts';
+
+/**
+ * Gives each topic without a context the only one in which it has subjects. That decides what its records mean, so it happens only for a
+ * client that may change the cluster.
+ * @param subject selects one topic. Default: all
+ */
+export async function storeTopicContexts(context: RouteContext, subject?: string): Promise<void> {
+  const { broker, registries, clock } = context;
+  if (broker?.schemaContexts === undefined || !(await new SubjectRights(context).may('register', undefined))) return;
+  const only = subject && topicOf(subject);
+  const contextsByTopic = new Map<string, Set<string>>();
+  await clock.scheduler.forEach(await (await registries.served()).listSubjects({ deleted: true }), (each) => {
+    const topic = topicOf(each);
+    if (topic === undefined || (subject !== undefined && topic !== only)) return;
+    contextsByTopic.set(topic, (contextsByTopic.get(topic) ?? new Set<string>()).add(splitSubject(each).context));
+  });
+  for (const [topic, [name, other]] of contextsByTopic) {
+    if (name === defaultContext || other !== undefined) continue;
+    const describe = (isStored = true) => (isStored ? `set the schema context of topic ${topic} to ${name}` : undefined);
+    await audited(context, 'AlterSchemaConfig', describe, () => broker.schemaContexts!.storeContext(topic, name!));
+  }
+}
+
+function topicOf(subject: string): string | undefined {
+  const resource = resourceOfSubject(subject);
+  return resource === 'cluster' ? undefined : resource.topic;
+}

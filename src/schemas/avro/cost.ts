@@ -1,0 +1,46 @@
+import type { Steps } from '#platform';
+import { schemaLimits } from '../model/limits.ts';
+import { type AvroType, describeType } from './types.ts';
+
+/** The values that a type has at least, and their bytes. Unions, arrays and maps count without their content. */
+interface Size {
+  readonly values: number;
+  readonly bytes: number;
+}
+
+const oneByte: Size = { values: 1, bytes: 1 };
+
+/** Finds a type with far more values than bytes. Only null, empty records and deep nesting can cause that. */
+export function* explainCost(root: AvroType): Steps<string | undefined> {
+  const sizes = new Map<AvroType, Size>();
+  const sizeOf = (type: AvroType, depth: number): Size => {
+    if (type.kind === 'null' || type.kind === 'fixed') return { values: 1, bytes: type.kind === 'fixed' ? type.size : 0 };
+    if (type.kind !== 'record' || depth >= schemaLimits.maxDepth) return oneByte;
+    if (!sizes.has(type)) {
+      sizes.set(type, oneByte);
+      const sum = { values: 1, bytes: 0 };
+      for (const field of type.fields) {
+        const { values, bytes } = sizeOf(field.type, depth + 1);
+        sum.values += values;
+        sum.bytes += bytes;
+      }
+      sizes.set(type, sum);
+    }
+    return sizes.get(type)!;
+  };
+  if (sizeOf(root, 0).values > schemaLimits.maxPayloadWork)
+    return `${describeType(root)} has more than ${schemaLimits.maxPayloadWork} values`;
+  const types = new Set([root]);
+  for (const type of types) {
+    if (type.kind === 'record') for (const field of type.fields) types.add(field.type);
+    for (const member of type.kind === 'union' ? type.branches : 'items' in type ? [type.items] : []) {
+      const { values, bytes } = sizeOf(member, 0);
+      // A branch has an index, and an entry of a map has a key.
+      if (values > schemaLimits.workPerByte * (bytes + (type.kind === 'array' ? 0 : 1)))
+        return `${describeType(type)} can have many values in few bytes`;
+      types.add(member);
+    }
+    yield;
+  }
+  return undefined;
+}

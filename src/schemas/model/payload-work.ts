@@ -1,0 +1,66 @@
+/** Counts the work on one payload. The count decides whether a payload is refused, so all brokers agree. Time decides only where it runs. */
+import { PayloadError } from './errors.ts';
+import { schemaLimits } from './limits.ts';
+
+/** Compression makes a payload of any size cheap to send, so only this many bytes raise its limit. */
+const maxCountedBytes = 2 * 1024 * 1024;
+/** Work between two looks at the clock. It takes up to a millisecond. */
+const checkInterval = 256;
+/** A single step of more work, such as a pattern on a long string, could itself take too long. */
+const maxStep = 2_000;
+
+/** It is no Error, so that it has no stack trace, and no format takes it for a mistake in the payload. */
+export const interrupted = Symbol('interrupted');
+let isOverdue: (() => boolean) | undefined;
+
+/** The limit for the work on a payload of this size. */
+export function workForPayload(bytes: number, workPerByte: number = schemaLimits.workPerByte): number {
+  return schemaLimits.maxPayloadWork + workPerByte * Math.min(bytes, maxCountedBytes);
+}
+
+/** Runs a function of a `ParsedSchema`, but gives up when `check` returns true. A generator would cost more than the work on most payloads. */
+export function tryBriefly<Result>(work: () => Result, check: () => boolean): Result | typeof interrupted {
+  isOverdue = check;
+  try {
+    return work();
+  } catch (error) {
+    if (error !== interrupted) throw error;
+    return interrupted;
+  } finally {
+    isOverdue = undefined;
+  }
+}
+
+/** One unit is about the time to check one value. */
+export class PayloadWork {
+  readonly #limit: number;
+  #spent = 0;
+  #checkAt: number;
+
+  constructor(limit: number = schemaLimits.maxPayloadWork) {
+    this.#limit = limit;
+    this.#checkAt = Math.min(limit, checkInterval);
+  }
+
+  get spent(): number {
+    return this.#spent;
+  }
+
+  /** Call it before the work. @throws the result of {@link limitError} */
+  spend(work: number): void {
+    if ((this.#spent += work) <= this.#checkAt) return;
+    if (this.#spent > this.#limit) throw this.limitError(this.#limit);
+    if (isOverdue !== undefined && (work > maxStep || isOverdue())) throw interrupted;
+    this.#checkAt = Math.min(this.#limit, this.#spent + checkInterval);
+  }
+
+  /** Counts work that is already done. */
+  count(work: number): void {
+    this.#spent += work;
+    this.spend(0);
+  }
+
+  protected limitError(limit: number): unknown {
+    return new PayloadError('', `checking the value takes more than ${limit} steps; send smaller records, or simplify the schema`);
+  }
+}

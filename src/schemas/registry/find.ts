@@ -1,0 +1,79 @@
+/** Finds the version that has the schema of a request, however it is spelled. No rule for new schemas applies here. */
+import { createHash } from 'node:crypto';
+import type { Steps, Task } from '#platform';
+import { RegistryError } from '../model/errors.ts';
+import type { ParsedSchema } from '../model/format.ts';
+import type { SchemaContent, SchemaMetadata } from '../model/registry.ts';
+import { isBuiltInFile } from '../protobuf/link/built-in-files.ts';
+import { isSamePart, mergeMetadata, mergeRuleSets } from './content.ts';
+import type { Core } from './decision.ts';
+import { parseContent } from './queries.ts';
+import { parseRequest, type RequestedSchema, sortReferences } from './request.ts';
+import type { StoredSchema, StoredVersion } from './state.ts';
+
+/** The property of the metadata that repeats the number of the version. */
+export const versionProperty = 'confluent:version';
+
+const lenient = { isRegistered: true };
+/** Null for a schema of another registry that cannot be parsed. */
+const identities = new WeakMap<StoredSchema, string | null>();
+
+/** Returns the newest version with the same text, or else with the same identity. @throws RegistryError INVALID_SCHEMA */
+export function* findVersion(core: Core, versions: readonly StoredVersion[], wanted: RequestedSchema): Task<StoredVersion | undefined> {
+  const candidates: StoredVersion[] = [];
+  for (const each of versions.toReversed()) {
+    if (hasRequestedParts(each.schema.content, wanted)) candidates.push(each);
+    yield;
+  }
+  if (candidates.length === 0) return undefined;
+  const hasSameReferences = ({ schema }: StoredVersion) => isSamePart(referencesOf(schema.content), referencesOf(wanted.content));
+  const withText = (text: string) => candidates.find((each) => each.schema.content.schema === text && hasSameReferences(each));
+  const verbatim = withText(wanted.content.schema);
+  if (verbatim !== undefined) return verbatim;
+  const parsed = yield* parseRequest(core, wanted, lenient);
+  // Another registry can have several versions with one identity. Their producers must keep their ids.
+  const canonical = withText(yield* parsed.canonicalText(wanted.isNormalized));
+  if (canonical !== undefined) return canonical;
+  const identity = yield* identityOf(parsed);
+  // Java's Avro serializer sends the referenced types written out.
+  const isWrittenOut = parsed.resolvedText !== undefined && wanted.content.references === undefined;
+  for (const each of candidates) {
+    if ((isWrittenOut || hasSameReferences(each)) && (yield* storedIdentityOf(core, each)) === identity) return each;
+    yield;
+  }
+  return undefined;
+}
+
+/** Metadata and rules count only if the request has them, because serializers do not know them. */
+function hasRequestedParts({ schemaType, metadata, ruleSet }: SchemaContent, { request, content }: RequestedSchema): boolean {
+  const compared = (part: SchemaMetadata | undefined) => {
+    const { [versionProperty]: _, ...properties } = part?.properties ?? {};
+    return request.metadata?.properties?.[versionProperty] === undefined ? mergeMetadata({ ...part, properties }) : mergeMetadata(part);
+  };
+  return (
+    schemaType === content.schemaType &&
+    (!request.metadata || [content.metadata, request.metadata].some((part) => isSamePart(compared(metadata), compared(part)))) &&
+    (!request.ruleSet || [content.ruleSet, mergeRuleSets(request.ruleSet)].some((part) => isSamePart(ruleSet, part)))
+  );
+}
+
+/** Serializers leave out the files that are built in, and other tools register them. */
+function referencesOf({ schemaType, references = [] }: SchemaContent) {
+  return sortReferences(references.filter(({ name }) => schemaType !== 'PROTOBUF' || !isBuiltInFile(name)));
+}
+
+/** A hash of the normalized text, with the referenced types if the format can write them out. */
+function* identityOf(parsed: ParsedSchema): Steps<string> {
+  const text = yield* parsed.resolvedText?.(true) ?? parsed.canonicalText(true);
+  return createHash('sha256').update(text).digest('base64');
+}
+
+function* storedIdentityOf(core: Core, { subject, schema }: StoredVersion): Task<string | null> {
+  try {
+    if (!identities.has(schema)) identities.set(schema, yield* identityOf(yield* parseContent(core, subject, schema.content, lenient)));
+  } catch (error) {
+    if (!(error instanceof RegistryError)) throw error;
+    identities.set(schema, null);
+  }
+  return identities.get(schema)!;
+}
