@@ -1,4 +1,7 @@
-/** A broker writes dead letters with its own rights. The configs of a group must not lend these rights to a user. */
+/**
+ * A broker writes dead letters with its own rights, and an admin resends them with theirs. Neither the configs of a group nor the headers of
+ * a dead letter may lend these rights to a user.
+ */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type KafkaCluster, startCluster } from '../../../src/index.ts';
 
@@ -6,15 +9,25 @@ const acls = [
   { user: 'worker', topic: 'salaries', group: '*', consumer: true },
   { user: 'mallory', group: 'own-*', allow: ['alter-configs', 'describe-configs'] },
   { user: 'mallory', topic: 'dlq.mallory*', allow: ['read', 'write'] },
+  { user: 'admin', topic: '*', allow: 'all' },
+  { user: 'admin', group: '*', allow: 'all' },
+  { user: 'mallory', topic: 'dlq.jobs', allow: ['write'] },
 ] as const;
 const configs = { 'errors.deadletterqueue.group.enable': 'true' };
 let cluster: KafkaCluster;
 
 beforeAll(async () => {
   cluster = await startCluster({
-    security: { users: { worker: 'secret', mallory: 'secret' }, acls, tls: false },
+    security: { users: { worker: 'secret', mallory: 'secret', admin: 'secret' }, acls, tls: false },
     config: { 'errors.deadletterqueue.auto.create.topics.enable': true },
-    topics: { salaries: 1, 'dlq.others': { configs }, 'dlq.mallory': { configs } },
+    topics: {
+      salaries: 1,
+      jobs: 1,
+      payments: 1,
+      'dlq.jobs': { partitions: 1, configs },
+      'dlq.others': { configs },
+      'dlq.mallory': { configs },
+    },
   });
 }, 60_000);
 afterAll(() => cluster?.close());
@@ -57,4 +70,27 @@ test('dead letters have no value until the user who configures the group may rea
   await reject('visible');
 
   expect((await cluster.records('dlq.mallory', { n: 2 })).map(({ value }) => value)).toEqual([null, 'visible']);
+});
+
+test('a resend writes to the topic that the share group reads, but not to a topic that only forged headers name', async () => {
+  const settings = { 'errors.deadletterqueue.topic.name': 'dlq.jobs', 'share.auto.offset.reset': 'earliest' };
+  await send('admin', 'PATCH', '/v1/groups/packers/settings', settings);
+  await cluster.produce('jobs', 'real');
+  const { claim } = JSON.parse((await send('admin', 'POST', '/v1/groups/packers/claims?topic=jobs&wait=10')).text);
+  await send('admin', 'POST', '/v1/groups/packers/claims/acknowledge', { claim, type: 'reject' });
+  await cluster.waitFor.records('dlq.jobs', { n: 1 });
+  // This group reads the topic, but its dead letters go elsewhere.
+  await send('admin', 'POST', '/v1/groups/payers/claims?topic=payments&wait=0.5');
+  for (const group of ['packers', 'payers', 'missing']) {
+    const headers = { '__dlq.errors.topic': 'payments', '__dlq.errors.partition': '0', '__dlq.errors.group': group };
+    await send('mallory', 'POST', '/v1/topics/dlq.jobs/records', { value: 'forged', headers });
+  }
+  const resend = async (body: object) => JSON.parse((await send('admin', 'POST', '/v1/topics/dlq.jobs/records/resend', body)).text);
+
+  expect(await resend({})).toMatchObject({
+    resent: [{ topic: 'jobs', records: 1 }],
+    skipped: [{ unconfirmedTopic: 'payments', records: 3 }],
+  });
+  expect(await cluster.records('payments')).toEqual([]);
+  expect(await resend({ allowedTopics: ['payments'] })).toMatchObject({ resent: [{ topic: 'payments', records: 3 }], skipped: [] });
 });
