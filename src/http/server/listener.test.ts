@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import http from 'node:http';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { Duplex } from 'node:stream';
 import { afterEach, expect, test, vi } from 'vitest';
 import { NodeClock, silentLogger } from '#platform';
 import { MemoryBudget } from '#transport';
@@ -83,6 +84,27 @@ test('while the memory for HTTP is used up, small requests are served and large 
   memory.http.release(memory.http.limitBytes);
   expect((await produce(100_000)).statusCode).toBe(200);
   await expect.poll(() => memory.http.usedBytes).toBe(0);
+});
+
+test('unread responses of pages without a login leave memory for the large response of a user', async () => {
+  const memory = new MemoryBudget(32 * 1024 * 1024);
+  const { listener, backend } = await startHttpServer({ memory });
+  backend.addTopic('test', 1);
+  await listener.inject({ method: 'POST', url: '/produce', payload: { topic: 'test', partition: 0, message: 'x'.repeat(100_000) } });
+  // No write of these connections ever ends. A real socket would first fill the buffers of the kernel.
+  const requestWithoutReading = () =>
+    new Promise<string>((resolve) => {
+      const socket = new Duplex({ read() {}, write: (chunk) => resolve(String(chunk).split(' ')[1]!) });
+      socket.push('GET /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n');
+      listener.handle(Object.assign(socket, { setNoDelay() {}, setTimeout() {} }) as unknown as Socket);
+    });
+  const statuses = new Set<string>();
+  for (let count = 0; count < 100; count++) statuses.add(await requestWithoutReading());
+
+  const response = await listener.inject({ method: 'GET', url: '/consume?topic=test&partition=0&offset=0' });
+
+  expect([...statuses]).toEqual(['200', '503']);
+  expect([response.statusCode, response.body.length > 100_000]).toEqual([200, true]);
 });
 
 test('a client that does not read its response is disconnected', async () => {
