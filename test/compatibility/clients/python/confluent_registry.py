@@ -31,14 +31,17 @@ def message_class(description):
 def create_serializer(command):
     client = connect(command)
     config = {"schema.id.serializer": header_schema_id_serializer} if command["usesHeader"] else {}
+    registers = not command.get("onlyLooksUp")
+    config["auto.register.schemas"] = registers
     if command["format"] == "PROTOBUF":
-        # The serializer registers the descriptors of the message and its imports by itself.
+        # The serializer registers or looks up the descriptors of the message and its imports by itself.
         message = message_class(command)
         serializer = ProtobufSerializer(message, client, config)
         return lambda value, context: serializer(json_format.ParseDict(value, message()), context)
     name = command["dependency"]["name"]
     dependency = Schema(command["dependency"]["text"], command["format"])
-    client.register_schema(name, dependency)
+    if registers:
+        client.register_schema(name, dependency)
     references = [SchemaReference(name, name, client.lookup_schema(name, dependency).version)]
     schema = Schema(command["schema"]["text"], command["format"], references)
     return AvroSerializer(client, schema, conf=config) if command["format"] == "AVRO" else JSONSerializer(schema, client, conf=config)

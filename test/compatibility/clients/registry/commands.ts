@@ -25,6 +25,8 @@ export interface Write {
   /** The full name of the Protobuf message. */
   readonly message: string;
   readonly values: Values;
+  /** `auto.register.schemas=false`: the serializer must find both schemas by their text. Only Confluent's programs support it. */
+  readonly onlyLooksUp?: boolean;
 }
 
 /** Consumes and decodes each topic from the start, until it has `count` different keys. The result has the {@link Values} by topic. */

@@ -85,12 +85,11 @@ const brokers = cleanup.use(await BrokerProcesses.start(3, { args: ['--config', 
 const start = (program: Program | undefined) => cleanup.use(new Client(program, brokers.bootstrap));
 const franz = start(goProgram('franz', 'franzRegistry'));
 const kafkajsClient = start(nodeProgram('kafkajs', 'kafkajs-registry.ts'));
-const clients = [
-  franz,
-  kafkajsClient,
+const confluentClients = [
   start(nodeProgram('confluent', 'confluent-registry.ts')),
   start(pythonProgram('python', 'confluent_registry.py')),
 ];
+const clients = [franz, kafkajsClient, ...confluentClients];
 const topics = clients.flatMap((writer) =>
   (['AVRO', 'JSON', 'PROTOBUF'] as const).flatMap((format) =>
     (writer === kafkajsClient ? [false] : [false, true]).map((usesHeader): Topic => {
@@ -217,6 +216,25 @@ async function checkRejection(): Promise<void> {
   }
 }
 
+/** Confluent's serializers produce with `auto.register.schemas=false`, also to the topics whose schemas another client has registered. */
+async function checkLookups(): Promise<void> {
+  const listVersions = () => get<unknown[]>(brokers.url(1, '/schemas?deleted=true'));
+  const writes = await prepareWrites(2, 1);
+  const before = await listVersions();
+  for (const client of confluentClients)
+    for (const topic of topics) {
+      // The key starts with the version whose id the record must have.
+      const key = `2-${client.name}`;
+      const write = writes.get(topic)!;
+      const values = { [key]: valueFor(key, 2) };
+      await client.run({ ...write, values, onlyLooksUp: true });
+      Object.assign(topic.values, values);
+    }
+  assert.deepEqual(await listVersions(), before, 'a serializer has added a version');
+  await checkBroker(1);
+  report(`Confluent's serializers have produced to ${topics.length} topics with auto.register.schemas=false, and added no version`);
+}
+
 await createTopics();
 report(`created ${topics.length} topics`);
 for (const id of brokers.ids) await runRound(id, id);
@@ -242,3 +260,4 @@ assert.equal(new Set(ids).size, ids.length, 'two schemas have the same id');
 const records = topics.reduce((sum, { values }) => sum + Object.keys(values).length, 0);
 const retries = clients.map(({ name, retries }) => `${name} ${retries}`).join(', ');
 report(`all brokers have the same ${ids.length} ids and all ${records} records, and reject invalid ones (retries: ${retries})`);
+await checkLookups();
