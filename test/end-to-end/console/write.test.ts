@@ -24,9 +24,9 @@ let browser: ConsoleBrowser;
 
 beforeAll(async () => {
   registry = await FakeSchemaRegistry.start({
-    '/schemas/ids/7?subject=avro-value': { schema: JSON.stringify(orderSchema) },
-    '/schemas/ids/7/versions?subject=avro-value': [{ subject: 'avro-value', version: 1 }],
-    '/schemas/ids/7/versions?subject=avro-value&deleted=true': [{ subject: 'avro-value', version: 1 }],
+    '/schemas/ids/7': { schema: JSON.stringify(orderSchema) },
+    '/schemas/ids/7/versions': [{ subject: 'avro-value', version: 1 }],
+    '/schemas/ids/7/versions?deleted=true': [{ subject: 'avro-value', version: 1 }],
   });
   cluster = await BrokerProcesses.start(3, { args: [`--config=schema.registry.url=${registry.url}`] });
   client = createClient(cluster.url(1));
@@ -118,6 +118,7 @@ test.skipIf(!hasChromium)('a dead letter goes back to the topic in its headers, 
   const page = await openRecords('dead-letters', `/${written!.partition}/${written!.offset}`);
 
   await page.getByRole('button', { name: 'Resend', exact: true }).click();
+  await page.getByLabel('Trust the headers that name payments').check();
   await page.getByText('Writes 1 record back to payments.').waitFor();
   expect(await findAccessibilityProblems(page)).toEqual([]);
   await page.getByRole('dialog').getByRole('button', { name: 'Resend' }).click();
@@ -135,7 +136,7 @@ test.skipIf(!hasChromium)('the page of a share group resends all of its dead let
   const { claim } = await client.claimRecords({ group: 'workers', topic: ['jobs'], wait: '30s' });
   await client.acknowledgeRecords({ group: 'workers', claim: claim!, type: 'reject' });
   // More dead letters than one request resends
-  const headers = { '__dlq.errors.topic': 'jobs', '__dlq.errors.partition': '0' };
+  const headers = { '__dlq.errors.topic': 'jobs', '__dlq.errors.partition': '0', '__dlq.errors.group': 'workers' };
   await client.writeRecords({ topic: 'dlq.jobs', records: Array.from({ length: 1_000 }, () => ({ value: 'old', headers })) });
   const page = await browser.open(cluster.url(1, '/console/groups/workers'));
 

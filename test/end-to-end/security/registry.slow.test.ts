@@ -84,7 +84,7 @@ describe.each(['broker', 'gateway'])('the registry of a %s with ACLs', (server) 
   });
 
   test('the subject in a request does not unlock the same id in another context', async () => {
-    const { id } = await owner.post('/subjects/:.mine:orders-value/versions', schemaOf('Mine'));
+    const { id } = await admin.post('/subjects/:.mine:orders-value/versions', schemaOf('Mine'));
 
     expect(id).toBe(secret.id);
     for (const subject of ['', 'orders-value', ':.mine:orders-value', ':.mine:', ':.mine:salaries-value', ':*:', 'salaries-value'])
