@@ -76,19 +76,24 @@ export class Originals {
     const topic = await this.#findTopic(origin.topic);
     if (typeof topic === 'string') return { reason: topic };
     // Whoever may write a dead letter could otherwise write to any topic, with the rights of the user who resends it.
-    if (!this.#namedTopics.includes(topic.name) && !(origin.group && (await this.#findTopicsOfGroup(origin.group)).has(topic.name)))
-      return { reason: `only their headers say that they are from ${topic.name}`, unconfirmedTopic: topic.name };
+    const isNamed = this.#namedTopics.includes(topic.name);
+    const unconfirmed = { reason: `only their headers say that they are from ${topic.name}`, unconfirmedTopic: topic.name };
+    if (!isNamed && !(origin.group && (await this.#findTopicsOfGroup(origin.group)).has(topic.name))) return unconfirmed;
     const count = topic.partitions.length;
     const isKnown = origin.partition !== undefined && origin.partition < count;
     const partition = isKnown ? origin.partition! : letter.key === null ? 0 : partitionForRecordKey(letter.key, count);
-    if (letter.value !== null || origin.offset === undefined) {
+    if (isNamed && (letter.value !== null || origin.offset === undefined)) {
       const headers = letter.headers.filter(({ key }) => !origin.isAdded(key));
       return { topic, partition, record: { key: letter.key, value: letter.value, headers } };
     }
-    const batches = isKnown ? await readSpan(this.#cluster, topic, partition, { from: origin.offset, until: origin.offset + 1n }) : [];
+    if (origin.offset === undefined) return unconfirmed;
+    // A worker can make its group read a topic. It may then get a record of that topic resent, but never one that it has made up.
+    const span = { from: origin.offset, until: origin.offset + 1n };
+    const batches = isKnown ? await readSpan(this.#cluster, topic, partition, span).catch(withoutEvidence) : [];
     const source = batches.flatMap(({ records }) => records)[0];
+    if (letter.value !== null && !source?.value?.equals(letter.value)) return unconfirmed;
     // A record that is newer than its dead letter belongs to a new topic with the same name.
-    if (source === undefined || source.timestamp > letter.timestamp + maxClockSkewMs)
+    if (source === undefined || (letter.value === null && source.timestamp > letter.timestamp + maxClockSkewMs))
       return { reason: `the dead letter has no value, and its record cannot be read from ${topic.name}` };
     return { topic, partition, record: { key: source.key, value: source.value, headers: source.headers } };
   }
@@ -98,10 +103,6 @@ export class Originals {
       const settings = await describeSettings(this.#cluster, { kind: 'group', name: group });
       const isOwn = settings.some(({ name, value }) => name === 'errors.deadletterqueue.topic.name' && value === this.#letterTopic);
       return isOwn ? (await shareGroupOffsets(this.#cluster, group)).map(({ topic }) => topic) : [];
-    };
-    const withoutEvidence = (error: unknown) => {
-      if (!(error instanceof KafkaError) || isRetriableFailure(error)) throw error;
-      return [];
     };
     if (!this.#topicsOfGroups.has(group))
       this.#topicsOfGroups.set(group, new Set(group.length > maxGroupLength ? [] : await read().catch(withoutEvidence)));
@@ -122,4 +123,10 @@ export class Originals {
     this.#topics.set(name, topic);
     return topic;
   }
+}
+
+/** What the user may not read proves nothing. */
+function withoutEvidence(error: unknown): never[] {
+  if (!(error instanceof KafkaError) || isRetriableFailure(error)) throw error;
+  return [];
 }

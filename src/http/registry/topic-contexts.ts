@@ -5,7 +5,7 @@ import { resourceOfSubject, SubjectRights } from './subject-rights.ts';
 
 /**
  * Gives each topic without a context the only one in which it has subjects. That decides what its records mean, so it happens only for a
- * client that may change the cluster.
+ * client that may change the cluster, and only for subjects that such a client has registered.
  * @param subject selects one topic. Default: all
  */
 export async function storeTopicContexts(context: RouteContext, subject?: string): Promise<void> {
@@ -13,9 +13,11 @@ export async function storeTopicContexts(context: RouteContext, subject?: string
   if (broker?.schemaContexts === undefined || !(await new SubjectRights(context).may('register', undefined))) return;
   const only = subject && topicOf(subject);
   const contextsByTopic = new Map<string, Set<string>>();
-  await clock.scheduler.forEach(await (await registries.served()).listSubjects({ deleted: true }), (each) => {
+  const registry = await registries.served();
+  const trusted = new Set((await registry.listSubjects({ deleted: true, withoutOwner: true })).map(topicOf));
+  await clock.scheduler.forEach(await registry.listSubjects({ deleted: true }), (each) => {
     const topic = topicOf(each);
-    if (topic === undefined || (subject !== undefined && topic !== only)) return;
+    if (topic === undefined || !trusted.has(topic) || (subject !== undefined && topic !== only)) return;
     contextsByTopic.set(topic, (contextsByTopic.get(topic) ?? new Set<string>()).add(splitSubject(each).context));
   });
   for (const [topic, [name, other]] of contextsByTopic) {

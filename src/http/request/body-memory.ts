@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import { type Clock, Semaphore } from '#platform';
-import type { MemoryAccount } from '#transport';
+import { type Clock, queueMicrotask, Semaphore } from '#platform';
+import { MemoryAccount } from '#transport';
 import { HttpProblem } from '../errors/problem.ts';
 import type { HttpLimits } from '../server/http-limits.ts';
 import { isNdjson } from './media-type.ts';
@@ -16,7 +16,7 @@ const copiesOfRequest = 3;
 /** Copies of a response in memory while it is sent: as text and as UTF-8. */
 const copiesOfResponse = 2;
 
-/** The parts of the memory for HTTP that unread responses can take. */
+/** The parts of the memory for HTTP that the requests and the unread responses of one owner can take. */
 const shares = { withoutLogin: 1 / 4, ofUser: 1 / 2 };
 
 interface BodyMemoryOptions {
@@ -58,32 +58,27 @@ export class BodyMemory {
  * immediately, unless it has the results of written records.
  */
 export function limitBodyMemory(application: FastifyInstance, { memory, clock, limits }: BodyMemoryOptions): void {
+  const owners = new OwnerShares(memory);
   application.addHook('onRequest', (request, reply, done) => {
     const bytes = isStreamed(request) ? 0 : bodyBytesOf(request.headers, limits.bodyBytes) * copiesOfRequest;
     if (bytes < minCountedBytes) {
       done();
       return;
     }
-    const start = () => {
-      timer?.cancel();
-      onResponseEnd(reply.raw, () => memory.release(bytes));
-      done();
-    };
     let timer: ReturnType<Clock['after']> | undefined;
-    if (bytes <= smallBodyBytes * copiesOfRequest) {
-      memory.add(bytes);
-      start();
-      return;
-    }
-    const cancel = memory.reserve(bytes, start);
-    if (cancel === undefined) start();
-    else
-      timer = clock.after(limits.memoryTimeoutMs, () => {
-        cancel();
-        done(memoryUsedUpError('Nothing was changed; retry later.'));
-      });
+    let isStarted = false;
+    const release = owners.reserve(request, bytes, () => {
+      isStarted = true;
+      timer?.cancel();
+      onResponseEnd(reply.raw, () => queueMicrotask(() => release()));
+      done();
+    });
+    if (isStarted) return;
+    timer = clock.after(limits.memoryTimeoutMs, () => {
+      release();
+      done(memoryUsedUpError('Nothing was changed; retry later.'));
+    });
   });
-  const responses = new ResponseShares(memory);
   application.addHook('onSend', (request, reply, payload, done) => {
     const { route, api } = request;
     const { problems } = api;
@@ -91,47 +86,71 @@ export function limitBodyMemory(application: FastifyInstance, { memory, clock, l
     const bytes = length * copiesOfResponse;
     if (length <= smallBodyBytes) {
       done();
-    } else if (responses.isFull(request) && route?.quota !== 'produced') {
+    } else if (owners.isFull(request) && route?.quota !== 'produced') {
       const problem = memoryUsedUpError('Retry later.');
       reply.code(problem.status).headers(problem.headers).header('content-type', problems.contentType).removeHeader('content-length');
       done(null, problems.serialize(problem));
     } else {
-      onResponseEnd(reply.raw, responses.add(request, bytes));
+      onResponseEnd(reply.raw, owners.add(request, bytes));
       // Encoding a large response takes about as long as building it.
       if (clock.scheduler.admit(() => done())) done();
     }
   });
 }
 
-/** The memory of responses that their clients have not read yet. Neither one user nor the pages without a login can take all of it. */
-class ResponseShares {
+/** Gives each owner an account within the memory for HTTP, so that neither one user nor the pages without a login can take all of it. */
+class OwnerShares {
   readonly #memory: MemoryAccount;
-  readonly #bytesByOwner = new Map<string | undefined, number>();
+  readonly #shares = new Map<string | undefined, { readonly account: MemoryAccount; users: number }>();
 
   constructor(memory: MemoryAccount) {
     this.#memory = memory;
   }
 
   isFull(request: FastifyRequest): boolean {
-    const owner = ownerOf(request);
-    const share = owner === undefined ? shares.withoutLogin : shares.ofUser;
-    return this.#memory.isFull || (this.#bytesByOwner.get(owner) ?? 0) >= this.#memory.limitBytes * share;
+    return this.#memory.isFull || this.#shares.get(ownerOf(request))?.account.isFull === true;
   }
 
-  /** @returns a function that releases the memory */
+  /** Counts memory that is in use already. @returns a function that releases it */
   add(request: FastifyRequest, bytes: number): () => void {
-    const owner = ownerOf(request);
-    const count = (added: number) => {
-      const total = (this.#bytesByOwner.get(owner) ?? 0) + added;
-      if (total === 0) this.#bytesByOwner.delete(owner);
-      else this.#bytesByOwner.set(owner, total);
-    };
-    count(bytes);
-    this.#memory.add(bytes);
+    const { account, close } = this.#open(request);
+    for (const each of [account, this.#memory]) each.add(bytes);
     return () => {
-      count(-bytes);
-      this.#memory.release(bytes);
+      for (const each of [account, this.#memory]) each.release(bytes);
+      close();
     };
+  }
+
+  /**
+   * Waits for room in the share of the owner, and for a large body also in the whole memory.
+   * @returns a function that releases the memory, or ends the wait
+   */
+  reserve(request: FastifyRequest, bytes: number, onReserved: () => void): () => void {
+    const { account, close } = this.#open(request);
+    const undo = [close];
+    const take = (from: MemoryAccount, next: () => void) => {
+      const cancel = from.reserve(bytes, () => undo.length > 0 && next());
+      undo.push(cancel ?? (() => from.release(bytes)));
+      if (cancel === undefined) next();
+    };
+    take(account, () => {
+      if (bytes > smallBodyBytes * copiesOfRequest) return take(this.#memory, onReserved);
+      this.#memory.add(bytes);
+      undo.push(() => this.#memory.release(bytes));
+      onReserved();
+    });
+    return () => {
+      for (const step of undo.splice(0)) step();
+    };
+  }
+
+  #open(request: FastifyRequest): { readonly account: MemoryAccount; readonly close: () => void } {
+    const owner = ownerOf(request);
+    const limitBytes = this.#memory.limitBytes * (owner === undefined ? shares.withoutLogin : shares.ofUser);
+    const share = this.#shares.get(owner) ?? { account: new MemoryAccount(limitBytes), users: 0 };
+    this.#shares.set(owner, share);
+    share.users++;
+    return { account: share.account, close: () => void (--share.users === 0 && this.#shares.delete(owner)) };
   }
 }
 

@@ -107,6 +107,22 @@ test('unread responses of pages without a login leave memory for the large respo
   expect([response.statusCode, response.body.length > 100_000]).toEqual([200, true]);
 });
 
+test('bodies that are announced without a login leave memory for the large request of a user', async () => {
+  const memory = new MemoryBudget(128 * 1024 * 1024);
+  const { listener, backend } = await startHttpServer({ memory, limits: { memoryTimeoutMs: 1_000 } });
+  backend.addTopic('test', 1);
+  for (let count = 0; count < 40; count++) {
+    const socket = new Duplex({ read() {}, write() {} });
+    socket.push('GET /healthz HTTP/1.1\r\nHost: localhost\r\nContent-Length: 500000\r\n\r\n');
+    listener.handle(Object.assign(socket, { setNoDelay() {}, setTimeout() {} }) as unknown as Socket);
+  }
+  await expect.poll(() => memory.http.usedBytes).toBeGreaterThan(0);
+
+  const payload = { topic: 'test', partition: 0, message: 'x'.repeat(900_000) };
+
+  expect((await listener.inject({ method: 'POST', url: '/produce', payload })).statusCode).toBe(200);
+});
+
 test('a client that does not read its response is disconnected', async () => {
   const { port, backend, listener } = await startHttpServer({ limits: { sendTimeoutMs: 100 } });
   backend.addTopic('test', 1);

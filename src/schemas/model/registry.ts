@@ -110,6 +110,8 @@ export interface RegistryOptions {
   readonly deletedOnly?: boolean | undefined;
   /** Default: `:*:`, which is all contexts, for subjects; the default context for schemas. */
   readonly subjectPrefix?: string | undefined;
+  /** Omit the subjects of the built-in registry in which all versions have an {@link owner}. */
+  readonly withoutOwner?: boolean | undefined;
   readonly latestOnly?: boolean | undefined;
   readonly normalize?: boolean | undefined;
   /** `serialized` returns a Protobuf schema as a FileDescriptorProto in base64, and `resolved` an Avro schema with its referenced types. */

@@ -77,6 +77,11 @@ export function guidOf({ schema, references = [], metadata, ruleSet }: SchemaCon
   return formatGuid(hash.digest());
 }
 
+/** The GUID of a content whose usual one already stands for something else. */
+export function spareGuidOf(content: SchemaContent): string {
+  return formatGuid(createHash('sha256').update(sortedJson(content)).digest().subarray(0, 16));
+}
+
 function hashedPartsOf({
   name,
   doc,

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import type { Steps, Task } from '#platform';
 import { RegistryError } from '../model/errors.ts';
 import type { ParsedSchema } from '../model/format.ts';
+import { subjectOfReference } from '../model/references.ts';
 import type { SchemaContent, SchemaMetadata } from '../model/registry.ts';
 import { isBuiltInFile } from '../protobuf/link/built-in-files.ts';
 import { isSamePart, mergeMetadata, mergeRuleSets } from './content.ts';
@@ -26,7 +27,8 @@ export function* findVersion(core: Core, versions: readonly StoredVersion[], wan
     yield;
   }
   if (candidates.length === 0) return undefined;
-  const hasSameReferences = ({ schema }: StoredVersion) => isSamePart(referencesOf(schema.content), referencesOf(wanted.content));
+  const hasSameReferences = ({ schema }: StoredVersion) =>
+    isSamePart(referencesOf(schema.content, wanted.content, wanted.subject), referencesOf(wanted.content, schema.content, wanted.subject));
   const withText = (text: string) => candidates.find((each) => each.schema.content.schema === text && hasSameReferences(each));
   const verbatim = withText(wanted.content.schema);
   if (verbatim !== undefined) return verbatim;
@@ -57,9 +59,11 @@ function hasRequestedParts({ schemaType, metadata, ruleSet }: SchemaContent, { r
   );
 }
 
-/** Serializers leave out the files that are built in, and other tools register them. */
-function referencesOf({ schemaType, references = [] }: SchemaContent) {
-  return sortReferences(references.filter(({ name }) => schemaType !== 'PROTOBUF' || !isBuiltInFile(name)));
+/** Serializers leave out the files that are built in, and other tools register them. So these count only if both sides have them. */
+function referencesOf({ schemaType, references = [] }: SchemaContent, other: SchemaContent, referrer: string) {
+  const isOptional = (name: string) => schemaType === 'PROTOBUF' && isBuiltInFile(name);
+  const compared = references.filter(({ name }) => !isOptional(name) || other.references?.some((each) => each.name === name));
+  return sortReferences(compared.map((reference) => ({ ...reference, subject: subjectOfReference(reference.subject, referrer) })));
 }
 
 /** A hash of the normalized text, with the referenced types if the format can write them out. */

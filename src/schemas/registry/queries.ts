@@ -81,6 +81,7 @@ function* findSubjects(state: RegistryState, prefix: string): Steps<string[]> {
 
 export function* listSubjects(state: RegistryState, options: RegistryOptions): Steps<string[]> {
   const isListed = (subject: string) => {
+    if (options.withoutOwner && state.versionsOf(subject, true).every(({ owner }) => owner !== undefined)) return false;
     const isLive = state.versionsOf(subject).length > 0;
     return options.deletedOnly ? !isLive : isLive || options.deleted;
   };

@@ -15,7 +15,7 @@ import type {
 import { defaultContext, qualifySubject, splitSubject } from '../model/subjects.ts';
 import { isDescriptor } from '../protobuf/descriptor/read.ts';
 import { type Candidate, findIncompatibilities } from './compatibility.ts';
-import { guidOf, isSameContent, mergeMetadata } from './content.ts';
+import { guidOf, isSameContent, mergeMetadata, spareGuidOf } from './content.ts';
 import type { Change, Core, Decision } from './decision.ts';
 import { findVersion, versionProperty } from './find.ts';
 import { findReferrers, listContexts, missingReference, requireVersions, toSubjectVersion, versionNotFound } from './queries.ts';
@@ -147,7 +147,7 @@ function* copy(core: Core, wanted: RequestedSchema, id: number, version: number 
     throw notPermitted(`Version ${version} of subject '${subject}' has the id ${existing.schema.id}. Delete it permanently first.`);
   if (existing?.isDeleted === false) return unchanged(existing);
   const guid = request.guid?.toLowerCase();
-  if (guid !== undefined && state.schemasWithGuid(guid).some((other) => other.hash !== guidOf(content)))
+  if (guid !== undefined && isTaken(state, guid, content))
     throw notPermitted(`Another schema has the GUID ${guid}. Remove the GUID, or delete that schema permanently.`);
   return newVersion(state, subject, version ?? nextVersion(state, subject), id, content, guid);
 }
@@ -164,7 +164,7 @@ function newVersion(
     throw notPermitted(`Subject '${subject}' has ${schemaLimits.maxVersions} versions, which is the limit. Delete old ones permanently.`);
   const hash = guidOf(content);
   const { context } = splitSubject(subject);
-  const guid = state.schema(context, id)?.guid ?? givenGuid ?? hash;
+  const guid = state.schema(context, id)?.guid ?? givenGuid ?? (isTaken(state, hash, content) ? spareGuidOf(content) : hash);
   const isDeclared = context === defaultContext || state.declaredContexts.has(context);
   return {
     records: [
@@ -173,6 +173,11 @@ function newVersion(
     ],
     result: { subject, version, id, guid, ...content, isNew: true },
   };
+}
+
+/** A record can name its schema by the GUID alone. So a GUID never stands for two contents. */
+function isTaken(state: RegistryState, guid: string, content: SchemaContent): boolean {
+  return state.schemasWithGuid(guid).some((other) => !isSameContent(other.content, content));
 }
 
 function unchanged(existing: StoredVersion): Decision<Registration> {

@@ -4,7 +4,7 @@ import { RegistryError } from '../model/errors.ts';
 import { subjectOfReference } from '../model/references.ts';
 import type { CompatibilityLevel, ConfigChange, Mode, RegistryConfig, RegistryOptions } from '../model/registry.ts';
 import { qualifySubject, splitSubject } from '../model/subjects.ts';
-import { explainInvalidRuleSet } from './content.ts';
+import { explainInvalidRuleSet, isSameContent } from './content.ts';
 import type { Decision } from './decision.ts';
 import { findReferrers } from './queries.ts';
 import { tidyConfig } from './records.ts';
@@ -93,9 +93,10 @@ export function* updateConfig(state: RegistryState, scope: string, change: Confi
 
 /** Clients follow an alias when they read a reference. So it must not change what the schemas of others mean. */
 function* checkAlias(state: RegistryState, subject: string, target: string): Steps<void> {
-  const changed = state
-    .versionsOf(subject, true)
-    .filter(({ version, schema }) => state.version(target, version)?.schema.hash !== schema.hash);
+  const changed = state.versionsOf(subject, true).filter(({ version, schema }) => {
+    const other = state.version(target, version)?.schema;
+    return other === undefined || !isSameContent(other.content, schema.content);
+  });
   const [referrer] = yield* findReferrers(
     state,
     subject,

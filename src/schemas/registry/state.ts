@@ -71,11 +71,15 @@ export class RegistryState {
   }
 
   schemasWithGuid(guid: string): readonly StoredSchema[] {
-    return this.#byGuid.get(guid) ?? [];
+    return this.#withGuidOrHash(guid).filter((each) => each.guid === guid);
+  }
+
+  #withGuidOrHash(key: string): readonly StoredSchema[] {
+    return this.#byGuid.get(key) ?? [];
   }
 
   schemaWithContent(context: string, content: SchemaContent): StoredSchema | undefined {
-    return this.schemasWithGuid(guidOf(content)).find((each) => each.context === context && isSameContent(each.content, content));
+    return this.#withGuidOrHash(guidOf(content)).find((each) => each.context === context && isSameContent(each.content, content));
   }
 
   /** The contexts that contain a schema. */
@@ -140,7 +144,7 @@ export class RegistryState {
       const hash = guidOf(content);
       schema = { context, id, guid: guid ?? hash, hash, content, versions: new Set() };
       schemas.set(id, schema);
-      for (const key of new Set([schema.guid, hash])) this.#byGuid.set(key, [...this.schemasWithGuid(key), schema]);
+      for (const key of new Set([schema.guid, hash])) this.#byGuid.set(key, [...this.#withGuidOrHash(key), schema]);
       this.#bytes += sizeOf(content);
     }
     const added = { subject, version, schema, owner, isDeleted };
@@ -164,7 +168,7 @@ export class RegistryState {
     const { schemas } = this.#contexts.get(schema.context)!;
     if (schemas.get(schema.id) === schema) schemas.delete(schema.id);
     for (const key of [schema.guid, schema.hash]) {
-      const others = this.schemasWithGuid(key).filter((each) => each !== schema);
+      const others = this.#withGuidOrHash(key).filter((each) => each !== schema);
       if (others.length === 0) this.#byGuid.delete(key);
       else this.#byGuid.set(key, others);
     }

@@ -46,6 +46,37 @@ describe('ids and versions', () => {
     ]);
   });
 
+  test('a GUID stands for one content, even if other references have the same hash', async () => {
+    const { registry, restart } = start();
+    await registry.register('shop-money', record('cents'));
+    await registry.register('money', record('refund'));
+    const { schema } = referrer('');
+
+    const forged = await registry.register('own', { schema, references: [{ name: 'Ordershop-', subject: 'money', version: 1 }] });
+    const real = await registry.register('pay', referrer('shop-money'));
+
+    expect(real.guid).not.toBe(forged.guid);
+    expect(await restart().getSchema(real.guid!)).toMatchObject(referrer('shop-money'));
+    await purge(registry, 'own');
+    expect(await failure(registry.getSchema(forged.guid!))).toMatch(/^40403/);
+  });
+
+  test('references are compared by what they point to', async () => {
+    const { registry } = start();
+    const file = (body: string) => ({ schemaType: 'PROTOBUF', schema: `syntax = "proto3"; ${body}` });
+    for (const field of ['', 'int32 cents = 1;']) await registry.register('money', file(`message Money { ${field} }`));
+    const register = (subject: string, version: number) => {
+      const references = [{ name: 'google/type/money.proto', subject, version }];
+      return registry.register('pay', { ...file('import "google/type/money.proto"; message Pay { Money sum = 1; }'), references });
+    };
+
+    expect([await register('money', 1), await register(':.:money', 1), await register('money', 2)]).toMatchObject([
+      { version: 1 },
+      { version: 1 },
+      { version: 2 },
+    ]);
+  });
+
   test('a read-only registry gets no new context', async () => {
     const { registry } = start();
     await registry.register(':.old:a', text);

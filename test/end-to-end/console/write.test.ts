@@ -136,8 +136,13 @@ test.skipIf(!hasChromium)('the page of a share group resends all of its dead let
   const { claim } = await client.claimRecords({ group: 'workers', topic: ['jobs'], wait: '30s' });
   await client.acknowledgeRecords({ group: 'workers', claim: claim!, type: 'reject' });
   // More dead letters than one request resends
-  const headers = { '__dlq.errors.topic': 'jobs', '__dlq.errors.partition': '0', '__dlq.errors.group': 'workers' };
-  await client.writeRecords({ topic: 'dlq.jobs', records: Array.from({ length: 1_000 }, () => ({ value: 'old', headers })) });
+  const headers = {
+    '__dlq.errors.topic': 'jobs',
+    '__dlq.errors.partition': '2',
+    '__dlq.errors.offset': '0',
+    '__dlq.errors.group': 'workers',
+  };
+  await client.writeRecords({ topic: 'dlq.jobs', records: Array.from({ length: 1_000 }, () => ({ value: null, headers })) });
   const page = await browser.open(cluster.url(1, '/console/groups/workers'));
 
   await page.getByText('1,001 dead letters in dlq.jobs were not resent yet.').waitFor();
@@ -150,7 +155,7 @@ test.skipIf(!hasChromium)('the page of a share group resends all of its dead let
   await page.getByText('All dead letters in dlq.jobs were resent.').waitFor();
   expect((await client.getTopic({ topic: 'jobs', totals: true })).records).toBe(1_002);
   const { records } = await client.readRecordsPage({ topic: 'jobs', partition: [2] });
-  expect(records).toMatchObject(Array(2).fill({ key: 'a', value: 'job', headers: [['trace', 't1']] }));
+  expect(records.slice(0, 2)).toMatchObject(Array(2).fill({ key: 'a', value: 'job', headers: [['trace', 't1']] }));
 });
 
 test.skipIf(!hasChromium)('a record can be edited before it is sent again, and binary data in it stay the same', async () => {

@@ -85,12 +85,22 @@ test('a resend writes to the topic that the share group reads, but not to a topi
     const headers = { '__dlq.errors.topic': 'payments', '__dlq.errors.partition': '0', '__dlq.errors.group': group };
     await send('mallory', 'POST', '/v1/topics/dlq.jobs/records', { value: 'forged', headers });
   }
+  const claimed = {
+    '__dlq.errors.topic': 'jobs',
+    '__dlq.errors.partition': '0',
+    '__dlq.errors.offset': '0',
+    '__dlq.errors.group': 'packers',
+  };
+  await send('mallory', 'POST', '/v1/topics/dlq.jobs/records', { value: 'made up', headers: claimed });
   const resend = async (body: object) => JSON.parse((await send('admin', 'POST', '/v1/topics/dlq.jobs/records/resend', body)).text);
 
   expect(await resend({})).toMatchObject({
     resent: [{ topic: 'jobs', records: 1 }],
-    skipped: [{ unconfirmedTopic: 'payments', records: 3 }],
+    skipped: [
+      { unconfirmedTopic: 'payments', records: 3 },
+      { unconfirmedTopic: 'jobs', records: 1 },
+    ],
   });
   expect(await cluster.records('payments')).toEqual([]);
-  expect(await resend({ allowedTopics: ['payments'] })).toMatchObject({ resent: [{ topic: 'payments', records: 3 }], skipped: [] });
+  expect(await resend({ allowedTopics: ['payments'] })).toMatchObject({ resent: [{ topic: 'payments', records: 3 }] });
 });

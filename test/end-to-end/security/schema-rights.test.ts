@@ -94,6 +94,7 @@ test('a user with only WRITE cannot create a context, but can register in one th
 
   await admin.post('/subjects/:.new:other-value/versions', schemaWith('a'));
   expect(await register()).toMatchObject({ id: 1 });
+  for (const mode of ['IMPORT', 'READWRITE']) await admin.put('/mode/unrelated', { mode });
   expect((await send('admin', '/v1/topics/own/settings')).text).not.toContain('.new');
 });
 
