@@ -22,6 +22,10 @@ export const campaigns: NamedPrograms = {
   },
   follow: { summary: 'follow a topic over HTTP while brokers are killed', command: ['test/campaigns/follow/main.ts'] },
   fuzz: { summary: 'send hostile requests to a cluster under load', command: ['test/campaigns/fuzz/main.ts'] },
+  decoding: {
+    summary: 'decode and validate expensive records on 60 connections, and measure how long heartbeats wait (needs Linux)',
+    command: ['test/campaigns/decoding/main.ts'],
+  },
   jobs: { summary: 'pass failing jobs through work() while brokers are killed', command: ['test/campaigns/jobs/main.ts'] },
   queues: { summary: 'work through a queue with a share group while brokers are killed', command: ['test/campaigns/queues/main.ts'] },
   retention: {

@@ -102,9 +102,18 @@ export class KafkaClient {
 
   /** Broker id of the active controller; -1 if there is none. */
   async controller(): Promise<number> {
+    return (await this.#describeQuorum())?.leaderId ?? -1;
+  }
+
+  /** Leader epoch of the metadata log, which each election raises; -1 if it is unknown. */
+  async controllerEpoch(): Promise<number> {
+    return (await this.#describeQuorum())?.leaderEpoch ?? -1;
+  }
+
+  async #describeQuorum() {
     const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }];
     const response = await this.#sendToAnyBroker((address) => this.#client.send(address, describeQuorum, { topics }));
-    return response.topics[0]?.partitions[0]?.leaderId ?? -1;
+    return response.topics[0]?.partitions[0];
   }
 
   /** Broker id of the coordinator of a group or a transactional id; -1 if there is none. */
