@@ -133,6 +133,7 @@ export { TopicInUseError } from './restore/reserve-topic.ts';
 export { findUnfinishedRestore, restoreTopic, type TopicRestoreResult } from './restore/restore-topic.ts';
 export { isRetriableFailure, TopicDeletedError, withRetry } from './retry.ts';
 export { decodeRecord, namesSchema, type RecordSchemas, recordParts } from './schemas/decode-record.ts';
+export { describeDecodingLimit } from './schemas/payload-tasks.ts';
 export { RecordDecoder, type SchemaAccess } from './schemas/record-decoder.ts';
 export { asGivenText, RecordEncoder, type SchemaChoice, SchemaMismatch } from './schemas/record-encoder.ts';
 export { TopicContexts } from './schemas/topic-contexts.ts';

@@ -1,6 +1,6 @@
 /** The work on one payload as plain data, so that it is the same in both threads. */
 import { type DecodedPart, isNestedDeeper, maxEmbeddedDepth } from '#notation';
-import { PayloadError } from '#schemas/model/errors.ts';
+import { PayloadError, PayloadLimitError } from '#schemas/model/errors.ts';
 import type { ParsedSchema } from '#schemas/model/format.ts';
 import type { NamedPayload } from '#schemas/model/wire.ts';
 
@@ -49,6 +49,11 @@ export function decodePart(schema: PayloadSchema, { id, payload }: NamedPayload)
     return { json, schema: typeof id === 'number' ? { id, type, message } : { guid: id, type, message } };
   } catch (error) {
     if (!(error instanceof PayloadError)) throw error;
+    if (error instanceof PayloadLimitError) return { error: describeDecodingLimit(error) };
     return { error: `The bytes do not match schema ${id}: ${error.message}` };
   }
+}
+
+export function describeDecodingLimit({ reason }: PayloadLimitError): string {
+  return `The data is too large to show as JSON: ${reason}. Read its bytes without decoding (decode=false), or use a Kafka client.`;
 }

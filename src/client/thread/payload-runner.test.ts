@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { finishSteps, NodeClock } from '#platform';
 import { PayloadError, parseSchema, type SchemaType } from '#schemas';
+import { PayloadLimitError } from '#schemas/model/errors.ts';
 import { SharingRunner } from './payload-runner.ts';
 
 function codecOf(type: SchemaType, schema: unknown) {
@@ -51,4 +52,28 @@ test('users take turns, however many tasks one of them has', async () => {
   await Promise.all(['greedy', 'greedy', 'greedy', 'greedy', 'shop'].map(validate));
 
   expect(order.indexOf('shop')).toBe(1);
+});
+
+/** An Avro payload with this many rows of 1,000 characters. @param count in Avro's encoding */
+const rowsOf = (count: string, length: number) => Buffer.concat([Buffer.from(count, 'hex'), Buffer.alloc(length + 1)]);
+const longNames = codecOf('AVRO', {
+  type: 'array',
+  items: { type: 'record', name: 'Row', fields: [{ name: 'f'.repeat(993), type: 'int' }] },
+});
+
+test('long JSON is built in the thread, even if that takes no time', async () => {
+  const clock = Object.assign(new NodeClock(), { monotonic: () => 0 });
+
+  const decoded = new SharingRunner(clock, 'alice', () => {}).run(longNames, { action: 'decode', payload: rowsOf('9003', 200) });
+
+  await expect(decoded).resolves.toHaveLength(200_001);
+});
+
+test('a valid payload whose JSON is too long is not called a mismatch', async () => {
+  const payload = rowsOf('c0b802', 20_000);
+
+  expect(await runnerOf('alice').run(longNames, { action: 'decodePart', id: 1, payload })).toEqual({
+    error: expect.stringMatching(/^The data is too large to show as JSON.*decode=false/),
+  });
+  await expect(runnerOf('alice').run(longNames, { action: 'decode', payload })).rejects.toBeInstanceOf(PayloadLimitError);
 });

@@ -1,5 +1,5 @@
 import type { Clock } from '#platform';
-import { PayloadError } from '#schemas/model/errors.ts';
+import { PayloadError, PayloadLimitError } from '#schemas/model/errors.ts';
 import type { SchemaText } from '#schemas/model/format.ts';
 import { interrupted, tryBriefly } from '#schemas/model/payload-work.ts';
 import { type PayloadResult, type PayloadSchema, type PayloadTask, runPayloadTask } from '../schemas/payload-tasks.ts';
@@ -64,7 +64,7 @@ export class SharingRunner implements PayloadRunner {
     };
     const outcome = await runInRecordThread('payload', { user: this.#user, bytes: sizeOf(task), create });
     this.#onThreadTime(outcome.busyMs);
-    if (!('result' in outcome)) throw new PayloadError(outcome.field, outcome.reason);
+    if (!('result' in outcome)) throw new (outcome.isLimit ? PayloadLimitError : PayloadError)(outcome.field, outcome.reason);
     const { result } = outcome;
     return ArrayBuffer.isView(result) ? Buffer.from(result.buffer, result.byteOffset, result.byteLength) : result;
   }

@@ -3,7 +3,7 @@ import { getPriority, setPriority } from 'node:os';
 import { parentPort } from 'node:worker_threads';
 import { collectGarbage } from '#platform/node/tricks/heap-flags.ts';
 import { KafkaError } from '#protocol/records/index.ts';
-import { PayloadError } from '#schemas/model/errors.ts';
+import { PayloadError, PayloadLimitError } from '#schemas/model/errors.ts';
 import { runPayloadTask } from '../schemas/payload-tasks.ts';
 import { type BatchSearch, searchBatches } from './search-batches.ts';
 import { SearchDecoder } from './search-decoder.ts';
@@ -47,6 +47,6 @@ async function workOnPayload({ schema, work }: ThreadTasks['payload']['task']): 
     return { result: runPayloadTask(parsed, task) };
   } catch (error) {
     if (!(error instanceof PayloadError)) throw error;
-    return { field: error.field, reason: error.reason };
+    return { field: error.field, reason: error.reason, isLimit: error instanceof PayloadLimitError };
   }
 }

@@ -13,7 +13,7 @@ export interface ThreadTasks {
   readonly payload: {
     /** Without a schema, the payload is Protobuf. */
     readonly task: { readonly schema: SentSchema | undefined; readonly work: PayloadTask };
-    readonly outcome: { readonly result: unknown } | { readonly field: string; readonly reason: string };
+    readonly outcome: { readonly result: unknown } | { readonly field: string; readonly reason: string; readonly isLimit: boolean };
   };
 }
 

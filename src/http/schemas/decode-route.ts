@@ -1,8 +1,8 @@
 import Type, { type Static } from 'typebox';
-import type { PayloadRunner, RunnableSchema } from '#client';
+import { describeDecodingLimit, type PayloadRunner, type RunnableSchema } from '#client';
 import { type Task, wait } from '#platform';
 import type { RecordPart } from '#schemas';
-import { PayloadError } from '#schemas/model/errors.ts';
+import { PayloadError, PayloadLimitError } from '#schemas/model/errors.ts';
 import { findPayload, schemaIdHeaders } from '#schemas/model/wire.ts';
 import { HttpProblem } from '../errors/problem.ts';
 import { SubjectRights } from '../registry/subject-rights.ts';
@@ -137,6 +137,7 @@ function* attempt(
     return { json: yield* wait(payloads.run(codec, { action: 'decode', payload, recordName })) };
   } catch (error) {
     if (!(error instanceof PayloadError)) throw error;
+    if (error instanceof PayloadLimitError) return { error: describeDecodingLimit(error) };
     return { error: `The data does not match the schema: ${error.message}` };
   }
 }

@@ -1,7 +1,5 @@
 import { bytesToJson, doubleToJson, floatToJson } from '../json-text/index.ts';
-import { PayloadError } from '../model/errors.ts';
-import { schemaLimits } from '../model/limits.ts';
-import { PayloadWork, workForPayload } from '../model/payload-work.ts';
+import { checkJsonLength, PayloadWork, workForPayload } from '../model/payload-work.ts';
 import { ByteReader } from './binary.ts';
 import type { LogicalType } from './logical-types.ts';
 import { deeper, freeRecordWork, Mismatch } from './mismatch.ts';
@@ -133,6 +131,6 @@ class Decoder {
 }
 
 function limited(json: string): string {
-  if (json.length <= schemaLimits.maxJsonLength) return json;
-  throw new PayloadError('', `the JSON of the payload has more than ${schemaLimits.maxJsonLength} characters`);
+  checkJsonLength(json.length);
+  return json;
 }

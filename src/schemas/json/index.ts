@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { Steps } from '#platform';
 import { type JsonNode, parsePayloadJson, printJson, printJsonInSteps } from '../json-text/index.ts';
-import { PayloadError } from '../model/errors.ts';
+import { PayloadError, PayloadLimitError } from '../model/errors.ts';
 import type { ComparisonOptions, Incompatibility, ParsedSchema, ParseOptions, SchemaText } from '../model/format.ts';
 import { schemaLimits } from '../model/limits.ts';
 import { workForPayload } from '../model/payload-work.ts';
@@ -81,7 +81,8 @@ class JsonSchema implements ParsedSchema {
 }
 
 function textOf(bytes: Buffer): string {
-  if (bytes.length > schemaLimits.maxJsonLength) throw new PayloadError('', `the JSON has more than ${schemaLimits.maxJsonLength} bytes`);
+  if (bytes.length > schemaLimits.maxJsonLength)
+    throw new PayloadLimitError('', `the JSON has more than ${schemaLimits.maxJsonLength} bytes`);
   if (!isUtf8(bytes)) throw new PayloadError('', 'expected JSON, but found bytes that are not UTF-8');
   return bytes.toString();
 }

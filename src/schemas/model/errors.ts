@@ -99,3 +99,6 @@ export class PayloadError extends Error {
     this.reason = reason;
   }
 }
+
+/** The work on a payload has reached a limit. The payload may still match its schema. */
+export class PayloadLimitError extends PayloadError {}

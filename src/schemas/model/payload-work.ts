@@ -1,5 +1,5 @@
 /** Counts the work on one payload. The count decides whether a payload is refused, so all brokers agree. Time decides only where it runs. */
-import { PayloadError } from './errors.ts';
+import { PayloadLimitError } from './errors.ts';
 import { schemaLimits } from './limits.ts';
 
 /** Compression makes a payload of any size cheap to send, so only this many bytes raise its limit. */
@@ -8,6 +8,8 @@ const maxCountedBytes = 2 * 1024 * 1024;
 const checkInterval = 256;
 /** A single step of more work, such as a pattern on a long string, could itself take too long. */
 const maxStep = 2_000;
+/** Longer JSON is quick to build from shared field names, but slow to copy, and its memory must be counted. */
+const maxBriefJsonLength = 128 * 1024;
 
 /** It is no Error, so that it has no stack trace, and no format takes it for a mistake in the payload. */
 export const interrupted = Symbol('interrupted');
@@ -29,6 +31,14 @@ export function tryBriefly<Result>(work: () => Result, check: () => boolean): Re
   } finally {
     isOverdue = undefined;
   }
+}
+
+/** Call it while the JSON of a payload grows. @throws PayloadLimitError */
+export function checkJsonLength(length: number): void {
+  if (length <= maxBriefJsonLength) return;
+  if (isOverdue !== undefined) throw interrupted;
+  if (length > schemaLimits.maxJsonLength)
+    throw new PayloadLimitError('', `the JSON has more than ${schemaLimits.maxJsonLength} characters`);
 }
 
 /** One unit is about the time to check one value. */
@@ -61,6 +71,6 @@ export class PayloadWork {
   }
 
   protected limitError(limit: number): unknown {
-    return new PayloadError('', `checking the value takes more than ${limit} steps; send smaller records, or simplify the schema`);
+    return new PayloadLimitError('', `checking the value takes more than ${limit} steps; send smaller records, or simplify the schema`);
   }
 }

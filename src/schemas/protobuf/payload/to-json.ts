@@ -1,5 +1,5 @@
 import { bytesToJson, doubleToJson, floatToJson } from '../../json-text/index.ts';
-import { schemaLimits } from '../../model/limits.ts';
+import { checkJsonLength } from '../../model/payload-work.ts';
 import { byNumber, type Extensions, type Field, Message } from '../definitions.ts';
 import { isNullValue, jsonFormOf, unknownFieldsKey } from './json-forms.ts';
 import { MessageValue, readMessage, type Value, zeroOf } from './message-value.ts';
@@ -58,8 +58,7 @@ class JsonPrinter {
 
   #add(text: string): void {
     this.json += text;
-    if (this.json.length > schemaLimits.maxJsonLength)
-      throw new Mismatch(`the JSON has more than ${schemaLimits.maxJsonLength} characters`);
+    checkJsonLength(this.json.length);
   }
 
   /** The message in an Any, if the schema has its type and the bytes are valid. */

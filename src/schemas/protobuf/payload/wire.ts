@@ -1,6 +1,6 @@
 /** Protobuf's binary encoding: https://protobuf.dev/programming-guides/encoding/ */
 import { formatPath } from '../../json-text/index.ts';
-import { PayloadError } from '../../model/errors.ts';
+import { PayloadError, PayloadLimitError } from '../../model/errors.ts';
 import { PayloadWork, workForPayload } from '../../model/payload-work.ts';
 import { protobufLimits } from '../limits.ts';
 
@@ -16,6 +16,8 @@ export class Mismatch {
   }
 }
 
+class LimitReached extends Mismatch {}
+
 /** Adds to the path of an exception, if it is a {@link Mismatch}. */
 export function within(exception: unknown, ...path: (string | number)[]): unknown {
   if (exception instanceof Mismatch) exception.path.unshift(...path);
@@ -23,7 +25,8 @@ export function within(exception: unknown, ...path: (string | number)[]): unknow
 }
 
 export function toPayloadError(exception: unknown): unknown {
-  return exception instanceof Mismatch ? new PayloadError(formatPath(exception.path), exception.reason) : exception;
+  if (!(exception instanceof Mismatch)) return exception;
+  return new (exception instanceof LimitReached ? PayloadLimitError : PayloadError)(formatPath(exception.path), exception.reason);
 }
 
 export function checkDepth(depth: number): void {
@@ -33,7 +36,7 @@ export function checkDepth(depth: number): void {
 /** Reports its limit as a {@link Mismatch}, which gets the path of the field. */
 export class Work extends PayloadWork {
   protected override limitError(limit: number): Mismatch {
-    return new Mismatch(`too many values; the limit is about ${limit}`);
+    return new LimitReached(`too many values; the limit is about ${limit}`);
   }
 }
 
