@@ -141,7 +141,8 @@ export class RecordEncoder {
     const isRequired = Object.values(choice).some((each) => each !== undefined) || (encode === true && part === 'value');
     const codec = await codecs?.findVersion(subject, version ?? 'latest', { isCurrent });
     if (codec !== undefined && (await this.#access.mayRead(codec, topic))) return checkContext(codec, topic, context);
-    if (!isRequired) return undefined;
+    // The subject can be an alias of one that the writer may not read. Plain JSON would then break the readers of the topic.
+    if (codec === undefined && !isRequired) return undefined;
     const missing = `${version === undefined ? 'Subject' : `Version ${version} of subject`} ${JSON.stringify(subject)}`;
     throw new RegistryError('SUBJECT_NOT_FOUND', `${missing} does not exist, or you may not read it.`);
   }

@@ -241,6 +241,16 @@ describe('reading with a schema', () => {
     expect((await write('orders', { value: {}, valueSchema: { id: 2 } })).statusCode).toBe(404);
   });
 
+  test('a write is refused if the subject of the topic is an alias of one that the client may not read', async () => {
+    await registry.register('secret-value', { schema: recordOf('Secret', { name: 'salary', type: 'int' }) });
+    await registry.updateConfig('plain-value', { alias: 'secret-value' });
+
+    const response = await write('plain', { value: { salary: 1 } });
+
+    expect([response.statusCode, written()]).toEqual([404, []]);
+    expect(response.body).not.toContain('secret');
+  });
+
   test('streams that share a tail each decode with their own rights', async () => {
     await registry.register('secret-value', { schema: recordOf('Secret', { name: 'salary', type: 'int' }) });
     const server = await startRecordServer();
