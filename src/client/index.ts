@@ -148,7 +148,7 @@ export {
 } from './share/claims.ts';
 export { prepareShareGroup } from './share/prepare-group.ts';
 export { deleteShareOffsets } from './share/share-offsets.ts';
-export { blockingRunner, type PayloadRunner, type RunnableSchema, SharingRunner } from './thread/payload-runner.ts';
+export { blockingRunner, type PayloadRunner, type ResultMemory, type RunnableSchema, SharingRunner } from './thread/payload-runner.ts';
 export { runInRecordThread, startRecordThread } from './thread/record-thread.ts';
 export { maxUnknownIds, type SearchSchema, type UnknownSchema } from './thread/search-decoder.ts';
 export { textLengthOf, toSentSchema } from './thread/sent-schemas.ts';

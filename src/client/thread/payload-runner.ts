@@ -1,3 +1,4 @@
+import { type DecodedPart, jsonOfPart } from '#notation';
 import type { Clock } from '#platform';
 import { PayloadError, PayloadLimitError } from '#schemas/model/errors.ts';
 import type { SchemaText } from '#schemas/model/format.ts';
@@ -24,6 +25,15 @@ export interface PayloadRunner {
   run<Task extends PayloadTask>(codec: RunnableSchema, task: Task): PayloadResult<Task> | Promise<PayloadResult<Task>>;
 }
 
+/** Counts the decoded JSON that a caller holds, and delays further decoding while there is too much. */
+export interface ResultMemory {
+  /** Whether a short result may be added at once. */
+  readonly hasRoom: boolean;
+  add(length: number): void;
+  /** Runs a decode whose result can have any size, when there is room. `decode` must {@link add} its result. */
+  run<Result>(decode: () => Promise<Result>): Promise<Result>;
+}
+
 /** For a process that serves nobody else, such as a command. */
 export const blockingRunner: PayloadRunner = { run: ({ schema }, task) => runPayloadTask(schema, task) as never };
 
@@ -32,27 +42,31 @@ export class SharingRunner implements PayloadRunner {
   readonly #clock: Clock;
   readonly #user: string;
   readonly #onThreadTime: (busyMs: number) => void;
+  readonly #results: ResultMemory | undefined;
 
   /** @param onThreadTime gets the CPU time in the thread */
-  constructor(clock: Clock, user: string, onThreadTime: (busyMs: number) => void) {
+  constructor(clock: Clock, user: string, onThreadTime: (busyMs: number) => void, results?: ResultMemory) {
     this.#clock = clock;
     this.#user = user;
     this.#onThreadTime = onThreadTime;
+    this.#results = results;
   }
 
   run<Task extends PayloadTask>(codec: RunnableSchema, task: Task): PayloadResult<Task> | Promise<PayloadResult<Task>> {
     const { schema } = codec;
     const bytes = sizeOf(task);
-    if (bytes <= (task.action === 'validate' && schema.type !== 'JSON' ? maxSkippedBytes : maxInlineBytes)) {
+    const results = task.action === 'decode' || task.action === 'decodePart' ? this.#results : undefined;
+    if (results?.hasRoom !== false && bytes <= (task.action === 'validate' && schema.type !== 'JSON' ? maxSkippedBytes : maxInlineBytes)) {
       let deadline: number | undefined;
       const isOverdue = () => {
         const now = this.#clock.monotonic();
         return now > (deadline ??= now + maxInlineMs);
       };
       const result = tryBriefly(() => runPayloadTask(schema, task), isOverdue);
-      if (result !== interrupted) return result as PayloadResult<Task>;
+      if (result !== interrupted) return counted(result, results) as PayloadResult<Task>;
     }
-    return this.#runInThread(codec, task) as Promise<PayloadResult<Task>>;
+    const runInThread = async () => counted(await this.#runInThread(codec, task), results);
+    return (results === undefined ? runInThread() : results.run(runInThread)) as Promise<PayloadResult<Task>>;
   }
 
   async #runInThread({ text }: RunnableSchema, task: PayloadTask): Promise<unknown> {
@@ -68,6 +82,11 @@ export class SharingRunner implements PayloadRunner {
     const { result } = outcome;
     return ArrayBuffer.isView(result) ? Buffer.from(result.buffer, result.byteOffset, result.byteLength) : result;
   }
+}
+
+function counted(result: unknown, results: ResultMemory | undefined): unknown {
+  results?.add((typeof result === 'string' ? result : jsonOfPart(result as DecodedPart))?.length ?? 0);
+  return result;
 }
 
 function sizeOf(task: PayloadTask): number {

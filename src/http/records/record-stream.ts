@@ -1,5 +1,6 @@
 import type { ValueFormat } from '#notation';
 import type { Clock, Scheduler } from '#platform';
+import type { DecodedResults } from '../schemas/decoded-memory.ts';
 import { CursorWriter } from './cursor.ts';
 import type { RecordReader } from './record-reader.ts';
 import type { SearchProgress } from './search-progress.ts';
@@ -27,6 +28,7 @@ export interface StreamServices {
   readonly reader: RecordReader;
   readonly format: StreamFormat;
   readonly output: StreamOutput;
+  readonly decoded: Pick<DecodedResults, 'length' | 'release'>;
   readonly clock: Clock;
   /** Waits while the client is above its quota. */
   countBytes(bytes: number): Promise<void> | undefined;
@@ -67,7 +69,7 @@ export class RecordStream {
     for (;;) {
       await scheduler.pause();
       // Keep no records in variables here. Otherwise, the reader could not free their memory while the client does not read.
-      await this.#write(this.#formatRecords());
+      await this.#writeRecords();
       const now = clock.monotonic();
       const isComplete = this.#count >= limit || reader.isFinished;
       if (progress?.isDue(now) || (progress && isComplete))
@@ -85,6 +87,15 @@ export class RecordStream {
       if (reader.isFinished || reader.isThrottled) continue;
       if (await reader.confirmEnd()) return this.#services.knowsLatestRecords() ? 'complete' : 'interrupted';
     }
+  }
+
+  async #writeRecords(): Promise<void> {
+    const { decoded } = this.#services;
+    const writing = this.#write(this.#formatRecords());
+    // The next record can be decoded during the write, and must stay counted.
+    const { length } = decoded;
+    await writing;
+    decoded.release(length);
   }
 
   async #write(text: string): Promise<void> {

@@ -255,7 +255,7 @@ async function sendStream(
   request: FastifyRequest,
   reply: FastifyReply,
 ): Promise<void> {
-  const { clock, tails, hasSession, log } = context;
+  const { clock, tails, hasSession, log, decoded } = context;
   const response = reply.raw;
   reply.hijack();
   response.setTimeout(streamTimeoutMs);
@@ -276,7 +276,7 @@ async function sendStream(
   const countBytes = (bytes: number) => context.quota.countAndWait(bytes, output);
   try {
     const end = await new RecordStream(
-      { reader, format, output, clock, scheduler: tails.scheduler, countBytes, knowsLatestRecords: hasSession },
+      { reader, format, output, decoded, clock, scheduler: tails.scheduler, countBytes, knowsLatestRecords: hasSession },
       streamRequest,
     ).run();
     const { waitMs, limit } = streamRequest;

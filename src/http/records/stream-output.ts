@@ -1,10 +1,11 @@
 import type { ServerResponse } from 'node:http';
 import type { Clock } from '#platform';
 import type { MemoryAccount } from '#transport';
+import type { DecodedResults } from '../schemas/decoded-memory.ts';
 
 /** Time without reads of the client after which the records in memory are freed. */
 const slowClientMs = 1_000;
-/** Time without reads of the client after which it is disconnected, if memory is scarce. */
+/** Time without reads of the client after which it is disconnected, if memory is scarce or others wait for it. */
 const stalledClientMs = 30_000;
 
 /** Writes a stream only as fast as its client reads. */
@@ -12,11 +13,13 @@ export class StreamOutput {
   readonly #response: ServerResponse;
   readonly #clock: Clock;
   readonly #memory: MemoryAccount;
+  readonly #decoded: DecodedResults | undefined;
 
-  constructor(response: ServerResponse, { clock, memory }: { clock: Clock; memory: MemoryAccount }) {
+  constructor(response: ServerResponse, { clock, memory, decoded }: { clock: Clock; memory: MemoryAccount; decoded?: DecodedResults }) {
     this.#response = response;
     this.#clock = clock;
     this.#memory = memory;
+    this.#decoded = decoded;
   }
 
   /** Whether the client has disconnected. */
@@ -40,7 +43,7 @@ export class StreamOutput {
     const { promise, resolve } = Promise.withResolvers<void>();
     const slowTimer = this.#clock.after(slowClientMs, onSlow);
     const stallTimer = this.#clock.every(stalledClientMs, () => {
-      if (this.#memory.isScarce) response.destroy();
+      if (this.#memory.isScarce || this.#decoded?.isBlocking) response.destroy();
     });
     response.once('drain', resolve).once('close', resolve);
     this.#memory.add(bytes);

@@ -11,6 +11,7 @@ import type { MessageProducer } from '../records/message-producer.ts';
 import type { TopicTails } from '../records/topic-tail.ts';
 import type { Registries } from '../registry/registries.ts';
 import type { RequestBody } from '../request/request-body.ts';
+import type { DecodedResults } from '../schemas/decoded-memory.ts';
 import type { HttpAudit } from '../security/audit-logins.ts';
 import type { LiveCaller } from '../security/live-caller.ts';
 import type { Tickets } from '../security/tickets.ts';
@@ -51,6 +52,8 @@ export interface RouteContext {
   readonly log: Logger;
   /** Memory budget for the bodies of requests and responses. */
   readonly memory: MemoryAccount;
+  /** The memory of the records that this request has decoded. */
+  readonly decoded: DecodedResults;
   readonly tickets: Tickets;
   /** Whether this port checks the passwords and tokens of clients. */
   readonly acceptsLogins: boolean;

@@ -26,8 +26,8 @@ export function schemaAccessOf(context: RouteContext): SchemaAccess {
   };
 }
 
-export function payloadRunnerOf({ clock, quota }: RouteContext): PayloadRunner {
-  return new SharingRunner(clock, quota.user, (busyMs) => quota.countBusyTime(busyMs));
+export function payloadRunnerOf({ clock, quota, decoded }: RouteContext): PayloadRunner {
+  return new SharingRunner(clock, quota.user, (busyMs) => quota.countBusyTime(busyMs), decoded);
 }
 
 async function mayReadOneOf(subjects: readonly string[], topic: string, context: RouteContext): Promise<boolean> {

@@ -23,7 +23,7 @@ type Handler = (request: FastifyRequest, reply: FastifyReply) => unknown;
 
 /** Builds the Fastify application from the route table. @param contextOf creates the services for one request */
 export async function buildApplication(
-  contextOf: (request: FastifyRequest, route: Route) => RouteContext,
+  contextOf: (request: FastifyRequest, route: Route, reply: FastifyReply) => RouteContext,
   options: ApplicationOptions,
 ): Promise<FastifyInstance> {
   const { clock, log, controls } = options;
@@ -47,7 +47,7 @@ export async function buildApplication(
   });
   application.setNotFoundHandler((request, reply) => sendProblem(reply, unknownRouteError(served, request), request.api.problems));
   await clock.scheduler.map(served, (route) => {
-    const handler: Handler = (request, reply) => serve(route, contextOf(request, route), validator, request, reply);
+    const handler: Handler = (request, reply) => serve(route, contextOf(request, route, reply), validator, request, reply);
     application.route({
       method: route.method,
       url: toFastifyPath(route),
@@ -94,6 +94,7 @@ async function serve(route: Route, context: RouteContext, validator: InputValida
     throw httpProblemOfException(error, route.method === 'GET' ? 'read' : 'write', 'the cluster');
   } finally {
     body.release();
+    context.decoded.close();
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Server } from 'node:http';
-import type { FastifyInstance, FastifyRequest } from 'fastify';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { type Cluster, ClusterWithTimeouts } from '#client';
 import type { Metrics } from '#metrics';
 import { type Clock, type Logger, Semaphore } from '#platform';
@@ -12,6 +12,7 @@ import { BodyMemory } from '../request/body-memory.ts';
 import { RequestBody } from '../request/request-body.ts';
 import type { RouteContext } from '../route/context.ts';
 import type { Route } from '../route/route.ts';
+import { DecodedMemory, DecodedResults } from '../schemas/decoded-memory.ts';
 import { acceptsLogins } from '../security/authentication.ts';
 import { isBrokerOrigin } from '../security/broker-addresses.ts';
 import { CrossSiteGuard } from '../security/guard.ts';
@@ -72,10 +73,11 @@ function createContextFactory(
   { backend, clock, log, readyWaitMs = 5_000, ...options }: HttpListenerOptions,
   { limits, times, memory, tickets, controls, audit, isReadOnly }: ApplicationOptions,
   closing: AbortSignal,
-): (request: FastifyRequest, route: Route) => RouteContext {
+): (request: FastifyRequest, route: Route, reply: FastifyReply) => RouteContext {
   const retryTimeouts = { ...defaultRetryTimeouts, ...options.retryTimeouts };
   const bodies = { maxBytes: limits.bodyBytes, memory: new BodyMemory({ memory, clock, limits }), parsing: new Semaphore(1), clock };
   const { broker } = backend;
+  const decodedMemory = new DecodedMemory(memory);
   const registries = new Registries(broker, options.access?.schemaRegistry);
   const metrics = createLazyMetrics(broker, { http: times, clock, log });
   /** Services that many clients use together. Each of them requires the `LiveCaller` of a client to write or deliver its records. */
@@ -94,7 +96,7 @@ function createContextFactory(
     }
     return services;
   };
-  return (request, route) => {
+  return (request, route, reply) => {
     const client = callerOf(request.socket, request.login);
     const quotaClient = { principal: request.login.principal, clientId: client.clientId, brokerId: undefined };
     const quota =
@@ -121,6 +123,7 @@ function createContextFactory(
       quota,
       body: new RequestBody(request.raw, { ...bodies, quota }),
       memory,
+      decoded: new DecodedResults(decodedMemory, quota.user, reply.raw),
       log,
       tickets,
       acceptsLogins: acceptsLogins(request),

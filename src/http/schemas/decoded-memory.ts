@@ -1,0 +1,171 @@
+/** Bounds the memory of decoded records. A few bytes can decode to 16 MiB, and the size is known only afterwards. */
+import type { ServerResponse } from 'node:http';
+import type { ResultMemory } from '#client';
+import { schemaLimits } from '#schemas/model/limits.ts';
+import type { MemoryAccount } from '#transport';
+import { HttpProblem } from '../errors/problem.ts';
+import { onResponseEnd } from '../request/response-end.ts';
+
+/** Length of the JSON that a request may hold uncounted, so that small reads never wait. */
+const freeLength = 128 * 1024;
+/** Copies of the JSON in memory: as a result, and in the text of the response. */
+const copies = 2;
+/** The part of the memory for HTTP above which the requests of a user wait. */
+const shareOfUser = 1 / 4;
+/** All users together may always hold this much, so that one user cannot block the others on a small broker. */
+const minTotalBytes = 4 * copies * schemaLimits.maxJsonLength;
+
+interface User {
+  /** The counted bytes of each request, oldest first. */
+  readonly held: Map<DecodedResults, number>;
+  bytes: number;
+  /** Only one long decode runs at a time, because its size is still unknown. */
+  isDecoding: boolean;
+}
+
+interface Waiter {
+  readonly request: DecodedResults;
+  start(): void;
+  fail(error: Error): void;
+}
+
+/** The decoded JSON of all requests. It counts in the memory for HTTP until its request hands it over to the response. */
+export class DecodedMemory {
+  readonly #memory: MemoryAccount;
+  readonly #users = new Map<string, User>();
+  readonly #waiting = new Set<Waiter>();
+  #bytes = 0;
+
+  constructor(memory: MemoryAccount) {
+    this.#memory = memory;
+  }
+
+  /** The oldest holder of a user always has room. Otherwise, requests with half of their results could wait for each other. */
+  hasRoom(request: DecodedResults): boolean {
+    const { limitBytes } = this.#memory;
+    const user = this.#users.get(request.user);
+    if ((user?.bytes ?? 0) < limitBytes * shareOfUser && this.#bytes < Math.max(limitBytes, minTotalBytes)) return true;
+    return user?.held.keys().next().value === request;
+  }
+
+  /** Whether a request holds memory while another one waits for room. */
+  isBlocking(request: DecodedResults): boolean {
+    return this.#users.get(request.user)?.held.has(request) === true && [...this.#waiting].some((each) => !this.hasRoom(each.request));
+  }
+
+  /** Sets the memory that a request holds. */
+  count(request: DecodedResults, bytes: number): void {
+    const user = this.#userOf(request);
+    const added = bytes - (user.held.get(request) ?? 0);
+    if (bytes === 0) user.held.delete(request);
+    else user.held.set(request, bytes);
+    user.bytes += added;
+    this.#bytes += added;
+    if (added > 0) this.#memory.add(added);
+    else {
+      this.#memory.release(-added);
+      this.#startWaiting();
+    }
+  }
+
+  /** Waits for room and for the turn of a long decode. Call {@link endTurn} after it. */
+  takeTurn(request: DecodedResults): Promise<void> {
+    return new Promise((start, fail) => {
+      this.#waiting.add({ request, start, fail });
+      this.#startWaiting();
+    });
+  }
+
+  endTurn(request: DecodedResults): void {
+    this.#userOf(request).isDecoding = false;
+    this.#startWaiting();
+  }
+
+  /** Fails the waiting decodes of a request. */
+  cancel(request: DecodedResults): void {
+    for (const waiter of this.#waiting) if (waiter.request === request && this.#waiting.delete(waiter)) waiter.fail(endedError());
+  }
+
+  #startWaiting(): void {
+    for (const waiter of this.#waiting) {
+      const user = this.#userOf(waiter.request);
+      if (user.isDecoding || !this.hasRoom(waiter.request)) continue;
+      user.isDecoding = true;
+      this.#waiting.delete(waiter);
+      waiter.start();
+    }
+    for (const [name, user] of this.#users) if (user.bytes === 0 && !user.isDecoding) this.#users.delete(name);
+  }
+
+  #userOf({ user: name }: DecodedResults): User {
+    if (!this.#users.has(name)) this.#users.set(name, { held: new Map(), bytes: 0, isDecoding: false });
+    return this.#users.get(name)!;
+  }
+}
+
+/** The decoded JSON that one request holds. */
+export class DecodedResults implements ResultMemory {
+  readonly user: string;
+  readonly #all: DecodedMemory;
+  /** Undefined once this object listens for its end. */
+  #response: ServerResponse | undefined;
+  #length = 0;
+  #isClosed = false;
+
+  constructor(all: DecodedMemory, user: string, response: ServerResponse) {
+    this.#all = all;
+    this.user = user;
+    this.#response = response;
+  }
+
+  get length(): number {
+    return this.#length;
+  }
+
+  get hasRoom(): boolean {
+    return this.#length <= freeLength || this.#all.hasRoom(this);
+  }
+
+  get isBlocking(): boolean {
+    return this.#all.isBlocking(this);
+  }
+
+  add(length: number): void {
+    if (!this.#isClosed) this.#resize(this.#length + length);
+  }
+
+  /** Call it when a stream has sent results of this length. */
+  release(length: number): void {
+    this.add(-length);
+  }
+
+  /** @throws HttpProblem if the request ends first */
+  async run<Result>(decode: () => Promise<Result>): Promise<Result> {
+    if (this.#response !== undefined) onResponseEnd(this.#response, () => this.close());
+    this.#response = undefined;
+    if (this.#isClosed) throw endedError();
+    await this.#all.takeTurn(this);
+    try {
+      return await decode();
+    } finally {
+      this.#all.endTurn(this);
+    }
+  }
+
+  /** Call it when the route has returned. The memory of responses then counts the text. */
+  close(): void {
+    this.#isClosed = true;
+    if (this.#response === undefined) this.#all.cancel(this);
+    this.#resize(0);
+  }
+
+  #resize(length: number): void {
+    const wasCounted = this.#length > freeLength;
+    this.#length = length;
+    if (wasCounted || length > freeLength) this.#all.count(this, length > freeLength ? length * copies : 0);
+  }
+}
+
+function endedError(): HttpProblem {
+  return new HttpProblem(503, 'OVERLOADED', 'The request ended while it waited for memory to decode a record. Retry later.');
+}
