@@ -52,6 +52,9 @@ class Encoder {
   readonly #budget: PayloadWork;
   /** Whether the JSON is a default in a schema. There, bytes are characters, logical types are plain, and unions are always bare. */
   readonly #readsDefaults: boolean;
+  #defaults: Encoder | undefined;
+  /** The branch that each default has matched. Each row of a list can need the same default, and a failed attempt is slow. */
+  #defaultBranches: Map<UnionType, Map<JsonNode, number>> | undefined;
 
   constructor(writer: ByteWriter, budget: PayloadWork, readsDefaults: boolean) {
     this.#writer = writer;
@@ -178,7 +181,7 @@ class Encoder {
       this.value(type, { type: 'null', at: 0 }, depth);
       return;
     }
-    const defaults = new Encoder(this.#writer, this.#budget, true);
+    const defaults = this.#readsDefaults ? this : (this.#defaults ??= new Encoder(this.#writer, this.#budget, true));
     if (this.#attempt(() => defaults.value(type, node, depth)) === undefined) return;
     throw new Mismatch(() => `missing, and its default, ${describeJson(node)}, is not a valid ${describeType(type)}`);
   }
@@ -200,8 +203,8 @@ class Encoder {
   /** @param chosen the branch that a bare value means */
   union(type: UnionType, node: JsonNode, depth: number, chosen: number | undefined): void {
     if (this.#readsDefaults) {
-      if (type.branches.some((_, index) => this.#fits(type, index, node, depth))) return;
-      throw mismatch(describeType(type), node);
+      this.#unionDefault(type, node, depth);
+      return;
     }
     const writeBare = () => this.#branch(type, chosen ?? this.#findBareBranch(type, node, depth), node, depth);
     const [only] = node.type === 'object' && node.members.size === 1 ? node.members : [];
@@ -213,6 +216,19 @@ class Encoder {
     // The key names a branch, but it can also be the only key of a bare record or map.
     const failure = this.#attempt(() => this.#branch(type, index, only[1], depth));
     if (failure !== undefined && this.#attempt(writeBare) !== undefined) throw Mismatch.within(only[0], failure);
+  }
+
+  #unionDefault(type: UnionType, node: JsonNode, depth: number): void {
+    this.#defaultBranches ??= new Map();
+    const branches = this.#defaultBranches.get(type) ?? new Map<JsonNode, number>();
+    const known = branches.get(node);
+    if (known !== undefined) {
+      this.#branch(type, known, node, depth);
+      return;
+    }
+    const index = type.branches.findIndex((_, each) => this.#fits(type, each, node, depth));
+    if (index < 0) throw mismatch(describeType(type), node);
+    this.#defaultBranches.set(type, branches.set(node, index));
   }
 
   #findBareBranch(type: UnionType, node: JsonNode, depth: number): number {

@@ -213,3 +213,12 @@ test.each([
 ])('the cost of %s is explained', (_, schema, message) => {
   expect(finishSteps(avro(schema).explainCost!())).toEqual(message && expect.stringContaining(message));
 });
+
+test('sparse rows are encoded, even if their defaults are not of the first branch', () => {
+  const fields = Array.from({ length: 40 }, (_, index) => ({ name: `f${index}`, type: ['int', 'null'], default: null }));
+  const schema = avro({ type: 'array', items: { type: 'record', name: 'Row', fields } });
+
+  const payload = schema.encode(JSON.stringify(Array(20_000).fill({ f1: 1 })));
+
+  expect(payload).toHaveLength(3 + 20_000 * 41 + 1);
+});
