@@ -3,7 +3,9 @@ import type { JsonNode, JsonNumber } from '../json-text/index.ts';
 import { PayloadWork } from '../model/payload-work.ts';
 import { compilePattern, type Pattern } from './patterns.ts';
 import type { Bound, ObjectRules, Schema } from './schema.ts';
-import { isMultiple, isWithin, keyOf } from './values.ts';
+import { isMultiple, isWithin, keyOf, workOfMultiple } from './values.ts';
+
+const maxShortKeyLength = 64;
 
 /**
  * Limits the work for one payload, comparison or example. The operations whose time depends
@@ -11,6 +13,8 @@ import { isMultiple, isWithin, keyOf } from './values.ts';
  */
 export class Budget extends PayloadWork {
   #patterns: Map<string, Pattern> | undefined;
+  /** The numbers that stand for long keys, by key and by value. */
+  #numbered: { readonly keys: Map<string, string>; readonly nodes: Map<JsonNode, string> } | undefined;
   /** Counts the uses of patterns that RE2 cannot run. */
   guesses = 0;
 
@@ -50,14 +54,35 @@ export class Budget extends PayloadWork {
     return idKey(key);
   }
 
+  /** Like {@link keyOf}, but valid only with this budget. It reads a large value once, however many arrays around it need a key. */
+  shortKeyOf(node: JsonNode): string {
+    const known = this.#numbered?.nodes.get(node);
+    if (known !== undefined) return known;
+    let key: string;
+    if (node.type === 'array') {
+      this.spend(1 + node.items.length / 4);
+      key = `[${node.items.map((item) => this.shortKeyOf(item))}]`;
+    } else if (node.type === 'object') {
+      this.spend(1 + node.members.size);
+      key = `{${Array.from(node.members, ([name, value]) => `${JSON.stringify(name)}:${this.shortKeyOf(value)}`).sort()}}`;
+    } else key = keyOf(node);
+    this.spend(1 + key.length / (node.type === 'number' ? 2 : 32));
+    if (key.length <= maxShortKeyLength) return key;
+    const { keys, nodes } = (this.#numbered ??= { keys: new Map(), nodes: new Map() });
+    const id = idKey(key);
+    const short = keys.get(id) ?? `#${keys.size}`;
+    keys.set(id, short);
+    nodes.set(node, short);
+    return short;
+  }
+
   isWithin(inner: Bound, outer: Bound, keyword: 'minimum' | 'maximum'): boolean {
     this.spend(1 + (inner.limit.text.length + outer.limit.text.length) / 16);
     return isWithin(inner, outer, keyword);
   }
 
   isMultiple(value: JsonNumber, divisor: JsonNumber): boolean {
-    const digits = value.text.length + 4 * divisor.text.length;
-    this.spend(4 + digits / 4 + digits ** 2 / 1000);
+    this.spend(workOfMultiple(value.text.length, divisor));
     return isMultiple(value, divisor);
   }
 }

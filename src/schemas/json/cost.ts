@@ -4,6 +4,7 @@ import { quote } from '../json-text/index.ts';
 import { schemaLimits } from '../model/limits.ts';
 import { estimatePattern } from './patterns.ts';
 import type { Schema } from './schema.ts';
+import { workOfMultiple } from './values.ts';
 
 /** Generators pass each step through all of their callers, so deeper schemas are not followed. */
 const maxDepth = schemaLimits.maxDepth;
@@ -36,7 +37,10 @@ class Estimate {
     this.#perValue.set(schema, 1);
     const { values, number, string, object } = schema;
     let work =
-      1 + (values ? 2 : 0) + (number ? (number.multipleOf ? 12 : 5) : 0) + (string?.pattern ? 4 + this.#costOf(string.pattern) : 0);
+      1 +
+      (values ? 2 : 0) +
+      (number ? 5 + (number.multipleOf ? workOfMultiple(1, number.multipleOf) : 0) : 0) +
+      (string?.pattern ? 4 + this.#costOf(string.pattern) : 0);
     work += (object?.dependencies?.length ?? 0) / 4;
     for (const other of schemasOfSameValue(schema)) work += yield* this.perValue(other, depth + 1);
     this.#perValue.set(schema, work);
@@ -44,7 +48,7 @@ class Estimate {
     return work;
   }
 
-  /** The work for each byte of a value's content. A cycle adds nothing, because the validator remembers the results of `$ref`. */
+  /** The work for each byte of a value's content. A cycle adds nothing, because the validator remembers the results of references. */
   *perByte(schema: Schema, depth: number): Steps<number> {
     const known = this.#perByte.get(schema);
     if (known !== undefined || depth > maxDepth) return known ?? 0;

@@ -123,7 +123,7 @@ test.each([
     'steps',
   ],
   ['a huge exponent', { multipleOf: 3 }, '1e999999999', 'expected a multiple of 3'],
-  ['a huge number', { multipleOf: 3 }, '7'.repeat(100_000), 'steps'],
+  ['a huge number', { multipleOf: 3 }, '7'.repeat(100_000), 'a multiple of 3'],
 ])('validation ends for %s', (_, schema, payload, message) => {
   expect(errorOf(parse(schema), payload)).toContain(message);
 });

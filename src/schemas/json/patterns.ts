@@ -1,8 +1,11 @@
 /** The regular expressions of schemas. They have JavaScript's syntax, but RE2 runs them, because it needs only linear time. */
 import { BoundedMap, compileClientRe2, expandedSizeOf, translateToRe2 } from '#platform';
+import { measureWidth } from './pattern-width.ts';
 
 const maxPatternLength = 2000;
 const maxExpandedSize = 2000;
+/** A pattern with more states is worth the search for those that can be active together. */
+const maxUnmeasuredStates = 128;
 
 /** The costs are in the units of `schemaLimits.maxPayloadWork`. */
 export interface Pattern {
@@ -58,8 +61,10 @@ export function estimatePattern(source: string): Omit<Pattern, 'test'> & { reado
   // A Unicode class has hundreds of ranges, and RE2 copies them for each repetition.
   const unicodeClasses = source.match(/\\[pP]/g)?.length ?? 0;
   if (size > maxExpandedSize || unicodeClasses > 20) return unsupported;
-  const costPerCharacter = (8 + 2 * expandedSizeOf(withoutIdleStates(tokens).join(''))) / 16;
-  return { compilationCost: compilationCost + 40 * size + 5000 * unicodeClasses, costPerCharacter, translated };
+  const states = expandedSizeOf(withoutIdleStates(tokens).join(''));
+  const { width, steps } = states > maxUnmeasuredStates ? measureWidth(tokens) : { width: states, steps: 0 };
+  const costPerCharacter = (8 + 2 * Math.min(states, width)) / 16;
+  return { compilationCost: compilationCost + 40 * size + 5000 * unicodeClasses + steps / 8, costPerCharacter, translated };
 }
 
 function compile(source: string): Pattern {

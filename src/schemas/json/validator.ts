@@ -35,6 +35,9 @@ const maxNestedSchemas = 4 * schemaLimits.maxDepth;
 /** Limits for the results that one validation remembers. */
 const minRememberedWork = 32;
 const maxResults = 200_000;
+/** A new scope stays in memory, so it counts as much more than its time. */
+const scopeWork = 500;
+const noAnchors = new Map<string, Schema>();
 
 /** Why a value does not match. Most failures belong to branches of `anyOf` or `oneOf` and are dropped, so the text is built on demand. */
 export interface Failure {
@@ -48,6 +51,31 @@ export interface Failure {
 interface Result {
   readonly failure: Failure | undefined;
   readonly guesses: number;
+  readonly evaluated: Evaluated;
+}
+
+/** The targets of `$dynamicRef` at one point of a validation. The outermost resource with an anchor wins. */
+class DynamicScope {
+  readonly anchors: ReadonlyMap<string, Schema>;
+  /** A result can depend on the anchors, so each scope remembers its own. */
+  results: Map<Schema, Map<JsonNode, Result>> | undefined;
+  #inner: Map<Resource, DynamicScope> | undefined;
+
+  constructor(anchors: ReadonlyMap<string, Schema>) {
+    this.anchors = anchors;
+  }
+
+  enter(resource: Resource | undefined, budget: Budget): DynamicScope {
+    if (resource === undefined || resource.dynamicAnchors.size === 0) return this;
+    let inner = this.#inner?.get(resource);
+    if (inner === undefined) {
+      budget.spend(scopeWork + 4 * (resource.dynamicAnchors.size + this.anchors.size));
+      const anchors = new Map([...resource.dynamicAnchors, ...this.anchors]);
+      inner = anchors.size === this.anchors.size ? this : new DynamicScope(anchors);
+      (this.#inner ??= new Map()).set(resource, inner);
+    }
+    return inner;
+  }
 }
 
 /** The keys or indexes that a schema has checked. It exists only if `unevaluatedProperties` or `unevaluatedItems` needs it. */
@@ -63,12 +91,9 @@ export function toPayloadError({ path, reason }: Failure): PayloadError {
  */
 export class Validator {
   readonly #budget: Budget;
-  /** The resources of the schemas that are being checked, from the outside in. */
-  readonly #scope: (Resource | undefined)[] = [];
-  #results: Map<Schema, Map<JsonNode, Result>> | undefined;
+  #scope = new DynamicScope(noAnchors);
+  #depth = 0;
   #resultCount = 0;
-  /** A result that depends on the scope cannot be reused. */
-  #dynamicLookUps = 0;
 
   constructor(budget: Budget) {
     this.#budget = budget;
@@ -81,8 +106,10 @@ export class Validator {
     const { values } = schema;
     if (values !== undefined && !values.has(this.#budget.keyOf(node)))
       return fail(() => expectedButFound(describeValues(values), node), 'value');
-    if (this.#scope.push(schema.resource) > maxNestedSchemas)
+    if (++this.#depth > maxNestedSchemas)
       throw new PayloadError('', `checking the value needs more than ${maxNestedSchemas} nested schemas; look for a cycle of "$ref"`);
+    const outerScope = this.#scope;
+    this.#scope = outerScope.enter(schema.resource, this.#budget);
     const rest =
       node.type === 'object' ? schema.object?.unevaluatedProperties : node.type === 'array' ? schema.array?.unevaluatedItems : undefined;
     const own = rest === undefined ? evaluated : new Set<string | number>();
@@ -94,28 +121,37 @@ export class Validator {
     failure ??= schema.ref && this.#checkReferenced(schema.ref, node, own);
     failure ??= schema.logic && this.#checkLogic(schema.logic, node, own);
     failure ??= rest && this.#checkUnevaluated(rest, node as JsonObject | JsonArray, own!, evaluated);
-    this.#scope.pop();
+    this.#scope = outerScope;
+    this.#depth--;
     return failure;
   }
 
   /** Each branch of a recursive `oneOf` can check the same content again. Without remembered results, that takes exponential time. */
   #checkReferenced(schema: Schema, node: JsonNode, evaluated: Evaluated): Failure | undefined {
-    if (evaluated !== undefined) return this.check(schema, node, evaluated);
     const budget = this.#budget;
-    const known = this.#results?.get(schema)?.get(node);
-    if (known !== undefined) {
+    const scope = this.#scope;
+    const known = scope.results?.get(schema)?.get(node);
+    if (known !== undefined && (evaluated === undefined || known.evaluated !== undefined)) {
       budget.guesses += known.guesses;
+      this.#addEvaluated(known.evaluated, evaluated);
       return copyOf(known.failure);
     }
-    const [{ spent, guesses }, dynamicLookUps] = [budget, this.#dynamicLookUps];
-    const failure = this.check(schema, node);
-    if (budget.spent - spent < minRememberedWork || dynamicLookUps !== this.#dynamicLookUps || this.#resultCount >= maxResults)
-      return failure;
-    this.#results ??= new Map();
-    const results = this.#results.get(schema) ?? new Map<JsonNode, Result>();
-    this.#results.set(schema, results.set(node, { failure: copyOf(failure), guesses: budget.guesses === guesses ? 0 : 1 }));
-    this.#resultCount++;
+    const { spent, guesses } = budget;
+    const own = evaluated && new Set<string | number>();
+    const failure = this.check(schema, node, own);
+    this.#addEvaluated(own, evaluated);
+    if (budget.spent - spent < minRememberedWork || this.#resultCount >= maxResults) return failure;
+    scope.results ??= new Map();
+    const results = scope.results.get(schema) ?? new Map<JsonNode, Result>();
+    scope.results.set(schema, results.set(node, { failure: copyOf(failure), guesses: budget.guesses === guesses ? 0 : 1, evaluated: own }));
+    this.#resultCount += 1 + (own?.size ?? 0) / 8;
     return failure;
+  }
+
+  #addEvaluated(keys: Evaluated, evaluated: Evaluated): void {
+    if (keys === undefined || evaluated === undefined) return;
+    this.#budget.spend(keys.size);
+    for (const key of keys) evaluated.add(key);
   }
 
   #checkNumber(rules: NumberRules, node: JsonNumber): Failure | undefined {
@@ -162,7 +198,7 @@ export class Validator {
     this.#budget.spend(4 * items.length);
     const indexes = new Map<string, number>();
     for (const [index, item] of items.entries()) {
-      const key = this.#budget.keyOf(item);
+      const key = this.#budget.shortKeyOf(item);
       const first = indexes.get(key);
       if (first !== undefined) return { path: [index], reason: () => `expected unique items, but this one equals item ${first}` };
       indexes.set(key, index);
@@ -221,7 +257,7 @@ export class Validator {
   }
 
   #checkLogic(rules: LogicRules, node: JsonNode, evaluated: Evaluated): Failure | undefined {
-    let failure = rules.dynamicRef && this.check(this.#dynamicTarget(rules.dynamicRef), node, evaluated);
+    let failure = rules.dynamicRef && this.#checkReferenced(this.#dynamicTarget(rules.dynamicRef), node, evaluated);
     for (const schema of rules.allOf ?? []) {
       if (failure !== undefined) break;
       failure = this.check(schema, node, evaluated);
@@ -242,9 +278,8 @@ export class Validator {
 
   #dynamicTarget({ target, anchor }: NonNullable<LogicRules['dynamicRef']>): Schema {
     if (anchor === undefined) return target;
-    this.#dynamicLookUps++;
-    this.#budget.spend((this.#scope.length * (1 + anchor.length / 64)) / 4);
-    return this.#scope.find((resource) => resource?.dynamicAnchors.has(anchor))?.dynamicAnchors.get(anchor) ?? target;
+    this.#budget.spend(1 + anchor.length / 64);
+    return this.#scope.anchors.get(anchor) ?? target;
   }
 
   #checkBranches(keyword: 'anyOf' | 'oneOf', branches: readonly Schema[], node: JsonNode, evaluated: Evaluated): Failure | undefined {
@@ -275,10 +310,7 @@ export class Validator {
     const own = evaluated && new Set<string | number>();
     const failure = this.check(schema, node, own);
     if (failure !== undefined) return failure;
-    if (own !== undefined) {
-      this.#budget.spend(own.size);
-      for (const key of own) evaluated!.add(key);
-    }
+    this.#addEvaluated(own, evaluated);
     return guesses === this.#budget.guesses ? 'match' : 'guess';
   }
 }

@@ -28,12 +28,30 @@ export function isWithin(inner: Bound, outer: Bound, keyword: 'minimum' | 'maxim
   return order > 0 || (order === 0 && (inner.isExclusive || !outer.isExclusive));
 }
 
-/** Takes quadratic time in the number of digits. @param divisor greater than 0 */
+/** Parsing a bigint takes quadratic time, so a long number is divided in parts of this many digits. */
+const digitsPerPart = 200;
+
+/** The work of {@link isMultiple} for a number of this length. */
+export function workOfMultiple(length: number, divisor: JsonNumber): number {
+  const padding = 4 * divisor.text.length;
+  const digits = length + padding;
+  return 4 + digits / 4 + (digits * (Math.min(length, digitsPerPart) + padding)) / 1000;
+}
+
+/** @param divisor greater than 0 */
 export function isMultiple(value: JsonNumber, divisor: JsonNumber): boolean {
   const x = parseExactNumber(value.text)!;
   const y = parseExactNumber(divisor.text)!;
   if (x.digits === '') return true;
   const zeros = x.exponent - y.exponent;
+  if (zeros < 0) return false;
   // A divisor has fewer than four factors 2 or 5 per digit, so more zeros do not change the result.
-  return zeros >= 0 && BigInt(x.digits + '0'.repeat(Math.min(zeros, 4 * y.digits.length))) % BigInt(y.digits) === 0n;
+  const digits = x.digits + '0'.repeat(Math.min(zeros, 4 * y.digits.length));
+  const modulus = BigInt(y.digits);
+  let rest = BigInt(digits.slice(0, digitsPerPart)) % modulus;
+  for (let at = digitsPerPart; at < digits.length; at += digitsPerPart) {
+    const part = digits.slice(at, at + digitsPerPart);
+    rest = (rest * 10n ** BigInt(part.length) + BigInt(part)) % modulus;
+  }
+  return rest === 0n;
 }
