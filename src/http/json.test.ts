@@ -12,6 +12,7 @@ test.each([
   { response: { group: 'a "b"', lag: 5n, missing: undefined, offsets, members: [] } },
   { response: { group: 'a', offsets: offsets.slice(0, 3) } },
   { response: { long: ['a'.repeat(100_000), undefined, ...Array.from({ length: 200 }, () => 1n)] } },
+  { response: { results: [{ id: 1n, json: '"😀'.repeat(200_000) }], text: `a${'😀'.repeat(100_000)}` } },
   { response: {} },
   { response: offsets },
   { response: null },

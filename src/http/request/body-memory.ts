@@ -3,6 +3,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { type Clock, queueMicrotask, Semaphore } from '#platform';
 import { MemoryAccount } from '#transport';
 import { HttpProblem } from '../errors/problem.ts';
+import { slicesOf } from '../json.ts';
 import type { HttpLimits } from '../server/http-limits.ts';
 import { isNdjson } from './media-type.ts';
 import { onResponseEnd } from './response-end.ts';
@@ -15,6 +16,8 @@ const smallBodyBytes = 64 * 1024;
 const copiesOfRequest = 3;
 /** Copies of a response in memory while it is sent: as text and as UTF-8. */
 const copiesOfResponse = 2;
+/** A longer response is encoded in steps. A socket would encode it at once, at about 2 ms for each MiB. */
+const maxUnslicedLength = 2 * 1024 * 1024;
 
 /** The parts of the memory for HTTP that the requests and the unread responses of one owner can take. */
 const shares = { withoutLogin: 1 / 4, ofUser: 1 / 2 };
@@ -93,9 +96,23 @@ export function limitBodyMemory(application: FastifyInstance, { memory, clock, l
     } else {
       onResponseEnd(reply.raw, owners.add(request, bytes));
       // Encoding a large response takes about as long as building it.
-      if (clock.scheduler.admit(() => done())) done();
+      if (typeof payload === 'string' && length > maxUnslicedLength)
+        encodeLater(payload, clock).then((encoded) => done(null, encoded), done);
+      else if (clock.scheduler.admit(() => done())) done();
     }
   });
+}
+
+/** Encodes a response as long work, so that new requests overtake it. */
+async function encodeLater(text: string, { scheduler }: Clock): Promise<Buffer> {
+  await scheduler.pause();
+  const bytes = Buffer.allocUnsafe(Buffer.byteLength(text));
+  let offset = 0;
+  for (const slice of slicesOf(text)) {
+    await scheduler.pause();
+    offset += bytes.write(slice, offset);
+  }
+  return bytes;
 }
 
 /** Gives each owner an account within the memory for HTTP, so that neither one user nor the pages without a login can take all of it. */

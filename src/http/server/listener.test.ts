@@ -123,6 +123,18 @@ test('bodies that are announced without a login leave memory for the large reque
   expect((await listener.inject({ method: 'POST', url: '/produce', payload })).statusCode).toBe(200);
 });
 
+test('a response that is encoded in steps keeps its characters', async () => {
+  const { listener, backend } = await startHttpServer();
+  backend.addTopic('test', 1);
+  const message = `${'x'.repeat(2_000_000)}${'x😀'.repeat(200_000)}`;
+  await listener.inject({ method: 'POST', url: '/produce', payload: { topic: 'test', partition: 0, message } });
+
+  const response = await listener.inject({ method: 'GET', url: '/consume?topic=test&partition=0&offset=0' });
+
+  expect(response.body.includes(`"${message}"`)).toBe(true);
+  expect(response.headers['content-length']).toBe(String(response.rawPayload.length));
+});
+
 test('a client that does not read its response is disconnected', async () => {
   const { port, backend, listener } = await startHttpServer({ limits: { sendTimeoutMs: 100 } });
   backend.addTopic('test', 1);
