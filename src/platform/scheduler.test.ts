@@ -45,6 +45,17 @@ describe('the budget of a tick', () => {
     expect([await loop.tick(), await loop.tick(), await loop.tick(), await loop.tick()]).toEqual([0, 100, 0, 100]);
   });
 
+  test('a request does not wait for all waiting requests of another user', async () => {
+    const loop = new Loop();
+    const started: string[] = [];
+    void loop.scheduler.run(loop.work(1, 5));
+    for (const user of ['busy', 'busy', 'busy', 'quiet']) loop.scheduler.admit(() => void started.push(user), user);
+
+    await loop.tick();
+
+    expect(started).toEqual(['busy', 'quiet', 'busy', 'busy']);
+  });
+
   test('work that fits runs synchronously, in each tick anew', async () => {
     const loop = new Loop();
 

@@ -18,16 +18,18 @@ interface Ticks {
  * work waits for a later tick, so timers and sockets are served in between.
  *
  * There are two queues, and each is sure of half of a tick. Long work takes turns in one. New work waits in the other, so a heartbeat does not
- * wait for a turn of every long task.
+ * wait for a turn of every long task. Users take turns in that queue, so a heartbeat does not wait for all connections of another user.
  */
 export class Scheduler {
   readonly #clock: Ticks;
-  readonly #newWork = new Queue();
+  readonly #newWork = new Turns();
   readonly #longWork = new Queue();
   readonly #idleCallbacks = new Set<() => void>();
   /** Monotonic time at which the budget ends. Undefined until the first work of a tick. */
   #endsAt: number | undefined;
   #lastReadAt = 0;
+  /** The user of the request that was admitted last. A task that pauses at once belongs to that request. */
+  #user = '';
   #stepsSinceTimeAdvanced = 0;
 
   constructor(clock: Ticks) {
@@ -50,9 +52,10 @@ export class Scheduler {
   }
 
   /** Whether new work, such as a request, may start now. If not, calls `resume` when it may. */
-  admit(resume: () => void): boolean {
+  admit(resume: () => void, user = ''): boolean {
+    this.#user = user;
     if (this.#hasTime()) return true;
-    this.#newWork.push(resume);
+    this.#newWork.push(resume, user);
     return false;
   }
 
@@ -89,11 +92,12 @@ export class Scheduler {
   }
 
   async #finishLater<Result>(task: Task<Result>, firstAwaited: Promise<void> | undefined): Promise<Result> {
-    let queue = this.#newWork;
+    const user = this.#user;
+    let queue: Queue | Turns = this.#newWork;
     for (let awaited: unknown = firstAwaited; ; ) {
       if (awaited instanceof Promise) await awaited;
       if (!this.#hasTime()) {
-        await this.#waitIn(queue);
+        await this.#waitIn(queue, user);
         queue = this.#longWork;
       }
       const { done, value } = task.next();
@@ -102,8 +106,8 @@ export class Scheduler {
     }
   }
 
-  #waitIn(queue: Queue): Promise<void> {
-    return new Promise((resolve) => queue.push(resolve));
+  #waitIn(queue: Queue | Turns, user = ''): Promise<void> {
+    return new Promise((resolve) => queue.push(resolve, user));
   }
 
   #hasTime(): boolean {
@@ -152,7 +156,7 @@ export class Scheduler {
   }
 
   /** Resumes waiting work in its order of arrival. Resumes at least one, so that neither queue can starve. */
-  async #resume(queue: Queue): Promise<void> {
+  async #resume(queue: Queue | Turns): Promise<void> {
     for (let resume = queue.shift(); resume !== undefined; resume = this.#hasTime() ? queue.shift() : undefined) {
       resume();
       // An async function continues in a microtask. Let it run before measuring what is left.
@@ -177,6 +181,31 @@ class Queue {
   shift(): (() => void) | undefined {
     if (this.#outgoing.length === 0) [this.#outgoing, this.#incoming] = [this.#incoming.reverse(), this.#outgoing];
     return this.#outgoing.pop();
+  }
+}
+
+/** A queue for each user. They take turns. */
+class Turns {
+  /** In the order of their turns. None is empty. */
+  readonly #queues = new Map<string, Queue>();
+
+  get isEmpty(): boolean {
+    return this.#queues.size === 0;
+  }
+
+  push(resume: () => void, user: string): void {
+    if (!this.#queues.has(user)) this.#queues.set(user, new Queue());
+    this.#queues.get(user)!.push(resume);
+  }
+
+  shift(): (() => void) | undefined {
+    const [next] = this.#queues;
+    if (next === undefined) return undefined;
+    const [user, queue] = next;
+    const resume = queue.shift();
+    this.#queues.delete(user);
+    if (!queue.isEmpty) this.#queues.set(user, queue);
+    return resume;
   }
 }
 

@@ -207,7 +207,7 @@ export class ServerConnection implements ClientConnection, Stranger, Recipient {
   }
 
   deferRequest(): boolean {
-    if (this.#decoded?.isReserved) this.#waitsForTurn = !this.#owner.clock.scheduler.admit(this.#continue);
+    if (this.#decoded?.isReserved) this.#waitsForTurn = !this.#owner.clock.scheduler.admit(this.#continue, this.principal.name);
     return this.#waitsForTurn;
   }
 
@@ -421,7 +421,8 @@ export class ServerConnection implements ClientConnection, Stranger, Recipient {
   #handleFrames(): boolean {
     while (!this.#isEnding && !this.#isAtLimit) {
       if (this.#responses.readyBytes > this.#limits.maxPendingBytes) return true;
-      if (this.#splitter.hasPartialFrame && !this.#waitsForTurn) this.#waitsForTurn = !this.#owner.clock.scheduler.admit(this.#continue);
+      if (this.#splitter.hasPartialFrame && !this.#waitsForTurn)
+        this.#waitsForTurn = !this.#owner.clock.scheduler.admit(this.#continue, this.principal.name);
       if (this.#waitsForTurn) return false;
       const frame = this.#deferredFrame ?? this.#nextFrame();
       if (frame === undefined) return false;
