@@ -36,14 +36,17 @@ export class Scheduler {
     this.#clock = clock;
   }
 
-  /** Runs a task synchronously while the budget lasts. Returns a promise only if the task had to pause or wait. */
-  run<Result>(task: Task<Result>): Result | Promise<Result> {
+  /**
+   * Runs a task synchronously while the budget lasts. Returns a promise only if the task had to pause or wait.
+   * @param user needed if the request has waited since it was admitted
+   */
+  run<Result>(task: Task<Result>, user = this.#user): Result | Promise<Result> {
     while (this.#hasTime()) {
       const { done, value } = task.next();
       if (done) return value;
-      if (value instanceof Promise) return this.#finishLater(task, value);
+      if (value instanceof Promise) return this.#finishLater(task, value, user);
     }
-    return this.#finishLater(task, undefined);
+    return this.#finishLater(task, undefined, user);
   }
 
   /** For loops in async functions: await it after each item. Returns undefined while the budget lasts. */
@@ -91,8 +94,7 @@ export class Scheduler {
     await this.map(items, act, { parallel });
   }
 
-  async #finishLater<Result>(task: Task<Result>, firstAwaited: Promise<void> | undefined): Promise<Result> {
-    const user = this.#user;
+  async #finishLater<Result>(task: Task<Result>, firstAwaited: Promise<void> | undefined, user: string): Promise<Result> {
     let queue: Queue | Turns = this.#newWork;
     for (let awaited: unknown = firstAwaited; ; ) {
       if (awaited instanceof Promise) await awaited;

@@ -175,7 +175,7 @@ export class Dispatcher {
 
   #respond(request: Request, header: RequestHeader, response: HandlerResult<Api>): ResponseOrPromise {
     if (response === null || response === 'close') return response;
-    return this.clock.scheduler.run(this.#encode(request, header, response));
+    return this.clock.scheduler.run(this.#encode(request, header, response), request.context.caller.principal.name);
   }
 
   /** Encodes a response. A value that does not fit into its field is a bug in this broker, and the client gets UNKNOWN_SERVER_ERROR. */

@@ -1,4 +1,4 @@
-/** Bounds the memory of decoded records. A few bytes can decode to 16 MiB, and the size is known only afterwards. */
+/** Bounds the memory of decoded records. A few bytes can decode to 8 MiB, and the size is known only afterwards. */
 import type { ServerResponse } from 'node:http';
 import type { ResultMemory } from '#client';
 import { schemaLimits } from '#schemas/model/limits.ts';
@@ -13,7 +13,7 @@ const copies = 2;
 /** The part of the memory for HTTP above which the requests of a user wait. */
 const shareOfUser = 1 / 4;
 /** All users together may always hold this much, so that one user cannot block the others on a small broker. */
-const minTotalBytes = 4 * copies * schemaLimits.maxJsonLength;
+const minTotalBytes = 4 * copies * schemaLimits.maxPayloadBytes;
 
 interface User {
   /** The counted bytes of each request, oldest first. */

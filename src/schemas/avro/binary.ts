@@ -160,7 +160,7 @@ export class ByteWriter {
   }
 
   #reserve(length: number): Buffer {
-    const limit = schemaLimits.maxJsonLength;
+    const limit = schemaLimits.maxPayloadBytes;
     if ((this.#totalBytes += length) > limit) throw new PayloadError('', `the payload has more than ${limit} bytes`);
     if (this.length + length > this.#bytes.length) this.#bytes = Buffer.concat([this.finish()], 2 * (this.length + length));
     return this.#bytes;

@@ -53,7 +53,7 @@ test('validation does not visit values without bytes, so tiny payloads are cheap
 test('long names cannot make the JSON of a payload huge', () => {
   const schema = avro(array(record('R', { ['a'.repeat(1000)]: 'null' })));
 
-  expect(() => schema.decode(Buffer.concat([long(400_000), hex('00')]))).toThrow('more than 16777216 characters');
+  expect(() => schema.decode(Buffer.concat([long(400_000), hex('00')]))).toThrow('more than 8388608 characters');
 });
 
 test('huge decimals are refused before any arithmetic', () => {

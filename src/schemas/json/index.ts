@@ -81,8 +81,8 @@ class JsonSchema implements ParsedSchema {
 }
 
 function textOf(bytes: Buffer): string {
-  if (bytes.length > schemaLimits.maxJsonLength)
-    throw new PayloadLimitError('', `the JSON has more than ${schemaLimits.maxJsonLength} bytes`);
+  if (bytes.length > schemaLimits.maxPayloadBytes)
+    throw new PayloadLimitError('', `the JSON has more than ${schemaLimits.maxPayloadBytes} bytes`);
   if (!isUtf8(bytes)) throw new PayloadError('', 'expected JSON, but found bytes that are not UTF-8');
   return bytes.toString();
 }

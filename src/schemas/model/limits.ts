@@ -15,8 +15,10 @@ export const schemaLimits = {
   workPerByte: 32,
   /** Values in the JSON of one payload. Each takes about 80 bytes of memory. */
   maxJsonValues: 2_000_000,
-  /** Length of the JSON of one decoded payload. Field names can make it far larger than its bytes. */
-  maxJsonLength: 16 * 1024 * 1024,
+  /** Size of one payload that is parsed as JSON, or encoded from it. */
+  maxPayloadBytes: 16 * 1024 * 1024,
+  /** Length of the JSON of one decoded payload. Field names can make it far larger than its bytes, and the event loop copies it at once. */
+  maxJsonLength: 8 * 1024 * 1024,
   /** Work for one comparison of two schemas, in pairs of types. */
   maxComparisonWork: 1_000_000,
   /** A comparison ends after it has found this many incompatibilities. */

@@ -12,7 +12,7 @@ export interface Payload {
 const largeBytes = 1_000_000;
 /** Each use of this name adds 1 KB to the JSON, and at most four bytes to the payload. */
 const longName = 'n'.repeat(990);
-const usesOfLongName = 16_000;
+const usesOfLongName = 8_000;
 /** It takes longest to print a number that has all its digits. */
 const float = Buffer.from(Float32Array.of(1.2345678e-30).buffer);
 
