@@ -293,7 +293,7 @@ export class Broker {
       client: () => this.cluster,
       onRebalance: (groupId, generation, members) => {
         events.addRebalance(groupId, generation, members);
-        groupHistories.addRebalance(groupId, generation);
+        groupHistories.addRebalance(groupId, generation, members);
       },
       onFatalError,
     });
@@ -336,6 +336,7 @@ export class Broker {
       events,
       history,
       shareSessions: features.share.sessions,
+      fetchPositions: features.fetchPositions,
     });
     this.telemetry = telemetry;
     this.cluster = new LocalCluster({

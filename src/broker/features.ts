@@ -19,6 +19,7 @@ import { ClientMetrics } from './client-metrics/client-metrics.ts';
 import { createClientMetricsHandlers } from './client-metrics/handlers.ts';
 import { Coordinators } from './coordination/coordinators.ts';
 import { createCoordinationHandlers } from './coordination/handlers.ts';
+import { FetchPositions } from './fetch/fetch-positions.ts';
 import { FetchSessions } from './fetch/fetch-sessions.ts';
 import { createFetchHandlers } from './fetch/handlers.ts';
 import type { GoalService } from './goals/goal-runner.ts';
@@ -103,6 +104,7 @@ export class Features {
   readonly transactions: TransactionService;
   readonly transactionVerifier: TransactionVerifier;
   readonly fetchSessions: FetchSessions;
+  readonly fetchPositions: FetchPositions;
   readonly clientMetrics: ClientMetrics;
   readonly schemas: SchemaService;
   /** Handlers of all supported APIs, sorted by API key. */
@@ -161,6 +163,7 @@ export class Features {
       slots: settings.fetchSessionSlots,
       maxPartitions: settings.memory.sessionPartitions,
     });
+    const fetchPositions = new FetchPositions(clock);
     const clientMetrics = new ClientMetrics({
       clock,
       random: random.fork('client-metrics'),
@@ -181,6 +184,7 @@ export class Features {
         raft,
         partitions,
         fetchSessions,
+        fetchPositions,
         replicationThrottle: throttles.leader,
         quotas,
         responses,
@@ -215,6 +219,7 @@ export class Features {
     this.transactions = transactions;
     this.transactionVerifier = transactionVerifier;
     this.fetchSessions = fetchSessions;
+    this.fetchPositions = fetchPositions;
     this.clientMetrics = clientMetrics;
     this.schemas = schemas;
   }

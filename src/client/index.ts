@@ -59,6 +59,7 @@ export { coordinatorOf } from './coordinator.ts';
 export { countOffsets, type LetterRange, type ResendResult, resendDeadLetters } from './dead-letters/resend.ts';
 export type { Diagnosis } from './diagnosis/diagnose-groups.ts';
 export { causeNames, type LagCause } from './diagnosis/facts.ts';
+export { findCauses } from './diagnosis/rules.ts';
 export { exactJson } from './exact-json.ts';
 export { inspectTransaction } from './groups/blocked-groups.ts';
 export { deleteGroup } from './groups/delete-group.ts';
@@ -67,8 +68,9 @@ export { type Lag, lagOf, UnreadRecordCache } from './groups/lag.ts';
 export { countGroupMembers, listAllGroups, listGroupStates, listReachableGroups } from './groups/list-groups.ts';
 export { stripLeadingSlash } from './groups/non-empty-group.ts';
 export { committedOffsets, deleteOffsets, type OffsetToCommit } from './groups/offsets.ts';
-export { committedOffsetsOfGroups, countUnreadRecords } from './groups/offsets-of-groups.ts';
+export { committedOffsetsOfGroups } from './groups/offsets-of-groups.ts';
 export {
+  countUnreadRecords,
   describeGroupWithLag,
   diagnoseGroup,
   diagnoseListedGroups,

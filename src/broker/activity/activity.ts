@@ -2,6 +2,7 @@ import type { Clock } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ActivityReports, ClientQuery } from '#protocol/extensions/broker-report.ts';
 import type { KafkaServer } from '#transport';
+import type { FetchPositions } from '../fetch/fetch-positions.ts';
 import type { ClientProblems } from '../requests/client-problems.ts';
 import type { ShareSessions } from '../share/share-sessions.ts';
 import type { Telemetry } from '../telemetry.ts';
@@ -19,6 +20,7 @@ export interface BrokerActivityOptions {
   readonly events: EventLog;
   readonly history: BrokerHistory;
   readonly shareSessions: Pick<ShareSessions, 'groupsInUse'>;
+  readonly fetchPositions: FetchPositions;
 }
 
 /** Reports what this broker and its clients do, for the web console. */
@@ -40,7 +42,7 @@ export class BrokerActivity {
   }
 
   #report(name: keyof ActivityReports, query: object): unknown {
-    const { clock, telemetry, servers, memoryLimitBytes, problems, events, history, shareSessions } = this.#options;
+    const { clock, telemetry, servers, memoryLimitBytes, problems, events, history, shareSessions, fetchPositions } = this.#options;
     switch (name) {
       case 'metrics':
         return { ...readBrokerMetrics(telemetry), startedAt: this.#startedAt, memoryLimitBytes: memoryLimitBytes ?? null };
@@ -62,6 +64,8 @@ export class BrokerActivity {
         return telemetry.services.backup.monitor.measureBacklog();
       case 'shareGroups':
         return shareSessions.groupsInUse();
+      case 'fetches':
+        return fetchPositions.consumersOf((query as ActivityReports['fetches']['query']).partitions);
       default:
         throw new KafkaError('INVALID_REQUEST', `this broker has no report ${name}`);
     }

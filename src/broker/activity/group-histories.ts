@@ -1,10 +1,11 @@
-import { nameOf, type TopicPartition } from '#client/metadata.ts';
+import { nameOf } from '#client/metadata.ts';
 import { BoundedMap, type Clock, IdMap, idKey } from '#platform';
 import type { ThrottledConsumer } from '#protocol/extensions/broker-report.ts';
-import type { GroupHistory } from '#protocol/extensions/group-history.ts';
+import type { GroupHistory, PartitionFacts } from '#protocol/extensions/group-history.ts';
+import { type Interval, nextFacts, type PartitionSample } from './partition-facts.ts';
 import { Series } from './series.ts';
 
-/** With this many groups, the samples take 3 MB. */
+/** With this many groups, their lags of an hour take 1.5 MB. */
 export const maxGroupsWithHistory = 1_000;
 /** Members that start together cause one rebalance each. They count as one. */
 const minRebalanceGapMs = 5_000;
@@ -12,54 +13,66 @@ const maxRebalances = 30;
 const maxRebalanceAgeMs = 15 * 60_000;
 /** A reader without membership counts as active for this long after its last commit. Flink commits at each checkpoint. */
 const readerTimeoutMs = 3 * 60_000;
-const maxListedStalls = 100;
+/** A copy from another coordinator has to last for an election, and for the loading of the groups. */
+const maxCopyAgeMs = 2 * 60_000;
 
 /** The state of a group at the time of a sample. */
 export interface GroupSample {
   readonly groupId: string;
   /** The client id of each member. */
   readonly clientIds: readonly string[];
-  readonly offsets: readonly SampledOffset[];
+  readonly partitions: readonly PartitionSample[];
 }
-
-interface SampledOffset extends TopicPartition {
-  readonly offset: bigint;
-  /** Undefined if the leader has not responded. */
-  readonly lag: number | undefined;
-  /** Whether an open transaction follows the offset. */
-  readonly waitsForTransaction?: boolean;
-}
-
-type Stall = GroupHistory['stalls'][number];
 
 interface TrackedGroup {
   readonly lags: Series;
-  readonly consumed: Series;
-  positions: Map<string, Stall>;
+  partitions: readonly PartitionFacts[];
   hadMembers: boolean;
   readWithoutMembersAt: number;
   throttles: GroupHistory['throttles'];
 }
 
-/** The last hour of the groups that this broker coordinates. It is only in memory, so a new coordinator starts without a history. */
+interface Rebalances {
+  generation: number;
+  members: number;
+  mostMembers: number;
+  times: number[];
+  lastRestartAt: number;
+  /** The counts since the last sample. */
+  unsampled: { rebalances: number; restarts: number };
+}
+
+/**
+ * The last hour of the groups that this broker coordinates. It is only in memory. So that an answer survives a failover, it also has
+ * copies of the newest facts of other coordinators.
+ */
 export class GroupHistories {
   readonly #clock: Pick<Clock, 'monotonic'>;
   /** Each group gets a value at each of these times, so all series end together. */
   readonly #times = new Series('double');
   #groups = new IdMap<string, TrackedGroup>();
-  readonly #rebalances = new BoundedMap<unknown, { readonly generation: number; readonly times: number[] }>(maxGroupsWithHistory);
+  readonly #rebalances = new BoundedMap<unknown, Rebalances>(maxGroupsWithHistory);
+  readonly #copies = new Map<number, { readonly at: number; readonly groups: IdMap<string, GroupHistory> }>();
 
   constructor(clock: Pick<Clock, 'monotonic'>) {
     this.#clock = clock;
   }
 
-  addRebalance(groupId: string, generation: number): void {
-    const previous = this.#rebalances.get(idKey(groupId));
-    if (previous?.generation === generation) return;
+  /** @param members the number of members after the rebalance */
+  addRebalance(groupId: string, generation: number, members: number): void {
+    const known = this.#rebalancesOf(groupId);
+    if (known.generation === generation) return;
     const now = this.#clock.monotonic();
-    const times = previous?.times ?? [];
-    if (times.length === 0 || now - times.at(-1)! >= minRebalanceGapMs) times.push(now);
-    this.#rebalances.set(idKey(groupId), { generation, times: times.slice(-maxRebalances) });
+    if (now - (known.times.at(-1) ?? now) > maxRebalanceAgeMs) known.mostMembers = known.members;
+    // Neither a leave nor the growth of a group is a restart.
+    if (members > 0 && members >= known.members && members <= known.mostMembers && now - known.lastRestartAt >= minRebalanceGapMs) {
+      known.lastRestartAt = now;
+      known.unsampled.restarts++;
+    }
+    known.unsampled.rebalances++;
+    if (members > 0 && (known.times.length === 0 || now - known.times.at(-1)! >= minRebalanceGapMs))
+      known.times = [...known.times, now].slice(-maxRebalances);
+    Object.assign(known, { generation, members, mostMembers: Math.max(known.mostMembers, members) });
   }
 
   /**
@@ -74,8 +87,12 @@ export class GroupHistories {
     const withWorkers = new Set(groupsWithWorkers.map(idKey));
     const groups = new IdMap<string, TrackedGroup>();
     for (const sample of samples) {
-      const group = this.#groups.get(sample.groupId) ?? startGroup();
-      addSample(group, sample, now, elapsedMs);
+      const tracked = this.#groups.get(sample.groupId);
+      const copy = tracked === undefined ? this.#copyOf(sample.groupId) : undefined;
+      const group = tracked ?? this.#start(sample, copy?.history);
+      const known = this.#rebalances.get(idKey(sample.groupId));
+      addSample(group, sample, now, { elapsedMs: copy?.ageMs ?? elapsedMs, rebalances: 0, restarts: 0, ...known?.unsampled });
+      if (known !== undefined) known.unsampled = { rebalances: 0, restarts: 0 };
       if (!group.hadMembers && withWorkers.has(idKey(sample.groupId))) group.readWithoutMembersAt = now;
       group.throttles = [...new Set(sample.clientIds.flatMap((clientId) => throttlesByClient.get(clientId) ?? []))];
       groups.set(sample.groupId, group);
@@ -83,57 +100,89 @@ export class GroupHistories {
     this.#groups = groups;
   }
 
+  /** Replaces the copies of the groups of another broker. */
+  storeCopies(brokerId: number, histories: readonly GroupHistory[]): void {
+    const groups = new IdMap<string, GroupHistory>();
+    for (const history of histories) groups.set(history.groupId, history);
+    const at = this.#clock.monotonic();
+    for (const [id, copies] of this.#copies) if (at - copies.at > maxCopyAgeMs) this.#copies.delete(id);
+    this.#copies.set(brokerId, { at, groups });
+  }
+
+  /** The groups whose facts a new coordinator would miss. */
+  groupsThatWait(): string[] {
+    return [...this.#groups].flatMap(([groupId, { partitions }]) => (partitions.some(({ waitingMs }) => waitingMs >= 0) ? [groupId] : []));
+  }
+
+  partitionsOf(groupId: string): readonly PartitionFacts[] {
+    return (this.#groups.get(groupId) ?? this.#copyOf(groupId)?.history)?.partitions ?? [];
+  }
+
   /** The topics that the history of a group reveals. */
   topicsOf(groupId: string): Set<string> {
-    return new Set(Array.from(this.#groups.get(groupId)?.positions.values() ?? [], ({ topic }) => topic));
+    return new Set(this.partitionsOf(groupId).map(({ topic }) => topic));
   }
 
   describe(groupId: string, maxSamples: number): GroupHistory | undefined {
     const group = this.#groups.get(groupId);
-    if (group === undefined) return undefined;
+    if (group === undefined) return this.#copyOf(groupId)?.history;
     const now = this.#clock.monotonic();
     const ageOf = (time: number) => Math.min(Math.round(now - time), 2 ** 31 - 1);
     const lags = group.lags.newest(maxSamples);
-    const consumed = group.consumed.newest(maxSamples);
-    const samples = this.#times
-      .newest(lags.length)
-      .map((time, index) => ({ ageMs: ageOf(time), lag: lags[index]!, consumed: consumed[index]! }));
-    const stalls = [...group.positions.values()].filter(({ durationMs }) => durationMs > 0);
+    const samples = this.#times.newest(lags.length).map((time, index) => ({ ageMs: ageOf(time), lag: lags[index]! }));
     return {
       groupId,
       samples: samples.filter(({ lag }) => !Number.isNaN(lag)),
       readsWithoutMembers: now - group.readWithoutMembersAt < readerTimeoutMs,
       rebalanceAgesMs: (this.#rebalances.get(idKey(groupId))?.times ?? []).map(ageOf).filter((ageMs) => ageMs < maxRebalanceAgeMs),
-      stalls: stalls.sort((a, b) => b.durationMs - a.durationMs).slice(0, maxListedStalls),
       throttles: group.throttles,
+      partitions: group.partitions.map((facts) => ({ ...facts, lags: facts.lags.slice(-Math.max(1, maxSamples)) })),
+    };
+  }
+
+  #rebalancesOf(groupId: string): Rebalances {
+    const known = this.#rebalances.get(idKey(groupId)) ?? {
+      ...{ generation: -1, members: 0, mostMembers: 0, times: [], lastRestartAt: Number.NEGATIVE_INFINITY },
+      unsampled: { rebalances: 0, restarts: 0 },
+    };
+    this.#rebalances.set(idKey(groupId), known);
+    return known;
+  }
+
+  #copyOf(groupId: string): { readonly history: GroupHistory; readonly ageMs: number } | undefined {
+    const [newest] = [...this.#copies.values()].filter(({ groups }) => groups.has(groupId)).sort((a, b) => b.at - a.at);
+    const ageMs = Math.round(this.#clock.monotonic() - (newest?.at ?? 0));
+    if (newest === undefined || ageMs > maxCopyAgeMs) return undefined;
+    const history = newest.groups.get(groupId)!;
+    return { history: { ...history, rebalanceAgesMs: history.rebalanceAgesMs.map((age) => age + ageMs) }, ageMs };
+  }
+
+  #start({ groupId, clientIds }: GroupSample, copy: GroupHistory | undefined): TrackedGroup {
+    const now = this.#clock.monotonic();
+    if (copy?.rebalanceAgesMs.length) {
+      const known = this.#rebalancesOf(groupId);
+      const earlier = copy.rebalanceAgesMs.map((ageMs) => now - ageMs).filter((time) => time < (known.times[0] ?? now) - minRebalanceGapMs);
+      known.times = [...earlier, ...known.times].slice(-maxRebalances);
+    }
+    return {
+      lags: new Series(),
+      partitions: copy?.partitions ?? [],
+      hadMembers: clientIds.length > 0 || copy !== undefined,
+      readWithoutMembersAt: copy?.readsWithoutMembers ? now : Number.NEGATIVE_INFINITY,
+      throttles: [],
     };
   }
 }
 
-function startGroup(): TrackedGroup {
-  const series = { lags: new Series(), consumed: new Series() };
-  return { ...series, positions: new Map(), hadMembers: false, readWithoutMembersAt: Number.NEGATIVE_INFINITY, throttles: [] };
-}
-
-function addSample(group: TrackedGroup, { clientIds, offsets }: GroupSample, now: number, elapsedMs: number): void {
+function addSample(group: TrackedGroup, { clientIds, partitions }: GroupSample, now: number, interval: Interval): void {
   const hasMembers = clientIds.length > 0;
-  const positions = new Map<string, Stall>();
-  let [totalLag, consumed] = [0, 0];
-  for (const { topic, partition, offset, lag, waitsForTransaction } of offsets) {
-    const name = nameOf({ topic, partition });
-    const previous = group.positions.get(name);
-    totalLag += lag ?? Number.NaN;
-    if (previous !== undefined && offset > previous.offset) consumed += Number(offset - previous.offset);
-    // A consumer that crashes at a record is not always a member. So a time without members pauses a stall, but does not end it.
-    // The wait for a transaction is no stall. Otherwise, the group would look stuck as soon as the transaction ends.
-    const isStalled = previous?.offset === offset && lag !== undefined && lag > 0 && !waitsForTransaction;
-    const durationMs = isStalled ? previous.durationMs + (hasMembers ? elapsedMs : 0) : 0;
-    positions.set(name, { topic, partition, offset, durationMs });
-  }
-  if (consumed > 0 && !hasMembers && !group.hadMembers) group.readWithoutMembersAt = now;
+  const before = new Map(group.partitions.map((facts) => [nameOf(facts), facts]));
+  group.partitions = partitions.map((sample) => nextFacts(before.get(nameOf(sample.measured)), sample, interval));
+  const committed = group.partitions.filter(({ isCommitted }) => isCommitted);
+  const hasAdvanced = committed.some((facts) => facts.offset > (before.get(nameOf(facts))?.offset ?? facts.offset));
+  // A member that comes and goes between two samples also commits.
+  if (hasAdvanced && !hasMembers && !group.hadMembers && interval.rebalances === 0) group.readWithoutMembersAt = now;
   if (hasMembers) group.readWithoutMembersAt = Number.NEGATIVE_INFINITY;
-  group.lags.add(totalLag);
-  group.consumed.add(consumed);
-  group.positions = positions;
+  group.lags.add(committed.length === 0 ? Number.NaN : committed.reduce((sum, { lags }) => sum + lags.at(-1)!, 0));
   group.hadMembers = hasMembers;
 }

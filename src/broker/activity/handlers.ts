@@ -19,12 +19,12 @@ const handleBrokerReport = handler(
   },
 );
 
-/** DescribeGroupHistory: returns the recent lag, rebalances and stalls of groups that this broker coordinates. */
+/** DescribeGroupHistory: returns the recent lag, rebalances and facts per partition of groups that this broker coordinates. */
 const handleDescribeGroupHistory = handler(
   describeGroupHistory,
   { versions: '0', access: 'per resource' },
   async ({ groupIds, maxSamples }, { caller }, { groupHistories, clock }: { groupHistories: GroupHistories; clock: Clock }) => {
-    const histories = await clock.scheduler.map(groupIds, (group) => {
+    const histories = await clock.scheduler.map(groupIds ?? groupHistories.groupsThatWait(), (group) => {
       const mayDescribe =
         caller.mayAsFilter('describe', { group }) &&
         [...groupHistories.topicsOf(group)].every((topic) => caller.mayAsFilter('describe', { topic }));

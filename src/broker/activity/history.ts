@@ -1,13 +1,14 @@
 import type { Cluster } from '#client';
 import { ClusterWithTimeouts } from '#client/cluster.ts';
+import { UnreadRecordCache } from '#client/groups/lag.ts';
 import { background, ignoreError, type Logger, type Timer } from '#platform';
 import type { ActivityReports } from '#protocol/extensions/broker-report.ts';
+import { describeGroupHistory, sampleIntervalMs } from '#protocol/extensions/group-history.ts';
 import type { Telemetry } from '../telemetry.ts';
 import type { BrokerHistory } from './broker-history.ts';
 import type { GroupHistories } from './group-histories.ts';
 import type { ReportReader } from './report-request.ts';
 import { sampleGroups } from './sample-groups.ts';
-import { sampleIntervalMs } from './series.ts';
 
 /** A broker that hangs must not delay the next sample. */
 const requestTimeoutMs = 3_000;
@@ -25,6 +26,7 @@ export interface HistorySamplerOptions {
 /** The one timer that fills the history of a broker. */
 export class HistorySampler {
   readonly #options: HistorySamplerOptions;
+  readonly #unreadRecords = new UnreadRecordCache();
   #timer: Timer | undefined;
   #isSamplingGroups = false;
 
@@ -59,19 +61,36 @@ export class HistorySampler {
     this.#isSamplingGroups = true;
     try {
       const { groups, image, nodeId, quotas } = this.#options.telemetry.services;
+      const { groups: histories, readReport } = this.#options;
       const cluster = new ClusterWithTimeouts(this.#options.cluster, 0, requestTimeoutMs);
       const snapshots = groups.runtime.readLoadedCores((coordinator) => coordinator.snapshot()).flat();
       const hasEmptyQueue = snapshots.some(({ type, members }) => type === 'share' && members === 0);
       const brokerIds = image.brokers.all().flatMap(({ id, fenced }) => (fenced ? [] : [id]));
       const [samples, throttled, groupsWithWorkers] = await Promise.all([
-        sampleGroups(snapshots, { cluster, nodeId, image }),
+        sampleGroups(snapshots, { cluster, nodeId, image, histories, unreadRecords: this.#unreadRecords, readReport }),
         this.#readReports(quotas.isActive && snapshots.length > 0 ? brokerIds : [], 'throttled'),
         this.#readReports(hasEmptyQueue ? brokerIds : [], 'shareGroups'),
       ]);
-      this.#options.groups.addSamples(samples, throttled, groupsWithWorkers);
+      histories.addSamples(samples, throttled, groupsWithWorkers);
+      await this.#copyHistories(cluster);
     } finally {
       this.#isSamplingGroups = false;
     }
+  }
+
+  /** Copies the facts of the coordinators whose place this broker can take. */
+  async #copyHistories(cluster: Cluster): Promise<void> {
+    const { image, nodeId } = this.#options.telemetry.services;
+    const partitions = image.topics.byName('__consumer_offsets')?.partitions ?? [];
+    const leaders = partitions.flatMap(({ leader, replicas }) =>
+      leader >= 0 && leader !== nodeId && replicas.includes(nodeId) ? [leader] : [],
+    );
+    await Promise.all(
+      Array.from(new Set(leaders), async (leader) => {
+        const response = await cluster.send(leader, describeGroupHistory, { groupIds: null, maxSamples: 0 }).catch(ignoreError);
+        if (response?.errorCode === 'NONE') this.#options.groups.storeCopies(leader, response.groups);
+      }),
+    );
   }
 
   /** Joins the lists of the brokers that respond. */

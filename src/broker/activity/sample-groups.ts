@@ -1,62 +1,144 @@
 import type { Cluster } from '#client';
-import { findOffsets, type Isolation, latestTimestamp } from '#client/list-offsets.ts';
+import { describeGroupsOf, type GroupMember } from '#client/groups/describe-groups.ts';
+import { lagOf, type UnreadRecordCache } from '#client/groups/lag.ts';
+import { stripLeadingSlash } from '#client/groups/non-empty-group.ts';
 import { nameOf, type TopicPartition } from '#client/metadata.ts';
 import { startOffsetsOf } from '#client/share/share-offsets.ts';
 import type { GroupSnapshot } from '#coordinators';
 import type { MetadataImage } from '#metadata';
 import { IdMap, ignoreError } from '#platform';
+import type { PartitionFacts } from '#protocol/extensions/group-history.ts';
 import { listCommittedOffsets } from '../groups/committed-offsets.ts';
-import { type GroupSample, maxGroupsWithHistory } from './group-histories.ts';
+import { type GroupHistories, type GroupSample, maxGroupsWithHistory } from './group-histories.ts';
+import { isUnchanged, type MatchingFetch, type Owner } from './partition-facts.ts';
+import type { ReportReader } from './report-request.ts';
 
-/** Limits the work of one sample, and the memory for the offsets of the previous one. */
+/** Limits the work of one sample, and the memory for the facts, to about 10 MB. */
 const maxPartitions = 10_000;
+const readRecordsMs = 1_000;
+/** A partition without a commit is forgotten when no consumer has had it for this long. */
+const forgetUncommittedMs = 6 * 60_000;
+
+export interface SampleSources {
+  /** Has the rights of the broker, and must not retry. */
+  readonly cluster: Cluster;
+  readonly nodeId: number;
+  readonly image: MetadataImage;
+  readonly histories: Pick<GroupHistories, 'partitionsOf'>;
+  readonly unreadRecords: UnreadRecordCache;
+  readonly readReport: ReportReader;
+}
+
+interface Row extends TopicPartition {
+  readonly committedOffset: bigint | null;
+  readonly shareLag?: bigint | undefined;
+  owner?: Owner;
+  previous?: PartitionFacts;
+}
 
 /**
- * Measures the lag of the groups of a coordinator. If there are too many, groups with members come first.
- * @param cluster has the rights of the broker, and must not retry
+ * Collects the commits, owners, lags and fetches of the groups of a coordinator. If there are too many, groups with members come first.
+ * It reads records and asks for fetches only where the committed offset has not moved.
+ * @throws KafkaError if the groups have just moved to another coordinator
  */
-export async function sampleGroups(
-  snapshots: readonly GroupSnapshot[],
-  { cluster, nodeId, image }: { readonly cluster: Cluster; readonly nodeId: number; readonly image: MetadataImage },
-): Promise<GroupSample[]> {
-  const groups = [...snapshots.filter(({ members }) => members > 0), ...snapshots.filter(({ members }) => members === 0)];
-  groups.splice(maxGroupsWithHistory);
-  const shareIds = groups.filter(({ type }) => type === 'share').map(({ groupId }) => groupId);
-  const started = shareIds.length === 0 ? [] : await startOffsetsOf(cluster, nodeId, shareIds).catch(ignoreError);
-  const shareOffsets = new IdMap<string, NonNullable<typeof started>[number]['offsets']>();
-  for (const { groupId, offsets } of started ?? []) shareOffsets.set(groupId, offsets);
-
-  let remaining = maxPartitions;
-  const listed = await cluster.clock.scheduler.map(groups, (group) => {
-    const offsets = shareOffsets.get(group.groupId) ?? listCommittedOffsets(group, image).map((each) => ({ ...each, lag: undefined }));
-    if (offsets.length > remaining) return [];
-    remaining -= offsets.length;
-    return [{ group, offsets }];
+export async function sampleGroups(snapshots: readonly GroupSnapshot[], sources: SampleSources): Promise<GroupSample[]> {
+  const { cluster, unreadRecords } = sources;
+  const groups = await listRows(snapshots, sources);
+  const rows = groups.flatMap((group) => group.rows);
+  const positions = rows.map(({ topic, partition, committedOffset, previous, shareLag }) => {
+    const offset = isUnchanged(previous, committedOffset) && previous.offset >= 0n ? previous.offset : null;
+    return { topic, partition, offset, lag: shareLag };
   });
-  const sampled = listed.flat();
-  const positions = sampled.flatMap(({ offsets }) => offsets);
-  const ends = await findEnds(cluster, positions, 'read_uncommitted');
-  const behind = positions.filter((position) => position.offset < (ends.get(nameOf(position)) ?? 0n));
-  const stableEnds = await findEnds(cluster, behind, 'read_committed');
-  return cluster.clock.scheduler.map(sampled, ({ group, offsets }) => ({
+  const lags = await lagOf(cluster, positions, { cache: unreadRecords, timeLimitMs: readRecordsMs });
+  const atRest = rows.filter((row, index) => (row.committedOffset === null || lags[index]!.lag) && (row.owner ?? row.previous?.owner));
+  const fetches = await readFetches(atRest, sources);
+  let next = 0;
+  return cluster.clock.scheduler.map(groups, ({ group, members, rows }) => ({
     groupId: group.groupId,
-    clientIds: group.clientIds(),
-    offsets: offsets.map(({ topic, partition, offset, lag }) => {
-      const name = nameOf({ topic, partition });
-      const end = ends.get(name);
-      if (end === undefined) return { topic, partition, offset, lag: undefined };
-      const stableEnd = stableEnds.get(name) ?? end;
-      // Many clients commit the offset of the marker that ends the previous transaction.
-      const waitsForTransaction = stableEnd < end && (offset === stableEnd || offset === stableEnd - 1n);
-      return { topic, partition, offset, lag: Math.max(0, Number(lag ?? end - offset)), waitsForTransaction };
-    }),
+    clientIds: members.map(({ clientId }) => clientId),
+    partitions: rows.map((row) => ({
+      measured: lags[next++]!,
+      committedOffset: row.committedOffset,
+      shareLag: row.shareLag,
+      owner: row.owner,
+      isSubscribed: row.owner !== undefined || (group.state === 'Stable' ? group.mayConsume(row.topic) : undefined),
+      fetches: fetches.get(row),
+    })),
   }));
 }
 
-/** The ends of partitions by their names. An end is undefined if its leader has not responded. */
-async function findEnds(cluster: Cluster, positions: readonly TopicPartition[], isolation: Isolation) {
-  const places = [...new Map(positions.map((place) => [nameOf(place), place])).values()];
-  const requests = places.map(({ topic, partition }) => ({ topic, partition, timestamp: latestTimestamp }));
-  const found = await findOffsets(cluster, requests, isolation);
-  return new Map(found.map((result, index) => [nameOf(places[index]!), 'value' in result ? result.value.offset : undefined]));
+async function listRows(snapshots: readonly GroupSnapshot[], { cluster, nodeId, image, histories }: SampleSources) {
+  const groups = [...snapshots.filter(({ members }) => members > 0), ...snapshots.filter(({ members }) => members === 0)];
+  groups.splice(maxGroupsWithHistory);
+  const shareIds = groups.filter(({ type }) => type === 'share').map(({ groupId }) => groupId);
+  const withMembers = groups.filter(({ members }) => members > 0);
+  const [started, described] = await Promise.all([
+    shareIds.length === 0 ? [] : startOffsetsOf(cluster, nodeId, shareIds).catch(ignoreError),
+    describeGroupsOf(cluster, nodeId, withMembers),
+  ]);
+  const shareOffsets = new IdMap<string, NonNullable<typeof started>[number]['offsets']>();
+  for (const { groupId, offsets } of started ?? []) shareOffsets.set(groupId, offsets);
+  const membersByGroup = new IdMap<string, readonly GroupMember[]>();
+  for (const { groupId, members } of described) membersByGroup.set(groupId, members);
+
+  let remaining = maxPartitions;
+  const listed = await cluster.clock.scheduler.map(groups, (group) => {
+    const members = membersByGroup.get(group.groupId) ?? [];
+    const offsets = shareOffsets.get(group.groupId) ?? listCommittedOffsets(group, image).map((each) => ({ ...each, lag: undefined }));
+    const committed = offsets.map(({ topic, partition, offset, lag }) => ({ topic, partition, committedOffset: offset, shareLag: lag }));
+    const rows = joinRows(committed, group.type === 'share' ? [] : members, histories.partitionsOf(group.groupId)).filter(
+      ({ topic, partition }) => image.topics.byName(topic)?.partitions[partition] !== undefined,
+    );
+    if (rows.length > remaining) return [];
+    remaining -= rows.length;
+    return [{ group, members, rows }];
+  });
+  return listed.flat();
+}
+
+function joinRows(committed: readonly Row[], members: readonly GroupMember[], earlier: readonly PartitionFacts[]): Row[] {
+  const rows = new Map(committed.map((row) => [nameOf(row), row]));
+  const rowOf = ({ topic, partition }: TopicPartition) => {
+    const name = nameOf({ topic, partition });
+    if (!rows.has(name)) rows.set(name, { topic, partition, committedOffset: null });
+    return rows.get(name)!;
+  };
+  for (const { memberId, clientId, host, partitions } of members)
+    for (const place of partitions ?? []) rowOf(place).owner = { memberId, clientId, host: stripLeadingSlash(host) };
+  for (const facts of earlier) {
+    // A consumer that crashes before its first commit is mostly not in the group.
+    const isAwaited =
+      facts.waitingMs >= 0 && facts.isSubscribed && (facts.owner?.isPresent || facts.lastRestartAgeMs < forgetUncommittedMs);
+    if (rows.has(nameOf(facts)) || (!facts.isCommitted && isAwaited)) rowOf(facts).previous = facts;
+  }
+  return [...rows.values()];
+}
+
+/** Asks the leaders who has fetched these partitions, and finds the connections with the client id and the address of each owner. */
+async function readFetches(rows: readonly Row[], { image, readReport }: SampleSources): Promise<Map<Row, MatchingFetch[]>> {
+  const found = new Map<Row, MatchingFetch[]>();
+  const byLeader = Map.groupBy(rows, ({ topic, partition }) => image.topics.byName(topic)!.partitions[partition]!.leader);
+  await Promise.all(
+    Array.from(byLeader, async ([leader, led]) => {
+      const consumers = await readReport(leader, 'fetches', { partitions: [...new Set(led.map(nameOf))] }).catch(ignoreError);
+      if (consumers === undefined) return;
+      const all = consumers.flatMap(({ fetches, ...consumer }) => fetches.map((fetch) => ({ ...consumer, ...fetch })));
+      const byPartition = Map.groupBy(all, ({ name }) => name);
+      for (const row of led) {
+        const { clientId, host } = (row.owner ?? row.previous?.owner)!;
+        const matching = (byPartition.get(nameOf(row)) ?? []).filter((each) => each.clientId === clientId && each.host === host);
+        found.set(
+          row,
+          matching.map(({ firstOffset, offset, limit, ageMs, idleMs }) => ({
+            firstOffset: BigInt(firstOffset),
+            offset: BigInt(offset),
+            limit: BigInt(limit),
+            ageMs,
+            idleMs,
+          })),
+        );
+      }
+    }),
+  );
+  return found;
 }

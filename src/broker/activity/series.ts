@@ -1,5 +1,3 @@
-/** Time between two samples of the history. */
-export const sampleIntervalMs = 10_000;
 /** The history covers one hour. */
 export const maxSamples = 360;
 

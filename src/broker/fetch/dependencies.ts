@@ -5,6 +5,7 @@ import type { LocalPartitions, ReplicationThrottle } from '#replication';
 import type { MemoryAccount } from '#transport';
 import type { ClientQuotas } from '../quotas/client-quotas.ts';
 import type { AdvertisedBrokers } from '../requests/leader-hints.ts';
+import type { FetchPositions } from './fetch-positions.ts';
 import type { FetchSessions } from './fetch-sessions.ts';
 
 export interface FetchDependencies extends AdvertisedBrokers {
@@ -15,6 +16,7 @@ export interface FetchDependencies extends AdvertisedBrokers {
   readonly raft: Raft;
   readonly partitions: LocalPartitions;
   readonly fetchSessions: FetchSessions;
+  readonly fetchPositions: FetchPositions;
   /** The replication quota for records that this broker sends to followers (KIP-73). */
   readonly replicationThrottle: ReplicationThrottle;
   readonly quotas: ClientQuotas;

@@ -126,6 +126,10 @@ async function readUntilDue(
       const throttleTimeMs = quotasFor(reader, context, dependencies)?.countFetched(reading.bytes, caller) ?? 0;
       if (throttleTimeMs > 0) return { throttleTimeMs, errorCode: 'NONE', sessionId: plan.throttled(reading.reads), responses: [] };
       if (!request.isUpload || caller.brokerId === undefined) countTraffic(reading.reads, reader, dependencies);
+      if (reader.type === 'consumer' && caller.connection !== undefined && caller.brokerId === undefined) {
+        const sender = { clientId: caller.clientId, maxWaitMs: request.maxWaitMs };
+        dependencies.fetchPositions.record(caller.connection, sender, reading.reads, (id) => image().topics.byId(id)?.name ?? '');
+      }
       return buildResponse(plan, reading.reads, context, dependencies);
     }
     const holdsRecords = reading.bytes > 0;

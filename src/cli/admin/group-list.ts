@@ -31,13 +31,8 @@ async function listGroupsWithLag(cluster: Cluster) {
   const groups = await listAllGroups(cluster);
   const counts = new Map(groups.flatMap(({ groupId, members }) => (members === null ? [] : [[groupId, members]])));
   const diagnosed = await diagnoseListedGroups(cluster, groups, counts);
-  return groups.map(({ groupId, type, state, members, coordinator, protocolType }) => ({
-    group: groupId,
-    type,
-    state,
-    members,
-    coordinator,
-    protocol: protocolType || null,
-    ...(diagnosed.get(groupId) ?? { lag: null, lagSeconds: null, causes: [] }),
-  }));
+  return groups.map(({ groupId, type, state, members, coordinator, protocolType }) => {
+    const { lag = null, lagSeconds = null, causes = [] } = diagnosed.get(groupId) ?? {};
+    return { group: groupId, type, state, members, coordinator, protocol: protocolType || null, lag, lagSeconds, causes };
+  });
 }

@@ -21,6 +21,7 @@ function commandOf(groupId: string, { cause, topic, partition, offset, transacti
         ? ['transaction', 'find-hanging', `--topic=${topic}`]
         : ['transaction', 'describe', transactionalId];
     case 'rebalancing':
+    case 'hot-partition':
       return ['group', 'describe', groupId, '--members'];
     case 'throttled':
       return ['quota', 'list'];

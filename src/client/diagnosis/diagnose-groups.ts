@@ -3,51 +3,52 @@ import { describeGroupHistory, type GroupHistory } from '#protocol/extensions/gr
 import { readPartitionSizes } from '../admin/log-dirs.ts';
 import { describeSettings, readTopicSettings } from '../admin/settings.ts';
 import { type Cluster, ClusterWithTimeouts, ifAvailable } from '../cluster.ts';
+import { hasWaitingRecords } from '../groups/lag.ts';
 import { nameOf } from '../metadata.ts';
 import { describeTransactionsOfProducers } from '../transactions/describe-transactions.ts';
-import { findOpenTransactions } from '../transactions/open-transactions.ts';
-import { type GroupFacts, type GroupPosition, type GroupToDiagnose, hasWaitingRecords, isBlocked, type LagCause } from './facts.ts';
+import { findOpenTransactions, listProducers } from '../transactions/open-transactions.ts';
+import { type GroupFacts, type GroupPosition, type GroupToDiagnose, isBlocked, isOvertaken, type LagCause } from './facts.ts';
 import { findCauses } from './rules.ts';
 
 /** A diagnosis is needed most when brokers are down. It omits the facts that it cannot get quickly. */
 const requestTimeoutMs = 3_000;
-/** Ten minutes. */
-const samplesForRules = 60;
+/** Five minutes. */
+const defaultSamples = 30;
 const groupsPerRequest = 100;
 
 export interface Diagnosis {
   /** Empty if the group is not behind, or if the reason is unknown. */
   readonly causes: LagCause[];
-  /** Undefined in Apache Kafka, and for a few seconds after the group has moved to another coordinator. */
+  /** Undefined in Apache Kafka, and in the first seconds of a group. */
   readonly history: GroupHistory | undefined;
 }
 
 /**
  * Answers why groups are behind. The console, `group describe`, `doctor` and the HTTP API all use this function.
- * Without a history, it cannot find groups that are rebalancing, throttled, stuck or slow.
+ * Without a history, as in Apache Kafka, it says nothing about what the consumers do.
  * @param maxSamples length of the returned history
  * @returns the diagnoses in the order of `givenGroups`
  */
 export async function diagnoseGroups(
   slowCluster: Cluster,
   givenGroups: readonly GroupToDiagnose[],
-  { maxSamples = samplesForRules } = {},
+  { maxSamples = defaultSamples } = {},
 ): Promise<Diagnosis[]> {
   const cluster = new ClusterWithTimeouts(slowCluster, 0, requestTimeoutMs);
   const groups = await cluster.clock.scheduler.map(givenGroups, (group) => applyIsolation(cluster, group), { parallel: 8 });
   const positions = groups.flatMap(({ offsets }) => offsets);
   const waiting = positions.filter(hasWaitingRecords);
-  const [histories, offlineReplicasOf, retentionOf, transactionOf] = await Promise.all([
+  const [histories, offlineReplicasOf, retentionOf, transactionOf, hasTransactions] = await Promise.all([
     readHistories(cluster, groups, maxSamples),
     findOfflinePartitions(cluster, positions),
     readRetention(cluster, waiting),
     findBlockingTransactions(cluster, positions),
+    findTransactionalPartitions(cluster, positions.filter(isOvertaken)),
   ]);
   const now = cluster.clock.now();
   return cluster.clock.scheduler.map(groups, (group) => {
     const history = histories.get(group.groupId);
-    const recent = history && { ...history, samples: history.samples.slice(-samplesForRules) };
-    return { causes: findCauses({ ...group, now, history: recent, offlineReplicasOf, retentionOf, transactionOf }), history };
+    return { causes: findCauses({ ...group, now, history, offlineReplicasOf, retentionOf, transactionOf, hasTransactions }), history };
   });
 }
 
@@ -117,6 +118,13 @@ async function findBlockingTransactions(cluster: Cluster, positions: readonly Gr
   const byProducer = new Map(described.map((transaction) => [transaction.producerId, transaction]));
   const byPartition = new Map(oldest.map((open) => [nameOf(open), { open, described: byProducer.get(open.producerId) }]));
   return (position) => byPartition.get(nameOf(position));
+}
+
+async function findTransactionalPartitions(cluster: Cluster, positions: readonly GroupPosition[]): Promise<GroupFacts['hasTransactions']> {
+  const results = (await ifAvailable(() => listProducers(cluster, positions))) ?? [];
+  const producers = results.flatMap((result) => ('value' in result ? result.value : []));
+  const names = new Set(producers.filter(({ coordinatorEpoch }) => coordinatorEpoch >= 0).map(nameOf));
+  return (position) => names.has(nameOf(position));
 }
 
 function topicsOf(positions: readonly GroupPosition[]): string[] {

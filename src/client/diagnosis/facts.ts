@@ -1,5 +1,5 @@
 import type { GroupHistory } from '#protocol/extensions/group-history.ts';
-import type { Lag } from '../groups/lag.ts';
+import { hasWaitingRecords, type Lag } from '../groups/lag.ts';
 import type { DescribedTransaction } from '../transactions/describe-transactions.ts';
 import type { OpenTransaction } from '../transactions/open-transactions.ts';
 
@@ -8,12 +8,18 @@ export const causeNames = [
   'offline-partition',
   'retention',
   'open-transaction',
+  'stuck',
   'rebalancing',
   'no-members',
   'throttled',
-  'stuck',
+  'never-committed',
+  'slow-or-hung',
+  'no-commits',
+  'no-progress',
+  'hot-partition',
   'slow',
   'catching-up',
+  'not-subscribed',
 ] as const;
 
 /** One answer to the question why a group is behind. */
@@ -35,7 +41,6 @@ export interface LagCause {
 /** The position of a group in one partition. */
 export interface GroupPosition extends Lag {
   readonly currentOffset: bigint | null;
-  readonly member?: { readonly clientId: string } | null;
 }
 
 /** What the caller already knows about a group. */
@@ -56,6 +61,8 @@ export interface GroupFacts extends GroupToDiagnose {
   /** The replicas of a partition that has no leader. */
   offlineReplicasOf(position: GroupPosition): readonly number[] | undefined;
   retentionOf(position: GroupPosition): Retention | undefined;
+  /** Whether transactions have written to a partition whose start has passed the group. */
+  hasTransactions(position: GroupPosition): boolean;
   /** The oldest open transaction. */
   transactionOf(position: GroupPosition): BlockingTransaction | undefined;
 }
@@ -72,12 +79,12 @@ export interface BlockingTransaction {
   readonly described: DescribedTransaction | undefined;
 }
 
-/** Whether a partition has records that the group has not read. Transaction markers also count as lag, but nobody waits for them. */
-export function hasWaitingRecords({ lag, lagMs }: Pick<Lag, 'lag' | 'lagMs'>): boolean {
-  return lag !== null && lag > 0n && lagMs !== 0;
-}
-
 /** Whether an open transaction keeps the group from reading records. A new group has no lag yet, but can be blocked, too. */
 export function isBlocked(position: GroupPosition): boolean {
   return position.waitsForTransaction && (position.currentOffset === null || hasWaitingRecords(position));
+}
+
+/** Whether offsets that the group has not committed are gone. */
+export function isOvertaken({ currentOffset, logStartOffset }: GroupPosition): boolean {
+  return currentOffset !== null && currentOffset < (logStartOffset ?? 0n);
 }

@@ -1,38 +1,63 @@
 import { formatBrokerIds, formatBytes, formatDuration, pluralize, resendGroupOf } from '#notation';
-import type { GroupHistory } from '#protocol/extensions/group-history.ts';
+import { awayAfterMs, type PartitionFacts } from '#protocol/extensions/group-history.ts';
+import { hasWaitingRecords } from '../groups/lag.ts';
 import { nameOf } from '../metadata.ts';
-import { causeNames, type GroupFacts, type GroupPosition, hasWaitingRecords, isBlocked, type LagCause } from './facts.ts';
+import { classifyPartitions, hasJustCommitted, minStallMs, normalLagMs, type PartitionState } from './classify-partitions.ts';
+import { causeNames, type GroupFacts, type GroupPosition, isBlocked, isOvertaken, type LagCause } from './facts.ts';
 
-/** Records that have waited for less than this are normal: consumers commit every 5 s by default. */
-const normalLagMs = 10_000;
 /** A group is about to lose records when it has used this share of the retention. */
 const retentionShare = 0.8;
 const minRebalances = 4;
-/** A group is stuck after this time without a commit, or after twice its usual time between commits. */
-const minStallMs = 30_000;
-/** A busy consumer reads its partitions in turns. So one of them may rest longer, as long as the group commits others. */
-const minSingleStallMs = 120_000;
-/** The trend of the lag is measured over this many commits. */
-const trendSamples = 4;
+/** Kafka Connect commits once per minute. */
+const slowestUsualCommitMs = 70_000;
 
 type Finding = Omit<LagCause, 'cause' | 'level'> & Partial<Pick<LagCause, 'level'>>;
-type Rule = (facts: GroupFacts, waiting: readonly GroupPosition[]) => Finding | undefined;
+
+interface Situation extends GroupFacts {
+  /** The partitions with committed offsets in which records wait for a subscriber, the longest wait first. */
+  readonly waiting: readonly GroupPosition[];
+  readonly states: readonly PartitionState[];
+  factsOf(position: GroupPosition): PartitionFacts | undefined;
+}
+
+/** @param states the partitions that were classified with the cause of the rule */
+type Rule = (group: Situation, states: readonly PartitionState[]) => Finding | undefined;
 
 const rules: Record<LagCause['cause'], Rule> = {
   'offline-partition': findOfflinePartition,
-  retention: (facts, waiting) => findDeletedRecords(facts) ?? findExpiringRecords(facts, waiting),
+  retention: (group) => findDeletedRecords(group) ?? findExpiringRecords(group),
   'open-transaction': findOpenTransaction,
+  stuck: perPartition(describeRestarts),
   rebalancing: findRebalances,
   'no-members': findNoMembers,
   throttled: findThrottling,
-  stuck: findStall,
-  slow: findGrowingLag,
-  'catching-up': findShrinkingLag,
+  'never-committed': perPartition(describeFirstWait),
+  'slow-or-hung': perPartition(describeAbsence),
+  'no-commits': perPartition(describeMissingCommits),
+  'no-progress': perPartition(describeStall),
+  'hot-partition': perPartition(describeHotPartition),
+  slow: describeSlowness,
+  'catching-up': describeCatchingUp,
+  'not-subscribed': perPartition(describeUnsubscribed),
+};
+
+const causesOfConsumers = causeNames.slice(causeNames.indexOf('never-committed'), causeNames.indexOf('not-subscribed'));
+/** The causes that are only consequences of another one. */
+const explainedBy: Partial<Record<LagCause['cause'], readonly LagCause['cause'][]>> = {
+  stuck: ['rebalancing', 'no-members'],
+  rebalancing: causesOfConsumers,
+  throttled: causesOfConsumers,
+  'hot-partition': ['catching-up'],
+  slow: ['catching-up'],
 };
 
 /** Returns why a group is behind: problems first, and the most specific of them first. */
 export function findCauses(facts: GroupFacts): LagCause[] {
-  const waiting = facts.offsets.filter(hasWaitingRecords).sort(longestWaitFirst);
+  const known = new Map(facts.history?.partitions.map((each) => [nameOf(each), each]));
+  const factsOf = (position: GroupPosition) => known.get(nameOf(position));
+  const isWanted = (position: GroupPosition) => facts.members === 0 || factsOf(position)?.isSubscribed !== false;
+  const offsets = facts.offsets.filter(isWanted);
+  const waiting = offsets.filter(hasWaitingRecords).sort(longestWaitFirst);
   const topic = waiting[0]?.topic;
   // The usual advice for a group without members is to delete it. The next resend would then write all dead letters again.
   if (topic !== undefined && facts.groupId === resendGroupOf(topic))
@@ -45,10 +70,14 @@ export function findCauses(facts: GroupFacts): LagCause[] {
         nextStep: `Resend the others on the page of the topic, or with "topic resend ${topic}".`,
       },
     ];
-  const causes = causeNames.flatMap((cause): LagCause[] => {
-    const finding = rules[cause](facts, waiting);
-    return finding === undefined ? [] : [{ cause, level: 'problem', ...finding }];
-  });
+  const group = { ...facts, offsets, waiting, states: classifyPartitions(facts), factsOf };
+  const causes: LagCause[] = [];
+  for (const cause of causeNames) {
+    if (causes.some((found) => explainedBy[found.cause]?.includes(cause))) continue;
+    const states = group.states.filter((state) => state.cause === cause);
+    const finding = rules[cause](group, states);
+    if (finding !== undefined) causes.push({ cause, level: 'problem', ...finding });
+  }
   return [...causes.filter(({ level }) => level === 'problem'), ...causes.filter(({ level }) => level === 'note')];
 }
 
@@ -65,22 +94,33 @@ function findOfflinePartition(facts: GroupFacts): Finding | undefined {
   };
 }
 
-function findDeletedRecords({ offsets }: GroupFacts): Finding | undefined {
-  const overtaken = offsets.filter(({ currentOffset, logStartOffset }) => currentOffset !== null && currentOffset < (logStartOffset ?? 0n));
-  // The start of a log also passes a group that has read everything, if only transaction markers follow its offset.
-  const lost = overtaken.filter(({ currentOffset, logStartOffset }) => logStartOffset! - currentOffset! > 1n);
-  const [first] = lost;
-  if (first === undefined) return undefined;
+function findDeletedRecords(group: Situation): Finding | undefined {
+  const { sure, possible } = Object.groupBy(group.offsets.filter(isOvertaken), (position) => lossIn(group, position));
+  const lost = sure ?? possible;
+  if (lost === undefined) return undefined;
+  const first = lost[0]!;
+  const evidence = `The group is at offset ${first.currentOffset} of ${nameOf(first)}, but the partition now starts at offset ${first.logStartOffset}.${alsoIn(lost)}`;
   return {
-    title: 'Records were deleted before the group read them',
-    evidence: `The group is at offset ${first.currentOffset} of ${nameOf(first)}, but the partition now starts at offset ${first.logStartOffset}.${alsoIn(lost)}`,
+    level: sure ? 'problem' : 'note',
+    title: `${sure ? 'Records' : 'Offsets'} were deleted before the group read them`,
+    evidence: sure ? evidence : `${evidence} It is unknown whether they held records, or only markers and aborted transactions.`,
     nextStep: 'Reset the group to the earliest offset, because auto.offset.reset=latest would also skip the remaining records.',
     ...placeOf(first),
   };
 }
 
-function findExpiringRecords(facts: GroupFacts, waiting: readonly GroupPosition[]): Finding | undefined {
-  for (const position of waiting) {
+/** The start of a log also passes a group that has read everything, if only markers and aborted records follow its offset. */
+function lossIn(group: Situation, position: GroupPosition): 'sure' | 'possible' | 'none' {
+  const facts = group.factsOf(position);
+  const seen = facts?.offset === position.currentOffset ? facts : undefined;
+  const deleted = position.logStartOffset! - (seen?.emptyUpTo ?? position.currentOffset!);
+  if (deleted > 0n && seen?.hasSeenRecord) return 'sure';
+  if (deleted <= 1n) return 'none';
+  return group.hasTransactions(position) ? 'possible' : 'sure';
+}
+
+function findExpiringRecords(facts: Situation): Finding | undefined {
+  for (const position of facts.waiting) {
     const { retentionMs = -1, retentionBytes = -1, sizeBytes = 0 } = facts.retentionOf(position) ?? {};
     const { lag, lagMs, logStartOffset, logEndOffset } = position;
     const advise = (setting: string, evidence: string) => ({
@@ -105,10 +145,10 @@ function findExpiringRecords(facts: GroupFacts, waiting: readonly GroupPosition[
 }
 
 /** Whether the group has just read more than all that waits. A record can have an old timestamp although it has just arrived. */
-function keepsUp({ history }: GroupFacts, position: GroupPosition): boolean {
-  if (history === undefined || position.waitsForTransaction) return false;
-  const consumed = history.samples.reduce((sum, { ageMs, consumed }) => sum + (ageMs < minStallMs ? consumed : 0), 0);
-  return consumed > 0 && consumed >= history.samples.at(-1)!.lag && !history.stalls.some((stall) => nameOf(stall) === nameOf(position));
+function keepsUp({ factsOf }: Situation, position: GroupPosition): boolean {
+  const facts = factsOf(position);
+  if (facts === undefined || position.waitsForTransaction || (facts.waitingMs >= 0 && !hasJustCommitted(facts))) return false;
+  return facts.commits.reduce((sum, { consumed }) => sum + consumed, 0) >= Math.max(1, facts.lags.at(-1)!);
 }
 
 function findOpenTransaction(facts: GroupFacts): Finding | undefined {
@@ -133,14 +173,14 @@ function findOpenTransaction(facts: GroupFacts): Finding | undefined {
   };
 }
 
-function findRebalances({ history }: GroupFacts, waiting: readonly GroupPosition[]): Finding | undefined {
+function findRebalances({ history, waiting }: Situation): Finding | undefined {
   const ages = history?.rebalanceAgesMs ?? [];
   if (ages.length < minRebalances) return undefined;
   const [oldestMs, newestMs] = [ages[0]!, ages.at(-1)!];
   const recentGapMs = (ages.at(-minRebalances)! - newestMs) / (minRebalances - 1);
   if (newestMs > Math.max(minStallMs, 2 * recentGapMs)) return undefined;
   return {
-    level: waiting.length > 0 ? 'problem' : 'note',
+    level: waiting.length > 0 && (waiting[0]!.lagMs ?? normalLagMs) >= normalLagMs ? 'problem' : 'note',
     title: 'Rebalancing again and again',
     evidence: `The group has rebalanced at least ${ages.length} times in ${duration(oldestMs)}, most recently ${duration(newestMs)} ago.`,
     nextStep:
@@ -148,23 +188,28 @@ function findRebalances({ history }: GroupFacts, waiting: readonly GroupPosition
   };
 }
 
-function findNoMembers({ type, members, history }: GroupFacts, waiting: readonly GroupPosition[]): Finding | undefined {
+function findNoMembers({ type, members, history, waiting, states }: Situation): Finding | undefined {
   const [oldest] = waiting;
-  if (members !== 0 || oldest === undefined || history?.readsWithoutMembers) return undefined;
+  // A consumer that hangs is removed from its group, but it does not need to be started.
+  if (members !== 0 || oldest === undefined || history?.readsWithoutMembers || states.some(({ facts }) => facts.owner?.isPresent))
+    return undefined;
   const age = oldest.lagMs === null ? '' : ` The oldest has waited for ${duration(oldest.lagMs)}.`;
+  const lastJoinMs = history?.rebalanceAgesMs.at(-1);
+  const start =
+    type === 'share'
+      ? 'Start its workers. Workers that use HTTP are not members, so check whether the lag shrinks.'
+      : 'Start its consumers.';
+  const unused = history === undefined ? '' : ' If nobody needs the group any more, delete it.';
   return {
     title: 'No members',
     evidence: `No consumer is in the group, and it has not read ${count(sumOfLags(waiting), 'record')}.${age}`,
-    nextStep:
-      type === 'share'
-        ? 'Start its workers. Workers that use HTTP are not members, so check whether the lag shrinks. If nobody needs the group any more, delete it.'
-        : 'Start its consumers. If nobody needs the group any more, delete it.',
+    nextStep: `${start}${lastJoinMs === undefined ? unused : ` One was in the group within the last ${duration(lastJoinMs)}. If nobody stopped it, look at its log.`}`,
   };
 }
 
-function findThrottling({ history }: GroupFacts, waiting: readonly GroupPosition[]): Finding | undefined {
+function findThrottling({ history, waiting, states }: Situation): Finding | undefined {
   const [throttle] = history?.throttles ?? [];
-  if (throttle === undefined || waiting.length === 0) return undefined;
+  if (throttle === undefined || waiting.length + states.length === 0) return undefined;
   const { brokerId, clientId, quota, limit } = throttle;
   const amount = quota === 'consumer_byte_rate' ? `${formatBytes(limit)}/s` : `${limit} %`;
   return {
@@ -174,94 +219,152 @@ function findThrottling({ history }: GroupFacts, waiting: readonly GroupPosition
   };
 }
 
-function findStall({ type, members, history }: GroupFacts, waiting: readonly GroupPosition[]): Finding | undefined {
-  // In a share group, one long job holds back the start offset while all other records are processed.
-  if (history === undefined || members === 0 || type === 'share') return undefined;
-  const commits = commitsIn(history).slice(-trendSamples);
-  const usualGapMs = Math.max(0, ...commits.slice(1).map((commit, index) => waitBefore(commit, commits[index]!, history)));
-  const commitsOthers = commits.length > 0 && commits.at(-1)!.ageMs < minStallMs;
-  const limitMs = Math.max(commitsOthers ? minSingleStallMs : minStallMs, 2 * usualGapMs);
-  const stalls = new Map(history.stalls.map((stall) => [nameOf(stall), stall]));
-  const stuck = waiting.flatMap((position) => {
-    const stall = stalls.get(nameOf(position));
-    if (stall === undefined || stall.offset !== position.currentOffset || position.waitsForTransaction) return [];
-    // A stall can begin at a transaction marker, long before a record follows.
-    const durationMs = Math.min(stall.durationMs, position.lagMs ?? Number.POSITIVE_INFINITY);
-    return durationMs >= limitMs ? [{ ...position, durationMs }] : [];
-  });
-  const [first] = stuck;
-  if (first === undefined) return undefined;
-  const reader = first.member ? `Client ${JSON.stringify(first.member.clientId)}` : 'The group';
-  return {
-    title: 'Stuck at one record',
-    evidence: `${reader} has stayed at offset ${first.currentOffset} of ${nameOf(first)} for ${duration(first.durationMs)}, with ${count(first.lag!, 'record')} to read.${alsoIn(stuck)}`,
-    nextStep:
-      'Look at this record and at the log of the consumer. Consumers commit in batches, so the cause can also be a later record. To skip a record, stop the consumers and move the offset past it. This also skips the records before it.',
-    ...placeOf(first),
+/** Describes the partition with the longest wait, and counts the others. */
+function perPartition(describe: (state: PartitionState) => Finding): Rule {
+  return (_group, states) => {
+    const [first] = states;
+    if (first === undefined) return undefined;
+    const { topic, partition, offset } = first.facts;
+    const finding = describe(first);
+    return { ...finding, evidence: `${finding.evidence}${alsoIn(states)}`, topic, partition, offset };
   };
 }
 
-function findGrowingLag(facts: GroupFacts, waiting: readonly GroupPosition[]): Finding | undefined {
-  // The lag behind an open transaction grows however fast the consumers are.
-  const readable = waiting.filter(({ waitsForTransaction }) => !waitsForTransaction);
-  const trend = measureTrend(facts, readable);
-  if (trend?.direction !== 'up' || trend.consumedPerSecond > 0.9 * trend.producedPerSecond) return undefined;
-  const hasPartitionsLeft = facts.type === 'share' || (facts.members ?? 0) < facts.offsets.length;
+/** The only cause that advises to skip records, because only restarts show that the consumers cannot get past them. */
+function describeRestarts({ facts, unread }: PartitionState): Finding {
+  return {
+    title: 'Restarts at the same offset',
+    evidence: `Consumers have started ${facts.restarts} times at offset ${facts.offset} of ${nameOf(facts)} in ${duration(facts.waitingMs)}, and none has committed. The lag is ${count(unread, 'record')}.`,
+    nextStep:
+      'Look at the log of the consumer: a record at or after this offset makes it fail, or a batch takes longer than max.poll.interval.ms. To skip a record, stop the consumers and move the offset past it. This also skips the records before it.',
+  };
+}
+
+function describeFirstWait(state: PartitionState): Finding {
+  const { facts, unread } = state;
+  const reasons =
+    facts.fetch === null
+      ? 'is slow, hangs, or does not commit'
+      : isAway(facts)
+        ? 'is slow, or hangs'
+        : 'does not commit, or hangs while its client fetches ahead';
+  return {
+    level: levelOfWait(facts),
+    title: 'Has never committed',
+    evidence: `No commit in the ${duration(facts.ownedMs)} in which ${clientOf(facts)} has had ${nameOf(facts)}, with ${count(unread, 'record')} to read.${describeFetch(facts)} The consumer ${reasons}.${describeShare(state)}`,
+    nextStep: 'Look at the log of the consumer. Without a commit, it starts at auto.offset.reset after each restart.',
+  };
+}
+
+function describeAbsence(state: PartitionState): Finding {
+  return {
+    title: 'Slow or hung',
+    evidence: `${describeWait(state)} It is still working on what it has fetched, or it hangs: the broker cannot tell.${describeShare(state)}`,
+    nextStep:
+      'Check whether the consumer makes progress. If it does, make it faster, or let it commit more often. If not, restart it and look at its log.',
+  };
+}
+
+function describeMissingCommits(state: PartitionState): Finding {
+  return {
+    level: levelOfWait(state.facts),
+    title: 'Fetches, but does not commit',
+    evidence: `${describeWait(state)} It does not commit what it has handled, or it hangs while its client fetches ahead, as librdkafka does.`,
+    nextStep: 'Check whether the consumer handles records. If it does, repair its commits: after a restart, it reads these records again.',
+  };
+}
+
+function describeStall(state: PartitionState): Finding {
+  const reasons =
+    state.facts.fetch === null
+      ? 'Its fetches are unknown, so it may be slow, hang, or not commit. The broker knows more if each group has its own client.id.'
+      : 'It fetches the same records again and again, probably to retry them.';
+  return {
+    level: levelOfWait(state.facts),
+    title: 'No progress',
+    evidence: `${describeWait(state)} ${reasons}`,
+    nextStep: 'Look at the log of the consumer.',
+  };
+}
+
+function describeHotPartition(state: PartitionState): Finding {
+  return {
+    title: 'One partition has most of the input',
+    evidence: `${describeSpeeds([state], `The consumer of ${nameOf(state.facts)}`)}${describeShare(state)}`,
+    nextStep:
+      'Spread the records over more keys, or make this consumer faster. More consumers or partitions do not help with one busy key.',
+  };
+}
+
+function describeSlowness({ type, members, offsets }: Situation, states: readonly PartitionState[]): Finding | undefined {
+  if (states.length === 0) return undefined;
+  const hasPartitionsLeft = type === 'share' || (members ?? 0) < offsets.length;
   return {
     title: 'Slower than the producers',
-    evidence: describeTrend(trend),
+    evidence: describeSpeeds(states, `In ${placesOf(states)}, the group`),
     nextStep: hasPartitionsLeft
       ? 'Add consumers, or make them faster.'
       : 'Make the consumers faster. More consumers help only with more partitions, because each already has its own.',
   };
 }
 
-function findShrinkingLag(facts: GroupFacts, waiting: readonly GroupPosition[]): Finding | undefined {
-  const trend = measureTrend(facts, waiting);
-  if (trend?.direction !== 'down') return undefined;
-  const seconds = Number(sumOfLags(waiting)) / (trend.consumedPerSecond - trend.producedPerSecond);
+function describeCatchingUp(_group: Situation, states: readonly PartitionState[]): Finding | undefined {
+  if (states.length === 0) return undefined;
+  const seconds = states.reduce(
+    (longest, { unread, consumed, produced }) => Math.max(longest, Number(unread) / (consumed! - produced!)),
+    0,
+  );
   return {
     level: 'note',
     title: 'Catching up',
-    evidence: describeTrend(trend),
+    evidence: describeSpeeds(states, `In ${placesOf(states)}, the group`),
     nextStep: `Wait. At this speed, the group needs ${formatDuration(seconds)}.`,
   };
 }
 
-type Sample = GroupHistory['samples'][number];
-
-/** The samples before which the group has made progress. */
-function commitsIn({ samples }: GroupHistory): Sample[] {
-  return samples.filter(({ consumed }) => consumed > 0);
-}
-
-/** For how long records had waited when the group committed. A quiet topic also causes long gaps between commits. */
-function waitBefore(commit: Sample, previous: Sample, { samples }: GroupHistory): number {
-  const caughtUp = samples.findLast(({ ageMs, lag }) => ageMs > commit.ageMs && lag === 0);
-  return Math.min(previous.ageMs, caughtUp?.ageMs ?? previous.ageMs) - commit.ageMs;
-}
-
-/** The lag falls with each commit and grows in between. So only the samples that follow a commit can be compared. */
-function measureTrend({ history }: GroupFacts, waiting: readonly GroupPosition[]) {
-  if (history === undefined || waiting.length === 0 || (waiting[0]!.lagMs ?? normalLagMs) < normalLagMs) return undefined;
-  const commits = commitsIn(history).slice(-trendSamples);
-  if (commits.length < trendSamples) return undefined;
-  const [first, last] = [commits[0]!, commits.at(-1)!];
-  const durationMs = first.ageMs - last.ageMs;
-  if (last.ageMs > durationMs) return undefined;
-  const changes = commits.slice(1).map(({ lag }, index) => lag - commits[index]!.lag);
-  const consumed = commits.slice(1).reduce((sum, commit) => sum + commit.consumed, 0);
+function describeUnsubscribed({ facts, unread }: PartitionState): Finding {
   return {
-    direction: changes.every((change) => change > 0) ? 'up' : changes.every((change) => change < 0) ? 'down' : 'none',
-    durationMs,
-    consumedPerSecond: (consumed / durationMs) * 1000,
-    producedPerSecond: (Math.max(0, consumed + last.lag - first.lag) / durationMs) * 1000,
+    level: 'note',
+    title: 'Nobody subscribes to a topic any more',
+    evidence: `No member subscribes to ${facts.topic}, but the group still has an offset in ${nameOf(facts)}, with a lag of ${count(unread, 'record')}.`,
+    nextStep: `If the group has left ${facts.topic} on purpose, remove its offsets for that topic.`,
   };
 }
 
-function describeTrend({ durationMs, consumedPerSecond, producedPerSecond }: NonNullable<ReturnType<typeof measureTrend>>): string {
-  const rate = (perSecond: number) => perSecond.toLocaleString('en', { maximumSignificantDigits: 3 });
-  return `In the last ${duration(durationMs)}, the group read ${rate(consumedPerSecond)} records per second, and the producers wrote ${rate(producedPerSecond)}.`;
+function describeWait({ facts, unread }: PartitionState): string {
+  return `No commit for ${duration(facts.ownedMs)}: ${clientOf(facts)} is at offset ${facts.offset} of ${nameOf(facts)}, with a lag of ${count(unread, 'record')}.${describeFetch(facts)}`;
+}
+
+function describeFetch(facts: PartitionFacts): string {
+  if (facts.fetch === null) return '';
+  const { offset, ageMs } = facts.fetch;
+  return isAway(facts) ? ` Its last fetch, at offset ${offset}, was ${duration(ageMs)} ago.` : ` It has fetched up to offset ${offset}.`;
+}
+
+function describeShare({ facts, hotShare }: PartitionState): string {
+  return hotShare === undefined ? '' : ` Partition ${nameOf(facts)} gets ${Math.round(100 * hotShare)} % of the records of its topic.`;
+}
+
+function describeSpeeds(states: readonly PartitionState[], subject: string): string {
+  const total = (speed: 'consumed' | 'produced') =>
+    states.reduce((sum, state) => sum + state[speed]!, 0).toLocaleString('en', { maximumSignificantDigits: 3 });
+  return `${subject} has lately read ${total('consumed')} records per second, and the producers have written ${total('produced')}.`;
+}
+
+function placesOf(states: readonly PartitionState[]): string {
+  return states.length === 1 ? nameOf(states[0]!.facts) : pluralize(states.length, 'partition');
+}
+
+function isAway({ fetch }: PartitionFacts): boolean {
+  return fetch !== null && fetch.ageMs >= awayAfterMs;
+}
+
+function levelOfWait({ ownedMs }: PartitionFacts): LagCause['level'] {
+  return ownedMs < slowestUsualCommitMs ? 'note' : 'problem';
+}
+
+function clientOf({ owner }: PartitionFacts): string {
+  return `client ${JSON.stringify(owner?.clientId ?? '')}`;
 }
 
 function longestWaitFirst(a: GroupPosition, b: GroupPosition): number {

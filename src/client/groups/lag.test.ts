@@ -87,7 +87,7 @@ test('lagMs ignores transaction markers and aborted records, but not records tha
   cluster.append('orders', 0, { ...recordsWithAge(60_000, 'aborted'), ...producer, isTransactional: true, baseSequence: 0 });
   cluster.append('orders', 0, buildEndTransactionMarker({ ...producer, type: 'ABORT', coordinatorEpoch: 0, timestamp: 0 }));
   log!.aborted.push({ producerId: 7n, firstOffset: 0n });
-  expect(await lagOf(cluster, at(0n))).toMatchObject([{ lag: 2n, lagMs: 0 }]);
+  expect(await lagOf(cluster, at(0n))).toMatchObject([{ lag: 0n, lagMs: 0 }]);
 
   cluster.append('orders', 0, {
     ...recordsWithAge(40_000, 'open'),

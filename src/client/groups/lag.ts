@@ -7,13 +7,18 @@ import { findFirstRecords, type OffsetRange } from '../reader/first-records.ts';
 export interface Lag extends TopicPartition {
   /** High watermark of the partition, which Kafka's tools show as LOG-END-OFFSET. */
   readonly logEndOffset: bigint | null;
-  /** Number of offsets between the committed offset and the log end offset. */
+  /**
+   * Number of offsets between the committed offset and the log end offset, but 0 if none of them has a record to read. So records wait
+   * exactly if it is positive. Null without a committed offset.
+   */
   readonly lag: bigint | null;
   /**
    * Age of the first unread record in milliseconds. It is 0 only if there is none. Transaction markers and records of aborted transactions
    * do not count, but records that wait behind an open transaction do.
    */
   readonly lagMs: number | null;
+  /** The first committed record that the group has not read, or else the offset up to which there is none. */
+  readonly firstUnreadOffset: bigint | null;
   readonly logStartOffset: bigint | null;
   /** The first offset of the oldest open transaction, or the log end offset. */
   readonly lastStableOffset: bigint | null;
@@ -46,21 +51,21 @@ const findLeadersMs = 1_500;
 /**
  * Computes the consumer lag for committed offsets.
  * @param committed committed offset of each group and partition, or null if there is none. A partition may occur several times, for
- * different groups.
+ * different groups. A share group has its own `lag`, because it completes records in any order.
  * @returns the lags in the order of `committed`
  */
 export async function lagOf(
   cluster: Cluster,
-  committed: readonly (TopicPartition & { readonly offset: bigint | null })[],
+  committed: readonly (TopicPartition & { readonly offset: bigint | null; readonly lag?: bigint | undefined })[],
   { cache = new UnreadRecordCache(), timeLimitMs = Number.POSITIVE_INFINITY }: LagOptions = {},
 ): Promise<Lag[]> {
   const { clock } = cluster;
   const ends = await fetchLogEndOffsets(cluster, committed);
   const deadline = clock.monotonic() + timeLimitMs;
   let next = 0;
-  const places = await clock.scheduler.map(committed, ({ topic, partition, offset }) => {
+  const places = await clock.scheduler.map(committed, ({ topic, partition, offset, lag: shareLag }) => {
     const { start, logEnd, stableEnd } = ends[next++]!;
-    const lag = offset === null || logEnd === null ? null : logEnd - offset;
+    const lag = offset === null || logEnd === null ? null : (shareLag ?? (offset > logEnd ? 0n : logEnd - offset));
     const place = { topic, partition, logStartOffset: start, lastStableOffset: stableEnd, logEndOffset: logEnd, lag };
     if (offset === null || start === null || stableEnd === null || logEnd === null) return { place };
     const from = offset < start ? start : offset;
@@ -84,17 +89,22 @@ export async function lagOf(
   return clock.scheduler.map(places, ({ place, ranges }) => {
     if (ranges === undefined) {
       const { logStartOffset: start, lastStableOffset, logEndOffset } = place;
-      return { ...place, lagMs: null, waitsForTransaction: start !== null && start === lastStableOffset && start < (logEndOffset ?? 0n) };
+      const waitsForTransaction = start !== null && start === lastStableOffset && start < (logEndOffset ?? 0n);
+      return { ...place, lagMs: null, firstUnreadOffset: null, waitsForTransaction };
     }
     const first = firstStable(ranges.stable);
-    if (first !== 'none') return { ...place, lagMs: ageOf(first, now), waitsForTransaction: false };
+    if (first !== 'none')
+      return { ...place, lagMs: ageOf(first, now), firstUnreadOffset: first?.offset ?? null, waitsForTransaction: false };
     const { from, to } = ranges.unstable;
-    return {
-      ...place,
-      lagMs: ageOf(firstUnstable(ranges.unstable), now),
-      waitsForTransaction: from === place.lastStableOffset && from < to,
-    };
+    const lagMs = ageOf(firstUnstable(ranges.unstable), now);
+    const waitsForTransaction = from === place.lastStableOffset && from < to;
+    return { ...place, lag: lagMs === 0 ? 0n : place.lag, lagMs, firstUnreadOffset: from, waitsForTransaction };
   });
+}
+
+/** Whether a group has records to read. Diagnoses, lists, metrics and `waitFor.lag` all rely on this meaning of the lag. */
+export function hasWaitingRecords({ lag }: Pick<Lag, 'lag'>): boolean {
+  return lag !== null && lag > 0n;
 }
 
 /** The age is unknown if the record was not read, has no timestamp, or has one in the future. */
@@ -146,8 +156,8 @@ async function fetchLogEndOffsets(cluster: Cluster, places: readonly TopicPartit
   });
 }
 
-/** Timestamp of the first unread record, or `none` if the group has consumed all committed records. */
-type FirstUnreadRecord = { readonly timestamp: bigint } | 'none';
+/** The first unread record, or `none` if the group has consumed all committed records. */
+type FirstUnreadRecord = { readonly offset: bigint; readonly timestamp: bigint } | 'none';
 
 /**
  * Caches the first unread record of each group and partition between calls of {@link lagOf}. Each call removes all entries that it did not
@@ -186,7 +196,11 @@ export class UnreadRecordCache {
         isolation,
       );
       for (const [index, result] of results.entries())
-        if ('value' in result) known.set(batch[index]![0], result.value === undefined ? 'none' : { timestamp: result.value.timestamp });
+        if ('value' in result)
+          known.set(
+            batch[index]![0],
+            result.value === undefined ? 'none' : { offset: result.value.offset, timestamp: result.value.timestamp },
+          );
     }
     this.#known = known;
     return (range) => (range.from >= range.to ? 'none' : known.get(keyOf(range)));

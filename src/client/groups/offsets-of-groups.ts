@@ -1,8 +1,7 @@
 import { errorSentence, isRetriable, KafkaError } from '#protocol';
 import { type OffsetFetchResponse, offsetFetch } from '#protocol/apis/offset-fetch.ts';
 import type { Cluster } from '../cluster.ts';
-import { findOffsets, latestTimestamp } from '../list-offsets.ts';
-import { nameOf, type TopicPartition } from '../metadata.ts';
+import type { TopicPartition } from '../metadata.ts';
 import { isRetriableFailure } from '../retry.ts';
 import { startOffsetsOf } from '../share/share-offsets.ts';
 import type { GroupState } from './list-groups.ts';
@@ -91,23 +90,6 @@ async function committedOffsetsOf(
     found.flatMap(({ topics }) => topics),
   );
   return cluster.clock.scheduler.map(found, (group) => [group.groupId, offsetsIn(group, names)] as const);
-}
-
-/** Counts the records that each group has not read yet. Does not compute their age, which would be slower. */
-export async function countUnreadRecords(cluster: Cluster, groups: readonly GroupState[]): Promise<ReadonlyMap<string, bigint>> {
-  const committed = await committedOffsetsOfGroups(cluster, groups);
-  const places = new Map<string, TopicPartition>();
-  await cluster.clock.scheduler.map(committed.values(), (offsets) => {
-    for (const { topic, partition } of offsets) places.set(nameOf({ topic, partition }), { topic, partition });
-  });
-  const distinct = [...places.values()].map((place) => ({ ...place, timestamp: latestTimestamp }));
-  const found = await findOffsets(cluster, distinct);
-  const ends = new Map(found.map((result, index) => [nameOf(distinct[index]!), 'value' in result ? result.value.offset : undefined]));
-  const counts = await cluster.clock.scheduler.map(committed, ([groupId, offsets]) => {
-    const lags = offsets.map(({ topic, partition, offset }) => (ends.get(nameOf({ topic, partition })) ?? offset) - offset);
-    return [groupId, lags.reduce((sum, lag) => sum + lag, 0n)] as const;
-  });
-  return new Map(counts);
 }
 
 /** @throws KafkaError with a retriable error, such as NOT_COORDINATOR; NetworkError */

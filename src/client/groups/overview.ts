@@ -1,10 +1,10 @@
 import type { Cluster } from '../cluster.ts';
 import { type Diagnosis, diagnoseGroups } from '../diagnosis/diagnose-groups.ts';
-import { type GroupPosition, hasWaitingRecords } from '../diagnosis/facts.ts';
+import type { GroupPosition } from '../diagnosis/facts.ts';
 import { nameOf, type TopicPartition } from '../metadata.ts';
 import { shareGroupOffsets } from '../share/share-offsets.ts';
 import { type DescribedGroup, describeGroup, type GroupMember } from './describe-groups.ts';
-import { type Lag, lagOf } from './lag.ts';
+import { hasWaitingRecords, type Lag, type LagOptions, lagOf } from './lag.ts';
 import type { GroupState } from './list-groups.ts';
 import { stripLeadingSlash } from './non-empty-group.ts';
 import { committedOffsets, compareTopicPartitions } from './offsets.ts';
@@ -61,7 +61,7 @@ async function listGroupOffsets(cluster: Cluster, { groupId, type, members }: De
   let next = 0;
   return cluster.clock.scheduler.map(lags, (lag) => {
     const row = sorted[next++]!;
-    return { ...lag, lag: row.lag ?? lag.lag, currentOffset: row.offset, metadata: row.metadata, member: row.member };
+    return { ...lag, currentOffset: row.offset, metadata: row.metadata, member: row.member };
   });
 }
 
@@ -80,16 +80,17 @@ export function overviewAsJson({ group, offsets, causes }: GroupOverview & Pick<
 
 /** Lag of a whole group: the total number of offsets, and the longest lag of a partition in seconds. */
 export interface GroupLag {
-  readonly lag: bigint;
+  /** Null if it is unknown for all partitions, for example because the group has committed nothing. */
+  readonly lag: bigint | null;
   /** Null if it is unknown for all partitions that may have unread records. */
   readonly lagSeconds: number | null;
 }
 
 function sumOfLags(lags: readonly Lag[]): GroupLag {
-  let sum = 0n;
+  let sum: bigint | null = null;
   let maxLagMs: number | null = null;
   for (const { lag, lagMs } of lags) {
-    sum += lag ?? 0n;
+    if (lag !== null) sum = (sum ?? 0n) + lag;
     if (lagMs !== null) maxLagMs = Math.max(maxLagMs ?? 0, lagMs);
   }
   const isUnknown = maxLagMs === null || (maxLagMs === 0 && lags.some((each) => hasWaitingRecords(each) || each.logEndOffset === null));
@@ -115,7 +116,7 @@ export async function diagnoseListedGroups(
   cluster: Cluster,
   groups: readonly GroupState[],
   members: ReadonlyMap<string, number>,
-): Promise<Map<string, GroupLag & Pick<Diagnosis, 'causes'>>> {
+): Promise<Map<string, GroupLag & Diagnosis & { readonly topics: string[] }>> {
   const committed = await committedOffsetsOfGroups(cluster, groups);
   const positions = await positionsByGroup(cluster, [...committed.keys()], [...committed.values()].flat());
   const found = groups.flatMap((group) => {
@@ -123,7 +124,20 @@ export async function diagnoseListedGroups(
     return offsets === undefined ? [] : [{ ...group, members: members.get(group.groupId) ?? null, offsets }];
   });
   const diagnoses = await diagnoseGroups(cluster, found);
-  return new Map(found.map(({ groupId, offsets }, index) => [groupId, { ...sumOfLags(offsets), causes: diagnoses[index]!.causes }]));
+  return new Map(
+    found.map(({ groupId, offsets }, index) => {
+      const diagnosis = diagnoses[index]!;
+      const topics = new Set([...offsets, ...(diagnosis.history?.partitions ?? [])].map(({ topic }) => topic));
+      return [groupId, { ...sumOfLags(offsets), ...diagnosis, topics: [...topics].sort() }];
+    }),
+  );
+}
+
+/** Computes the lag of many groups, to sort them. Where the records cannot be read within a second, markers also count. */
+export async function countUnreadRecords(cluster: Cluster, groups: readonly GroupState[]): Promise<ReadonlyMap<string, bigint | null>> {
+  const committed = await committedOffsetsOfGroups(cluster, groups);
+  const positions = await positionsByGroup(cluster, [...committed.keys()], [...committed.values()].flat(), { timeLimitMs: 1_000 });
+  return new Map([...positions].map(([groupId, each]) => [groupId, sumOfLags(each).lag]));
 }
 
 /** Computes the lag of groups from some of their committed offsets, such as those for one topic. */
@@ -136,11 +150,15 @@ export async function sumLagsByGroup(
   return new Map([...positions].map(([groupId, each]) => [groupId, sumOfLags(each)]));
 }
 
-async function positionsByGroup(cluster: Cluster, groupIds: readonly string[], offsets: readonly CommittedGroupOffset[]) {
-  const lags = await lagOf(cluster, offsets);
+async function positionsByGroup(
+  cluster: Cluster,
+  groupIds: readonly string[],
+  offsets: readonly CommittedGroupOffset[],
+  options?: LagOptions,
+) {
+  const lags = await lagOf(cluster, offsets, options);
   const byGroup = new Map<string, GroupPosition[]>(groupIds.map((groupId) => [groupId, []]));
-  for (const [index, { groupId, offset, lag }] of offsets.entries())
-    byGroup.get(groupId)!.push({ ...lags[index]!, lag: lag ?? lags[index]!.lag, currentOffset: offset });
+  for (const [index, { groupId, offset }] of offsets.entries()) byGroup.get(groupId)!.push({ ...lags[index]!, currentOffset: offset });
   return byGroup;
 }
 

@@ -20,10 +20,23 @@ export interface OpenTransaction extends TopicPartition {
  * Asks the leaders of partitions for their open transactions (DescribeProducers, KIP-664). Needs READ on the topics.
  * @returns the transactions of each partition, oldest first, in the order of `partitions`
  */
-export function findOpenTransactions(
+export async function findOpenTransactions(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
 ): Promise<PartitionResult<OpenTransaction[]>[]> {
+  const results = await listProducers(cluster, partitions);
+  return results.map((result) =>
+    'value' in result
+      ? { value: result.value.filter(({ firstOffset }) => firstOffset >= 0n).sort((a, b) => Number(a.firstOffset - b.firstOffset)) }
+      : result,
+  );
+}
+
+/**
+ * Lists the idempotent producers that the leaders of partitions remember. A producer without an open transaction has the first offset -1,
+ * and one that has never ended a transaction has the coordinator epoch -1.
+ */
+export function listProducers(cluster: Cluster, partitions: readonly TopicPartition[]): Promise<PartitionResult<OpenTransaction[]>[]> {
   return sendToLeaders(cluster, partitions, async (leader, requests) => {
     const topics = Array.from(
       Map.groupBy(requests, ({ item }) => item.topic),
@@ -36,13 +49,11 @@ export function findOpenTransactions(
       if (found === undefined) return undefined;
       if (found.errorCode !== 'NONE')
         return createPartitionError(found.errorCode, { topic, partition }, found.errorMessage || errorSentence(found.errorCode));
-      const open = found.activeProducers.flatMap(
-        ({ producerId, producerEpoch, coordinatorEpoch, currentTxnStartOffset, lastTimestamp }) => {
-          const producer = { producerId, producerEpoch, coordinatorEpoch, lastTimestamp: Number(lastTimestamp) };
-          return currentTxnStartOffset < 0n ? [] : [{ topic, partition, ...producer, firstOffset: currentTxnStartOffset }];
-        },
-      );
-      return { value: open.sort((a, b) => Number(a.firstOffset - b.firstOffset)) };
+      const value = found.activeProducers.map(({ producerId, producerEpoch, coordinatorEpoch, currentTxnStartOffset, lastTimestamp }) => {
+        const producer = { producerId, producerEpoch, coordinatorEpoch, lastTimestamp: Number(lastTimestamp) };
+        return { topic, partition, ...producer, firstOffset: currentTxnStartOffset };
+      });
+      return { value };
     });
   });
 }

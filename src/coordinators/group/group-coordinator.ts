@@ -39,8 +39,8 @@ export interface GroupSnapshot {
   readonly type: string;
   readonly state: string;
   readonly members: number;
-  /** The client id of each current member. */
-  clientIds(): string[];
+  /** Whether a member could consume the topic, now or after the current rebalance. */
+  mayConsume(topic: string): boolean;
   /** Committed offsets of the group, by topic and partition. */
   readonly offsets: OffsetsOfGroup;
 }
@@ -164,13 +164,13 @@ export class GroupCoordinator implements CoordinatorCore<GroupRecord> {
 
   /** Returns the current state and committed offsets of all groups, for metrics. */
   snapshot(): GroupSnapshot[] {
-    return [...this.#groups.all()].map(({ groupId, type, stateName, members }) => ({
-      groupId,
-      type,
-      state: stateName,
-      members: members.size,
-      clientIds: () => Array.from(members.values(), (member) => ('clientId' in member ? member : member.metadata).clientId),
-      offsets: this.#groups.offsets.offsetsOf(groupId),
+    return [...this.#groups.all()].map((group) => ({
+      groupId: group.groupId,
+      type: group.type,
+      state: group.stateName,
+      members: group.members.size,
+      mayConsume: (topic) => group.mayConsume(topic),
+      offsets: this.#groups.offsets.offsetsOf(group.groupId),
     }));
   }
 

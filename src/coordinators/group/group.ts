@@ -19,7 +19,7 @@ export interface Group {
   /** State name of the group, as Kafka's tools show it. */
   readonly stateName: string;
   readonly protocolType: string | null;
-  readonly members: { readonly size: number; values(): Iterable<WithClientId | { readonly metadata: WithClientId }> };
+  readonly members: { readonly size: number };
   /** Whether the group has no members. */
   readonly isEmpty: boolean;
   /** True if every client that received a member id has also joined the group with it (KIP-394). */
@@ -56,8 +56,4 @@ export interface TopicToCommit {
     readonly committedLeaderEpoch: number;
     readonly committedMetadata: string | null;
   }[];
-}
-
-interface WithClientId {
-  readonly clientId: string;
 }

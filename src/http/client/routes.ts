@@ -310,7 +310,7 @@ export type Plan = {
 };
 
 export type LagCause = {
-  cause: 'offline-partition' | 'retention' | 'open-transaction' | 'rebalancing' | 'no-members' | 'throttled' | 'stuck' | 'slow' | 'catching-up';
+  cause: 'offline-partition' | 'retention' | 'open-transaction' | 'stuck' | 'rebalancing' | 'no-members' | 'throttled' | 'never-committed' | 'slow-or-hung' | 'no-commits' | 'no-progress' | 'hot-partition' | 'slow' | 'catching-up' | 'not-subscribed';
   /** A `note` needs no action yet */
   level: 'problem' | 'note';
   title: string;
@@ -335,12 +335,14 @@ export type ListedGroup = {
   protocol: string | null;
   /** Number of members */
   members: number | null;
-  /** Only with `lag=true` */
+  /** Number of offsets that the group has not read yet: 0 if no record waits, `null` without a committed offset */
   lag?: Int64 | null;
   /** Age of the first record that the group has not read yet. `null` if unknown */
   lagSeconds?: number | null;
   /** Why the group is behind, the most important reason first */
   causes?: LagCause[];
+  /** The topics that the group reads or has read */
+  topics?: string[];
 };
 
 export type GroupMember = {
@@ -1512,7 +1514,7 @@ export interface RouteMethods {
     state?: string;
     /** Sort order (default: `group`). A minus sign reverses it. `match`: ids that start with `search` first */
     sort?: 'group' | '-group' | 'lag' | '-lag' | 'match';
-    /** Add the lag of each group, and its causes. This needs requests to all brokers */
+    /** Add the lag of each group, its causes and its topics. This needs requests to all brokers */
     lag?: boolean;
     /** Maximum number of entries */
     limit?: number;
@@ -1542,8 +1544,8 @@ export interface RouteMethods {
     coordinator: number;
     assignor: string | null;
     members: GroupMember[];
-    /** Number of offsets that the group has not read yet */
-    lag: Int64;
+    /** Number of offsets that the group has not read yet: 0 if no record waits, `null` without a committed offset */
+    lag: Int64 | null;
     /** Age of the first record that the group has not read yet. `null` if unknown */
     lagSeconds: number | null;
     /** Why the group is behind, the most important reason first */

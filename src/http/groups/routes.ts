@@ -20,7 +20,7 @@ const properties = {
   state: Type.String({ description: 'State of the group, such as `Stable` or `Empty`' }),
   coordinator: Type.Integer({ description: 'Id of the broker that coordinates the group' }),
 };
-const lag = Type.Unsafe<bigint | number | string>({ ...Int64, description: 'Number of offsets that the group has not read yet' });
+const lag = nullable(Int64, 'Number of offsets that the group has not read yet: 0 if no record waits, `null` without a committed offset');
 const lagSeconds = nullable(Type.Number(), 'Age of the first record that the group has not read yet. `null` if unknown');
 
 const LagCause = Type.Object(
@@ -47,9 +47,10 @@ export const ListedGroup = Type.Object(
     ...properties,
     protocol: nullable(Type.String()),
     members: nullable(Type.Integer(), 'Number of members'),
-    lag: Type.Optional(nullable(lag, 'Only with `lag=true`')),
+    lag: Type.Optional(lag),
     lagSeconds: Type.Optional(lagSeconds),
     causes: Type.Optional(causes),
+    topics: Type.Optional(Type.Array(Type.String(), { description: 'The topics that the group reads or has read' })),
   },
   { title: 'ListedGroup' },
 );
@@ -108,7 +109,9 @@ export const groupRoutes: readonly Route[] = [
       sort: Type.Optional(
         oneOf(sortKeys, 'Sort order (default: `group`). A minus sign reverses it. `match`: ids that start with `search` first'),
       ),
-      lag: Type.Optional(Type.Boolean({ description: 'Add the lag of each group, and its causes. This needs requests to all brokers' })),
+      lag: Type.Optional(
+        Type.Boolean({ description: 'Add the lag of each group, its causes and its topics. This needs requests to all brokers' }),
+      ),
       ...pageParameters,
     }),
     response: Type.Object({ groups: Type.Array(ListedGroup), ...pageProperties }),
@@ -134,15 +137,18 @@ export const groupRoutes: readonly Route[] = [
       });
       const members = await countGroupMembers(cluster, page);
       const lags = query.lag ? await diagnoseListedGroups(cluster, page, members) : undefined;
-      const listed = page.map(({ groupId, type, state, coordinator, protocolType }) => ({
-        group: groupId,
-        type,
-        state,
-        coordinator,
-        protocol: protocolType || null,
-        members: members.get(groupId) ?? null,
-        ...(lags !== undefined && (lags.get(groupId) ?? { lag: null, lagSeconds: null })),
-      }));
+      const listed = page.map(({ groupId, type, state, coordinator, protocolType }) => {
+        const { history: _, ...diagnosed } = lags?.get(groupId) ?? { lag: null, lagSeconds: null, history: undefined };
+        return {
+          group: groupId,
+          type,
+          state,
+          coordinator,
+          protocol: protocolType || null,
+          members: members.get(groupId) ?? null,
+          ...(lags && diagnosed),
+        };
+      });
       return { groups: listed, total, next };
     },
   }),

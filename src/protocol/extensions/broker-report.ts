@@ -31,8 +31,28 @@ export interface ActivityReports {
   readonly throttled: { readonly query: object; readonly result: readonly ThrottledConsumer[] };
   /** The ids of the share groups that have workers on this broker. */
   readonly shareGroups: { readonly query: object; readonly result: readonly string[] };
+  /** The consumers of some partitions, which are given as `topic-partition`. */
+  readonly fetches: { readonly query: { readonly partitions: readonly string[] }; readonly result: readonly FetchingConsumer[] };
   readonly backup: { readonly query: object; readonly result: BackupBacklog };
   readonly history: { readonly query: { readonly periodMs: number }; readonly result: HistoryReport };
+}
+
+/** An open connection that has fetched records. */
+export interface FetchingConsumer {
+  readonly clientId: string;
+  readonly host: string;
+  /** Time since the response to its next fetch was due. */
+  readonly idleMs: number;
+  /** The last fetch of each partition. Offsets are decimal. */
+  readonly fetches: readonly {
+    readonly name: string;
+    /** The offset of the first fetch on this connection. */
+    readonly firstOffset: string;
+    readonly offset: string;
+    /** The consumer has received no record from here on. */
+    readonly limit: string;
+    readonly ageMs: number;
+  }[];
 }
 
 /** The records of a broker that wait for the backup. */

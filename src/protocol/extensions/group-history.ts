@@ -1,4 +1,4 @@
-import { array, bool, defineApi, errorCode, float64, int32, int64, type ResponseOf, string } from '../schema/index.ts';
+import { array, bool, defineApi, errorCode, float64, int32, int64, type ResponseOf, string, struct } from '../schema/index.ts';
 
 /** DescribeGroupHistory: returns what the coordinator of some groups has observed in the last hour. It needs DESCRIBE on each group. */
 export const describeGroupHistory = defineApi({
@@ -8,7 +8,8 @@ export const describeGroupHistory = defineApi({
   flexible: '0+',
   listeners: ['broker'],
   request: {
-    groupIds: array(string('groupId'), { unique: true }),
+    /** Null: all groups for which records wait. Brokers keep copies of these, in case they become the coordinator. */
+    groupIds: array(string('groupId'), { unique: true, nullable: '0+' }),
     /** How many of the newest samples to return. */
     maxSamples: int32(),
   },
@@ -18,22 +19,54 @@ export const describeGroupHistory = defineApi({
     groups: array({
       groupId: string(),
       /** Oldest first. Times at which the lag was unknown have no sample. */
-      samples: array({
-        ageMs: int32(),
-        lag: float64(),
-        /** How far the committed offsets have advanced since the previous sample. */
-        consumed: float64(),
-      }),
+      samples: array({ ageMs: int32(), lag: float64() }),
       /** Whether the group has just read without having members, as Flink, Spark and HTTP clients do. */
       readsWithoutMembers: bool(),
-      /** Oldest first. Rebalances that follow each other within seconds count as one. */
+      /** Oldest first. Rebalances that follow each other within seconds count as one, and the leave of the last member is none. */
       rebalanceAgesMs: array(int32()),
-      /** The partitions with lag whose committed offset has not changed while the group had members. */
-      stalls: array({ topic: string(), partition: int32(), offset: int64(), durationMs: float64() }),
       /** Members that were throttled within the last quota window. */
       throttles: array({ clientId: string(), brokerId: int32(), quota: string(), limit: float64() }),
+      /** The partitions that have a committed offset or an owner, at the time of the last sample. An unknown offset is -1. */
+      partitions: array({
+        topic: string(),
+        partition: int32(),
+        /** The committed offset, or else the offset at which the owner has started to fetch. */
+        offset: int64(),
+        isCommitted: bool(),
+        endOffset: int64(),
+        /** Before this offset, the group has only transaction markers and aborted records left. */
+        emptyUpTo: int64(),
+        /** Whether a record was seen at `emptyUpTo`. */
+        hasSeenRecord: bool(),
+        /** False only if the group has members, and none of them subscribes to the topic. */
+        isSubscribed: bool(),
+        /** The last member that had the partition. `isPresent`: it still has it, or was removed from the group while it held records. */
+        owner: struct({ memberId: string(), clientId: string(), host: string(), isPresent: bool() }, { nullable: '0+' }),
+        /** For how long readable records have waited at `offset`. -1 if none waits. */
+        waitingMs: float64(),
+        /** The part of `waitingMs` in which `owner` was present. */
+        ownedMs: float64(),
+        /** How often a consumer has replaced another one while records waited at `offset`. */
+        restarts: int32(),
+        lastRestartAgeMs: float64(),
+        /** The last fetch of the owner. Null if it is unknown, or if the group makes progress. */
+        fetch: struct({ offset: int64(), hadRecords: bool(), ageMs: float64() }, { nullable: '0+' }),
+        /** The last commits, oldest first: how far each has advanced, how long that took, and the lag that was left. */
+        commits: array({ consumed: float64(), busyMs: float64(), lag: float64() }),
+        /** Offsets that the producers have added per second, for each of the last samples, oldest first. */
+        inputs: array(float64()),
+        /** The lag at each of the last samples, oldest first. NaN if it was unknown. */
+        lags: array(float64()),
+      }),
     }),
   },
 });
 
 export type GroupHistory = ResponseOf<typeof describeGroupHistory>['groups'][number];
+/** What the cluster knows about one group in one partition. */
+export type PartitionFacts = GroupHistory['partitions'][number];
+
+/** Time between two samples of a history. */
+export const sampleIntervalMs = 10_000;
+/** A consumer that has not fetched for this long is busy with something else. */
+export const awayAfterMs = 15_000;

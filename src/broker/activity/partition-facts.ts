@@ -1,0 +1,164 @@
+import type { Lag } from '#client/groups/lag.ts';
+import { awayAfterMs, type PartitionFacts } from '#protocol/extensions/group-history.ts';
+
+const keptCommits = 3;
+const keptInputs = 12;
+const keptLags = 30;
+
+export type Owner = Omit<NonNullable<PartitionFacts['owner']>, 'isPresent'>;
+
+/** The last fetch of a connection that has the client id and the address of the owner. */
+export interface MatchingFetch {
+  readonly firstOffset: bigint;
+  readonly offset: bigint;
+  /** The consumer has received no record from here on. */
+  readonly limit: bigint;
+  readonly ageMs: number;
+  /** Time since the connection should have fetched any partition again. */
+  readonly idleMs: number;
+}
+
+/** One group in one partition at the time of a sample. */
+export interface PartitionSample {
+  /** Has the first unread record only if the offset is the same as in the previous sample. */
+  readonly measured: Lag;
+  readonly committedOffset: bigint | null;
+  /** The number of incomplete records of a share group. */
+  readonly shareLag?: bigint | undefined;
+  readonly owner: Owner | undefined;
+  /** Undefined if the group has no members, or is rebalancing. */
+  readonly isSubscribed: boolean | undefined;
+  /** Undefined if the leader was not asked, or has not responded. */
+  readonly fetches: readonly MatchingFetch[] | undefined;
+}
+
+/** What has happened to the whole group since the previous sample. */
+export interface Interval {
+  readonly elapsedMs: number;
+  readonly rebalances: number;
+  /** The rebalances in which a consumer has taken the place of an earlier one. */
+  readonly restarts: number;
+}
+
+/** Whether the group has committed nothing new, or nothing at all, since `previous`. */
+export function isUnchanged(previous: PartitionFacts | undefined, committedOffset: bigint | null): previous is PartitionFacts {
+  return previous !== undefined && (previous.isCommitted ? previous.offset === committedOffset : committedOffset === null);
+}
+
+/** Adds a sample to the facts about a group in a partition. */
+export function nextFacts(previous: PartitionFacts | undefined, sample: PartitionSample, interval: Interval): PartitionFacts {
+  const { topic, partition, logEndOffset } = sample.measured;
+  const same = isUnchanged(previous, sample.committedOffset) ? previous : undefined;
+  const offset = sample.committedOffset ?? startOffsetOf(same, sample);
+  const unread = countUnread(sample, offset, same?.offset === offset);
+  const lag = sample.committedOffset === null ? Number.NaN : unread;
+  const fetch = same && lastFetchOf(same, sample, offset, interval);
+  const owner = ownerOf(previous, sample, offset, fetch);
+  const input = previous && logEndOffset !== null && previous.endOffset >= 0n ? Number(logEndOffset - previous.endOffset) : undefined;
+  const inputs = previous?.inputs ?? [];
+  return {
+    topic,
+    partition,
+    offset,
+    isCommitted: sample.committedOffset !== null,
+    endOffset: logEndOffset ?? -1n,
+    ...firstUnreadOf(same?.offset === offset ? same : undefined, sample.measured, offset),
+    isSubscribed: sample.isSubscribed ?? previous?.isSubscribed ?? true,
+    owner,
+    ...waitOf(same, unread > 0 && !sample.measured.waitsForTransaction, Number.isNaN(unread), owner, interval),
+    fetch: fetch ?? null,
+    commits: previous === undefined ? [] : commitsOf(previous, sample, { lag, input, owner }, interval),
+    inputs: input === undefined ? inputs : [...inputs, (Math.max(0, input) * 1000) / Math.max(1, interval.elapsedMs)].slice(-keptInputs),
+    lags: [...(previous?.lags ?? []), lag].slice(-keptLags),
+  };
+}
+
+/** Without a commit, only its first fetch shows where a consumer has started. What arrives later waits for it in any case. */
+function startOffsetOf(same: PartitionFacts | undefined, { fetches, measured }: PartitionSample): bigint {
+  if (same !== undefined && same.waitingMs > 0) return same.offset;
+  if (fetches?.length) return fetches.reduce((highest, { firstOffset }) => (firstOffset > highest ? firstOffset : highest), -1n);
+  return same !== undefined && same.offset >= 0n ? same.offset : (measured.logEndOffset ?? -1n);
+}
+
+/** @returns NaN if the leader has not responded */
+function countUnread({ measured, shareLag }: PartitionSample, offset: bigint, isMeasured: boolean): number {
+  if (measured.logEndOffset === null) return Number.NaN;
+  return Math.max(0, Number((isMeasured ? measured.lag : null) ?? shareLag ?? measured.logEndOffset - offset));
+}
+
+/** Remembers what follows the offset, because nobody can look any more when retention has deleted it. */
+function firstUnreadOf(same: PartitionFacts | undefined, { firstUnreadOffset, lastStableOffset, logStartOffset }: Lag, offset: bigint) {
+  if (same === undefined) return { emptyUpTo: offset, hasSeenRecord: false };
+  const { emptyUpTo, hasSeenRecord } = same;
+  if (hasSeenRecord || firstUnreadOffset === null || logStartOffset! > emptyUpTo) return { emptyUpTo, hasSeenRecord };
+  return { emptyUpTo: firstUnreadOffset, hasSeenRecord: firstUnreadOffset < lastStableOffset! };
+}
+
+/** Other groups can read the partition with the same client id. So a fetch counts only if all candidates tell the same story. */
+function lastFetchOf(same: PartitionFacts, { fetches, owner, measured }: PartitionSample, offset: bigint, { elapsedMs }: Interval) {
+  const isSameOwner = owner === undefined || owner.memberId === same.owner?.memberId;
+  if (fetches === undefined) return isSameOwner ? same.fetch : null;
+  const candidates = fetches
+    .filter(({ limit }) => limit >= offset)
+    .map((each) => ({
+      offset: each.offset,
+      hadRecords: each.limit > each.offset,
+      // A fetch session does not read a partition again until it has new records.
+      ageMs: Math.min(each.ageMs, each.limit === each.offset && each.offset >= (measured.logEndOffset ?? 0n) ? each.idleMs : each.ageMs),
+    }));
+  // A new leader has not heard of a consumer that has stayed away since before the election.
+  if (candidates.length === 0) return owner && isSameOwner && same.fetch ? { ...same.fetch, ageMs: same.fetch.ageMs + elapsedMs } : null;
+  const stories = new Set(candidates.map((each) => (each.ageMs >= awayAfterMs ? 'away' : each.offset > offset)));
+  return stories.size === 1 ? candidates.reduce((newest, each) => (each.ageMs < newest.ageMs ? each : newest)) : null;
+}
+
+/** A consumer that hangs is removed from its group after a timeout. It still has the records, and keeps its connection. */
+function ownerOf(
+  previous: PartitionFacts | undefined,
+  { owner }: PartitionSample,
+  offset: bigint,
+  fetch: PartitionFacts['fetch'] | undefined,
+) {
+  if (owner !== undefined) return { ...owner, isPresent: true };
+  if (!previous?.owner) return null;
+  return { ...previous.owner, isPresent: !!fetch && (fetch.hadRecords || fetch.offset > offset) };
+}
+
+function waitOf(
+  same: PartitionFacts | undefined,
+  isWaiting: boolean,
+  isUnknown: boolean,
+  owner: PartitionFacts['owner'],
+  interval: Interval,
+) {
+  if (same === undefined || same.waitingMs < 0 || !(isWaiting || isUnknown))
+    return { waitingMs: isWaiting ? 0 : -1, ownedMs: 0, restarts: 0, lastRestartAgeMs: 0 };
+  // Nobody can read a partition without a leader, so that time is not held against the consumers.
+  const elapsedMs = isUnknown ? 0 : interval.elapsedMs;
+  const isNewOwner = owner?.memberId !== same.owner?.memberId;
+  // A static member gets a new id without a rebalance. And a consumer that crashes quickly can come and go between two samples.
+  const isReplaced = isNewOwner && same.owner?.isPresent === true && interval.rebalances === 0;
+  const restarts = isReplaced ? 1 : isNewOwner || !owner?.isPresent ? interval.restarts : 0;
+  return {
+    waitingMs: same.waitingMs + elapsedMs,
+    ownedMs: isNewOwner ? 0 : same.ownedMs + (owner?.isPresent ? elapsedMs : 0),
+    restarts: same.restarts + restarts,
+    lastRestartAgeMs: restarts > 0 ? 0 : same.lastRestartAgeMs + elapsedMs,
+  };
+}
+
+function commitsOf(
+  previous: PartitionFacts,
+  { committedOffset, shareLag }: PartitionSample,
+  { lag, input, owner }: { readonly lag: number; readonly input: number | undefined; readonly owner: PartitionFacts['owner'] },
+  { elapsedMs }: Interval,
+): PartitionFacts['commits'] {
+  if (committedOffset === null || previous.offset < 0n) return [];
+  // In a share group, one long job holds back the start offset while all other records are processed.
+  const consumed = shareLag === undefined ? Number(committedOffset - previous.offset) : input! + previous.lags.at(-1)! - lag;
+  if (consumed < 0 && shareLag === undefined) return [];
+  // It is unknown for how long a new owner has worked.
+  if (!(consumed > 0) || Number.isNaN(lag) || owner?.memberId !== previous.owner?.memberId) return previous.commits;
+  const waitedMs = shareLag !== undefined ? 0 : owner?.isPresent ? previous.ownedMs : Math.max(0, previous.waitingMs);
+  return [...previous.commits, { consumed, busyMs: waitedMs + elapsedMs, lag }].slice(-keptCommits);
+}

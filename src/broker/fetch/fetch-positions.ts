@@ -1,0 +1,97 @@
+import { nameOf } from '#client/metadata.ts';
+import type { Clock } from '#platform';
+import type { FetchingConsumer } from '#protocol/extensions/broker-report.ts';
+import type { ClientConnection } from '#transport';
+import type { CachedPartition, FetchedPartition } from './cached-partitions.ts';
+
+/** About 10 MB. The positions of further consumers are unknown. */
+const defaultMaxPositions = 50_000;
+
+interface Position {
+  readonly name: string;
+  readonly firstOffset: bigint;
+  offset: bigint;
+  limit: bigint;
+  at: number;
+}
+
+interface Consumer {
+  readonly clientId: string;
+  /** When the response to the next fetch is due, if the client sends it at once. */
+  dueAt: number;
+  /** By the key that the partition has in a fetch session. */
+  readonly positions: Map<string, Position>;
+}
+
+type Connection = Pick<ClientConnection, 'remote' | 'onClose'>;
+
+/** Where each open connection has last fetched each partition. A fetch names no group, so the coordinators match these to their members. */
+export class FetchPositions {
+  readonly #clock: Pick<Clock, 'monotonic'>;
+  readonly #consumers = new Map<Connection, Consumer>();
+  #room: number;
+
+  constructor(clock: Pick<Clock, 'monotonic'>, maxPositions = defaultMaxPositions) {
+    this.#clock = clock;
+    this.#room = maxPositions;
+  }
+
+  /**
+   * Notes the response to a fetch. It allocates only for the first fetch of a partition.
+   * @param topicOf returns the name of a topic that was requested by its id
+   */
+  record(
+    connection: Connection,
+    { clientId, maxWaitMs }: { readonly clientId: string | null; readonly maxWaitMs: number },
+    reads: ReadonlyMap<Pick<CachedPartition, 'key' | 'requested'>, { readonly found: FetchedPartition }>,
+    topicOf: (topicId: string) => string,
+  ): void {
+    const now = this.#clock.monotonic();
+    const consumer = this.#consumers.get(connection) ?? this.#add(connection, clientId ?? '');
+    if (!this.#consumers.has(connection)) return;
+    consumer.dueAt = now + maxWaitMs;
+    for (const [{ key, requested }, { found }] of reads) {
+      if (found.errorCode !== 'NONE' || (found.preferredReadReplica ?? -1) >= 0) continue;
+      const offset = requested.fetchOffset;
+      const limit = found.records?.length ? found.highWatermark! : offset;
+      const position = consumer.positions.get(key);
+      if (position !== undefined) {
+        position.offset = offset;
+        position.limit = limit;
+        position.at = now;
+      } else if (this.#room > 0) {
+        this.#room--;
+        const name = nameOf({ topic: requested.topic || topicOf(requested.topicId), partition: requested.partition });
+        consumer.positions.set(key, { name, firstOffset: offset, offset, limit, at: now });
+      }
+    }
+  }
+
+  /** @param names partitions as `topic-partition` */
+  consumersOf(names: readonly string[]): FetchingConsumer[] {
+    const now = this.#clock.monotonic();
+    const wanted = new Set(names);
+    return [...this.#consumers].flatMap(([{ remote }, { clientId, dueAt, positions }]) => {
+      const fetches = [...positions.values()]
+        .filter(({ name }) => wanted.has(name))
+        .map(({ name, firstOffset, offset, limit, at }) => ({
+          name,
+          firstOffset: String(firstOffset),
+          offset: String(offset),
+          limit: String(limit),
+          ageMs: now - at,
+        }));
+      return fetches.length === 0 ? [] : [{ clientId, host: remote.host, idleMs: Math.max(0, now - dueAt), fetches }];
+    });
+  }
+
+  #add(connection: Connection, clientId: string): Consumer {
+    const consumer: Consumer = { clientId, dueAt: 0, positions: new Map() };
+    this.#consumers.set(connection, consumer);
+    connection.onClose(() => {
+      this.#consumers.delete(connection);
+      this.#room += consumer.positions.size;
+    });
+    return consumer;
+  }
+}

@@ -1,0 +1,114 @@
+import { awayAfterMs, type PartitionFacts, sampleIntervalMs } from '#protocol/extensions/group-history.ts';
+import { hasWaitingRecords } from '../groups/lag.ts';
+import { nameOf } from '../metadata.ts';
+import type { GroupFacts, GroupPosition, LagCause } from './facts.ts';
+
+/** Records that have waited for less than this are normal: consumers commit every 5 s by default. */
+export const normalLagMs = 10_000;
+/** A partition stalls after this time without a commit, or after twice its usual time between commits. */
+export const minStallMs = 30_000;
+/** A busy consumer reads its partitions in turns. So one of them may rest longer, as long as it commits others. */
+const minSingleStallMs = 120_000;
+const minRestarts = 3;
+/** Kubernetes waits up to five minutes before it restarts a container again. */
+const maxRestartGapMs = 6 * 60_000;
+/** The speed of a consumer is measured over at least this time. */
+const minTrendMs = 20_000;
+/** A consumer has a backlog if each commit leaves this much work. A healthy one leaves what arrives until the next sample. */
+const minBacklogMs = 15_000;
+
+/** What is the matter with a group in one partition. */
+export interface PartitionState {
+  readonly cause: LagCause['cause'];
+  readonly facts: PartitionFacts;
+  /** The offsets from `facts.offset` to the end of the log. */
+  readonly unread: bigint;
+  /** Records per second. Only for the causes that are about speed. */
+  readonly consumed?: number;
+  readonly produced?: number;
+  /** The share of the topic's input, only if this partition gets most of it. */
+  readonly hotShare: number | undefined;
+}
+
+/** Classifies each partition in which records wait, the longest wait first. Omits those that are fine, or about which nothing is known. */
+export function classifyPartitions(group: GroupFacts): PartitionState[] {
+  const all = group.history?.partitions ?? [];
+  const positions = new Map(group.offsets.map((position) => [nameOf(position), position]));
+  const byTopic = Map.groupBy(all, ({ topic }) => topic);
+  const inputs = new Map([...byTopic].map(([topic, each]) => [topic, sum(each.map(inputOf))]));
+  const committers = new Set(all.flatMap((facts) => (hasJustCommitted(facts) ? [facts.owner?.memberId] : [])));
+  const states = all.flatMap((facts): PartitionState[] => {
+    const position = positions.get(nameOf(facts));
+    const unread = facts.isCommitted ? position?.lag : facts.endOffset - facts.offset;
+    const isWaiting = facts.isCommitted ? position && hasWaitingRecords(position) : (position?.currentOffset ?? null) === null;
+    if (!isWaiting || position?.waitsForTransaction || facts.waitingMs < 0 || facts.endOffset < 0n) return [];
+    const others = byTopic.get(facts.topic)!.length - 1;
+    const share = inputOf(facts) / inputs.get(facts.topic)!;
+    const hotShare = others > 0 && share > 0.5 && share >= (3 * (1 - share)) / others ? share : undefined;
+    const found = classify(group, facts, position, committers.has(facts.owner?.memberId));
+    if (found === undefined) return [];
+    const isHot = found.cause === 'slow' && hotShare !== undefined && group.type !== 'share';
+    return [{ ...found, ...(isHot && { cause: 'hot-partition' }), facts, unread: unread!, hotShare }];
+  });
+  return states.sort((a, b) => b.facts.waitingMs - a.facts.waitingMs || Number(b.unread - a.unread));
+}
+
+type Class = Pick<PartitionState, 'cause' | 'consumed' | 'produced'>;
+
+function classify(
+  group: GroupFacts,
+  facts: PartitionFacts,
+  position: GroupPosition | undefined,
+  commitsOthers: boolean,
+): Class | undefined {
+  if (!facts.isSubscribed) return group.members === 0 ? undefined : { cause: 'not-subscribed' };
+  // The facts are up to one sample old. In a share group, one long job holds back the start offset.
+  const isAtRest = group.type !== 'share' && (!facts.isCommitted || facts.offset === position?.currentOffset);
+  if (isAtRest && keepsRestarting(facts)) return { cause: 'stuck' };
+  const limitMs = Math.max(commitsOthers ? minSingleStallMs : minStallMs, ...facts.commits.map(({ busyMs }) => 2 * busyMs));
+  if (isAtRest && facts.owner?.isPresent && facts.ownedMs >= limitMs - sampleIntervalMs / 2) return { cause: causeOfStall(facts) };
+  const isRead = group.members !== 0 || group.history?.readsWithoutMembers;
+  if (!isRead || (group.type !== 'share' && facts.waitingMs > limitMs) || (position?.lagMs ?? normalLagMs) < normalLagMs) return undefined;
+  return compareSpeeds(facts);
+}
+
+function keepsRestarting({ restarts, lastRestartAgeMs, waitingMs, ownedMs }: PartitionFacts): boolean {
+  // A consumer that has lasted much longer than the earlier ones has got past their problem.
+  const hasSurvived = ownedMs > Math.max(2 * minStallMs, (2 * (waitingMs - ownedMs)) / restarts);
+  return restarts >= minRestarts && lastRestartAgeMs < maxRestartGapMs && !hasSurvived;
+}
+
+function causeOfStall({ isCommitted, fetch, offset }: PartitionFacts): LagCause['cause'] {
+  if (!isCommitted) return 'never-committed';
+  if (fetch === null) return 'no-progress';
+  if (fetch.ageMs >= awayAfterMs) return 'slow-or-hung';
+  return fetch.offset > offset ? 'no-commits' : 'no-progress';
+}
+
+function compareSpeeds(facts: PartitionFacts): Class | undefined {
+  let [records, busyMs, leastLag] = [0, 0, Number.POSITIVE_INFINITY];
+  for (const commit of facts.commits.toReversed()) {
+    if (busyMs >= minTrendMs) break;
+    [records, busyMs, leastLag] = [records + commit.consumed, busyMs + commit.busyMs, Math.min(leastLag, commit.lag)];
+  }
+  if (busyMs < minTrendMs || leastLag < (records / busyMs) * minBacklogMs) return undefined;
+  const speeds = { consumed: (records / busyMs) * 1000, produced: inputOf(facts) };
+  if (speeds.consumed < 0.9 * speeds.produced) return { cause: 'slow', ...speeds };
+  return speeds.produced < 0.9 * speeds.consumed ? { cause: 'catching-up', ...speeds } : undefined;
+}
+
+/** Records per second: the average without the largest sample, which may be a single burst. A lasting rise counts at once. */
+function inputOf({ inputs }: PartitionFacts): number {
+  if (inputs.length < 2) return inputs[0] ?? 0;
+  const [previous, last] = inputs.slice(-2);
+  return Math.max((sum(inputs) - Math.max(...inputs)) / (inputs.length - 1), Math.min(previous!, last!));
+}
+
+/** Whether the offset has moved within {@link minStallMs}, with more to read. */
+export function hasJustCommitted({ commits, waitingMs }: PartitionFacts): boolean {
+  return commits.length > 0 && waitingMs >= 0 && waitingMs < minStallMs - sampleIntervalMs;
+}
+
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
+}
