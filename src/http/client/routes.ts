@@ -381,6 +381,8 @@ export type GroupOffset = {
   metadata: string | null;
   /** The member that reads the partition */
   member: string | null;
+  /** The lag every 10 s for up to five minutes, oldest first. `null` if it was unknown. Empty in a gateway */
+  history?: (number | null)[];
 };
 
 /** A string if the bytes are UTF-8 */
@@ -1532,7 +1534,7 @@ export interface RouteMethods {
   /** Describe a group with its members, offsets and lag, and say why it is behind. */
   getGroup(input: {
     group: string;
-    /** Add the lag of the last hour */
+    /** Add the earlier lag of the group and of each partition */
     history?: boolean;
   }, options?: RequestOptions): Promise<{
     group: string;

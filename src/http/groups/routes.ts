@@ -8,6 +8,7 @@ import {
   diagnoseGroup,
   diagnoseListedGroups,
   listGroupStates,
+  nameOf,
   overviewAsJson,
 } from '#client';
 import { matchRank, pageOf, pageParameters, pageProperties } from '../route/page.ts';
@@ -89,6 +90,11 @@ const GroupOffset = Type.Object(
     lagSeconds,
     metadata: nullable(Type.String()),
     member: nullable(Type.String(), 'The member that reads the partition'),
+    history: Type.Optional(
+      Type.Array(nullable(Type.Number()), {
+        description: 'The lag every 10 s for up to five minutes, oldest first. `null` if it was unknown. Empty in a gateway',
+      }),
+    ),
   },
   { title: 'GroupOffset' },
 );
@@ -132,7 +138,7 @@ export const groupRoutes: readonly Route[] = [
         headers,
         query,
         nameOf: ({ groupId }) => groupId,
-        rankOf: ({ groupId }) => (sort === 'match' ? matchRank(groupId, searched) : Number(unread?.get(groupId) ?? 0)),
+        rankOf: ({ groupId }) => (sort === 'match' ? matchRank(groupId, searched) : rankOfLag(unread?.get(groupId) ?? null)),
         isDescending: sort.startsWith('-'),
       });
       const members = await countGroupMembers(cluster, page);
@@ -158,7 +164,7 @@ export const groupRoutes: readonly Route[] = [
     path: '/v1/groups/{group}',
     tag: 'Groups',
     summary: 'Describe a group with its members, offsets and lag, and say why it is behind',
-    query: Type.Object({ history: Type.Optional(Type.Boolean({ description: 'Add the lag of the last hour' })) }),
+    query: Type.Object({ history: Type.Optional(Type.Boolean({ description: 'Add the earlier lag of the group and of each partition' })) }),
     response: Type.Object({
       ...properties,
       assignor: nullable(Type.String()),
@@ -177,9 +183,16 @@ export const groupRoutes: readonly Route[] = [
       const diagnosed = await diagnoseGroup(cluster, params['group']!, query.history ? { maxSamples: samplesOfAnHour } : undefined);
       const { members, ...overview } = overviewAsJson(diagnosed);
       const now = clock.now();
+      const lags = new Map(diagnosed.history?.partitions.map((each) => [nameOf(each), each.lags]));
       return {
         ...overview,
-        ...(query.history && { history: (diagnosed.history?.samples ?? []).map(({ ageMs, lag }) => ({ timestamp: now - ageMs, lag })) }),
+        ...(query.history && {
+          history: (diagnosed.history?.samples ?? []).map(({ ageMs, lag }) => ({ timestamp: now - ageMs, lag })),
+          offsets: overview.offsets.map((offset) => ({
+            ...offset,
+            history: (lags.get(nameOf(offset)) ?? []).map((lag) => (Number.isNaN(lag) ? null : lag)),
+          })),
+        }),
         members: members.map(({ partitions, standby, ...member }) => ({
           ...member,
           partitions: partitions && [...partitions],
@@ -215,3 +228,8 @@ export const groupRoutes: readonly Route[] = [
     },
   }),
 ];
+
+/** An unknown lag ranks between 0 and 1, because records may wait for a group that has never committed. Ranks are integers. */
+function rankOfLag(lag: bigint | null): number {
+  return lag === null ? 1 : 2 * Number(lag);
+}
