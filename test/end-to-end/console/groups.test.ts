@@ -46,9 +46,9 @@ async function expectNoProblems(page: Page): Promise<void> {
   expect(browser.errors).toEqual([]);
 }
 
-test.skipIf(!hasChromium)('the list of groups shows their lag, and can be sorted by it', async () => {
+test.skipIf(!hasChromium)('the list of groups shows their topics and lag, and can be sorted by it', async () => {
   await api.commitGroupOffsets({ group: 'unused', offsets: [{ topic: 'orders', partition: 0, offset: 0 }] });
-  const page = await browser.open(cluster.url(1, '/console/groups'));
+  const page = await browser.open(cluster.url(1, '/console/groups'), { viewport: { width: 1500, height: 800 } });
   const rows = page.getByRole('region', { name: 'Groups' }).getByRole('row');
   await rows.filter({ hasText: 'billing' }).getByText('12', { exact: true }).waitFor();
 
@@ -57,8 +57,8 @@ test.skipIf(!hasChromium)('the list of groups shows their lag, and can be sorted
   await rows.nth(1).filter({ hasText: 'unused' }).getByText('16', { exact: true }).waitFor();
   expect(await rows.allInnerTexts()).toMatchObject([
     /Name/,
-    /unused\s+No members\s+16.*\s+Empty\s+classic\s+0/,
-    /billing\s+(Stuck\s+)?12.*\s+Stable\s+classic\s+1/,
+    /unused\s+orders\s+No members\s+16.*\s+Empty\s+classic\s+0/,
+    /billing\s+orders\s+(No commits\s+)?12.*\s+Stable\s+classic\s+1/,
   ]);
   expect(page.url()).toMatch('sort=-lag');
   await expectNoProblems(page);
@@ -77,6 +77,51 @@ test.skipIf(!hasChromium)('a group shows its members, where it reads, and its la
   await page.getByRole('link', { name: 'Offsets' }).click();
   await partition.getByRole('link', { name: 'Next record' }).click();
   await page.getByText('order-9', { exact: false }).first().waitFor();
+});
+
+test.skipIf(!hasChromium)('the lag trend of a partition starts with the history of the broker', async () => {
+  const samples = async () => (await api.getGroup({ group: 'billing', history: true })).offsets[0]!.history?.length;
+  await expect.poll(samples, { timeout: 60_000, interval: 1_000 }).toBeGreaterThanOrEqual(2);
+
+  const page = await browser.open(cluster.url(1, '/console/groups/billing'));
+
+  const points = await page.getByRole('img', { name: 'Recent lag of orders-0' }).locator('polyline').getAttribute('points');
+  expect(points!.split(' ').length).toBeGreaterThanOrEqual(3);
+  await page.close();
+});
+
+test.skipIf(!hasChromium)('a group that has never committed has an unknown lag, and is in the overview', async () => {
+  const kafka = new Kafka({ clientId: 'newcomer', brokers: cluster.bootstrap.split(','), logLevel: logLevel.NOTHING });
+  const newcomer = kafka.consumer({ groupId: 'newcomer', maxWaitTimeInMs: 500 });
+  await newcomer.subscribe({ topic: 'orders', fromBeginning: true });
+  await newcomer.run({ autoCommit: false, eachMessage: async () => {} });
+  try {
+    const page = await browser.open(cluster.url(1, '/console/overview'));
+
+    await page.getByRole('row', { name: /^newcomer Never committed unknown/ }).waitFor({ timeout: 75_000 });
+    await page.getByRole('link', { name: 'newcomer' }).click();
+    await page.getByRole('row', { name: /^orders unknown/ }).waitFor();
+    await page.close();
+  } finally {
+    await newcomer.disconnect();
+  }
+});
+
+test.skipIf(!hasChromium)('the overview says so while coordinators do not answer', async () => {
+  const page = await browser.open('about:blank');
+  const listed = Promise.withResolvers<void>();
+  await page.route(/\/v1\/groups\?/, async (route) => {
+    await listed.promise;
+    await route.fulfill({ json: { groups: [{ group: 'billing', lag: null, lagSeconds: null }], total: 1 } });
+  });
+
+  await page.goto(cluster.url(1, '/console/overview'));
+
+  await page.getByText('Waiting for the brokers to list the groups').waitFor();
+  listed.resolve();
+  await page.getByText('No answer about 1 group.').waitFor();
+  expect(await page.getByText(/No group is behind|no problem was found/).count()).toBe(0);
+  await page.close();
 });
 
 test.skipIf(!hasChromium)('a member with the client id of a Kafka Streams thread leaves room for its assignment', async () => {

@@ -23,8 +23,9 @@ const groups = [
   { cause: 'retention', title: 'About to lose records to retention', badge: 'Losing records', evidence: /keeps records for 1 h/ },
   { cause: 'throttled', title: 'Throttled by a quota', badge: 'Throttled', evidence: /consumer_byte_rate of 1.0 KiB\/s/ },
   { cause: 'rebalancing', title: 'Rebalancing again and again', badge: 'Keeps rebalancing', evidence: /rebalanced at least \d+ times/ },
-  { cause: 'stuck', title: 'Stuck at one record', badge: 'Stuck', evidence: /has stayed at offset 3 of stuck-0/ },
-  { cause: 'slow', title: 'Slower than the producers', badge: 'Too slow', evidence: /the group read [\d.]+ records per second/ },
+  { cause: 'stuck', title: 'Restarts at the same offset', badge: 'Stuck', evidence: /started \d+ times at offset 0 of stuck-0/ },
+  { cause: 'slow-or-hung', title: 'Slow or hung', badge: 'Slow or hung', evidence: /is at offset 3 of slow-or-hung-0/ },
+  { cause: 'slow', title: 'Slower than the producers', badge: 'Too slow', evidence: /the group has lately read [\d.]+ records per second/ },
 ];
 
 let cluster: BrokerProcesses;
@@ -71,22 +72,31 @@ beforeAll(async () => {
   clients.push(producer, transactional);
   await Promise.all([producer.connect(), transactional.connect()]);
   await (await transactional.transaction()).send({ topic: 'open-transaction', messages: values(1) });
-  for (const topic of ['no-members', 'open-transaction', 'rebalancing', 'stuck']) await producer.send({ topic, messages: values(9) });
+  for (const topic of ['no-members', 'open-transaction', 'slow-or-hung', 'stuck']) await producer.send({ topic, messages: values(9) });
+  await producer.send({ topic: 'rebalancing', messages: values(200) });
   await producer.send({ topic: 'retention', messages: [{ value: 'old', timestamp: String(Date.now() - 50 * 60_000) }] });
   for (let batch = 0; batch < 150; batch++) await producer.send({ topic: 'throttled', messages: values(1, 'x'.repeat(5_000)) });
   await command('quota', 'set', 'consumer_byte_rate=1024', '--client-id=throttled');
   await cluster.kill(3, 'SIGTERM');
 
   await Promise.all([
-    consume('healthy'),
+    // Commit whole batches, because a commit for each record is too slow on a busy machine.
+    consume('healthy', { autoCommitThreshold: null }),
     consume('open-transaction'),
     consume('throttled', {}, 6_000),
     consume('slow', { eachMessage: () => (isStopped ? Promise.resolve() : pause(500)) }),
-    consume('stuck', { eachMessage: async ({ message }) => (message.offset === '3' ? stopped.promise : undefined) }),
+    consume('slow-or-hung', { eachMessage: async ({ message }) => (message.offset === '3' ? stopped.promise : undefined) }),
   ]);
   repeat(500, () => Promise.all(['slow', 'healthy'].map((topic) => producer.send({ topic, messages: values(10) }))));
   // This consumer crashes before it commits, and its supervisor starts it again.
-  repeat(6_000, async () => (await consume('rebalancing', { autoCommit: false })).disconnect());
+  repeat(6_000, async () => (await consume('stuck', { autoCommit: false })).disconnect());
+  // This one crashes as often, but commits a record each time.
+  let offset = 0;
+  repeat(6_000, async () => {
+    const consumer = await consume('rebalancing', { autoCommit: false });
+    await consumer.commitOffsets([{ topic: 'rebalancing', partition: 0, offset: String(++offset) }]);
+    await consumer.disconnect();
+  });
   if (hasChromium) browser = await ConsoleBrowser.launch();
 });
 
@@ -130,6 +140,8 @@ describe.each(groups)('a group with the cause $cause', ({ cause, title, evidence
     await causes.getByRole('heading', { name: title }).waitFor();
 
     expect(await causes.innerText()).toMatch(evidence);
+    expect(/\bTo skip\b|Show the records from/.test(await causes.innerText())).toBe(cause === 'stuck');
+    expect(await page.locator('.page-header .badge.good').count()).toBe(0);
     if (cause === 'stuck') expect(await findAccessibilityProblems(page)).toEqual([]);
     await page.close();
   });

@@ -143,8 +143,13 @@ test.skipIf(!hasChromium)('the page of a share group resends all of its dead let
     '__dlq.errors.group': 'workers',
   };
   await client.writeRecords({ topic: 'dlq.jobs', records: Array.from({ length: 1_000 }, () => ({ value: null, headers })) });
-  const page = await browser.open(cluster.url(1, '/console/groups/workers'));
+  const page = await browser.open(cluster.url(1, '/console/groups'));
 
+  await page
+    .getByRole('row', { name: /^workers/ })
+    .getByRole('link', { name: '1,001' })
+    .waitFor();
+  await page.getByRole('link', { name: 'workers', exact: true }).click();
   await page.getByText('1,001 dead letters in dlq.jobs were not resent yet.').waitFor();
   await page.getByRole('button', { name: 'Resend dead letters' }).click();
   await page.getByText('All groups that read jobs get these records again').waitFor();

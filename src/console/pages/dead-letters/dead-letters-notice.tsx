@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { api, useLoad } from '../../api.ts';
 import { lazy } from '../../components/lazy.tsx';
-import { formatCountOf } from '../../format.ts';
+import { formatCount, formatCountOf } from '../../format.ts';
 import { Link, pathOf } from '../../router.tsx';
 import { useMayChange } from '../../server.ts';
 import { countRemaining } from './remaining.ts';
@@ -15,9 +15,33 @@ const deadLetterName = /(^|[._-])(dlq|dlt|dead[._-]?letters?)($|[._-])/i;
 
 /** On the page of a share group: the dead letters in its dead-letter topic, if it has one. */
 export function GroupDeadLetters({ group }: { group: string }): JSX.Element | null {
-  const { data } = useLoad((signal) => api.getGroupSettings({ group }, { signal }), [group]);
-  const topic = data?.settings.find(({ name }) => name === 'errors.deadletterqueue.topic.name')?.value;
+  const topic = useDeadLetterTopic(group);
   return topic ? <DeadLettersNotice topic={topic} hasLink /> : null;
+}
+
+/** In the list of groups: how many dead letters of a share group were not resent yet. */
+export function DeadLetterCount({ group }: { group: string }): JSX.Element | null {
+  const topic = useDeadLetterTopic(group);
+  const { data } = useResendPlan(topic);
+  if (!topic) return null;
+  return (
+    <Link to={pathOf('topics', topic)} title={`Dead letters in ${topic} that were not resent yet`}>
+      {data === undefined ? 'Show' : formatCount(countRemaining(data))}
+    </Link>
+  );
+}
+
+function useDeadLetterTopic(group: string): string | null | undefined {
+  const { data } = useLoad((signal) => api.getGroupSettings({ group }, { signal }), [group]);
+  return data?.settings.find(({ name }) => name === 'errors.deadletterqueue.topic.name')?.value;
+}
+
+/** A dry run of a resend. It has no data in read-only mode, which refuses the request. */
+function useResendPlan(topic: string | null | undefined) {
+  const mayChange = useMayChange();
+  const load = async (signal: AbortSignal) =>
+    mayChange && topic ? api.resendDeadLetters({ topic, dryRun: true, limit: 0 }, { signal }) : undefined;
+  return useLoad(load, [topic, mayChange], { everyMs: refreshMs });
 }
 
 /** On the page of a topic: its dead letters, if the name is that of a dead-letter topic. */
@@ -27,11 +51,8 @@ export function TopicDeadLetters({ topic }: { topic: string }): JSX.Element | nu
 
 /** Says how many dead letters were not resent yet, and offers to resend them. */
 function DeadLettersNotice({ topic, hasLink }: { topic: string; hasLink: boolean }): JSX.Element | null {
-  const mayChange = useMayChange();
   const [isOpen, setOpen] = useState(false);
-  const load = async (signal: AbortSignal) =>
-    mayChange ? api.resendDeadLetters({ topic, dryRun: true, limit: 0 }, { signal }) : undefined;
-  const { data, reload } = useLoad(load, [topic, mayChange], { everyMs: refreshMs });
+  const { data, reload } = useResendPlan(topic);
   const waiting = data === undefined ? 0 : countRemaining(data);
   const name = hasLink ? <Link to={pathOf('topics', topic)}>{topic}</Link> : 'this topic';
   if (!hasLink && waiting === 0 && !data?.resentBefore) return null;

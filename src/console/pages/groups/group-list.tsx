@@ -8,7 +8,8 @@ import { PageHeader } from '../../components/page-header.tsx';
 import { SearchField } from '../../components/search-field.tsx';
 import { formatCount, formatCountOf } from '../../format.ts';
 import { Link, pathOf, useParameter } from '../../router.tsx';
-import { formatLagTime, StateBadge } from './group-format.tsx';
+import { DeadLetterCount } from '../dead-letters/dead-letters-notice.tsx';
+import { formatLag, formatLagTime, StateBadge } from './group-format.tsx';
 import { CauseBadge } from './lag-causes.tsx';
 
 type Query = NonNullable<Parameters<typeof api.listGroups>[0]>;
@@ -66,17 +67,24 @@ export function GroupList(): JSX.Element {
           onSort={setSort}
           columns={[
             { title: 'Name', sort: 'group', render: (group) => <GroupName {...group} /> },
-            { title: 'Why behind', width: 165, render: ({ causes }) => <CauseBadge causes={causes} /> },
-            { title: 'Lag', isNumber: true, width: 100, sort: 'lag', render: ({ lag }) => lag !== undefined && formatCount(lag) },
+            { title: 'Topics', render: ({ topics }) => <Topics topics={topics} /> },
+            { title: 'Why behind', width: 155, render: ({ causes }) => <CauseBadge causes={causes} /> },
+            { title: 'Lag', isNumber: true, width: 95, sort: 'lag', render: ({ lag }) => lag !== undefined && formatLag(lag) },
             {
               title: 'Lag time',
               isNumber: true,
-              width: 110,
+              width: 100,
               render: ({ lagSeconds }) => lagSeconds !== undefined && formatLagTime(lagSeconds),
             },
+            {
+              title: 'Dead letters',
+              isNumber: true,
+              width: 105,
+              render: ({ group, type }) => type === 'share' && <DeadLetterCount group={group} />,
+            },
             { title: 'State', width: 170, render: (group) => <StateBadge state={group.state} /> },
-            { title: 'Type', width: 90, render: (group) => group.type },
-            { title: 'Members', isNumber: true, width: 95, render: ({ members }) => formatCount(members) },
+            { title: 'Type', width: 90, minTableWidth: 1_150, render: (group) => group.type },
+            { title: 'Members', isNumber: true, width: 95, minTableWidth: 1_060, render: ({ members }) => formatCount(members) },
           ]}
         />
       )}
@@ -89,6 +97,23 @@ function GroupName({ group }: Group): JSX.Element {
     <Link to={pathOf('groups', group)} aria-label={group}>
       <LongName name={group} />
     </Link>
+  );
+}
+
+/** The first topic, and the number of the others. */
+function Topics({ topics: [first, ...others] = [] }: { topics: Group['topics'] }): JSX.Element | null {
+  if (first === undefined) return null;
+  return (
+    <span class="group-topics">
+      <Link to={pathOf('topics', first)} aria-label={`Topic ${first}`}>
+        <LongName name={first} />
+      </Link>
+      {others.length > 0 && (
+        <span class="muted" title={others.join(', ')}>
+          +{others.length}
+        </span>
+      )}
+    </span>
   );
 }
 

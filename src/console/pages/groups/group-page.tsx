@@ -7,12 +7,12 @@ import { lazy } from '../../components/lazy.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { Plot } from '../../components/plot/lazy-plot.ts';
 import { Tabs } from '../../components/tabs.tsx';
-import { formatCount, formatDuration, formatShortCount } from '../../format.ts';
+import { formatDuration, formatShortCount } from '../../format.ts';
 import { Link, navigate, pathOf } from '../../router.tsx';
 import { useMayChange } from '../../server.ts';
 import { GroupDeadLetters } from '../dead-letters/dead-letters-notice.tsx';
 import { DeleteGroupDialog, DeleteOffsetsDialog } from './delete-dialogs.tsx';
-import { formatLagTime, StateBadge } from './group-format.tsx';
+import { formatLag, formatLagTime, StateBadge } from './group-format.tsx';
 import { LagCauses } from './lag-causes.tsx';
 import { LagHistory } from './lag-history.ts';
 import { MembersView } from './members-view.tsx';
@@ -29,8 +29,10 @@ export function GroupPage({ group, view }: { group: string; view: string | undef
   history.current ??= new LagHistory();
   const load = async (signal: AbortSignal) => {
     const loaded = await api.getGroup({ group, history: true }, { signal });
-    const partitions = loaded.offsets.map(({ topic, partition, lag }) => [`${topic}-${partition}`, Number(lag ?? 0)] as const);
-    history.current!.add(new Map([['time', Date.now()], ['total', Number(loaded.lag)], ...partitions]));
+    const partitions = loaded.offsets.flatMap(({ topic, partition, lag }) =>
+      lag === null ? [] : [[`${topic}-${partition}`, Number(lag)] as const],
+    );
+    if (loaded.lag !== null) history.current!.add(new Map([['time', Date.now()], ['total', Number(loaded.lag)], ...partitions]));
     return loaded;
   };
   const { data, error, reload } = useLoad(load, [group], { everyMs: refreshMs });
@@ -69,7 +71,7 @@ export function GroupPage({ group, view }: { group: string; view: string | undef
       <ErrorNotice error={error} retry={reload} />
       {data !== undefined && (
         <>
-          <LagCauses group={data} />
+          <LagCauses group={data} change={mayChange ? setChange : undefined} />
           {data.type === 'share' && <GroupDeadLetters group={group} />}
           <GroupFacts group={data} />
           <LagChart group={data} seen={history.current} />
@@ -94,10 +96,11 @@ export function GroupPage({ group, view }: { group: string; view: string | undef
 }
 
 /** @param seen what this page has seen. It replaces the history, which a gateway does not have. */
-function LagChart({ group: { history = [], lag }, seen }: { group: Group; seen: LagHistory }): JSX.Element {
-  const now = Math.max(seen.of('time').at(-1)!, (history.at(-1)?.timestamp ?? 0) + 1);
+function LagChart({ group: { history = [], lag }, seen }: { group: Group; seen: LagHistory }): JSX.Element | null {
+  if (history.length + seen.of('time').length === 0) return null;
+  const now = Math.max(Date.now(), (history.at(-1)?.timestamp ?? 0) + 1);
   const timestamps = history.length > 0 ? [...history.map(({ timestamp }) => timestamp), now] : seen.of('time');
-  const values = history.length > 0 ? [...history.map((sample) => sample.lag), Number(lag)] : seen.of('total');
+  const values = history.length > 0 ? [...history.map((sample) => sample.lag), lag === null ? null : Number(lag)] : seen.of('total');
   const period = history.length > 0 ? `in the last ${formatDuration((now - timestamps[0]!) / 1000)}` : 'since you opened this page';
   return (
     <div class="lag-chart">
@@ -111,7 +114,7 @@ function GroupFacts({ group }: { group: Group }): JSX.Element {
     <dl class="facts">
       <div>
         <dt>Lag</dt>
-        <dd>{formatCount(group.lag)}</dd>
+        <dd>{formatLag(group.lag)}</dd>
       </div>
       <div>
         <dt>Lag time</dt>

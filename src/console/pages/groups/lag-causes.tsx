@@ -1,24 +1,40 @@
 import type { JSX } from 'preact';
 import { WithCode } from '../../components/with-code.tsx';
 import { Link, pathOf } from '../../router.tsx';
-import type { Group } from './types.ts';
+import type { Group, GroupChange } from './types.ts';
 
 type Cause = Group['causes'][number];
 
-/** Why a group is behind: each cause with its evidence, the next step, and a link to the place for that step. */
-export function LagCauses({ group: { group, causes } }: { group: Group }): JSX.Element | null {
+type Action = { readonly text: string } & ({ readonly to: string } | { readonly change: GroupChange });
+
+export interface LagCausesProps {
+  readonly group: Group;
+  /** Starts a change. Undefined if the server accepts none. */
+  change: ((change: GroupChange) => void) | undefined;
+}
+
+/** Why a group is behind: each cause with its evidence, the next step, and a link or button for that step. */
+export function LagCauses({ group: { group, causes }, change }: LagCausesProps): JSX.Element | null {
   if (causes.length === 0) return null;
   return (
     <section class="lag-causes" aria-label="Why the group is behind">
       {causes.map((cause) => {
-        const link = linkOf(group, cause);
+        const action = actionOf(group, cause);
         return (
           <div key={cause.cause} class={`notice ${cause.level === 'problem' ? 'warning' : ''}`}>
             <h2>{cause.title}</h2>
             <p>{cause.evidence}</p>
             <p>
-              <strong>Next step:</strong> <WithCode text={cause.nextStep} /> {link && <Link to={link.to}>{link.text}</Link>}
+              <strong>Next step:</strong> <WithCode text={cause.nextStep} />{' '}
+              {action && 'to' in action && <Link to={action.to}>{action.text}</Link>}
             </p>
+            {action && 'change' in action && change && (
+              <p>
+                <button type="button" onClick={() => change(action.change)}>
+                  {action.text}
+                </button>
+              </p>
+            )}
           </div>
         );
       })}
@@ -34,9 +50,17 @@ const shortTitles: Record<Cause['cause'], string> = {
   'no-members': 'No members',
   throttled: 'Throttled',
   stuck: 'Stuck',
+  'never-committed': 'Never committed',
+  'slow-or-hung': 'Slow or hung',
+  'no-commits': 'No commits',
+  'no-progress': 'No progress',
+  'hot-partition': 'Hot partition',
   slow: 'Too slow',
   'catching-up': 'Catching up',
+  'not-subscribed': 'Not subscribed',
 };
+/** As notes, these causes mean something else: the group remembers resent dead letters, or may have lost only markers. */
+const shortTitlesOfNotes: Partial<typeof shortTitles> = { 'no-members': 'Dead letters', retention: 'Offsets deleted' };
 
 /** From 0 for a note to 2 for a problem. A group without members is often just unused, so it is in between. */
 export function urgencyOf({ level, cause }: Cause): 0 | 1 | 2 {
@@ -47,35 +71,45 @@ export function urgencyOf({ level, cause }: Cause): 0 | 1 | 2 {
 export function CauseBadge({ causes: [first] = [] }: { causes?: readonly Cause[] | undefined }): JSX.Element | null {
   if (first === undefined) return null;
   const kind = ['muted', 'warning', 'bad'][urgencyOf(first)];
-  // Only the group that remembers resent dead letters gets this cause as a note.
-  const isResendGroup = first.cause === 'no-members' && first.level === 'note';
   return (
     <span class={`badge ${kind}`} title={first.evidence}>
-      {isResendGroup ? 'Dead letters' : shortTitles[first.cause]}
+      {(first.level === 'note' && shortTitlesOfNotes[first.cause]) || shortTitles[first.cause]}
     </span>
   );
 }
 
-function linkOf(group: string, { cause, topic = '', partition, offset, transactionalId }: Cause): { text: string; to: string } | undefined {
+function actionOf(group: string, { cause, nextStep, topic = '', partition, offset, transactionalId }: Cause): Action | undefined {
   switch (cause) {
     case 'offline-partition':
       return { text: 'Show the partitions', to: pathOf('topics', topic, 'partitions') };
     case 'retention':
-      return { text: 'Show the settings of the topic', to: pathOf('topics', topic, 'settings') };
+      // A longer retention helps only until the records are deleted.
+      return nextStep.includes('retention.')
+        ? { text: 'Show the settings of the topic', to: pathOf('topics', topic, 'settings') }
+        : { text: `Reset the group in ${topic}`, change: { type: 'reset', topic } };
     case 'open-transaction':
       return transactionalId === undefined
         ? { text: 'Show the transactions', to: pathOf('transactions') }
         : { text: 'Show the transaction', to: pathOf('transactions', transactionalId) };
     case 'rebalancing':
+    case 'never-committed':
+    case 'slow-or-hung':
+    case 'no-commits':
+    case 'no-progress':
     case 'slow':
       return { text: 'Show the members', to: pathOf('groups', group, 'members') };
+    case 'hot-partition':
+      return { text: 'Show its records', to: `${pathOf('topics', topic, 'records')}?partition=${partition}` };
+    case 'not-subscribed':
+      return { text: `Delete its offsets for ${topic}`, change: { type: 'delete offsets', topic } };
     case 'throttled':
       return { text: 'Show the quotas', to: pathOf('access', 'quotas') };
     case 'stuck': {
       const query = new URLSearchParams({ partition: String(partition), from: 'offset', offset: String(offset) });
-      return { text: 'Show the record', to: `${pathOf('topics', topic, 'records', partition!, offset!)}?${query}` };
+      return { text: `Show the records from offset ${offset}`, to: `${pathOf('topics', topic, 'records', partition!, offset!)}?${query}` };
     }
-    default:
+    case 'no-members':
+    case 'catching-up':
       return undefined;
   }
 }

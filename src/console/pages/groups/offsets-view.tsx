@@ -5,7 +5,7 @@ import { LongName } from '../../components/long-name.tsx';
 import { Sparkline } from '../../components/sparkline.tsx';
 import { formatCount } from '../../format.ts';
 import { Link, pathOf, useParameter } from '../../router.tsx';
-import { formatLagTime } from './group-format.tsx';
+import { formatLag, formatLagTime } from './group-format.tsx';
 import type { LagHistory } from './lag-history.ts';
 import type { Group, GroupChange } from './types.ts';
 
@@ -42,7 +42,7 @@ export function OffsetsView({ group, history, change }: OffsetsViewProps): JSX.E
         Only partitions with lag
       </label>
       {rows.length === 0 ? (
-        <p class="empty">The group has read all records.</p>
+        <p class="empty">{offsets.some(({ lag }) => lag === null) ? 'No partition has a known lag.' : 'The group has read all records.'}</p>
       ) : (
         <LazyTable<Row>
           label="Offsets"
@@ -50,7 +50,7 @@ export function OffsetsView({ group, history, change }: OffsetsViewProps): JSX.E
           keyOf={({ topic, offset }) => `${topic}/${offset?.partition ?? ''}`}
           columns={[
             { title: 'Partition', render: (row) => <Place {...row} /> },
-            { title: 'Lag', isNumber: true, width: 100, render: ({ lag }) => formatCount(lag) },
+            { title: 'Lag', isNumber: true, width: 100, render: ({ lag }) => formatLag(lag) },
             { title: 'Lag time', isNumber: true, width: 110, render: ({ lagSeconds }) => formatLagTime(lagSeconds) },
             { title: 'Lag trend', width: 125, render: ({ offset }) => offset && <LagLine offset={offset} history={history} /> },
             {
@@ -80,11 +80,12 @@ export function OffsetsView({ group, history, change }: OffsetsViewProps): JSX.E
 
 function toRows(offsets: readonly Offset[], onlyBehind: boolean): Row[] {
   return [...Map.groupBy(offsets, ({ topic }) => topic)].flatMap(([topic, all]): Row[] => {
-    const shown = onlyBehind ? all.filter(({ lag }) => lag !== null && Number(lag) > 0) : all;
+    const shown = onlyBehind ? all.filter(({ lag }) => Number(lag) > 0) : all;
     if (shown.length === 0) return [];
-    const lag = all.reduce((sum, each) => sum + BigInt(each.lag ?? 0), 0n);
+    const lags = all.flatMap(({ lag }) => lag ?? []).map(BigInt);
+    const lag = lags.length === 0 ? null : String(lags.reduce((sum, each) => sum + each));
     const ages = all.flatMap(({ lagSeconds }) => lagSeconds ?? []);
-    const total = { topic, lag: String(lag), lagSeconds: ages.length === 0 ? null : Math.max(...ages) };
+    const total = { topic, lag, lagSeconds: ages.length === 0 ? null : Math.max(...ages) };
     return [total, ...shown.map((offset) => ({ topic, offset, lag: offset.lag, lagSeconds: offset.lagSeconds }))];
   });
 }
@@ -98,9 +99,12 @@ function Place({ topic, offset }: Row): JSX.Element {
   );
 }
 
-function LagLine({ offset, history }: { offset: Offset; history: LagHistory }): JSX.Element {
-  const { topic, partition } = offset;
-  return <Sparkline values={history.of(`${topic}-${partition}`)} label={`Lag of ${topic}-${partition} since you opened this page`} />;
+/** @param history what this page has seen. It replaces the history of the broker, which a gateway does not have. */
+function LagLine({ offset, history }: { offset: Offset; history: LagHistory }): JSX.Element | null {
+  if (offset.lag === null) return null;
+  const name = `${offset.topic}-${offset.partition}`;
+  const earlier = (offset.history ?? []).filter((lag) => lag !== null);
+  return <Sparkline values={earlier.length > 0 ? [...earlier, Number(offset.lag)] : history.of(name)} label={`Recent lag of ${name}`} />;
 }
 
 function TopicActions({ topic, change }: { topic: string; change(change: GroupChange): void }): JSX.Element {
@@ -122,7 +126,7 @@ function TopicActions({ topic, change }: { topic: string; change(change: GroupCh
 }
 
 function NextRecordLink({ offset: { topic, partition, currentOffset, lag } }: { offset: Offset }): JSX.Element | null {
-  if (currentOffset === null || lag === null || Number(lag) <= 0) return null;
+  if (currentOffset === null || !(Number(lag) > 0)) return null;
   return (
     <Link
       to={`${pathOf('topics', topic, 'records')}?${new URLSearchParams({ partition: String(partition), from: 'offset', offset: String(currentOffset) })}`}

@@ -4,9 +4,9 @@ import { api, type Loaded, useLoad } from '../../api.ts';
 import { DataTable } from '../../components/data-table.tsx';
 import { ErrorNotice } from '../../components/error-notice.tsx';
 import { LongName } from '../../components/long-name.tsx';
-import { formatCount, formatCountOf } from '../../format.ts';
+import { formatCountOf } from '../../format.ts';
 import { Link, pathOf } from '../../router.tsx';
-import { formatLagTime } from '../groups/group-format.tsx';
+import { formatLag, formatLagTime } from '../groups/group-format.tsx';
 import { CauseBadge, urgencyOf } from '../groups/lag-causes.tsx';
 import { Section } from './section.tsx';
 
@@ -23,14 +23,20 @@ export function useGroupsByLag(): Groups {
   return useLoad((signal) => api.listGroups({ sort: '-lag', lag: true, limit: maxDiagnosed }, { signal }), [], { everyMs: refreshMs });
 }
 
-/** Groups whose lag has a cause. A stuck group comes before an unused one, even if it has less lag. */
+/** Groups with a cause, even if their lag is unknown. A stuck group comes before an unused one, even if it has less lag. */
 export function GroupsBehind({ groups: { data, error, reload } }: { groups: Groups }): JSX.Element {
   const behind = (data?.groups ?? []).flatMap(({ causes: [first] = [], ...group }) => (first ? [{ ...group, causes: [first] }] : []));
   behind.sort((a, b) => urgencyOf(b.causes[0]!) - urgencyOf(a.causes[0]!));
+  // A group whose coordinator does not answer has no list of causes, not even an empty one.
+  const unanswered = data?.groups.filter(({ causes }) => causes === undefined).length ?? 0;
   return (
     <Section title={title} action={<Link to="/groups?sort=-lag">All groups</Link>}>
       <ErrorNotice error={error} retry={reload} />
-      {data !== undefined && behind.length === 0 && <p class="empty">{explainEmptyList(data.groups)}</p>}
+      {data === undefined && error === undefined && <p class="empty">Waiting for the brokers to list the groups...</p>}
+      {unanswered > 0 && (
+        <p class="notice warning">No answer about {formatCountOf(unanswered, 'group')}. This is normal during a failover.</p>
+      )}
+      {data !== undefined && behind.length + unanswered === 0 && <p class="empty">{explainEmptyList(data.groups)}</p>}
       {behind.length > 0 && (
         <DataTable<ListedGroup>
           label={title}
@@ -47,7 +53,7 @@ export function GroupsBehind({ groups: { data, error, reload } }: { groups: Grou
               ),
             },
             { title: 'Why behind', render: ({ causes }) => <CauseBadge causes={causes} /> },
-            { title: 'Lag', isNumber: true, render: ({ lag }) => formatCount(lag) },
+            { title: 'Lag', isNumber: true, render: ({ lag }) => formatLag(lag) },
             { title: 'Lag time', isNumber: true, render: ({ lagSeconds }) => formatLagTime(lagSeconds) },
           ]}
         />
@@ -59,7 +65,8 @@ export function GroupsBehind({ groups: { data, error, reload } }: { groups: Grou
 
 function explainEmptyList(groups: readonly ListedGroup[]): string {
   if (groups.length === 0) return 'No groups yet.';
-  // Transaction markers count as lag, but have no lag time.
-  const hasLag = groups.some(({ lagSeconds }) => (lagSeconds ?? 0) > 0);
-  return hasLag ? 'Some groups have lag, but no problem was found so far.' : 'No group is behind.';
+  if (groups.some(({ lag }) => Number(lag) > 0)) return 'Some groups have lag, but no problem was found so far.';
+  return groups.some(({ lag }) => lag === null)
+    ? 'The lag of some groups is unknown, but no problem was found so far.'
+    : 'No group is behind.';
 }

@@ -6,7 +6,7 @@ import { useLazyRows } from '../../components/lazy-table/use-lazy-rows.ts';
 import { LongName } from '../../components/long-name.tsx';
 import { formatCount } from '../../format.ts';
 import { Link, pathOf } from '../../router.tsx';
-import { formatLagTime, StateBadge } from '../groups/group-format.tsx';
+import { formatLag, formatLagTime, StateBadge } from '../groups/group-format.tsx';
 import type { TopicViewProps } from './types.ts';
 
 type Group = Awaited<ReturnType<typeof api.listTopicGroups>>['groups'][number];
@@ -45,7 +45,7 @@ export function GroupsView({ topic }: TopicViewProps): JSX.Element {
               </Link>
             ),
           },
-          { title: 'Lag', isNumber: true, width: 100, render: ({ lag }) => formatCount(lag) },
+          { title: 'Lag', isNumber: true, width: 100, render: ({ lag }) => formatLag(lag) },
           { title: 'Lag time', isNumber: true, width: 110, render: ({ lagSeconds }) => formatLagTime(lagSeconds) },
           { title: 'State', width: 170, render: ({ state }) => <StateBadge state={state} /> },
           { title: 'Members', isNumber: true, width: 95, render: ({ members }) => formatCount(members) },
