@@ -101,6 +101,23 @@ describe.skipIf(!hasChromium)('topics in the web console', { timeout: 120_000 },
     await expectNoProblems(page);
   });
 
+  test('the list shows the rate of a topic before the page has measured it', async () => {
+    const page = await browser.open('about:blank');
+    // The page measures the rate from these totals.
+    await page.route(/totals=true/, () => {});
+    await api.createTopic({ name: 'clicks', partitions: 1 });
+    await api.writeRecords({ topic: 'clicks', records: Array.from({ length: 100 }, () => ({ value: 'click' })) });
+    await expect
+      .poll(async () => (await api.getHistory({ seconds: 10 })).topics.map(({ topic }) => topic), { timeout: 5_000 })
+      .toContain('clicks');
+
+    await page.goto(cluster.url(1, '/console/topics'));
+
+    await expect.poll(async () => Number((await rowOf(page, 'clicks'))[3]), { timeout: 10_000 }).toBeGreaterThan(0);
+    await api.deleteTopic({ topic: 'clicks' });
+    await page.close();
+  });
+
   test('a setting is checked before it is saved, says which records it deletes, and can be reset', async () => {
     const page = await open('/topics/payments/settings');
     const change = () => page.getByRole('button', { name: 'Change retention.ms' }).click();

@@ -14,7 +14,7 @@ import { SearchField } from '../../components/search-field.tsx';
 import { formatCount, formatCountOf, formatRate } from '../../format.ts';
 import { Rates } from '../../rates.ts';
 import { Link, navigate, pathOf, useParameter } from '../../router.tsx';
-import { useMayChange } from '../../server.ts';
+import { useFeature, useMayChange } from '../../server.ts';
 import { FirstSteps } from './first-steps.tsx';
 import { ProblemBadges } from './problem-badges.tsx';
 
@@ -26,6 +26,8 @@ export type Topic = Awaited<ReturnType<typeof api.listTopics>>['topics'][number]
 const refreshMs = 3_000;
 /** Refresh interval while the list is sorted by size. It is longer, because the brokers must then read the sizes of all topics. */
 const refreshBySizeMs = 15_000;
+/** `GET /v1/history` lists at most this many topics. If it lists fewer, all others are idle. */
+const maxTopicsInHistory = 20;
 
 /** All topics, with their problems, sizes and rates. */
 export function TopicList(): JSX.Element {
@@ -36,6 +38,7 @@ export function TopicList(): JSX.Element {
   const mayChange = useMayChange();
   const [sort, setSort] = useParameter('sort', 'name');
   const rates = useRef(new Rates()).current;
+  const recentRateOf = useRecentRates();
   const query: Query = { search, internal: internal !== '', problems: problems !== '', sort: sort as NonNullable<Query['sort']> };
   const load = async (part: Query, signal: AbortSignal) => {
     const { topics, total } = await api.listTopics({ ...query, ...part }, { signal });
@@ -88,7 +91,7 @@ export function TopicList(): JSX.Element {
               title: 'Records/s',
               isNumber: true,
               width: 100,
-              render: ({ name }) => rates.of(name) !== undefined && formatRate(rates.of(name)),
+              render: (topic) => formatRate(rates.of(topic.name) ?? recentRateOf(topic)),
             },
             { title: 'Partitions', isNumber: true, width: 110, sort: 'partitions', render: ({ partitions }) => formatCount(partitions) },
             { title: 'Replicas', isNumber: true, width: 90, render: ({ replicas }) => replicas },
@@ -97,6 +100,16 @@ export function TopicList(): JSX.Element {
       )}
     </>
   );
+}
+
+/** Records per second from the history of the brokers, until this page has measured them. */
+function useRecentRates(): (topic: Topic) => number | undefined {
+  const hasHistory = useFeature('activity');
+  const { data } = useLoad(async (signal) => (hasHistory ? api.getHistory({ seconds: 10 }, { signal }) : undefined), [hasHistory]);
+  return ({ name, internal }) => {
+    if (data === undefined || data.unreachable.length > 0 || internal) return undefined;
+    return data.topics.find(({ topic }) => topic === name)?.recordsIn ?? (data.topics.length < maxTopicsInHistory ? 0 : undefined);
+  };
 }
 
 function TopicName({ topic }: { topic: Topic }): JSX.Element {
