@@ -95,7 +95,7 @@ test.skipIf(!hasChromium)('a record from the example keeps all digits, and topic
   const value = dialog.getByLabel('Value', { exact: true });
 
   await link(page, 'Value schema').click();
-  await page.getByLabel('Schema text').getByText('"Order"').waitFor();
+  await page.getByLabel('Schema text').locator('.json-string').getByText('"Order"').waitFor();
   await button(page, 'Send record').click();
   await dialog.getByText('encodes it with version 1 of orders-value').waitFor();
   await expect.poll(() => value.inputValue()).toMatch(/^\{\n {2}"id": \d+\n\}$/);
@@ -159,6 +159,18 @@ test.skipIf(!hasChromium)(
     expect(await registry.listSubjects({ deleted: true })).not.toContain('shops-value');
   },
 );
+
+test.skipIf(!hasChromium)('a Protobuf schema has colors, except for digits in names', async () => {
+  const schema = 'syntax = "proto3"; message Address { int32 line2 = 1; }';
+  await registry.register('street', { schemaType: 'PROTOBUF', schema, references: [] });
+
+  const page = await browser.open(urlOf('/schemas/street'));
+
+  const colored = page.getByLabel('Schema text').locator('[class^="json-"]');
+  await colored.first().waitFor();
+  expect((await colored.allTextContents()).map((text) => text.trim())).toEqual(['syntax', '"proto3"', 'message', 'int32', '1']);
+  await page.close();
+});
 
 test.skipIf(!hasChromium)('a list of 5,000 subjects loads only the rows in view, and has a search', async () => {
   await register('many-4321-value', '"string"');

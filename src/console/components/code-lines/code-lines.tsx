@@ -2,25 +2,37 @@ import './code-lines.css';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { formatCountOf } from '../../format.ts';
+import { Code } from '../json/code.tsx';
 import type { Line } from './diff-lines.ts';
 
 /** Number of lines that are shown at first. More would delay the page. */
 const shownLines = 2_000;
+/** A longer line has no colors, for the same reason. */
+const maxColoredLength = 2_000;
 
 const elements = { same: 'code', added: 'ins', removed: 'del', skipped: 'i' } as const;
 
+export interface CodeLinesProps {
+  readonly label: string;
+  readonly lines: readonly Line[];
+  /** Colors the text. Avro schemas and JSON schemas are both JSON. */
+  readonly schemaType?: string;
+}
+
 /** A text or a diff. The style sheet adds line numbers and signs, so that a selection does not contain them. */
-export function CodeLines({ label, lines }: { label: string; lines: readonly Line[] }): JSX.Element {
+export function CodeLines({ label, lines, schemaType }: CodeLinesProps): JSX.Element {
   const [isWhole, setWhole] = useState(false);
+  const isProtobuf = schemaType === 'PROTOBUF';
   const shown = isWhole ? lines : lines.slice(0, shownLines);
   return (
     <>
       <section class="code-lines" aria-label={label}>
         {shown.map(({ kind, text, number }, index) => {
           const Text = elements[kind];
+          const hasColors = schemaType !== undefined && kind !== 'skipped' && text.length <= maxColoredLength;
           return (
             <div key={index} class={kind} data-number={number}>
-              <Text>{text}</Text>
+              <Text>{hasColors ? <Code text={text} isJson={!isProtobuf} isProtobuf={isProtobuf} /> : text}</Text>
             </div>
           );
         })}

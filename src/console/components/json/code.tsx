@@ -3,17 +3,22 @@ import type { ComponentChildren, JSX } from 'preact';
 
 /** A string, which may be cut off, with the colon that makes it a name; a number; or a literal. */
 const token = /("(?:[^"\\]|\\.?)*"?)(?=(\s*:)?)|(-?\d[\d.eE+-]*)|true|false|null/g;
+/** Has the same groups as `token`. A keyword gets the color of a name, and a scalar type that of a literal. */
+const protobufToken =
+  /("(?:[^"\\]|\\.)*")|^ *(syntax|package|import|option|message|enum|oneof|repeated|optional|required|reserved)\b|\b(\d+)\b|\b(?:[su]?int\d\d|s?fixed\d\d|double|float|bool|string|bytes)\b/g;
 
 export interface CodeProps {
   /** Some thousand characters at most. JSON may end anywhere, but must not start within a string. */
   readonly text: string;
   readonly isJson: boolean;
+  /** For one line of a schema. */
+  readonly isProtobuf?: boolean;
   /** Finds the parts to highlight. Needs the flag `g`. */
   readonly matches?: RegExp | undefined;
 }
 
-/** A piece of text with highlighted matches, and with colors if it is JSON. */
-export function Code({ text, isJson, matches }: CodeProps): JSX.Element {
+/** A piece of text with highlighted matches, and with colors if it is JSON or Protobuf. */
+export function Code({ text, isJson, isProtobuf, matches }: CodeProps): JSX.Element {
   const ranges =
     matches === undefined ? [] : Array.from(text.matchAll(matches), ({ index, 0: found }) => [index, index + found.length] as const);
   let at = 0;
@@ -31,7 +36,9 @@ export function Code({ text, isJson, matches }: CodeProps): JSX.Element {
     return pieces.length === 1 ? pieces[0] : pieces;
   };
   const parts: ComponentChildren[] = [];
-  for (const { index, 0: found, 1: string, 2: colon, 3: number } of isJson ? text.matchAll(token) : []) {
+  for (const { index, 0: found, 1: string, 2: colon, 3: number } of isJson || isProtobuf
+    ? text.matchAll(isJson ? token : protobufToken)
+    : []) {
     const kind = colon !== undefined ? 'key' : string !== undefined ? 'string' : number !== undefined ? 'number' : 'literal';
     parts.push(take(index), <span class={`json-${kind}`}>{take(index + found.length)}</span>);
   }

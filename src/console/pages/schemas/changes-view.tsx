@@ -34,7 +34,7 @@ export function ChangesView({ version, versions }: VersionViewProps): JSX.Elemen
         </span>
       </div>
       <ErrorNotice error={error} retry={reload} />
-      {lines !== undefined && <CodeLines label="Changes" lines={lines} />}
+      {lines !== undefined && <CodeLines label="Changes" lines={lines} schemaType={version.schemaType} />}
     </>
   );
 }

@@ -24,13 +24,13 @@ export function SchemaView({ version }: VersionViewProps): JSX.Element {
         <div class="copy">
           <CopyButton label="Copy schema" text={() => text} />
         </div>
-        <CodeLines label="Schema text" lines={lines} />
+        <CodeLines label="Schema text" lines={lines} schemaType={version.schemaType} />
         {Object.entries({ Metadata: metadata, Rules: ruleSet }).map(
           ([title, json]) =>
             json && (
               <div key={title}>
                 <h2>{title}</h2>
-                <CodeLines label={title} lines={linesOf(formatSchema(JSON.stringify(json)))} />
+                <CodeLines label={title} lines={linesOf(formatSchema(JSON.stringify(json)))} schemaType="JSON" />
               </div>
             ),
         )}
