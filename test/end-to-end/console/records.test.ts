@@ -91,6 +91,18 @@ test.skipIf(!hasChromium)('a record has an address of its own, and links to its 
   await panel.waitFor({ state: 'detached' });
 });
 
+test.skipIf(!hasChromium)('beside an open record, the list keeps its time, and its buttons keep their text', async () => {
+  await createTopic('narrow');
+  await client.writeRecords({ topic: 'narrow', partition: 1, records: [{ key: 'margaret', value: 'word '.repeat(30) }] });
+
+  const page = await openRecords('narrow', '/1/0');
+
+  await page.locator('tbody .key').getByText('margaret').waitFor();
+  expect(await page.locator('thead th').allInnerTexts()).toEqual(expect.arrayContaining(['Time', 'Partition', 'Offset']));
+  for (const name of ['Fields', 'Wrap lines', 'Uncommitted', 'Live tail', 'Export'])
+    expect((await page.getByRole('button', { name, exact: true }).boundingBox())!.width, name).toBeGreaterThan(45);
+});
+
 test.skipIf(!hasChromium)('a search finds records by text, JSON path, key and header, and its link contains the query', async () => {
   await createTopic(
     'searched',

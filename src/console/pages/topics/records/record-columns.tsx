@@ -114,7 +114,8 @@ export function useRecordColumns(options: ColumnOptions): { columns: Column[]; l
   if (withHeaders === undefined) shown.delete(headers);
   const rest = () => [...shown].reduce((pixels, column) => pixels - column.width, width);
   const wanted = Math.max(minValueWidth, paths.length > 0 ? 0 : Math.min(widthOf(valueLength, 'Value'), width * 0.4));
-  for (const column of [headers, time, partition, select]) if (rest() < wanted) shown.delete(column);
+  if (rest() < wanted) shown.delete(headers);
+  for (const column of [select, partition, time]) if (rest() < minValueWidth) shown.delete(column);
   const lineLength = lengthIn(Math.max(rest(), minValueWidth));
   const lines: number = isWrapped ? Math.max(1, Math.min(maxWrappedLines, Math.ceil(valueLength / lineLength))) : 1;
   const value: Column = {

@@ -59,14 +59,9 @@ export function RecordsView({ topic }: TopicViewProps): JSX.Element {
           <Icon name="columns" />
           Fields
         </button>
-        <button
-          type="button"
-          title="Wrap lines"
-          aria-label="Wrap lines"
-          aria-pressed={wrap !== ''}
-          onClick={() => setWrap(wrap === '' ? 'true' : '')}
-        >
+        <button type="button" aria-pressed={wrap !== ''} onClick={() => setWrap(wrap === '' ? 'true' : '')}>
           <Icon name="wrap" />
+          Wrap lines
         </button>
         {query.from !== 'keys' && (
           <button
