@@ -61,7 +61,7 @@ export async function sampleGroups(snapshots: readonly GroupSnapshot[], sources:
       committedOffset: row.committedOffset,
       shareLag: row.shareLag,
       owner: row.owner,
-      isSubscribed: row.owner !== undefined || (group.state === 'Stable' ? group.mayConsume(row.topic) : undefined),
+      isSubscribed: row.owner !== undefined || group.subscribesTo(row.topic),
       fetches: fetches.get(row),
     })),
   }));

@@ -39,8 +39,8 @@ export interface GroupSnapshot {
   readonly type: string;
   readonly state: string;
   readonly members: number;
-  /** Whether a member could consume the topic, now or after the current rebalance. */
-  mayConsume(topic: string): boolean;
+  /** Whether a member subscribes to the topic at the time of the call. Undefined unless the group is stable then. */
+  subscribesTo(topic: string): boolean | undefined;
   /** Committed offsets of the group, by topic and partition. */
   readonly offsets: OffsetsOfGroup;
 }
@@ -169,7 +169,7 @@ export class GroupCoordinator implements CoordinatorCore<GroupRecord> {
       type: group.type,
       state: group.stateName,
       members: group.members.size,
-      mayConsume: (topic) => group.mayConsume(topic),
+      subscribesTo: (topic) => (group.stateName === 'Stable' ? group.mayConsume(topic) : undefined),
       offsets: this.#groups.offsets.offsetsOf(group.groupId),
     }));
   }
