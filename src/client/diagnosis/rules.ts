@@ -159,12 +159,13 @@ function findOpenTransaction(facts: GroupFacts): Finding | undefined {
   const ongoing =
     described?.state === 'Ongoing' && described.startedAt !== null ? { ...described, startedAt: described.startedAt } : undefined;
   const ageMs = ongoing === undefined ? first.lagMs : Math.max(0, facts.now - ongoing.startedAt);
+  // The consumers of a transactional producer wait for a short transaction most of the time.
+  if (ageMs !== null && ageMs < normalLagMs) return undefined;
   const name = described
     ? `Transaction ${JSON.stringify(described.transactionalId)}`
     : `A transaction${open ? ` of producer ${open.producerId}` : ''}`;
   const expiry = ongoing && ` Otherwise, it times out in ${duration(Math.max(0, ongoing.timeoutMs - ageMs!))}.`;
   return {
-    level: ageMs !== null && ageMs < normalLagMs ? 'note' : 'problem',
     title: 'Blocked by an open transaction',
     evidence: `${name} has been open${ageMs === null ? '' : ` for ${duration(ageMs)}`} at offset ${first.lastStableOffset} of ${nameOf(first)}. Consumers with read_committed cannot read the ${count(first.logEndOffset! - first.lastStableOffset!, 'offset')} from there on.${alsoIn(blocked)}`,
     nextStep: `Let its producer commit or abort it, or abort it yourself.${expiry ?? ''}`,
