@@ -8,6 +8,8 @@ import { causeNames, type GroupFacts, type GroupPosition, isBlocked, isOvertaken
 /** A group is about to lose records when it has used this share of the retention. */
 const retentionShare = 0.8;
 const minRebalances = 4;
+/** A rolling restart takes two rebalances for each member. So a group that keeps up needs more of them. */
+const minHarmlessRebalances = 10;
 /** Kafka Connect commits once per minute. */
 const slowestUsualCommitMs = 70_000;
 
@@ -176,12 +178,13 @@ function findOpenTransaction(facts: GroupFacts): Finding | undefined {
 
 function findRebalances({ history, waiting }: Situation): Finding | undefined {
   const ages = history?.rebalanceAgesMs ?? [];
-  if (ages.length < minRebalances) return undefined;
+  const isBehind = waiting.length > 0 && (waiting[0]!.lagMs ?? minStallMs) >= minStallMs;
+  if (ages.length < (isBehind ? minRebalances : minHarmlessRebalances)) return undefined;
   const [oldestMs, newestMs] = [ages[0]!, ages.at(-1)!];
   const recentGapMs = (ages.at(-minRebalances)! - newestMs) / (minRebalances - 1);
   if (newestMs > Math.max(minStallMs, 2 * recentGapMs)) return undefined;
   return {
-    level: waiting.length > 0 && (waiting[0]!.lagMs ?? normalLagMs) >= normalLagMs ? 'problem' : 'note',
+    level: isBehind ? 'problem' : 'note',
     title: 'Rebalancing again and again',
     evidence: `The group has rebalanced at least ${ages.length} times in ${duration(oldestMs)}, most recently ${duration(newestMs)} ago.`,
     nextStep:
