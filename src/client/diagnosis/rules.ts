@@ -281,7 +281,7 @@ function describeMissingCommits(state: PartitionState): Finding {
 function describeStall(state: PartitionState): Finding {
   const reasons =
     state.facts.fetch === null
-      ? 'Its fetches are unknown, so it may be slow, hang, or not commit. The broker knows more if each group has its own client.id.'
+      ? 'Its fetches are unknown, so it may be slow, hang, have crashed, or not commit. The broker knows more if each group has its own client.id.'
       : 'It fetches the same records again and again, probably to retry them.';
   return {
     level: levelOfWait(state.facts),
