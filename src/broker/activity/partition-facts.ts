@@ -26,6 +26,8 @@ export interface PartitionSample {
   /** The number of incomplete records of a share group. */
   readonly shareLag?: bigint | undefined;
   readonly owner: Owner | undefined;
+  /** Whether the owner of the previous sample is no longer a member. */
+  readonly hasOwnerLeft?: boolean;
   /** Undefined if the group has no members, or is rebalancing. */
   readonly isSubscribed: boolean | undefined;
   /** Undefined if the leader was not asked, or has not responded. */
@@ -65,7 +67,7 @@ export function nextFacts(previous: PartitionFacts | undefined, sample: Partitio
     ...firstUnreadOf(same?.offset === offset ? same : undefined, sample.measured, offset),
     isSubscribed: sample.isSubscribed ?? previous?.isSubscribed ?? true,
     owner,
-    ...waitOf(same, unread > 0 && !sample.measured.waitsForTransaction, Number.isNaN(unread), owner, interval),
+    ...waitOf(same, unread > 0 && !sample.measured.waitsForTransaction, Number.isNaN(unread), owner, sample, interval),
     fetch: fetch ?? null,
     commits: previous === undefined ? [] : commitsOf(previous, sample, { lag, input, owner }, interval),
     inputs: input === undefined ? inputs : [...inputs, (Math.max(0, input) * 1000) / Math.max(1, interval.elapsedMs)].slice(-keptInputs),
@@ -129,6 +131,7 @@ function waitOf(
   isWaiting: boolean,
   isUnknown: boolean,
   owner: PartitionFacts['owner'],
+  { hasOwnerLeft = false }: PartitionSample,
   interval: Interval,
 ) {
   if (same === undefined || same.waitingMs < 0 || !(isWaiting || isUnknown))
@@ -136,9 +139,10 @@ function waitOf(
   // Nobody can read a partition without a leader, so that time is not held against the consumers.
   const elapsedMs = isUnknown ? 0 : interval.elapsedMs;
   const isNewOwner = owner?.memberId !== same.owner?.memberId;
-  // A static member gets a new id without a rebalance. And a consumer that crashes quickly can come and go between two samples.
-  const isReplaced = isNewOwner && same.owner?.isPresent === true && interval.rebalances === 0;
-  const restarts = isReplaced ? 1 : isNewOwner || !owner?.isPresent ? interval.restarts : 0;
+  // A successor can join long before the session of a crashed owner expires. A static member even gets a new id without a rebalance.
+  const isReplaced = isNewOwner && same.owner?.isPresent === true && (hasOwnerLeft || interval.rebalances === 0);
+  // A consumer that crashes quickly can come and go between two samples.
+  const restarts = Math.max(isReplaced ? 1 : 0, isNewOwner || !owner?.isPresent ? interval.restarts : 0);
   return {
     waitingMs: same.waitingMs + elapsedMs,
     ownedMs: isNewOwner ? 0 : same.ownedMs + (owner?.isPresent ? elapsedMs : 0),

@@ -53,7 +53,7 @@ export async function sampleGroups(snapshots: readonly GroupSnapshot[], sources:
   const atRest = rows.filter((row, index) => (row.committedOffset === null || lags[index]!.lag) && (row.owner ?? row.previous?.owner));
   const fetches = await readFetches(atRest, sources);
   let next = 0;
-  return cluster.clock.scheduler.map(groups, ({ group, members, rows }) => ({
+  return cluster.clock.scheduler.map(groups, ({ group, members, memberIds, rows }) => ({
     groupId: group.groupId,
     clientIds: members.map(({ clientId }) => clientId),
     partitions: rows.map((row) => ({
@@ -61,6 +61,7 @@ export async function sampleGroups(snapshots: readonly GroupSnapshot[], sources:
       committedOffset: row.committedOffset,
       shareLag: row.shareLag,
       owner: row.owner,
+      hasOwnerLeft: !memberIds.has(row.previous?.owner?.memberId ?? ''),
       isSubscribed: row.owner !== undefined || group.subscribesTo(row.topic),
       fetches: fetches.get(row),
     })),
@@ -91,7 +92,7 @@ async function listRows(snapshots: readonly GroupSnapshot[], { cluster, nodeId, 
     );
     if (rows.length > remaining) return [];
     remaining -= rows.length;
-    return [{ group, members, rows }];
+    return [{ group, members, memberIds: new Set(members.map(({ memberId }) => memberId)), rows }];
   });
   return listed.flat();
 }
