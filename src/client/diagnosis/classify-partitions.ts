@@ -68,8 +68,12 @@ function classify(
   const limitMs = Math.max(commitsOthers ? minSingleStallMs : minStallMs, ...facts.commits.map(({ busyMs }) => 2 * busyMs));
   if (isAtRest && facts.owner?.isPresent && facts.ownedMs >= limitMs - sampleIntervalMs / 2) return { cause: causeOfStall(facts) };
   const isRead = group.members !== 0 || group.history?.readsWithoutMembers;
-  if (!isRead || (group.type !== 'share' && facts.waitingMs > limitMs) || (position?.lagMs ?? normalLagMs) < normalLagMs) return undefined;
-  return compareSpeeds(facts);
+  if (!isRead || (position?.lagMs ?? normalLagMs) < normalLagMs) return undefined;
+  if (group.type === 'share' || facts.waitingMs < limitMs - sampleIntervalMs / 2) return compareSpeeds(facts);
+  // A stall has ended since the last sample. Count its commit at once, so that the answer has no gap until the next sample.
+  const consumed = Number((position?.currentOffset ?? facts.offset) - facts.offset);
+  if (consumed <= 0 || !facts.owner?.isPresent) return undefined;
+  return compareSpeeds({ ...facts, commits: [{ consumed, busyMs: facts.ownedMs + sampleIntervalMs / 2, lag: Number(position!.lag) }] });
 }
 
 function keepsRestarting({ restarts, lastRestartAgeMs, waitingMs, ownedMs }: PartitionFacts): boolean {
