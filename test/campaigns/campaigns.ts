@@ -27,6 +27,7 @@ export const campaigns: NamedPrograms = {
     command: ['test/campaigns/decoding/main.ts'],
   },
   jobs: { summary: 'pass failing jobs through work() while brokers are killed', command: ['test/campaigns/jobs/main.ts'] },
+  lag: { summary: 'stage each cause of lag with each client, and check what the brokers say', command: ['test/campaigns/lag/main.ts'] },
   queues: { summary: 'work through a queue with a share group while brokers are killed', command: ['test/campaigns/queues/main.ts'] },
   retention: {
     summary: 'read the oldest records while retention deletes them and a disk is replaced',

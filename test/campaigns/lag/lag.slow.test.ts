@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest';
+import { runTable } from './run-table.ts';
+import { situations } from './situations.ts';
+
+test('the broker names the true cause of lag in each situation with kafkajs, and no wrong one', { timeout: 400_000 }, async () => {
+  const lines: string[] = [];
+
+  const { table, problems } = await runTable({
+    situations: situations.filter(({ isLong }) => !isLong),
+    clients: ['kafkajs'],
+    hasFailover: false,
+    sampleEveryMs: 2_000,
+    log: (line) => lines.push(line),
+  });
+
+  expect(problems, [...lines, ...table].join('\n')).toEqual([]);
+});

@@ -1,0 +1,161 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { setTimeout as pause } from 'node:timers/promises';
+import { Kafka, logLevel, Partitioners, type Producer, type ProducerConfig } from 'kafkajs';
+import { createClient, type KafkaHttp } from '#http/client/index.ts';
+import { javaProgram, nodeProgram, type Program, pythonProgram } from '../../compatibility/clients/programs.ts';
+import type { BrokerProcesses } from '../../support/broker-processes.ts';
+import type { ClientName, Situation } from './situations.ts';
+
+/**
+ * Each program gets the bootstrap servers as its argument, and runs many consumers. The input line
+ * `ID TOPIC RECORD_MS FAULT FAULT_OFFSET SETTING=VALUE...` starts one, and the line `ID` closes it. A crashed consumer restarts after 5 s.
+ */
+const programs: Record<ClientName, Program | undefined> = {
+  kafkajs: nodeProgram('kafkajs', 'kafkajs-staged.ts'),
+  librdkafka: pythonProgram('librdkafka', 'confluent_staged.py', 'classic'),
+  'librdkafka, KIP-848': pythonProgram('librdkafka-848', 'confluent_staged.py', 'consumer'),
+  Java: javaProgram('java', 'StagedConsumers'),
+};
+
+/** One situation with one client. The group and its topic have the same name. */
+export interface StagedGroup {
+  readonly group: string;
+  readonly client: ClientName;
+  readonly situation: Situation;
+}
+
+const records = (count: number, partition = 0) => Array.from({ length: count }, () => ({ partition, value: 'x'.repeat(1_000) }));
+
+/** Runs the producers and consumers of situations until it is disposed. */
+export class Stage {
+  readonly #cluster: BrokerProcesses;
+  readonly #api: KafkaHttp;
+  readonly #stopped = new AbortController();
+  readonly #children = new Map<string, ChildProcess>();
+  readonly #producers: Producer[] = [];
+  #nextId = 0;
+
+  constructor(cluster: BrokerProcesses) {
+    this.#cluster = cluster;
+    this.#api = createClient(cluster.url(1));
+  }
+
+  async start(situations: readonly Situation[], clients: readonly ClientName[]): Promise<StagedGroup[]> {
+    const groups = clients.flatMap((client) => {
+      if (programs[client] === undefined) throw new Error(`${client} is not installed. Run npm run test:install.`);
+      return situations.map((situation) => ({ group: `${situation.name}.${programs[client]!.client}`, client, situation }));
+    });
+    const producer = await this.#connect();
+    for (const { group, situation } of groups) await this.#createTopic(group, group, situation, producer);
+    for (const staged of groups) await this.#startConsumers(staged, producer);
+    let second = 0;
+    this.#repeat(1_000, () => {
+      second++;
+      const topicMessages = groups.flatMap(({ group, situation: { input, everySeconds = 1 } }) =>
+        input && second % everySeconds === 0
+          ? [{ topic: group, messages: input.flatMap((rate, at) => records(rate * everySeconds, at)) }]
+          : [],
+      );
+      return producer.sendBatch({ topicMessages });
+    });
+    return groups;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopped.abort();
+    for (const child of this.#children.values()) child.kill('SIGKILL');
+    await Promise.allSettled(this.#producers.map((producer) => producer.disconnect()));
+  }
+
+  async #createTopic(topic: string, group: string, situation: Partial<Situation>, producer: Producer): Promise<void> {
+    const { input = [0], backlog = 0, topicSettings = {}, isNew } = situation;
+    await this.#api.createTopic({ name: topic, partitions: input.length, settings: topicSettings });
+    if (!isNew) await this.#api.commitGroupOffsets({ group, offsets: input.map((_, partition) => ({ topic, partition, offset: 0 })) });
+    for (let left = backlog; left > 0; left -= 250) await producer.send({ topic, messages: records(Math.min(left, 250)) });
+  }
+
+  async #startConsumers(staged: StagedGroup, producer: Producer): Promise<void> {
+    const { group, situation } = staged;
+    const { script, consumers = 1 } = situation;
+    const batch = { topic: group, messages: records(3) };
+    if (script === 'oldTopic') await this.#createTopic(`${group}.old`, group, { backlog: 20 }, producer);
+    if (script === 'quota') await this.#api.updateQuotas({ clients: { 'client-id': group }, quotas: { consumer_byte_rate: 3_000 } });
+    if (script === 'openTransaction')
+      await (await (await this.#connect({ transactionalId: group, transactionTimeout: 900_000 })).transaction()).send(batch);
+    const stops = Array.from({ length: consumers }, () => this.#consume(staged, script === 'quota' ? { 'client.id': group } : {}));
+    if (script === 'healthyNeighbor')
+      this.#consume({ ...staged, situation: { ...situation, fault: ['hang', -1] } }, { 'group.id': `${group}.neighbor` });
+    if (script === 'flappingMember')
+      this.#repeat(12_000, async () => {
+        const stop = this.#consume(staged);
+        await this.#pause(6_000).then(stop);
+      });
+    if (script === 'rollingRestart')
+      this.#repeat(12_000, async () => {
+        await this.#pause(6_000);
+        const stop = stops.shift();
+        if (stop === undefined) return;
+        this.#consume(staged);
+        await this.#pause(6_000).then(stop);
+      });
+    if (script === 'transactions') {
+      let count = 0;
+      let writer: Producer | undefined;
+      this.#repeat(3_000, async () => {
+        // After an error, a new producer aborts the transaction of the old one.
+        const current = writer ?? (await this.#connect({ transactionalId: group }));
+        writer = undefined;
+        const transaction = await current.transaction();
+        await transaction.send(batch);
+        await this.#pause(1_000);
+        await (++count % 3 === 0 ? transaction.abort() : transaction.commit());
+        writer = current;
+      });
+    }
+  }
+
+  /** @returns a function that closes the consumer */
+  #consume({ group, client, situation }: StagedGroup, more: Record<string, string> = {}): () => void {
+    const { recordMs = 0, fault = ['hang', -1] } = situation;
+    const id = this.#nextId++;
+    const settings = Object.entries({ 'group.id': group, 'auto.offset.reset': 'earliest', ...situation.settings, ...more });
+    const start = () => {
+      const child = this.#processOf(client, fault[0] === 'exit' ? group : client);
+      child.stdin!.write(`${[id, group, recordMs, ...fault, ...settings.map((pair) => pair.join('='))].join(' ')}\n`);
+      if (fault[0] === 'exit') child.once('exit', () => this.#pause(5_000).then(start, () => {}));
+    };
+    start();
+    return () => this.#children.get(client)!.stdin!.write(`${id}\n`);
+  }
+
+  #processOf(client: ClientName, key: string): ChildProcess {
+    if (this.#children.get(key)?.exitCode !== null) {
+      const { command, before } = programs[client]!;
+      this.#children.set(
+        key,
+        spawn(command, [...before, this.#cluster.bootstrap], {
+          stdio: ['pipe', 'inherit', 'inherit'],
+          env: { ...process.env, NODE_NO_WARNINGS: '1' },
+        }),
+      );
+    }
+    return this.#children.get(key)!;
+  }
+
+  async #connect(config: ProducerConfig = {}): Promise<Producer> {
+    const kafka = new Kafka({ brokers: this.#cluster.bootstrap.split(','), connectionTimeout: 20_000, logLevel: logLevel.NOTHING });
+    const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner, ...config });
+    this.#producers.push(producer);
+    await producer.connect();
+    return producer;
+  }
+
+  /** Ignores errors, because a broker is killed on purpose. */
+  async #repeat(everyMs: number, action: () => Promise<unknown>): Promise<void> {
+    while (!this.#stopped.signal.aborted) await Promise.allSettled([action(), this.#pause(everyMs)]);
+  }
+
+  #pause(ms: number): Promise<void> {
+    return pause(ms, undefined, { ref: false }).then(() => this.#stopped.signal.throwIfAborted());
+  }
+}

@@ -1,0 +1,37 @@
+/** Runs consumers that are slow, hang or crash. test/campaigns/lag/stage.ts describes the input. */
+import { createInterface } from 'node:readline';
+import { setTimeout as pause } from 'node:timers/promises';
+import { Kafka, logLevel } from 'kafkajs';
+
+const brokers = process.argv[2]!.split(',');
+/** The function that ends the current life of each consumer. */
+const running = new Map<string, () => void>();
+
+async function supervise([id, topic, recordMs, fault, faultOffset, ...pairs]: string[]): Promise<void> {
+  const settings = Object.fromEntries(pairs.map((pair) => pair.split('=')));
+  do {
+    const ended = Promise.withResolvers<void>();
+    running.set(id!, ended.resolve);
+    const kafka = new Kafka({ brokers, clientId: settings['client.id'], logLevel: logLevel.NOTHING });
+    const consumer = kafka.consumer({ groupId: settings['group.id'] });
+    await consumer.subscribe({ topic: topic!, fromBeginning: settings['auto.offset.reset'] === 'earliest' });
+    await consumer.run({
+      autoCommit: settings['enable.auto.commit'] !== 'false',
+      async eachMessage({ message }) {
+        if (message.offset !== faultOffset) return pause(Number(recordMs));
+        if (fault === 'exit') process.exit(1);
+        return fault === 'crash' ? ended.resolve() : new Promise(() => {});
+      },
+    });
+    await ended.promise;
+    await consumer.disconnect();
+    await pause(5_000);
+  } while (running.has(id!));
+}
+
+for await (const line of createInterface({ input: process.stdin })) {
+  const words = line.split(' ');
+  running.get(words[0]!)?.();
+  if (!running.delete(words[0]!)) supervise(words).catch(console.error);
+}
+process.exit(0);
