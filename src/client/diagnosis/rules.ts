@@ -179,8 +179,11 @@ function findOpenTransaction(facts: GroupFacts): Finding | undefined {
 function findRebalances({ history, waiting }: Situation): Finding | undefined {
   const ages = history?.rebalanceAgesMs ?? [];
   const isBehind = waiting.length > 0 && (waiting[0]!.lagMs ?? minStallMs) >= minStallMs;
-  if (ages.length < (isBehind ? minRebalances : minHarmlessRebalances)) return undefined;
+  if (ages.length < minRebalances) return undefined;
   const [oldestMs, newestMs] = [ages[0]!, ages.at(-1)!];
+  // A start and a later failover are only two occasions, however many rebalances each takes.
+  const isPattern = ages.slice(1).every((ageMs, index) => ages[index]! - ageMs <= (2 / 3) * (oldestMs - newestMs));
+  if (ages.length < minHarmlessRebalances && !(isBehind && isPattern)) return undefined;
   const recentGapMs = (ages.at(-minRebalances)! - newestMs) / (minRebalances - 1);
   if (newestMs > Math.max(minStallMs, 2 * recentGapMs)) return undefined;
   return {
