@@ -95,8 +95,10 @@ function compareSpeeds(facts: PartitionFacts): Class | undefined {
     if (busyMs >= minTrendMs) break;
     [records, busyMs, leastLag] = [records + commit.consumed, busyMs + commit.busyMs, Math.min(leastLag, commit.lag)];
   }
-  if (busyMs < minTrendMs || leastLag < (records / busyMs) * minBacklogMs) return undefined;
   const speeds = { consumed: (records / busyMs) * 1000, produced: inputOf(facts) };
+  if (busyMs < minTrendMs || leastLag < (speeds.consumed * minBacklogMs) / 1000) return undefined;
+  // A short pause lowers the speed of the consumer, so the backlog must also be large for the producers.
+  if (facts.commits.at(-1)!.lag < (speeds.produced * minBacklogMs) / 1000) return undefined;
   if (speeds.consumed < 0.9 * speeds.produced) return { cause: 'slow', ...speeds };
   return speeds.produced < 0.9 * speeds.consumed ? { cause: 'catching-up', ...speeds } : undefined;
 }
