@@ -110,8 +110,11 @@ function lastFetchOf(same: PartitionFacts, { fetches, owner, measured }: Partiti
     }));
   // A new leader has not heard of a consumer that has stayed away since before the election.
   if (candidates.length === 0) return owner && isSameOwner && same.fetch ? { ...same.fetch, ageMs: same.fetch.ageMs + elapsedMs } : null;
-  const stories = new Set(candidates.map((each) => (each.ageMs >= awayAfterMs ? 'away' : each.offset > offset)));
-  return stories.size === 1 ? candidates.reduce((newest, each) => (each.ageMs < newest.ageMs ? each : newest)) : null;
+  // A consumer that was removed from its group has stopped fetching.
+  const away = candidates.filter(({ ageMs }) => ageMs >= awayAfterMs);
+  const likely = owner === undefined && away.length > 0 ? away : candidates;
+  const stories = new Set(likely.map((each) => (each.ageMs >= awayAfterMs ? 'away' : each.offset > offset)));
+  return stories.size === 1 ? likely.reduce((newest, each) => (each.ageMs < newest.ageMs ? each : newest)) : null;
 }
 
 /** A consumer that hangs is removed from its group after a timeout. It still has the records, and keeps its connection. */

@@ -195,11 +195,12 @@ function findRebalances({ history, waiting }: Situation): Finding | undefined {
   };
 }
 
-function findNoMembers({ type, members, history, waiting, states }: Situation): Finding | undefined {
+function findNoMembers({ type, members, history, waiting, states, factsOf }: Situation): Finding | undefined {
   const [oldest] = waiting;
   // A consumer that hangs is removed from its group, but it does not need to be started.
-  if (members !== 0 || oldest === undefined || history?.readsWithoutMembers || states.some(({ facts }) => facts.owner?.isPresent))
-    return undefined;
+  const isHeld =
+    states.some(({ facts }) => facts.owner?.isPresent) || waiting.map(factsOf).some((facts) => facts?.owner?.isPresent && isAway(facts));
+  if (members !== 0 || oldest === undefined || history?.readsWithoutMembers || isHeld) return undefined;
   const age = oldest.lagMs === null ? '' : ` The oldest has waited for ${duration(oldest.lagMs)}.`;
   const lastJoinMs = history?.rebalanceAgesMs.at(-1);
   const start =
