@@ -10,7 +10,7 @@ test.each([
 ])('a share group with $isolation at an open transaction has the causes $expected', async ({ isolation, expected }) => {
   const cluster = new FakeCluster();
   const [log] = cluster.addTopic('orders', 1);
-  cluster.append('orders', 0, { records: [{ value: Buffer.from('a'), timestamp: BigInt(Date.now()) }] });
+  cluster.append('orders', 0, { records: [{ value: Buffer.from('a'), timestamp: BigInt(Date.now() - 60_000) }] });
   log!.lastStableOffset = 0n;
   const configs = [{ name: 'share.isolation.level', value: isolation, configSource: 8, synonyms: [] }];
   const responses: Record<string, object> = {
