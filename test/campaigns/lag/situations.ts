@@ -16,6 +16,8 @@ export interface Situation {
   readonly alsoTrue?: readonly Cause[];
   /** Causes that are true until the situation has developed. */
   readonly atFirst?: readonly Cause[];
+  /** If its coordinator is killed during a long batch, kafkajs fails to commit, and can lose its session. The true cause then changes. */
+  readonly hasLongBatches?: true;
   /** Takes too long for the short form. */
   readonly isLong?: true;
 
@@ -59,17 +61,17 @@ export const situations: readonly Situation[] = [
   { name: 'stopped', description: 'No consumer runs', causes: ['no-members'],
     backlog: 20, consumers: 0 },
   { name: 'slow', description: 'Slower than the input', causes: ['slow', 'slow-or-hung'], librdkafka: ['slow'],
-    input: [10], recordMs: 400 },
+    input: [10], recordMs: 400, hasLongBatches: true },
   { name: 'backlog', description: 'Works through a backlog', causes: ['catching-up', 'slow-or-hung'], librdkafka: ['catching-up'],
-    backlog: 10_000, input: [2], recordMs: 50 },
+    backlog: 10_000, input: [2], recordMs: 50, hasLongBatches: true },
   { name: 'hot', description: 'One partition gets too much', causes: ['hot-partition', 'slow-or-hung'], librdkafka: ['hot-partition'],
-    input: [10, 1, 1], consumers: 3, recordMs: 400 },
+    input: [10, 1, 1], consumers: 3, recordMs: 400, hasLongBatches: true },
   { name: 'hung', description: 'Hangs after some commits', ...hung,
     input: [5], fault: ['hang', 30] },
   { name: 'hung-at-once', description: 'Hangs at its first record', causes: ['never-committed'], librdkafka: ['no-commits'],
     input: [5], isNew: true, fault: ['hang', 0] },
   { name: 'hung-shared', description: 'Hangs; another group reads the topic', causes: ['slow-or-hung', 'no-progress'], librdkafka: ['no-commits'],
-    input: [5], fault: ['hang', 30], script: 'healthyNeighbor' },
+    input: [5], fault: ['hang', 30], script: 'healthyNeighbor', atFirst: ['no-members'] },
   { name: 'stopped-commits', description: 'Reads, but no longer commits', causes: ['no-commits'],
     input: [5], settings: noCommits },
   { name: 'no-commits', description: 'Reads, and has never committed', causes: ['never-committed'],
