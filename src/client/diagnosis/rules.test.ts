@@ -59,12 +59,8 @@ test.each<[string, Situation, string[]]>([
     { position: { waitsForTransaction: true, currentOffset: null, lag: null, lagMs: null } },
     ['open-transaction'],
   ],
-  ['a new transaction', { position: { waitsForTransaction: true, lagMs: 100 } }, ['(open-transaction)']],
-  [
-    'a new transaction before an empty group',
-    { members: 0, position: { waitsForTransaction: true, lagMs: 1 } },
-    ['no-members', '(open-transaction)'],
-  ],
+  ['a new transaction', { position: { waitsForTransaction: true, lagMs: 100 } }, []],
+  ['a new transaction before an empty group', { members: 0, position: { waitsForTransaction: true, lagMs: 1 } }, ['no-members']],
   ['records near retention.ms', { retentionOf: retention(700_000, -1) }, ['retention']],
   ['new records with old timestamps', { retentionOf: retention(700_000, -1), history: { partitions: reading(0) } }, []],
   [

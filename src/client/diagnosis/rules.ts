@@ -47,7 +47,7 @@ const causesOfConsumers = causeNames.slice(causeNames.indexOf('never-committed')
 /** The causes that are only consequences of another one. */
 const explainedBy: Partial<Record<LagCause['cause'], readonly LagCause['cause'][]>> = {
   stuck: ['rebalancing', 'no-members'],
-  rebalancing: causesOfConsumers,
+  rebalancing: ['no-members', ...causesOfConsumers],
   throttled: causesOfConsumers,
   'hot-partition': ['catching-up'],
   slow: ['catching-up'],
@@ -346,6 +346,7 @@ function describeWait({ facts, unread }: PartitionState): string {
 function describeFetch(facts: PartitionFacts): string {
   if (facts.fetch === null) return '';
   const { offset, ageMs } = facts.fetch;
+  if (!isAway(facts) && offset <= facts.offset) return ` Its last fetch was at offset ${offset}.`;
   return isAway(facts) ? ` Its last fetch, at offset ${offset}, was ${duration(ageMs)} ago.` : ` It has fetched up to offset ${offset}.`;
 }
 
