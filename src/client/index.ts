@@ -58,6 +58,7 @@ export { resolvePosition } from './consumer/resolve-position.ts';
 export { coordinatorOf } from './coordinator.ts';
 export { countOffsets, type LetterRange, type ResendResult, resendDeadLetters } from './dead-letters/resend.ts';
 export type { Diagnosis } from './diagnosis/diagnose-groups.ts';
+export { diagnoseGroup, diagnoseListedGroups } from './diagnosis/diagnosed-groups.ts';
 export { causeNames, type LagCause } from './diagnosis/facts.ts';
 export { findCauses } from './diagnosis/rules.ts';
 export { exactJson } from './exact-json.ts';
@@ -72,8 +73,6 @@ export { committedOffsetsOfGroups } from './groups/offsets-of-groups.ts';
 export {
   countUnreadRecords,
   describeGroupWithLag,
-  diagnoseGroup,
-  diagnoseListedGroups,
   type GroupOffset,
   type GroupOverview,
   overviewAsJson,

@@ -201,7 +201,8 @@ describe('Fetch with fetch.max.wait.ms', () => {
 
     for (let i = 0; i < 20; i++) await broker.send(fetch, 12, buildFetchRequest(12, [{}], { maxWaitMs: 10 }));
 
-    expect(broker.client.closeCallbacks.size).toBe(0);
+    // One removes the fetch positions of the connection.
+    expect(broker.client.closeCallbacks.size).toBe(1);
   });
 
   test('a fetch does not wait if a partition has an error, or if the request contains no partitions', async () => {

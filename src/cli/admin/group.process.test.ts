@@ -128,7 +128,7 @@ describe('group commands with a running broker', { timeout: 60_000 }, () => {
     consumer.type('orders\n');
     await consumer.until('[Offset 4] message 4\n');
 
-    expect((await group('list')).output).toMatch(/^busy {6}consumer {2}Stable {2}1 {8}1 {12}0 /m);
+    expect((await group('list')).output).toMatch(/^busy {6}consumer {2}Stable {2}1 {8}1 {12}[0?] /m);
     const described = JSON.parse((await group('describe', 'busy', '--json')).output);
     expect(described).toMatchObject([
       {

@@ -1,5 +1,5 @@
 import type { Cluster } from '../cluster.ts';
-import { type Diagnosis, diagnoseGroups } from '../diagnosis/diagnose-groups.ts';
+import type { Diagnosis } from '../diagnosis/diagnose-groups.ts';
 import type { GroupPosition } from '../diagnosis/facts.ts';
 import { nameOf, type TopicPartition } from '../metadata.ts';
 import { shareGroupOffsets } from '../share/share-offsets.ts';
@@ -86,7 +86,8 @@ export interface GroupLag {
   readonly lagSeconds: number | null;
 }
 
-function sumOfLags(lags: readonly Lag[]): GroupLag {
+/** Sums up the partitions of a group. */
+export function sumOfLags(lags: readonly Lag[]): GroupLag {
   let sum: bigint | null = null;
   let maxLagMs: number | null = null;
   for (const { lag, lagMs } of lags) {
@@ -95,42 +96,6 @@ function sumOfLags(lags: readonly Lag[]): GroupLag {
   }
   const isUnknown = maxLagMs === null || (maxLagMs === 0 && lags.some((each) => hasWaitingRecords(each) || each.logEndOffset === null));
   return { lag: sum, lagSeconds: isUnknown ? null : maxLagMs! / 1000 };
-}
-
-/** Describes a group like {@link describeGroupWithLag}, and says why it is behind. */
-export async function diagnoseGroup(
-  cluster: Cluster,
-  groupId: string,
-  options?: { maxSamples: number },
-): Promise<GroupOverview & Diagnosis> {
-  const { group, offsets } = await describeGroupWithLag(cluster, groupId);
-  const [diagnosis] = await diagnoseGroups(cluster, [{ ...group, members: group.members.length, offsets }], options);
-  return { group, offsets, ...diagnosis! };
-}
-
-/**
- * Computes the lag of several groups at once, and says why they are behind. Groups whose coordinator does not respond are omitted.
- * @param members the number of members of each group
- */
-export async function diagnoseListedGroups(
-  cluster: Cluster,
-  groups: readonly GroupState[],
-  members: ReadonlyMap<string, number>,
-): Promise<Map<string, GroupLag & Diagnosis & { readonly topics: string[] }>> {
-  const committed = await committedOffsetsOfGroups(cluster, groups);
-  const positions = await positionsByGroup(cluster, [...committed.keys()], [...committed.values()].flat());
-  const found = groups.flatMap((group) => {
-    const offsets = positions.get(group.groupId);
-    return offsets === undefined ? [] : [{ ...group, members: members.get(group.groupId) ?? null, offsets }];
-  });
-  const diagnoses = await diagnoseGroups(cluster, found);
-  return new Map(
-    found.map(({ groupId, offsets }, index) => {
-      const diagnosis = diagnoses[index]!;
-      const topics = new Set([...offsets, ...(diagnosis.history?.partitions ?? [])].map(({ topic }) => topic));
-      return [groupId, { ...sumOfLags(offsets), ...diagnosis, topics: [...topics].sort() }];
-    }),
-  );
 }
 
 /** Computes the lag of many groups, to sort them. Where the records cannot be read within a second, markers also count. */
@@ -150,7 +115,8 @@ export async function sumLagsByGroup(
   return new Map([...positions].map(([groupId, each]) => [groupId, sumOfLags(each)]));
 }
 
-async function positionsByGroup(
+/** Computes the lag at each committed offset. Each of `groupIds` gets a list, even without offsets. */
+export async function positionsByGroup(
   cluster: Cluster,
   groupIds: readonly string[],
   offsets: readonly CommittedGroupOffset[],
