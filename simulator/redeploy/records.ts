@@ -8,7 +8,7 @@ import type { TopicPlan } from '../plan/plan.ts';
 import { Violation } from '../violation.ts';
 import type { Access, Deployment } from './deployment.ts';
 
-export const tieredTopic = 'archive';
+const tieredTopic = 'archive';
 const topicNames = [tieredTopic, 'orders'];
 const pauseMs = 150;
 

@@ -7,7 +7,6 @@ export type EntryHead = DecodedOf<typeof bucketEntryHead>;
 export type Items = DecodedOf<typeof bucketEntryItems>;
 /** One step in the history of a bucket. A catalog is stored as an entry that contains all logs and extents. */
 export type Entry = EntryHead & Items;
-export type Writer = EntryHead['writer'];
 export type PointReference = EntryHead['latestPoint'];
 export type LogRange = Items['ranges'][number];
 /** One history of a partition. A truncation or a new upload after compaction closes it, and starts another one. */

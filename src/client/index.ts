@@ -52,7 +52,7 @@ export { countRecords, readPartitionTotals, sumTotals, type TopicTotals } from '
 export { ByteParts } from './byte-parts.ts';
 export { CachingCluster } from './caching-cluster.ts';
 export { type Cluster, ClusterWithTimeouts, ifAvailable, type Recipient, type SendOptions } from './cluster.ts';
-export { type DecodeOptions, decodeBatches, maxDecompressedBytes, type OffsetSpan, type ReadBatch } from './committed-records.ts';
+export { type DecodeOptions, decodeBatches, maxDecompressedBytes, type ReadBatch } from './committed-records.ts';
 export { GroupConsumer } from './consumer/group-consumer.ts';
 export { resolvePosition } from './consumer/resolve-position.ts';
 export { coordinatorOf } from './coordinator.ts';

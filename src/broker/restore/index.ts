@@ -2,4 +2,4 @@
 
 export { type RestoreOptions, type RestorePlan, restoreDirectories } from './restore-directories.ts';
 export { RestoreError } from './restore-error.ts';
-export { type SuccessionOptions, succeedOwner } from './succession.ts';
+export { succeedOwner } from './succession.ts';

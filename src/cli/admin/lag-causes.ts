@@ -6,7 +6,7 @@ export function nextStepOf(groupId: string, cause: LagCause): string {
   const words = commandOf(groupId, cause);
   return words === undefined
     ? cause.nextStep
-    : `${cause.nextStep} Run: kafka-lite-cluster ${words.map((word) => quoteForShell(word)).join(' ')}`;
+    : `${cause.nextStep} For details, run: kafka-lite-cluster ${words.map((word) => quoteForShell(word)).join(' ')}`;
 }
 
 /** None of these commands changes anything. */

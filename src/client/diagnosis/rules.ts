@@ -191,7 +191,7 @@ function findRebalances({ history, waiting }: Situation): Finding | undefined {
     title: 'Rebalancing again and again',
     evidence: `The group has rebalanced at least ${ages.length} times in ${duration(oldestMs)}, most recently ${duration(newestMs)} ago.`,
     nextStep:
-      'Look for crashes in the logs of the consumers. If they need longer than max.poll.interval.ms for a batch, raise it or lower max.poll.records.',
+      'Look for crashes in the logs of the consumers. If a batch takes longer than max.poll.interval.ms (sessionTimeout in kafkajs), raise that, or read smaller batches.',
   };
 }
 
@@ -244,7 +244,7 @@ function describeRestarts({ facts, unread }: PartitionState): Finding {
     title: 'Restarts at the same offset',
     evidence: `Consumers have started ${facts.restarts} times at offset ${facts.offset} of ${nameOf(facts)} in ${duration(facts.waitingMs)}, and none has committed. The lag is ${count(unread, 'record')}.`,
     nextStep:
-      'Look at the log of the consumer: a record at or after this offset makes it fail, or a batch takes longer than max.poll.interval.ms. To skip a record, stop the consumers and move the offset past it. This also skips the records before it.',
+      'Find the record in the log of the consumer: one at or after this offset makes it fail, or a batch takes longer than its timeouts. To skip a record, stop the consumers, and move the offset past it with "group reset". This also skips the records before it.',
   };
 }
 
@@ -373,7 +373,7 @@ function levelOfWait({ ownedMs }: PartitionFacts): LagCause['level'] {
 }
 
 function clientOf({ owner }: PartitionFacts): string {
-  return `client ${JSON.stringify(owner?.clientId ?? '')}`;
+  return `client ${JSON.stringify(owner?.clientId ?? '')} on ${owner?.host}`;
 }
 
 function longestWaitFirst(a: GroupPosition, b: GroupPosition): number {

@@ -165,5 +165,5 @@ function both<Part>(
 }
 
 export function unknownSchemaMessage(id: SchemaId): string {
-  return `Schema ${id} does not exist in the context of the topic, or you may not read any of its subjects.`;
+  return `Schema ${id} does not exist in the context of the topic (confluent.schema.validation.context.name), or you may not read any of its subjects.`;
 }
