@@ -82,6 +82,12 @@ test.each<[string, number, Row | ((index: number) => Row | Row[]), string[]]>([
   ['an earlier owner whose connection is open', 8, { fetches: [{ ...away, offset: 1n, limit: 3n }, atEnd] }, ['no-commits']],
   ['a hung consumer that was removed', 8, (index) => ({ owner: index < 3 ? 'first' : null, fetches: [away] }), ['slow-or-hung']],
   ['a consumer that was stopped', 8, (index) => (index < 3 ? { fetches: [away] } : { owner: null }), ['no-members']],
+  [
+    'a stopped consumer whose client id reads on in another group',
+    8,
+    (index) => ({ owner: index < 3 ? 'first' : null, fetches: [atEnd] }),
+    ['no-members'],
+  ],
   ['a new leader that the consumer has not asked', 8, (index) => ({ fetches: index < 3 ? [away] : [] }), ['slow-or-hung']],
   ['no commit after a start at the beginning', 9, { offset: null, fetches: [away] }, ['never-committed']],
   ['no commit after a start at the end', 9, { offset: null, fetches: [{ ...atEnd, firstOffset: 100n }] }, []],

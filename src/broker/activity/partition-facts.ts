@@ -126,7 +126,8 @@ function ownerOf(
 ) {
   if (owner !== undefined) return { ...owner, isPresent: true };
   if (!previous?.owner) return null;
-  return { ...previous.owner, isPresent: !!fetch && (fetch.hadRecords || fetch.offset > offset) };
+  const holdsRecords = !!fetch && fetch.ageMs >= awayAfterMs && (fetch.hadRecords || fetch.offset > offset);
+  return { ...previous.owner, isPresent: previous.owner.isPresent && holdsRecords };
 }
 
 function waitOf(

@@ -10,6 +10,10 @@ const retentionShare = 0.8;
 const minRebalances = 4;
 /** A rolling restart takes two rebalances for each member. So a group that keeps up needs more of them. */
 const minHarmlessRebalances = 10;
+/** A group may be unused only if records have waited for longer than any reader takes between commits. */
+const minUnusedMs = 60 * 60_000;
+/** A quota delays a fetch by seconds. A longer absence has a cause of its own. */
+const maxThrottledMs = 60_000;
 /** Kafka Connect commits once per minute. */
 const slowestUsualCommitMs = 70_000;
 
@@ -48,7 +52,7 @@ const causesOfConsumers = causeNames.slice(causeNames.indexOf('never-committed')
 const explainedBy: Partial<Record<LagCause['cause'], readonly LagCause['cause'][]>> = {
   stuck: ['rebalancing', 'no-members'],
   rebalancing: ['no-members', ...causesOfConsumers],
-  throttled: causesOfConsumers,
+  throttled: causesOfConsumers.filter((cause) => cause !== 'slow-or-hung'),
   'hot-partition': ['catching-up'],
   slow: ['catching-up'],
 };
@@ -76,7 +80,8 @@ export function findCauses(facts: GroupFacts): LagCause[] {
   const causes: LagCause[] = [];
   for (const cause of causeNames) {
     if (causes.some((found) => explainedBy[found.cause]?.includes(cause))) continue;
-    const states = group.states.filter((state) => state.cause === cause);
+    const minAwayMs = cause === 'slow-or-hung' && causes.some((found) => found.cause === 'throttled') ? maxThrottledMs : 0;
+    const states = group.states.filter((state) => state.cause === cause && (state.facts.fetch?.ageMs ?? 0) >= minAwayMs);
     const finding = rules[cause](group, states);
     if (finding !== undefined) causes.push({ cause, level: 'problem', ...finding });
   }
@@ -207,7 +212,7 @@ function findNoMembers({ type, members, history, waiting, states, factsOf }: Sit
     type === 'share'
       ? 'Start its workers. Workers that use HTTP are not members, so check whether the lag shrinks.'
       : 'Start its consumers.';
-  const unused = history === undefined ? '' : ' If nobody needs the group any more, delete it.';
+  const unused = history === undefined || (oldest.lagMs ?? 0) < minUnusedMs ? '' : ' If nobody needs the group any more, delete it.';
   return {
     title: 'No members',
     evidence: `No consumer is in the group, and it has not read ${count(sumOfLags(waiting), 'record')}.${age}`,
@@ -228,23 +233,23 @@ function findThrottling({ history, waiting, states }: Situation): Finding | unde
 }
 
 /** Describes the partition with the longest wait, and counts the others. */
-function perPartition(describe: (state: PartitionState) => Finding): Rule {
+function perPartition(describe: (state: PartitionState, count: number) => Finding): Rule {
   return (_group, states) => {
     const [first] = states;
     if (first === undefined) return undefined;
     const { topic, partition, offset } = first.facts;
-    const finding = describe(first);
+    const finding = describe(first, states.length);
     return { ...finding, evidence: `${finding.evidence}${alsoIn(states)}`, topic, partition, offset };
   };
 }
 
 /** The only cause that advises to skip records, because only restarts show that the consumers cannot get past them. */
-function describeRestarts({ facts, unread }: PartitionState): Finding {
+function describeRestarts({ facts, unread }: PartitionState, partitions: number): Finding {
+  const where = partitions === 1 ? 'at or after this offset' : 'in any of these partitions';
   return {
     title: 'Restarts at the same offset',
-    evidence: `Consumers have started ${facts.restarts} times at offset ${facts.offset} of ${nameOf(facts)} in ${duration(facts.waitingMs)}, and none has committed. The lag is ${count(unread, 'record')}.`,
-    nextStep:
-      'Find the record in the log of the consumer: one at or after this offset makes it fail, or a batch takes longer than its timeouts. To skip a record, stop the consumers, and move the offset past it with "group reset". This also skips the records before it.',
+    evidence: `Consumers have started ${facts.restarts} times at offset ${facts.offset} of ${nameOf(facts)} in ${duration(facts.waitingMs)}, and none has committed a later one. The lag is ${count(unread, 'record')}.`,
+    nextStep: `Look at the log of the consumer: a record ${where} makes it fail, a batch takes longer than its timeouts, or it does not commit. To skip a record that fails, stop the consumers, and move the offset past it with "group reset". This also skips the records before it.`,
   };
 }
 
@@ -267,7 +272,7 @@ function describeFirstWait(state: PartitionState): Finding {
 function describeAbsence(state: PartitionState): Finding {
   return {
     title: 'Slow or hung',
-    evidence: `${describeWait(state)} It is still working on what it has fetched, or it hangs: the broker cannot tell.${describeShare(state)}`,
+    evidence: `${describeWait(state)} It is still working on what it has fetched, hangs, or was paused: the broker cannot tell.${describeShare(state)}`,
     nextStep:
       'Check whether the consumer makes progress. If it does, make it faster, or let it commit more often. If not, restart it and look at its log.',
   };
