@@ -120,6 +120,8 @@ export interface Connection {
   end(): void;
   /** Closes the connection immediately. Queued bytes are lost. */
   destroy(): void;
+  /** Promises that neither {@link detach} nor {@link startTls} will be called, which lets the connection read faster. */
+  keepProtocol?(): void;
   /**
    * Returns the underlying socket, so that an HTTP or TLS server can use it. The socket first emits the bytes in `unread`, which were
    * already read from the connection. The handlers of this connection are no longer called. A simulated connection returns a stream with

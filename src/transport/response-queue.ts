@@ -24,6 +24,7 @@ export class ResponseQueue {
   /** Encoded responses for the next write to the socket. */
   #ready: FramePart[] = [];
   #readyBytes = 0;
+  #waitingBytes = 0;
   #hasEnded = false;
 
   /** @param memory counts the responses that wait for an earlier one */
@@ -38,7 +39,7 @@ export class ResponseQueue {
 
   /** Size of the responses that wait for an earlier one. */
   get waitingBytes(): number {
-    return this.#waiting.reduce((sum, { waitingBytes }) => sum + waitingBytes, 0);
+    return this.#waitingBytes;
   }
 
   /** Size of the responses that {@link takeReady} returns next. */
@@ -74,7 +75,7 @@ export class ResponseQueue {
     let head: QueuedResponse | undefined = queued;
     while (head !== undefined && head.response !== undefined) {
       this.#makeReady(head.response);
-      this.#memory.release(head.waitingBytes);
+      if (head.waitingBytes > 0) this.#release(head.waitingBytes);
       this.#waiting.shift();
       head = this.#waiting[0];
     }
@@ -94,12 +95,19 @@ export class ResponseQueue {
   /** Drops all responses, because the connection is closed. */
   clear(): void {
     this.#ready = [];
-    for (const { waitingBytes } of this.#waiting.splice(0)) this.#memory.release(waitingBytes);
+    this.#waiting.length = 0;
+    this.#release(this.#waitingBytes);
+  }
+
+  #release(bytes: number): void {
+    this.#waitingBytes -= bytes;
+    this.#memory.release(bytes);
   }
 
   #countWaiting(response: RawResponse): number {
     let bytes = 0;
     if (response !== null && response !== 'close') for (const part of response) if (isBytes(part)) bytes += part.length;
+    this.#waitingBytes += bytes;
     this.#memory.add(bytes);
     return bytes;
   }

@@ -140,17 +140,17 @@ export class ServerConnection implements ClientConnection, Stranger, Recipient {
   }
 
   set trusted(trusted: boolean) {
-    if (this.#awaitsLogin) this.#memory.logins.update(this, 0);
+    if (this.#awaitsLogin()) this.#memory.logins.update(this, 0);
     this.#trusted = trusted;
     this.#splitter.maxFrameBytes = trusted ? this.#limits.maxFrameBytes : this.#limits.maxUntrustedFrameBytes;
   }
 
   /** Whether the client has not proven who it is, on a listener that requires a login or a TLS handshake. */
   get isStranger(): boolean {
-    return this.#awaitsLogin || (this.#state === 'sniffing' && usesTls(this.listener));
+    return this.#awaitsLogin() || (this.#state === 'sniffing' && usesTls(this.listener));
   }
 
-  get #awaitsLogin(): boolean {
+  #awaitsLogin(): boolean {
     return !this.#trusted && usesSasl(this.listener);
   }
 
@@ -202,7 +202,7 @@ export class ServerConnection implements ClientConnection, Stranger, Recipient {
 
   reserveDecoded(bytes: number): boolean {
     // Brokers never wait, because clients wait for them. The requests of a login have no lists.
-    if (bytes <= smallRequestBytes || this.#awaitsLogin || brokerIdOf(this.principal) !== undefined) return true;
+    if (bytes <= smallRequestBytes || this.#awaitsLogin() || brokerIdOf(this.principal) !== undefined) return true;
     return (this.#decoded ??= new DecodedMemory(this.#memory.decoded, () => this.#process())).reserve(bytes);
   }
 
@@ -232,12 +232,12 @@ export class ServerConnection implements ClientConnection, Stranger, Recipient {
   checkTimeouts(now: number): void {
     const { pendingBytes, pendingFileBytes = 0 } = this.#connection;
     if (this.#unsentBytes > 0) this.#countUnsentBytes(pendingBytes - pendingFileBytes);
-    const isReceivingRequest = this.#splitter.hasPartialFrame && !this.#paused && !this.#isAtLimit && !this.#isEnding;
+    const isReceivingRequest = this.#splitter.hasPartialFrame && !this.#paused && !this.#isAtLimit() && !this.#isEnding;
     const expired = this.#timeouts.check(now, {
       state: this.#state,
       tlsSince: this.#tlsSince,
       isMuted: this.#unmuteTimer !== undefined,
-      awaitsLogin: this.#awaitsLogin,
+      awaitsLogin: this.#awaitsLogin(),
       requestsInProgress: this.#responses.waitingCount,
       unsentBytes: pendingBytes,
       partialRequestBytes: isReceivingRequest ? this.#splitter.bufferedBytes : undefined,
@@ -252,7 +252,7 @@ export class ServerConnection implements ClientConnection, Stranger, Recipient {
     else this.closeAfterResponses();
   }
 
-  get #isAtLimit(): boolean {
+  #isAtLimit(): boolean {
     const { waitingCount } = this.#responses;
     return (
       this.#hasUnreadResponses ||
@@ -270,7 +270,7 @@ export class ServerConnection implements ClientConnection, Stranger, Recipient {
    * @returns false if the connection must wait
    */
   #reserveMemory(frameBytes: number): boolean {
-    if (frameBytes <= smallRequestBytes || this.#reservedBytes > 0 || this.#awaitsLogin) return true;
+    if (frameBytes <= smallRequestBytes || this.#reservedBytes > 0 || this.#awaitsLogin()) return true;
     if (this.#cancelReservation !== undefined) return false;
     this.#cancelReservation = this.#memory.requests.reserve(frameBytes, () => {
       if (this.#cancelReservation === undefined) return;
@@ -292,7 +292,7 @@ export class ServerConnection implements ClientConnection, Stranger, Recipient {
   }
 
   #countUnsentBytes(bytes: number): void {
-    if (bytes === this.#unsentBytes || this.#awaitsLogin) return;
+    if (bytes === this.#unsentBytes || this.#awaitsLogin()) return;
     this.#memory.responses.release(this.#unsentBytes - bytes);
     this.#unsentBytes = bytes;
     this.#countUnreadBytes();
@@ -331,6 +331,7 @@ export class ServerConnection implements ClientConnection, Stranger, Recipient {
       this.destroy();
     } else if (protocol === 'kafka') {
       this.#state = 'kafka';
+      this.#connection.keepProtocol?.();
     } else if (protocol === 'http' && this.#owner.supportsHttp) {
       this.#switchToHttp(bytes);
     } else {
@@ -401,17 +402,17 @@ export class ServerConnection implements ClientConnection, Stranger, Recipient {
     this.#processing = false;
     this.#countUnreadBytes();
     if (this.#state !== 'kafka') return;
-    const isDone = this.#responses.waitingCount === 0 && (this.#isEnding || (this.#peerEnded && !this.#isAtLimit && !this.#waitsForTurn));
+    const isDone = this.#responses.waitingCount === 0 && (this.#isEnding || (this.#peerEnded && !this.#isAtLimit() && !this.#waitsForTurn));
     if (this.#responses.hasEnded || isDone) this.#end();
-    else this.#setPaused(this.#mustPause);
-    if (this.#awaitsLogin && !this.closed)
+    else this.#setPaused(this.#mustPause());
+    if (this.#awaitsLogin() && !this.closed)
       this.#memory.logins.update(this, this.#splitter.allocatedBytes + this.#loginRequestBytes + this.#connection.pendingBytes);
   }
 
   /** Whether to stop reading, because received bytes cannot be handled yet. */
-  get #mustPause(): boolean {
+  #mustPause(): boolean {
     const { bufferedBytes } = this.#splitter;
-    return (this.#isAtLimit && bufferedBytes > 0) || (this.#waitsForTurn && bufferedBytes > smallRequestBytes);
+    return (this.#isAtLimit() && bufferedBytes > 0) || (this.#waitsForTurn && bufferedBytes > smallRequestBytes);
   }
 
   /**
@@ -419,7 +420,7 @@ export class ServerConnection implements ClientConnection, Stranger, Recipient {
    * sent.
    */
   #handleFrames(): boolean {
-    while (!this.#isEnding && !this.#isAtLimit) {
+    while (!this.#isEnding && !this.#isAtLimit()) {
       if (this.#responses.readyBytes > this.#limits.maxPendingBytes) return true;
       if (this.#splitter.hasPartialFrame && !this.#waitsForTurn)
         this.#waitsForTurn = !this.#owner.clock.scheduler.admit(this.#continue, this.principal.name);
@@ -452,7 +453,7 @@ export class ServerConnection implements ClientConnection, Stranger, Recipient {
     this.#reservedBytes = 0;
     this.#deferredFrame = undefined;
     this.#timeouts.endRequest();
-    const isBeforeLogin = this.#awaitsLogin;
+    const isBeforeLogin = this.#awaitsLogin();
     let response: ResponseOrPromise;
     try {
       response = this.#owner.handleRequest(frame, this);
@@ -506,8 +507,9 @@ export class ServerConnection implements ClientConnection, Stranger, Recipient {
     if (!isReady) this.#countUnreadBytes();
     // Several responses may complete at the same time, for example after an fsync. Send them in one write.
     if (!isReady || this.#flushScheduled) return;
-    this.#flushScheduled = true;
-    void Promise.resolve().then(this.#flush);
+    this.#flushScheduled = this.#responses.waitingCount > 0;
+    if (this.#flushScheduled) void Promise.resolve().then(this.#flush);
+    else this.#process();
   }
 
   readonly #flush = (): void => {

@@ -10,6 +10,7 @@ import { maxPendingWriteBytes } from '../write-buffer-limit.ts';
 import { LargeWrites } from './large-writes.ts';
 import { toNetworkError } from './network-error.ts';
 import type { TlsServer } from './tls-server.ts';
+import { readDirectly, writeDirectly } from './tricks/direct-socket.ts';
 import { descriptorOf } from './tricks/libc.ts';
 import { clearTimeout, setTimeout } from './tricks/real-timers.ts';
 
@@ -91,7 +92,9 @@ export class NodeConnection extends ConnectionEvents implements Connection {
       });
       this.#largeWrites.add(parts);
     } else {
-      this.#send(parts as readonly Uint8Array[]);
+      const rest = parts.length === 1 ? writeDirectly(this.#socket, parts[0] as Uint8Array) : (parts as readonly Uint8Array[]);
+      if (rest === undefined) return true;
+      this.#send(rest);
     }
     if (this.pendingBytes <= maxPendingWriteBytes) return true;
     this.#drainPending = true;
@@ -120,6 +123,10 @@ export class NodeConnection extends ConnectionEvents implements Connection {
     this.#finished = true;
     this.#destroyed = true;
     this.#socket.destroy();
+  }
+
+  keepProtocol(): void {
+    readDirectly(this.#socket, this.#onData);
   }
 
   detach(unread: Buffer): Socket {

@@ -61,13 +61,13 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
   }
 
   /** Whether the file was deleted and has lost its content. */
-  get #isAbandoned(): boolean {
+  #isAbandoned(): boolean {
     return this.#isDeleted && this.#descriptor < 0 && !this.#closed;
   }
 
   write(buffers: readonly Uint8Array[], position: number): void {
     this.#assertOpen();
-    if (this.#isAbandoned) return;
+    if (this.#isAbandoned()) return;
     if (position > this.#size)
       throw new RangeError(`cannot write at position ${position} of ${this.path}, which has only ${this.#size} bytes`);
     const descriptor = this.#useDescriptor();
@@ -88,7 +88,7 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
   }
 
   writeInBackground(buffers: readonly Uint8Array[], position: number, { isWriteThrough = false } = {}): Promise<void> {
-    if (this.#isAbandoned) return Promise.resolve();
+    if (this.#isAbandoned()) return Promise.resolve();
     if (isWriteThrough) return this.#writeThrough(buffers, position);
     return this.#withDescriptor(async (descriptor) => {
       this.isUnsynced = this.#reopenFlags !== writeThroughFlags;
@@ -172,7 +172,7 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
 
   isInPageCache(position: number, length: number): boolean {
     this.#assertOpen();
-    return !this.#isAbandoned && (loadLibc()?.isInPageCache(this.#useDescriptor(), position, length) ?? false);
+    return !this.#isAbandoned() && (loadLibc()?.isInPageCache(this.#useDescriptor(), position, length) ?? false);
   }
 
   sendTo(socketDescriptor: number, position: number, length: number): number {
@@ -187,7 +187,7 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
 
   truncate(size: number): void {
     this.#assertOpen();
-    if (this.#isAbandoned) return;
+    if (this.#isAbandoned()) return;
     const descriptor = this.#useDescriptor();
     this.isUnsynced = true;
     runDiskOperation(this.path, 'truncate', () => fs.ftruncateSync(descriptor, size));
@@ -195,7 +195,7 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
   }
 
   sync(): Promise<void> {
-    if (this.#isAbandoned) return Promise.resolve();
+    if (this.#isAbandoned()) return Promise.resolve();
     return this.#withDescriptor(async (descriptor) => {
       if (this.#closeError) throw this.#closeError;
       this.isUnsynced = false;

@@ -62,7 +62,8 @@ export class LargeWrites {
 
   /** Whether a write must be sent in pieces. */
   static isLarge(parts: readonly Part[]): boolean {
-    return sizeOf(parts) > maxPieceBytes || parts.some((part) => !isBuffer(part));
+    for (const part of parts) if (!isBuffer(part)) return true;
+    return sizeOf(parts) > maxPieceBytes;
   }
 
   add(parts: readonly Part[]): void {

@@ -1,0 +1,52 @@
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { readDirectly, writeDirectly } from './direct-socket.ts';
+
+async function connectedPair(): Promise<[client: Socket, accepted: Socket]> {
+  const server = createServer({ allowHalfOpen: true }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  const [accepted] = (await once(server, 'connection')) as [Socket];
+  server.close();
+  onTestFinished(() => void [client.destroy(), accepted.destroy()]);
+  return [client, accepted];
+}
+
+const hasDescriptors = process.platform !== 'win32';
+
+test.runIf(hasDescriptors)('direct reads bypass the stream, keep their bytes, and obey pause, resume and the end', async () => {
+  const [client, accepted] = await connectedPair();
+  const received: Buffer[] = [];
+  const onStreamData = vi.fn();
+  accepted.on('data', onStreamData);
+  readDirectly(accepted, (bytes) => {
+    received.push(bytes);
+    accepted.pause();
+  });
+  const sent = [randomBytes(10), randomBytes(10), randomBytes(300_000)];
+
+  client.write(sent[0]!);
+  await vi.waitFor(() => expect(received).toHaveLength(1));
+  await new Promise((resolve) => client.write(sent[1]!, resolve));
+  await new Promise((resolve) => setTimeout(resolve, 20));
+  expect(received).toHaveLength(1);
+  const resuming = setInterval(() => accepted.resume(), 1);
+  client.end(sent[2]!);
+  await once(accepted, 'end').finally(() => clearInterval(resuming));
+
+  expect(Buffer.concat(received).equals(Buffer.concat(sent))).toBe(true);
+  expect(onStreamData).not.toHaveBeenCalled();
+});
+
+test('direct writes stay in order with those of the stream when the socket is full', async () => {
+  const [client, accepted] = await connectedPair();
+  const sent = Array.from({ length: 300 }, () => randomBytes(100_000));
+
+  for (const bytes of sent) for (const rest of writeDirectly(accepted, bytes) ?? []) accepted.write(rest);
+  expect(accepted.writableLength).toBeGreaterThan(0);
+  accepted.end();
+
+  expect(Buffer.concat(await client.toArray()).equals(Buffer.concat(sent))).toBe(true);
+});

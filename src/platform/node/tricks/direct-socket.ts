@@ -1,0 +1,66 @@
+/** Reads and writes a TCP socket without Node's streams, which take a tenth of the CPU time of a small request. */
+import { writeSync } from 'node:fs';
+import type { Socket } from 'node:net';
+import { descriptorOf } from './libc.ts';
+
+/** The size of Node's own reads. */
+const readBytes = 64 * 1024;
+/** Small reads share a block, which stays in memory as long as any of them. The blocks of Node's own pool are too large for that. */
+const blockBytes = 8 * 1024;
+const maxSharedBytes = blockBytes / 4;
+
+/** Bun and Deno imitate some private fields of Node, but not their meaning. */
+const isNode = process.versions['bun'] === undefined && process.versions['deno'] === undefined;
+
+let readBuffer: Buffer | undefined;
+let block = Buffer.alloc(0);
+let usedBytes = 0;
+
+type PrivateSocket = Socket & Record<symbol, unknown> & { readonly _handle?: { useUserBuffer?(buffer: Buffer): void } };
+
+/**
+ * Passes the next bytes to `onData` instead of the event `data`. This is the option `onread` of `net.connect`, which accepted sockets lack.
+ * It cannot be undone. Does nothing if the socket or the runtime does not support it.
+ */
+export function readDirectly(socket: Socket, onData: (bytes: Buffer) => void): void {
+  const fields = socket as PrivateSocket;
+  const symbols = Object.getOwnPropertySymbols(socket);
+  const [buffer, callback] = ['kBuffer', 'kBufferCb'].map((name) => symbols.find(({ description }) => description === name));
+  // Bytes that the stream holds would arrive after later ones.
+  if (plainDescriptorOf(socket) === undefined || socket.readableLength > 0) return;
+  if (buffer === undefined || callback === undefined || fields._handle?.useUserBuffer === undefined) return;
+  const shared = (readBuffer ??= Buffer.allocUnsafeSlow(readBytes));
+  fields[buffer] = shared;
+  fields[callback] = (length: number) => onData(copyOf(shared, length));
+  fields._handle.useUserBuffer(shared);
+}
+
+/**
+ * Writes to the descriptor of an idle socket.
+ * @returns the bytes that the stream must still send. The stream also reports any error, because it gets the same one
+ */
+export function writeDirectly(socket: Socket, bytes: Uint8Array): Uint8Array[] | undefined {
+  const descriptor = socket.writableLength > 0 ? undefined : plainDescriptorOf(socket);
+  try {
+    const written = descriptor === undefined ? 0 : writeSync(descriptor, bytes);
+    return written === bytes.length ? undefined : [bytes.subarray(written)];
+  } catch {
+    return [bytes];
+  }
+}
+
+function plainDescriptorOf(socket: Socket): number | undefined {
+  return !isNode || socket.connecting || 'encrypted' in socket ? undefined : descriptorOf(socket);
+}
+
+function copyOf(source: Buffer, length: number): Buffer {
+  if (length > maxSharedBytes) {
+    const copy = Buffer.allocUnsafeSlow(length);
+    source.copy(copy, 0, 0, length);
+    return copy;
+  }
+  if (usedBytes + length > block.length) [block, usedBytes] = [Buffer.allocUnsafeSlow(blockBytes), 0];
+  source.copy(block, usedBytes, 0, length);
+  usedBytes += length;
+  return block.subarray(usedBytes - length, usedBytes);
+}
