@@ -69,25 +69,31 @@ export function encodeRequest<A extends Api>(
   header: { readonly correlationId: number; readonly clientId: string | null },
   request: RequestInput<A>,
 ): Buffer[] {
-  return buildFrame((writer) => {
-    requestHeader.encode(requestHeaderVersion(api, version), writer, { requestApiKey: api.key, requestApiVersion: version, ...header });
-    api.request.encode(version, writer, request);
-  });
-}
-
-/** Encodes a response, including its length prefix. Like {@link encodeRequest}, it does not copy large byte fields. */
-export function encodeResponse<A extends Api>(api: A, version: number, correlationId: number, response: ResponseInput<A>): Buffer[] {
-  return buildFrame((writer) => {
-    responseHeader.encode(responseHeaderVersion(api, version), writer, { correlationId });
-    api.response.encode(version, writer, response);
-  });
+  const writer = startFrame();
+  requestHeader.encode(requestHeaderVersion(api, version), writer, { requestApiKey: api.key, requestApiVersion: version, ...header });
+  api.request.encode(version, writer, request);
+  return finishFrame(writer);
 }
 
 /**
- * Like {@link encodeResponse}, but yields regularly, so that the caller can pause while it encodes a long response.
+ * Encodes a response, including its length prefix. Like {@link encodeRequest}, it does not copy large byte fields.
  * @param onError called if the response contains an error code, even if it is the code of a single partition
  * @param originalNames from the {@link InputMeter} of the request
  */
+export function encodeResponse<A extends Api>(
+  api: A,
+  version: number,
+  correlationId: number,
+  response: ResponseInput<A>,
+  onError?: () => void,
+  originalNames?: ReadonlyMap<string, string>,
+): Buffer[] {
+  const writer = startResponse(api, version, correlationId, originalNames);
+  api.response.encode(version, writer, response);
+  return finishFrame(writer, onError);
+}
+
+/** Like {@link encodeResponse}, but yields regularly, so that the caller can pause while it encodes a long response. */
 export function* encodeResponseInSteps<A extends Api>(
   api: A,
   version: number,
@@ -96,12 +102,9 @@ export function* encodeResponseInSteps<A extends Api>(
   onError?: () => void,
   originalNames?: ReadonlyMap<string, string>,
 ): Generator<void, Buffer[], void> {
-  const writer = startFrame();
-  writer.originalNames = originalNames;
-  responseHeader.encode(responseHeaderVersion(api, version), writer, { correlationId });
+  const writer = startResponse(api, version, correlationId, originalNames);
   yield* api.response.encodeInSteps(version, writer, response);
-  if (writer.hasError) onError?.();
-  return finishFrame(writer);
+  return finishFrame(writer, onError);
 }
 
 /**
@@ -126,10 +129,11 @@ function responseHeaderVersion(api: Api, version: number): number {
   return includesVersion(api.flexible, version) && api.key !== apiVersionsKey ? 1 : 0;
 }
 
-function buildFrame(write: (writer: Writer) => void): Buffer[] {
+function startResponse(api: Api, version: number, correlationId: number, originalNames: Writer['originalNames']): Writer {
   const writer = startFrame();
-  write(writer);
-  return finishFrame(writer);
+  writer.originalNames = originalNames;
+  responseHeader.encode(responseHeaderVersion(api, version), writer, { correlationId });
+  return writer;
 }
 
 function startFrame(): Writer {
@@ -139,7 +143,8 @@ function startFrame(): Writer {
 }
 
 /** Writes the length prefix. */
-function finishFrame(writer: Writer): Buffer[] {
+function finishFrame(writer: Writer, onError?: () => void): Buffer[] {
+  if (writer.hasError) onError?.();
   const size = writer.size - 4;
   const buffers = writer.finish();
   buffers[0]!.writeInt32BE(size, 0);

@@ -1,8 +1,28 @@
 import { isUtf8 } from 'node:buffer';
+import { readInt64 } from '../records/int64.ts';
 import type { InputMeter } from './input-meter.ts';
 import { ProtocolError } from './protocol-error.ts';
 import { maxStringBytes } from './string-kinds.ts';
 import { uuidText } from './uuid.ts';
+
+/** Client ids and names of topics and groups repeat in each request. Comparing them is cheaper than decoding and hashing them again. */
+const knownTexts = new Array<string>(1024).fill('');
+const maxKnownLength = 64;
+
+/** @returns undefined unless the bytes are ASCII */
+function knownText(bytes: Buffer, start: number, length: number): string | undefined {
+  let [hash, bits] = [0, 0];
+  for (let at = start; at < start + length; at++) {
+    hash = (hash * 31 + bytes[at]!) | 0;
+    bits |= bytes[at]!;
+  }
+  if (bits > 0x7f) return undefined;
+  const slot = hash & (knownTexts.length - 1);
+  const text = knownTexts[slot]!;
+  let same = 0;
+  if (text.length === length) while (same < length && text.charCodeAt(same) === bytes[start + same]) same++;
+  return text.length === length && same === length ? text : (knownTexts[slot] = bytes.toString('latin1', start, start + length));
+}
 
 /**
  * Reads consecutive values of Kafka's basic types from a buffer, up to the position `end`. Throws a {@link ProtocolError} for malformed
@@ -10,7 +30,6 @@ import { uuidText } from './uuid.ts';
  */
 export class Reader {
   readonly buffer: Buffer;
-  readonly #view: DataView;
   position: number;
   end: number;
   /** Limits what the bytes decode to. Undefined if they do not come from a client. */
@@ -18,7 +37,6 @@ export class Reader {
 
   constructor(buffer: Buffer, position = 0, end = buffer.length, meter?: InputMeter) {
     this.buffer = buffer;
-    this.#view = new DataView(buffer.buffer, buffer.byteOffset, buffer.length);
     this.position = position;
     this.end = end;
     this.meter = meter;
@@ -34,52 +52,55 @@ export class Reader {
   }
 
   int8(): number {
-    return this.#view.getInt8(this.#take(1));
+    return (this.buffer[this.#take(1)]! << 24) >> 24;
   }
 
   int16(): number {
-    return this.#view.getInt16(this.#take(2));
+    const at = this.#take(2);
+    return ((this.buffer[at]! << 24) >> 16) | this.buffer[at + 1]!;
   }
 
   int32(): number {
-    return this.#view.getInt32(this.#take(4));
+    const { buffer } = this;
+    const at = this.#take(4);
+    return (buffer[at]! << 24) | (buffer[at + 1]! << 16) | (buffer[at + 2]! << 8) | buffer[at + 3]!;
   }
 
   int64(): bigint {
-    return this.#view.getBigInt64(this.#take(8));
+    return readInt64(this.buffer, this.#take(8));
   }
 
   uint16(): number {
-    return this.#view.getUint16(this.#take(2));
+    return this.int16() & 0xffff;
   }
 
   uint32(): number {
-    return this.#view.getUint32(this.#take(4));
+    return this.int32() >>> 0;
   }
 
   float64(): number {
-    return this.#view.getFloat64(this.#take(8));
+    return this.buffer.readDoubleBE(this.#take(8));
   }
 
   bool(): boolean {
-    return this.#view.getInt8(this.#take(1)) !== 0;
+    return this.buffer[this.#take(1)] !== 0;
   }
 
   uuid(): string {
-    return uuidText(this.buffer, this.#view, this.#take(16));
+    return uuidText(this.buffer, this.#take(16));
   }
 
   /** Reads an unsigned varint of up to 32 bits, which has at most five bytes. */
   unsignedVarint(): number {
-    let byte = this.#view.getUint8(this.#take(1));
+    let byte = this.buffer[this.#take(1)]!;
     if (byte < 0x80) return byte;
     let value = byte & 0x7f;
     for (let shift = 7; shift < 28; shift += 7) {
-      byte = this.#view.getUint8(this.#take(1));
+      byte = this.buffer[this.#take(1)]!;
       value |= (byte & 0x7f) << shift;
       if (byte < 0x80) return value;
     }
-    byte = this.#view.getUint8(this.#take(1));
+    byte = this.buffer[this.#take(1)]!;
     if (byte > 0x0f) this.fail('a varint has more than 32 bits');
     return (value | (byte << 28)) >>> 0;
   }
@@ -138,6 +159,8 @@ export class Reader {
     if (length === -1) return null;
     if (length < 0 || length > maxStringBytes) this.fail(`a string has the invalid length ${length}`);
     const start = this.#take(length);
+    const known = length <= maxKnownLength ? knownText(this.buffer, start, length) : undefined;
+    if (known !== undefined) return known;
     const text = this.buffer.toString('utf8', start, this.position);
     // Invalid UTF-8 is decoded as U+FFFD. Only strings that contain this character need the exact check.
     if (text.includes('\uFFFD') && !isUtf8(this.buffer.subarray(start, this.position))) this.fail('a string is not valid UTF-8');

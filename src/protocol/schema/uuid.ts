@@ -26,11 +26,11 @@ export function uuidWords(text: string): UuidWords {
 }
 
 /** Converts the 16 bytes at position `at` to a UUID in Kafka's text form. Cached UUIDs share one string, which saves memory. */
-export function uuidText(bytes: Buffer, view: DataView, at: number): string {
-  const first = view.getInt32(at);
-  const second = view.getInt32(at + 4);
-  const third = view.getInt32(at + 8);
-  const fourth = view.getInt32(at + 12);
+export function uuidText(bytes: Buffer, at: number): string {
+  const first = bytes.readInt32BE(at);
+  const second = bytes.readInt32BE(at + 4);
+  const third = bytes.readInt32BE(at + 8);
+  const fourth = bytes.readInt32BE(at + 12);
   const slot = (first ^ second ^ third ^ fourth) & (maxCachedUuids - 1);
   const word = slot * 4;
   const cached = cachedTexts[slot];

@@ -1,4 +1,5 @@
 import { KafkaError } from '../errors.ts';
+import { writeInt64 } from '../records/int64.ts';
 import { maxStringBytes } from './string-kinds.ts';
 import { uuidWords } from './uuid.ts';
 
@@ -24,18 +25,12 @@ export class Writer {
   /** The names to write in place of their stand-ins; see `InputMeter`. */
   originalNames: ReadonlyMap<string, string> | undefined;
   #buffers: Buffer[] = [];
-  #chunk: Buffer;
-  #view: DataView;
+  #chunk = Buffer.allocUnsafe(firstChunkBytes);
   /** Position in the chunk at which the current buffer starts. */
   #start = 0;
   #position = 0;
   /** Total size of the buffers that are complete. */
   #finishedBytes = 0;
-
-  constructor() {
-    this.#chunk = Buffer.allocUnsafe(firstChunkBytes);
-    this.#view = new DataView(this.#chunk.buffer, this.#chunk.byteOffset, firstChunkBytes);
-  }
 
   /** Number of bytes written so far. */
   get size(): number {
@@ -54,13 +49,14 @@ export class Writer {
   int8(value: number): void {
     if ((value << 24) >> 24 !== value) throwOutOfRange(value, 'int8');
     const at = this.#take(1);
-    this.#view.setInt8(at, value);
+    this.#chunk[at] = value;
   }
 
   int16(value: number): void {
     if ((value << 16) >> 16 !== value) throwOutOfRange(value, 'int16');
     const at = this.#take(2);
-    this.#view.setInt16(at, value);
+    this.#chunk[at] = value >> 8;
+    this.#chunk[at + 1] = value;
   }
 
   errorCode(code: number): void {
@@ -71,44 +67,40 @@ export class Writer {
   int32(value: number): void {
     if ((value | 0) !== value) throwOutOfRange(value, 'int32');
     const at = this.#take(4);
-    this.#view.setInt32(at, value);
+    const chunk = this.#chunk;
+    chunk[at] = value >> 24;
+    chunk[at + 1] = value >> 16;
+    chunk[at + 2] = value >> 8;
+    chunk[at + 3] = value;
   }
 
   int64(value: bigint): void {
     const at = this.#take(8);
-    this.#view.setBigInt64(at, value);
-    if (this.#view.getBigInt64(at) !== value) throwOutOfRange(value, 'int64');
+    writeInt64(this.#chunk, at, value);
   }
 
   uint16(value: number): void {
     if ((value & 0xffff) !== value) throwOutOfRange(value, 'uint16');
-    const at = this.#take(2);
-    this.#view.setUint16(at, value);
+    this.int16((value << 16) >> 16);
   }
 
   uint32(value: number): void {
     if (value >>> 0 !== value) throwOutOfRange(value, 'uint32');
-    const at = this.#take(4);
-    this.#view.setUint32(at, value);
+    this.int32(value | 0);
   }
 
   float64(value: number): void {
     const at = this.#take(8);
-    this.#view.setFloat64(at, value);
+    this.#chunk.writeDoubleBE(value, at);
   }
 
   bool(value: boolean): void {
     const at = this.#take(1);
-    this.#view.setInt8(at, value ? 1 : 0);
+    this.#chunk[at] = value ? 1 : 0;
   }
 
   uuid(text: string): void {
-    const [first, second, third, fourth] = uuidWords(text);
-    const at = this.#take(16);
-    this.#view.setInt32(at, first);
-    this.#view.setInt32(at + 4, second);
-    this.#view.setInt32(at + 8, third);
-    this.#view.setInt32(at + 12, fourth);
+    for (const word of uuidWords(text)) this.int32(word);
   }
 
   unsignedVarint(value: number): void {
@@ -208,7 +200,7 @@ export class Writer {
       this.#chunk[start + i] = code;
     }
     if (prefixBytes === 1) this.#chunk[this.#position] = length + 1;
-    else this.#view.setInt16(this.#position, length);
+    else this.#chunk.writeInt16BE(length, this.#position);
     this.#position = start + length;
     return true;
   }
@@ -219,8 +211,8 @@ export class Writer {
   }
 
   /**
-   * Reserves `length` bytes, and returns the position of the first reserved byte. Call this method before you access `#chunk` or `#view`,
-   * because it may replace them.
+   * Reserves `length` bytes, and returns the position of the first reserved byte. Call this method before you access `#chunk`,
+   * because it may replace it.
    */
   #take(length: number): number {
     this.#reserve(length);
@@ -235,7 +227,6 @@ export class Writer {
     this.#finishBuffer();
     const size = Math.max(length, Math.min(this.#chunk.length * 4, maxChunkBytes));
     this.#chunk = Buffer.allocUnsafe(size);
-    this.#view = new DataView(this.#chunk.buffer, this.#chunk.byteOffset, size);
     this.#start = 0;
     this.#position = 0;
   }
