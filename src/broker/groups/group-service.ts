@@ -79,7 +79,7 @@ export class GroupService {
     decide: Decide<GroupCoordinator, Response, GroupRecord>,
   ): Promise<Response> {
     caller.authorize(access, { group: groupId });
-    return this.runtime.request(this.#options.coordinators.partitionOf('group', groupId), decide);
+    return await this.runtime.request(this.#options.coordinators.partitionOf('group', groupId), decide);
   }
 
   /** Deletes the committed offsets of deleted topics. Called after each metadata change. */

@@ -5,7 +5,7 @@ import type { GroupDependencies } from './dependencies.ts';
 /** Heartbeat: keeps a member of a classic group alive, and reports rebalances to it. */
 export const handleHeartbeat = handler(
   heartbeat,
-  { versions: '0-4', access: 'per resource' },
+  { versions: '0-4', access: 'per resource', mirrorsRequest: true },
   (request, { caller }, dependencies: GroupDependencies) =>
     dependencies.groups.run('read', request.groupId, caller, (groups, scope) => groups.members.heartbeat(request, scope)),
 );

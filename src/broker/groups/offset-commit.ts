@@ -19,6 +19,7 @@ export const handleOffsetCommit = handler(
     versions: '2-10',
     access: 'per resource',
     cannotPause: true,
+    mirrorsRequest: true,
     failed: (request, error) => ({
       throttleTimeMs: 0,
       topics: request.topics.map((topic) => topicErrorResponse(topic, convertCommitError(error.errorName))),
@@ -61,19 +62,13 @@ export async function commitExistingPartitions(
   image: MetadataImage,
   commit: (topics: TopicToCommit[]) => Promise<readonly CommittedTopic[]>,
 ): Promise<TopicResponse[]> {
+  const toCommit: TopicToCommit[] = [];
   const topics = requested.map(({ name, topicId, partitions }) => {
-    const found = find({ name, topicId, partitions }, byId, caller, image);
-    return {
-      name,
-      topicId,
-      partitions,
-      found,
-      existing: partitions.filter(({ partitionIndex }) => partitionExists(found, partitionIndex)),
-    };
+    const found = find({ name, topicId, byId }, caller, image);
+    const existing = partitions.filter(({ partitionIndex }) => partitionExists(found, partitionIndex));
+    if (typeof found !== 'string' && existing.length > 0) toCommit.push({ name: found.name, topicId: found.id, partitions: existing });
+    return { name, topicId, partitions, found, existing };
   });
-  const toCommit = topics.flatMap(({ found, existing }) =>
-    typeof found === 'string' || existing.length === 0 ? [] : [{ name: found.name, topicId: found.id, partitions: existing }],
-  );
   const committed = toCommit.length === 0 ? [] : await commit(toCommit);
   let next = 0;
   return topics.map(({ name, topicId, partitions, found, existing }) => {
@@ -86,9 +81,9 @@ export async function commitExistingPartitions(
   });
 }
 
-function find(topic: RequestedTopic, byId: boolean, caller: Caller, image: MetadataImage): TopicImage | ErrorName {
+function find(topic: Parameters<typeof resolveTopic>[1], caller: Caller, image: MetadataImage): TopicImage | ErrorName {
   try {
-    return resolveTopic('read', { ...topic, byId }, caller, image);
+    return resolveTopic('read', topic, caller, image);
   } catch (error) {
     return asKafkaError(error).errorName;
   }

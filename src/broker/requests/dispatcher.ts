@@ -29,6 +29,23 @@ import { createPipeline, type StageDependencies } from './stages.ts';
 /** A handler needs up to 4 µs for an element. See `cannotPause`. */
 const maxElementsWithoutPause = 30_000;
 
+/** A request that decodes to less than this has about 30 list elements. */
+const smallRequestBytes = 8 * 1024;
+
+/** What is decided once for each API. */
+interface Route {
+  readonly handler: Handler;
+  readonly serve: Serve;
+  readonly hasLargeResponses: boolean;
+}
+
+interface ConnectionState {
+  /** Serves all requests until the login or the client id changes. It remembers no rights. */
+  caller: Caller;
+  /** The request that is decoded, and starts in a later tick. */
+  deferred: Request | undefined;
+}
+
 export interface DispatcherOptions extends StageDependencies {
   readonly handlers: readonly Handler[];
   readonly clientLogins: Pick<ClientLogins, 'intercept'>;
@@ -43,21 +60,24 @@ export class Dispatcher {
   /** Latency of requests on Kafka connections. */
   readonly times = new RequestLatencies();
   readonly #options: DispatcherOptions;
-  readonly #byKey: ReadonlyMap<number, Handler>;
-  readonly #serve: Serve;
+  /** By API key. */
+  readonly #routes: ReadonlyMap<number, Route>;
   readonly #largeResponses: LargeResponses;
-  /** Requests that are decoded, and start in a later tick. The key is the frame. */
-  readonly #deferred = new WeakMap<Buffer, Request>();
+  readonly #connections = new WeakMap<ClientConnection, ConnectionState>();
 
   constructor(options: DispatcherOptions) {
     this.handlers = options.handlers;
     this.authorizer = options.authorizer;
     this.clock = options.clock;
     this.#options = options;
-    this.#byKey = new Map(options.handlers.map((handler) => [handler.api.key, handler]));
-    this.#serve = createPipeline(options);
     const apis = options.handlers.map(({ api }) => api);
     this.#largeResponses = new LargeResponses(apis, options.clock.scheduler);
+    this.#routes = new Map(
+      options.handlers.map((handler) => [
+        handler.api.key,
+        { handler, serve: createPipeline(handler, options), hasLargeResponses: this.#largeResponses.appliesTo(handler.api) },
+      ]),
+    );
   }
 
   /** Handles a request frame without its length prefix. Malformed frames and unsupported versions close the connection, as in Kafka. */
@@ -85,13 +105,14 @@ export class Dispatcher {
    */
   async dispatchForwarded(frame: Buffer, client: Pick<Caller, 'principal' | 'remote'>): Promise<Buffer | null> {
     const header = decodeRequestHeader(frame);
-    const handler = this.#handlerFor(header);
+    const route = this.#routeOf(header);
     // Brokers forward neither the requests of brokers, nor requests that only concern a connection.
-    if (handler === undefined || handler.access === 'broker' || handler.access === 'anyone')
+    if (route === undefined || route.handler.access === 'broker' || route.handler.access === 'anyone')
       throw new ProtocolError(`API ${header.apiKey} version ${header.apiVersion} cannot be forwarded`);
+    const { handler, serve } = route;
     const request = this.#decode('envelope', handler, frame, header, new Caller({ ...client, clientId: header.clientId }, this.authorizer));
     const response = await this.#largeResponses.run(handler.api, request.context.caller, async () =>
-      this.#respond(request, header, await this.#serve(request)),
+      this.#respond(request, header, await serve(request)),
     );
     // Only clients that are connected to this broker get file ranges.
     return response === null || response === 'close' ? null : Buffer.concat(response as readonly Uint8Array[]).subarray(4);
@@ -103,9 +124,10 @@ export class Dispatcher {
    */
   async dispatchLocal<A extends Api>(api: A, body: RequestOf<A>, caller: Caller): Promise<ResponseInput<A>> {
     const context = { apiVersion: this.versionOf(api), caller };
-    const response = await this.#serve({
+    const { handler, serve } = this.#routes.get(api.key)!;
+    const response = await serve({
       origin: 'local',
-      handler: this.#byKey.get(api.key)!,
+      handler,
       body,
       context,
       frame: undefined,
@@ -119,7 +141,7 @@ export class Dispatcher {
 
   /** Highest supported version of an API. @throws KafkaError UNSUPPORTED_VERSION */
   versionOf({ key, name }: Api): number {
-    const handler = this.#byKey.get(key);
+    const handler = this.#routes.get(key)?.handler;
     if (handler === undefined) throw new KafkaError('UNSUPPORTED_VERSION', `this broker does not support ${name}`);
     return handler.versions.max;
   }
@@ -127,18 +149,21 @@ export class Dispatcher {
   #dispatch(frame: Buffer, connection: ClientConnection): ResponseOrPromise {
     const startedAt = this.clock.monotonic();
     const header = decodeRequestHeader(frame);
-    const handler = this.#handlerFor(header);
-    if (handler === undefined) return this.#rejectUnsupported(header, connection);
-    const request = this.#admit(handler, frame, header, connection);
+    const route = this.#routeOf(header);
+    if (route === undefined) return this.#rejectUnsupported(header, connection);
+    const request = this.#admit(route.handler, frame, header, connection);
     if (request === undefined) return null;
-    if (!connection.restricted) connection.trusted = true;
+    if (!connection.restricted && !connection.trusted) connection.trusted = true;
     (connection.requests ??= new RequestCounts(header.clientId, startedAt)).add(header.apiKey, header.apiVersion, startedAt);
-    return this.#largeResponses.run(handler.api, request.context.caller, () => this.#serveAndRespond(request, header, startedAt));
+    if (!route.hasLargeResponses) return this.#serveAndRespond(route, request, header, startedAt);
+    return this.#largeResponses.run(route.handler.api, request.context.caller, () =>
+      this.#serveAndRespond(route, request, header, startedAt),
+    );
   }
 
-  #serveAndRespond(request: Request, header: RequestHeader, startedAt: number): ResponseOrPromise {
+  #serveAndRespond({ serve }: Route, request: Request, header: RequestHeader, startedAt: number): ResponseOrPromise {
     const { clock } = this;
-    const outcome = this.#serve(request);
+    const outcome = serve(request);
     const handledAt = clock.monotonic();
     const times = this.times.of(request.handler.api, header.apiVersion, request.body);
     times.local.observe(handledAt - startedAt);
@@ -152,18 +177,24 @@ export class Dispatcher {
 
   /** Decodes a request of a connection. Returns undefined if it must wait for memory or for a later tick. The connection then passes it again. */
   #admit(handler: Handler, frame: Buffer, header: RequestHeader, connection: ClientConnection): Request | undefined {
-    const deferred = this.#deferred.get(frame);
-    if (deferred !== undefined) return deferred;
-    const request = this.#decode('connection', handler, frame, header, Caller.of(connection, header.clientId, this.authorizer));
+    let state = this.#connections.get(connection);
+    if (state === undefined)
+      this.#connections.set(connection, (state = { caller: Caller.of(connection, header.clientId, this.authorizer), deferred: undefined }));
+    const { deferred, caller } = state;
+    state.deferred = undefined;
+    if (deferred?.frame === frame) return deferred;
+    if (caller.principal !== connection.principal || caller.clientId !== header.clientId)
+      state.caller = Caller.of(connection, header.clientId, this.authorizer);
+    const request = this.#decode('connection', handler, frame, header, state.caller);
     if (connection.reserveDecoded?.(request.meter!.decodedBytes) === false) return undefined;
     if (!connection.deferRequest?.()) return request;
-    this.#deferred.set(frame, request);
+    state.deferred = request;
     return undefined;
   }
 
-  #handlerFor({ apiKey, apiVersion }: RequestHeader): Handler | undefined {
-    const handler = this.#byKey.get(apiKey);
-    return handler !== undefined && apiVersion >= handler.versions.min && apiVersion <= handler.versions.max ? handler : undefined;
+  #routeOf({ apiKey, apiVersion }: RequestHeader): Route | undefined {
+    const route = this.#routes.get(apiKey);
+    return route !== undefined && apiVersion >= route.handler.versions.min && apiVersion <= route.handler.versions.max ? route : undefined;
   }
 
   /** @throws ProtocolError */
@@ -175,23 +206,36 @@ export class Dispatcher {
 
   #respond(request: Request, header: RequestHeader, response: HandlerResult<Api>): ResponseOrPromise {
     if (response === null || response === 'close') return response;
-    return this.clock.scheduler.run(this.#encode(request, header, response), request.context.caller.principal.name);
-  }
-
-  /** Encodes a response. A value that does not fit into its field is a bug in this broker, and the client gets UNKNOWN_SERVER_ERROR. */
-  *#encode(request: Request, { apiVersion, correlationId }: RequestHeader, response: ResponseInput<Api>): Steps<RawResponse> {
-    const { api } = request.handler;
+    const { handler, meter } = request;
+    if (!handler.mirrorsRequest || meter!.decodedBytes > smallRequestBytes)
+      return this.clock.scheduler.run(this.#encodeInSteps(request, header, response), request.context.caller.principal.name);
     try {
       const onError = () => this.#rememberErrors(request, response as object);
-      return yield* encodeResponseInSteps(api, apiVersion, correlationId, response, onError, request.meter?.originalNames);
+      return encodeResponse(handler.api, header.apiVersion, header.correlationId, response, onError, meter!.originalNames);
     } catch (error) {
-      this.#options.log.error(
-        { api: api.name, apiVersion, error: String(error) },
-        `could not encode the response of ${api.name} v${apiVersion}`,
-      );
-      const failed = errorResponseTo(request, new KafkaError('UNKNOWN_SERVER_ERROR', undefined, { cause: error }));
-      return failed === 'close' ? failed : encodeResponse(api, apiVersion, correlationId, failed);
+      return this.#encodeFailure(request, header, error);
     }
+  }
+
+  *#encodeInSteps(request: Request, header: RequestHeader, response: ResponseInput<Api>): Steps<RawResponse> {
+    const { handler, meter } = request;
+    try {
+      const onError = () => this.#rememberErrors(request, response as object);
+      return yield* encodeResponseInSteps(handler.api, header.apiVersion, header.correlationId, response, onError, meter?.originalNames);
+    } catch (error) {
+      return this.#encodeFailure(request, header, error);
+    }
+  }
+
+  /** A value that does not fit into its field is a bug in this broker, and the client gets UNKNOWN_SERVER_ERROR. */
+  #encodeFailure(request: Request, { apiVersion, correlationId }: RequestHeader, error: unknown): RawResponse {
+    const { api } = request.handler;
+    this.#options.log.error(
+      { api: api.name, apiVersion, error: String(error) },
+      `could not encode the response of ${api.name} v${apiVersion}`,
+    );
+    const failed = errorResponseTo(request, new KafkaError('UNKNOWN_SERVER_ERROR', undefined, { cause: error }));
+    return failed === 'close' ? failed : encodeResponse(api, apiVersion, correlationId, failed);
   }
 
   /** Adds the errors in a response to the list of clients. Called only for responses with errors. */
@@ -208,7 +252,7 @@ export class Dispatcher {
   }
 
   #rejectUnsupported({ apiKey, apiVersion, correlationId }: RequestHeader, { remote }: ClientConnection): RawResponse {
-    const handler = this.#byKey.get(apiKey);
+    const handler = this.#routes.get(apiKey)?.handler;
     if (apiKey === apiVersions.key) return encodeResponse(apiVersions, 0, correlationId, unsupportedApiVersions(handler!));
     this.#options.log.warn({ remote, apiKey, apiVersion }, 'client requested an unsupported API or version, closing the connection');
     this.#options.clientProblems.addRefusal(

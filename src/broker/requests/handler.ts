@@ -31,6 +31,8 @@ export interface HandlerOptions<A extends Api, Dependencies = void> {
    * list elements.
    */
   readonly cannotPause?: boolean;
+  /** Whether a response has no more list elements than its request. The response to a small request is then encoded without steps. */
+  readonly mirrorsRequest?: boolean;
   /** Whether the handler responds even before the cluster is formed. */
   readonly beforeFormed?: boolean;
   /**

@@ -13,6 +13,10 @@ export class LargeResponses {
     this.#limits = new Map(apis.filter(({ name }) => describingApis.test(name)).map((api) => [api, new PausedWorkLimit(scheduler)]));
   }
 
+  appliesTo(api: Api): boolean {
+    return this.#limits.has(api);
+  }
+
   /** Calls `respond`, which handles a request and encodes its response. Returns 'close' if the client disconnects before its turn. */
   run<Result>(api: Api, caller: Caller, respond: () => Result | Promise<Result>): Result | 'close' | Promise<Result | 'close'> {
     const limit = this.#limits.get(api);

@@ -7,7 +7,7 @@ import type { ClientQuotas } from '../quotas/client-quotas.ts';
 import { auditResponse, isAudited } from './audited-changes.ts';
 import type { Caller } from './caller.ts';
 import type { CatchUpGate } from './catch-up-gate.ts';
-import type { HandlerResult } from './handler.ts';
+import type { Handler, HandlerResult } from './handler.ts';
 import type { Interceptor } from './interceptor.ts';
 import { andThen, errorResponseTo, type Outcome, type Request, type Serve } from './request.ts';
 
@@ -36,12 +36,12 @@ export interface StageDependencies {
 
 /**
  * One stage of the dispatcher. It responds itself, or passes the request to `next` and may change the outcome. It calls `next` synchronously
- * unless it must wait, so that the requests of a connection start in order.
+ * unless it must wait, so that the requests of a connection start in order. A stage that does not apply to an API returns `next` itself.
  */
-type Stage = (next: Serve, dependencies: StageDependencies) => Serve;
+type Stage = (next: Serve, dependencies: StageDependencies, handler: Handler) => Serve;
 
-/** Builds the path of every request, however it has arrived. The first stage is the outermost. */
-export function createPipeline(dependencies: StageDependencies): Serve {
+/** Builds the path of the requests of one API, however they arrive. The first stage is the outermost. */
+export function createPipeline(handler: Handler, dependencies: StageDependencies): Serve {
   const stages: Stage[] = [
     rejectClients,
     awaitMetadata,
@@ -53,19 +53,19 @@ export function createPipeline(dependencies: StageDependencies): Serve {
     respondWithErrors,
     authorize,
   ];
-  const callHandler: Serve = ({ handler, body, context }) => handler.handle(body, context);
-  return stages.reduceRight((next, stage) => stage(next, dependencies), callHandler);
+  const callHandler: Serve = ({ body, context }) => handler.handle(body, context);
+  return stages.reduceRight((next, stage) => stage(next, dependencies, handler), callHandler);
 }
 
 const quorumApis: ReadonlySet<string> = new Set(['ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'DescribeCluster', 'DescribeQuorum']);
 
 /** Closes the connection of a client that tries to bypass logins through a controller listener. */
-function rejectClients(next: Serve, { isOnlyForBrokers }: StageDependencies): Serve {
-  if (isOnlyForBrokers === undefined) return next;
+function rejectClients(next: Serve, { isOnlyForBrokers }: StageDependencies, { api }: Handler): Serve {
+  if (isOnlyForBrokers === undefined || quorumApis.has(api.name)) return next;
   return (request) => {
     const { connection, brokerId } = request.context.caller;
     const isClient = request.origin === 'connection' && brokerId === undefined;
-    return isClient && isOnlyForBrokers(connection!.listener.name) && !quorumApis.has(request.handler.api.name) ? 'close' : next(request);
+    return isClient && isOnlyForBrokers(connection!.listener.name) ? 'close' : next(request);
   };
 }
 
@@ -152,7 +152,8 @@ function enforceQuotas(next: Serve, { quotas, clock }: StageDependencies): Serve
 }
 
 /** Sends a request that changes the metadata to the active controller, which runs the remaining stages. */
-function forwardToController(next: Serve, dependencies: StageDependencies): Serve {
+function forwardToController(next: Serve, dependencies: StageDependencies, { location }: Handler): Serve {
+  if (location !== 'controller') return next;
   const { isFormed, isController, forward } = dependencies;
   const send = async (request: Request): Promise<HandlerResult<Api>> => {
     const { api } = request.handler;
@@ -167,17 +168,17 @@ function forwardToController(next: Serve, dependencies: StageDependencies): Serv
   };
   return (request) => {
     const { origin, handler, body } = request;
-    if (handler.location !== 'controller' || isController()) return next(request);
+    if (isController()) return next(request);
     if (origin === 'envelope') throw new KafkaError('NOT_CONTROLLER');
     return origin === 'connection' && isFormed() && handler.isLocal?.(body) !== true ? send(request) : next(request);
   };
 }
 
 /** Writes the changes of a request to the audit log. */
-function auditChanges(next: Serve, dependencies: StageDependencies): Serve {
+function auditChanges(next: Serve, dependencies: StageDependencies, handler: Handler): Serve {
+  if (!isAudited(handler.api)) return next;
   return (request) => {
-    const { handler, body, context } = request;
-    if (!isAudited(handler.api)) return next(request);
+    const { body, context } = request;
     return andThen(next(request), (response) =>
       andThen(dependencies.clock.scheduler.run(auditResponse(handler.api, body, response, context.caller, dependencies)), () => response),
     );
@@ -197,9 +198,10 @@ function respondWithErrors(next: Serve, dependencies: StageDependencies): Serve 
 }
 
 /** Checks the access that the API needs, and that a request which names a broker as its sender comes from this broker. */
-function authorize(next: Serve): Serve {
+function authorize(next: Serve, _dependencies: StageDependencies, handler: Handler): Serve {
+  if (handler.sender === undefined && (handler.access === 'anyone' || handler.access === 'per resource')) return next;
   return (request) => {
-    const { handler, body, context } = request;
+    const { body, context } = request;
     context.caller.authorizeApi(handler.access);
     const sender = handler.sender?.(body, context);
     if (sender === undefined || sender === context.caller.brokerId) return next(request);
