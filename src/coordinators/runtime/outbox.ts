@@ -7,8 +7,8 @@ export interface OutboxEntry<Effect> {
   /** Monotonic time at which the request fails if its records are not committed by then. */
   readonly deadline: number;
   readonly effects: readonly Effect[];
-  send(): void;
-  fail(error: KafkaError): void;
+  readonly send: () => void;
+  readonly fail: (error: KafkaError) => void;
 }
 
 interface WaitingEntry<Effect> extends OutboxEntry<Effect> {
@@ -34,8 +34,8 @@ export class Outbox<Effect> {
   add(entry: OutboxEntry<Effect>, highWatermark: bigint): void {
     if (this.#waiting.length === 0 && entry.offset < highWatermark) this.#dispatch(entry, false);
     else {
-      const { offset, deadline, effects } = entry;
-      this.#waiting.push({ offset, deadline, effects, send: () => entry.send(), fail: (error) => entry.fail(error), hasTimedOut: false });
+      const { offset, deadline, effects, send, fail } = entry;
+      this.#waiting.push({ offset, deadline, effects, send, fail, hasTimedOut: false });
     }
   }
 

@@ -280,6 +280,7 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
   }
 
   #removePendingRequests(deferred: readonly DeferredResponse[]): { to: PendingRequest; deferred: DeferredResponse }[] {
+    if (deferred.length === 0) return [];
     return deferred.flatMap((response) => {
       const to = this.#pendingRequests.get(response.requestId);
       this.#pendingRequests.delete(response.requestId);
@@ -306,14 +307,16 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
     const maxBytes = maySplit ? log.maxBatchBytes : undefined;
     for (let next = 0; next < records.length; ) {
       const first = next;
-      const producer = transaction === undefined ? {} : { ...transaction, isTransactional: true };
-      const batch = new RecordBatchBuilder({ timestamp: clock.now(), ...producer });
-      for (; next < records.length && batch.add(codec.encode(records[next]!), maxBytes); next++) yield;
+      const timestamp = clock.now();
+      const batch = new RecordBatchBuilder(
+        transaction === undefined ? { timestamp } : { timestamp, ...transaction, isTransactional: true },
+      );
+      for (; next < records.length && batch.add(codec.encode(records[next]!), maxBytes); next++) if (next > first) yield;
       const firstOffset = log.append(batch.finish()) - BigInt(batch.recordCount - 1);
       const { producerId, producerEpoch } = transaction ?? { producerId: -1n, producerEpoch: -1 };
       for (let index = first; index < next; index++) {
         this.#core!.replay(records[index]!, { offset: firstOffset + BigInt(index - first), producerId, producerEpoch });
-        yield;
+        if (index > 0) yield;
       }
     }
   }

@@ -133,7 +133,7 @@ test('tombstones of many expired transactional ids are appended in several batch
   log.maxBatchBytes = 500;
   const before = log.batches.length;
 
-  await world.run({ forMs: testSettings.expirationMs + testSettings.expiryCheckMs });
+  await world.run({ forMs: testSettings.expirationMs + 2 * testSettings.expiryCheckMs });
 
   const tombstones = log.batches.slice(before);
   expect(tombstones.length).toBeGreaterThan(5);

@@ -8,13 +8,17 @@ export function sessionTimerName(group: ClassicGroup, memberId: string): string 
   return `session ${memberId} ${group.groupId}`;
 }
 
+/** Building and hashing the name would take longer than the rest of a heartbeat. */
+const timerNames = new WeakMap<ClassicMember, string>();
+
 /** Restarts the session timeout of a group member. */
 export function restartSessionTimeout(group: ClassicGroup, member: ClassicMember, builder: DecisionBuilder): void {
   const { memberId, sessionTimeoutMs } = member;
   // A new member cannot send heartbeats until JoinGroup returns, so it gets a longer timeout.
   const timeoutMs =
     member.isNew && member.pendingJoinId !== undefined ? Math.max(sessionTimeoutMs, newMemberJoinTimeoutMs) : sessionTimeoutMs;
-  builder.services.timers.set(sessionTimerName(group, memberId), builder.now.monotonic + timeoutMs, (later) => {
+  if (!timerNames.has(member)) timerNames.set(member, sessionTimerName(group, memberId));
+  builder.services.timers.set(timerNames.get(member)!, builder.now.monotonic + timeoutMs, (later) => {
     const current = group.members.get(memberId);
     if (current === undefined) return;
     // A member sends no heartbeats while its JoinGroup or SyncGroup is pending, so its session must not expire.
