@@ -64,7 +64,7 @@ function drawConfiguration(generator: FaultGenerator): Configuration {
     'log.roll.ms': [200, 700, 1500],
     'log.index.interval.bytes': [1, 4096, 50_000],
     'log.journal.file.bytes': [0, 262_144, 4 * MiB, 4 * MiB],
-    'log.journal.max.append.bytes': [1000, 12_288, 12_288, 4 * MiB],
+    'log.journal.max.append.bytes': [1000, 12_288, 32_768, 4 * MiB],
     'log.retention.check.interval.ms': [50, 300],
     'log.segment.delete.delay.ms': [0, 100, 60_000],
     'log.cleaner.backoff.ms': [100, 500],

@@ -225,8 +225,8 @@ const logConfigs: readonly ConfigDefinition[] = [
   defineConfig(
     'log.journal.max.append.bytes',
     'int',
-    12 * 1024,
-    'Larger appends skip the journal and are fsynced in their log file, so that they are written to the disk only once. If more than 16 partitions get such appends, the limit grows with their number, up to 8 times this value. A higher value needs fewer fsyncs, but more disk bandwidth.',
+    32 * 1024,
+    'Larger appends skip the journal and are fsynced in their log file, so that they are written to the disk only once. If more than 16 partitions get such appends, the limit grows with their number, up to 3 times this value. A higher value needs fewer fsyncs, but more disk bandwidth.',
     { rule: between(0, 4 * 1024 * 1024) },
   ),
   defineConfig(

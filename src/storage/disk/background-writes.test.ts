@@ -26,7 +26,10 @@ function startFiles(hasSpaceFor = () => true) {
     errors,
     /** Appends 1,000 bytes to each of these files. */
     async append(...indexes: number[]) {
-      for (const index of indexes) files[index]!.append(Buffer.alloc(1000), new BlockMemory(0), writes);
+      for (const index of indexes) {
+        const memory = new BlockMemory(1000);
+        files[index]!.append(memory.buffer.fill(0), memory, writes);
+      }
       await waitForDisk();
     },
     writtenFiles: () => files.flatMap(({ path }, index) => (disk.stat(path)!.size > 0 ? [index] : [])),

@@ -74,7 +74,7 @@ export class BackgroundWrites {
     } else if (!this.#due.has(file)) {
       this.#waiting.add(file);
       this.#startTimer();
-      if (this.#isNearlyFull) this.#start();
+      if (this.#isNearlyFull()) this.#start();
     }
   }
 
@@ -108,7 +108,7 @@ export class BackgroundWrites {
   #start(): void {
     this.#running ??= this.#writeDueFiles().finally(() => {
       this.#running = undefined;
-      if (this.#filesToWrite.size > 0 && !this.#isStopped) this.#start();
+      if (this.#filesToWrite().size > 0 && !this.#isStopped) this.#start();
     });
   }
 
@@ -134,17 +134,17 @@ export class BackgroundWrites {
   /** Removes and returns the file to write next; undefined if all files can wait. */
   #takeNext(): PendingFile | undefined {
     if (this.#isStopped) return undefined;
-    const files = this.#filesToWrite;
+    const files = this.#filesToWrite();
     const [file] = files;
     if (file !== undefined) files.delete(file);
     return file;
   }
 
-  get #filesToWrite(): Set<PendingFile> {
-    return this.#due.size === 0 && this.#isNearlyFull ? this.#waiting : this.#due;
+  #filesToWrite(): Set<PendingFile> {
+    return this.#due.size === 0 && this.#isNearlyFull() ? this.#waiting : this.#due;
   }
 
-  get #isNearlyFull(): boolean {
+  #isNearlyFull(): boolean {
     return this.#bytes > earlyWriteShare * this.#options.maxBytes;
   }
 

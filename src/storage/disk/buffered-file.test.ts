@@ -31,7 +31,10 @@ function startFile() {
     failed: () => {},
   });
   const file = new BufferedFile(slow, new VerifiedParts());
-  const append = (bytes: number) => file.append(Buffer.alloc(bytes, 'a'), new BlockMemory(0), writes);
+  const append = (bytes: number) => {
+    const memory = new BlockMemory(bytes);
+    file.append(memory.buffer.fill('a'), memory, writes);
+  };
   return { disk, file, pending, append, writes };
 }
 

@@ -14,10 +14,10 @@ const maxPageBytes = 64 * 1024;
 
 /** Appended bytes that are not in the page cache yet. */
 interface Unwritten {
-  readonly bytes: Buffer;
   readonly memory: BlockMemory;
-  /** File position after these bytes. */
-  readonly end: number;
+  /** Positions of the bytes in the memory. The next append extends them if it follows directly. */
+  from: number;
+  to: number;
 }
 
 /**
@@ -34,6 +34,8 @@ export class BufferedFile implements DiskFile {
   #unwritten: Unwritten[] = [];
   /** File size including the bytes in memory. */
   #size: number;
+  /** Number of appended bytes that are not in the page cache yet. Only this class changes it. */
+  unwrittenBytes = 0;
   /** The write that is running in the background, and the file position where it started. There is never more than one. */
   #running: { readonly done: Promise<void>; readonly from: number } | undefined;
   /** Counts the changes in the page cache, at their start and at their end. The content from before the file was opened counts as one. */
@@ -56,11 +58,6 @@ export class BufferedFile implements DiskFile {
     return this.#size;
   }
 
-  /** Number of appended bytes that are not in the page cache yet. */
-  get unwrittenBytes(): number {
-    return this.#size - this.#writtenTo;
-  }
-
   /** Whether the platform can send this file from the page cache. */
   get isSendable(): boolean {
     return this.#file.isSendable ?? false;
@@ -70,8 +67,15 @@ export class BufferedFile implements DiskFile {
   append(bytes: Buffer, memory: BlockMemory, writes: BackgroundWrites): void {
     this.#writes = writes;
     this.#size += bytes.length;
-    memory.retain();
-    this.#unwritten.push({ bytes, memory, end: this.#size });
+    this.unwrittenBytes += bytes.length;
+    const from = bytes.byteOffset;
+    const last = this.#unwritten.at(-1);
+    if (last?.memory === memory && last.to === from) {
+      last.to += bytes.length;
+    } else {
+      memory.retain();
+      this.#unwritten.push({ memory, from, to: from + bytes.length });
+    }
     writes.added(this, bytes.length);
   }
 
@@ -84,18 +88,17 @@ export class BufferedFile implements DiskFile {
 
   /** Writes all appended bytes to the page cache. @throws DiskError */
   writeNow(): void {
-    const last = this.#unwritten.at(-1);
-    if (!last) return;
+    if (this.unwrittenBytes === 0) return;
     this.#changes++;
     // A background write may be writing the same bytes to the same position at this moment. The result is the same.
     try {
-      this.#file.write(mergeNeighbors(this.#unwritten), this.#writtenTo);
+      this.#file.write(this.#unwritten.map(bytesOf), this.#writtenTo());
     } catch (error) {
       // If a background write is running, shortening the file would leave a gap before the bytes that it writes next.
       if (!this.#running) this.#removeIncompleteWrite();
       throw error;
     }
-    this.#removeWritten(last.end);
+    this.#removeWritten(this.#size);
   }
 
   /** Resolves when everything that was appended before this call is in the page cache, and no earlier write is running. @throws DiskError */
@@ -105,7 +108,7 @@ export class BufferedFile implements DiskFile {
       const running = this.#running;
       // If the running write fails, the next one repeats it.
       if (running && running.from < end) await running.done.catch(ignoreError);
-      else if (!running && this.#unwritten.length > 0 && this.#writtenTo < end) await this.#writeInBackground();
+      else if (!running && this.#unwritten.length > 0 && this.#writtenTo() < end) await this.#writeInBackground();
       else return;
     }
   }
@@ -129,7 +132,9 @@ export class BufferedFile implements DiskFile {
   /** Whether this part of the file was verified and is still in the page cache, so that {@link sendTo} can send it. */
   isVerifiedInPageCache(position: number, length: number): boolean {
     const end = position + length;
-    return end <= this.#writtenTo && this.#verifiedParts.includes(position, end) && (this.#file.isInPageCache?.(position, length) ?? false);
+    return (
+      end <= this.#writtenTo() && this.#verifiedParts.includes(position, end) && (this.#file.isInPageCache?.(position, length) ?? false)
+    );
   }
 
   /**
@@ -137,7 +142,7 @@ export class BufferedFile implements DiskFile {
    * again. Yields often, so that the caller can pause.
    */
   *forgetAllEvicted(): Generator<void> {
-    for (const { from, to } of this.#verifiedParts.ranges(this.#writtenTo, lookedUpBytes)) {
+    for (const { from, to } of this.#verifiedParts.ranges(this.#writtenTo(), lookedUpBytes)) {
       if (!this.#file.isInPageCache?.(from, to - from)) this.#verifiedParts.remove(from, to);
       yield;
     }
@@ -188,20 +193,19 @@ export class BufferedFile implements DiskFile {
     this.#file.close();
   }
 
-  get #writtenTo(): number {
-    const first = this.#unwritten[0];
-    return first ? first.end - first.bytes.length : this.#size;
+  #writtenTo(): number {
+    return this.#size - this.unwrittenBytes;
   }
 
   #writeInBackground(isWriteThrough = false): Promise<void> {
     if (!isWriteThrough) this.#changes++;
     const written = [...this.#unwritten];
-    const from = this.#writtenTo;
+    const [from, to] = [this.#writtenTo(), this.#size];
     for (const { memory } of written) memory.retain();
     const done = this.#file
-      .writeInBackground(mergeNeighbors(written), from, { isWriteThrough })
+      .writeInBackground(written.map(bytesOf), from, { isWriteThrough })
       .then(
-        () => this.#removeWritten(written.at(-1)!.end),
+        () => this.#removeWritten(to),
         (error: unknown) => {
           this.#changes++;
           this.#removeIncompleteWrite();
@@ -223,23 +227,23 @@ export class BufferedFile implements DiskFile {
    */
   #removeIncompleteWrite(): void {
     try {
-      if (this.#file.size > this.#writtenTo) this.#file.truncate(this.#writtenTo);
+      if (this.#file.size > this.#writtenTo()) this.#file.truncate(this.#writtenTo());
     } catch {
       // Ignore this error. The caller gets the earlier error, and the next write overwrites the bytes.
     }
   }
 
   #removeWritten(upTo: number): void {
-    let count = 0;
-    let bytes = 0;
-    for (const unwritten of this.#unwritten) {
-      if (unwritten.end > upTo) break;
-      bytes += unwritten.bytes.length;
-      unwritten.memory.release();
-      count++;
+    const bytes = Math.min(upTo - this.#writtenTo(), this.unwrittenBytes);
+    if (bytes <= 0) return;
+    this.unwrittenBytes -= bytes;
+    for (let left = bytes; left > 0; ) {
+      const first = this.#unwritten[0]!;
+      const length = Math.min(left, first.to - first.from);
+      first.from += length;
+      left -= length;
+      if (first.from === first.to) this.#unwritten.shift()!.memory.release();
     }
-    if (count === 0) return;
-    this.#unwritten.splice(0, count);
     this.#writes!.written(this, bytes);
   }
 
@@ -257,29 +261,21 @@ export class BufferedFile implements DiskFile {
 
   /** How many of the requested bytes are not in memory, and must be read from the file. */
   #bytesInFile(position: number, length: number): number {
-    return this.#unwritten.length === 0 ? length : Math.min(length, Math.max(0, this.#writtenTo - position));
+    return this.#unwritten.length === 0 ? length : Math.min(length, Math.max(0, this.#writtenTo() - position));
   }
 
   #readUnwritten(position: number, length: number): Buffer {
     const end = Math.min(this.#size, position + length);
     const parts: Buffer[] = [];
-    for (const { bytes, end: partEnd } of this.#unwritten) {
-      const start = partEnd - bytes.length;
-      if (partEnd > position && start < end) parts.push(bytes.subarray(Math.max(0, position - start), end - start));
+    let start = this.#writtenTo();
+    for (const bytes of this.#unwritten.map(bytesOf)) {
+      if (start + bytes.length > position && start < end) parts.push(bytes.subarray(Math.max(0, position - start), end - start));
+      start += bytes.length;
     }
     return Buffer.concat(parts);
   }
 }
 
-/** Joins buffers that are next to each other in memory, so that fewer of them have to be written. */
-function mergeNeighbors(parts: readonly Unwritten[]): Buffer[] {
-  const merged: Buffer[] = [];
-  for (let next = 0; next < parts.length; ) {
-    const { bytes, memory } = parts[next]!;
-    const start = bytes.byteOffset;
-    let end = start;
-    for (; parts[next]?.memory === memory && parts[next]!.bytes.byteOffset === end; next++) end += parts[next]!.bytes.length;
-    merged.push(Buffer.from(bytes.buffer, start, end - start));
-  }
-  return merged;
+function bytesOf({ memory, from, to }: Unwritten): Buffer {
+  return memory.buffer.subarray(from, to);
 }

@@ -115,12 +115,12 @@ export class FreeSpace {
 
   /** Whether a file of this size can be written without using the reserved space. */
   hasSpaceAboveReserve(bytes: number): boolean {
-    return this.#freeBytes !== undefined && this.#freeBytes - this.#promisedBytes - bytes >= this.#reservedBytes * recoveryFactor;
+    return this.#freeBytes !== undefined && this.#freeBytes - this.#promisedBytes - bytes >= this.#reservedBytes() * recoveryFactor;
   }
 
   /** Whether this number of bytes can be written without exhausting the disk. @param now monotonic milliseconds */
   hasSpaceFor(bytes: number, now: number): boolean {
-    const hasSpace = () => this.#freeBytes === undefined || this.#freeBytes - bytes >= this.#exhaustedBytes;
+    const hasSpace = () => this.#freeBytes === undefined || this.#freeBytes - bytes >= this.#exhaustedBytes();
     if (hasSpace()) return true;
     this.readFromSystem(now);
     return hasSpace();
@@ -135,7 +135,7 @@ export class FreeSpace {
     if (this.isFull) this.readFromSystem(now);
     if (this.isFull) return false;
     if (this.#freeBytes === undefined) return true;
-    if (this.#freeBytes - this.#promisedBytes - bytes < this.#reservedBytes) {
+    if (this.#freeBytes - this.#promisedBytes - bytes < this.#reservedBytes()) {
       this.#level = 'reserved';
       return false;
     }
@@ -152,19 +152,19 @@ export class FreeSpace {
     this.#lastWriteFailure = { at: now, freeBytes: Math.max(expectedBytes, measure()), level: this.#level };
   }
 
-  get #reservedBytes(): number {
+  #reservedBytes(): number {
     return reservedBytesOf(this.#totalBytes ?? 0);
   }
 
   /** The disk counts as exhausted when it has less free space than this. */
-  get #exhaustedBytes(): number {
-    return Math.min(this.#reservedBytes * exhaustedShare, maxExhaustedBytes);
+  #exhaustedBytes(): number {
+    return Math.min(this.#reservedBytes() * exhaustedShare, maxExhaustedBytes);
   }
 
   #levelAt(now: number): SpaceLevel {
     if (this.#freeBytes === undefined || this.#totalBytes === undefined) return 'ample';
-    const reserved = this.#reservedBytes;
-    if (this.#freeBytes < this.#exhaustedBytes) return 'exhausted';
+    const reserved = this.#reservedBytes();
+    if (this.#freeBytes < this.#exhaustedBytes()) return 'exhausted';
     if (
       this.#lastWriteFailure &&
       now < this.#lastWriteFailure.at + fullAfterFailedWriteMs &&

@@ -22,7 +22,7 @@ import assert from 'node:assert/strict';
 /** With more busy logs than this, an append must be larger to skip the journal, because each log needs its own fsync. */
 const maxLogsWithSmallFsyncs = 16;
 /** Appends of this many times `log.journal.max.append.bytes` skip the journal, however many logs are busy. */
-const maxSizeFactor = 8;
+const maxSizeFactor = 3;
 /**
  * A log file is fsynced in the background when the journal has this many of its bytes. Otherwise, all of them would be fsynced when the
  * journal switches to its other file, and new records would wait for tens of milliseconds.
@@ -78,7 +78,7 @@ export class Durability {
 
   /** All records below this offset may be acknowledged. With flush.mode=os, these are the records that survive the end of the process. */
   get flushedOffset(): bigint {
-    return this.#trustsPageCache ? this.#logEndOffset : this.#durableOffset;
+    return this.#trustsPageCache() ? this.#logEndOffset : this.#durableOffset;
   }
 
   get syncedOffset(): bigint {
@@ -91,13 +91,13 @@ export class Durability {
 
   /** Whether a flush of the records below `offset` is complete. A flush also waits for earlier truncations. */
   isFlushed(offset: bigint): boolean {
-    return this.#trustsPageCache || (this.#durableOffset >= offset && !this.#isTruncating);
+    return this.#trustsPageCache() || (this.#durableOffset >= offset && !this.#isTruncating);
   }
 
   /** What must happen next so that the whole log is flushed; undefined if it is. */
   get nextOperation(): DiskOperation | undefined {
     if (this.isFlushed(this.#logEndOffset)) return undefined;
-    return this.#isTruncating || this.#hasHole || this.#needsRecoveryPoint || this.mode === 'os' ? 'sync files' : 'commit journal';
+    return this.#isTruncating || this.#hasHole() || this.#needsRecoveryPoint || this.mode === 'os' ? 'sync files' : 'commit journal';
   }
 
   /** Whether the next records may stay in memory until a sync or a background write, because they can use the journal. */
@@ -128,7 +128,7 @@ export class Durability {
   /** Records were appended. @param journaledBytes their size if the journal has taken them, otherwise 0 */
   appended(logEndOffset: bigint, journaledBytes: number): void {
     if (this.mayDeferWrites) this.#deferredOffset = logEndOffset;
-    if (journaledBytes === 0) this.#hole = { from: this.#hasHole ? this.#hole.from : this.#logEndOffset, to: logEndOffset };
+    if (journaledBytes === 0) this.#hole = { from: this.#hasHole() ? this.#hole.from : this.#logEndOffset, to: logEndOffset };
     this.#journaledBytesSinceSync += journaledBytes;
     this.#logEndOffset = logEndOffset;
     this.#assertOrder();
@@ -178,7 +178,7 @@ export class Durability {
 
   /** Applies the two rules at the top of this file. */
   #advance(): void {
-    const journaled = this.#hasHole ? min(this.#journaledOffset, this.#hole.from) : this.#journaledOffset;
+    const journaled = this.#hasHole() ? min(this.#journaledOffset, this.#hole.from) : this.#journaledOffset;
     this.#durableOffset = max(this.#durableOffset, max(this.#syncedOffset, journaled));
     this.#assertOrder();
   }
@@ -189,12 +189,12 @@ export class Durability {
     assert.fail(`offsets out of order: synced ${this.#syncedOffset}, durable ${this.#durableOffset}, end ${this.#logEndOffset}`);
   }
 
-  get #hasHole(): boolean {
+  #hasHole(): boolean {
     return this.#syncedOffset < this.#hole.to;
   }
 
   /** After a change to flush.mode=os, earlier records may still be only in memory. */
-  get #trustsPageCache(): boolean {
+  #trustsPageCache(): boolean {
     return this.mode === 'os' && this.#deferredOffset <= this.#syncedOffset;
   }
 }

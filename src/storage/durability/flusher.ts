@@ -152,9 +152,7 @@ export class LogFlusher implements JournaledLog {
       durability.belongsInJournal(records.length, this.#flusher.countBusyLogs(this, records.length)) &&
       journal!.add(this, durability.logEndOffset, to, records);
     durability.appended(to, isJournaled ? records.length : 0);
-    if (!isJournaled) return;
-    journal!.writeIfLarge();
-    if (durability.wantsEarlySync) journal!.syncEarly(this);
+    if (isJournaled && durability.wantsEarlySync) journal!.syncEarly(this);
   }
 
   /** Call this after each truncation. */

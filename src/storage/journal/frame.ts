@@ -35,7 +35,7 @@ export interface JournalEntry {
   readonly records: Buffer;
 }
 
-/** Collects the entries of the next frame. Its buffer is reused, because a frame is written before entries are added to the next one. */
+/** Collects the entries of the next frame. Its buffer is reused. */
 export class FrameBuilder {
   #buffer: Buffer = Buffer.alloc(0);
   #length = frameHeaderBytes;

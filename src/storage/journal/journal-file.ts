@@ -1,9 +1,5 @@
-import assert from 'node:assert/strict';
-import type { Disk, DiskFile } from '#platform';
+import type { Disk, PlatformFile } from '#platform';
 import { blockBytes } from './frame.ts';
-
-/** Number of fsyncs of a journal file that can run at the same time. */
-export const maxParallelSyncs = 3;
 
 /** Smallest step by which a journal file grows, and so its smallest size on disk. */
 export const minGrowthBytes = 64 * 1024;
@@ -18,14 +14,9 @@ export class JournalFile {
   readonly path: string;
   readonly #disk: Disk;
   readonly #directory: string;
-  /**
-   * One descriptor for each parallel fsync; the first one is also used for writes. Linux reports a failed write to each descriptor once. If two
-   * fsyncs used the same descriptor, one of them could succeed although its data was lost.
-   */
-  readonly #files: DiskFile[] = [];
-  /** The files that no fsync is using. */
-  readonly #idle: DiskFile[] = [];
-  #isNameSynced = false;
+  #file: PlatformFile | undefined;
+  /** False for a new file, and after a failed write. */
+  #isSynced = false;
   /** Where the next frame starts. */
   position = 0;
   /** Whether recovery ignores the file, so that it can be overwritten. */
@@ -39,27 +30,32 @@ export class JournalFile {
     this.path = `${directory}/${name}`;
   }
 
-  /** Writes a frame at {@link position}, and advances it. @throws DiskError */
-  write(frame: Buffer): void {
+  /**
+   * Writes a frame at {@link position}, and makes it durable. Advances the position at once, and restores it after an error.
+   * @throws DiskError if the write has failed. It may be repeated, unlike a failed fsync, which throws another error
+   */
+  async append(frame: Buffer): Promise<void> {
+    const { position } = this;
     this.isUnused = false;
-    while (this.#files.length < maxParallelSyncs) {
-      const file = this.#disk.open(this.path, this.#files.length === 0 ? 'create' : 'write');
-      this.#files.push(file);
-      this.#idle.push(file);
-    }
-    const file = this.#files[0]!;
-    const missing = this.position + frame.length - file.size;
-    const growth = missing > 0 ? Math.min(Math.max(file.size, minGrowthBytes), maxGrowthBytes) : 0;
-    file.write(growth > 0 ? [frame, zeros.subarray(0, growth)] : [frame], this.position);
+    const { size } = (this.#file ??= this.#disk.open(this.path, 'create'));
+    const growth = position + frame.length > size ? Math.min(Math.max(size, minGrowthBytes), maxGrowthBytes) : 0;
     this.position += frame.length;
+    try {
+      await this.#writeDurably(this.#file, growth > 0 ? [frame, zeros.subarray(0, growth)] : [frame], position);
+    } catch (error) {
+      this.position = position;
+      throw error;
+    }
   }
 
   /**
-   * Overwrites the header of the first frame, so that recovery ignores the file after the next {@link sync}. Otherwise, the file could
-   * restore records that are truncated later, and would look corrupt if a power failure interrupts its first new frame.
+   * Durably overwrites the header of the first frame, so that recovery ignores the file. Otherwise, the file could restore records that are
+   * truncated later, and would look corrupt if a power failure interrupts its first new frame.
+   * @throws as {@link append}
    */
-  eraseHeader(): void {
-    this.#files[0]?.write([zeros.subarray(0, blockBytes)], 0);
+  async eraseHeader(): Promise<void> {
+    // If the disk was full, the file may not exist yet.
+    if (this.#file !== undefined) await this.#writeDurably(this.#file, [zeros.subarray(0, blockBytes)], 0);
   }
 
   /** Call this when the erased header is on disk. */
@@ -69,26 +65,26 @@ export class JournalFile {
     this.isUnused = true;
   }
 
-  /** Fsyncs everything that was written before this call. At most {@link maxParallelSyncs} calls can run at the same time. */
-  async sync(): Promise<void> {
-    // If the disk was full, the file may not exist yet.
-    if (this.#files.length === 0) return;
-    const file = this.#idle.pop();
-    assert(file, `more than ${maxParallelSyncs} fsyncs of ${this.path} at the same time`);
-    try {
-      await file.sync();
-    } finally {
-      this.#idle.push(file);
-    }
-    if (this.#isNameSynced) return;
-    await this.#disk.syncDirectory(this.#directory);
-    this.#isNameSynced = true;
+  close(): void {
+    this.#file?.close();
+    this.#file = undefined;
   }
 
-  close(): void {
-    for (const file of this.#files) file.close();
-    this.#files.length = 0;
-    this.#idle.length = 0;
+  /** Uses one system call where the platform has it (O_DSYNC). */
+  async #writeDurably(file: PlatformFile, buffers: readonly Buffer[], position: number): Promise<void> {
+    const wasSynced = this.#isSynced;
+    const isWriteThrough = wasSynced && file.canWriteThrough;
+    this.#isSynced = false;
+    await file.writeInBackground(buffers, position, { isWriteThrough });
+    if (file !== this.#file) return;
+    try {
+      if (!isWriteThrough) await file.sync();
+      if (!wasSynced) await this.#disk.syncDirectory(this.#directory);
+      this.#isSynced = true;
+    } catch (error) {
+      // A failed fsync may have lost data, even if its error is ENOSPC.
+      throw new Error(`fsync of the journal failed: ${error}`, { cause: error });
+    }
   }
 }
 

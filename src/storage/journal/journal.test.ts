@@ -5,7 +5,7 @@ import { CorruptLogError } from '../index.ts';
 import { batchOf, createLog, openDirectory, startWorld, topicId, waitForDisk } from '../testing.ts';
 import { blockBytes } from './frame.ts';
 import { Journal } from './journal.ts';
-import { maxParallelSyncs } from './journal-file.ts';
+import { readJournal } from './read-journal.ts';
 import { contentAfterPowerFailure, delaySyncs, journaledLog, produce, producer } from './testing.ts';
 
 const journalFiles = ['/data/journal.0', '/data/journal.1'];
@@ -71,30 +71,56 @@ test('records in the journal count as flushed as soon as earlier records that ar
   expect(log.flushedOffset).toBe(3n);
 });
 
-test('fsyncs of the journal overlap, and records are acknowledged only after all earlier ones', async () => {
-  for (const firstFails of [false, true]) {
-    const world = startWorld();
-    const syncs: (() => void)[] = [];
-    delaySyncs(world, 'journal', () => new Promise((resolve) => syncs.push(resolve)));
-    const { log } = await journaledLog(world);
-    const flushes = ['b', 'c'].map(async (text, turns) => {
-      for (; turns > 0; turns--) await waitForDisk();
-      await produce(log, text);
-    });
+test.each([false, true])('records that arrive during a commit share the next one, and depend on it (it fails: %s)', async (firstFails) => {
+  const world = startWorld();
+  const syncs: (() => void)[] = [];
+  delaySyncs(world, 'journal', () => new Promise((resolve) => syncs.push(resolve)));
+  const { log } = await journaledLog(world);
+  const flushes: Promise<void>[] = [];
+  for (const text of ['b', 'c', 'd']) {
+    flushes.push(produce(log, text));
     await waitForDisk();
-    await waitForDisk();
-    expect(syncs.length).toBe(2);
-
-    syncs[1]!();
-    await waitForDisk();
-    expect(log.flushedOffset).toBe(1n);
-    if (firstFails) world.disk.failNext('sync', 'EIO', { path: 'journal' });
-    syncs[0]!();
-
-    const outcomes = (await Promise.allSettled(flushes)).map(({ status }) => status);
-    expect(outcomes).toEqual(firstFails ? ['rejected', 'rejected'] : ['fulfilled', 'fulfilled']);
-    expect(log.flushedOffset).toBe(firstFails ? 1n : 3n);
   }
+  const outcomes = Promise.allSettled(flushes);
+  expect(syncs.length).toBe(1);
+
+  if (firstFails) world.disk.failNext('sync', 'EIO', { path: 'journal' });
+  syncs[0]!();
+  await waitForDisk();
+  expect(log.flushedOffset).toBe(firstFails ? 1n : 2n);
+  syncs[1]?.();
+
+  expect((await outcomes).map(({ status }) => status)).toEqual(Array(3).fill(firstFails ? 'rejected' : 'fulfilled'));
+  expect(syncs.length).toBe(firstFails ? 1 : 2);
+});
+
+test('if the write of a truncation fails, the journal repeats it before the records that were added during the write', async () => {
+  const { disk, clock } = startWorld();
+  disk.makeDirectory('/data');
+  const slowWrite = Promise.withResolvers<void>();
+  let delay = Promise.resolve();
+  const journal = new Journal({
+    ...{ disk, clock, directory: '/data', fileBytes: 1 << 20, configuredBytes: 1 << 20, syncTimes: new DurationHistogram() },
+    track: (write) => write().finally(() => delay),
+    handleError: (error) => new KafkaError('KAFKA_STORAGE_ERROR', String(error)),
+  });
+  const log = { topicId, partition: 0, syncedOffset: 0n, journaled() {}, notJournaled() {}, async syncFiles() {} };
+  journal.start();
+  journal.add(log, 0n, 1n, batchOf(['old']));
+  await journal.commit();
+  delay = slowWrite.promise;
+  disk.failNext('write', 'ENOSPC', { path: 'journal' });
+  journal.forget(log, 1n, 0n);
+  const failed = expect(journal.commit()).rejects.toThrow('ENOSPC');
+  await waitForDisk();
+
+  journal.add(log, 0n, 1n, batchOf(['new']));
+  slowWrite.resolve();
+  await failed;
+  await journal.commit();
+
+  const entries = await Array.fromAsync(readJournal(disk, '/data'), ({ from, to }) => `${from} to ${to}`);
+  expect(entries).toEqual(['0 to 1', '1 to 0', '0 to 1']);
 });
 
 test.each([
@@ -142,7 +168,6 @@ test('if the disk has no space for a large frame, flush waits for the log files'
   await produce(log, 'b');
   log.append(batchOf(['x'.repeat(3000)]), producer);
   const flushed = log.flush();
-  // The journal writes this frame immediately, because of its size.
   world.disk.failNext('write', 'ENOSPC', { path: 'journal' });
   log.append(batchOf(['x'.repeat(3000)]), producer);
 
@@ -275,7 +300,7 @@ test('a commit that still waits for a slow fsync does not write to the removed j
   const log = { topicId, partition: 0, syncedOffset: 0n, journaled() {}, notJournaled() {}, async syncFiles() {} };
   journal.start();
   const commits: Promise<void>[] = [];
-  for (let offset = 0n; offset <= maxParallelSyncs; offset++) {
+  for (let offset = 0n; offset < 2n; offset++) {
     journal.add(log, offset, offset + 1n, Buffer.from('records'));
     commits.push(journal.commit());
     await waitForDisk();

@@ -1,8 +1,8 @@
-import { awaitLater, backoffMs, backoffs, type Clock, type Disk, type DurationHistogram, ignoreError } from '#platform';
+import { awaitLater, backoffMs, backoffs, type Clock, type Disk, type DurationHistogram } from '#platform';
 import type { KafkaError } from '#protocol';
 import type { NoSpaceError } from '../format/errors.ts';
 import { entriesOf, FrameBuilder } from './frame.ts';
-import { type JournaledLog, JournalFile, maxParallelSyncs, minGrowthBytes } from './journal-file.ts';
+import { type JournaledLog, JournalFile, minGrowthBytes } from './journal-file.ts';
 import { journalFileNames, removeJournal } from './read-journal.ts';
 
 /** Number of logs that are fsynced at the same time before a journal file is overwritten. More would delay the fsyncs of the journal. */
@@ -12,8 +12,10 @@ const parallelSyncs = 2;
  * event loop for too long.
  */
 const maxRecordsBytes = 4 * 1024 * 1024;
-/** A frame of this size is written immediately, without waiting for the next commit. */
-const maxFrameBytes = 1024 * 1024;
+/** A frame of this size is committed even if nobody waits for it. */
+const largeFrameBytes = 1024 * 1024;
+/** A frame of this size takes no more records, because the disk is slower than the producers. */
+const maxFrameBytes = 8 * 1024 * 1024;
 /** Minimum fraction of `log.journal.file.bytes` at which the journal switches files: 64 MiB by default. A small volume lowers it. */
 const minFileShare = 1 / 4;
 /**
@@ -57,7 +59,8 @@ interface Commit {
 
 /**
  * Makes the records of all logs in a data directory durable with a single fsync. Each frame contains everything that was appended since the
- * previous one. The records are also written to the log files, which are fsynced before the journal overwrites its copy.
+ * previous one. Only one frame is written at a time, because few large writes take less CPU time than many small ones. The records
+ * are also written to the log files, which are fsynced before the journal overwrites its copy.
  *
  * The journal has two files. When one is full, the journal continues in the other, and fsyncs all logs with records in the full one. While
  * these fsyncs are running, the active file can grow to its maximum size. After that, {@link add} returns false, and each log must fsync its
@@ -65,19 +68,19 @@ interface Commit {
  */
 export class Journal {
   readonly #options: JournalOptions;
-  readonly #frame = new FrameBuilder();
+  /** The frame that takes new entries, and the one that is being written. They change places. */
+  #frame = new FrameBuilder();
+  #writtenFrame = new FrameBuilder();
   #active: JournalFile;
   #other: JournalFile;
   #sequence = 1;
   /** Everything that was added since the last commit has started; see {@link Commit}. */
   #added = new Map<JournaledLog, bigint>();
   #addedDeletions = 0;
-  /** The commits that are running, in the order of their frames. They also end in this order. */
-  readonly #commits: Commit[] = [];
-  #isStartingCommits = false;
+  #running: Commit | undefined;
+  #isCommitting = false;
   /** Whether anything was added since the last commit has started. */
   #isDirty = false;
-  #isChangingFile = false;
   #isSyncingEarly = false;
   /** Callers that wait for the next fsync. */
   #waiting: Waiting | undefined;
@@ -102,22 +105,12 @@ export class Journal {
    * @returns false if the log must fsync its own files, because there is no space or `records` is too large
    */
   add(log: JournaledLog, from: bigint, to: bigint, records: Buffer): boolean {
-    if (!this.#isStarted || this.#failure || records.length > maxRecordsBytes || !this.#hasSpaceFor(records.length)) return false;
+    if (!this.#isStarted || this.#failure || !this.#hasSpaceFor(records.length)) return false;
     this.#frame.add({ topicId: log.topicId, partition: log.partition, from, to, records });
     this.#added.set(log, to);
     this.#isDirty = true;
+    if (this.#frame.length >= Math.min(largeFrameBytes, this.#options.fileBytes / 8)) void this.commit();
     return true;
-  }
-
-  /** Call this after {@link add}. Writes a large frame before the next commit, so that no commit has to write much at once. */
-  writeIfLarge(): void {
-    const isLarge = this.#frame.length >= Math.min(maxFrameBytes, this.#options.fileBytes / 8);
-    if (!isLarge || !this.#fitsIntoActive(0) || this.#isChangingFile) return;
-    try {
-      this.#write(this.#frame.finish(this.#sequence), this.#added);
-    } catch {
-      // The failed write has already called notJournaled() of these logs.
-    }
   }
 
   /**
@@ -125,7 +118,7 @@ export class Journal {
    * @param to the new log end offset, or -1n if the log was deleted
    */
   forget(log: JournaledLog, from: bigint, to: bigint): void {
-    const unsynced = [this.#added, ...this.#commits.map(({ logs }) => logs)];
+    const unsynced = this.#running ? [this.#added, this.#running.logs] : [this.#added];
     const written = [this.#active.logs, this.#other.logs];
     if (![...unsynced, ...written].some((logs) => logs.has(log))) return;
     if (to < 0n) {
@@ -146,12 +139,12 @@ export class Journal {
    */
   commit(): Promise<void> {
     if (this.#failure) return Promise.reject(this.#failure);
-    if (!this.#isDirty) return this.#commits.at(-1)?.waiting.promise ?? Promise.resolve();
+    if (!this.#isDirty) return this.#running?.waiting.promise ?? Promise.resolve();
     if (!this.#waiting) {
       this.#waiting = Promise.withResolvers<void>();
       // Callers get the error from this promise. If there are no callers, the error must not become an unhandled rejection.
       awaitLater(this.#waiting.promise);
-      void this.#startCommits();
+      if (!this.#isCommitting) void this.#runCommits();
     }
     return this.#waiting.promise;
   }
@@ -162,7 +155,7 @@ export class Journal {
    * @throws KafkaError as {@link commit}
    */
   commitDeletions(): Promise<void> {
-    return this.#addedDeletions > 0 || this.#commits.some(({ deletions }) => deletions > 0) ? this.commit() : Promise.resolve();
+    return this.#addedDeletions > 0 || (this.#running?.deletions ?? 0) > 0 ? this.commit() : Promise.resolve();
   }
 
   /**
@@ -188,8 +181,8 @@ export class Journal {
   fail(error: KafkaError): void {
     if (this.#failure) return;
     this.#failure = error;
-    // Do not wait for running fsyncs, because the disk may hang.
-    for (const { waiting } of this.#commits) waiting.reject(error);
+    // Do not wait for the running commit, because the disk may hang.
+    this.#running?.waiting.reject(error);
     this.#waiting?.reject(error);
     this.#waiting = undefined;
     this.#close();
@@ -200,109 +193,83 @@ export class Journal {
     this.#other.close();
   }
 
-  /**
-   * Writes the next frames and starts their fsyncs. Several fsyncs can run at the same time, so that new records do not wait for the
-   * previous fsync. On a busy CPU, an fsync takes many times longer than the disk itself needs.
-   */
-  async #startCommits(): Promise<void> {
-    if (this.#isStartingCommits) return;
-    this.#isStartingCommits = true;
-    while (this.#waiting && this.#commits.length < maxParallelSyncs) {
+  /** Commits one frame after another, while anybody waits. */
+  async #runCommits(): Promise<void> {
+    this.#isCommitting = true;
+    while (this.#waiting) {
       // All appends of this tick share one fsync. Waiting for more requests would leave both the disk and the producers idle.
       await this.#options.clock.nextTurn();
       if (!this.#waiting) break;
-      const commit: Commit = { waiting: this.#waiting, logs: this.#added, deletions: this.#addedDeletions };
-      const previous = this.#commits.at(-1);
-      this.#commits.push(commit);
+      const commit = (this.#running = { waiting: this.#waiting, logs: this.#added, deletions: this.#addedDeletions });
       this.#waiting = undefined;
       this.#added = new Map();
       this.#addedDeletions = 0;
       this.#isDirty = false;
+      let failure: KafkaError | undefined;
       try {
-        await this.#writeFrame(commit.logs, previous);
-        void this.#finishCommit(commit, this.#sync(this.#active), previous);
+        await this.#writeFrame(commit.logs);
       } catch (error) {
-        this.#endCommit(commit, error as KafkaError);
+        failure = error as KafkaError;
       }
+      this.#running = undefined;
+      this.#endCommit(commit, failure ?? this.#failure);
     }
-    this.#isStartingCommits = false;
-    if (this.#commits.length === 0) this.#frame.shrink();
+    this.#isCommitting = false;
+    this.#frame.shrink();
+    this.#writtenFrame.shrink();
   }
 
-  async #finishCommit(commit: Commit, synced: Promise<void>, previous: Commit | undefined): Promise<void> {
-    try {
-      await synced;
-      // Recovery ignores this frame if a previous one is missing.
-      await previous?.waiting.promise.catch(ignoreError);
-      if (this.#failure) throw this.#failure;
-    } catch (error) {
-      this.#endCommit(commit, error as KafkaError);
-      return;
-    }
-    this.#endCommit(commit);
-    for (const [log, to] of commit.logs) log.journaled(to);
-    void this.#startCommits();
-  }
-
-  #endCommit(commit: Commit, error?: KafkaError): void {
-    this.#commits.splice(this.#commits.indexOf(commit), 1);
+  #endCommit({ waiting, logs, deletions }: Commit, error: KafkaError | undefined): void {
     if (error) {
-      this.#addedDeletions += commit.deletions;
-      commit.waiting.reject(error);
+      this.#addedDeletions += deletions;
+      waiting.reject(error);
+      // The records will be fsynced in their own files instead.
+      for (const log of logs.keys()) log.notJournaled();
     } else {
-      commit.waiting.resolve();
+      waiting.resolve();
+      for (const [log, to] of logs) log.journaled(to);
     }
   }
 
-  /** Writes everything that was added since the last call. Continues in the other file if the active one is full. */
-  async #writeFrame(logs: ReadonlyMap<JournaledLog, bigint>, previous: Commit | undefined): Promise<void> {
-    if (this.#frame.isEmpty) return;
-    if (!this.#isActiveFull || !this.#other.isUnused) {
-      this.#write(this.#frame.finish(this.#sequence), logs);
-      return;
-    }
-    // The next frame must never be on disk without the previous ones. Copy it, because its buffer is reused during the fsync.
-    const frame = Buffer.from(this.#frame.finish(this.#sequence));
-    this.#isChangingFile = true;
-    await previous?.waiting.promise.catch(ignoreError);
-    await this.#sync(this.#active);
-    // Another broker may have opened the data directory in the meantime.
-    if (this.#failure) throw this.#failure;
-    this.#changeFile();
-    this.#isChangingFile = false;
-    this.#write(frame, logs);
-  }
-
-  /** Writes a frame without an fsync. @throws KafkaError KAFKA_STORAGE_ERROR */
-  #write(frame: Buffer, logs: ReadonlyMap<JournaledLog, bigint>): void {
-    // A commit can still wait for a slow fsync when the journal is removed. Its records are then in the log files.
-    if (!this.#isStarted) return;
+  /** Makes everything durable that was added since the last call. @throws KafkaError KAFKA_STORAGE_ERROR */
+  async #writeFrame(logs: ReadonlyMap<JournaledLog, bigint>): Promise<void> {
+    // After the journal was removed, the records are in the log files.
+    if (this.#frame.isEmpty || !this.#isStarted) return;
+    if (this.#other.isUnused && this.#isActiveFull()) this.#changeFile();
     const file = this.#active;
+    [this.#frame, this.#writtenFrame] = [this.#writtenFrame, this.#frame];
+    const frame = this.#writtenFrame.finish(this.#sequence);
     // Add the logs before the write, because even a failed write may leave a complete frame on disk.
     for (const [log, to] of logs) if (to >= (file.logs.get(log) ?? 0n)) file.logs.set(log, to);
     try {
-      file.write(frame);
+      await this.#measure(() => file.append(frame));
     } catch (error) {
-      // The records will be fsynced in their own files instead.
-      for (const log of logs.keys()) log.notJournaled();
-      const truncations = [...entriesOf(frame)].filter(({ records }) => records.length === 0);
-      for (const truncation of truncations) this.#frame.add(truncation);
-      if (truncations.length > 0) this.#isDirty = true;
-      throw this.#options.handleError(error);
+      this.#repeatTruncations(frame);
+      throw error;
     }
     this.#sequence++;
   }
 
-  async #sync(file: JournalFile): Promise<void> {
+  /** Puts the truncations of a lost frame before the entries that were added since. Those may follow the truncations. */
+  #repeatTruncations(lost: Buffer): void {
+    const truncations = [...entriesOf(lost)].filter(({ records }) => records.length === 0);
+    if (truncations.length === 0) return;
+    const later = this.#frame.isEmpty ? [] : entriesOf(this.#frame.finish(this.#sequence));
+    this.#frame = new FrameBuilder();
+    for (const entry of [...truncations, ...later]) this.#frame.add(entry);
+    this.#isDirty = true;
+  }
+
+  /** Runs a durable write. @throws KafkaError KAFKA_STORAGE_ERROR */
+  async #measure(write: () => Promise<void>): Promise<void> {
     const { clock, handleError, syncTimes, track } = this.#options;
     const startedAt = clock.monotonic();
     try {
-      await track(() => file.sync());
-      syncTimes.observe(clock.monotonic() - startedAt);
+      await track(write);
     } catch (error) {
-      // A failed fsync may have lost data, even if its error is ENOSPC. Only a write that fails with ENOSPC can be repeated.
-      throw handleError(new Error(`fsync of the journal failed: ${error}`, { cause: error }));
+      throw handleError(error);
     }
+    syncTimes.observe(clock.monotonic() - startedAt);
   }
 
   /** Continues in the other file, and fsyncs the logs with records in the full one. */
@@ -321,8 +288,7 @@ export class Journal {
       await clock.scheduler.forEach([...file.logs], sync, { parallel: parallelSyncs });
       // A closed log cannot be fsynced. Keep its records until its deletion is durable, which removes the log from the map.
       if ([...file.logs].every(([log, to]) => log.syncedOffset >= to)) {
-        this.#eraseHeader(file);
-        await this.#sync(file);
+        await this.#measure(() => file.eraseHeader());
         file.reuse();
         return;
       }
@@ -332,22 +298,15 @@ export class Journal {
     if (!this.#failure) clock.after(backoffMs(backoffs.storage), () => void this.#syncLogsOf(file));
   }
 
-  #eraseHeader(file: JournalFile): void {
-    try {
-      file.eraseHeader();
-    } catch (error) {
-      throw this.#options.handleError(error);
-    }
-  }
-
   /** Whether the current frame should go into the other file. Smaller files use less disk space, and recovery reads them faster. */
-  get #isActiveFull(): boolean {
+  #isActiveFull(): boolean {
     const { position, logs } = this.#active;
     const share = Math.max(minFileShare, logs.size * fileSharePerLog);
     return position >= Math.max(share * this.#options.configuredBytes, minGrowthBytes) || !this.#fitsIntoActive(0);
   }
 
   #hasSpaceFor(recordsBytes: number): boolean {
+    if (recordsBytes > maxRecordsBytes || this.#frame.length >= maxFrameBytes) return false;
     return this.#fitsIntoActive(recordsBytes) || (this.#other.isUnused && this.#frame.sizeWith(recordsBytes) <= this.#options.fileBytes);
   }
 

@@ -18,7 +18,7 @@ interface Block {
 
 /**
  * Caches the latest batches of all partitions in a data directory, so that most fetches need no disk read. All partitions share one size
- * limit. The oldest blocks of the least recently used partition are evicted first.
+ * limit. The oldest blocks of the least recently used partition are evicted first. Reads and new blocks count as a use.
  */
 export class TailCache {
   readonly #budgetBytes: number;
@@ -86,7 +86,6 @@ export class PartitionTail {
   stage(bytes: Buffer): Buffer {
     let block = this.#sealed ? undefined : this.#blocks.at(-1);
     if (!block || block.used + bytes.length > block.memory.buffer.length) block = this.#addBlock(bytes.length);
-    this.#budget.markAsUsed(this);
     const copy = block.memory.buffer.subarray(block.used, block.used + bytes.length);
     copy.set(bytes);
     return copy;
@@ -189,6 +188,7 @@ export class PartitionTail {
     const block: Block = { memory: new BlockMemory(size), used: 0, firstOffset: 0n, nextOffset: 0n, lastOffsets: [], positions: [] };
     this.#blocks.push(block);
     this.#sealed = false;
+    this.#budget.markAsUsed(this);
     this.#budget.sizeChanged(this, size);
     return block;
   }

@@ -344,7 +344,11 @@ describe('failed disk operations', () => {
     const world = startWorld();
     const { directory, log } = await createLog(world, { segmentBytes: 3000, retentionBytes: 2000, fileDeleteDelayMs: 0 });
     const append = () => log.append(batchOf(['x'.repeat(1500)]), { leaderEpoch: 0, origin: 'client' });
-    for (let count = 0; count < 6; count++) append();
+    for (let count = 0; count < 5; count++) append();
+    await log.syncFiles();
+    // This record creates the journal, which then has space for the next ones.
+    append();
+    await log.flush();
     await log.syncFiles();
     await directory.checkpoint();
     for (let count = 0; count < 3; count++) append();

@@ -1,6 +1,5 @@
 import { type Clock, type Disk, type DiskFile, freeMemory } from '#platform';
 import { blockBytes, entriesOf, frameHeaderBytes, type JournalEntry, readFrameHeader, roundUpToBlocks } from '../journal/frame.ts';
-import { maxParallelSyncs } from '../journal/journal-file.ts';
 import { type JournaledPartition, readKeptEntries } from '../journal/kept-entries.ts';
 import { openJournalFiles, readFrames } from '../journal/read-journal.ts';
 import type { Finding } from './findings.ts';
@@ -78,9 +77,9 @@ export function outdatedJournal(path: string, logName: string): Finding {
   return { kind: 'outdatedJournal', path, detail: `${path} may have records that cannot be restored into ${logName}`, files: [path] };
 }
 
-/** A crash can leave only as many frames after a torn one as were waiting for their fsync. */
+/** A crash can leave only the frame that was being written, and the remains of a failed write. */
 function kindOf(unusableFrames: number): Finding['kind'] {
-  return unusableFrames > maxParallelSyncs + 1 ? 'corruptJournal' : 'tornJournal';
+  return unusableFrames > 2 ? 'corruptJournal' : 'tornJournal';
 }
 
 function firstFrameBytes(file: DiskFile): number {

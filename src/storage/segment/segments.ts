@@ -304,7 +304,8 @@ export class Segments {
     const { active, config } = this;
     const { lastOffset } = batches[batches.length - 1]!;
     const isFull = active.closed || active.offsetIndex.isFull || active.timeIndex.isFull || active.size + bytes > config.segmentBytes;
-    const maxTimestamp = batches.reduce((max, batch) => (batch.maxTimestamp > max ? batch.maxTimestamp : max), -1n);
+    let maxTimestamp = -1n;
+    for (const batch of batches) if (batch.maxTimestamp > maxTimestamp) maxTimestamp = batch.maxTimestamp;
     if (active.canIndex(lastOffset) && (active.size === 0 || !(isFull || this.isActiveExpired(maxTimestamp, now)))) return undefined;
     return lastOffset - this.#logEndOffset <= maxRelativeOffset ? this.#logEndOffset : batches[0]!.baseOffset;
   }
