@@ -45,7 +45,10 @@ function measure(batch: Buffer, seconds: number): { cpuMs: number; batches: numb
   const before = process.cpuUsage();
   const end = performance.now() + seconds * 1000;
   let batches = 0;
-  for (; performance.now() < end; batches++) finishSteps(validator.validate(batch, defaultLogConfig, { apiVersion: 13 }) as Steps<Buffer>);
+  for (; performance.now() < end; batches++) {
+    const validated = validator.validate(batch, defaultLogConfig, { apiVersion: 13 });
+    if ('next' in validated) finishSteps(validated as Steps<unknown>);
+  }
   const { user, system } = process.cpuUsage(before);
   return { cpuMs: (user + system) / 1000, batches };
 }

@@ -77,7 +77,7 @@ export class CommittedLogs implements ClusterObserver {
     log.append = (records, options) => {
       const info = append(records, options);
       let offset = info.firstOffset;
-      for (const batch of info.duplicate ? [] : batchesIn(Buffer.from(records))) {
+      for (const batch of info.duplicate ? [] : batchesIn(Buffer.from(records instanceof RecordBatch ? records.buffer : records))) {
         batch.assignOffsets(offset, options.leaderEpoch);
         this.#appended.set(`${partitionKeyOf(topicId, index)} ${options.leaderEpoch} ${offset}`, batch.buffer);
         offset = batch.lastOffset + 1n;

@@ -28,7 +28,7 @@ import {
 import { type WriteTxnMarkersRequestInput, type WriteTxnMarkersResponse, writeTxnMarkers } from '#protocol/apis/write-txn-markers.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { Raft } from '#raft';
-import type { LocalPartitions, Partition, ReplicaManager, ReplicationPeers, ValidatedBatch } from '#replication';
+import type { LocalPartitions, Partition, ReplicaManager, ReplicationPeers, ValidatedBytes } from '#replication';
 import { assumeValid } from '#replication/testing.ts';
 import type { SchemaCodecs } from '#schemas';
 import type { Authorizer } from '#security';
@@ -523,7 +523,7 @@ export function fenceBrokerRecord(id: number): MetadataRecord {
   return { name: 'FenceBrokerRecord', value: { id, epoch: BigInt(id) } };
 }
 
-export function buildBatch(texts: readonly string[], options: Partial<RecordBatchInput> = {}): ValidatedBatch {
+export function buildBatch(texts: readonly string[], options: Partial<RecordBatchInput> = {}): ValidatedBytes {
   return assumeValid(buildRecordBatch({ records: texts.map((value) => ({ value })), timestamp: startTimeMs, ...options }));
 }
 

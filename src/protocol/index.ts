@@ -58,7 +58,14 @@ export {
 export { writeInt64 } from './records/int64.ts';
 export { recordBatchHeaderSize } from './records/layout.ts';
 export { maxOffset, minOffset } from './records/offsets.ts';
-export { type LogRecord, type RawRecord, type RecordReader, type RecordSummary, summarizeRecords } from './records/read-records.ts';
+export {
+  type LogRecord,
+  type RawRecord,
+  type RecordReader,
+  type RecordSummary,
+  summarizeAtOnce,
+  summarizeRecords,
+} from './records/read-records.ts';
 export { RecordBatch } from './records/record-batch.ts';
 export { RecordBatchBuilder } from './records/record-batch-builder.ts';
 export { InvalidRecordsError, maxListedRecords, type RecordError } from './records/record-errors.ts';

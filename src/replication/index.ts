@@ -14,4 +14,4 @@ export type { TieredStorage } from './tiered-log.ts';
 export { TopicTraffic } from './topic-traffic.ts';
 export type { TransactionVerification } from './transactional-appends.ts';
 export { endOffsetForEpoch, findDivergingEpoch } from './truncation.ts';
-export type { ValidatedBatch } from './validated-batch.ts';
+export type { ValidatedBatch, ValidatedBytes } from './validated-batch.ts';

@@ -22,7 +22,7 @@ import { TieredLog, type TieredStorage, type TieringState } from './tiered-log.t
 import type { TopicTraffic } from './topic-traffic.ts';
 import type { TransactionalProducer, TransactionVerification } from './transactional-appends.ts';
 import { findDivergingEpoch } from './truncation.ts';
-import type { ValidatedBatch } from './validated-batch.ts';
+import type { ValidatedBatch, ValidatedBytes } from './validated-batch.ts';
 
 /** Result of an append to the log of the leader. */
 export interface AppendResult {
@@ -125,7 +125,7 @@ export class Partition {
   }
 
   /** Created for the first write, because thousands of unused partitions would need too much memory. */
-  get #writes(): PendingWrites {
+  #writes(): PendingWrites {
     this.#createdWrites ??= new PendingWrites(this.log);
     return this.#createdWrites;
   }
@@ -159,7 +159,7 @@ export class Partition {
    */
   get hasLostLease(): boolean {
     const leader = this.#leader;
-    return leader !== undefined && leader.followers.size > 0 && !this.#host.hasBrokerSession() && !leader.canCommit(this.#now);
+    return leader !== undefined && leader.followers.size > 0 && !this.#host.hasBrokerSession() && !leader.canCommit(this.#now());
   }
 
   /** No record from this offset on was acknowledged to a producer, as far as this replica can tell. */
@@ -228,7 +228,7 @@ export class Partition {
     const previousEpoch = this.#leader?.epoch ?? this.#following?.leaderEpoch ?? -1;
     assert(leaderEpoch >= previousEpoch, `${this.name}: leader epoch decreased from ${previousEpoch} to ${leaderEpoch}`);
     if (this.#leader?.epoch === leaderEpoch) {
-      if (this.#leader.update(leadership, this.#now)) this.#handleIsrChange();
+      if (this.#leader.update(leadership, this.#now())) this.#handleIsrChange();
       return;
     }
     const roleChange = ++this.#roleChanges;
@@ -242,7 +242,7 @@ export class Partition {
       this.#electedAt = this.#isVerified ? undefined : { lastEpoch: this.log.lastEpoch ?? -1, logEndOffset: this.log.logEndOffset };
     }
     this.#isUncompared = false;
-    this.#leader = new Leader(leadership, this.log.logEndOffset, this.#host, this.#now);
+    this.#leader = new Leader(leadership, this.log.logEndOffset, this.#host, this.#now());
     this.#raiseHighWatermark();
     this.#host.leadershipChanged?.(this, leaderEpoch);
     this.changes.notifyAll();
@@ -328,7 +328,7 @@ export class Partition {
    * @throws KafkaError NOT_ENOUGH_REPLICAS, or another error if the log rejects the batch or the disk is full. In all these cases, nothing was
    * appended.
    */
-  append(records: ValidatedBatch, acks: number, timeoutMs: number): AppendResult {
+  append(records: ValidatedBatch | ValidatedBytes, acks: number, timeoutMs: number): AppendResult {
     return this.#append(records, acks, timeoutMs, 'client', 0);
   }
 
@@ -338,7 +338,7 @@ export class Partition {
    * @throws KafkaError as {@link append}, or an error of the transaction coordinator. The returned promise can reject with the same errors.
    */
   appendTransactional(
-    records: ValidatedBatch,
+    records: ValidatedBatch | ValidatedBytes,
     acks: number,
     timeoutMs: number,
     verification: TransactionVerification,
@@ -347,7 +347,8 @@ export class Partition {
     const append = () => this.append(records, acks, timeoutMs);
     // The verification would fail with an error after which the producer retries here, instead of looking for the new leader.
     if (this.hasLostLease) throw this.#lostLeaseError();
-    return this.#writes.transactional.append(new RecordBatch(records, 0), verification, this.#now, append);
+    const batch = records instanceof RecordBatch ? records : new RecordBatch(records);
+    return this.#writes().transactional.append(batch, verification, this.#now(), append);
   }
 
   /**
@@ -364,8 +365,8 @@ export class Partition {
     append: (checkAgain: () => void) => Promise<T>,
   ): Promise<T> {
     this.checkLeader();
-    const { transactional } = this.#writes;
-    return transactional.appendWhenVerified({ ...producer, baseSequence: -1 }, verification, this.#now, () => {
+    const { transactional } = this.#writes();
+    return transactional.appendWhenVerified({ ...producer, baseSequence: -1 }, verification, this.#now(), () => {
       const ended = transactional.endedTransactions;
       return append(() => {
         if (transactional.endedTransactions !== ended)
@@ -385,8 +386,8 @@ export class Partition {
   appendAsCoordinator(records: Buffer, options: { timeoutMs?: number; transactionVersion?: number } = {}): AppendResult {
     const { timeoutMs, transactionVersion = 0 } = options;
     const appended = this.#append(records, -1, timeoutMs, 'coordinator', transactionVersion);
-    const batch = new RecordBatch(records, 0);
-    if (batch.isControl) this.#writes.transactional.handleTransactionEnd(batch, transactionVersion);
+    const batch = new RecordBatch(records);
+    if (batch.isControl) this.#writes().transactional.handleTransactionEnd(batch, transactionVersion);
     return appended;
   }
 
@@ -394,7 +395,7 @@ export class Partition {
    * Appends batches from a backup, which must start at the log end offset. {@link waitUntilLogIsCommitted} waits for them.
    * @throws KafkaError as {@link append}
    */
-  appendRestored(records: ValidatedBatch): void {
+  appendRestored(records: ValidatedBytes): void {
     this.#append(records, -1, undefined, 'restore', 0);
   }
 
@@ -406,7 +407,7 @@ export class Partition {
   async waitUntilLogIsCommitted(timeoutMs: number): Promise<bigint> {
     this.checkLeader();
     const end = this.log.logEndOffset;
-    if (end > this.highWatermark) await this.#writes.producers.add(end - 1n, this.#now + timeoutMs);
+    if (end > this.highWatermark) await this.#writes().producers.add(end - 1n, this.#now() + timeoutMs);
     return end;
   }
 
@@ -418,7 +419,10 @@ export class Partition {
    */
   async waitUntilAcknowledgedRecordsAreCommitted(timeoutMs: number): Promise<void> {
     const end = this.#leader?.acknowledgedOffset ?? 0n;
-    if (end > this.highWatermark) await this.#writes.producers.add(end - 1n, this.#now + timeoutMs).catch(ignoreError);
+    if (end > this.highWatermark)
+      await this.#writes()
+        .producers.add(end - 1n, this.#now() + timeoutMs)
+        .catch(ignoreError);
   }
 
   /**
@@ -470,7 +474,7 @@ export class Partition {
     if (fetchOffset < this.log.logStartOffset || fetchOffset > this.log.logEndOffset) return;
     if (this.#tier?.isMovedFor(fetchOffset, lastFetchedEpoch)) return;
     if (findDivergingEpoch(this, lastFetchedEpoch, fetchOffset) !== undefined) return;
-    leader.recordFollowerFetch(fetch, this.log, this.#now);
+    leader.recordFollowerFetch(fetch, this.log, this.#now());
     const expansion = leader.proposeExpansion(fetch.replicaId, this.log);
     if (expansion !== undefined) this.#propose(expansion, 'a follower has caught up');
     else if (fetchOffset < this.highWatermark) this.#shrinkIsr();
@@ -493,14 +497,14 @@ export class Partition {
       this.#isVerified = true;
       this.#electedAt = undefined;
     } else if (fetchOffset > this.log.logEndOffset || findDivergingEpoch(this, lastFetchedEpoch, fetchOffset) !== undefined) {
-      if (lastFetchedEpoch < this.#followsSinceEpoch) this.#leader!.considerSuccessor(fetch, electedAt, this.#now);
+      if (lastFetchedEpoch < this.#followsSinceEpoch) this.#leader!.considerSuccessor(fetch, electedAt, this.#now());
       this.#handOver();
       this.checkFollower(replicaId);
     }
   }
 
   #handOver(): void {
-    const handover = this.#leader?.proposeHandover(this.#now);
+    const handover = this.#leader?.proposeHandover(this.#now());
     if (handover !== undefined) this.#propose(handover, 'a follower has records that this leader lacks');
   }
 
@@ -535,7 +539,7 @@ export class Partition {
     } finally {
       this.#runningDeletions--;
     }
-    if (this.#lowWatermark < target) await this.#writes.deletions.add(target - 1n, this.#now + timeoutMs);
+    if (this.#lowWatermark() < target) await this.#writes().deletions.add(target - 1n, this.#now() + timeoutMs);
     return this.logStartOffset;
   }
 
@@ -562,8 +566,8 @@ export class Partition {
 
   /** Called periodically. Fails produce requests that have timed out, and removes lagging followers from the ISR. */
   tick(): void {
-    this.#createdWrites?.expire(this.#now);
-    if (this.hasWaitingProducers && this.hasLostLease) this.#writes.producers.fail(this.#lostLeaseError());
+    this.#createdWrites?.expire(this.#now());
+    if (this.hasWaitingProducers && this.hasLostLease) this.#writes().producers.fail(this.#lostLeaseError());
     this.#handOver();
     // A follower that is about to join the ISR limits the high watermark only for some time, so check again periodically.
     if (this.highWatermark < this.log.logEndOffset) this.#raiseHighWatermark();
@@ -587,7 +591,7 @@ export class Partition {
   }
 
   #append(
-    records: Buffer,
+    records: Buffer | RecordBatch,
     acks: number,
     timeoutMs: number | undefined,
     origin: AppendOptions['origin'],
@@ -606,11 +610,14 @@ export class Partition {
       this.log.assertAcceptsRecords();
       throw new KafkaError('NOT_ENOUGH_REPLICAS', this.#isrTooSmallMessage(leader));
     }
-    leader.beforeAppend(this.log.logEndOffset);
+    if (leader.followers.size > 0) leader.beforeAppend(this.log.logEndOffset);
     const info = this.log.append(records, { leaderEpoch: leader.epoch, origin, transactionVersion });
-    if (!info.duplicate) this.#countTraffic(info, records.length);
+    if (!info.duplicate) {
+      this.traffic.messagesIn += Number(info.lastOffset - info.firstOffset) + 1;
+      this.traffic.bytesIn += records instanceof RecordBatch ? records.sizeInBytes : records.length;
+    }
     const waits = acks === -1 && timeoutMs !== undefined && info.lastOffset >= this.highWatermark;
-    const committed = waits ? this.#writes.producers.add(info.lastOffset, this.#now + timeoutMs) : undefined;
+    const committed = waits ? this.#writes().producers.add(info.lastOffset, this.#now() + timeoutMs) : undefined;
     if (acks === 1 && info.lastOffset >= leader.acknowledgedOffset) leader.acknowledgedOffset = info.lastOffset + 1n;
     this.#flushListener ??= { flushed: () => this.#raiseHighWatermark(), failed: (error) => this.#handleFlushFailure(error) };
     this.log.flushInBackground(this.#flushListener);
@@ -627,24 +634,18 @@ export class Partition {
     this.checkLeader(leaderEpoch);
   }
 
-  #countTraffic({ firstOffset, lastOffset }: AppendInfo, bytes: number): void {
-    const { traffic } = this.#host;
-    traffic.messagesIn += Number(lastOffset - firstOffset) + 1;
-    traffic.bytesIn += bytes;
-  }
-
-  get #now(): number {
+  #now(): number {
     return this.#host.clock.monotonic();
   }
 
   /** The lowest log start offset of all in-sync replicas. */
-  get #lowWatermark(): bigint {
+  #lowWatermark(): bigint {
     return this.#leader?.lowWatermark(this.log.logStartOffset) ?? this.log.logStartOffset;
   }
 
   #completeDeletions(): void {
     const deletions = this.#createdWrites?.deletions;
-    if (deletions !== undefined && deletions.size > 0) deletions.release(this.#lowWatermark);
+    if (deletions !== undefined && deletions.size > 0) deletions.release(this.#lowWatermark());
   }
 
   #checkEpoch(requestEpoch: number, currentEpoch: number): void {
@@ -670,7 +671,7 @@ export class Partition {
   }
 
   #shrinkIsr(): void {
-    const shrinkage = this.#leader?.proposeShrinkage(this.log, this.#now);
+    const shrinkage = this.#leader?.proposeShrinkage(this.log, this.#now());
     if (shrinkage === undefined) return;
     const stays = shrinkage.isr.some(({ brokerId }) => brokerId === this.#host.nodeId);
     this.#propose(shrinkage, stays ? 'a follower is lagging' : 'its followers do not reach this broker');
@@ -722,7 +723,7 @@ export class Partition {
     const { log } = this;
     assertOffsetsInOrder(log);
     if (this.highWatermark === log.logEndOffset) return;
-    const offset = this.#leader?.committedOffset(this.log, this.#now);
+    const offset = this.#leader?.committedOffset(this.log, this.#now());
     if (offset === undefined || offset <= this.highWatermark || this.#host.highWatermarks?.defers(this)) return;
     log.highWatermark = offset;
     this.#createdWrites?.producers.release(offset);

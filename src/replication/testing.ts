@@ -11,7 +11,7 @@ import type { IsolationLevel, ReadOptions } from './read-log.ts';
 import { ReplicaManager, type ReplicaManagerOptions } from './replica-manager.ts';
 import { unthrottled } from './replication-throttle.ts';
 import { TopicTraffic } from './topic-traffic.ts';
-import type { ValidatedBatch } from './validated-batch.ts';
+import type { ValidatedBytes } from './validated-batch.ts';
 
 export const ordersId = 'b3JkZXJzLW9yZGVycy1vcg';
 export const recreatedOrdersId = 'b3JkZXJzLWFnYWluLW9yZA';
@@ -185,11 +185,11 @@ export class TestMetadataLog {
 }
 
 /** Lets a test append a batch that it has built itself, without the broker's validation. */
-export function assumeValid(batch: Buffer): ValidatedBatch {
-  return batch as ValidatedBatch;
+export function assumeValid(batch: Buffer): ValidatedBytes {
+  return batch as ValidatedBytes;
 }
 
-export function batchOf(texts: readonly string[], options: Partial<RecordBatchInput> = {}): ValidatedBatch {
+export function batchOf(texts: readonly string[], options: Partial<RecordBatchInput> = {}): ValidatedBytes {
   return assumeValid(buildRecordBatch({ records: texts.map((value) => ({ value })), timestamp: Date.UTC(2026, 0, 1), ...options }));
 }
 

@@ -26,8 +26,9 @@ class WatchedAccount extends MemoryAccount {
   }
 }
 
-function stepsOf(batch: Buffer, config: Partial<LogConfig> = {}, account = new WatchedAccount(32 * MiB)) {
-  return new BatchValidator(clock, account).validate(batch, { ...defaultLogConfig, ...config }, source);
+function* stepsOf(batch: Buffer, config: Partial<LogConfig> = {}, account = new WatchedAccount(32 * MiB)) {
+  const validated = new BatchValidator(clock, account).validate(batch, { ...defaultLogConfig, ...config }, source);
+  return ('next' in validated ? yield* validated : validated).buffer;
 }
 
 const validate = async (...input: Parameters<typeof stepsOf>) => clock.scheduler.run(stepsOf(...input));

@@ -11,10 +11,10 @@ import {
   recordBatchHeaderSize,
   withMemory,
 } from '#protocol';
-import type { ValidatedBatch } from '#replication';
+import type { ValidatedBatch, ValidatedBytes } from '#replication';
 import { checkBatchSize, type LogConfig } from '#storage';
 import { prepareRestoredBatch, splitRestoredBatches } from './restored-batches.ts';
-import { checkHeader, checkRecords, type RuleContext } from './rules.ts';
+import { checkHeader, checkRecords, checkRecordsAtOnce, type RuleContext } from './rules.ts';
 
 /** The Produce request that contains a batch. */
 export interface BatchSource {
@@ -41,10 +41,15 @@ export class BatchValidator {
   /**
    * Validates the records that a Produce request has for one partition. Does not change `records`.
    * @param observer sees the records in the same pass, possibly more than once
-   * @returns the batch to append
+   * @returns the batch to append, or the steps that prepare it if it is large or compressed
    * @throws KafkaError the errors of the rules; UNKNOWN_SERVER_ERROR if the records cannot be decompressed, as in Kafka
    */
-  *validate(records: Buffer | null, config: LogConfig, source: BatchSource, observer?: RecordObserver): Task<ValidatedBatch> {
+  validate(
+    records: Buffer | null,
+    config: LogConfig,
+    source: BatchSource,
+    observer?: RecordObserver,
+  ): ValidatedBatch | Task<ValidatedBatch> {
     const context = { config, apiVersion: source.apiVersion, now: this.#clock.now(), maxMemoryBytes: this.#maxMemoryBytes, observer };
     if (records === null || records.length < recordBatchHeaderSize)
       throw new KafkaError(
@@ -57,6 +62,11 @@ export class BatchValidator {
       source.onLogAppendTime?.();
       batch = batch.withCreateTime();
     }
+    const summary = codecOf(batch, config) === 'none' ? checkRecordsAtOnce(batch, context) : undefined;
+    return summary === undefined ? this.#prepareInSteps(batch, context) : withMaxTimestamp(batch, undefined, summary.maxTimestamp, config);
+  }
+
+  *#prepareInSteps(batch: RecordBatch, context: RuleContext): Task<ValidatedBatch> {
     try {
       return yield* withMemory(this.#account, (memory) => prepareBatch(batch, memory, context));
     } catch (error) {
@@ -68,7 +78,7 @@ export class BatchValidator {
    * Validates the batches of a RestoreRecords request with the rules in `restored-batches.ts`. Does not change `records`.
    * @returns the batches to append
    */
-  *validateRestored(records: Buffer, config: LogConfig): Task<ValidatedBatch> {
+  *validateRestored(records: Buffer, config: LogConfig): Task<ValidatedBytes> {
     const context = { config, apiVersion: 0, now: this.#clock.now(), maxMemoryBytes: this.#maxMemoryBytes };
     const copy = Buffer.from(records);
     try {
@@ -79,28 +89,36 @@ export class BatchValidator {
     } catch (error) {
       throw error instanceof MalformedDataError ? new KafkaError('INVALID_RECORD', error.message, { cause: error }) : error;
     }
-    return copy as ValidatedBatch;
+    return copy as ValidatedBytes;
   }
 }
 
-/**
- * Applies the rules for the records, and builds the batch to append. Its header contains the highest timestamp of the records, as in Kafka,
- * because retention and searches by timestamp use this field.
- */
+/** Applies the rules for the records, and builds the batch to append. */
 function* prepareBatch(batch: RecordBatch, memory: MemoryLease, context: RuleContext): Steps<ValidatedBatch> {
   const { config } = context;
   const { maxTimestamp } = yield* checkRecords(batch, memory, context);
-  const codec = config.compressionType === 'uncompressed' ? 'none' : config.compressionType;
+  const codec = codecOf(batch, config);
   const checkSize = (bytes: number) => checkBatchSize(bytes, config);
   const converted =
-    codec === 'producer' || codec === batch.compression
-      ? undefined
-      : yield* recompressBatch(batch, memory, { codec, level: config.compressionLevel, checkSize });
-  let bytes = converted ?? batch.buffer;
+    codec === batch.compression ? undefined : yield* recompressBatch(batch, memory, { codec, level: config.compressionLevel, checkSize });
+  return withMaxTimestamp(batch, converted, maxTimestamp, config);
+}
+
+/** The codec with which the log stores a batch. */
+function codecOf(batch: RecordBatch, { compressionType }: LogConfig): RecordBatch['compression'] {
+  return compressionType === 'producer' ? batch.compression : compressionType === 'uncompressed' ? 'none' : compressionType;
+}
+
+/**
+ * Puts the highest timestamp of the records into the header, as Kafka does, because retention and searches by timestamp use this field.
+ * @param converted the batch with another codec
+ */
+function withMaxTimestamp(batch: RecordBatch, converted: Buffer | undefined, maxTimestamp: bigint, config: LogConfig): ValidatedBatch {
   // With LogAppendTime, the log sets the timestamp.
-  if (batch.maxTimestamp !== maxTimestamp && config.messageTimestampType === 'CreateTime') {
-    bytes = converted ?? Buffer.from(bytes); // Change a copy, because the caller may still use the original.
-    new RecordBatch(bytes).setMaxTimestamp(maxTimestamp);
-  }
-  return bytes as ValidatedBatch;
+  if (batch.maxTimestamp === maxTimestamp || config.messageTimestampType !== 'CreateTime')
+    return (converted === undefined ? batch : new RecordBatch(converted)) as ValidatedBatch;
+  // Change a copy, because the caller may still use the original.
+  const corrected = new RecordBatch(converted ?? Buffer.from(batch.buffer));
+  corrected.setMaxTimestamp(maxTimestamp);
+  return corrected as ValidatedBatch;
 }

@@ -7,7 +7,7 @@ import {
   InvalidRecordsError,
   KafkaError,
   maxListedRecords,
-  RecordBatch,
+  type RecordBatch,
   type ResponseInput,
 } from '#protocol';
 import { type ProduceRequest, produce } from '#protocol/apis/produce.ts';
@@ -16,7 +16,7 @@ import { type Context, type HandlerResult, handler } from '../requests/handler.t
 import { type AdvertisedBrokers, currentLeaderOf, nodeEndpointsOf } from '../requests/leader-hints.ts';
 import { andThen } from '../requests/request.ts';
 import { runInOrder } from '../requests/run-in-order.ts';
-import type { SchemaCheckSource, SchemaValidator } from '../schemas/schema-validator.ts';
+import type { SchemaCheck, SchemaCheckSource, SchemaValidator } from '../schemas/schema-validator.ts';
 import { resolveTopic } from '../topics/topics.ts';
 import type { TransactionVerifier } from '../transactions/transaction-verifier.ts';
 import type { BatchSource, BatchValidator } from './batch-validator.ts';
@@ -45,6 +45,7 @@ export const handleProduce = handler(
   {
     versions: '3-13',
     access: 'per resource',
+    mirrorsRequest: true,
     advertisedMin: 0,
     failed: (request, error) =>
       request.acks === 0
@@ -66,10 +67,21 @@ export const handleProduce = handler(
     if (request.acks < -1 || request.acks > 1) {
       throw new KafkaError('INVALID_REQUIRED_ACKS', `acks must be -1 (all), 0 or 1, not ${request.acks}`);
     }
-    const appends = new Appends(request, context, dependencies);
-    return andThen(runInOrder(appends.appendAll(), context.caller, dependencies.clock.scheduler), () => appends.respondWhenCommitted());
+    return new Appends(request, context, dependencies).run();
   },
 );
+
+/** The records for one partition, on their way to its log. */
+interface Append {
+  readonly topic: RequestedTopic;
+  readonly records: Buffer | null;
+  readonly response: PartitionResponse;
+  partition: Partition | undefined;
+  /** The response waits for it. */
+  committed: Promise<void> | undefined;
+}
+
+type Response = HandlerResult<typeof produce>;
 
 /** The appends of one request. Each of them fills in its part of the response. */
 class Appends implements BatchSource, SchemaCheckSource {
@@ -77,8 +89,8 @@ class Appends implements BatchSource, SchemaCheckSource {
   readonly #context: Context;
   readonly #dependencies: ProduceDependencies;
   readonly #responses: { name: string; topicId: string; partitionResponses: PartitionResponse[] }[];
-  readonly #commits: Promise<void>[] = [];
-  readonly #failures: { readonly topic: RequestedTopic; readonly response: PartitionResponse }[] = [];
+  readonly #appends: Append[] = [];
+  #hasFailure = false;
   #listedRecords = 0;
   #validationStartedAt: number | undefined;
 
@@ -86,45 +98,75 @@ class Appends implements BatchSource, SchemaCheckSource {
     this.#request = request;
     this.#context = context;
     this.#dependencies = dependencies;
-    this.#responses = request.topicData.map(({ name, topicId, partitionData }) => ({
-      name,
-      topicId,
-      partitionResponses: new Array(partitionData.length),
+    this.#responses = request.topicData.map((topic) => ({
+      name: topic.name,
+      topicId: topic.topicId,
+      partitionResponses: topic.partitionData.map(({ index, records }) => {
+        const response: PartitionResponse = { index, errorCode: 'NONE', baseOffset: -1n, logAppendTimeMs: -1n, logStartOffset: -1n };
+        this.#appends.push({ topic, records, response, partition: undefined, committed: undefined });
+        return response;
+      }),
     }));
   }
 
-  *appendAll(): Task<void> {
-    const { batchValidator, schemaValidator } = this.#dependencies;
-    const { topicData } = this.#request;
+  run(): Response | Promise<Response> {
+    const { caller } = this.#context;
+    // Most requests have one small batch, and need neither a generator nor the scheduler.
+    const only = this.#appends.length === 1 && caller.connection?.pausedWork === undefined ? this.#appends[0] : undefined;
+    const steps = only === undefined ? this.#startAll() : this.#start(only);
+    if (steps === undefined) return this.#respondWhenCommitted();
+    return andThen(runInOrder(steps, caller, this.#dependencies.clock.scheduler), () => this.#respondWhenCommitted());
+  }
+
+  *#startAll(): Task<void> {
     // In a generator, for-of allocates an object for each element.
-    for (let topicAt = 0; topicAt < topicData.length; topicAt++) {
-      const topic = topicData[topicAt]!;
-      for (let at = 0; at < topic.partitionData.length; at++) {
-        if (topicAt + at > 0) yield;
-        const { index, records } = topic.partitionData[at]!;
-        const response: PartitionResponse = { index, errorCode: 'NONE', baseOffset: -1n, logAppendTimeMs: -1n, logStartOffset: -1n };
-        this.#responses[topicAt]!.partitionResponses[at] = response;
-        let partition: Partition | undefined;
-        const fail = (error: unknown) => this.#fail(topic, partition, response, error);
-        try {
-          partition = this.#findLeader(topic, index);
-          const schemaCheck = schemaValidator.start(partition);
-          const batch = yield* batchValidator.validate(records, partition.log.config, this, schemaCheck?.scan);
-          if (schemaCheck !== undefined) yield* schemaValidator.finish(schemaCheck, new RecordBatch(batch), this);
-          const appended = this.#append(partition, batch);
-          const committed = andThen(appended, (result) => report(result, response));
-          if (committed !== undefined) this.#commits.push(committed.catch(fail));
-        } catch (error) {
-          fail(error);
-        }
-      }
+    for (let at = 0; at < this.#appends.length; at++) {
+      if (at > 0) yield;
+      const append = this.#appends[at]!;
+      const steps = this.#start(append);
+      if (steps !== undefined) yield* steps;
+      // The commit may fail while the next batches wait for their turn.
+      append.committed = append.committed?.catch((error: unknown) => this.#fail(append, error));
     }
   }
 
-  respondWhenCommitted(): HandlerResult<typeof produce> | Promise<HandlerResult<typeof produce>> {
-    const commits = this.#commits;
-    if (commits.length === 0) return this.#respond();
-    return (commits.length === 1 ? commits[0]! : Promise.all(commits)).then(() => this.#respond());
+  /** Validates and appends a batch. @returns the remaining steps, if the batch needs any */
+  #start(append: Append): Task<void> | undefined {
+    const { batchValidator, schemaValidator } = this.#dependencies;
+    try {
+      const partition = (append.partition = this.#findLeader(append.topic, append.response.index));
+      const schemaCheck = schemaValidator.start(partition);
+      const validated = batchValidator.validate(append.records, partition.log.config, this, schemaCheck?.scan);
+      if ('next' in validated || schemaCheck !== undefined) return this.#finishInSteps(append, validated, schemaCheck);
+      this.#append(append, validated);
+    } catch (error) {
+      this.#fail(append, error);
+    }
+    return undefined;
+  }
+
+  *#finishInSteps(append: Append, validated: ValidatedBatch | Task<ValidatedBatch>, schemaCheck: SchemaCheck | undefined): Task<void> {
+    try {
+      const batch = 'next' in validated ? yield* validated : validated;
+      if (schemaCheck !== undefined) yield* this.#dependencies.schemaValidator.finish(schemaCheck, batch, this);
+      authorizeAgain(append.partition!.topic, this.#context);
+      this.#append(append, batch);
+    } catch (error) {
+      this.#fail(append, error);
+    }
+  }
+
+  #respondWhenCommitted(): Response | Promise<Response> {
+    const appends = this.#appends;
+    const committed = appends.length === 1 ? appends[0]!.committed : allOf(appends);
+    if (committed === undefined) return this.#respond();
+    return committed.then(
+      () => this.#respond(),
+      (error: unknown) => {
+        this.#fail(appends[0]!, error);
+        return this.#respond();
+      },
+    );
   }
 
   get apiVersion(): number {
@@ -163,25 +205,25 @@ class Appends implements BatchSource, SchemaCheckSource {
     return partition;
   }
 
-  #append(partition: Partition, records: ValidatedBatch): AppendResult | Promise<AppendResult> {
-    const { topic, index } = partition;
+  #append(append: Append, batch: ValidatedBatch): void {
+    const { partition, response } = append as Append & { partition: Partition };
     const { acks } = this.#request;
     const timeoutMs = Math.max(this.#request.timeoutMs, 1);
-    authorizeAgain(topic, this.#context);
-    const batch = new RecordBatch(records);
+    checkLogin(this.#context);
     if (batch.isTransactional) {
-      const verification = buildVerification(topic, index, batch, this.#request, this.#context, this.#dependencies);
-      return partition.appendTransactional(records, acks, timeoutMs, verification);
+      const verification = buildVerification(partition.topic, partition.index, batch, this.#request, this.#context, this.#dependencies);
+      append.committed = andThen(partition.appendTransactional(batch, acks, timeoutMs, verification), (result) => report(result, response));
+      return;
     }
     if (batch.baseOffset !== 0n) checkCondition(partition, batch);
-    return partition.append(records, acks, timeoutMs);
+    append.committed = report(partition.append(batch, acks, timeoutMs), response);
   }
 
   /** Puts an error into the response. The base offset stays, as in Kafka, because an appended batch may still be committed later. */
-  #fail(topic: RequestedTopic, partition: Partition | undefined, response: PartitionResponse, error: unknown): void {
+  #fail({ partition, response }: Append, error: unknown): void {
     if (error instanceof AssertionError) throw error;
     if (partition !== undefined) partition.traffic.failedProduceRequests++;
-    this.#failures.push({ topic, response });
+    this.#hasFailure = true;
     Object.assign(response, { errorCode: 'UNKNOWN_SERVER_ERROR', logAppendTimeMs: -1n, logStartOffset: -1n });
     if (error instanceof KafkaError) Object.assign(response, { errorCode: error.errorName, errorMessage: error.message });
     else
@@ -196,8 +238,8 @@ class Appends implements BatchSource, SchemaCheckSource {
     response.recordErrors = listed.map(({ batchIndex, message }) => ({ batchIndex, batchIndexErrorMessage: message }));
   }
 
-  #respond(): HandlerResult<typeof produce> {
-    const failure = this.#failures[0];
+  #respond(): Response {
+    const failure = this.#hasFailure ? this.#appends.find(({ response }) => response.errorCode !== 'NONE') : undefined;
     if (this.#request.acks !== 0) return { responses: this.#responses, nodeEndpoints: failure === undefined ? [] : this.#addLeaderHints() };
     if (failure === undefined) return null;
     // With acks=0 there is no response. As in Kafka, closing the connection tells the producer about the error.
@@ -211,7 +253,7 @@ class Appends implements BatchSource, SchemaCheckSource {
   #addLeaderHints() {
     const { apiVersion } = this.#context;
     const leaderIds: number[] = [];
-    for (const { topic, response } of this.#failures) {
+    for (const { topic, response } of this.#appends) {
       if (response.errorCode !== 'NOT_LEADER_OR_FOLLOWER' || apiVersion < 10) continue;
       const image = this.#dependencies.image();
       const leader = currentLeaderOf(topic, response.index, apiVersion >= 13, image);
@@ -225,6 +267,12 @@ class Appends implements BatchSource, SchemaCheckSource {
   }
 }
 
+/** Resolves when all appends are committed or have failed; undefined if none waits. Rejects only for a failed assertion. */
+function allOf(appends: readonly Append[]): Promise<unknown> | undefined {
+  const commits = appends.filter(({ committed }) => committed !== undefined).map(({ committed }) => committed);
+  return commits.length === 0 ? undefined : Promise.all(commits);
+}
+
 /** Puts the offsets of an append into the response. Returns the promise that the response must wait for. */
 function report({ info, committed }: AppendResult, response: PartitionResponse): AppendResult['committed'] {
   response.baseOffset = info.firstOffset;
@@ -235,12 +283,19 @@ function report({ info, committed }: AppendResult, response: PartitionResponse):
 
 /**
  * Checks the login and the ACLs after a batch has waited. A client can pipeline batches that wait for seconds.
- * @throws KafkaError TOPIC_AUTHORIZATION_FAILED; NOT_ENOUGH_REPLICAS if the login has ended. All producers retry after this error, so a
- * session that is renewed late (KIP-368) loses no records
+ * @throws KafkaError TOPIC_AUTHORIZATION_FAILED, or as {@link checkLogin}
  */
-export function authorizeAgain(topic: string, { caller }: Context): void {
+export function authorizeAgain(topic: string, context: Context): void {
+  checkLogin(context);
+  context.caller.authorize('write', { topic });
+}
+
+/**
+ * @throws KafkaError NOT_ENOUGH_REPLICAS if the login has ended. All producers retry after this error, so a session that is renewed late
+ * (KIP-368) loses no records
+ */
+function checkLogin({ caller }: Context): void {
   if (!caller.hasValidLogin) throw new KafkaError('NOT_ENOUGH_REPLICAS', 'the login ended before the batch was appended; log in again');
-  caller.authorize('write', { topic });
 }
 
 /**

@@ -26,7 +26,8 @@ function batchOf(records: readonly number[] | Buffer, { count = 1, codec = 'none
 
 function validate(batch: Buffer, config: Partial<LogConfig> = {}, apiVersion = 13): Buffer {
   const validator = new BatchValidator({ now: () => now }, new MemoryBudget(0).decompression);
-  return finishSteps(validator.validate(batch, { ...defaultLogConfig, ...config }, { apiVersion }) as Steps<Buffer>);
+  const validated = validator.validate(batch, { ...defaultLogConfig, ...config }, { apiVersion });
+  return ('next' in validated ? finishSteps(validated as Steps<RecordBatch>) : validated).buffer;
 }
 
 describe.each(codecs)('a produced batch with compression %s', (codec) => {

@@ -14,6 +14,8 @@ import {
   type RecordObserver,
   type RecordReader,
   type RecordSummary,
+  recordBatchHeaderSize,
+  summarizeAtOnce,
   summarizeRecords,
 } from '#protocol';
 import { checkBatchSize, type LogConfig } from '#storage';
@@ -57,6 +59,7 @@ type RecordRule = (summary: RecordSummary, context: RuleContext) => RecordCheck 
 const headerRules: readonly HeaderRule[] = [requireIntactBatch, requireBaseOffsetZero, requireCodecOfApiVersion, limitBatchSize];
 const summaryRules: readonly SummaryRule[] = [requireConsecutiveOffsets, limitDecompressedRecordSize];
 const recordRules: readonly RecordRule[] = [requireKeyInCompactedTopic, limitTimestamp];
+const noChecks: readonly RecordCheck[] = [];
 
 /** Applies the header rules. @throws KafkaError CORRUPT_MESSAGE, INVALID_RECORD, UNSUPPORTED_COMPRESSION_TYPE, MESSAGE_TOO_LARGE */
 export function checkHeader(batch: RecordBatch, context: RuleContext): void {
@@ -77,6 +80,13 @@ export function* checkRecords(batch: RecordBatch, memory: MemoryLease, context: 
   return summary;
 }
 
+/** Like {@link checkRecords}, without steps or memory. @returns undefined if the batch needs either */
+export function checkRecordsAtOnce(batch: RecordBatch, context: RuleContext): RecordSummary | undefined {
+  if (batch.compression !== 'none' || context.observer !== undefined) return undefined;
+  const summary = summarizeAtOnce(batch.buffer, recordBatchHeaderSize, batch);
+  return summary !== undefined && checkSummary(batch, summary, context) === noChecks ? summary : undefined;
+}
+
 /** Like {@link checkRecords}, for a batch that a log has accepted before. Only its format and the sizes of its records matter. */
 export function* checkStoredRecords(batch: RecordBatch, memory: MemoryLease, context: RuleContext): Steps<RecordSummary> {
   const content = batch.decompress(memory, maxDecompressedBytes(context));
@@ -91,9 +101,14 @@ function maxDecompressedBytes({ config }: RuleContext): number {
 }
 
 /** Applies the summary rules. Returns the checks that each record must still pass. */
-function checkSummary(batch: RecordBatch, summary: RecordSummary, context: RuleContext): RecordCheck[] {
+function checkSummary(batch: RecordBatch, summary: RecordSummary, context: RuleContext): readonly RecordCheck[] {
   for (const rule of summaryRules) rule(batch, summary, context);
-  return recordRules.map((rule) => rule(summary, context)).filter((check) => check !== undefined);
+  let checks = noChecks;
+  for (const rule of recordRules) {
+    const check = rule(summary, context);
+    if (check !== undefined) checks = [...checks, check];
+  }
+  return checks;
 }
 
 /** Rejects the whole batch if any record is invalid. @throws InvalidRecordsError with the first violation of each record (KIP-467) */

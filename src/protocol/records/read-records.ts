@@ -1,7 +1,7 @@
 import type { Steps } from '#platform/steps.ts';
 import type { Codec } from '../compression/codec.ts';
 import type { Decompressor } from '../compression/decompressor.ts';
-import { noBytes } from '../compression/format.ts';
+import { chunkBytes, noBytes } from '../compression/format.ts';
 import { KafkaError } from '../errors.ts';
 import type { TimestampType } from './layout.ts';
 import { type RecordObserver, RecordScan } from './scan-records.ts';
@@ -56,6 +56,8 @@ export interface RecordSummary {
 
 const maxInt64 = 2n ** 63n - 1n;
 const maxScannedTimestamp = 2n ** 62n;
+const minScannedTimestamp = -maxScannedTimestamp;
+const minInt64 = -(2n ** 63n);
 const noHeaders: readonly RecordHeader[] = [];
 const maxVarintBytes = 5;
 /** Maximum size of the fields before the key: length, attributes, timestamp delta, offset delta and key length. */
@@ -78,12 +80,11 @@ function timestampAfter(batch: BatchHeader, delta: number | bigint): bigint {
 /** Validates all records of a batch without holding any of them, except for an observer. Throws the errors of {@link RecordReader}. */
 export function* summarizeRecords(content: Decompressor, batch: BatchHeader, observer?: RecordObserver): Steps<RecordSummary> {
   const { recordCount, lastOffsetDelta, baseTimestamp } = batch;
-  // Near the limits of int64, adding the deltas can overflow, which changes the order of the timestamps.
-  const mayScan = baseTimestamp < maxScannedTimestamp && baseTimestamp > -maxScannedTimestamp;
+  const mayScan = isScannable(baseTimestamp);
   const scan = new RecordScan();
   let reader: RecordReader | undefined;
   let minTimestamp = maxInt64;
-  let maxTimestamp = -maxInt64 - 1n;
+  let maxTimestamp = minInt64;
   let hasOffsetGaps = false;
   if (!content.isComplete) yield* content.fill(1);
   for (let count = 0; ; count++) {
@@ -102,6 +103,36 @@ export function* summarizeRecords(content: Decompressor, batch: BatchHeader, obs
     if (reader.size > scan.maxRecordBytes) scan.maxRecordBytes = reader.size;
     yield* observer === undefined ? reader.skip() : reader.observe(observer);
   }
+  return summaryOf(batch, scan, minTimestamp, maxTimestamp, hasOffsetGaps);
+}
+
+/**
+ * The first step of {@link summarizeRecords}, for records that are not compressed. It is also the last one for nearly all batches.
+ * @param at position of the first record in `bytes`, which end with the last one
+ * @returns undefined if the records are too many for one step, unusual or malformed
+ */
+export function summarizeAtOnce(bytes: Buffer, at: number, batch: BatchHeader): RecordSummary | undefined {
+  const { recordCount, lastOffsetDelta } = batch;
+  if (bytes.length - at > chunkBytes || !isScannable(batch.baseTimestamp)) return undefined;
+  const scan = new RecordScan();
+  const content = { bytes, at };
+  const count = scan.scan(content, 0, Math.min(recordCount, lastOffsetDelta + 1));
+  return count === recordCount && content.at === bytes.length ? summaryOf(batch, scan, maxInt64, minInt64, false) : undefined;
+}
+
+/** Near the limits of int64, adding the deltas can overflow, which changes the order of the timestamps. */
+function isScannable(baseTimestamp: bigint): boolean {
+  return baseTimestamp < maxScannedTimestamp && baseTimestamp > minScannedTimestamp;
+}
+
+/** Joins the result of a scan with the timestamps of the records that were not scanned. */
+function summaryOf(
+  batch: BatchHeader,
+  scan: RecordScan,
+  minTimestamp: bigint,
+  maxTimestamp: bigint,
+  hasOffsetGaps: boolean,
+): RecordSummary {
   const { minTimestampDelta, maxTimestampDelta, hasNullKey, maxRecordBytes } = scan;
   if (minTimestampDelta <= maxTimestampDelta) {
     const lowest = timestampAfter(batch, minTimestampDelta);

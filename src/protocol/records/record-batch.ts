@@ -22,12 +22,27 @@ import { addToSequence } from './sequence.ts';
  * A view of a record batch (magic 2) in a buffer. The buffer may end after the header, so that a log can be scanned without reading its
  * records. Methods that need the missing records throw CORRUPT_MESSAGE.
  *
- * The view remembers the int64 fields that it has read, because each read allocates a bigint. Change the header only through this view.
+ * The view reads each field once: the common small ones at once, and int64 fields on first use, because each allocates a bigint. Change the
+ * header only through this view.
  */
 export class RecordBatch {
-  readonly #source: Buffer;
+  #source: Buffer;
   /** Position in the buffer at which the batch starts. */
-  readonly position: number;
+  position: number;
+  /** Size of the batch in bytes, including its header. The buffer may contain only the beginning of the batch. */
+  readonly sizeInBytes: number;
+  /** True if the buffer contains the whole batch and not only its beginning. */
+  readonly isComplete: boolean;
+  readonly magic: number;
+  readonly isTransactional: boolean;
+  /** True for a batch of control records, such as transaction markers. Consumers do not return them to the application. */
+  readonly isControl: boolean;
+  readonly lastOffsetDelta: number;
+  readonly recordCount: number;
+  partitionLeaderEpoch: number;
+  attributes: number;
+  timestampType: TimestampType;
+  #baseTimestamp: bigint | undefined;
   #baseOffset: bigint | undefined;
   #lastOffset: bigint | undefined;
   #maxTimestamp: bigint | undefined;
@@ -43,53 +58,29 @@ export class RecordBatch {
     }
     this.#source = source;
     this.position = position;
+    this.sizeInBytes = source.readInt32BE(position + layout.batchLength) + batchLengthOverhead;
+    this.isComplete = this.sizeInBytes >= recordBatchHeaderSize && this.sizeInBytes <= source.length - position;
+    this.partitionLeaderEpoch = source.readInt32BE(position + layout.partitionLeaderEpoch);
+    this.magic = source.readInt8(position + layout.magic);
+    this.attributes = source.readInt16BE(position + layout.attributes);
+    this.timestampType = this.attributes & attributeBits.logAppendTime ? 'LogAppendTime' : 'CreateTime';
+    this.isTransactional = (this.attributes & attributeBits.transactional) !== 0;
+    this.isControl = (this.attributes & attributeBits.control) !== 0;
+    this.lastOffsetDelta = source.readInt32BE(position + layout.lastOffsetDelta);
+    this.recordCount = source.readInt32BE(position + layout.recordCount);
   }
 
   get baseOffset(): bigint {
     return (this.#baseOffset ??= readInt64(this.#source, this.position + layout.baseOffset));
   }
 
-  /** Size of the batch in bytes, including its header. The buffer may contain only the beginning of the batch. */
-  get sizeInBytes(): number {
-    return this.#source.readInt32BE(this.position + layout.batchLength) + batchLengthOverhead;
-  }
-
-  get partitionLeaderEpoch(): number {
-    return this.#source.readInt32BE(this.position + layout.partitionLeaderEpoch);
-  }
-
-  get magic(): number {
-    return this.#source.readInt8(this.position + layout.magic);
-  }
-
   get crc(): number {
     return this.#source.readUInt32BE(this.position + layout.crc);
-  }
-
-  get attributes(): number {
-    return this.#source.readInt16BE(this.position + layout.attributes);
   }
 
   /** @throws KafkaError UNSUPPORTED_COMPRESSION_TYPE */
   get compression(): Codec {
     return requireCodec(this.attributes & attributeBits.codec);
-  }
-
-  get timestampType(): TimestampType {
-    return this.attributes & attributeBits.logAppendTime ? 'LogAppendTime' : 'CreateTime';
-  }
-
-  get isTransactional(): boolean {
-    return (this.attributes & attributeBits.transactional) !== 0;
-  }
-
-  /** True for a batch of control records, such as transaction markers. Consumers do not return them to the application. */
-  get isControl(): boolean {
-    return (this.attributes & attributeBits.control) !== 0;
-  }
-
-  get lastOffsetDelta(): number {
-    return this.#source.readInt32BE(this.position + layout.lastOffsetDelta);
   }
 
   get lastOffset(): bigint {
@@ -98,7 +89,7 @@ export class RecordBatch {
 
   /** Base of the timestamp deltas: each record stores only the difference from this timestamp. */
   get baseTimestamp(): bigint {
-    return readInt64(this.#source, this.position + layout.baseTimestamp);
+    return (this.#baseTimestamp ??= readInt64(this.#source, this.position + layout.baseTimestamp));
   }
 
   get maxTimestamp(): bigint {
@@ -131,16 +122,6 @@ export class RecordBatch {
   get lastSequence(): number {
     const { baseSequence } = this;
     return baseSequence < 0 ? noneValue : addToSequence(baseSequence, this.lastOffsetDelta);
-  }
-
-  get recordCount(): number {
-    return this.#source.readInt32BE(this.position + layout.recordCount);
-  }
-
-  /** True if the buffer contains the whole batch and not only its beginning. */
-  get isComplete(): boolean {
-    const size = this.sizeInBytes;
-    return size >= recordBatchHeaderSize && size <= this.#source.length - this.position;
   }
 
   /** The bytes of this batch, without copying them. */
@@ -224,7 +205,14 @@ export class RecordBatch {
     writeInt64(this.#source, this.position + layout.baseOffset, baseOffset);
     this.#baseOffset = baseOffset;
     this.#lastOffset = undefined;
+    this.partitionLeaderEpoch = leaderEpoch;
     this.#source.writeInt32BE(leaderEpoch, this.position + layout.partitionLeaderEpoch);
+  }
+
+  /** Makes this a view of a copy of the batch, and keeps the fields that it has read. */
+  moveTo(copy: Buffer, position: number): void {
+    this.#source = copy;
+    this.position = position;
   }
 
   /** Corrects the maximum timestamp in the header, and updates the checksum. */
@@ -245,14 +233,17 @@ export class RecordBatch {
 
   /** Gives all records the timestamp `ms`, by changing only the header, and updates the checksum. */
   setLogAppendTime(ms: bigint | number): void {
-    this.#source.writeInt16BE(this.attributes | attributeBits.logAppendTime, this.position + layout.attributes);
+    this.attributes |= attributeBits.logAppendTime;
+    this.timestampType = 'LogAppendTime';
+    this.#source.writeInt16BE(this.attributes, this.position + layout.attributes);
     this.setMaxTimestamp(BigInt(ms));
   }
 
   /** Copies the batch with the timestamp type CreateTime. The records of the copy have their own timestamps again. */
   withCreateTime(): RecordBatch {
-    const copy = new RecordBatch(Buffer.from(this.buffer));
-    copy.#source.writeInt16BE(this.attributes & ~attributeBits.logAppendTime, layout.attributes);
+    const bytes = Buffer.from(this.buffer);
+    bytes.writeInt16BE(this.attributes & ~attributeBits.logAppendTime, layout.attributes);
+    const copy = new RecordBatch(bytes);
     copy.setMaxTimestamp(this.maxTimestamp);
     return copy;
   }

@@ -1,6 +1,6 @@
 /** What the rest of the broker can do with a log. Everything else in PartitionLog is for the data directory and the log cleaner. */
 import assert from 'node:assert/strict';
-import type { KafkaError } from '#protocol';
+import type { KafkaError, RecordBatch } from '#protocol';
 import type { FlushListener } from '../durability/flusher.ts';
 import type { EpochCache } from '../format/epoch-cache.ts';
 import type { LogConfig } from '../format/log-config.ts';
@@ -30,11 +30,11 @@ export interface Log {
 
   /**
    * Appends one validated batch of a producer, or several batches of a coordinator or of the metadata log's leader. Copies the batches, and
-   * assigns offsets and the leader epoch to them.
+   * assigns offsets and the leader epoch to them. A `RecordBatch` becomes a view of the copy.
    * @throws KafkaError MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH and others. In all cases,
    * nothing was appended
    */
-  append(records: Buffer, options: AppendOptions): AppendInfo;
+  append(records: Buffer | RecordBatch, options: AppendOptions): AppendInfo;
   /**
    * Appends batches that a follower has fetched, without changing them. Ignores an incomplete batch at the end. After a disk error, some
    * batches may have been appended.

@@ -193,10 +193,11 @@ export class PartitionLog implements ReplicaLog {
     return this.#failure;
   }
 
-  append(records: Buffer, { origin, leaderEpoch, transactionVersion, hasAssignedOffsets }: AppendOptions): AppendInfo {
+  append(input: Buffer | RecordBatch, { origin, leaderEpoch, transactionVersion, hasAssignedOffsets }: AppendOptions): AppendInfo {
     const { producers, epochs, tail } = this.#usableParts();
     const { config, logEndOffset: firstOffset } = this;
-    const received = splitBatches(records);
+    const records = input instanceof RecordBatch ? input.buffer : input;
+    const received = input instanceof RecordBatch ? [input] : splitBatches(input);
     assert(origin === 'client' ? received.length === 1 : received.length > 0, 'an append needs a batch, and that of a producer only one');
     const duplicate = origin === 'client' && received[0]!.producerId >= 0n ? producers.duplicateOf(received[0]!) : undefined;
     if (duplicate) return this.#duplicateInfo(duplicate);
@@ -215,14 +216,16 @@ export class PartitionLog implements ReplicaLog {
     const now = this.#host.clock.now();
     const stampsTime = config.messageTimestampType === 'LogAppendTime' && origin !== 'raft-leader' && origin !== 'restore';
     const staged = tail.stage(records);
-    const batches = received.map(({ position }) => new RecordBatch(staged, position));
+    let position = 0;
     let offset = firstOffset;
-    for (const batch of batches) {
+    for (const batch of received) {
+      batch.moveTo(staged, position);
       batch.assignOffsets(offset, leaderEpoch);
       if (stampsTime) batch.setLogAppendTime(now);
+      position += batch.sizeInBytes;
       offset = batch.lastOffset + 1n;
     }
-    this.#write(staged, batches, now);
+    this.#write(staged, received, now);
     return this.#appendInfo(firstOffset, stampsTime ? now : -1);
   }
 
@@ -542,14 +545,17 @@ export class PartitionLog implements ReplicaLog {
     const { segments, tail } = this.#parts;
     const now = this.#host.clock.now();
     for (let next = 0; next < batches.length; ) {
-      const { position: start, baseOffset } = batches[next]!;
+      const first = next;
+      const { position: start, baseOffset } = batches[first]!;
       let bytes = 0;
       const fits = ({ sizeInBytes, lastOffset }: RecordBatch) =>
         segments.active.size + bytes + sizeInBytes <= this.#config.segmentBytes && lastOffset - baseOffset <= maxRelativeOffset;
       do bytes += batches[next++]!.sizeInBytes;
       while (next < batches.length && fits(batches[next]!));
       const staged = tail.stage(records.subarray(start, start + bytes));
-      this.#write(staged, splitBatches(staged), now);
+      const written = batches.slice(first, next);
+      for (const batch of written) batch.moveTo(staged, batch.position - start);
+      this.#write(staged, written, now);
     }
   }
 
