@@ -19,8 +19,13 @@ export class BareServer {
     this.#port = port;
   }
 
-  static async start(): Promise<BareServer> {
-    const child = spawn(process.execPath, [join(import.meta.dirname, 'bare-server.ts')], { stdio: ['pipe', 'pipe', 'inherit'] });
+  /** @param options.isDurable whether it responds only when a request is on disk */
+  static async start({ isDurable = false } = {}): Promise<BareServer> {
+    const directory = isDurable ? [mkdtempSync(join(tmpdir(), 'kafka-lite-floor-'))] : [];
+    const child = spawn(process.execPath, [join(import.meta.dirname, 'bare-server.ts'), ...directory], {
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
+    child.once('exit', () => isDurable && rmSync(directory[0]!, { recursive: true, force: true }));
     const [port] = await once(child.stdout, 'data');
     return new BareServer(child, Number(String(port)));
   }

@@ -9,7 +9,7 @@ export interface Chart {
   readonly panels: readonly Row[];
 }
 
-const asCpuTime = (row: Row): Row => ({ ...row, metric: 'cpuUs', limit: 'bare' });
+const asCpuTime = (row: Row): Row => ({ ...row, metric: 'cpuUs', limit: row.limit === 'floor' ? 'floor' : 'bare' });
 
 export const charts = {
   rate: {
@@ -50,7 +50,7 @@ export function chartPicture({ name, title, panels }: Chart, read: () => Results
 
 /** Draws one bar per subject. Each panel has its own scale, which starts at zero. */
 function drawPanel(x: number, y: number, { label, name, metric, limit }: Row, { cases }: Results, colours: Colours): string[] {
-  const fills = { ours: colours.accent, kafka: colours.other, bare: colours.line, disk: colours.line };
+  const fills = { ours: colours.accent, kafka: colours.other, floor: colours.line, bare: colours.line, disk: colours.line };
   const bars = (['ours', 'kafka', ...(limit === undefined ? [] : [limit])] as const)
     .map((subject) => ({ subject, values: valuesOf(cases[name], subject, metric) }))
     .filter(({ values }) => values.length > 0);

@@ -10,6 +10,7 @@ import { readProcessUsage } from '../usage.ts';
 import { runJavaProducer, runKafkaJs } from './clients.ts';
 import { measureFailover } from './failover.ts';
 import type { CaseName, CaseResult, Results, Round, Sample, Subject } from './results.ts';
+import { rowsWithFsync } from './rows.ts';
 import { warmUp } from './warm-up.ts';
 
 export interface Plan {
@@ -37,6 +38,9 @@ const javaRecords = 1_200_000;
  * share. The loads that write much data are last, so that the others do not depend on that data.
  */
 const oneBrokerLoads = { small: 40, idempotent: 8, single: 8, tail: 10, heartbeat: 8, commit: 12, large: 12, backlog: 8 } as const;
+
+/** The loads whose requests a broker writes to disk. */
+const durableLoads: readonly LoadName[] = ['small', 'idempotent', 'single', 'commit', 'large'];
 
 /** Measures all cases. A failed case does not end the run. */
 export async function measureAll(plan: Plan): Promise<Pick<Results, 'cases' | 'failures'>> {
@@ -95,7 +99,7 @@ async function alternate(runners: Runners, { rounds: count, scale, interrupt }: 
     for (const [subject, run] of Object.entries(runners) as [Subject, Runner][]) {
       interrupt.throwIfAborted();
       await flushPageCache();
-      const seconds = subject === 'bare' || subject === 'disk' ? limitSeconds : runSeconds;
+      const seconds = subject === 'bare' || subject === 'disk' || subject === 'kafkaWithFsync' ? limitSeconds : runSeconds;
       round[subject] = await run(Math.max(minRunSeconds, seconds * scale));
     }
     rounds.push(round);
@@ -109,13 +113,17 @@ async function measureLoad({ ours, kafka }: Clusters, load: LoadName, maxWarmupS
     const sessions = await prepareLoad(load, cluster.bootstrap, { replicationFactor, configs });
     return (seconds: number) => runLoad(sessions, cluster.pids, seconds);
   };
-  const bare = await BareServer.start();
+  const isDurable = replicationFactor === 1 && durableLoads.includes(load);
+  const limit = isDurable ? 'floor' : 'bare';
+  const bare = await BareServer.start({ isDurable });
   try {
     const [runOurs, runKafka] = [await prepare(ours), await prepare(kafka)];
     const runners: Runners = { ours: runOurs, kafka: runKafka };
     // The bare server cannot wait for records.
-    if (load !== 'tail') runners.bare = await bare.imitate(await prepareLoad(load, ours.bootstrap, { replicationFactor }));
+    if (load !== 'tail') runners[limit] = await bare.imitate(await prepareLoad(load, ours.bootstrap, { replicationFactor }));
     if (load === 'single') runners.withoutFsync = await prepare(ours, { 'flush.mode': 'os' });
+    if (replicationFactor === 1 && rowsWithFsync.some(({ name }) => name === load))
+      runners.kafkaWithFsync = await prepare(kafka, { 'flush.messages': '1' });
     if (load === 'single' || load === 'large') runners.disk = load === 'single' ? measureSyncedOverwrite : measureSyncedAppends;
 
     const kafkaWarmup = await warmUp(maxWarmupSeconds * plan.scale, async (seconds) => {
@@ -124,7 +132,7 @@ async function measureLoad({ ours, kafka }: Clusters, load: LoadName, maxWarmupS
     });
     await flushPageCache();
     await runOurs(Math.max(3, maxWarmupSeconds / 3) * plan.scale);
-    for (const run of [runners.withoutFsync, runners.bare]) await run?.(limitSeconds * plan.scale);
+    for (const run of [runners.withoutFsync, runners.kafkaWithFsync, runners[limit]]) await run?.(2 * plan.scale);
     return { ...(await alternate(runners, plan)), kafkaWarmup };
   } finally {
     bare.stop();

@@ -2,7 +2,7 @@ import { loads, partitionCount } from '../load/loads.ts';
 import { formatMedian, formatNumber } from '../statistics.ts';
 import { type Chart, charts, chartWidth } from './charts.ts';
 import { type Metric, programNames, type Results, ratiosOf } from './results.ts';
-import { formatValues, type Row, rows } from './rows.ts';
+import { formatValues, type Row, rows, rowsWithFsync } from './rows.ts';
 import { checkTargets } from './targets.ts';
 
 /** Writes docs/operating/performance.md. Every number about performance comes from the results. */
@@ -11,7 +11,7 @@ export function renderPerformancePage(results: Results): string {
   const table = (...shown: readonly Row[]) => comparisonTable(results, shown);
   const withCpuTime = (row: Row, per = 'request'): Row[] => [
     row,
-    { label: `… CPU time per ${per}`, name: row.name, metric: 'cpuUs', limit: 'bare' },
+    { label: `… CPU time per ${per}`, name: row.name, metric: 'cpuUs', limit: row.limit === 'floor' ? 'floor' : 'bare' },
   ];
   const embedded = (label: string, metric: Metric) => `| ${label} | ${formatValues(results, { name: 'embedded', metric }, 'ours')} |`;
   return `# Performance
@@ -41,6 +41,11 @@ One connection sends one small request at a time.
 ${table(rows.latency, { ...rows.latency, label: '… p99', metric: 'p99Ms' })}
 
 With \`flush.mode=os\`, our broker skips the fsync, and its p50 is ${formatValues(results, rows.latency, 'withoutFsync')}. The disk needs ${formatValues(results, rows.latency, 'disk')} for a synced overwrite of 4 KiB.
+
+### If Apache Kafka fsyncs too
+Here, the topic in Apache Kafka has \`flush.messages=1\`. It then fsyncs each request on its own.
+
+${table(...rowsWithFsync)}
 
 ### Real clients
 These clients use much of the CPU time themselves, so they limit the rate. Records have 100 B.
@@ -86,7 +91,7 @@ ${checkTargets(cases)
 - **The load generator** sends prepared requests to ${partitionCount} partitions, and checks every error code. It needs ${formatValues(results, { name: 'small', metric: 'generatorCpuUs' }, 'ours')} of CPU time per small request.
 - **Rounds:** a round measures the programs in turn, and each case has ${Object.values(cases)[0]?.rounds.length}. Tables show the median and the range. A ratio is our value divided by Kafka's in the same round.
 - **CPU time** is that of all brokers, with all their threads.
-- **Limits:** the bare server is a \`node:net\` server that answers each request with a prepared response. The disk's rate is that of appends, with an \`fdatasync\` after each 256 KiB.
+- **Limits:** the bare server is a \`node:net\` server that answers each request with a prepared response. The durable server first computes a checksum, and commits the requests to disk in groups. The disk's rate is that of appends, with an \`fdatasync\` after each 256 KiB.
 - **The page cache is flushed between runs,** so that Kafka's dirty pages do not delay our fsyncs. Kafka's numbers therefore exclude most of its disk writes.
 - **Warm-up:** our brokers run each load for a few seconds. Apache Kafka runs each load of the generator until its rate stops rising, within a time limit. ${describeWarmups(results)}
 ${failures.map((failure) => `- **Failed:** ${failure}\n`).join('')}
@@ -105,8 +110,8 @@ npm run benchmark load -- small   # one load, in seconds
 function comparisonTable(results: Results, shown: readonly Row[]): string {
   const lines = shown.map((row) => {
     const limit = row.limit === undefined ? '' : formatValues(results, row, row.limit);
-    const ratio = formatMedian(ratiosOf(results.cases[row.name], 'kafka', row.metric));
-    const values = [formatValues(results, row, 'ours'), formatValues(results, row, 'kafka'), ratio];
+    const ratio = formatMedian(ratiosOf(results.cases[row.name], row.against ?? 'kafka', row.metric));
+    const values = [formatValues(results, row, 'ours'), formatValues(results, row, row.against ?? 'kafka'), ratio];
     return [row.label, ...values, limit && `${programNames[row.limit!]}: ${limit}`];
   });
   const columns = lines.some((cells) => cells.at(-1) !== '') ? 5 : 4;

@@ -6,10 +6,16 @@ import type { LoadName } from '../load/loads.ts';
 /** The committed results, relative to the repository. The performance page, its charts and a part of the README come from this file. */
 export const resultsPath = 'benchmarks/results.json';
 
-export const programNames = { ours: 'kafka-lite-cluster', kafka: 'Apache Kafka', bare: 'bare server', disk: 'disk' } as const;
+export const programNames = {
+  ours: 'kafka-lite-cluster',
+  kafka: 'Apache Kafka',
+  floor: 'durable server',
+  bare: 'bare server',
+  disk: 'disk',
+} as const;
 
-/** What a round measures in turn. `withoutFsync` is our broker with `flush.mode=os`. */
-export type Subject = keyof typeof programNames | 'withoutFsync';
+/** What a round measures in turn. `withoutFsync` is our broker with `flush.mode=os`, and `kafkaWithFsync` has `flush.messages=1`. */
+export type Subject = keyof typeof programNames | 'withoutFsync' | 'kafkaWithFsync';
 
 export type Metric = keyof LoadResult | 'startMs' | 'residentMb' | 'waitMs' | 'importMs' | 'startAgainMs' | 'resetMs';
 export type Sample = Readonly<Partial<Record<Metric, number>>>;

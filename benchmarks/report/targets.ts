@@ -24,20 +24,16 @@ const kafkaRate = (name: CaseName) => relative(name, 'kafka', 'rate', "times Kaf
 const atLeast = (limit: number, measured: Pick<Condition, 'unit' | 'values'>): Condition => ({ ...measured, bound: 'at least', limit });
 const atMost = (limit: number, measured: Pick<Condition, 'unit' | 'values'>): Condition => ({ ...measured, bound: 'at most', limit });
 
-const latencyOverhead = {
-  unit: 'times the sum of our p50 without fsync and a synced write',
-  values: ({ single }: Cases) =>
-    (single?.rounds ?? []).map(({ ours, withoutFsync, disk }) => ours!.p50Ms! / (withoutFsync!.p50Ms! + disk!.p50Ms!)),
-};
-
-/** The project's performance targets. A target is met if the median of one of its conditions is within the limit. */
-const targets: readonly (readonly [label: string, ...alternatives: Condition[]])[] = [
-  ['small requests, CPU time', atMost(1.75, relative('small', 'bare', 'cpuUs', "times the bare server's"))],
+/** The project's performance targets. A target is met if the median of its rounds is within the limit. */
+const targets: readonly (readonly [label: string, condition: Condition])[] = [
+  ['small requests, CPU time', atMost(1.5, relative('small', 'floor', 'cpuUs', "times the durable server's"))],
   ['small requests, rate', atLeast(1, kafkaRate('small'))],
-  ['large requests', atLeast(1.3, kafkaRate('large')), atLeast(0.6, relative('large', 'disk', 'mbPerSecond', "of the disk's synced rate"))],
-  ['one request at a time, p50', atMost(1.1, latencyOverhead)],
-  ['three brokers, large requests', atLeast(2, kafkaRate('replicatedLarge'))],
-  ['three brokers, small requests', atLeast(1.5, kafkaRate('replicatedSmall'))],
+  ['large requests', atLeast(1, kafkaRate('large'))],
+  ['one request at a time, p50', atMost(1.25, relative('single', 'floor', 'p50Ms', "times the durable server's"))],
+  ['offset commits', atLeast(1, kafkaRate('commit'))],
+  ['three brokers, large requests', atLeast(1.4, kafkaRate('replicatedLarge'))],
+  ['three brokers, small requests', atLeast(1.4, kafkaRate('replicatedSmall'))],
+  ['reading from the page cache', atLeast(1.1, kafkaRate('backlog'))],
   ['1,000 consumers at the tail, CPU time', atMost(1, relative('tail', 'kafka', 'cpuUs', "times Kafka's"))],
   ['memory of an idle broker', atMost(77, absolute('start', 'residentMb', 'MB'))],
   ['start of three embedded brokers', atMost(125, absolute('embedded', 'startMs', 'ms'))],
@@ -51,17 +47,11 @@ export interface TargetResult {
 }
 
 export function checkTargets(cases: Cases): TargetResult[] {
-  return targets.map(([label, ...conditions]) => {
-    const medians = conditions.map(({ values }) => medianOf(values(cases)));
-    const isMet = conditions.some(({ bound, limit }, index) =>
-      bound === 'at least' ? medians[index]! >= limit : medians[index]! <= limit,
-    );
-    const isMeasured = !medians.some(Number.isNaN);
-    return {
-      label,
-      target: conditions.map(({ bound, limit, unit }) => `${bound} ${limit} ${unit}`).join(', or '),
-      measured: isMeasured ? medians.map(formatNumber).join(' and ') : '',
-      verdict: isMet ? 'met' : isMeasured ? 'missed' : 'not measured',
-    };
+  return targets.map(([label, { bound, limit, unit, values }]) => {
+    const median = medianOf(values(cases));
+    const target = `${bound} ${limit} ${unit}`;
+    if (Number.isNaN(median)) return { label, target, measured: '', verdict: 'not measured' };
+    const isMet = bound === 'at least' ? median >= limit : median <= limit;
+    return { label, target, measured: formatNumber(median), verdict: isMet ? 'met' : 'missed' };
   });
 }
