@@ -40,6 +40,21 @@ test.runIf(hasDescriptors)('direct reads bypass the stream, keep their bytes, an
   expect(onStreamData).not.toHaveBeenCalled();
 });
 
+test('a socket that is paused in the event in which it starts to read directly stops reading', async () => {
+  const [client, accepted] = await connectedPair();
+  let receivedBytes = 0;
+  accepted.once('data', () => {
+    readDirectly(accepted, ({ length }) => void (receivedBytes += length));
+    accepted.pause();
+  });
+
+  client.write(Buffer.alloc(16 * 1024 * 1024));
+  await once(accepted, 'pause');
+  await new Promise((resolve) => setTimeout(resolve, 100));
+
+  expect(receivedBytes).toBeLessThanOrEqual(64 * 1024);
+});
+
 test('direct writes stay in order with those of the stream when the socket is full', async () => {
   const [client, accepted] = await connectedPair();
   const sent = Array.from({ length: 300 }, () => randomBytes(100_000));

@@ -31,7 +31,11 @@ export function readDirectly(socket: Socket, onData: (bytes: Buffer) => void): v
   if (buffer === undefined || callback === undefined || fields._handle?.useUserBuffer === undefined) return;
   const shared = (readBuffer ??= Buffer.allocUnsafeSlow(readBytes));
   fields[buffer] = shared;
-  fields[callback] = (length: number) => onData(copyOf(shared, length));
+  fields[callback] = (length: number) => {
+    onData(copyOf(shared, length));
+    // False stops the reading. After its last `data` event, the stream starts to read once more, even if it was paused.
+    return !socket.isPaused();
+  };
   fields._handle.useUserBuffer(shared);
 }
 
