@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { DurationHistogram } from '#platform';
+import { DiskError, DurationHistogram } from '#platform';
 import { KafkaError } from '#protocol';
 import { CorruptLogError } from '../index.ts';
 import { batchOf, createLog, openDirectory, startWorld, topicId, waitForDisk } from '../testing.ts';
@@ -150,6 +150,35 @@ test.each(['ENOSPC', 'EDQUOT'])('if there is no space for the journal (%s), the 
 
   expect(log.flushedOffset).toBe(3n);
   expect(await contentAfterPowerFailure(world)).toEqual(['0:first', '1:b', '2:c']);
+});
+
+test('a frame that is complete on disk although its write has failed does not hide the frames after it', async () => {
+  const world = startWorld();
+  let [fails, hangs] = [false, false];
+  delaySyncs(world, 'journal.0', async () => (hangs && world.disk.stat(journalFiles[1]!) ? new Promise(() => {}) : undefined));
+  const { open } = world.disk;
+  world.disk.open = (path, mode) => {
+    const file = open.call(world.disk, path, mode);
+    const write = file.writeInBackground.bind(file);
+    file.writeInBackground = async (...parameters) => {
+      await write(...parameters);
+      if (fails && path.includes('journal')) throw new DiskError('ENOSPC', path, 'no space for the zeros after the frame');
+    };
+    return file;
+  };
+  const { log } = await journaledLog(world);
+  // The first file has space for 8 blocks. The failed frame takes the last one, and the next frame needs two.
+  for (let offset = 1; offset <= 7; offset++) await produce(log, `record ${offset}`);
+  fails = true;
+  await produce(log, 'failed in the journal');
+  fails = false;
+  await world.clock.advance(20_000);
+  // After a switch, the first file stays valid until its erased header is on disk.
+  hangs = true;
+
+  await produce(log, 'x'.repeat(5000));
+
+  expect(await contentAfterPowerFailure(world)).toHaveLength(10);
 });
 
 test('a clean shutdown leaves no journal', async () => {

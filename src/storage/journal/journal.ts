@@ -79,6 +79,7 @@ export class Journal {
   #addedDeletions = 0;
   #running: Commit | undefined;
   #isCommitting = false;
+  #hasFailedFrame = false;
   /** Whether anything was added since the last commit has started. */
   #isDirty = false;
   #isSyncingEarly = false;
@@ -235,7 +236,8 @@ export class Journal {
   async #writeFrame(logs: ReadonlyMap<JournaledLog, bigint>): Promise<void> {
     // After the journal was removed, the records are in the log files.
     if (this.#frame.isEmpty || !this.#isStarted) return;
-    if (this.#other.isUnused && this.#isActiveFull()) this.#changeFile();
+    // Overwrite a failed frame first. If it is complete on disk, recovery would reject the other file for repeating its sequence number.
+    if (this.#other.isUnused && this.#isActiveFull() && !this.#hasFailedFrame) this.#changeFile();
     const file = this.#active;
     [this.#frame, this.#writtenFrame] = [this.#writtenFrame, this.#frame];
     const frame = this.#writtenFrame.finish(this.#sequence);
@@ -244,9 +246,11 @@ export class Journal {
     try {
       await this.#measure(() => file.append(frame));
     } catch (error) {
+      this.#hasFailedFrame = true;
       this.#repeatTruncations(frame);
       throw error;
     }
+    this.#hasFailedFrame = false;
     this.#sequence++;
   }
 

@@ -77,9 +77,9 @@ export function outdatedJournal(path: string, logName: string): Finding {
   return { kind: 'outdatedJournal', path, detail: `${path} may have records that cannot be restored into ${logName}`, files: [path] };
 }
 
-/** A crash can leave only the frame that was being written, and the remains of a failed write. */
+/** A crash can tear only the frame that was being written. A later frame proves that the first one had been acknowledged. */
 function kindOf(unusableFrames: number): Finding['kind'] {
-  return unusableFrames > 2 ? 'corruptJournal' : 'tornJournal';
+  return unusableFrames > 1 ? 'corruptJournal' : 'tornJournal';
 }
 
 function firstFrameBytes(file: DiskFile): number {
