@@ -229,7 +229,7 @@ describe('groups', () => {
       expect((await request('GET', '/v1/topics/shared/groups')).body).toMatchObject({
         groups: [
           { group: 'both', state: 'Empty', members: 0, lag: 2, lagSeconds: expect.any(Number) },
-          { group: 'new-member', state: 'Stable', members: 1, lag: 0 },
+          { group: 'new-member', state: 'Stable', members: 1, lag: null },
         ],
         total: 2,
       });

@@ -48,11 +48,15 @@ describe.each(['broker', 'gateway'])('the registry of a %s', (server) => {
 
     expect(await post(`${subject}/versions`, { schema: '{"type": "string"}' })).toEqual({ id: 1, version: 1, ...content });
 
-    expect(await registryClient(() => urlOf(cluster, 2)).get('/schemas/ids/1')).toEqual(content);
+    expect(await registryClient(() => urlOf(cluster, 2)).get('/schemas/ids/1')).toEqual({
+      ...content,
+      subject: version.subject,
+      version: 1,
+    });
     for (const name of ['1', 'latest', '-1']) expect(await get(`${subject}/versions/${name}`)).toEqual(version);
     expect([await post(subject, { schema: '"string"' }), await get('/schemas')]).toEqual([version, [version]]);
     expect([await get(`${subject}/versions/1/schema`), await get('/schemas/ids/1/schema')]).toEqual(['string', 'string']);
-    expect(await get('/schemas/ids/1?fetchMaxId=true')).toEqual({ ...content, maxId: 1 });
+    expect(await get('/schemas/ids/1?fetchMaxId=true')).toEqual({ ...content, subject: version.subject, version: 1, maxId: 1 });
     expect(await get('/schemas/ids/1/subjects')).toEqual([version.subject]);
     expect(await get('/schemas/ids/1/versions')).toEqual([{ subject: version.subject, version: 1 }]);
     expect([await get(`/schemas/guids/${guid}`), await get(`/schemas/guids/${guid}/ids`)]).toEqual([content, [{ context: '.', id: 1 }]]);
