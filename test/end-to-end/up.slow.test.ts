@@ -227,5 +227,5 @@ test('a broker of `up` can be stopped, paused and isolated over HTTP, and works 
   }
 
   await change(1, { state: 'paused' });
-  expect(await stopped(program)).toBe(0);
+  expect(await stopped(program), program.output + program.errors).toBe(0);
 }, 120_000);

@@ -205,7 +205,9 @@ export class NodeConnection extends ConnectionEvents implements Connection {
     // Reset the socket to its initial state, neither flowing nor paused. The HTTP or TLS server then starts reading.
     socket.pause();
     (socket as { readableFlowing: boolean | null }).readableFlowing = null;
-    if (unread.length > 0) socket.unshift(unread);
+    // With an injected delay, the peer may have left before its bytes are handled. An ended stream throws if it gets them back.
+    if (socket.readableEnded) socket.destroy();
+    else if (unread.length > 0) socket.unshift(unread);
     return socket;
   }
 
