@@ -109,7 +109,7 @@ export class DirectoryCheckpoints {
         await clock.scheduler.forEach(changed, (log) => guarded(() => log.saveEpochs()));
       },
     });
-    this.logStartOffsets = saved(logStartOffsetFile, (log) => undefinedIfZero(log.logStartOffset), { isStamped: true });
+    this.logStartOffsets = saved(logStartOffsetFile, (log) => undefinedIfZero(log.segments.logStartOffsetToSave), { isStamped: true });
     this.highWatermarks = saved(highWatermarkFile, (log) => (log.segments.hasFiles ? log.highWatermark : undefined));
     this.cleanedOffsets = saved(cleanedOffsetFile, (log) => log.compaction.cleanedOffset);
     this.purgedTombstones = saved(purgedTombstonesFile, (log) => undefinedIfZero(log.purgedTombstones.endOffset), { isStamped: true });

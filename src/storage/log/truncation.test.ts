@@ -329,6 +329,19 @@ describe('a follower whose next records were deleted on the leader', () => {
     expect(await contentOf(restarted)).toEqual(['500:a']);
   });
 
+  test('a power failure while the log starts again at a lower offset does not look like missing records', async () => {
+    const { world, directory, log } = await createFollowerLog();
+    await log.truncateFullyAndStartAt(500n);
+    const { syncDirectory } = world.disk;
+    world.disk.syncDirectory = (path) => (path === log.directory ? new Promise(() => {}) : syncDirectory.call(world.disk, path));
+
+    log.truncateFullyAndStartAt(400n).catch(() => {});
+    await directory.checkpoint();
+    await waitForDisk();
+
+    expect(await reopenAfterCrash(world)).toMatchObject({ logStartOffset: 500n, logEndOffset: 500n, failure: undefined });
+  });
+
   test("an append fails with LogStartWithinBatchError if the leader's log start offset is within a batch", async () => {
     const { log } = await createFollowerLog();
     await log.truncateFullyAndStartAt(502n);

@@ -78,6 +78,8 @@ export class Segments {
   #logStartOffset: bigint;
   /** The log start offset in the checkpoint file. Only segments below it may be deleted. */
   #savedLogStartOffset: bigint;
+  /** After a truncation has lowered the log start offset, the earlier one, until the removal of the old segments is durable. */
+  #startOfOldSegments = 0n;
   #logStartEpoch: number;
   #logEndOffset: bigint;
   /** The open log file of the active segment; undefined if a new log has no files yet. */
@@ -134,6 +136,11 @@ export class Segments {
   /** The first offset that clients can read. */
   get logStartOffset(): bigint {
     return this.#logStartOffset;
+  }
+
+  /** The log start offset for the checkpoint. If it were below the first segment on disk, recovery would report missing records. */
+  get logStartOffsetToSave(): bigint {
+    return this.#startOfOldSegments > this.#logStartOffset ? this.#startOfOldSegments : this.#logStartOffset;
   }
 
   /** No record that the log start offset has deleted had a higher leader epoch. Recovery recognizes later records with the same offsets by it. */
@@ -388,6 +395,7 @@ export class Segments {
     this.#assertNotReplacingAbove(-1n);
     const epoch = this.#epochBefore(this.#logEndOffset);
     this.#truncate(0, offset, () => {});
+    if (offset < this.#logStartOffset) this.#startOfOldSegments = this.logStartOffsetToSave;
     this.#setLogStart(offset, epoch);
     this.#savedLogStartOffset = offset;
     this.#runOrGoOffline(() => this.#snapshots.remove(() => true));
@@ -693,6 +701,12 @@ export class Segments {
     const toShorten = new Map(this.#toShorten);
     const toDelete = this.#toDelete;
     const fresh = this.#list.filter((segment) => segment.isFresh);
+    const start = this.#logStartOffset;
+    if (this.#startOfOldSegments > start) {
+      await this.#syncDirectory();
+      // Another truncation may have lowered the start again.
+      if (!this.#isClosed) this.#startOfOldSegments = start;
+    }
     // A log file must not be shortened while it is being written.
     for (const file of logFiles) await file.settle();
     await saveTruncation();
