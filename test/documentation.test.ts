@@ -216,7 +216,7 @@ test('every flag in the text of a documentation page belongs to a kafka-lite-clu
     const scripts = npmScriptsIn(text).flatMap((name) => [...flagsOfScript(name)]);
     const programs = [...text.matchAll(/\bnode ([\w/-]+\.ts)/g)].flatMap(([, path]) => [...flagsOfProgram(path!)]);
     const ofTools = Object.entries(tools).flatMap(([name, tool]) =>
-      typeof tool === 'string' || !text.includes(name) ? [] : tool.options.split(' ').map((option) => `--${option.replace('=', '')}`),
+      !text.includes(name) ? [] : tool.options.split(' ').map((option) => `--${option.replace('=', '')}`),
     );
     const known = new Set([...ours, ...scripts, ...programs, ...ofTools, ...Object.keys(thirdPartyFlags)]);
     const flags = inlineCodeIn(text)

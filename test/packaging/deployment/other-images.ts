@@ -100,7 +100,7 @@ export function testOtherImages(setUp: () => { image: Image; network: SimulatedN
       expect(await enter('sh', '-c', 'exit 7')).toMatchObject({ code: 7 });
       expect(await enter('--version')).toMatchObject({ code: 0, stdout: expect.stringMatching(/^\d+\.\d+/) });
       expect(await enter('tail', '--help')).toMatchObject({ code: 0, stdout: expect.stringContaining('kafka-lite-cluster tail') });
-      expect(await enter('kafka-log-dirs.sh')).toMatchObject({ code: 1, stderr: expect.stringContaining('kafka-lite-cluster doctor') });
+      expect(await enter('kafka-log-dirs.sh')).toMatchObject({ code: 1, stderr: expect.stringContaining('kafka-lite-cluster topic') });
       expect(await enter('kafka-topics', '--zookeeper', 'zookeeper:2181', '--list')).toMatchObject({
         code: 1,
         stderr: expect.stringContaining('--bootstrap-server kafka:9092'),

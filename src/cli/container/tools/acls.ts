@@ -13,7 +13,6 @@ const clusterResource: AclResource = { resourceType: 'cluster', resourceName: cl
 /** `kafka-acls --add` and `--list`. */
 export const aclsTool: Tool = {
   options: `${clusterOptions} authorizer-properties= add list force topic= group= transactional-id= cluster resource-pattern-type= operation= producer consumer idempotent allow-principal= allow-host= deny-principal= deny-host=`,
-  ownCommand: 'acl',
   async run(args) {
     const action = args.action({ add, list });
     return connect(args, (cluster) => action(cluster, args));

@@ -13,7 +13,6 @@ import { parseCount, type Tool, UnsupportedError } from './tool.ts';
 /** `kafka-broker-api-versions`. Like Kafka's, it does not wait for the cluster, and succeeds if the bootstrap server responds. */
 export const apiVersionsTool: Tool = {
   options: clusterOptions,
-  ownCommand: 'doctor',
   async run(args) {
     await withCluster(await clusterFlagsOf(args), async (cluster) => {
       const brokers = (await describeBrokers(cluster)).brokers.filter(({ isFenced }) => !isFenced);
@@ -45,7 +44,6 @@ async function formatApiVersions(cluster: Cluster, broker: number): Promise<stri
 /** `kafka-cluster cluster-id`. */
 export const clusterTool: Tool = {
   options: `${clusterOptions} b= config= c=`,
-  ownCommand: 'cluster',
   async run(args) {
     if (args.words[0] !== 'cluster-id') throw new UnsupportedError('any action but cluster-id');
     const commandConfig = args.get('command-config', 'config', 'c');
@@ -58,7 +56,6 @@ export const clusterTool: Tool = {
 /** `kafka-consumer-groups --list`. */
 export const groupsTool: Tool = {
   options: `${clusterOptions} list`,
-  ownCommand: 'group',
   async run(args) {
     args.require('list');
     return connect(args, async (cluster) => {
@@ -70,7 +67,6 @@ export const groupsTool: Tool = {
 /** `kafka-metadata-quorum describe --status`. */
 export const quorumTool: Tool = {
   options: `${clusterOptions} status`,
-  ownCommand: 'quorum',
   async run(args) {
     if (args.words[0] !== 'describe' || !args.has('status')) throw new UnsupportedError('any action but describe --status');
     return connect(args, async (cluster) => {
@@ -101,7 +97,6 @@ export const quorumTool: Tool = {
 /** Confluent's `cub kafka-ready BROKERS SECONDS` and `cub zk-ready`. */
 export const cubTool: Tool = {
   options: 'b= bootstrap_broker_list= z= zookeeper_connect= c= config=',
-  ownCommand: 'doctor',
   async run(args) {
     const [action, brokers, seconds] = args.words;
     if (action === 'zk-ready') return void printNotice('note: these brokers do not use ZooKeeper, so there is nothing to wait for.');

@@ -39,7 +39,6 @@ const sources: Readonly<Record<number, string>> = {
 /** `kafka-configs`. */
 export const configsTool: Tool = {
   options: `${clusterOptions} zookeeper= alter describe all entity-type= entity-name= entity-default add-config= delete-config= ${kinds.join('= ')}=`,
-  ownCommand: 'config',
   async run(args) {
     const action = args.action({ alter, describe });
     const entity = entityOf(args);

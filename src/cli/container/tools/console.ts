@@ -22,7 +22,6 @@ const printedParts = {
 /** `kafka-console-producer`. */
 export const producerTool: Tool = {
   options: `${clusterOptions} broker-list= producer.config= topic= property= reader-property= sync`,
-  ownCommand: 'produce',
   async run(args) {
     const topic = args.require('topic');
     const properties = propertiesOf(args, ['parse.key', 'key.separator']);
@@ -42,7 +41,6 @@ export const producerTool: Tool = {
 /** `kafka-console-consumer`. */
 export const consumerTool: Tool = {
   options: `${clusterOptions} consumer.config= topic= group= partition= offset= from-beginning max-messages= timeout-ms= isolation-level= property= formatter-property=`,
-  ownCommand: 'consume',
   async run(args) {
     const topic = args.require('topic');
     const [group, partition, offset, count] = ['group', 'partition', 'offset', 'max-messages'].map((option) => args.get(option));

@@ -6,12 +6,16 @@ import { aclsTool } from './acls.ts';
 import { apiVersionsTool, clusterTool, cubTool, groupsTool, quorumTool } from './cluster.ts';
 import { configsTool } from './configs.ts';
 import { consumerTool, producerTool } from './console.ts';
+import { findOwnCommand, ownCommands } from './own-commands.ts';
 import { serverStartTool, storageTool } from './server.ts';
 import { type Tool, ToolArguments, UnsupportedError } from './tool.ts';
 import { topicsTool } from './topics.ts';
 
-/** The tools of other Kafka images. A string is the command of this program that replaces an unsupported tool. */
-export const tools: Readonly<Record<string, Tool | string>> = {
+/** The release of Apache Kafka whose tools these imitate. */
+const kafkaVersion = '4.4.0';
+
+/** The tools of other Kafka images that work here. The other tools in {@link ownCommands} only name our command. */
+export const tools: Readonly<Record<string, Tool>> = {
   cub: cubTool,
   'kafka-acls': aclsTool,
   'kafka-broker-api-versions': apiVersionsTool,
@@ -24,13 +28,6 @@ export const tools: Readonly<Record<string, Tool | string>> = {
   'kafka-server-start': serverStartTool,
   'kafka-storage': storageTool,
   'kafka-topics': topicsTool,
-  'kafka-delete-records': '',
-  'kafka-features': '',
-  'kafka-get-offsets': 'consume',
-  'kafka-leader-election': '',
-  'kafka-log-dirs': 'doctor',
-  'kafka-reassign-partitions': '',
-  'kafka-run-class': '',
 };
 
 /**
@@ -43,15 +40,20 @@ export async function runTool(
   runOwn: (args: readonly string[]) => Promise<ExitCode>,
 ): Promise<ExitCode> {
   if (name === undefined) {
-    print(`${Object.keys(tools).join('\n')}\n`);
+    print(`${Object.keys(ownCommands).join('\n')}\n`);
     return exitCodes.ok;
   }
-  const tool = Object.hasOwn(tools, name) ? tools[name]! : '';
-  const advice = ['See: kafka-lite-cluster', typeof tool === 'string' ? tool : tool.ownCommand, '--help'].filter(Boolean).join(' ');
-  if (typeof tool === 'string') throw new CliError(`${name} is not supported in this image. ${advice}`);
+  // Some health checks only ask for the version.
+  if (args.includes('--version') || args.includes('-version')) {
+    print(`${kafkaVersion}\n`);
+    return exitCodes.ok;
+  }
+  const advice = `Use: ${findOwnCommand(name, args)}`;
+  if (!Object.hasOwn(tools, name)) throw new CliError(`${name} is not supported in this image. ${advice}`);
+  const tool = tools[name]!;
   const options = `Options of ${name} in this image: ${tool.options.replace(/[^ =]+/g, (option) => (option.length > 1 ? `--${option}` : `-${option}`))}`;
   if (args.includes('--help')) {
-    print(`${options}\n${advice}\n`);
+    print(`${options}\nFor everything else, see: kafka-lite-cluster --help\n`);
     return exitCodes.ok;
   }
   // The timers of a tool that waits for a broker do not keep the process alive.

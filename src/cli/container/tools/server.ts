@@ -9,7 +9,6 @@ const generatedFiles = /^\/(etc\/kafka|opt(\/bitnami)?\/kafka\/config)(\/kraft)?
 /** `kafka-server-start FILE`. */
 export const serverStartTool: Tool = {
   options: 'override=',
-  ownCommand: 'broker',
   async run(args) {
     const files = args.words.filter((file) => !generatedFiles.test(file) || nodePlatform().disk.stat(file) !== undefined);
     return ['broker', ...files.map((file) => `--properties=${file}`), ...args.all('override').map((setting) => `--config=${setting}`)];
@@ -19,7 +18,6 @@ export const serverStartTool: Tool = {
 /** `kafka-storage random-uuid` and `format`. */
 export const storageTool: Tool = {
   options: 't= cluster-id= c= config= g ignore-formatted s standalone N no-initial-controllers r= release-version= S= add-scram=',
-  ownCommand: 'broker',
   async run(args) {
     const [action] = args.words;
     if (action === 'random-uuid') return void print(`${nodePlatform().random.uuid()}\n`);

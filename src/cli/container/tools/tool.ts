@@ -4,8 +4,6 @@ import { CliError } from '../../cli-error.ts';
 export interface Tool {
   /** The supported options, without dashes and separated by spaces. An option that takes a value ends with `=`. */
   readonly options: string;
-  /** The command of this program for everything that the tool does not support. */
-  readonly ownCommand: string;
   /** @returns the arguments of a command of this program that does the rest of the work, if there is one */
   run(args: ToolArguments): Promise<readonly string[] | undefined>;
 }

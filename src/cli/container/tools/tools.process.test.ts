@@ -118,13 +118,13 @@ describe("Kafka's tools with a running broker", { timeout: 60_000 }, () => {
   test.each([
     [
       'kafka-topics --create --topic a --replica-assignment 1',
-      '--replica-assignment is not supported in this image. See: kafka-lite-cluster topic',
+      '--replica-assignment is not supported in this image. Use: kafka-lite-cluster topic create a --bootstrap-server=localhost:',
     ],
     ['kafka-topics --alter --topic a --config retention.ms=1', '--config without --create is not supported'],
     ['kafka-topics --create --topic a --topic b', '--topic is given more than once'],
     ['kafka-topics --de --topic a', '--de is not supported'],
     ['kafka-topics --list --delete', 'Use exactly one of --list, --create'],
-    ['kafka-log-dirs --describe', 'kafka-log-dirs is not supported in this image. See: kafka-lite-cluster doctor'],
+    ['kafka-log-dirs --describe', 'kafka-log-dirs is not supported in this image. Use: kafka-lite-cluster topic describe'],
   ])('%s fails, and says why', async (line, message) => {
     expect(await tool(line)).toMatchObject({ code: 1, output: '', errors: expect.stringContaining(message) });
   });

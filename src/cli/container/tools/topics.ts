@@ -24,7 +24,6 @@ const partitionFilters: Readonly<Record<string, (partition: DescribedPartition) 
 /** `kafka-topics`. */
 export const topicsTool: Tool = {
   options: `${clusterOptions} zookeeper= list create describe alter delete topic= partitions= replication-factor= config= if-exists if-not-exists exclude-internal ${Object.keys(partitionFilters).join(' ')}`,
-  ownCommand: 'topic',
   async run(args) {
     const action = args.action({ list, create, describe, alter, delete: remove });
     // Kafka also rejects this, and ignoring it would hide that the setting has not changed.
