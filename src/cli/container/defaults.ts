@@ -21,7 +21,7 @@ export function refuseCommands(setUp: SetUp): void {
     if (setUp.variable(variable) === undefined) continue;
     setUp.refuse(
       `${variable}: this image runs no commands from variables. Remove it, and set the value:`,
-      `${setUp.sourceOf(setting)}: ...`,
+      `${setUp.variableOf(setting)}: ...`,
     );
   }
 }
@@ -31,7 +31,7 @@ export function fillNodeId(setUp: SetUp): void {
   if (setUp.get('node.id') !== undefined || setUp.get('broker.id') !== undefined) return;
   const voters = splitList(setUp.get('controller.quorum.voters'));
   if (voters.length > 1 || setUp.get('process.roles') === 'broker' || setUp.get('controller.quorum.bootstrap.servers')?.includes(','))
-    setUp.refuse('The cluster has several nodes, but this one has no id. Give each node its own:', `${setUp.sourceOf('node.id')}: ...`);
+    setUp.refuse('The cluster has several nodes, but this one has no id. Give each node its own:', `${setUp.variableOf('node.id')}: ...`);
   setUp.fill('node.id', /^\d+(?=@)/.exec(voters[0] ?? '')?.[0] ?? '1', source);
 }
 
@@ -67,7 +67,7 @@ export function warnAboutLocalAddress(setUp: SetUp): void {
   const { host, port } = setUp.interBrokerAddress();
   if (hosts.length < 2 || hosts.some(isLoopback) || !isLoopback(host) || setUp.get('process.roles') === 'controller') return;
   setUp.notes.push(
-    `brokers in other containers cannot reach ${host}:${port}. Add a listener with the name of this service to ${setUp.sourceOf('listeners')} and ${setUp.sourceOf('advertised.listeners')}, and name it in ${setUp.sourceOf('inter.broker.listener.name')}.`,
+    `brokers in other containers cannot reach ${host}:${port}. Add a listener with the name of this service to ${setUp.variableOf('listeners')} and ${setUp.variableOf('advertised.listeners')}, and name it in ${setUp.variableOf('inter.broker.listener.name')}.`,
   );
 }
 

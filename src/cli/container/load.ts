@@ -28,6 +28,6 @@ export async function loadContainerSettings(flags: BrokerFlags, host: HostEnviro
       lateRefusal: presence?.otherBroker.then(zooKeeper!.refuse),
       leave: () => presence?.leave().finally(keepProcessAlive()),
     };
-  if (zooKeeper?.hasSignOfOthers) await presence!.whenRegistered(zooKeeperTimeoutMs).finally(keepProcessAlive());
+  if (zooKeeper?.isOneOfSeveral) await presence!.whenRegistered(zooKeeperTimeoutMs).finally(keepProcessAlive());
   throw refusal;
 }

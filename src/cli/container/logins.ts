@@ -174,7 +174,7 @@ function checkVerifier(setUp: SetUp, listener: SaslListener, mechanism: string, 
   if (handler !== undefined && allowsUnsignedTokens) return;
   setUp.refuse(
     `OAUTHBEARER would accept unsigned tokens, so every client could log in as every user. Remove it from ${setUp.sourceOf('sasl.enabled.mechanisms')}, or add the keys of your identity provider:`,
-    `${setUp.sourceOf('sasl.oauthbearer.jwks.endpoint.url')}: https://...`,
+    `${setUp.variableOf('sasl.oauthbearer.jwks.endpoint.url')}: https://...`,
   );
 }
 

@@ -72,8 +72,13 @@ export class SetUp {
 
   /** The variable, file or flag that a setting comes from. For a missing setting, the variable that would set it. */
   sourceOf(name: string): string {
-    const source = this.#own.sources.get(name) ?? this.filled.get(name)?.source;
-    return source ?? `KAFKA_${this.isForBitnami ? 'CFG_' : ''}${toVariableSuffix(name)}`;
+    return this.#own.sources.get(name) ?? this.filled.get(name)?.source ?? this.variableOf(name);
+  }
+
+  /** The variable that sets a setting, for a line that the user can paste into a Compose file. */
+  variableOf(name: string): string {
+    const source = this.#own.sources.get(name);
+    return source?.startsWith('KAFKA_') ? source : `KAFKA_${this.isForBitnami ? 'CFG_' : ''}${toVariableSuffix(name)}`;
   }
 
   /** The security protocols of this node's listeners and of the controller listeners, by name. */

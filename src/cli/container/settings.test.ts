@@ -134,24 +134,32 @@ test('one of several voters that advertises only localhost says which lines to c
 });
 
 test('one message lists all problems', async () => {
-  const environment = { ...sasl, ...jaas, KAFKA_ZOOKEEPER_CONNECT: 'keeper', KAFKA_BROKER_ID: '2', KAFKA_NUM_PARTITIONS: 'many' };
+  const several = { KAFKA_ZOOKEEPER_CONNECT: 'keeper', KAFKA_BROKER_ID: '2', KAFKA_MIN_INSYNC_REPLICAS: '2' };
+  const environment = { ...sasl, ...jaas, ...several, KAFKA_NUM_PARTITIONS: 'many' };
 
   await expect(read(environment)).rejects.toThrow(/KAFKA_OPTS.*KAFKA_CONTROLLER_QUORUM_VOTERS: 2@box:9092,.*KAFKA_NUM_PARTITIONS/s);
 });
 
-test.each<[string, Record<string, string>]>([
-  ['its id is 2', { KAFKA_BROKER_ID: '2' }],
-  ['its id is 102', { KAFKA_BROKER_ID: '102' }],
-  ['KAFKA_CFG_DEFAULT_REPLICATION_FACTOR is 2', { KAFKA_CFG_DEFAULT_REPLICATION_FACTOR: '2' }],
-  ['its name is kafka-3', { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://kafka-3:9092' }],
-])('a broker with ZooKeeper is refused because %s, unless it is the only voter', async (sign, more) => {
-  const environment = { ...open, KAFKA_ZOOKEEPER_CONNECT: 'keeper:2181', ...more };
-  const voters = `${more['KAFKA_BROKER_ID'] ?? 1}@box:9092`;
+test('a broker with ZooKeeper that needs replicas is refused with lines to paste, unless it is the only voter', async () => {
+  const environment = { ...open, KAFKA_ZOOKEEPER_CONNECT: 'keeper:2181', KAFKA_CFG_DEFAULT_REPLICATION_FACTOR: '2' };
 
-  await expect(read(environment)).rejects.toThrow(`one of several, because ${sign}.`);
-  expect((await read({ ...environment, KAFKA_CONTROLLER_QUORUM_VOTERS: voters })).peers).toEqual([]);
+  await expect(read(environment)).rejects.toThrow(
+    /one of several, because KAFKA_CFG_DEFAULT_REPLICATION_FACTOR is 2\..*\n +KAFKA_NODE_ID: 1\n +KAFKA_CONTROLLER_QUORUM_VOTERS: 1@box:9092,/s,
+  );
+  expect((await read({ ...environment, KAFKA_CONTROLLER_QUORUM_VOTERS: '1@box:9092' })).peers).toEqual([]);
 });
 
 test('removing ZooKeeper from one of several brokers does not make it a cluster of its own', async () => {
-  await expect(read({ ...open, KAFKA_BROKER_ID: '3' })).rejects.toThrow('one of several');
+  await expect(read({ ...open, KAFKA_BROKER_ID: '3', KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '3' })).rejects.toThrow('one of several');
+});
+
+test.each<[string, Record<string, string>]>([
+  ['its id is 7', { KAFKA_BROKER_ID: '7' }],
+  ['its id is 102', { KAFKA_BROKER_ID: '102', KAFKA_ZOOKEEPER_CONNECT: 'keeper' }],
+  ['its name is kafka-3', { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://kafka-3:9092', KAFKA_ZOOKEEPER_CONNECT: 'keeper' }],
+])('a single broker starts with a warning if %s', async (hint, more) => {
+  const { peers, notes } = await read({ ...open, ...more });
+
+  expect(peers).toEqual([]);
+  expect(notes).toContainEqual(expect.stringContaining(`forms a cluster of its own, although ${hint}.`));
 });

@@ -4,8 +4,8 @@ import { ZooKeeperPresence } from './zookeeper-presence.ts';
 
 const sized = (bytes: Buffer) => Buffer.concat([Buffer.of(0, 0, bytes.length >> 8, bytes.length & 0xff), bytes]);
 
-/** Serves the requests of ZooKeeperPresence. Nodes never expire, but end with their session. */
-async function startZooKeeper(world: SimulatedWorld): Promise<void> {
+/** Serves the requests of ZooKeeperPresence. Nodes never expire, but end with their session. @returns the nodes */
+async function startZooKeeper(world: SimulatedWorld): Promise<Set<string>> {
   const nodes = new Set(['zookeeper']);
   await world.node('keeper').platform.network.listen({ hosts: ['0.0.0.0'], port: 2181 }, (connection) => {
     let received = Buffer.alloc(0);
@@ -22,6 +22,7 @@ async function startZooKeeper(world: SimulatedWorld): Promise<void> {
       }
     });
   });
+  return nodes;
 }
 
 test.each([
@@ -49,4 +50,31 @@ test('a broker that restarts with another address does not take its previous run
   const { otherBroker } = new ZooKeeperPresence(world.node('second').platform, 'keeper', 'A://new:1');
 
   expect(await world.finish(resultWithin(world.node('keeper').platform.clock, 5000, otherBroker))).toBeUndefined();
+});
+
+test.each([
+  { case: 'expires, because it was killed', found: undefined },
+  { case: 'stays', found: 'A://old:1' },
+])('a broker without an id finds $found if the node of an earlier broker without an id $case', async ({ found }) => {
+  const world = new SimulatedWorld({ seed: 1 });
+  const { clock } = world.node('keeper').platform;
+  const nodes = await world.finish(startZooKeeper(world));
+  const earlier = `kafka-lite@${encodeURIComponent('A://old:1')}`;
+  nodes.add(earlier);
+  if (found === undefined) clock.after(22_000, () => nodes.delete(earlier));
+
+  const { otherBroker } = new ZooKeeperPresence(world.node('second').platform, 'keeper', 'A://new:1');
+
+  expect(await world.finish(resultWithin(clock, 30_000, otherBroker))).toBe(found);
+});
+
+test('a broker without an id finds another one at once if that one starts later', async () => {
+  const world = new SimulatedWorld({ seed: 1 });
+  await world.finish(startZooKeeper(world));
+  const first = new ZooKeeperPresence(world.node('first').platform, 'keeper', 'A://a:1');
+  await world.finish(first.whenRegistered(10_000));
+
+  new ZooKeeperPresence(world.node('second').platform, 'keeper', 'A://b:1');
+
+  expect(await world.finish(resultWithin(world.node('keeper').platform.clock, 5000, first.otherBroker))).toBe('A://b:1');
 });

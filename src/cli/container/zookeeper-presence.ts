@@ -3,6 +3,8 @@ import { type Address, isLoopback, type Platform, sleep, waitUpTo } from '#platf
 
 /** ZooKeeper keeps the node of a refused broker for this long after it has stopped, so that brokers that start a little later still see it. */
 const sessionTimeoutMs = 20_000;
+/** The node of a killed broker is gone after this time. ZooKeeper checks its sessions only every few seconds. */
+const expiryMs = sessionTimeoutMs + 5000;
 const pollIntervalMs = 1000;
 const maxResponseBytes = 1024 * 1024;
 const [createOperation, getChildrenOperation, closeOperation] = [1, 8, -11];
@@ -25,10 +27,12 @@ export class ZooKeeperPresence {
   /** Ends the current session, and resolves when its connection is closed. */
   #endSession: (() => Promise<void>) | undefined;
   #hasLeft = false;
+  /** The nodes that ZooKeeper had when this broker first asked. */
+  #earlier: { readonly nodes: ReadonlySet<string>; readonly expireAtMs: number } | undefined;
 
   /**
    * @param connect the value of `zookeeper.connect`. Brokers with different paths in it belong to different clusters
-   * @param name identifies this broker, and stays the same after a restart
+   * @param name identifies this broker, with its id. A broker without an id uses its address, which a restart may change
    */
   constructor(platform: Pick<Platform, 'network' | 'clock'>, connect: string, name: string) {
     const [, host = '', port = '2181'] = /^\[?([^,/]*?)\]?(?::(\d+))?(?:[,/]|$)/.exec(connect) ?? [];
@@ -99,12 +103,22 @@ export class ZooKeeperPresence {
   }
 
   #readChildren(response: Buffer): void {
+    const nodes = new Set<string>();
     // The names follow the id of the request, the last transaction, an error code and their number.
-    for (let position = 20; position + 4 <= response.length; ) {
-      const name = response.toString('utf8', position + 4, (position += 4 + response.readUInt32BE(position)));
-      if (name === this.#node) this.#registered.resolve();
-      else if (name.startsWith(this.#prefix)) this.#found.resolve(unescapeName(name.slice(this.#prefix.length)));
+    for (let position = 20; position + 4 <= response.length; )
+      nodes.add(response.toString('utf8', position + 4, (position += 4 + response.readUInt32BE(position))));
+    this.#earlier ??= { nodes, expireAtMs: this.#platform.clock.monotonic() + expiryMs };
+    for (const node of nodes) {
+      if (node === this.#node) this.#registered.resolve();
+      else if (node.startsWith(this.#prefix) && !this.#mayBePreviousRun(node))
+        this.#found.resolve(unescapeName(node.slice(this.#prefix.length)));
     }
+  }
+
+  /** Whether this broker may have left the node, if it was killed and has a new address. Such a node soon expires. */
+  #mayBePreviousRun(node: string): boolean {
+    const hasId = [node, this.#node].some((each) => /@\d+$/.test(each));
+    return !hasId && this.#earlier!.nodes.has(node) && this.#platform.clock.monotonic() < this.#earlier!.expireAtMs;
   }
 }
 
