@@ -1,4 +1,5 @@
 import { type EffectiveConfigs, emptyImage, type MetadataImage } from '#metadata';
+import { splitList } from '#notation';
 import type { RaftConfig } from '#raft';
 import type { FetcherSettings } from '#replication';
 import type { CleanerSettings } from '#storage';
@@ -74,7 +75,7 @@ export function readStartupSettings(configs: EffectiveConfigs, memoryBytes: numb
 
 /** Limits of client connections, which can be changed while the broker is running. */
 export function readConnectionLimits(configs: EffectiveConfigs, image: MetadataImage): ConnectionLimits {
-  const overrides = (configs.broker(image, 'max.connections.per.ip.overrides') ?? '').split(',').map((text) => text.trim());
+  const overrides = splitList(configs.broker(image, 'max.connections.per.ip.overrides') ?? '');
   return {
     maxConnections: configs.brokerNumber(image, 'max.connections'),
     maxConnectionsPerIp: configs.brokerNumber(image, 'max.connections.per.ip'),
