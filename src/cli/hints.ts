@@ -25,6 +25,7 @@ export const hints: Readonly<Record<string, string>> = {
   'cluster health': use('doctor -b localhost:8080'),
   'cluster info|metadata|describe|logdirs|brokers': use('cluster status'),
   'cluster config': use('config describe broker default'),
+  'quorum add-voter|remove-voter': `The controller chooses the voters. ${use('config set broker default controller.quorum.target.voters=5')}`,
   'cluster quotas': use('quota list'),
   'cluster partitions': use('cluster balance --dry-run'),
   'registry|sr schema create': use('schema register orders-value order.avsc'),
@@ -58,6 +59,7 @@ export const hints: Readonly<Record<string, string>> = {
   'up --brokers|--nodes|-n': 'To choose the number of brokers use --count, as in: up --count=3',
   'up|broker --replication-factor|--replicas|-r': 'For all new topics, use --config default.replication.factor=3.',
   'up|broker --partitions': 'For all new topics, use --config num.partitions=3.',
+  'graduate --kafka': 'Remove --kafka. The command prints the commands that start Apache Kafka.',
   'cluster --id': 'Write the id without --id, as in: cluster retire 4',
   'topic create -c|--topic-config': 'Use --config, as in: topic create NAME --config retention.ms=7d',
   'topic alter --config|--set': use('config set topic NAME retention.ms=7d'),
@@ -72,6 +74,7 @@ export const hints: Readonly<Record<string, string>> = {
   'consume -n|--num': 'To stop after a number of records use --count, as in: consume NAME --count=10',
   'consume --include|--whitelist|-r|--regex': 'Name one topic; patterns are not supported.',
   'tail|consumer --from-beginning': 'To read from the beginning use "consume".',
+  'consumer --group': use('consume orders --group=readers'),
   'produce --property|--reader-property': 'For lines with a key use --key-separator, as in: produce NAME -K :',
   'user add --password':
     'Other users of this machine can see arguments. Use --password-file=FILE, the variable KAFKA_LITE_NEW_PASSWORD, or the prompt.',

@@ -82,7 +82,7 @@ test.each([
   { args: ['broker', '--id=one', '--port=8080'], error: '--id=one: must be a broker id' },
   { args: ['producer', '--meta='], error: '--meta=: not an address' },
   { args: ['consumer', '--meta=nowhere'], error: '--meta=nowhere: not an address' },
-  { args: ['consumer', '--meta=localhost:1', '--group='], error: '--group=: must be a group name' },
+  { args: ['consumer', '--meta=localhost:1', '--group=readers'], error: 'kafka-lite-cluster consume orders --group=readers' },
   { args: ['up', '--count=0'], error: '--count=0' },
   { args: ['up', 'npm', 'test'], error: 'kafka-lite-cluster up -- npm test' },
   { args: ['up', 'npm', '--', 'test'], error: 'kafka-lite-cluster up -- npm test' },

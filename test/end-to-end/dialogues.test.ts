@@ -52,25 +52,18 @@ const normalize = (text: string) =>
 
 test('every dialogue in docs/operating/command-line.md has a test in this file', () => {
   expect(dialogues.map(({ args }) => args.slice(0, 2).join(' '))).toEqual([
-    'consumer --meta=localhost:8080',
     'topic describe',
     'group describe',
   ]);
 });
 
-test('`consumer --group` and `group describe` print the documented output', { timeout: 60_000 }, async () => {
-  const { args, response } = dialogue('consumer');
-  const [, typed] = /^Enter topic: (.*\n)/.exec(response)!;
+test('`group describe` prints the documented output', { timeout: 60_000 }, async () => {
   await post('/create-topic', { topic: 'test', partitions: 3 });
   await post('/produce', { topic: 'test', partition: 1, message: 'Hello World' });
 
-  const member = runCommand(withRealAddress(args));
+  const member = runCommand(withRealAddress(['consume', 'test', '--group=readers', '--meta=localhost:8080']));
   programs.push(member);
-  member.type(typed!);
-  await member.until('[Offset 0] Hello World\n');
-
-  // Unlike a terminal, a pipe does not echo the input, so it is missing in the output.
-  expect(replaceAddresses(member.output)).toBe(response.replace(typed!, ''));
+  await member.until('Hello World\n');
 
   const describe = dialogue('group describe');
   await eventually(

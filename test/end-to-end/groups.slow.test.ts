@@ -3,7 +3,7 @@ import { type Program, runMainInTerminal } from '#cli/testing.ts';
 import { until } from '../support/until.ts';
 import { Cluster, runCommand } from './cluster.ts';
 
-describe('consumer --group with three brokers', { timeout: 120_000 }, () => {
+describe('consume --group with three brokers', { timeout: 120_000 }, () => {
   let cluster: Cluster;
   const programs: Program[] = [];
   /** Makes names unique, because a repeated test must not find the topics and groups of its first run. */
@@ -26,10 +26,13 @@ describe('consumer --group with three brokers', { timeout: 120_000 }, () => {
   });
   afterAll(() => cluster.destroy());
 
+  function consumerArgs(topic: string, group: string, broker = 1): string[] {
+    return ['consume', uniqueName(topic), `--meta=${cluster.address(broker)}`, `--group=${uniqueName(group)}`, '--format=[Offset %o] %v\\n'];
+  }
+
   function consumer(topic: string, group: string, broker = 1): Program {
-    const program = runCommand(['consumer', `--meta=${cluster.address(broker)}`, `--group=${uniqueName(group)}`]);
+    const program = runCommand(consumerArgs(topic, group, broker));
     programs.push(program);
-    program.type(`${uniqueName(topic)}\n`);
     return program;
   }
 
@@ -52,7 +55,7 @@ describe('consumer --group with three brokers', { timeout: 120_000 }, () => {
       Array.from({ length: to - from }, (_, i) => `[Offset ${from + i}] ${partition}/${from + i}`),
     ).flat();
 
-  test('consumer --group prints [Offset N] and the message, and after a restart continues with the next message', async () => {
+  test('consume --group prints each message, and after a restart continues with the next message', async () => {
     await create('continued', 3);
     await write('continued', 3, 0, 4);
 
@@ -60,8 +63,6 @@ describe('consumer --group with three brokers', { timeout: 120_000 }, () => {
     await until(() => linesOf(first).length === 12, { details: () => first.output + first.errors });
     first.signal('SIGINT');
     expect(await first.ended).toBe(130);
-    const partitions = cluster.ids.map((id) => `  ${id - 1} on ${cluster.address(id)}\n`).join('');
-    expect(first.output.startsWith(`Enter topic: Partitions:\n${partitions}[Offset 0] `)).toBe(true);
     expect(linesOf(first).sort()).toEqual(expectedLines(3, 0, 4).sort());
 
     await write('continued', 3, 4, 6, 2);
@@ -151,15 +152,11 @@ describe('consumer --group with three brokers', { timeout: 120_000 }, () => {
     expect((await stateOf('patient')).members).toEqual([]);
   });
 
-  test('on a terminal, consumer --group asks for another topic if the topic does not exist, and commits offsets on Ctrl-C', async () => {
+  test('on a terminal, consume --group commits offsets on Ctrl-C', async () => {
     await create('typed', 1);
     await write('typed', 1, 0, 1);
-    const member = runMainInTerminal(['consumer', `--meta=${cluster.address(1)}`, `--group=${uniqueName('typists')}`]);
+    const member = runMainInTerminal(consumerArgs('typed', 'typists'));
     programs.push(member);
-    await member.until('Enter topic: ');
-    member.type('tpyed\r');
-    await member.until('Topic "tpyed" does not exist');
-    member.type(`${uniqueName('typed')}\r`);
     await member.until('[Offset 0] 0/0');
     member.type('\u0003');
 
@@ -169,7 +166,7 @@ describe('consumer --group with three brokers', { timeout: 120_000 }, () => {
     expect(offsets).toMatchObject([{ topic: uniqueName('typed'), partition: 0, currentOffset: 1, lag: 0, lagSeconds: 0 }]);
   });
 
-  test('consumer --group exits with code 3 when its topic is deleted', async () => {
+  test('consume --group exits with code 3 when its topic is deleted', async () => {
     await create('deleted', 2);
     const member = consumer('deleted', 'left');
     await member.untilError('to this consumer');
@@ -179,7 +176,7 @@ describe('consumer --group with three brokers', { timeout: 120_000 }, () => {
     expect(member.errors).toContain(`Topic ${uniqueName('deleted')} was deleted`);
   });
 
-  test('consumer --group exits silently and leaves the group when its output pipe is closed', async () => {
+  test('consume --group exits silently and leaves the group when its output pipe is closed', async () => {
     await create('quiet', 1);
     const member = consumer('quiet', 'gone');
     await member.untilError('to this consumer');
@@ -277,8 +274,7 @@ describe('the HTTP API for consumer groups, with three brokers', { timeout: 120_
   });
 
   test('the HTTP API lists the members of a group, and rejects an offset reset while it has members', async () => {
-    const member = runCommand(['consumer', `--meta=${cluster.address(1)}`, '--group=busy']);
-    member.type('orders\n');
+    const member = runCommand(['consume', 'orders', `--meta=${cluster.address(1)}`, '--group=busy', '--format=[Offset %o] %v\\n']);
     await member.until('[Offset 1] x\n');
 
     const { members, offsets, state } = await offsetsOf(2, 'busy');

@@ -28,7 +28,7 @@ const firstWords = {
   up: './kafka-lite-cluster up --',
   kcat: 'kcat ',
   kafkajs: "import { Kafka } from 'kafkajs'",
-  group: './kafka-lite-cluster consumer --meta=localhost:8080 --group',
+  group: './kafka-lite-cluster consume test --group',
 };
 const findBlock = (name: keyof typeof firstWords): readonly string[] =>
   blocks.find(({ lines }) => lines[0]!.startsWith(firstWords[name]))!.lines;
@@ -143,8 +143,7 @@ test('the documented kafkajs program writes a record', async () => {
 test('a consumer group reads a topic, and group describe shows it', { timeout: 60_000 }, async () => {
   const [consume, describe] = findBlock('group').map((line) => here(line).split(' ').slice(1)) as [string[], string[]];
   const member = startProgram(consume);
-  member.type('test\n');
-  await member.until('[Offset 0] Hello\n');
+  await member.until('Hello\n');
   member.signal('SIGINT');
   expect(await member.ended).toBe(130);
 

@@ -123,10 +123,9 @@ describe('group commands with a running broker', { timeout: 60_000 }, () => {
   });
 
   test('group reset and group delete fail if the group has members', async () => {
-    const consumer = runMain(['consumer', `--meta=localhost:${port}`, '--group=busy']);
+    const consumer = runMain(['consume', 'orders', `--meta=localhost:${port}`, '--group=busy']);
     running.push(consumer);
-    consumer.type('orders\n');
-    await consumer.until('[Offset 4] message 4\n');
+    await consumer.until('message 4\n');
 
     expect((await group('list')).output).toMatch(/^busy {6}consumer {2}Stable {2}1 {8}1 {12}[0?] /m);
     const described = JSON.parse((await group('describe', 'busy', '--json')).output);

@@ -11,44 +11,28 @@ export interface ChosenPartition {
   leader: PartitionLeader;
 }
 
-/** The topic that the user has selected, with its partitions. */
-export interface ChosenTopic {
-  topic: string;
-  leaders: PartitionLeader[];
-}
-
 /**
  * Prompts for a topic, prints its partitions and prompts for a partition. On a terminal it prompts again after invalid input.
  * @returns undefined at the end of input
  * @throws CliError with exit code 3 for invalid input from a pipe
  */
 export async function choosePartition(session: InteractiveSession, client: ClusterClient): Promise<ChosenPartition | undefined> {
-  const chosenTopic = await chooseTopic(session, () => client.topics());
+  const chosenTopic = await promptUntilValid(session, 'Enter topic: ', async (line) => {
+    const topic = line.trim();
+    const topics = await client.topics();
+    const leaders = topics.get(topic);
+    return leaders === undefined ? invalidInput(topicNotFoundMessage(topic, [...topics.keys()])) : { topic, leaders };
+  });
   if (chosenTopic === undefined) return undefined;
   const { topic, leaders } = chosenTopic;
+  await session.printLine('Partitions:');
+  for (const { partition, broker } of leaders) await session.printLine(`  ${partition} on ${broker}`);
   const leader = await promptUntilValid(session, 'Partition?> ', async (line) => {
     const number = parseInteger(line.trim());
     const chosen = leaders.find(({ partition }) => partition === number);
     return chosen ?? invalidInput(`Topic "${topic}" has no partition "${line.trim()}". Its partitions are 0 to ${leaders.length - 1}.`);
   });
   return leader === undefined ? undefined : { topic, leader };
-}
-
-/** Prompts for a topic and prints its partitions. */
-export async function chooseTopic(
-  session: InteractiveSession,
-  loadTopics: () => Promise<Map<string, PartitionLeader[]>>,
-): Promise<ChosenTopic | undefined> {
-  const chosenTopic = await promptUntilValid(session, 'Enter topic: ', async (line) => {
-    const topic = line.trim();
-    const topics = await loadTopics();
-    const leaders = topics.get(topic);
-    return leaders === undefined ? invalidInput(topicNotFoundMessage(topic, [...topics.keys()])) : { topic, leaders };
-  });
-  if (chosenTopic === undefined) return undefined;
-  await session.printLine('Partitions:');
-  for (const { partition, broker } of chosenTopic.leaders) await session.printLine(`  ${partition} on ${broker}`);
-  return chosenTopic;
 }
 
 interface InvalidInput {

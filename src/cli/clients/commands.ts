@@ -24,19 +24,13 @@ ${exitCodesHelp()}`,
     .description('ask for a topic and a partition, and print its messages with their offsets')
     .option('--meta <host:port>', 'any broker of the cluster (default: KAFKA_BOOTSTRAP_SERVERS, or localhost:8080)')
     .option('--command-config <file>', commandConfigHelp)
-    .option('--group <name>', 'read as a member of this consumer group, from its committed offsets; the group assigns the partitions')
     .addHelpText(
       'after',
       `
 Examples:
   kafka-lite-cluster consumer --meta=localhost:8080
   printf 'test\\n1\\n' | kafka-lite-cluster consumer --meta=localhost:8080
-  kafka-lite-cluster consumer --meta=localhost:8080 --group=readers
-  echo test | kafka-lite-cluster consumer --meta=localhost:8080 --group=readers
 ${exitCodesHelp()}`,
     )
-    .action(async ({ group, ...flags }: InteractiveFlags & { group?: string }) => {
-      if (group === undefined) done(await (await import('./index.ts')).runClient('consumer', flags));
-      else done(await (await import('./group-member.ts')).runGroupMember({ ...flags, group }));
-    });
+    .action(async (flags: InteractiveFlags) => done(await (await import('./index.ts')).runClient('consumer', flags)));
 }

@@ -159,7 +159,7 @@ test.each([
   await continued.stop();
 });
 
-test("G1, G9: this project's consumer --group shares the partitions with a kafkajs member, which keeps reading", {
+test("G1, G9: this project's consume --group shares the partitions with a kafkajs member, which keeps reading", {
   timeout: 120_000,
 }, async () => {
   const topic = await cluster.createTopic('group-mixed', partitions);
@@ -170,10 +170,9 @@ test("G1, G9: this project's consumer --group shares the partitions with a kafka
   await until(() => seen.missing(120).length === 0);
   await until(async () => (await fetchCommittedOffsets(groupId, topic)) === 120);
 
-  const ours = runMain(['consumer', `--meta=${cluster.bootstrap.split(',')[0]}`, `--group=${groupId}`]);
-  const printed = () => [...ours.output.matchAll(/^\[Offset \d+\] (\d+)$/gm)].map(([, value]) => Number(value));
+  const ours = runMain(['consume', topic, `--meta=${cluster.bootstrap.split(',')[0]}`, `--group=${groupId}`]);
+  const printed = () => [...ours.output.matchAll(/^(\d+)\n/gm)].map(([, value]) => Number(value));
   const both = () => new Set([...seen.values.keys(), ...printed()]);
-  ours.type(`${topic}\n`);
   await ours.untilError('to this consumer', 60_000);
   for (let next = 120; printed().length === 0 && next < 1200; next += 12) {
     await write(topic, next, 12);
