@@ -57,8 +57,6 @@ const jsonCases: { args: string; input?: string; response?: object; error?: { co
   { args: 'config unset topic orders retention.ms', response: { changed: { 'retention.ms': null } } },
   { args: 'config set topic orders retenton.ms=1', error: { code: 2, message: 'Did you mean "retention.ms"?' } },
   { args: 'quorum describe', response: { leader: 1 } },
-  { args: 'quorum add-voter 1', error: { code: 1, message: 'Broker 1 is already a voter.' } },
-  { args: 'quorum remove-voter 1', error: { code: 2, message: 'The only voter cannot be removed.' } },
   { args: 'quorum recover --data=./missing', error: { code: 1, message: 'not the data directory of a broker' } },
   { args: 'graduate ./missing', error: { code: 2, message: 'contains no data directory of a broker' } },
   { args: 'adopt ./missing', error: { code: 2, message: 'contains no data directory of a broker' } },

@@ -136,12 +136,9 @@ ${examplesHelp('topic recover', 'topic recover orders --partition=3 --elect=2', 
     );
 }
 
-const votersHelp = `The controller keeps as many voters as controller.quorum.target.voters says. It never adds a voter that you have removed.
-To choose the voters yourself, first run: kafka-lite-cluster config set broker default controller.quorum.target.voters=0`;
-
 function addQuorumCommands(program: Command, done: (code: ExitCode) => void): void {
-  const quorum = program.command('quorum').description('show and change the metadata quorum of a running cluster');
-  quorum.addHelpText('after', examplesHelp('quorum describe', 'quorum remove-voter 3', 'quorum add-voter 3'));
+  const quorum = program.command('quorum').description('show the metadata quorum, or recover it after the loss of a majority');
+  quorum.addHelpText('after', examplesHelp('quorum describe'));
   addClusterOptions(quorum.command('describe').description('show the leader, voters and observers of the metadata log, and their lag'))
     .addHelpText('after', examplesHelp('quorum describe'))
     .action(async (flags: AdminFlags) => done(await (await import('./quorum-describe.ts')).quorumDescribe(flags)));
@@ -162,15 +159,4 @@ Examples:
 ${exitCodesHelp({ 3: null, 4: null })}`,
     )
     .action(async (flags: QuorumRecoverFlags) => done(await (await import('./quorum-recover.ts')).quorumRecover(flags)));
-  addClusterOptions(quorum.command('add-voter <id>').description('make an observer a voter'))
-    .addHelpText(
-      'after',
-      `
-${votersHelp}
-${examplesHelp('quorum add-voter 3')}`,
-    )
-    .action(async (id: string, flags: AdminFlags) => done(await (await import('./quorum-voters.ts')).quorumAddVoter(id, flags)));
-  addClusterOptions(quorum.command('remove-voter <id>').description('make a voter an observer; the broker keeps running'))
-    .addHelpText('after', `\n${votersHelp}\n${examplesHelp('quorum remove-voter 3')}`)
-    .action(async (id: string, flags: AdminFlags) => done(await (await import('./quorum-voters.ts')).quorumRemoveVoter(id, flags)));
 }

@@ -44,7 +44,7 @@ export const goalConfigs: readonly ConfigDefinition[] = [
     'cluster.goal.removed.voters',
     'list',
     '',
-    `The brokers and data directories that \`quorum remove-voter\` has removed. They vote again only after \`quorum add-voter\`. ${writtenByController}`,
+    `The brokers and data directories that RemoveRaftVoter has removed. They vote again only after AddRaftVoter. ${writtenByController}`,
     { rule: matchingPattern(/^\d{1,10}:[\w-]*$/, 'a list of broker:directory'), dynamic },
   ),
   defineConfig(

@@ -41,8 +41,6 @@ test.each([
   'config set topic hidden retention.ms=1000',
   'config unset topic hidden retention.ms',
   'quorum describe',
-  'quorum add-voter 2',
-  'quorum remove-voter 2',
   'cluster unregister 2',
   'cluster retire 2 --yes',
   'cluster balance',
