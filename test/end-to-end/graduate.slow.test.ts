@@ -1,26 +1,14 @@
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { runMain } from '#cli/testing.ts';
 import { BrokerProcesses } from '../support/broker-processes.ts';
 
 let cluster: BrokerProcesses;
-/** Contains a fake Java and a fake Apache Kafka. */
-let installed: string;
 
 beforeAll(async () => {
-  installed = mkdtempSync(join(tmpdir(), 'fake-kafka-'));
-  mkdirSync(join(installed, 'libs'));
-  writeFileSync(join(installed, 'libs', 'kafka_2.13-4.4.0.jar'), '');
-  mkdirSync(join(installed, 'bin'));
   cluster = await BrokerProcesses.start(3);
 }, 120_000);
-afterAll(async () => {
-  rmSync(installed, { recursive: true, force: true });
-  await cluster?.stop();
-});
+afterAll(() => cluster?.stop());
 
 async function ask(method: string, path: string, body?: unknown) {
   const response = await fetch(cluster.url(1, path), { method, ...(body !== undefined && { body: JSON.stringify(body) }) });
@@ -34,21 +22,6 @@ async function stopBrokers(): Promise<void> {
 async function startBrokers(): Promise<void> {
   for (const id of cluster.ids) cluster.startBroker(id);
   await cluster.waitUntilReady(cluster.ids, 60_000, (health) => health.votes);
-}
-
-/** Creates a program that pretends to be Java, and prints its version. */
-function installJava(version: string, run = 'exit 1'): void {
-  const java = join(installed, 'bin', 'java');
-  writeFileSync(java, `#!/bin/sh\nif [ "$1" = -version ]; then echo 'openjdk version "${version}" 2025-04-15' >&2; exit; fi\n${run}\n`);
-  chmodSync(java, 0o755);
-}
-
-/** Runs graduate with the fake Apache Kafka. @returns its error */
-async function graduateWithKafka(heap = '-Xmx100m'): Promise<string> {
-  const env = { JAVA_HOME: installed, KAFKA_HEAP_OPTS: heap };
-  const program = runMain(['graduate', cluster.directory, `--kafka=${installed}`], { env });
-  expect(await program.ended).not.toBe(0);
-  return program.errors;
 }
 
 test('a cluster that was prepared for Apache Kafka starts again with its records and offsets, with and without adopt', async () => {
@@ -82,36 +55,19 @@ test('graduate refuses to run while the cluster is running', async () => {
   expect(program.errors).toMatch(/is in use by process \d+ .*\. Stop the cluster first\./);
 }, 60_000);
 
-test('graduate explains what is missing before it changes the data', async () => {
+test('graduate refuses to run without the directories of all brokers', async () => {
   await stopBrokers();
-  const files = () => cluster.ids.map((id) => readFileSync(`${cluster.dataDirectoryOf(id)}/__cluster_metadata-0/00000000000000000000.log`));
 
   const incomplete = runMain(['graduate', cluster.dataDirectoryOf(1), cluster.dataDirectoryOf(2)]);
   expect(await incomplete.ended).toBe(1);
   expect(incomplete.errors).toContain('the data directory of broker 3 is missing');
+}, 60_000);
 
-  expect(await graduateWithKafka()).toMatch(/needs Java 17 or later, but \S+\/bin\/java cannot be started \(ENOENT\)/);
-  installJava('11.0.2');
-  expect(await graduateWithKafka()).toMatch(/needs Java 17 or later, but \S+ is Java 11\. Set JAVA_HOME to a newer one\./);
-  installJava('17.0.15');
-  expect(await graduateWithKafka('-Xmx900g')).toContain('Set a smaller heap, for example KAFKA_HEAP_OPTS=-Xmx512m.');
-  // The first run that opens the metadata logs may add records that a broker had not received when it stopped.
-  const before = files();
-  const server = createServer().listen(cluster.port(2), '127.0.0.1');
-  expect(await graduateWithKafka()).toContain(`Broker 2 cannot use port ${cluster.port(2)}: already in use.`);
-  server.close();
-  rmSync(join(installed, 'libs', 'kafka_2.13-4.4.0.jar'));
-  expect(await graduateWithKafka()).toContain('this directory does not contain Apache Kafka 4');
-  writeFileSync(join(installed, 'libs', 'kafka_2.13-3.9.0.jar'), '');
-  expect(await graduateWithKafka()).toContain('The data needs Apache Kafka 4.4 or later');
+test('graduate prints the first release that can read the data, and the command that starts each broker', async () => {
+  const program = runMain(['graduate', cluster.directory]);
 
-  expect(files()).toEqual(before);
-}, 240_000);
-
-test('graduate prints the end of the log if Apache Kafka does not start', async () => {
-  writeFileSync(join(installed, 'libs', 'kafka_2.13-4.4.0.jar'), '');
-  rmSync(join(installed, 'libs', 'kafka_2.13-3.9.0.jar'), { force: true });
-  installJava('17.0.15', 'echo "the disk is on fire" >&2; exit 1');
-
-  expect(await graduateWithKafka()).toMatch(/Apache Kafka broker \d exited\. The end of its log \S+kafka\.log:\n.*the disk is on fire/s);
+  expect(await program.ended, program.errors).toBe(0);
+  expect(program.output).toContain('Apache Kafka 4.4 or later');
+  for (const id of cluster.ids)
+    expect(program.output).toContain(`bin/kafka-server-start.sh -daemon ${cluster.dataDirectoryOf(id)}/server.properties\n`);
 }, 60_000);

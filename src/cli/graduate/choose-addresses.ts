@@ -41,12 +41,3 @@ export async function chooseAddresses(brokers: readonly StoppedBroker[], firstPo
   for (const broker of chosen) secure.push({ ...broker, brokers: { host: broker.controller.host, port: await choosePort() } });
   return secure;
 }
-
-/** Checks that Apache Kafka can listen on the ports of the clients. @throws CliError */
-export async function checkClientPorts(brokers: readonly KafkaBroker[]): Promise<void> {
-  for (const { id, endpoints } of brokers)
-    for (const { port } of endpoints) {
-      const problem = await portProblem(port, allHosts);
-      if (problem !== undefined) throw new CliError(`Broker ${id} cannot use port ${port}: ${problem}. Stop the program that uses it.`);
-    }
-}

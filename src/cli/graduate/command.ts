@@ -14,20 +14,16 @@ export function addGraduateCommands(program: Command, done: (code: ExitCode) => 
       '--controller-port <port>',
       'controller port of the first broker; the other brokers use the next ports (default: the ports after the client ports)',
     )
-    .option('--kafka <dir>', 'also start Apache Kafka from this directory, until Ctrl-C')
     .option('--json', 'print the result as JSON')
     .addHelpText(
       'after',
       `
 Apache Kafka 4.4 or later can then start on the same data directories, and clients connect to the same addresses. Pass the data
 directories of all brokers, or the directory that contains them (default: ./kafka-lite-data). The command writes server.properties into each
-data directory. To return, stop Apache Kafka and run adopt.
-
-With --kafka, set JAVA_HOME to choose the Java installation, and KAFKA_HEAP_OPTS to size the heap of each broker (default: -Xmx1G -Xms1G).
+data directory, and prints the commands that start Apache Kafka. To return, stop Apache Kafka and run adopt.
 
 Examples:
   kafka-lite-cluster graduate
-  kafka-lite-cluster graduate --kafka=/opt/kafka
   kafka-lite-cluster graduate /var/lib/kafka-lite --controller-port=9093
 ${exitCodesHelp(notFound)}`,
     )

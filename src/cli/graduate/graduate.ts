@@ -12,22 +12,19 @@ import {
   shareVersionFeature,
   streamsVersionFeature,
 } from '#metadata';
-import { type Disk, formatAddress, nodePlatform } from '#platform';
+import { type Disk, nodePlatform } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { formatProperties } from '#security';
 import { parsePort } from '../addresses.ts';
 import { defaultDataDirectory } from '../broker-options.ts';
 import { CliError } from '../cli-error.ts';
-import { readCredentials } from '../client-settings.ts';
 import type { BucketFlags } from '../common/bucket-flags.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation, printNotice } from '../print.ts';
 import { quoteForShell } from '../quote-for-shell.ts';
 import { cancelGoals } from './cancel-goals.ts';
-import { checkClientPorts, chooseAddresses } from './choose-addresses.ts';
-import { checkMemory, findKafka, type KafkaInstallation } from './kafka-installation.ts';
+import { chooseAddresses } from './choose-addresses.ts';
 import { clientEndpoints, type KafkaBroker, kafkaProperties } from './kafka-properties.ts';
-import { runKafka } from './run-kafka.ts';
 import { kafkaFile, readListenHosts, readOwnSecuritySettings, settingsForKafka } from './saved-settings.ts';
 import { findTokenOnlySettings, hiddenValue, securityForKafka } from './security-settings.ts';
 import { type StoppedBroker, type StoppedCluster, withStoppedCluster } from './stopped-cluster.ts';
@@ -35,7 +32,6 @@ import { applyTieredStarts, endTiering, findTieredPartitions, listTieredTopics, 
 
 export interface GraduateFlags extends BucketFlags {
   readonly controllerPort?: string;
-  readonly kafka?: string;
   readonly json?: boolean;
 }
 
@@ -43,16 +39,13 @@ interface PreparedData {
   readonly brokers: readonly KafkaBroker[];
   /** The first release of Apache Kafka that can read the data. */
   readonly release: string;
-  /** Client settings of the admin of a secure cluster. */
-  readonly clientSettings: string | undefined;
 }
 
-/** `graduate`: prepares the data of a stopped cluster for Apache Kafka. With --kafka, also starts Apache Kafka. */
+/** `graduate`: prepares the data of a stopped cluster for Apache Kafka. */
 export async function graduate(paths: readonly string[], flags: GraduateFlags): Promise<ExitCode> {
-  const { controllerPort, kafka: path, json = false } = flags;
+  const { controllerPort, json = false } = flags;
   const firstPort = controllerPort === undefined ? undefined : parsePort('--controller-port', controllerPort);
-  const kafka = path === undefined ? undefined : findKafka(path, nodePlatform().disk, process.env);
-  const tryToPrepare = () => withStoppedCluster(paths, (cluster) => prepare(cluster, firstPort, kafka));
+  const tryToPrepare = () => withStoppedCluster(paths, (cluster) => prepare(cluster, firstPort));
   let prepared = await tryToPrepare();
   if ('tiered' in prepared) {
     await (await import('./download-tiered.ts')).downloadTieredRecords(prepared.tiered, flags);
@@ -60,55 +53,30 @@ export async function graduate(paths: readonly string[], flags: GraduateFlags): 
     prepared = await tryToPrepare();
   }
   assert(!('tiered' in prepared), 'a replica still lacks tiered records after their download');
-  const { brokers, clientSettings } = prepared;
   const directories = (paths.length === 0 ? [defaultDataDirectory] : paths).map((directory) => quoteForShell(resolve(directory))).join(' ');
-  if (kafka === undefined) {
-    if (json) print(`${JSON.stringify({ files: brokers.map(fileOf) })}\n`);
-    else printExplanation(preparedText(prepared, directories));
-    return exitCodes.ok;
-  }
-  const bootstrapServers = brokers.map(({ endpoints }) => formatAddress(endpoints[0]!)).join();
-  return runKafka({
-    kafka,
-    brokers,
-    credentials: clientSettings === undefined ? {} : await readCredentials({ commandConfig: clientSettings }),
-    onReady: () => {
-      if (json) print(`${JSON.stringify({ ready: true, bootstrapServers })}\n`);
-      else printExplanation(runningText(kafka, prepared, bootstrapServers, directories));
-    },
-  });
+  if (json) print(`${JSON.stringify({ files: prepared.brokers.map(fileOf) })}\n`);
+  else printExplanation(preparedText(prepared, directories));
+  return exitCodes.ok;
 }
 
-/** Prepares the data. Changes nothing if Apache Kafka cannot start, or if tiered records must be downloaded first. */
+/** Prepares the data. Changes nothing if tiered records must be downloaded first. */
 async function prepare(
   cluster: StoppedCluster,
   firstPort: number | undefined,
-  kafka: KafkaInstallation | undefined,
 ): Promise<PreparedData | { readonly tiered: readonly TieredPartition[] }> {
   const { quorum, image, disk, brokers } = cluster;
   const level = metadataVersionOf(image);
   const release = kafkaReleaseOf(level);
   const ownSecurity = brokers.map((broker) => convertSecurity(disk, broker));
   const planned = await chooseAddresses(brokers, firstPort);
-  if (kafka !== undefined) {
-    if (compareReleases(kafka.version, release) < 0)
-      throw new CliError(
-        `The data needs Apache Kafka ${release} or later, but ${kafka.directory} contains ${kafka.version}.`,
-        exitCodes.usage,
-      );
-    checkMemory(kafka, brokers.length, process.availableMemory());
-    await checkClientPorts(planned);
-  }
   const tiered = findTieredPartitions(cluster);
   if (tiered.length > 0) return { tiered };
   await applyTieredStarts(cluster);
   const records = recordsForKafka(image, level).map((record) => encodeRecord(record, level));
   await quorum.change((id) => planned.find((broker) => broker.id === id)!.controller, records);
-  let clientSettings: string | undefined;
   for (const [index, broker] of planned.entries()) {
     const { security, directory } = brokers[index]!;
     await security?.moveFor('Apache Kafka');
-    if (security?.find('clientSettings') !== undefined) clientSettings ??= security.path('clientSettings');
     const settings = settingsForKafka(disk, broker.directory, level);
     const properties = kafkaProperties({
       broker,
@@ -128,7 +96,7 @@ async function prepare(
   }
   if (image.acls.size > 0 && brokers.every(({ security }) => security === undefined))
     printNotice('note: Apache Kafka will not enforce the ACLs. Without logins, it cannot tell clients from brokers.');
-  return { brokers: planned, release, clientSettings };
+  return { brokers: planned, release };
 }
 
 /** Converts the user's security settings, and lists those that are removed. @throws CliError if Apache Kafka would need one that is lost */
@@ -183,11 +151,6 @@ function fileOf({ directory }: Pick<KafkaBroker, 'directory'>): string {
   return `${directory}/${kafkaFile}`;
 }
 
-/** Compares versions such as 4.3.1 and 4.10 by their numbers. */
-function compareReleases(a: string, b: string): number {
-  return a.localeCompare(b, 'en', { numeric: true });
-}
-
 function preparedText({ brokers, release }: PreparedData, directories: string): string {
   const commands = brokers.map((broker) => `LOG_DIR=logs/${broker.id} bin/kafka-server-start.sh -daemon ${quoteForShell(fileOf(broker))}`);
   return `The data is ready for Apache Kafka ${release} or later. Start the brokers from the directory of Apache Kafka:
@@ -197,24 +160,5 @@ ${commands.map((command) => `  ${command}`).join('\n')}
 To return, stop Apache Kafka and run:
 
   kafka-lite-cluster adopt ${directories}
-`;
-}
-
-function runningText(
-  { directory, version }: KafkaInstallation,
-  { brokers, clientSettings }: PreparedData,
-  bootstrapServers: string,
-  directories: string,
-): string {
-  const login = clientSettings === undefined ? '' : ` --command-config ${quoteForShell(clientSettings)}`;
-  return `
-  ${brokers.length === 1 ? '1 broker' : `${brokers.length} brokers`} of Apache Kafka ${version} ${brokers.length === 1 ? 'is' : 'are'} ready.
-
-  Bootstrap servers  ${bootstrapServers}
-  List the topics    ${quoteForShell(`${directory}/bin/kafka-topics.sh`)} --bootstrap-server ${bootstrapServers} --list${login}
-  Settings           ${brokers.map(fileOf).join(' ')}
-  Stop               Ctrl-C
-  Then return with   kafka-lite-cluster adopt ${directories}
-
 `;
 }

@@ -1,9 +1,15 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { readCredentials } from '#cli/client-settings.ts';
+import { createCommandClient } from '#cli/command-client.ts';
 import { mainFile } from '#cli/testing.ts';
+import { parseProperties } from '#notation';
+import { NetworkError, securityErrorOf } from '#platform';
+import { metadata } from '#protocol/apis/metadata.ts';
+import type { BrokerClient } from '#transport';
 import { thirdParty } from '../../compatibility/clients/installed.ts';
 import { freePorts } from '../../support/ports.ts';
 import { collectOutput, runSuccessfully } from '../../support/processes.ts';
@@ -22,7 +28,9 @@ const settings = [
   'share.coordinator.state.topic.num.partitions=3',
   'transaction.state.log.num.partitions=3',
 ];
-const heapOptions = '-Xmx400m -XX:+UseSerialGC -XX:TieredStopAtLevel=1';
+const javaOptions = ['-Xmx400m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn'];
+/** The last brokers of Apache Kafka never finish a clean shutdown, because they no longer have a controller. */
+const stopTimeoutMs = 30_000;
 
 /** Which program runs on the data. */
 export type System = 'kafka-lite-cluster' | 'Apache Kafka';
@@ -40,16 +48,13 @@ export class Deployment {
   readonly isSecure: boolean;
   readonly #brokers: number;
   readonly #firstPort: number;
-  readonly #kafka = join(this.directory, 'kafka');
   #children: ChildProcess[] = [];
+  #isKafka = false;
 
   private constructor({ brokers, isSecure }: DeploymentOptions, firstPort: number) {
     this.isSecure = isSecure;
     this.#brokers = brokers;
     this.#firstPort = firstPort;
-    // An installation of Apache Kafka has its libraries in this directory.
-    mkdirSync(this.#kafka);
-    symlinkSync(thirdParty.kafkaTools!, join(this.#kafka, 'libs'));
     // The brokers have a process group of their own, so they would outlive this process.
     process.on('exit', () => this.#signal('SIGKILL'));
   }
@@ -94,8 +99,10 @@ export class Deployment {
 
   /** Moves the stopped cluster to the other program. */
   async moveTo(system: System): Promise<void> {
-    if (system === 'Apache Kafka') {
-      await this.#run(['graduate', this.data, `--kafka=${this.#kafka}`, '--json']);
+    this.#isKafka = system === 'Apache Kafka';
+    if (this.#isKafka) {
+      const printed = await this.command('graduate', this.data);
+      await this.#runKafka(Array.from(printed.matchAll(/kafka-server-start\.sh -daemon (\S+)/g), ([, file]) => file!));
       return;
     }
     const result = await this.command('adopt', this.data, '--json');
@@ -112,8 +119,10 @@ export class Deployment {
   async stop(how: 'SIGINT' | 'SIGKILL'): Promise<void> {
     const closed = this.#running.map((child) => once(child, 'close'));
     this.#signal(how);
-    this.#children = [];
+    const timer = this.#isKafka ? setTimeout(() => this.#signal('SIGKILL'), stopTimeoutMs) : undefined;
     await Promise.all(closed);
+    clearTimeout(timer);
+    this.#children = [];
   }
 
   async close({ keep }: { keep: boolean }): Promise<void> {
@@ -129,13 +138,35 @@ export class Deployment {
     for (const child of this.#running) process.kill(-child.pid!, signal);
   }
 
+  /** Starts Apache Kafka with these server.properties, and waits until it is ready. Our installation lacks kafka-server-start.sh. */
+  async #runKafka(files: readonly string[]): Promise<void> {
+    const logs = files.map((file) => {
+      const args = [...javaOptions, '-cp', `${thirdParty.kafkaTools}/*`, 'kafka.Kafka', file];
+      const child = spawn('java', args, { detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+      this.#children.push(child);
+      const [stdout, stderr] = [collectOutput(child, 'stdout'), collectOutput(child, 'stderr')];
+      return () => `${stdout()}${stderr()}`.slice(-2000);
+    });
+    const client = createCommandClient(await readCredentials({ commandConfig: this.clientSettings ?? null }));
+    const deadline = performance.now() + startTimeoutMs;
+    try {
+      for (const file of files)
+        while (!(await isReady(client, file, files.length))) {
+          if (this.#running.length < files.length || performance.now() > deadline)
+            throw new Error(`Apache Kafka did not start\n${logs.map((log) => log()).join('\n')}`);
+          await new Promise((resolve) => setTimeout(resolve, 200));
+        }
+    } finally {
+      client.close();
+    }
+  }
+
   /** Runs a command that starts the cluster, and waits until it is ready. */
   async #run(args: readonly string[]): Promise<void> {
     // With a process group of its own, a signal reaches all brokers at once, like Ctrl-C in a terminal.
     const child = spawn(process.execPath, [mainFile, ...args], {
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, KAFKA_HEAP_OPTS: heapOptions, JAVA_TOOL_OPTIONS: '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn' },
     });
     this.#children.push(child);
     const [stdout, stderr] = [collectOutput(child, 'stdout'), collectOutput(child, 'stderr')];
@@ -147,5 +178,19 @@ export class Deployment {
         throw new Error(`${args.join(' ')} did not start the cluster\n${stdout()}\n${stderr().slice(-4000)}`);
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
+  }
+}
+
+/** Whether the broker with these server.properties knows all brokers, and a leader for each partition. */
+async function isReady(client: BrokerClient, file: string, count: number): Promise<boolean> {
+  const [, port] = /:(\d+),/.exec(parseProperties(readFileSync(file, 'utf8')).get('advertised.listeners')!)!;
+  try {
+    const request = { topics: null, allowAutoTopicCreation: false };
+    const { brokers, topics } = await client.send({ host: 'localhost', port: Number(port) }, metadata, request, { timeoutMs: 5000 });
+    return brokers.length >= count && topics.every(({ partitions }) => partitions.every(({ leaderId }) => leaderId >= 0));
+  } catch (error) {
+    if (!(error instanceof NetworkError)) throw error;
+    // A broker opens its client port when it is ready. Even a rejected login therefore shows that it is ready.
+    return securityErrorOf(error) !== undefined || error.code === 'ECONNRESET';
   }
 }
