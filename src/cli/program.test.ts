@@ -41,10 +41,20 @@ test('--version prints the version and nothing else', async () => {
   expect((await runInProcess(['--version'])).output).toMatch(/^\d+\.\d+\.\d+\n$/);
 });
 
-test('without arguments, the program shows its commands by task', async () => {
-  expect((await runInProcess([])).output).toMatch(
-    /\nStart a cluster:\n {2}up .*\nOther commands:\n {2}completion .*\n {2}help [^\n]*\n\nExamples/s,
-  );
+test('without arguments, the program shows the commands for a new user first, and the interactive clients last', async () => {
+  const { output } = await runInProcess([]);
+
+  expect(output).toMatch(/show this help\n\nStart here:\n {2}up .*\nOther commands:\n {2}completion .*\n {2}help /s);
+  expect(output).toMatch(/\nInteractive clients:\n {2}producer .*\n {2}consumer [^:]*\n\nFlags for connecting/s);
+  expect(output).not.toContain('test-cluster');
+});
+
+test('only the main help lists the flags for connecting, and the help of a command points there', async () => {
+  const { output } = await runInProcess(['produce', '--help']);
+
+  expect(output).not.toMatch(/--bootstrap-server|--meta/);
+  expect(output).toMatch(/\nTo connect to a cluster, .* kafka-lite-cluster --help\n/);
+  expect((await runInProcess(['--help'])).output).toMatch(/--bootstrap-server <.*--meta <.*--command-config </s);
 });
 
 test('help COMMAND shows the help of subcommands too', async () => {
@@ -60,6 +70,7 @@ test.each([
   { args: ['up', '--conut', '3'], error: 'Did you mean --count?' },
   { args: ['up', '--conut=3'], error: 'Did you mean --count?' },
   { args: ['topic', 'create', 'orders', '--partitons=3'], error: 'Did you mean --partitions?' },
+  { args: ['produce', '--bootstrap-sever=a:1'], error: 'Did you mean --bootstrap-server?' },
   { args: ['up', '--brokers=3'], error: 'use --count' },
   { args: ['up', '--brokers', '3'], error: 'use --count' },
   {

@@ -10,10 +10,10 @@ import { addInteractiveClients } from './clients/commands.ts';
 import { addCompletionCommand } from './completion/command.ts';
 import { withDiskAdvice } from './disk-advice.ts';
 import { addDoctorCommand } from './doctor/command.ts';
-import { type ExitCode, exitCodes, exitCodesHelp } from './exit-codes.ts';
+import { type ExitCode, exitCodes } from './exit-codes.ts';
 import { addGatewayCommand } from './gateway/command.ts';
 import { addGraduateCommands } from './graduate/command.ts';
-import { groupCommands, otherCommandsHeading } from './help-groups.ts';
+import { addMainHelp, helpConfiguration } from './help.ts';
 import { suggestCorrection, translateKafkaOptions } from './kafka-tool-options.ts';
 import { CommandParser, translateHelp } from './parser.ts';
 import { printExplanation, printNotice, printNotices } from './print.ts';
@@ -81,10 +81,10 @@ export function createProgram(words: readonly string[] | undefined, done: (code:
     .description('A real Kafka cluster, one npm command away.')
     .version(programVersion(), '-V, --version', 'print the version')
     .helpOption('-h, --help', 'show this help')
-    .commandsGroup(otherCommandsHeading)
+    .commandsGroup('Other commands:')
     .helpCommand('help [command]', 'show the help of a command')
     .showHelpAfterError('(see --help)')
-    .configureHelp({ showGlobalOptions: true })
+    .configureHelp(helpConfiguration)
     .configureOutput({
       writeOut: printExplanation,
       writeErr: printNotices,
@@ -94,17 +94,6 @@ export function createProgram(words: readonly string[] | undefined, done: (code:
       },
     })
     .exitOverride();
-  program.addHelpText(
-    'after',
-    `
-Examples:
-  kafka-lite-cluster up
-  kafka-lite-cluster topic create orders --partitions=3
-  echo paid | kafka-lite-cluster produce orders
-  kafka-lite-cluster consume orders
-  kafka-lite-cluster topic list --bootstrap-server=localhost:9092
-${exitCodesHelp()}`,
-  );
   addUpCommand(program, words, done);
   addBrokerCommand(program, done);
   addRecordCommands(program, done);
@@ -120,6 +109,6 @@ ${exitCodesHelp()}`,
   addRestoreCommand(program, done);
   addGraduateCommands(program, done);
   addCompletionCommand(program, done);
-  groupCommands(program);
+  addMainHelp(program);
   return program;
 }

@@ -7,14 +7,13 @@ import type { DoctorFlags } from './doctor-command.ts';
 export function addDoctorCommand(program: Command, done: (code: ExitCode) => void): void {
   addClusterOptions(
     program.command('doctor').description('check this machine, a data directory or a cluster, and explain how to fix problems'),
-    'KAFKA_BOOTSTRAP_SERVERS, or no cluster',
   )
     .option('--data <dir>', 'verify the data directory of a stopped broker, without changing it')
     .option('--port <port>', 'the port that a broker would use', '8080')
     .addHelpText(
       'after',
       `
-Warnings do not change the exit code.
+Without an address or KAFKA_BOOTSTRAP_SERVERS, the command checks no cluster. Warnings do not change the exit code.
 
 Examples:
   kafka-lite-cluster doctor

@@ -4,7 +4,7 @@ import { type ExitCode, exitCodesHelp } from '../exit-codes.ts';
 /** Adds the `test-cluster` command. */
 export function addTestClusterCommand(program: Command, done: (code: ExitCode) => void): void {
   program
-    .command('test-cluster')
+    .command('test-cluster', { hidden: true })
     .description('run a cluster that a test library controls through stdin and stdout')
     .addHelpText(
       'after',

@@ -1,0 +1,45 @@
+/** The layout of --help. */
+import { type Command, Help, type HelpConfiguration } from 'commander';
+import { connectionFlags, connectionHeading } from './common/command-help.ts';
+import { exitCodesHelp } from './exit-codes.ts';
+
+/** The commands by task, in the order of --help. */
+const commandsByHeading: Readonly<Record<string, readonly string[]>> = {
+  'Start here:': ['up', 'topic', 'produce', 'consume', 'group', 'doctor'],
+  'Work with records and schemas:': ['tail', 'schema', 'transaction'],
+  'Operate a cluster:': ['broker', 'config', 'cluster', 'quorum', 'backup', 'restore', 'gateway'],
+  'Control access:': ['user', 'acl', 'quota', 'join-token'],
+  'Move to and from Apache Kafka:': ['graduate', 'adopt'],
+  'Other commands:': ['completion'],
+  'Interactive clients:': ['producer', 'consumer'],
+};
+const commandOrder = Object.values(commandsByHeading).flat();
+
+/** Omits the flags for connecting. They are not hidden, so that completion and the suggestions for typos still know them. */
+export const helpConfiguration: HelpConfiguration = {
+  showGlobalOptions: true,
+  formatItemList: (heading, items, helper) => (heading === connectionHeading ? [] : Help.prototype.formatItemList(heading, items, helper)),
+};
+
+/** Sorts the commands of the program under their headings, and adds the flags for connecting and examples. */
+export function addMainHelp(program: Command): void {
+  for (const [heading, names] of Object.entries(commandsByHeading))
+    for (const command of program.commands) if (names.includes(command.name())) command.helpGroup(heading);
+  // Commander lists headings and commands in the order of this array.
+  (program.commands as Command[]).sort((a, b) => commandOrder.indexOf(a.name()) - commandOrder.indexOf(b.name()));
+  const flags = Object.entries(connectionFlags).map(([names, description]) => `  ${names}\n      ${description}`);
+  program.addHelpText(
+    'after',
+    `
+${connectionHeading}
+${flags.join('\n')}
+
+Examples:
+  kafka-lite-cluster up
+  kafka-lite-cluster topic create orders --partitions=3
+  echo paid | kafka-lite-cluster produce orders
+  kafka-lite-cluster consume orders
+  kafka-lite-cluster topic list --bootstrap-server=localhost:9092
+${exitCodesHelp()}`,
+  );
+}
