@@ -1,7 +1,7 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { tools } from '#cli/container/tools/index.ts';
+import { tools } from '#cli/kafka-tools/index.ts';
 import {
   benchmarkCommands,
   campaignCommands,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ownCommands } from '#cli/container/tools/own-commands.ts';
+import { ownCommands } from '#cli/kafka-tools/own-commands.ts';
 import { runInProcess } from '#cli/testing-in-process.ts';
 import { commandParseError } from './support/shown-commands.ts';
 

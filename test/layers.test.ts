@@ -13,10 +13,10 @@ const layers = [
   ['metadata'],
   ['replication', 'coordinators', 'security', 'schemas', 'bucket'],
   ['client'],
-  ['broker', 'init'],
-  ['metrics'],
+  ['broker', 'init', 'image', 'migrate'],
+  ['metrics', 'certificates'],
   ['http'],
-  ['embed'],
+  ['embed', 'supervisor'],
   ['cli', 'console'],
 ];
 /** The folders that each file directly in src/ may import. */

@@ -1,10 +1,5 @@
-import type { Address } from '#platform';
+import { type Address, maxPort } from '#platform';
 import { UsageError } from './cli-error.ts';
-
-export const maxPort = 65_535;
-
-/** The loopback addresses of IPv4 and IPv6. Brokers listen on them by default. */
-export const loopbackHosts: readonly string[] = ['127.0.0.1', '::1'];
 
 /** Loopback host names and addresses. They are interchangeable: `localhost:8080` and `127.0.0.1:8080` are the same broker. */
 const loopbackNames: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1']);

@@ -1,14 +1,12 @@
+import { InvalidInputError, UnavailableError, UserError } from '#platform';
 import { type ExitCode, exitCodes } from './exit-codes.ts';
 
-/** An error that ends the command. The message goes to stderr. */
-export class CliError extends Error {
+/** An error that ends the command with a certain exit code. The message goes to stderr. */
+export class CliError extends UserError {
   readonly exitCode: ExitCode;
-  /** Lines to print below the message, such as commands that solve the problem. */
-  readonly help: string | undefined;
 
   constructor(message: string, exitCode: ExitCode = exitCodes.failed, options?: ErrorOptions & { readonly help?: string }) {
     super(message, options);
-    this.help = options?.help;
     this.name = 'CliError';
     this.exitCode = exitCode;
   }
@@ -20,4 +18,10 @@ export class UsageError extends CliError {
     super(`${flag}=${value}: ${problem}.${fix === undefined ? '' : ` ${fix}${fix.endsWith('?') ? '' : '.'}`}`, exitCodes.usage);
     this.name = 'UsageError';
   }
+}
+
+export function exitCodeOf(error: UserError): ExitCode {
+  if (error instanceof CliError) return error.exitCode;
+  if (error instanceof InvalidInputError) return exitCodes.usage;
+  return error instanceof UnavailableError ? exitCodes.notReady : exitCodes.failed;
 }

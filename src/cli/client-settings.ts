@@ -2,8 +2,8 @@ import { decodeText, parseProperties } from '#notation';
 import { type Disk, DiskError, nodePlatform } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ClientCredentials } from '#security';
-import { defaultDataDirectory } from './broker-options.ts';
 import { CliError } from './cli-error.ts';
+import { defaultDataDirectory } from './data-directories.ts';
 import { exitCodes } from './exit-codes.ts';
 import { promptPassword } from './prompt-password.ts';
 
@@ -87,7 +87,7 @@ export async function readCredentialsIn({ settings, source }: ClientSettings): P
   const user = settings.get('sasl.username');
   const complete = new Map(settings);
   if (user === undefined && !settings.has('sasl.jaas.config') && /^SASL_/i.test(settings.get('security.protocol') ?? '')) {
-    const login = (await import('./container/logins.ts')).readClientLogin(process.env, nodePlatform().disk);
+    const login = (await import('#image')).readClientLogin(process.env, nodePlatform().disk);
     for (const [name, value] of login) complete.set(name, value);
   }
   if (user !== undefined && !settings.has('sasl.password')) {

@@ -3,6 +3,8 @@ import { explainUnfinishedRestore } from '#storage/format/restore-marker.ts';
 import { parseInteger } from './addresses.ts';
 import { UsageError } from './cli-error.ts';
 
+export const defaultDataDirectory = './kafka-lite-data';
+
 /** The highest --count of `up` and `restore`. */
 export const maxBrokers = 100;
 

@@ -3,14 +3,14 @@ import { type Command, Help, type HelpConfiguration } from 'commander';
 import { connectionFlags, connectionHeading } from './common/command-help.ts';
 import { exitCodesHelp } from './exit-codes.ts';
 
-/** The commands by task, in the order of --help. */
+/** The commands by task, in the order of --help. Hidden commands need a place too, or their heading would come first. */
 const commandsByHeading: Readonly<Record<string, readonly string[]>> = {
   'Start here:': ['up', 'topic', 'produce', 'consume', 'group', 'doctor'],
   'Work with records and schemas:': ['tail', 'schema', 'transaction'],
   'Operate a cluster:': ['broker', 'config', 'cluster', 'quorum', 'backup', 'restore', 'gateway'],
   'Control access:': ['user', 'acl', 'quota', 'join-token'],
   'Move to and from Apache Kafka:': ['graduate', 'adopt'],
-  'Other commands:': ['completion'],
+  'Other commands:': ['completion', 'test-cluster'],
   'Interactive clients:': ['producer', 'consumer'],
 };
 const commandOrder = Object.values(commandsByHeading).flat();

@@ -1,11 +1,5 @@
 import { join } from 'node:path';
 
-/** The command that starts this program again: the single executable itself, or Node with the current script. */
-export function ownCommand(): [command: string, ...args: string[]] {
-  // Bun and Deno lack this module.
-  return process.getBuiltinModule('node:sea')?.isSea() ? [process.execPath] : [process.execPath, ...process.execArgv, process.argv[1]!];
-}
-
 /** The command that the user types to start this program, for messages: with npx, from the folder of a clone, or installed. */
 export function typedCommand(
   script: string | undefined = process.argv[1],

@@ -1,24 +1,43 @@
-import { Command } from 'commander';
+import { Command as BaseCommand } from 'commander';
+import type { ExitCode } from './exit-codes.ts';
+
+/** The code of a command. It gets the arguments of the command, followed by its flags. */
+type Handler = (...args: never[]) => ExitCode | Promise<ExitCode>;
 
 /** Commander's method that reports an unknown option. It is missing from commander's types. */
 interface WithUnknownOption {
   unknownOption(flag: string): void;
 }
 
-/** A command that suggests `--port` for `--prot=8080`. Commander would compare the option names with the text including `=8080`. */
-export class CommandParser extends Command {
-  override createCommand(name?: string): Command {
-    return new CommandParser(name);
+/** Commander's command, with code that is loaded on demand and returns an exit code. */
+export class Command extends BaseCommand {
+  readonly #done: (code: ExitCode) => void;
+
+  /** @param done gets the exit code of this command, or of its subcommand */
+  constructor(name: string | undefined, done: (code: ExitCode) => void) {
+    super(name);
+    this.#done = done;
   }
 
+  override createCommand(name?: string): Command {
+    return new Command(name, this.#done);
+  }
+
+  /** Sets the code of this command. `load` imports it only when the command runs, so that --help and other commands start fast. */
+  runs(load: () => Promise<Handler>): this {
+    // Commander passes the command itself last.
+    return this.action(async (...args) => this.#done(await (await load())(...(args.slice(0, -1) as never[]))));
+  }
+
+  /** Suggests `--port` for `--prot=8080`. Commander would compare the option names with the text including `=8080`. */
   unknownOption(flag: string): void {
-    const { unknownOption } = Command.prototype as unknown as WithUnknownOption;
+    const { unknownOption } = BaseCommand.prototype as unknown as WithUnknownOption;
     unknownOption.call(this, flag.startsWith('--') ? flag.split('=', 1)[0]! : flag);
   }
 }
 
 /** Translates `help topic create` to `topic create --help`, because commander's `help` shows only the help of the first command. */
-export function translateHelp(program: Command, args: readonly string[]): readonly string[] {
+export function translateHelp(program: BaseCommand, args: readonly string[]): readonly string[] {
   if (args[0] !== 'help') return args;
   const words: string[] = [];
   let command = program;

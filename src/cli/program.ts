@@ -1,27 +1,32 @@
-import { type Command, CommanderError } from 'commander';
-import { DiskError, isError, programVersion } from '#platform';
+import { CommanderError } from 'commander';
+import { DiskError, isError, programVersion, UserError } from '#platform';
 import { addAccessCommands } from './access/commands.ts';
-import { addAdminCommands } from './admin/commands.ts';
 import { addBackupCommands } from './backup/backup-command.ts';
 import { addRestoreCommand } from './backup/restore-command.ts';
-import { addBrokerCommand } from './broker-command.ts';
-import { CliError } from './cli-error.ts';
-import { addInteractiveClients } from './clients/commands.ts';
+import { addBrokerCommand } from './broker/command.ts';
+import { exitCodeOf } from './cli-error.ts';
+import { addClusterCommands } from './cluster/commands.ts';
 import { addCompletionCommand } from './completion/command.ts';
+import { addConfigCommands } from './config/commands.ts';
 import { withDiskAdvice } from './disk-advice.ts';
 import { addDoctorCommand } from './doctor/command.ts';
 import { type ExitCode, exitCodes } from './exit-codes.ts';
 import { addGatewayCommand } from './gateway/command.ts';
 import { addGraduateCommands } from './graduate/command.ts';
+import { addGroupCommands } from './group/commands.ts';
 import { addMainHelp, helpConfiguration } from './help.ts';
+import { addInteractiveClients } from './interactive/commands.ts';
+import { addJoinTokenCommand } from './join-token/command.ts';
 import { suggestCorrection, translateKafkaOptions } from './kafka-tool-options.ts';
-import { CommandParser, translateHelp } from './parser.ts';
+import { Command, translateHelp } from './parser.ts';
 import { printExplanation, printNotice, printNotices } from './print.ts';
+import { addQuorumCommands } from './quorum/commands.ts';
 import { addRecordCommands } from './records/commands.ts';
-import { addSchemaCommands } from './schemas/commands.ts';
-import { addJoinTokenCommand } from './security/commands.ts';
+import { addSchemaCommands } from './schema/commands.ts';
 import { StandardOutput } from './standard-output.ts';
 import { addTestClusterCommand } from './test-cluster/command.ts';
+import { addTopicCommands } from './topic/commands.ts';
+import { addTransactionCommands } from './transaction/commands.ts';
 import { addUpCommand } from './up/command.ts';
 
 /**
@@ -48,15 +53,15 @@ async function executeCommand(args: readonly string[], output: StandardOutput): 
       return await (await import('./completion/index.ts')).printSuggestions(program, args.slice(2));
     // The image runs `kafka-lite-cluster kafka-tool NAME ARGS` for tools such as kafka-topics.sh.
     if (args[0] === 'kafka-tool')
-      return await (await import('./container/tools/index.ts')).runTool(args.slice(1), (own) => executeCommand(own, output));
+      return await (await import('./kafka-tools/index.ts')).runTool(args.slice(1), (own) => executeCommand(own, output));
     await program.parseAsync(args.length === 0 ? ['--help'] : translateHelp(program, translateKafkaOptions(args)), { from: 'user' });
     return code;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? exitCodes.ok : exitCodes.usage;
-    if (error instanceof CliError) {
+    if (error instanceof UserError) {
       printNotice(`error: ${error.message}`);
       if (error.help !== undefined) printNotices(`${error.help}\n`);
-      return error.exitCode;
+      return exitCodeOf(error);
     }
     if (output.hasFailedWith(error)) return exitCodes.ok;
     if (error instanceof DiskError) {
@@ -77,7 +82,7 @@ function explainDashedArgument(text: string): string {
 
 /** Defines all commands and their options. @param args the arguments that the user typed, for suggestions in error messages */
 export function createProgram(words: readonly string[] | undefined, done: (code: ExitCode) => void, args: readonly string[] = []): Command {
-  const program: Command = new CommandParser('kafka-lite-cluster')
+  const program: Command = new Command('kafka-lite-cluster', done)
     .description('A real Kafka cluster, one npm command away.')
     .version(programVersion(), '-V, --version', 'print the version')
     .helpOption('-h, --help', 'show this help')
@@ -94,21 +99,26 @@ export function createProgram(words: readonly string[] | undefined, done: (code:
       },
     })
     .exitOverride();
-  addUpCommand(program, words, done);
-  addBrokerCommand(program, done);
-  addRecordCommands(program, done);
-  addInteractiveClients(program, done);
-  addAdminCommands(program, done);
-  addSchemaCommands(program, done);
-  addAccessCommands(program, done);
-  addDoctorCommand(program, done);
-  addJoinTokenCommand(program, done);
-  addGatewayCommand(program, done);
-  addTestClusterCommand(program, done);
-  addBackupCommands(program, done);
-  addRestoreCommand(program, done);
-  addGraduateCommands(program, done);
-  addCompletionCommand(program, done);
+  addUpCommand(program, words);
+  addBrokerCommand(program);
+  addRecordCommands(program);
+  addInteractiveClients(program);
+  addTopicCommands(program);
+  addGroupCommands(program);
+  addTransactionCommands(program);
+  addConfigCommands(program);
+  addQuorumCommands(program);
+  addClusterCommands(program);
+  addSchemaCommands(program);
+  addAccessCommands(program);
+  addDoctorCommand(program);
+  addJoinTokenCommand(program);
+  addGatewayCommand(program);
+  addTestClusterCommand(program);
+  addBackupCommands(program);
+  addRestoreCommand(program);
+  addGraduateCommands(program);
+  addCompletionCommand(program);
   addMainHelp(program);
   return program;
 }

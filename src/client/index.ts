@@ -55,6 +55,7 @@ export { type Cluster, ClusterWithTimeouts, ifAvailable, type Recipient, type Se
 export { type DecodeOptions, decodeBatches, maxDecompressedBytes, type ReadBatch } from './committed-records.ts';
 export { GroupConsumer } from './consumer/group-consumer.ts';
 export { resolvePosition } from './consumer/resolve-position.ts';
+export { resolveRanges } from './consumer/resolve-ranges.ts';
 export { coordinatorOf } from './coordinator.ts';
 export { countOffsets, type LetterRange, type ResendResult, resendDeadLetters } from './dead-letters/resend.ts';
 export type { Diagnosis } from './diagnosis/diagnose-groups.ts';
@@ -69,7 +70,6 @@ export { type Lag, lagOf, UnreadRecordCache } from './groups/lag.ts';
 export { countGroupMembers, listAllGroups, listGroupStates, listReachableGroups } from './groups/list-groups.ts';
 export { stripLeadingSlash } from './groups/non-empty-group.ts';
 export { committedOffsets, deleteOffsets, type OffsetToCommit } from './groups/offsets.ts';
-export { committedOffsetsOfGroups } from './groups/offsets-of-groups.ts';
 export {
   countUnreadRecords,
   describeGroupWithLag,
@@ -133,7 +133,7 @@ export { RemoteCluster, type RemoteClusterOptions } from './remote-cluster.ts';
 export { TopicInUseError } from './restore/reserve-topic.ts';
 export { findUnfinishedRestore, restoreTopic, type TopicRestoreResult } from './restore/restore-topic.ts';
 export { isRetriableFailure, TopicDeletedError, withRetry } from './retry.ts';
-export { decodeRecord, namesSchema, type RecordSchemas, recordParts } from './schemas/decode-record.ts';
+export { namesSchema, type RecordSchemas, recordParts } from './schemas/decode-record.ts';
 export { describeDecodingLimit } from './schemas/payload-tasks.ts';
 export { RecordDecoder, type SchemaAccess } from './schemas/record-decoder.ts';
 export { asGivenText, RecordEncoder, type SchemaChoice, SchemaMismatch } from './schemas/record-encoder.ts';

@@ -40,12 +40,16 @@ export {
   type ConnectOptions,
   explainInvalidAddress,
   explainInvalidHost,
+  findListenError,
   formatAddress,
   isDnsName,
   isLoopback,
   isSameAddress,
   type Listener,
+  loopbackHosts,
+  maxPort,
   type Network,
+  wildcardAddresses,
 } from './network.ts';
 export { NetworkError, SecurityError, securityErrorOf } from './network-errors.ts';
 export { BackgroundThread } from './node/background-thread.ts';
@@ -97,4 +101,5 @@ export { SingleFlight } from './single-flight.ts';
 export { finishSteps, type MaybeSteps, type Steps, type Task, wait } from './steps.ts';
 export { type ClientAuth, type ClientTls, certificateClock, type PeerCertificate, type ServerTls, type TlsVersion } from './tls.ts';
 export { TokenBucket } from './token-bucket.ts';
+export { InvalidInputError, UnavailableError, UserError } from './user-error.ts';
 export { programVersion } from './version.ts';

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import type { FileRange } from './disk.ts';
 import type { HostLookup } from './host-lookups.ts';
 import { isIpAddress } from './ip-address.ts';
-import type { NetworkError } from './network-errors.ts';
+import { NetworkError } from './network-errors.ts';
 import type { TlsServer } from './node/tls-server.ts';
 import type { ClientTls, PeerCertificate } from './tls.ts';
 
@@ -49,7 +49,7 @@ export function isDnsName(host: string): boolean {
 }
 
 const maxHostLength = 255;
-const maxPort = 65_535;
+export const maxPort = 65_535;
 
 /**
  * Explains why a host cannot be the address of a broker, as the end of an error message. Returns undefined for a valid host. Apache Kafka
@@ -146,4 +146,22 @@ export function isSameAddress(a: Address, b: Address): boolean {
 /** Formats host:port, with an IPv6 host in brackets. */
 export function formatAddress({ host, port }: Address): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
+}
+
+/** The loopback addresses of IPv4 and IPv6. Brokers listen on them by default. */
+export const loopbackHosts: readonly string[] = ['127.0.0.1', '::1'];
+
+/** Listeners on these addresses accept connections on all addresses of the machine. */
+export const wildcardAddresses: readonly string[] = ['0.0.0.0', '::'];
+
+/** Tests whether a program can listen on a port of these hosts. @returns the error, or undefined if it can */
+export async function findListenError(network: Network, port: number, hosts: readonly string[]): Promise<NetworkError | undefined> {
+  try {
+    const listener = await network.listen({ hosts, port }, (connection) => connection.destroy());
+    await listener.close();
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof NetworkError)) throw error;
+    return error;
+  }
 }

@@ -33,6 +33,7 @@ export * from './model/value-type.ts';
 export * from './model/wire.ts';
 export { compareWithVersions, type EarlierVersion } from './registry/compatibility.ts';
 export { isSameContent, tidyContent } from './registry/content.ts';
+export { ifFound, isNotFound, listAllVersions, versionKey } from './registry/list-versions.ts';
 export type { EncodedRecord } from './registry/records.ts';
 export type { SchemaLog, SchemaLogReader, SchemasTopic } from './registry/schema-log.ts';
 export { TopicRegistry } from './registry/topic-registry.ts';

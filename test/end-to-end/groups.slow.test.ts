@@ -27,7 +27,13 @@ describe('consume --group with three brokers', { timeout: 120_000 }, () => {
   afterAll(() => cluster.destroy());
 
   function consumerArgs(topic: string, group: string, broker = 1): string[] {
-    return ['consume', uniqueName(topic), `--meta=${cluster.address(broker)}`, `--group=${uniqueName(group)}`, '--format=[Offset %o] %v\\n'];
+    return [
+      'consume',
+      uniqueName(topic),
+      `--meta=${cluster.address(broker)}`,
+      `--group=${uniqueName(group)}`,
+      '--format=[Offset %o] %v\\n',
+    ];
   }
 
   function consumer(topic: string, group: string, broker = 1): Program {

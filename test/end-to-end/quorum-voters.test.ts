@@ -25,7 +25,8 @@ interface QuorumDescription {
   readonly voters: readonly { node: number; directory: string }[];
   readonly observers: readonly { node: number; directory: string }[];
 }
-const describeQuorum = async () => JSON.parse((await runInProcess(['quorum', 'describe', '--json', '-b', cluster.bootstrap])).output) as QuorumDescription;
+const describeQuorum = async () =>
+  JSON.parse((await runInProcess(['quorum', 'describe', '--json', '-b', cluster.bootstrap])).output) as QuorumDescription;
 const nodes = (members: readonly { node: number }[]) => members.map(({ node }) => node).sort();
 
 test('a quorum voter that is removed continues as an observer, and can become a voter again', { timeout: 60_000 }, async () => {

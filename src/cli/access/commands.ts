@@ -1,21 +1,15 @@
-import type { Command } from 'commander';
-import type { AdminFlags } from '../common/admin-flags.ts';
 import { addClusterOptions, collectValues, examplesHelp, yesOption } from '../common/command-help.ts';
-import { type ExitCode, exitCodesHelp } from '../exit-codes.ts';
-import type { AclCheckFlags } from './acl-check.ts';
-import type { AclFilterFlags, AclFlags } from './acl-flags.ts';
-import type { QuotaFlags } from './quota-command.ts';
-import type { UserAddFlags } from './user-add.ts';
-import type { UserRemoveFlags } from './user-remove.ts';
+import { exitCodesHelp } from '../exit-codes.ts';
+import type { Command } from '../parser.ts';
 
 /** Adds `user`, `acl` and `quota`, which control who may use a cluster. They work with any Kafka cluster. */
-export function addAccessCommands(program: Command, done: (code: ExitCode) => void): void {
-  addUserCommands(program, done);
-  addAclCommands(program, done);
-  addQuotaCommands(program, done);
+export function addAccessCommands(program: Command): void {
+  addUserCommands(program);
+  addAclCommands(program);
+  addQuotaCommands(program);
 }
 
-function addUserCommands(program: Command, done: (code: ExitCode) => void): void {
+function addUserCommands(program: Command): void {
   const user = program.command('user').description('list, add and remove the users who can log in with a password (SCRAM)');
   user.addHelpText('after', examplesHelp('user add alice', 'user list', 'user remove alice'));
   addClusterOptions(user.command('add <name>').description('add a user, or change the password of a user'))
@@ -23,10 +17,10 @@ function addUserCommands(program: Command, done: (code: ExitCode) => void): void
     .option('--mechanism <name,...>', 'SCRAM mechanisms that the user can log in with', 'SCRAM-SHA-256,SCRAM-SHA-512')
     .option('--iterations <N>', 'iterations of the key derivation, from 4096 to 16384', '4096')
     .addHelpText('after', examplesHelp('user add alice', 'user add alice --password-file=alice.txt'))
-    .action(async (name: string, flags: UserAddFlags) => done(await (await import('./user-add.ts')).userAdd(name, flags)));
+    .runs(async () => (await import('./user-add.ts')).userAdd);
   addClusterOptions(user.command('list').description('list all users and their mechanisms'))
     .addHelpText('after', examplesHelp('user list'))
-    .action(async (flags: AdminFlags) => done(await (await import('./user-command.ts')).userList(flags)));
+    .runs(async () => (await import('./user-command.ts')).userList);
   addClusterOptions(user.command('remove <name...>').description('remove users, so that they can no longer log in'))
     .option('--with-access', 'also remove their ACLs and quotas')
     .option('--force', 'also remove super users, and the user of this command')
@@ -37,7 +31,7 @@ function addUserCommands(program: Command, done: (code: ExitCode) => void): void
 This closes their open connections. Apache Kafka keeps them open.
 ${examplesHelp('user remove alice', 'user remove alice --with-access')}`,
     )
-    .action(async (names: string[], flags: UserRemoveFlags) => done(await (await import('./user-remove.ts')).userRemove(names, flags)));
+    .runs(async () => (await import('./user-remove.ts')).userRemove);
 }
 
 const patternHelp = `
@@ -62,7 +56,7 @@ function addAclOptions(command: Command): Command {
   );
 }
 
-function addAclCommands(program: Command, done: (code: ExitCode) => void): void {
+function addAclCommands(program: Command): void {
   const acl = program.command('acl').description('show and change what users may do (ACLs)');
   acl.addHelpText(
     'after',
@@ -75,7 +69,7 @@ function addAclCommands(program: Command, done: (code: ExitCode) => void): void 
       'after',
       `${patternHelp}${examplesHelp('acl add --user=alice --producer --topic=orders', "acl add --user=bob --consumer --topic='orders-*' --group=readers", 'acl add --user=carol --deny=delete --topic=orders')}`,
     )
-    .action(async (flags: AclFlags) => done(await (await import('./acl-command.ts')).aclAdd(flags)));
+    .runs(async () => (await import('./acl-command.ts')).aclAdd);
   addAclOptions(addClusterOptions(acl.command('list').description('list ACLs, all or those that match the flags')))
     .addHelpText(
       'after',
@@ -83,12 +77,12 @@ function addAclCommands(program: Command, done: (code: ExitCode) => void): void 
 With --topic=orders the list also contains the ACLs of patterns that apply to this topic, such as orders* and *.
 ${examplesHelp('acl list', 'acl list --user=alice', 'acl list --topic=orders')}`,
     )
-    .action(async (flags: AclFilterFlags) => done(await (await import('./acl-command.ts')).aclList(flags)));
+    .runs(async () => (await import('./acl-command.ts')).aclList);
   addAclOptions(addClusterOptions(acl.command('remove').description('remove the ACLs that match all flags')))
     .option('--dry-run', 'only print the ACLs')
     .option(...yesOption)
     .addHelpText('after', `${patternHelp}${examplesHelp('acl remove --user=alice --topic=orders', 'acl remove --user=alice')}`)
-    .action(async (flags: AclFilterFlags) => done(await (await import('./acl-command.ts')).aclRemove(flags)));
+    .runs(async () => (await import('./acl-command.ts')).aclRemove);
   addResourceOptions(
     addClusterOptions(
       acl.command('check <user> <operation>').description('explain whether a user may perform an operation, and which ACL decides'),
@@ -99,9 +93,7 @@ ${examplesHelp('acl list', 'acl list --user=alice', 'acl list --topic=orders')}`
       'after',
       `${examplesHelp('acl check alice write --topic=orders').replace(exitCodesHelp(), exitCodesHelp({ 0: 'allowed', 1: 'denied, or failed' }))}`,
     )
-    .action(async (user: string, operation: string, flags: AclCheckFlags) =>
-      done(await (await import('./acl-check.ts')).aclCheck(user, operation, flags)),
-    );
+    .runs(async () => (await import('./acl-check.ts')).aclCheck);
 }
 
 function addQuotaEntityOptions(command: Command): Command {
@@ -114,7 +106,7 @@ function addQuotaEntityOptions(command: Command): Command {
     .option('--ip-defaults', 'the default for all IP addresses');
 }
 
-function addQuotaCommands(program: Command, done: (code: ExitCode) => void): void {
+function addQuotaCommands(program: Command): void {
   const quota = program.command('quota').description('show and change client quotas, which limit the load from clients on each broker');
   quota.addHelpText('after', examplesHelp('quota set producer_byte_rate=1MiB --user=alice', 'quota list', 'quota remove --user=alice'));
   addQuotaEntityOptions(addClusterOptions(quota.command('set <name=value...>').description('set quotas')))
@@ -129,14 +121,14 @@ Quotas, all per broker:
   connection_creation_rate  new connections per second, only with --ip
 ${examplesHelp('quota set producer_byte_rate=1MiB consumer_byte_rate=2MiB --user=alice', 'quota set request_percentage=50 --user-defaults --client-id=reports')}`,
     )
-    .action(async (quotas: string[], flags: QuotaFlags) => done(await (await import('./quota-command.ts')).quotaSet(quotas, flags)));
+    .runs(async () => (await import('./quota-command.ts')).quotaSet);
   addQuotaEntityOptions(addClusterOptions(quota.command('list').description('list quotas, all or those of the given clients')))
     .addHelpText('after', examplesHelp('quota list', 'quota list --user=alice'))
-    .action(async (flags: QuotaFlags) => done(await (await import('./quota-command.ts')).quotaList(flags)));
+    .runs(async () => (await import('./quota-command.ts')).quotaList);
   addQuotaEntityOptions(
     addClusterOptions(quota.command('remove [name...]').description('remove quotas (default: all of the given clients)')),
   )
     .option(...yesOption)
     .addHelpText('after', examplesHelp('quota remove --user=alice', 'quota remove producer_byte_rate --user=alice'))
-    .action(async (names: string[], flags: QuotaFlags) => done(await (await import('./quota-command.ts')).quotaRemove(names, flags)));
+    .runs(async () => (await import('./quota-command.ts')).quotaRemove);
 }

@@ -1,13 +1,10 @@
-import type { Command } from 'commander';
 import { addBucketFlags } from '../common/bucket-flags.ts';
 import { addClusterOptions } from '../common/command-help.ts';
-import { type ExitCode, exitCodesHelp } from '../exit-codes.ts';
-import type { BackupCopyFlags } from './backup-copy.ts';
-import type { BackupStatusFlags } from './backup-status.ts';
-import type { BackupVerifyFlags } from './backup-verify.ts';
+import { exitCodesHelp } from '../exit-codes.ts';
+import type { Command } from '../parser.ts';
 
 /** Adds `backup status`, `backup verify` and `backup copy`. */
-export function addBackupCommands(program: Command, done: (code: ExitCode) => void): void {
+export function addBackupCommands(program: Command): void {
   const backup = program.command('backup').description('check or move the backup in a bucket');
   backup.addHelpText(
     'after',
@@ -35,7 +32,7 @@ ${exitCodesHelp({
   8: 'the backup is damaged',
 })}`,
     )
-    .action(async (flags: BackupStatusFlags) => done(await (await import('./backup-status.ts')).backupStatus(flags)));
+    .runs(async () => (await import('./backup-status.ts')).backupStatus);
   addBucketFlags(backup.command('verify').description('read the whole backup, and check that every restore point is complete'))
     .option('--resume <position>', 'continue at the position that an interrupted run has printed')
     .option('--json', 'print one line of JSON, for scripts')
@@ -48,7 +45,7 @@ Examples:
   kafka-lite-cluster backup verify --bucket=s3://backups/kafka
 ${exitCodesHelp({ 0: 'the backup is intact', 3: 'the bucket has no restore point', 4: 'the bucket does not respond', 8: 'the backup is damaged' })}`,
     )
-    .action(async (flags: BackupVerifyFlags) => done(await (await import('./backup-verify.ts')).backupVerify(flags)));
+    .runs(async () => (await import('./backup-verify.ts')).backupVerify);
   addBucketFlags(backup.command('copy').description('copy the backup to another bucket or prefix, or to change its key'))
     .requiredOption('--to <url>', 'empty prefix for the copy')
     .option('--to-key-file <file>', 'file with the key of the copy (default: that of the backup)')
@@ -63,5 +60,5 @@ Examples:
   kafka-lite-cluster backup copy --bucket=s3://backups/kafka --to=s3://backups/encrypted --to-key-file=bucket.key
 ${exitCodesHelp({ 0: 'the copy is complete', 3: null, 4: 'the cluster still runs, or a bucket does not respond' })}`,
     )
-    .action(async (flags: BackupCopyFlags) => done(await (await import('./backup-copy.ts')).backupCopy(flags)));
+    .runs(async () => (await import('./backup-copy.ts')).backupCopy);
 }

@@ -1,16 +1,14 @@
-import type { Command } from 'commander';
 import { CliError } from '../cli-error.ts';
 import { addBucketFlags } from '../common/bucket-flags.ts';
 import { addClusterOptions, collectValues } from '../common/command-help.ts';
-import { type ExitCode, exitCodes, exitCodesHelp } from '../exit-codes.ts';
-import type { RestoreFlags } from './restore-cluster.ts';
-import type { RestoreTopicFlags } from './restore-topic.ts';
+import { exitCodes, exitCodesHelp } from '../exit-codes.ts';
+import type { Command } from '../parser.ts';
 
 const clusterOnlyFlags = ['count', 'data', 'id', 'clusterId', 'replicationFactor', 'excludeTopic'];
 const topicOnlyFlags = ['as', 'offsets', 'bootstrapServer', 'meta', 'commandConfig'];
 
 /** Adds the `restore` command. */
-export function addRestoreCommand(program: Command, done: (code: ExitCode) => void): void {
+export function addRestoreCommand(program: Command): void {
   const command = addBucketFlags(program.command('restore').description('restore a cluster or one topic from the backup in a bucket'))
     .option('--at <time>', 'use the latest restore point at or before this time (default: the latest one)')
     .option('--point <N>', 'use the restore point with this number')
@@ -38,14 +36,13 @@ Examples:
   kafka-lite-cluster restore --bucket=s3://backups/kafka --topic=orders --meta=localhost:8080
 ${exitCodesHelp({ 3: 'the restore point has no such topic', 4: 'the bucket or the cluster does not respond' })}`,
     )
-    .action(async ({ topic, ...flags }: RestoreFlags & Partial<RestoreTopicFlags>) => {
-      if (topic === undefined) {
+    .runs(async () => {
+      if (command.opts()['topic'] === undefined) {
         refuseFlags(command, topicOnlyFlags, 'needs --topic');
-        done(await (await import('./restore-cluster.ts')).restoreCluster(flags));
-      } else {
-        refuseFlags(command, clusterOnlyFlags, 'cannot be combined with --topic');
-        done(await (await import('./restore-topic.ts')).restoreOneTopic({ ...flags, topic }));
+        return (await import('./restore-cluster.ts')).restoreCluster;
       }
+      refuseFlags(command, clusterOnlyFlags, 'cannot be combined with --topic');
+      return (await import('./restore-topic.ts')).restoreOneTopic;
     });
 }
 

@@ -1,5 +1,5 @@
 /** The flags that name a bucket. Every --help loads this file, so it imports `#bucket` only on demand. */
-import type { Command } from 'commander';
+
 import type { BucketAccess } from '#bucket';
 import {
   DiskError,
@@ -12,6 +12,7 @@ import {
 } from '#platform';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
+import type { Command } from '../parser.ts';
 
 const urlVariable = 'KAFKA_LITE_BUCKET';
 const keyVariable = 'KAFKA_LITE_BUCKET_KEY_FILE';

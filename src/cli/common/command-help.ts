@@ -1,5 +1,5 @@
-import type { Command } from 'commander';
 import { exitCodesHelp } from '../exit-codes.ts';
+import type { Command } from '../parser.ts';
 
 export const commandConfigHelp =
   "client settings in Kafka's format: security.protocol, login, certificates (default: KAFKA_LITE_COMMAND_CONFIG)";

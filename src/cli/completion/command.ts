@@ -1,8 +1,8 @@
-import type { Command } from 'commander';
-import { type ExitCode, exitCodesHelp } from '../exit-codes.ts';
+import { exitCodesHelp } from '../exit-codes.ts';
+import type { Command } from '../parser.ts';
 
 /** Adds the `completion` command. */
-export function addCompletionCommand(program: Command, done: (code: ExitCode) => void): void {
+export function addCompletionCommand(program: Command): void {
   program
     .command('completion <shell>')
     .description('print the completion script for bash, zsh, fish or pwsh')
@@ -17,5 +17,5 @@ Examples:
 Topic and group names come from the cluster specified by -b or KAFKA_BOOTSTRAP_SERVERS.
 ${exitCodesHelp({ 3: null, 4: null })}`,
     )
-    .action(async (shell: string) => done((await import('./index.ts')).printCompletion(shell)));
+    .runs(async () => (await import('./index.ts')).printCompletion);
 }

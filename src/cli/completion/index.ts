@@ -47,7 +47,7 @@ async function fetchNames(kind: NameKind, words: readonly string[]): Promise<str
   const registry = flagValue(['--registry'], words);
   if (registry === undefined && !canConnect(flags)) return [];
   if (kind === 'subjects') {
-    const { withRegistry } = await import('../schemas/with-registry.ts');
+    const { withRegistry } = await import('../schema/with-registry.ts');
     const registryConfig = flagValue(['--registry-config'], words);
     const all = { ...flags, ...(registry !== undefined && { registry }), ...(registryConfig !== undefined && { registryConfig }) };
     const subjects = withRegistry(all, (registry) => registry.listSubjects()).catch(() => []);

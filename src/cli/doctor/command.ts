@@ -1,10 +1,9 @@
-import type { Command } from 'commander';
 import { addClusterOptions } from '../common/command-help.ts';
-import { type ExitCode, exitCodesHelp } from '../exit-codes.ts';
-import type { DoctorFlags } from './doctor-command.ts';
+import { exitCodesHelp } from '../exit-codes.ts';
+import type { Command } from '../parser.ts';
 
 /** Adds the `doctor` command. */
-export function addDoctorCommand(program: Command, done: (code: ExitCode) => void): void {
+export function addDoctorCommand(program: Command): void {
   addClusterOptions(
     program.command('doctor').description('check this machine, a data directory or a cluster, and explain how to fix problems'),
   )
@@ -21,5 +20,5 @@ Examples:
   kafka-lite-cluster doctor --data=./kafka-lite-data/1
 ${exitCodesHelp({ 0: 'no check failed', 1: 'a check failed', 3: null, 4: null })}`,
     )
-    .action(async (flags: DoctorFlags) => done(await (await import('./doctor-command.ts')).runDoctor(flags)));
+    .runs(async () => (await import('./doctor-command.ts')).runDoctor);
 }

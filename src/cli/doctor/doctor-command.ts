@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { type Cluster, findPeerWarnings } from '#client';
-import { type Disk, nodePlatform, programVersion, securityErrorOf } from '#platform';
-import { loopbackHosts, parsePort } from '../addresses.ts';
+import { type Disk, loopbackHosts, nodePlatform, programVersion, securityErrorOf } from '#platform';
+import { parsePort } from '../addresses.ts';
 import { CliError } from '../cli-error.ts';
 import { readCredentials } from '../client-settings.ts';
 import { type AdminFlags, hasBootstrapServers } from '../common/admin-flags.ts';

@@ -2,7 +2,7 @@ import { type Cluster, ClusterWithTimeouts, countGroupMembers, diagnoseListedGro
 import { pluralize } from '#notation';
 import { escapeControlCharacters, NetworkError } from '#platform';
 import { KafkaError } from '#protocol';
-import { nextStepOf } from '../admin/lag-causes.ts';
+import { nextStepOf } from '../group/lag-causes.ts';
 import type { Finding } from './finding.ts';
 
 const maxListedGroups = 10;

@@ -1,7 +1,7 @@
 import { type Cluster, ClusterWithTimeouts, findHangingTransactions, hangingTransactionAsJson, nameOf } from '#client';
 import { NetworkError } from '#platform';
 import { KafkaError } from '#protocol';
-import { abortCommandOf } from '../admin/transactions.ts';
+import { abortCommandOf } from '../transaction/transactions.ts';
 import type { Finding } from './finding.ts';
 
 const timeoutMs = 3_000;

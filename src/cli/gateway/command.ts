@@ -1,10 +1,9 @@
-import type { Command } from 'commander';
 import { collectValues, commandConfigHelp } from '../common/command-help.ts';
-import { type ExitCode, exitCodesHelp } from '../exit-codes.ts';
-import type { GatewayFlags } from './gateway-options.ts';
+import { exitCodesHelp } from '../exit-codes.ts';
+import type { Command } from '../parser.ts';
 
 /** Adds the `gateway` command. */
-export function addGatewayCommand(program: Command, done: (code: ExitCode) => void): void {
+export function addGatewayCommand(program: Command): void {
   const gateway = program
     .command('gateway')
     .description('serve the HTTP API in front of any Kafka cluster')
@@ -35,5 +34,5 @@ Examples:
   kafka-lite-cluster gateway --bootstrap-servers=kafka:9092 --listen=0.0.0.0 --insecure --config http.allowed.hosts=kafka-http.example.org
 ${exitCodesHelp({ 0: 'clean shutdown (Ctrl-C, SIGTERM)', 3: null, 4: null, 130: 'interrupted twice', 143: 'terminated twice' })}`,
     )
-    .action(async (flags: GatewayFlags) => done(await (await import('./run-gateway.ts')).runGateway(flags)));
+    .runs(async () => (await import('./run-gateway.ts')).runGateway);
 }

@@ -1,13 +1,13 @@
 import { type HttpAccess, readHttpAccess } from '#http';
 import { type GatewayConnection, passwordMechanisms } from '#http/gateway/index.ts';
-import { type Address, type Disk, formatAddress, isLoopback } from '#platform';
-import { loopbackHosts, parsePort } from '../addresses.ts';
+import { type Address, type Disk, formatAddress, isLoopback, loopbackHosts } from '#platform';
+import { parsePort } from '../addresses.ts';
+import { parseListenHost } from '../broker/listeners.ts';
+import { loadEnvironment, readSettings } from '../broker/settings.ts';
 import { UsageError } from '../cli-error.ts';
 import { type ClientSettings, readClientSettings, readCredentialsIn } from '../client-settings.ts';
 import { type AdminFlags, readBootstrapServers } from '../common/admin-flags.ts';
 import type { HostEnvironment } from '../host-environment.ts';
-import { parseListenHost } from '../listeners.ts';
-import { loadEnvironment, readSettings } from '../settings.ts';
 
 export interface GatewayFlags extends AdminFlags {
   bootstrapServers?: string;

@@ -1,13 +1,11 @@
-import type { Command } from 'commander';
 import { addBucketFlags } from '../common/bucket-flags.ts';
-import { type ExitCode, exitCodesHelp } from '../exit-codes.ts';
-import type { AdoptFlags } from './adopt.ts';
-import type { GraduateFlags } from './graduate.ts';
+import { exitCodesHelp } from '../exit-codes.ts';
+import type { Command } from '../parser.ts';
 
 const notFound = { 3: null, 4: null };
 
 /** Adds `graduate` and `adopt`, which move a stopped cluster to Apache Kafka and back. */
-export function addGraduateCommands(program: Command, done: (code: ExitCode) => void): void {
+export function addGraduateCommands(program: Command): void {
   addBucketFlags(program.command('graduate [dir...]'), 'bucket from which to download the records of tiered topics')
     .description('prepare the data of a stopped cluster for Apache Kafka')
     .option(
@@ -27,9 +25,7 @@ Examples:
   kafka-lite-cluster graduate /var/lib/kafka-lite --controller-port=9093
 ${exitCodesHelp(notFound)}`,
     )
-    .action(async (directories: string[], flags: GraduateFlags) =>
-      done(await (await import('./graduate.ts')).graduate(directories, flags)),
-    );
+    .runs(async () => (await import('./graduate.ts')).graduate);
   program
     .command('adopt [dir...]')
     .description('prepare the data of a stopped Apache Kafka cluster for this program')
@@ -45,5 +41,5 @@ Examples:
   kafka-lite-cluster adopt /var/lib/kafka/1 /var/lib/kafka/2 /var/lib/kafka/3
 ${exitCodesHelp(notFound)}`,
     )
-    .action(async (directories: string[], flags: AdoptFlags) => done(await (await import('./adopt.ts')).adopt(directories, flags)));
+    .runs(async () => (await import('./adopt.ts')).adopt);
 }

@@ -1,28 +1,22 @@
-import { type Command, Option } from 'commander';
 import { addClusterOptions, collectValues, examplesHelp } from '../common/command-help.ts';
-import type { ExitCode } from '../exit-codes.ts';
-import type { ConsumeFlags } from './consume-flags.ts';
-import type { CopyFlags } from './copy-command.ts';
-import type { ExportFlags } from './export/export-command.ts';
-import type { ProduceFlags } from './produce-flags.ts';
-import type { ResendFlags } from './resend-command.ts';
+import type { Command } from '../parser.ts';
 
 /** Adds `consume`, `produce` and `tail`. They work with any Kafka cluster. */
-export function addRecordCommands(program: Command, done: (code: ExitCode) => void): void {
-  addProduceCommand(program, done);
-  addConsumeCommand(program, done);
-  addTailCommand(program, done);
+export function addRecordCommands(program: Command): void {
+  addProduceCommand(program);
+  addConsumeCommand(program);
+  addTailCommand(program);
 }
 
-const registryHelp = 'schema registry, such as https://USER:PASSWORD@HOST:8081 (default: the one in the brokers)';
+export const registryHelp = 'schema registry, such as https://USER:PASSWORD@HOST:8081 (default: the one in the brokers)';
 
-const isolationOption = [
+export const isolationOption = [
   '--isolation-level <level>',
   'read_committed, or read_uncommitted to include records of open and aborted transactions',
   'read_committed',
 ] as const;
 
-const positionHelp = `
+export const positionHelp = `
 Positions for --offset and --until:
   beginning, end  the first record, or the current end
   17              this offset in each partition; a number is never a time
@@ -65,7 +59,7 @@ function addOutputOptions(command: Command): Command {
     .option('--schema-registry <url>', registryHelp);
 }
 
-function addConsumeCommand(program: Command, done: (code: ExitCode) => void): void {
+function addConsumeCommand(program: Command): void {
   const consume = addOutputOptions(
     addClusterOptions(program.command('consume [topic]').description('print the existing and new records of a topic')),
   )
@@ -79,24 +73,20 @@ function addConsumeCommand(program: Command, done: (code: ExitCode) => void): vo
       'after',
       `${positionHelp}${formatHelp}${examplesHelp('consume orders -e', "consume orders -e --where '$.customer.country=NZ' --contains tea", "consume orders -o -10 -e -f '%p %o %k=%v\\n'", 'consume orders --offset=@2026-11-25T08:30:00 --until=@2026-11-25T09:00:00 -o ndjson', 'consume orders --group=readers -c 100')}`,
     )
-    .action(async (topic: string | undefined, flags: ConsumeFlags) =>
-      done(await (await import('./consume-command.ts')).runConsume(topic, flags, { at: 'beginning' })),
-    );
+    .runs(async () => (await import('./consume-command.ts')).runConsume);
 }
 
-function addTailCommand(program: Command, done: (code: ExitCode) => void): void {
+function addTailCommand(program: Command): void {
   addOutputOptions(
     addClusterOptions(program.command('tail [topic]').description('print the last records of each partition, and new records')),
   )
     .option('-n, --last <N>', 'number of existing records to print per partition', '0')
     .option('-o <format>', 'same as --output', collectValues)
     .addHelpText('after', `${formatHelp}${examplesHelp('tail orders', 'tail orders -n 10 -o ndjson', 'tail orders --key=alice')}`)
-    .action(async (topic: string | undefined, flags: ConsumeFlags & { last: string }) =>
-      done(await (await import('./tail-command.ts')).runTail(topic, flags)),
-    );
+    .runs(async () => (await import('./consume-command.ts')).runTail);
 }
 
-function addProduceCommand(program: Command, done: (code: ExitCode) => void): void {
+function addProduceCommand(program: Command): void {
   addClusterOptions(program.command('produce [topic]').description('write records from stdin, one per line'))
     .option('-t, --topic <name>', 'topic, instead of the argument')
     .option(
@@ -134,82 +124,5 @@ function addProduceCommand(program: Command, done: (code: ExitCode) => void): vo
 run the same command again: it skips records that the target already has. Consumers with isolation.level=read_committed see each record once.
 ${examplesHelp('produce orders', 'produce orders -K : -H source=shell -z zstd', 'produce orders --input=ndjson')}`,
     )
-    .action(async (topic: string | undefined, flags: ProduceFlags) =>
-      done(await (await import('./produce-command.ts')).runProduce(topic, flags)),
-    );
-}
-
-/** Adds `topic copy`. */
-export function addTopicCopyCommand(topic: Command, done: (code: ExitCode) => void): void {
-  addClusterOptions(
-    topic.command('copy <topic> [as]').alias('cp').description('copy a topic to another cluster or another name, each record exactly once'),
-  )
-    .option('--to <host:port,...>', 'brokers of the cluster to copy to (default: the same cluster)')
-    .option('--to-command-config <file>', 'like --command-config, for the cluster of --to')
-    .option('--name <name>', 'name under which the progress of the copy is stored (default: copy-of-TOPIC)')
-    .option('--follow', 'continue with new records until interrupted')
-    .option(
-      '--groups <name,...>',
-      'also copy the committed offsets of these consumer groups, until they have members in the target cluster',
-    )
-    .option('--append', 'let a new copy append to a topic that already has records')
-    .option('-z, --compression <codec>', 'none, gzip, snappy, lz4 or zstd', 'none')
-    .addHelpText(
-      'after',
-      `
-Keys, values, headers, timestamps and partitions are preserved; offsets are not. The target topic is created if it does not exist. The progress
-is committed in the target cluster as offsets of a consumer group, in the same transactions as the records. After Ctrl-C or a crash, run the same
-command again to continue: read_committed consumers see each record exactly once.
-${examplesHelp('topic copy orders --to=localhost:9092', 'topic copy orders --to=localhost:9092 --follow --groups=billing,shipping', 'topic copy orders orders-2')}`,
-    )
-    .action(async (name: string, as: string | undefined, flags: CopyFlags) =>
-      done(await (await import('./copy-command.ts')).runCopy(name, as, flags)),
-    );
-}
-
-/** Adds `topic export`. */
-export function addTopicExportCommand(topic: Command, done: (code: ExitCode) => void): void {
-  addClusterOptions(
-    topic.command('export <topic>').description('write the records to a Parquet or NDJSON file, with columns from the schema'),
-  )
-    .option('-o, --output <file>', 'file to write (default: NDJSON on stdout)')
-    .option('--format <format>', 'parquet or ndjson (default: by the extension of the file)')
-    .option('--overwrite', 'replace the file if it exists')
-    .option('-p, --partition <n,...>', 'only these partitions')
-    .option('--offset <position>', 'where to start, see below (default: beginning)')
-    .option('--until <position>', 'where to stop (default: end)')
-    .option('-c, --count <N>', 'stop after this many records')
-    .option('--resume <name>', 'continue after the last file that was exported with this name')
-    .option(...isolationOption)
-    .option('--no-decode', 'export the bytes of keys and values that name a schema, instead of typed columns')
-    .option('--schema-registry <url>', registryHelp)
-    .addHelpText(
-      'after',
-      `
-The file appears only when it is complete. --resume=NAME commits the end of each file as the offsets of the group NAME. With it, Ctrl-C
-completes the file with the records so far.
-${positionHelp}${examplesHelp('topic export orders --output=orders.parquet', 'topic export orders --offset=@2026-11-25T08:30:00', 'topic export orders --output=orders-1.parquet --resume=lake')}`,
-    )
-    .action(async (name: string, flags: ExportFlags) => done(await (await import('./export/export-command.ts')).runExport(name, flags)));
-}
-
-/** Adds `topic resend`. */
-export function addTopicResendCommand(topic: Command, done: (code: ExitCode) => void): void {
-  addClusterOptions(topic.command('resend <topic> [offsets...]').description('send dead letters back to their original topics'))
-    .option('--execute', 'write the records')
-    .addOption(new Option('--dry-run', 'only show what would be written (default)').conflicts('execute'))
-    .option('-c, --count <N>', 'stop after this many dead letters')
-    .option('--again', 'include dead letters that were resent before')
-    .option('--allow-topics <names>', 'topics that may get records, besides those that the share groups of this topic read')
-    .addHelpText(
-      'after',
-      `
-Select dead letters by partition (0), offset (0:17) or range (0:17-20). The default is all of them. Each one goes to the topic and partition
-in its headers, with its original key, value and headers. All groups of that topic get the record again.
-The dead letters stay in their topic. The group resend-of-TOPIC remembers them, so a second run leaves them out.
-${examplesHelp('topic resend dlq.packers', 'topic resend dlq.packers --execute', 'topic resend dlq.packers 0:17 --again --execute')}`,
-    )
-    .action(async (name: string, offsets: string[], flags: ResendFlags) =>
-      done(await (await import('./resend-command.ts')).runResend(name, offsets, flags)),
-    );
+    .runs(async () => (await import('./produce-command.ts')).runProduce);
 }

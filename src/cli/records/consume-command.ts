@@ -6,19 +6,23 @@ import {
   RecordDecoder,
   readLastStableOffsets,
   readOffsetBounds,
+  resolveRanges,
   TopicReader,
 } from '#client';
 import type { PositionSpec } from '#notation';
 import type { LogRecord } from '#protocol';
+import { parseInteger } from '../addresses.ts';
+import { CliError, UsageError } from '../cli-error.ts';
 import { type Progress, progressBar } from '../common/progress.ts';
 import { requireTopic } from '../common/require-topic.ts';
 import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
+import { tailFormatAdvice } from '../kafka-tool-options.ts';
 import { printNotice } from '../print.ts';
 import { ByteSink, OutputClosedError } from './byte-sink.ts';
 import { type ConsumeFlags, type ConsumePlan, readConsumeFlags } from './consume-flags.ts';
 import { consumeAsMember } from './consume-group.ts';
-import { parsePartitions, resolveRanges } from './offset-spec.ts';
+import { parsePartitions } from './offset-spec.ts';
 import { createOutput, type RecordOutput, withDecoding } from './outputs.ts';
 import { connectToSchemas } from './record-schemas.ts';
 import { StopRequest } from './stop-request.ts';
@@ -31,7 +35,7 @@ const silenceMs = 1000;
 export async function runConsume(
   argument: string | undefined,
   flags: ConsumeFlags,
-  defaultFrom: PositionSpec,
+  defaultFrom: PositionSpec = { at: 'beginning' },
   command = 'consume',
 ): Promise<ExitCode> {
   const name = topicNameFrom(command, argument, flags.topic);
@@ -142,4 +146,14 @@ function createProgressBar(topic: KnownTopic, ranges: readonly ReadRange[], { co
   if (count !== undefined) return progressBar(topic.name, count);
   const total = until === undefined ? 0 : ranges.reduce((sum, range) => sum + Number(range.until! - range.from), 0);
   return progressBar(topic.name, total);
+}
+
+/** `tail`: prints the last records of each partition, then new records. */
+export function runTail(topic: string | undefined, { last, ...flags }: ConsumeFlags & { last: string }): Promise<ExitCode> {
+  const count = parseInteger(last);
+  if (count === undefined) throw new UsageError('--last', last, 'must be an integer');
+  // `tail -f orders` is a habit from the program of the same name.
+  if (topic === undefined && flags.topic === undefined && flags.format !== undefined)
+    throw new CliError(`The topic name is missing. ${tailFormatAdvice}`, exitCodes.usage);
+  return runConsume(topic, flags, { at: 'before end', count: BigInt(count) }, 'tail');
 }

@@ -1,12 +1,14 @@
 import { type Cluster, committedOffsets, findOffsetsOrThrow, GroupConsumer, type KnownTopic, latestTimestamp } from '#client';
-import { nodePlatform, silentLogger, sleep } from '#platform';
+import { type Clock, nodePlatform, resultWithin, silentLogger, sleep } from '#platform';
 import { asCliError } from '../common/with-cluster.ts';
 import type { ExitCode } from '../exit-codes.ts';
-import { leaveGroup } from '../leave-group.ts';
 import type { ByteSink } from './byte-sink.ts';
 import type { ConsumePlan } from './consume-flags.ts';
 import type { RecordOutput } from './outputs.ts';
 import { StopRequest } from './stop-request.ts';
+
+/** Timeout for the final commit and for leaving the group. */
+const leaveTimeoutMs = 10_000;
 
 const pollIntervalMs = 250;
 
@@ -74,4 +76,17 @@ async function untilCommitted(cluster: Cluster, topic: KnownTopic, groupId: stri
   } catch (error) {
     throw asCliError(error);
   }
+}
+
+/** Commits the offsets of the printed messages and leaves the group. @returns the error message if this fails */
+async function leaveGroup(member: GroupConsumer | undefined, clock: Clock): Promise<string | undefined> {
+  if (member === undefined) return undefined;
+  let failure = `no response for ${leaveTimeoutMs / 1000} s`;
+  try {
+    const hasLeft = member.stop().then(() => true);
+    if (await resultWithin(clock, leaveTimeoutMs, hasLeft)) return undefined;
+  } catch (error) {
+    failure = (error as Error).message;
+  }
+  return `Could not leave the group (${failure}). The next consumer may print the last messages again.`;
 }

@@ -1,11 +1,24 @@
+import { styleText } from 'node:util';
 import { type RecordDecoder, recordJson } from '#client';
-import { type DecodedRecord, hasTooManyValues, indentJson, isJsonStructure, jsonOfPart } from '#notation';
+import {
+  type DecodedRecord,
+  endOfString,
+  hasTooManyValues,
+  indentJson,
+  isJsonStructure,
+  jsonOfPart,
+  readableJson,
+  skipMatch,
+} from '#notation';
+import { escapeTerminalSequences } from '#platform/control-characters.ts';
 import type { LogRecord } from '#protocol';
 import { UsageError } from '../cli-error.ts';
 import { printNotice } from '../print.ts';
 import type { ByteSink } from './byte-sink.ts';
 import { parseFormat, type RecordWriter } from './format.ts';
-import { paintJson } from './terminal-json.ts';
+
+const colours = { name: 'blue', string: 'green', number: 'cyan', literal: 'magenta' } as const;
+const colon = /\s*:/y;
 
 export const outputFormats = ['text', 'json', 'ndjson', 'raw'] as const;
 export type OutputFormat = (typeof outputFormats)[number];
@@ -109,4 +122,24 @@ export function parseOutput(flag: string, text: string): OutputFormat {
   const output = outputFormats.find((known) => known === text);
   if (output === undefined) throw new UsageError(flag, text, 'unknown output format', `Use one of ${outputFormats.join(', ')}`);
   return output;
+}
+
+/**
+ * Prepares valid JSON for a terminal. Shows `\u00f6` as `ö`, and escapes control characters. Numbers keep their text.
+ * @returns bytes for `ByteSink.verbatim`
+ */
+function paintJson(json: string, hasColours: boolean): Buffer {
+  const tokenStart = /"|[^\s"{}[\]:,]+/g;
+  let result = '';
+  let at = 0;
+  for (let found = tokenStart.exec(json); found !== null; found = tokenStart.exec(json)) {
+    const isString = found[0] === '"';
+    const end = isString ? endOfString(json, found.index) : tokenStart.lastIndex;
+    const source = json.slice(found.index, end);
+    const text = escapeTerminalSequences(readableJson(source));
+    const kind = isString ? (skipMatch(colon, json, end) > end ? 'name' : 'string') : /^[tfn]/.test(source) ? 'literal' : 'number';
+    result += json.slice(at, found.index) + (hasColours ? styleText(colours[kind], text, { validateStream: false }) : text);
+    at = tokenStart.lastIndex = end;
+  }
+  return Buffer.from((result + json.slice(at)).replaceAll('\r', ''));
 }

@@ -1,8 +1,8 @@
-import type { Command } from 'commander';
-import { type ExitCode, exitCodesHelp } from '../exit-codes.ts';
+import { exitCodesHelp } from '../exit-codes.ts';
+import type { Command } from '../parser.ts';
 
 /** Adds the `test-cluster` command. */
-export function addTestClusterCommand(program: Command, done: (code: ExitCode) => void): void {
+export function addTestClusterCommand(program: Command): void {
   program
     .command('test-cluster', { hidden: true })
     .description('run a cluster that a test library controls through stdin and stdout')
@@ -21,5 +21,5 @@ Requests:
   {"command":"close"}                                                stop the cluster and exit, without a response
 ${exitCodesHelp({ 0: 'stdin was closed, or the request was close', 3: null, 4: null })}`,
     )
-    .action(async () => done(await (await import('./run-test-cluster.ts')).runTestCluster()));
+    .runs(async () => (await import('./run-test-cluster.ts')).runTestCluster);
 }

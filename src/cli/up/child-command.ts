@@ -1,9 +1,9 @@
 import { type ChildProcess, spawnSync } from 'node:child_process';
 import { constants } from 'node:os';
 import { spawn } from 'cross-spawn';
+import { clientEnvironment } from '#image';
 import { findProgram } from '#platform';
 import { CliError } from '../cli-error.ts';
-import { clientEnvironment } from '../client-variables.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import type { ClusterPlan } from './up-options.ts';
 

@@ -1,14 +1,14 @@
-import type { Command } from 'commander';
-import { addBrokerOptions } from '../broker-flags.ts';
+import { addBrokerOptions } from '../broker/flags.ts';
 import { CliError } from '../cli-error.ts';
-import { type ExitCode, exitCodes, exitCodesHelp } from '../exit-codes.ts';
+import { exitCodes, exitCodesHelp } from '../exit-codes.ts';
+import type { Command } from '../parser.ts';
 import type { UpFlags } from './up-options.ts';
 
 /** Adds the `up` command. @param words the command after `--`; undefined without `--` */
-export function addUpCommand(program: Command, words: readonly string[] | undefined, done: (code: ExitCode) => void): void {
+export function addUpCommand(program: Command, words: readonly string[] | undefined): void {
+  const up = program.command('up [command...]');
   addBrokerOptions(
-    program
-      .command('up [command...]')
+    up
       .description('start a cluster of several brokers on this machine, or run a command with a temporary cluster')
       .option('--count <N>', 'number of brokers', '3')
       .option('--port <port>', 'port of the first broker; the others use the next ones (0: choose free ports)', '8080')
@@ -48,14 +48,20 @@ ${exitCodesHelp({
   N: 'up -- COMMAND: the exit code of the command, or 128 plus the number of the signal that killed it',
 })}`,
     )
-    .action(async (args: string[], flags: UpFlags, up: Command) => {
+    .runs(async () => {
+      const { args } = up;
+      const flags = up.opts<UpFlags>();
       if (args.length !== (words?.length ?? 0))
         throw new CliError(
           `up takes no arguments. To run a command with the cluster: kafka-lite-cluster up -- ${args.join(' ')} (in PowerShell, write "--" with the quotes)`,
           exitCodes.usage,
         );
-      if (words === undefined) return done(await (await import('./up-command.ts')).runUp(flags));
+      if (words === undefined) {
+        const { runUp } = await import('./up-command.ts');
+        return () => runUp(flags);
+      }
       if (words.length === 0) throw new CliError('A command is missing after --, for example: up -- npm test', exitCodes.usage);
-      done(await (await import('./up-with-command.ts')).runUpWithCommand(words, flags, up.getOptionValueSource('port') !== 'default'));
+      const { runUpWithCommand } = await import('./up-with-command.ts');
+      return () => runUpWithCommand(words, flags, up.getOptionValueSource('port') !== 'default');
     });
 }

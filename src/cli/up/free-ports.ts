@@ -1,7 +1,6 @@
-import { NetworkError, nodePlatform, type Platform } from '#platform';
-import { loopbackHosts } from '../addresses.ts';
+import { findListenError, loopbackHosts, nodePlatform, type Platform } from '#platform';
+import { explainHostError } from '../broker/listen-error.ts';
 import { CliError } from '../cli-error.ts';
-import { explainHostError } from '../listen-error.ts';
 import type { UpFlags } from './up-options.ts';
 
 const maxAttempts = 50;
@@ -18,8 +17,8 @@ export async function choosePort({ port, count, listen }: UpFlags, platform: Pla
 }
 
 /** Finds `count` consecutive free ports and returns the first. */
-async function findFreePorts({ random }: Platform, count: number, hosts: readonly string[]): Promise<number> {
-  const hostError = await findListenError(0, hosts);
+async function findFreePorts({ random, network }: Platform, count: number, hosts: readonly string[]): Promise<number> {
+  const hostError = await findListenError(network, 0, hosts);
   if (hostError !== undefined) throw explainHostError(hostError, hosts) ?? hostError;
   for (let tries = 0; tries < maxAttempts; tries++) {
     const first = minPort + random.below(endPort - minPort);
@@ -32,18 +31,6 @@ async function findFreePorts({ random }: Platform, count: number, hosts: readonl
 
 /** Tests whether a broker can listen on a port. @returns the problem, or undefined if the port is free */
 export async function portProblem(port: number, hosts: readonly string[]): Promise<string | undefined> {
-  const error = await findListenError(port, hosts);
+  const error = await findListenError(nodePlatform().network, port, hosts);
   return error?.code === 'EADDRINUSE' ? 'already in use' : error?.message;
-}
-
-/** Tests whether a broker can listen on a port of these hosts. @returns the error, or undefined if it can */
-export async function findListenError(port: number, hosts: readonly string[]): Promise<NetworkError | undefined> {
-  try {
-    const listener = await nodePlatform().network.listen({ hosts, port }, (connection) => connection.destroy());
-    await listener.close();
-    return undefined;
-  } catch (error) {
-    if (!(error instanceof NetworkError)) throw error;
-    return error;
-  }
 }

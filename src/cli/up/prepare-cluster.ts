@@ -1,21 +1,26 @@
-import { type Disk, DiskError, type Platform } from '#platform';
+import { secureCluster } from '#certificates';
+import { type Disk, DiskError, findListenError, type Platform } from '#platform';
 import { explainUnfinishedRestore } from '#storage/format/restore-marker.ts';
-import { warnIfUnknown } from '../advertised-host.ts';
 import { checkRestoreIfEmpty, needsRestore, restoreIfEmpty } from '../backup/restore-if-empty.ts';
-import { checkBucket, checkBucketFlags, openBrokerBucket } from '../broker-bucket.ts';
-import { defaultDataDirectory } from '../broker-options.ts';
+import { warnIfUnknown } from '../broker/advertised-host.ts';
+import { checkBucket, checkBucketFlags, openBrokerBucket } from '../broker/bucket.ts';
+import { explainHostError, portDenied } from '../broker/listen-error.ts';
+import { loadInit } from '../broker/load-init.ts';
+import {
+  isSecureBroker,
+  memoryError,
+  readSecurityFlags,
+  requireRestoredSecurity,
+  requireSecurityChoice,
+} from '../broker/security-choice.ts';
+import { loadEnvironment } from '../broker/settings.ts';
 import { CliError } from '../cli-error.ts';
-import { idsWithData } from '../data-directories.ts';
+import { defaultDataDirectory, idsWithData } from '../data-directories.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { hostEnvironment } from '../host-environment.ts';
-import { explainHostError, portDenied } from '../listen-error.ts';
-import { loadInit } from '../load-init.ts';
 import { printNotice } from '../print.ts';
-import { isSecureBroker, readSecurityFlags, requireRestoredSecurity, requireSecurityChoice } from '../security/security-choice.ts';
-import { loadEnvironment } from '../settings.ts';
 import { checkMajority } from './check-majority.ts';
-import { choosePort, findListenError } from './free-ports.ts';
-import { secureCluster } from './secure-cluster.ts';
+import { choosePort } from './free-ports.ts';
 import { type ClusterPlan, planCluster, type UpFlags } from './up-options.ts';
 
 /**
@@ -45,14 +50,16 @@ export async function prepareCluster(flags: UpFlags, platform: Platform): Promis
     if (unfinished !== undefined) throw new CliError(unfinished, exitCodes.usage);
     await checkMajority(plan, platform.disk);
   }
-  const files = await secureCluster(plan.brokers, security.secure, platform, host.environment);
+  if (security.secure && flags.memory) throw memoryError('--secure');
+  const brokerDirectories = plan.brokers.flatMap(({ directory }) => directory ?? []);
+  const files = await secureCluster(brokerDirectories, security.secure, platform, host.environment);
   if (files === undefined) requireSecurityChoice({ hosts: plan.hosts }, security, host.args);
   for (const note of plan.notes) printNotice(`note: ${note}`);
-  await checkPorts(plan);
+  await checkPorts(plan, platform);
   if (plan.advertisedHost !== undefined) void warnIfUnknown(plan.advertisedHost);
   const startSecurity = { ...security, isSecure: files !== undefined || isSecureBroker(plan) };
   if (restores) await restoreIfEmpty(flags, { ...plan, security: startSecurity }, platform);
-  const directories = [plan.dataDirectory, ...plan.brokers.map(({ directory }) => directory)].filter((path) => path !== undefined);
+  const directories = [plan.dataDirectory, ...brokerDirectories].filter((path) => path !== undefined);
   requireRestoredSecurity(platform.disk, directories, startSecurity);
   const opened = await openBrokerBucket(flags, directories, platform.disk);
   const bucket = await checkBucket(opened, platform).finally(() => opened.bucket?.store.close());
@@ -78,10 +85,10 @@ function checkDataDirectories({ brokers, dataDirectory }: Pick<ClusterPlan, 'bro
 }
 
 /** @throws CliError about the first port or host that a broker cannot listen on */
-async function checkPorts({ brokers, hosts }: ClusterPlan): Promise<void> {
+async function checkPorts({ brokers, hosts }: ClusterPlan, { network }: Platform): Promise<void> {
   const first = brokers[0]!.port;
   for (const { id, port } of brokers) {
-    const error = await findListenError(port, hosts);
+    const error = await findListenError(network, port, hosts);
     if (error === undefined) continue;
     const message = `--port=${first}: broker ${id} cannot use port ${port}`;
     if (error.code === 'EADDRINUSE')

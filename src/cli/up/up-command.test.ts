@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { nodePlatform } from '#platform';
-import type { SupervisedBroker } from './supervised-broker.ts';
+import type { SupervisedBroker } from '#supervisor';
 import { startBrokers } from './up-command.ts';
 import type { ClusterPlan } from './up-options.ts';
 

@@ -1,12 +1,11 @@
 import { type Clock, nodePlatform, sleep } from '#platform';
+import { type PlannedBroker, type SupervisedBroker, superviseBrokers } from '#supervisor';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation, printNotice } from '../print.ts';
 import { keepProcessAlive, onStopSignals } from '../signals.ts';
 import { readyMessage, readyMessageAsJson } from './banner.ts';
 import { prepareCluster } from './prepare-cluster.ts';
-import type { SupervisedBroker } from './supervised-broker.ts';
-import { closeBrokers, superviseBrokers } from './supervised-brokers.ts';
-import type { ClusterPlan, PlannedBroker, UpFlags } from './up-options.ts';
+import type { ClusterPlan, UpFlags } from './up-options.ts';
 
 const pollIntervalMs = 5;
 /** When `up` first prints which brokers are not ready yet. */
@@ -100,4 +99,10 @@ async function untilNone(findLate: () => readonly SupervisedBroker[], clock: Clo
 
 function permanentFailureMessage({ id }: PlannedBroker): string {
   return `Broker ${id} failed, and a restart would not help. See the broker's error above. Stopping all brokers.`;
+}
+
+/** Stops all brokers. @returns `code`, or an error in place of a success if a broker has failed to stop cleanly */
+export async function closeBrokers(brokers: readonly SupervisedBroker[], code: ExitCode): Promise<ExitCode> {
+  await Promise.all(brokers.map((broker) => broker.close()));
+  return code === exitCodes.ok && brokers.some(({ hasFailedToStop }) => hasFailedToStop) ? exitCodes.failed : code;
 }

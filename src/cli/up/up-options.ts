@@ -1,13 +1,14 @@
-import type { Disk } from '#platform';
+import type { EnvironmentSettings } from '#image';
+import { type Disk, loopbackHosts, maxPort } from '#platform';
 import type { SecurityFiles } from '#security';
-import { loopbackHosts, maxPort, parseInteger, parsePort } from '../addresses.ts';
-import { defaultDataDirectory, parseLogLevel } from '../broker-options.ts';
+import { heapLimitEnvironment, type PlannedBroker } from '#supervisor';
+import { parseInteger, parsePort } from '../addresses.ts';
+import { parseAdvertise } from '../broker/listeners.ts';
+import { parseLogLevel } from '../broker/options.ts';
+import { acknowledgesBeforeSync, emptyEnvironment, readSettings } from '../broker/settings.ts';
 import { UsageError } from '../cli-error.ts';
 import type { BucketFlags } from '../common/bucket-flags.ts';
-import { checkClusterDirectory, hasBrokerData, idsWithData, maxBrokers, nameBrokers } from '../data-directories.ts';
-import { heapLimitEnvironment } from '../heap-limit.ts';
-import { parseAdvertise } from '../listeners.ts';
-import { acknowledgesBeforeSync, type EnvironmentSettings, emptyEnvironment, readSettings } from '../settings.ts';
+import { checkClusterDirectory, defaultDataDirectory, hasBrokerData, idsWithData, maxBrokers, nameBrokers } from '../data-directories.ts';
 
 /** The flags of `up` as parsed by commander. */
 export interface UpFlags extends BucketFlags {
@@ -25,20 +26,6 @@ export interface UpFlags extends BucketFlags {
   json?: boolean;
   secure?: boolean;
   insecure?: boolean;
-}
-
-/** A broker to be started by `up`. */
-export interface PlannedBroker {
-  id: number;
-  port: number;
-  /** The broker's data directory; undefined if all data is in memory. */
-  directory: string | undefined;
-  /** True if the broker has data from an earlier run, so that it already belongs to a cluster. */
-  hasData: boolean;
-  /** Additional environment variables of the broker process. */
-  environment?: Readonly<Record<string, string>>;
-  /** The arguments of the `broker` command. */
-  args: readonly string[];
 }
 
 /** The cluster to be started by `up`. */

@@ -1,14 +1,13 @@
 import { tmpdir } from 'node:os';
 import { nodePlatform } from '#platform';
+import { type SupervisedBroker, superviseBrokers } from '#supervisor';
 import { CliError } from '../cli-error.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { printNotice } from '../print.ts';
 import { keepProcessAlive, onStopSignals } from '../signals.ts';
 import { ChildCommand, CommandStartError, checkCommand, commandEnvironment } from './child-command.ts';
 import { prepareCluster } from './prepare-cluster.ts';
-import type { SupervisedBroker } from './supervised-broker.ts';
-import { closeBrokers, superviseBrokers } from './supervised-brokers.ts';
-import { startBrokers } from './up-command.ts';
+import { closeBrokers, startBrokers } from './up-command.ts';
 import type { UpFlags } from './up-options.ts';
 
 /**

@@ -5,7 +5,7 @@ import { type RequestOptions, request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { credentialsIn } from '#cli/security/client-settings.ts';
+import { credentialsIn } from '#certificates';
 import { mainFile, type Program, runMain } from '#cli/testing.ts';
 import type { Address } from '#platform';
 import type { KafkaClient } from '../../support/kafka-client.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readContainer } from '#cli/container/testing.ts';
+import { readContainer } from '#cli/broker/testing.ts';
 import { imageEnvironment, type Service } from './run-set-up.ts';
 import { setUps } from './set-ups.ts';
 

@@ -1,0 +1,138 @@
+import { X509Certificate } from 'node:crypto';
+import type { Broker } from '#broker';
+import { type Address, formatAddress, NetworkError, type Platform, readServerCertificates, sleep } from '#platform';
+import { KafkaError } from '#protocol';
+import { issueCertificate } from '#protocol/extensions/certificates.ts';
+import { type CertificateRequest, ClusterCertificates, type Credentials, type IssuedCertificate, type SecurityFiles } from '#security';
+import { clientProperties, updateClientSettings } from './client-settings.ts';
+import { createFirstAdmin } from './first-admin.ts';
+
+const renewalCheckIntervalMs = 60_000;
+const existingAdmin =
+  'the admin user keeps its password, so this broker cannot write client.properties. Copy the old file into the folder security of its data, and restart it. ' +
+  'If the password is lost, see "If the password of admin is lost" in docs/operating/security.md';
+const peerCheckDelayMs = 5_000;
+const renewalWarningIntervalMs = 86_400_000;
+
+/** What the first client of a new cluster needs. */
+export interface FirstAdmin {
+  readonly broker: Address;
+  readonly credentials: Credentials;
+  /** Path of the file with the client settings. */
+  readonly settingsPath: string;
+  /** Path of the CA's certificate. */
+  readonly caPath: string;
+  /** Path of the CA's key. */
+  readonly keyPath: string;
+}
+
+/** The settings of a broker that concern its certificate. */
+export interface CertifiedBroker {
+  readonly id: number;
+  readonly peers: readonly Address[];
+  readonly listenerName: string;
+  readonly advertisedHost: string;
+  /** Undefined for the port that the broker listens on. */
+  readonly advertisedPort: number | undefined;
+  readonly properties: ReadonlyMap<string, string>;
+}
+
+/** Keeps the certificate of a running broker valid, and prepares a new cluster for its first clients. */
+export class BrokerCertificateFiles {
+  /** Undefined if the user has replaced the certificates with which brokers authenticate each other. */
+  readonly cluster: ClusterCertificates | undefined;
+  readonly #certificates: ClusterCertificates;
+  readonly #files: SecurityFiles;
+  readonly #settings: CertifiedBroker;
+  #ticketSecret: string | undefined;
+
+  /** @param hosts returns the names for the certificate */
+  constructor(files: SecurityFiles, settings: CertifiedBroker, hosts: () => string[], { clock }: Platform) {
+    this.#files = files;
+    this.#settings = settings;
+    this.#certificates = new ClusterCertificates({ clock, files, brokerId: settings.id, hosts });
+    this.cluster = usesGeneratedKeyStore(settings, files) ? this.#certificates : undefined;
+    this.#ticketSecret = files.find('ticketSecret');
+    this.#certificates.onChange(() => {
+      this.#ticketSecret = files.find('ticketSecret');
+      return updateClientSettings(files);
+    });
+  }
+
+  /** The secret for tickets of the HTTP API. It changes with the CA, so that a removed broker cannot read new tickets. */
+  get ticketSecret(): string | undefined {
+    return this.#ticketSecret;
+  }
+
+  /** Call this when the broker has opened its port. Resolves when the admin can log in, with the admin if this call has created it. */
+  async handleStart(broker: Broker, platform: Platform): Promise<FirstAdmin | undefined> {
+    void this.#keepRenewed(broker, platform);
+    void this.#reportReplacedAuthority(broker, platform);
+    const { advertisedHost, advertisedPort } = this.#settings;
+    const address = { host: advertisedHost, port: advertisedPort ?? broker.port };
+    await this.#files.write('address', formatAddress(address));
+    const isFirstVoter = () => this.#settings.id === Math.min(...broker.raft.voters.map(({ id }) => id));
+    const isFirstStart = this.#files.find('newAdmin') !== undefined;
+    const admin = await createFirstAdmin(this.#files, broker, { ...platform, isFirstVoter });
+    if (admin === undefined) {
+      if (isFirstStart && isFirstVoter() && this.#files.find('clientSettings') === undefined) platform.log.warn({}, existingAdmin);
+      return undefined;
+    }
+    await this.#files.write('clientSettings', clientProperties([address], admin, this.#files.find('authority')!));
+    // `up` waits until this file is gone.
+    this.#files.remove('newAdmin');
+    const settingsPath = this.#files.path('clientSettings');
+    const paths = { settingsPath, caPath: this.#files.path('authority'), keyPath: this.#files.path('authorityKey') };
+    return { broker: address, credentials: admin, ...paths };
+  }
+
+  /** Explains why a broker that has missed a rotation does not become ready. Its TLS errors do not show that. */
+  async #reportReplacedAuthority(broker: Broker, { log }: Platform): Promise<void> {
+    if (this.cluster === undefined || (await broker.whenReady(peerCheckDelayMs))) return;
+    for (const peer of [...this.#settings.peers, ...broker.raft.voters.map(({ address }) => address)]) {
+      const [pem] = await readServerCertificates(peer, peerCheckDelayMs).catch(() => []);
+      if (pem === undefined || this.#files.issuerOf(new X509Certificate(pem)) !== undefined) continue;
+      const advice =
+        'If `cluster rotate-ca` has replaced the CA, start this broker with a new token in --join=FILE, or with new files in KAFKA_LITE_CA';
+      log.error({}, `the broker at ${formatAddress(peer)} has a certificate of another CA. ${advice}`);
+      return;
+    }
+  }
+
+  /** Renews the certificate when it expires soon, or when it lacks a name of the broker. */
+  async #keepRenewed(broker: Broker, { clock, log }: Platform): Promise<void> {
+    for (let warnedAt = Number.NEGATIVE_INFINITY; ; await sleep(clock, renewalCheckIntervalMs)) {
+      try {
+        const reason = this.#certificates.explainRenewal();
+        if (reason === undefined || !(await broker.whenReady(renewalCheckIntervalMs))) continue;
+        if (await this.#certificates.renew((authorityId, request) => askBrokers(broker, authorityId, request))) continue;
+        if (clock.now() - warnedAt < renewalWarningIntervalMs) continue;
+        warnedAt = clock.now();
+        log.warn(
+          {},
+          `this broker needs a new certificate, because ${reason}, but no running broker has the key of the CA. Start the broker that has ca-key.pem, copy that file to ${this.#files.path('authorityKey')}, or run \`cluster rotate-ca\``,
+        );
+      } catch (error) {
+        log.error({ error }, 'cannot renew the certificate of this broker');
+      }
+    }
+  }
+}
+
+/** Asks one running broker after another for a certificate. Returns undefined if none has the key of the CA. */
+async function askBrokers({ cluster }: Broker, authorityId: string, request: CertificateRequest): Promise<IssuedCertificate | undefined> {
+  const { nodeId: brokerId } = cluster;
+  for (const { id } of cluster.metadata.brokers.all().filter(({ id, fenced }) => id !== brokerId && !fenced)) {
+    const response = await cluster.send(id, issueCertificate, { ...request, brokerId, authorityId }).catch((error: unknown) => {
+      if (!(error instanceof NetworkError || error instanceof KafkaError)) throw error;
+    });
+    if (response?.errorCode === 'NONE') return response;
+  }
+  return undefined;
+}
+
+/** Whether the inter-broker listener uses the certificate that `--secure` has created. */
+function usesGeneratedKeyStore({ properties, listenerName }: CertifiedBroker, files: SecurityFiles): boolean {
+  const name = 'ssl.keystore.location';
+  return (properties.get(`listener.name.${listenerName.toLowerCase()}.${name}`) ?? properties.get(name)) === files.path('keyStore');
+}

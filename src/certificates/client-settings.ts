@@ -1,0 +1,31 @@
+import { parseProperties } from '#notation';
+import { type Address, formatAddress } from '#platform';
+import { type Credentials, formatJaasConfig, formatProperties, parseJaasConfig, type SecurityFiles } from '#security';
+
+/** Client settings for Java clients and Kafka's tools. The file contains the CA, so clients on other machines need only this file. */
+export function clientProperties(brokers: readonly Address[], { user, password }: Credentials, ca: string): string {
+  return formatProperties({
+    'bootstrap.servers': brokers.map(formatAddress).join(),
+    'security.protocol': 'SASL_SSL',
+    'sasl.mechanism': 'SCRAM-SHA-512',
+    'sasl.jaas.config': formatJaasConfig('SCRAM-SHA-512', { username: user, password }),
+    'ssl.truststore.type': 'PEM',
+    'ssl.truststore.certificates': ca.trim(),
+  });
+}
+
+/** Reads the login from the text of a `client.properties`; undefined if it has none. */
+export function credentialsIn(text: string | undefined): Credentials | undefined {
+  const jaas = parseProperties(text ?? '').get('sasl.jaas.config');
+  const options = jaas === undefined ? undefined : parseJaasConfig(jaas).options;
+  const [user, password] = [options?.get('username'), options?.get('password')];
+  return user === undefined || password === undefined ? undefined : { user, password };
+}
+
+/** Copies the trusted CAs to the client settings of the first user, if the directory has them. */
+export async function updateClientSettings(files: SecurityFiles): Promise<void> {
+  const settings = parseProperties(files.find('clientSettings') ?? '');
+  const [name, authorities] = ['ssl.truststore.certificates', files.find('authority')!.trim()];
+  if (settings.has(name) && settings.get(name) !== authorities)
+    await files.write('clientSettings', formatProperties({ ...Object.fromEntries(settings), [name]: authorities }));
+}

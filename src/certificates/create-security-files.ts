@@ -1,0 +1,114 @@
+import { decodeText, parseProperties } from '#notation';
+import { type Disk, DiskError, type Environment, InvalidInputError, type Platform, UserError } from '#platform';
+import { type Authority, type Credentials, SecurityFiles } from '#security';
+import { credentialsIn } from './client-settings.ts';
+
+const passwordBytes = 18;
+
+/** The first user of a cluster, until it exists. */
+export interface NewAdmin extends Credentials {
+  /** Whether the broker may be an addition to an older cluster. It must not bring back a user who was removed there. */
+  readonly onlyIfNoUsers?: boolean;
+  /** Whether other brokers have chosen other passwords at the same time. The voter with the lowest id then creates the user. */
+  readonly onlyOnFirstVoter?: boolean;
+}
+
+/**
+ * Creates the CA and the admin user of a secure cluster. Brokers that start at the same time share the CA in `KAFKA_LITE_CA`.
+ * @throws UserError
+ */
+export async function createSecurityFiles(
+  { directory, hasPeers }: { readonly directory: string; readonly hasPeers: boolean },
+  platform: Platform,
+  environment: Environment,
+): Promise<SecurityFiles> {
+  const shared = openSharedFiles(platform, environment);
+  const isNewPeer = hasPeers && platform.disk.stat(`${directory}/meta.properties`) === undefined;
+  // Each broker would create its own CA, and the brokers could not connect to each other. A broker with data is already in a cluster.
+  if (shared === undefined && isNewPeer)
+    throw new InvalidInputError(
+      '--secure creates a new cluster, so it cannot be combined with --peers. Start the first broker without --peers, and the others with --join instead of --secure. To start all at the same time, set KAFKA_LITE_CA to the output of `kafka-lite-cluster cluster certificates`.',
+    );
+  const given = readAdmin(environment, platform.disk) ?? credentialsIn(shared?.find('clientSettings'));
+  const admin: NewAdmin = {
+    ...(given ?? randomAdmin(platform)),
+    onlyIfNoUsers: isNewPeer,
+    onlyOnFirstVoter: shared !== undefined && given === undefined,
+  };
+  const files = new SecurityFiles({ ...platform, dataDirectory: directory });
+  // The directory of a further broker names the admin, but has no password. The first broker creates the user.
+  const superUsers = given === undefined ? parseProperties(shared?.find('settings') ?? '').get('super.users') : undefined;
+  if (superUsers === undefined) await files.write('newAdmin', JSON.stringify(admin));
+  await files.write('settings', `super.users=${superUsers ?? `User:${admin.user}`}\n`);
+  await (shared === undefined ? files.createAuthority() : files.trust(shared.authorities()));
+  return files;
+}
+
+/**
+ * Opens the files in a data directory. Without `ca.pem`, a secure broker would otherwise start without logins, or replace the key of its CA.
+ * @throws UserError if a file is missing or not valid
+ */
+export function openSecurityFiles(dataDirectory: string, platform: Pick<Platform, 'disk' | 'clock'>): SecurityFiles {
+  const files = new SecurityFiles({ ...platform, dataDirectory });
+  const problem = files.explainDamage();
+  if (problem === undefined) return files;
+  throw new UserError(`${problem}. Restore it from a backup. All brokers of a cluster have the same ca.pem.`);
+}
+
+/** Opens the directory in `KAFKA_LITE_CA`; undefined if the variable is not set. @throws UserError */
+export function openSharedFiles(platform: Platform, environment: Environment): SecurityFiles | undefined {
+  const directory = environment['KAFKA_LITE_CA'];
+  return directory ? openCertificates(directory, 'KAFKA_LITE_CA', platform) : undefined;
+}
+
+/**
+ * Opens the output of `cluster certificates`, or the directory of one broker in it.
+ * @param setting the flag or variable that names the directory
+ * @throws UserError if the directory has no CA, or neither the CA's key nor the certificate of a broker
+ */
+export function openCertificates(directory: string, setting: string, platform: Platform): SecurityFiles {
+  const files = SecurityFiles.inDirectory(directory, platform);
+  readFile(platform.disk, files.path('authority'), setting);
+  let problem: string | undefined;
+  try {
+    problem = explainUnusable(files.authorities(), files.chain().length > 0);
+  } catch (error) {
+    problem = error instanceof DiskError ? `cannot read a file in it (${error.code})` : 'a certificate or key in it is not valid PEM';
+  }
+  if (problem === undefined) return files;
+  throw new InvalidInputError(`${setting}=${directory}: ${problem}. Use the output of \`kafka-lite-cluster cluster certificates\`.`);
+}
+
+function explainUnusable([authority]: readonly Authority[], hasCertificate: boolean): string | undefined {
+  if (authority === undefined) return 'ca.pem contains no certificate';
+  if (authority.key === undefined) return hasCertificate ? undefined : 'it contains neither broker.pem nor the key of the CA in ca-key.pem';
+  return authority.x509.publicKey.asymmetricKeyDetails?.namedCurve === 'prime256v1' ? undefined : 'the key of the CA is not ECDSA P-256';
+}
+
+/** The user `admin` with a random password. */
+export function randomAdmin({ random }: Pick<Platform, 'random'>): Credentials {
+  // Only letters and digits, so that no shell and no option parser changes the password.
+  return { user: 'admin', password: random.bytes(passwordBytes).toString('hex') };
+}
+
+/** Reads the first user from `KAFKA_LITE_ADMIN` or `KAFKA_LITE_ADMIN_FILE`; undefined if neither is set. @throws UserError */
+export function readAdmin(environment: Environment, disk: Disk): Credentials | undefined {
+  const path = environment['KAFKA_LITE_ADMIN_FILE'];
+  const text = environment['KAFKA_LITE_ADMIN'] ?? (path === undefined ? undefined : readFile(disk, path, 'KAFKA_LITE_ADMIN_FILE'));
+  if (text === undefined) return undefined;
+  const [, user, password] = /^([\w.@-]+):(\S.*\S)\s*$/.exec(text) ?? [];
+  // Do not print the value, because it contains a password.
+  if (user === undefined || password === undefined)
+    throw new InvalidInputError('KAFKA_LITE_ADMIN must have the form user:password, with a password of at least two characters.');
+  return { user, password };
+}
+
+/** @throws UserError that names the setting which contains the path */
+export function readFile(disk: Disk, path: string, setting: string): string {
+  try {
+    return decodeText(disk.readFile(path));
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    throw new InvalidInputError(`${setting}: cannot read the file ${path} (${error.code}).`, { cause: error });
+  }
+}

@@ -1,0 +1,58 @@
+import { type Address, formatAddress, type Platform, UserError } from '#platform';
+import { createKey, requestToJoin, SecurityFiles } from '#security';
+import { readMetaProperties } from '#storage';
+
+/** The address of a broker, and a token with which this broker can join its cluster. */
+export interface Invitation {
+  readonly broker: Address;
+  readonly token: string;
+  /** The id of the CA that the token names. */
+  readonly authorityId: string;
+}
+
+export interface JoinOptions {
+  /** Default: the cluster chooses it. */
+  readonly id: number | undefined;
+  /** The data directory. Default: a directory in `parentDirectory` that is named after the id. */
+  readonly directory: string | undefined;
+  readonly parentDirectory: string;
+  /** The names for the certificate. */
+  readonly hosts: readonly string[];
+  /** Broker settings to save with those of the cluster. */
+  readonly settings: ReadonlyMap<string, string>;
+}
+
+/**
+ * Joins a secure cluster: gets a certificate for a new key, the addresses of the brokers, and an id if this broker has none. A broker that
+ * has joined before keeps its settings.
+ * @throws UserError
+ */
+export async function joinCluster(invitation: Invitation, options: JoinOptions, platform: Platform): Promise<SecurityFiles> {
+  const { broker, token: joinToken } = invitation;
+  const { id, directory, parentDirectory, hosts } = options;
+  try {
+    // Fail before the token is used up if the directory is not writable.
+    platform.disk.makeDirectory(directory ?? parentDirectory);
+    if (directory !== undefined) platform.disk.lock(directory).release();
+    const { privateKey, publicKey } = createKey();
+    const clusterId = directory === undefined ? undefined : readMetaProperties(platform.disk, directory)?.clusterId;
+    const response = await requestToJoin(broker, { joinToken, brokerId: id, clusterId, hosts, publicKey }, platform);
+    const { brokerId, authorities, peers } = response;
+    const files = new SecurityFiles({ ...platform, dataDirectory: directory ?? `${parentDirectory}/${brokerId}` });
+    const settings = new Map([
+      ...options.settings,
+      ...Object.entries(response.settings),
+      ['node.id', String(brokerId)],
+      ['controller.quorum.bootstrap.servers', [...new Set([broker, ...peers].map(formatAddress))].join(',')],
+    ]);
+    if (!files.exists) await files.write('settings', [...settings].map(([name, value]) => `${name}=${value}\n`).join(''));
+    const keys = new Map(files.authorities().map(({ certificate, key }) => [certificate, key]));
+    await files.install(privateKey, response);
+    await files.trust(authorities.map((certificate) => ({ certificate, key: keys.get(certificate) })));
+    return files;
+  } catch (error) {
+    throw new UserError(`Cannot join the cluster at ${formatAddress(broker)}: ${(error as Error).message}.`, {
+      cause: error,
+    });
+  }
+}

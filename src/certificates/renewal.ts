@@ -1,0 +1,56 @@
+import { type Clock, type Environment, InvalidInputError, type Platform, UserError } from '#platform';
+import type { SecurityFiles } from '#security';
+import { openSharedFiles } from './create-security-files.ts';
+import type { Invitation } from './join-cluster.ts';
+
+/**
+ * Whether a broker that has joined before must use a token: its certificate is not valid at this time, or the token names a newer CA. It
+ * ignores other tokens, so that the same command starts it again.
+ */
+export function needsToken(files: SecurityFiles, { authorityId }: Invitation, { clock }: Platform): boolean {
+  return files.isBehind(authorityId) || (isOutsideValidity(files, clock) && files.tokenIssuer() === undefined);
+}
+
+function isOutsideValidity(files: SecurityFiles, clock: Clock): boolean {
+  return files
+    .chain()
+    .some(({ validFromDate, validToDate }) => clock.now() < validFromDate.getTime() || validToDate.getTime() < clock.now());
+}
+
+/**
+ * Renews the certificate with the key of the CA, or from `KAFKA_LITE_CA`. If neither is possible, the running broker asks the others.
+ * @throws UserError if the other brokers would reject the certificate
+ */
+export async function prepareCertificate(
+  files: SecurityFiles,
+  { id, hosts }: { readonly id: number; readonly hosts: readonly string[] },
+  platform: Platform,
+  environment: Environment,
+): Promise<void> {
+  await catchUpWithSharedFiles(files, platform, environment);
+  if (files.explainRenewal(id, hosts) === undefined || (await files.renewCertificate(id, hosts))) return;
+  const shared = openSharedFiles(platform, environment);
+  const [offered] = shared?.chain() ?? [];
+  if (offered !== undefined && files.issuerOf(offered) !== undefined) {
+    const problem = shared!.explainRenewal(id, []);
+    if (problem !== undefined && files.chain().length === 0)
+      throw new InvalidInputError(`KAFKA_LITE_CA=${shared!.dataDirectory} is not for broker ${id}: ${problem}.`);
+    if (problem === undefined && offered.validFromDate >= (files.chain()[0]?.validFromDate ?? 0))
+      await files.install(...shared!.installed()!);
+  }
+  if (files.hasCertificateFor(id) && !isOutsideValidity(files, platform.clock)) return;
+  throw new InvalidInputError(
+    `Broker ${id} needs a new certificate, because ${files.explainRenewal(id, []) ?? 'its CA is not valid at this time'}. Check the clock, or start it with a new token in --join=FILE.`,
+  );
+}
+
+/** Lets a broker that has missed a rotation return with the new files in `KAFKA_LITE_CA`. Its cluster cannot create a join token. */
+async function catchUpWithSharedFiles(files: SecurityFiles, platform: Platform, environment: Environment): Promise<void> {
+  try {
+    const shared = openSharedFiles(platform, environment);
+    if (shared !== undefined) await files.catchUpWith(shared);
+  } catch (error) {
+    // A broker with a valid certificate does not need the directory.
+    if (!(error instanceof UserError)) throw error;
+  }
+}

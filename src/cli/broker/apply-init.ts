@@ -1,0 +1,66 @@
+import { type Broker, rolesOf } from '#broker';
+import { isRetriableFailure } from '#client';
+import { applyDescription, type Description, explainUnusedAccess, InitError } from '#init';
+import { backoffMs, backoffs, type Platform, sleep } from '#platform';
+import { printNotice } from '../print.ts';
+import { toCliError } from './load-init.ts';
+import type { BrokerSettings } from './options.ts';
+import { hasSecureListener } from './security-choice.ts';
+
+export interface InitRun {
+  readonly description: Description;
+  readonly settings: BrokerSettings;
+  /** Resolves when this broker has done its part to create the admin of a secure cluster. Undefined for other clusters. */
+  readonly securing: Promise<void> | undefined;
+}
+
+/**
+ * Applies a description from inside a broker that holds back its clients, and then admits them. Retries while the cluster is unavailable.
+ * @returns false if the broker was stopped in the meantime
+ * @throws CliError if the cluster rejects a part of the description
+ */
+export async function applyInit(broker: Broker, { clock, random }: Platform, run: InitRun): Promise<boolean> {
+  const { description, settings, securing } = run;
+  const { cluster, status } = broker;
+  const isStopping = () => status.state === 'stopping';
+  const warn = (message: string) => {
+    // All brokers of `up` would print the same warnings.
+    if (!isStopping() && (!settings.isSupervised || settings.id === 1)) printNotice(`warning: ${message}`);
+  };
+  const checksAcls = Boolean(settings.properties.get('authorizer.class.name')?.trim());
+  const unused = explainUnusedAccess(description, { checksPasswords: hasSecureListener(settings), checksAcls }, 'Add --secure');
+  for (const message of [...description.notes, ...unused]) warn(message);
+  const credentials = () => cluster.metadata.scramCredentials;
+  const registry = () => broker.schemas.registryOfRecords();
+  // A node that is only a broker does not know how many others will come.
+  const maxBrokers = rolesOf(settings.properties).isController ? settings.peers.length + 1 : Number.POSITIVE_INFINITY;
+  const findObstacle = (): string | undefined => {
+    const { topics, brokers } = cluster.metadata;
+    const waiting = description.topics.find(
+      ({ name, replicationFactor: replicas = 0 }) =>
+        topics.byName(name) === undefined && brokers.all().length < replicas && replicas <= maxBrokers,
+    );
+    if (waiting !== undefined) return `topic ${waiting.name} needs ${waiting.replicationFactor} brokers`;
+    // A new cluster gets no admin if another user exists first. This broker's data does not show that it is new: it may have restarted.
+    const isNew = topics.size === 0 && credentials().users().length === 0;
+    return securing !== undefined && isNew && description.users.length > 0 ? 'the admin does not exist yet' : undefined;
+  };
+  await broker.whenRunning();
+  await securing;
+  for (; !isStopping(); await sleep(clock, backoffMs(backoffs.request))) {
+    status.initObstacle = findObstacle();
+    if (status.initObstacle !== undefined) continue;
+    try {
+      await applyDescription(cluster, checksAcls ? description : { ...description, acls: [] }, { random, credentials, registry, warn });
+      if (isStopping()) break;
+      broker.admitClients();
+      return true;
+    } catch (error) {
+      if (isStopping()) break;
+      if (error instanceof InitError) throw toCliError(error);
+      if (!isRetriableFailure(error)) throw error;
+      status.initObstacle = error.message;
+    }
+  }
+  return false;
+}

@@ -1,0 +1,168 @@
+import { expect, test } from 'vitest';
+import { readContainerSettings } from '#image';
+import { memoryDisk } from '#platform';
+import { parseJaasConfig } from '#security';
+import { isolatedHost } from '../host-environment.ts';
+import { brokerStartOf } from './container.ts';
+import { readContainer, type TestContainer } from './testing.ts';
+
+const read = (environment: Record<string, string>, container?: TestContainer) =>
+  readContainer({ KAFKA_LITE_CONTAINER: 'true', ...environment }, container);
+const open = { KAFKA_LISTENERS: 'PLAINTEXT://:9092' };
+const sasl = { KAFKA_LISTENERS: 'SASL_PLAINTEXT://:9092,OTHER://:9094', KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'OTHER:SASL_PLAINTEXT' };
+const jaas = { KAFKA_OPTS: '-Djava.security.auth.login.config=/jaas.conf' };
+const plain = 'org.apache.kafka.common.security.plain.PlainLoginModule required';
+
+test('the default listener of the image is not a choice of an open broker', async () => {
+  await expect(read({ KAFKA_NUM_PARTITIONS: '3' })).rejects.toThrow('Choose --secure or --insecure');
+  expect(await read({ KAFKA_LITE_INSECURE: 'true' })).toMatchObject({ id: 1, port: 9092, directory: '/data', notes: [] });
+});
+
+test('a PLAINTEXT listener of the user opens the broker with a warning, but only in the image', async () => {
+  expect((await read(open)).notes).toEqual([expect.stringMatching(/^no login is needed on PLAINTEXT\. Everyone/)]);
+  await expect(readContainer({ ...open, KAFKA_NODE_ID: '1' })).rejects.toThrow('Choose --secure or --insecure');
+});
+
+test('flags and a properties file override the defaults of the image', async () => {
+  const files = { '/own.properties': 'broker.id=1\nlisteners=PLAINTEXT://:7000\nlog.dir=/own' };
+
+  expect(await read({}, { files, flags: { properties: '/own.properties', id: '0' } })).toMatchObject({
+    id: 0,
+    port: 7000,
+    directory: '/own',
+  });
+});
+
+test('an empty variable counts as missing', async () => {
+  expect(await read({ ...open, KAFKA_NODE_ID: '', KAFKA_LOG_DIRS: '', KAFKA_NUM_PARTITIONS: '' })).toMatchObject({
+    id: 1,
+    directory: '/data',
+  });
+});
+
+test('data in /data stays in use when another volume is added', async () => {
+  const files = { '/data/meta.properties': '#\nnode.id=1\nversion=1\n' };
+
+  expect((await read(open, { files, volumes: ['/var/lib/kafka'] })).directory).toBe('/data');
+  expect((await read(open, { volumes: ['/var/lib/kafka'] })).directory).toBe('/var/lib/kafka/data');
+});
+
+test.each([
+  { kind: 'ZooKeeper', text: 'broker.id=1\nversion=0\n', fix: '`topic copy`' },
+  { kind: 'KRaft', text: '#\n#Mon Mar 02 10:15:00 UTC 2026\nnode.id=1\nversion=1\n', fix: '`adopt`' },
+])('a volume with the data of Apache Kafka with $kind is refused', async ({ text, fix }) => {
+  const container = { files: { '/bitnami/kafka/data/meta.properties': text }, volumes: ['/bitnami/kafka'] };
+
+  await expect(read(open, container)).rejects.toThrow(new RegExp(`/bitnami/kafka/data contains the data of Apache Kafka.*${fix}`));
+});
+
+test('a listener uses its own section of the JAAS file, and a variable overrides the file', async () => {
+  const files = { '/jaas.conf': `KafkaServer { ${plain} user_a="x\\"y"; }; other.KafkaServer { ${plain} user_b="z"; };` };
+  const usersOf = async (listener: string, more = {}) => {
+    const { properties } = await read({ ...sasl, ...jaas, ...more }, { files });
+    return [...parseJaasConfig(properties.get(`listener.name.${listener}.plain.sasl.jaas.config`)!).options];
+  };
+
+  expect(await usersOf('sasl_plaintext')).toEqual([['user_a', 'x"y']]);
+  expect(await usersOf('other')).toEqual([['user_b', 'z']]);
+  expect(await usersOf('other', { KAFKA_LISTENER_NAME_OTHER_PLAIN_SASL_JAAS_CONFIG: `${plain} user_c="v";` })).toEqual([['user_c', 'v']]);
+});
+
+test.each([
+  ['a folded line', `${plain} \\ user_a="x" \\ user_b="y";`],
+  ['continued lines', `${plain} \\\n  user_a="x" \\\n  user_b="y";\n`],
+  ['escaped quotes', `${plain} user_a=\\"x\\" user_b=\\"y\\";`],
+])('a variable with %s has the value that it has in a properties file', async (_, value) => {
+  const { properties } = await read({ ...sasl, KAFKA_SASL_JAAS_CONFIG: value });
+
+  expect(Object.fromEntries(parseJaasConfig(properties.get('sasl.jaas.config')!).options)).toEqual({ user_a: 'x', user_b: 'y' });
+});
+
+test('outside the image, a backslash in a variable stays', async () => {
+  const environment = { KAFKA_NODE_ID: '1', KAFKA_LISTENERS: 'PLAINTEXT://localhost:9092', KAFKA_LOG_DIRS: 'C:\\temp' };
+
+  expect((await readContainer(environment)).directory).toBe('C:\\temp');
+});
+
+test('the SCRAM login of a broker becomes a user only if the broker needed it in ZooKeeper', () => {
+  const scram = {
+    ...sasl,
+    KAFKA_INTER_BROKER_LISTENER_NAME: 'OTHER',
+    KAFKA_LISTENER_NAME_OTHER_SASL_JAAS_CONFIG: `${plain} username="admin" password="x";`,
+    KAFKA_LISTENER_NAME_SASL__PLAINTEXT_SASL_JAAS_CONFIG: `${plain} username="unused" password="unused";`,
+    KAFKA_SASL_MECHANISM_INTER_BROKER_PROTOCOL: 'SCRAM-SHA-256',
+  };
+  const usersOf = (environment: Record<string, string>) => {
+    const start = brokerStartOf({ logLevel: 'info' }, { ...isolatedHost, environment }, memoryDisk());
+    return Object.fromEntries(readContainerSettings(start, memoryDisk()).variables.users!);
+  };
+
+  expect(usersOf({ ...scram, KAFKA_ZOOKEEPER_CONNECT: 'keeper' })).toEqual({ admin: 'x' });
+  expect(usersOf({ ...scram, KAFKA_ZOOKEEPER_CONNECT: 'keeper', KAFKA_SASL_MECHANISM_INTER_BROKER_PROTOCOL: 'PLAIN' })).toEqual({});
+  expect(usersOf(scram)).toEqual({});
+});
+
+test.each<[string, Record<string, string>, string, TestContainer?]>([
+  ['an invalid JAAS setting', { ...sasl, KAFKA_SASL_JAAS_CONFIG: plain }, 'KAFKA_SASL_JAAS_CONFIG: not a JAAS configuration'],
+  ['a missing JAAS file', { ...sasl, ...jaas }, 'KAFKA_OPTS: cannot read /jaas.conf'],
+  ['an invalid JAAS file', { ...sasl, ...jaas }, '/jaas.conf: not a JAAS file', { files: { '/jaas.conf': 'KafkaServer {' } }],
+  ['a JAAS file for clients', { ...sasl, ...jaas }, 'has no section KafkaServer', { files: { '/jaas.conf': 'Client {};' } }],
+  ["Bitnami's default password", { KAFKA_CFG_LISTENERS: 'SASL_PLAINTEXT://:9092' }, 'KAFKA_CLIENT_PASSWORDS: ...'],
+  ['a user without a password', { ...sasl, KAFKA_CLIENT_USERS: 'a,b', KAFKA_CLIENT_PASSWORDS: 'x' }, 'one password for each user'],
+  ['a Java class for logins', { ...sasl, KAFKA_SASL_SERVER_CALLBACK_HANDLER_CLASS: 'org.example.Ldap' }, 'Java classes cannot verify'],
+  [
+    "Kafka's handler for unsigned tokens",
+    {
+      ...sasl,
+      KAFKA_SASL_ENABLED_MECHANISMS: 'OAUTHBEARER',
+      KAFKA_SASL_SERVER_CALLBACK_HANDLER_CLASS: 'org.apache.kafka.OAuthBearerUnsecuredValidatorCallbackHandler',
+    },
+    'unsigned tokens',
+  ],
+  ['an unknown authorizer', { ...open, KAFKA_AUTHORIZER_CLASS_NAME: 'org.example.Opa' }, 'KAFKA_AUTHORIZER_CLASS_NAME: '],
+  ['a command in a variable', { ...open, BROKER_ID_COMMAND: 'hostname' }, 'KAFKA_NODE_ID: ...'],
+  ['several voters without an id', { ...open, KAFKA_CONTROLLER_QUORUM_VOTERS: '1@a:1,2@b:1' }, 'this one has no id'],
+  ['a broker without controllers', { ...open, KAFKA_NODE_ID: '1', KAFKA_PROCESS_ROLES: 'broker' }, 'knows no controller'],
+])('%s is refused', async (_, environment, message, container) => {
+  await expect(read(environment, container)).rejects.toThrow(message);
+});
+
+test('one of several voters that advertises only localhost says which lines to change', async () => {
+  const environment = { ...open, KAFKA_NODE_ID: '1', KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://localhost:19092' };
+  const notesWith = async (voters: string) => (await read({ ...environment, KAFKA_CONTROLLER_QUORUM_VOTERS: voters })).notes.join();
+
+  expect(await notesWith('1@a:9093,2@b:9093')).toMatch(/cannot reach localhost:19092.*KAFKA_INTER_BROKER_LISTENER_NAME/);
+  expect(await notesWith('1@a:9093')).not.toContain('cannot reach');
+  expect(await notesWith('1@localhost:9093,2@localhost:9094')).not.toContain('cannot reach');
+});
+
+test('one message lists all problems', async () => {
+  const several = { KAFKA_ZOOKEEPER_CONNECT: 'keeper', KAFKA_BROKER_ID: '2', KAFKA_MIN_INSYNC_REPLICAS: '2' };
+  const environment = { ...sasl, ...jaas, ...several, KAFKA_NUM_PARTITIONS: 'many' };
+
+  await expect(read(environment)).rejects.toThrow(/KAFKA_OPTS.*KAFKA_CONTROLLER_QUORUM_VOTERS: 2@box:9092,.*KAFKA_NUM_PARTITIONS/s);
+});
+
+test('a broker with ZooKeeper that needs replicas is refused with lines to paste, unless it is the only voter', async () => {
+  const environment = { ...open, KAFKA_ZOOKEEPER_CONNECT: 'keeper:2181', KAFKA_CFG_DEFAULT_REPLICATION_FACTOR: '2' };
+
+  await expect(read(environment)).rejects.toThrow(
+    /one of several, because KAFKA_CFG_DEFAULT_REPLICATION_FACTOR is 2\..*\n +KAFKA_NODE_ID: 1\n +KAFKA_CONTROLLER_QUORUM_VOTERS: 1@box:9092,/s,
+  );
+  expect((await read({ ...environment, KAFKA_CONTROLLER_QUORUM_VOTERS: '1@box:9092' })).peers).toEqual([]);
+});
+
+test('removing ZooKeeper from one of several brokers does not make it a cluster of its own', async () => {
+  await expect(read({ ...open, KAFKA_BROKER_ID: '3', KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '3' })).rejects.toThrow('one of several');
+});
+
+test.each<[string, Record<string, string>]>([
+  ['its id is 7', { KAFKA_BROKER_ID: '7' }],
+  ['its id is 102', { KAFKA_BROKER_ID: '102', KAFKA_ZOOKEEPER_CONNECT: 'keeper' }],
+  ['its name is kafka-3', { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://kafka-3:9092', KAFKA_ZOOKEEPER_CONNECT: 'keeper' }],
+])('a single broker starts with a warning if %s', async (hint, more) => {
+  const { peers, notes } = await read({ ...open, ...more });
+
+  expect(peers).toEqual([]);
+  expect(notes).toContainEqual(expect.stringContaining(`forms a cluster of its own, although ${hint}.`));
+});

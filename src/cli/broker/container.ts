@@ -1,0 +1,29 @@
+import type { BrokerStart } from '#image';
+import type { Disk } from '#platform';
+import type { HostEnvironment } from '../host-environment.ts';
+import { normalizeListenerNames } from './listeners.ts';
+import { type BrokerFlags, replaceOldAuthorizer } from './options.ts';
+import { readSecurityFlags } from './security-choice.ts';
+import { readSettings } from './settings.ts';
+
+/** Tells image/ which flags `broker` has. The conventions of other images only fill in what the flags leave open. */
+export function brokerStartOf(flags: BrokerFlags, { environment, hostName }: HostEnvironment, disk: Disk): BrokerStart {
+  return {
+    environment,
+    hostName,
+    directory: flags.data,
+    isInMemory: flags.memory === true,
+    hasPropertiesFile: flags.properties !== undefined,
+    hasPeers: Boolean(flags.peers),
+    hasInitFile: flags.init !== undefined,
+    joins: flags.join !== undefined,
+    ...readSecurityFlags(flags, environment),
+    merge(variables) {
+      const merged = readSettings(disk, { file: flags.properties, flags: flags.config ?? [], environment: variables });
+      normalizeListenerNames(merged.settings);
+      replaceOldAuthorizer(merged.settings);
+      if (flags.id !== undefined) merged.settings.set('node.id', flags.id);
+      return merged;
+    },
+  };
+}

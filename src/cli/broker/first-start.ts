@@ -1,0 +1,41 @@
+import type { FirstAdmin } from '#certificates';
+import { formatAddress, isLoopback, type Logger } from '#platform';
+import { printNotices } from '../print.ts';
+import { quoteForShell } from '../quote-for-shell.ts';
+
+/** Tells the user how to log in to a new secure cluster. Only a terminal gets the password, so that no log file has it. */
+export function announceAdmin(admin: FirstAdmin, log: Logger): void {
+  if (process.stderr.isTTY) printNotices(explainConnections(admin));
+  else log.info({}, `the cluster is secure; the settings and the password of its admin are in ${admin.settingsPath}`);
+}
+
+/**
+ * Explains how clients and other brokers connect to a new secure cluster. The librdkafka example uses PLAIN, because versions before 2.6.1
+ * cannot log in with SCRAM, neither here nor to a current Apache Kafka broker.
+ */
+export function explainConnections({ broker, credentials: { user, password }, settingsPath, caPath, keyPath }: FirstAdmin): string {
+  const address = formatAddress(broker);
+  return `
+The cluster is secure: clients need TLS and a password.
+
+  User ${user}, password ${password}
+  Client settings  ${settingsPath}
+  Certificate      ${caPath}
+
+Java, Kafka's tools and kafka-lite-cluster:
+  kafka-lite-cluster topic list --command-config=${quoteForShell(settingsPath)}
+librdkafka:
+  kcat -L -b ${address} -X security.protocol=SASL_SSL -X ssl.ca.location=${quoteForShell(caPath)} \\
+    -X sasl.mechanisms=PLAIN -X sasl.username=${user} -X sasl.password='${password}'
+kafkajs:
+  new Kafka({ brokers: ['${address}'], ssl: { ca: [fs.readFileSync('${caPath.replace(/[\\']/g, '\\$&')}')] },
+    sasl: { mechanism: 'scram-sha-512', username: '${user}', password: '${password}' } })
+curl:
+  curl --cacert ${quoteForShell(caPath)} -u '${user}:${password}' https://${address}/list-topics
+
+To add a broker, run \`kafka-lite-cluster join-token\` here, and \`kafka-lite-cluster broker --join\` on its machine.
+That needs ${keyPath}, so back up this file, and keep it secret.
+${isLoopback(broker.host) ? 'Other machines cannot connect. To allow this, restart the broker with --listen=0.0.0.0.\n' : ''}\
+Add at least two: a cluster of two brokers cannot make changes while one of them is down.
+`;
+}

@@ -1,0 +1,51 @@
+import type { EnvironmentSettings } from '#image';
+import type { Description } from '#init';
+import type { Disk } from '#platform';
+import { CliError } from '../cli-error.ts';
+import { exitCodes } from '../exit-codes.ts';
+import type { HostEnvironment } from '../host-environment.ts';
+
+/** How many brokers the cluster will have. */
+export interface ClusterSize {
+  /** This broker and its peers. */
+  readonly expected: number;
+  /** False if the cluster may have more brokers than this one knows. */
+  readonly isCertain: boolean;
+}
+
+/**
+ * Reads the description in --init, KAFKA_LITE_INIT, KAFKA_CREATE_TOPICS and the variables for users. Without them, it loads no code.
+ * @returns the description, and the environment's settings with those of its `config`
+ * @throws CliError with all mistakes
+ */
+export async function loadInit(
+  flag: string | undefined,
+  settings: EnvironmentSettings,
+  { disk, environment, size }: { readonly disk: Disk; readonly environment: HostEnvironment['environment']; size(): ClusterSize },
+): Promise<{ init: Description | undefined; environment: EnvironmentSettings }> {
+  const file = flag ?? environment['KAFKA_LITE_INIT'];
+  const users = Object.fromEntries(settings.users ?? []);
+  if (!file && !environment['KAFKA_CREATE_TOPICS'] && !settings.users?.size) return { init: undefined, environment: settings };
+  const { InitError, mergeDescriptions, readCreateTopicsVariable, readDescription, readInitFile, verifyDescription } = await import(
+    '#init'
+  );
+  const { expected, isCertain } = size();
+  try {
+    const init = mergeDescriptions(
+      readDescription({ users }, { disk, environment }, ['the environment']),
+      readCreateTopicsVariable({ disk, environment, brokers: expected }),
+      file ? await readInitFile(file, { disk, environment, brokers: isCertain ? expected : undefined }) : {},
+    );
+    await verifyDescription(init);
+    const variables = new Map([...settings.variables, ...[...init.config.keys()].map((name) => [name, `--init=${file}`] as const)]);
+    return { init, environment: { ...settings, settings: new Map([...settings.settings, ...init.config]), variables } };
+  } catch (error) {
+    throw error instanceof InitError ? toCliError(error) : error;
+  }
+}
+
+/** Converts an InitError. Its mistakes keep their own lines, so that editors can jump to them. */
+export function toCliError(error: Error): CliError {
+  const [first, ...others] = error.message.split('\n');
+  return new CliError(first!, exitCodes.usage, { cause: error, ...(others.length > 0 && { help: others.join('\n') }) });
+}

@@ -1,0 +1,273 @@
+import { hostname } from 'node:os';
+import { Broker, type BucketOptions, RejoinError, rolesOf } from '#broker';
+import { BucketError } from '#bucket';
+import type { BrokerCertificateFiles } from '#certificates';
+import { createHttpListener } from '#http';
+import type { Description } from '#init';
+import { saveSettings } from '#migrate/graduate/saved-settings.ts';
+import {
+  background,
+  createLeveledLogger,
+  DiskError,
+  formatAddress,
+  isError,
+  type Logger,
+  memoryDisk,
+  NetworkError,
+  nodePlatform,
+  type Platform,
+  pinoLogger,
+  releaseIdleMemory,
+  returnLargeBuffers,
+  stderrAuditOutput,
+  type UserError,
+} from '#platform';
+import { KafkaError } from '#protocol';
+import { ClusterMismatchError } from '#raft';
+import { LogDirectoryError } from '#storage';
+import { SupervisorConnection } from '#supervisor';
+import { CliError } from '../cli-error.ts';
+import { withDiskAdvice } from '../disk-advice.ts';
+import { type ExitCode, exitCodes } from '../exit-codes.ts';
+import { print, printNotice } from '../print.ts';
+import { keepProcessAlive, onStopSignals } from '../signals.ts';
+import { connectOnLoopback, connectToSelfDirectly, warnIfUnknown } from './advertised-host.ts';
+import { rememberBucket } from './bucket.ts';
+import { announceAdmin } from './first-start.ts';
+import { httpAccessOf } from './http-access.ts';
+import { explainHostError, portDenied } from './listen-error.ts';
+import { findSpecificHost } from './listeners.ts';
+import type { BrokerSettings } from './options.ts';
+import { hasSecureListener } from './security-choice.ts';
+import { createRejectionListener } from './unhandled-errors.ts';
+
+/** Maximum delay of the message "Broker 1 running on :8080" while the broker is not ready yet. */
+const readinessTimeoutMs = 1500;
+
+/** The data directory of a broker with --memory, on a virtual disk. */
+const memoryDirectory = '/memory';
+
+export interface RunOptions {
+  /** Print the message "Broker 1 running on :8080" as JSON. */
+  readonly asJson?: boolean | undefined;
+  /** The certificates of a secure broker. */
+  readonly certificates?: BrokerCertificateFiles | undefined;
+  /** Applied before the broker is ready. */
+  readonly init?: Description | undefined;
+  readonly bucket?: BucketOptions | undefined;
+  /** Stops the broker with an error, if it resolves. */
+  readonly lateRefusal?: Promise<UserError> | undefined;
+}
+
+/** Runs one broker until it is stopped by a signal, or by the `up` process that started it. */
+export async function runBroker(
+  settings: BrokerSettings,
+  { asJson = false, certificates, init, lateRefusal, bucket }: RunOptions = {},
+): Promise<ExitCode> {
+  // A node that is only a controller serves no clients, and must not wait for the brokers that wait for it.
+  if (!rolesOf(settings.properties).isBroker) init = undefined;
+  for (const note of settings.notes) printNotice(`note: ${note}`);
+  const logger = createLeveledLogger(pinoLogger({ level: 'debug' }), settings.logLevel);
+  const supervisor = settings.isSupervised ? new SupervisorConnection(nodePlatform({ log: logger })) : undefined;
+  const platform = createPlatform(settings, logger, supervisor);
+  if (!settings.advertisesLocalAddress && !settings.isSupervised) void warnIfUnknown(settings.advertisedHost);
+  // The broker's timers do not keep the process alive. Without this call, Node could exit in the middle of a shutdown.
+  const releaseProcess = keepProcessAlive();
+  releaseIdleMemory();
+  returnLargeBuffers();
+  const unhandled = Promise.withResolvers<never>();
+  const onRejection = createRejectionListener(logger, unhandled.reject);
+  process.on('unhandledRejection', onRejection);
+  const ending = new Promise<ExitCode>((resolve, reject) => {
+    const start = () => startBroker(platform, settings, { supervisor, certificates, init, bucket }, handleFatalError);
+    const handleFatalError = (error: unknown) => {
+      if (!(error instanceof RejoinError)) return reject(asFatalError(error, settings));
+      // The next start joins the cluster that has claimed this broker.
+      starting = starting.then((broker) => broker.stop()).then(start);
+      serve(starting);
+    };
+    let starting = start();
+    const stopRequested = Promise.withResolvers<void>();
+    stopRequested.promise
+      .then(async () => stopBroker(await starting, settings, supervisor))
+      .then(
+        // A clean shutdown on request is a success for service managers, so the exit code is 0.
+        () => resolve(exitCodes.ok),
+        // Report shutdown errors here. The handler of `starting` below reports startup errors.
+        (error: unknown) => reject(asCliError(error, settings)),
+      );
+    const handlers = { onFirstSignal: () => stopRequested.resolve(), onRepeatedSignal: resolve };
+    if (supervisor === undefined) onStopSignals(platform.clock, handlers);
+    else {
+      void supervisor.stopRequested.then(stopRequested.resolve);
+      // Ctrl-C and Ctrl-Break reach all processes of the terminal, but `up` decides when its brokers stop.
+      for (const signal of ['SIGINT', 'SIGBREAK']) process.on(signal, () => {});
+      // After SIGHUP, a broker cannot wait for `up`: Windows ends the processes of a closed console within 5 s.
+      onStopSignals(platform.clock, handlers, ['SIGTERM', 'SIGHUP']);
+    }
+    let isAnnounced = false;
+    const serve = (run: Promise<Broker>): void =>
+      void run.then(
+        async (broker) => {
+          void lateRefusal?.then((refusal) => broker.stop().finally(() => reject(refusal)));
+          supervisor?.notifyListening();
+          void supervisor?.reportReadiness(broker.status);
+          if (settings.directory !== undefined)
+            saveSettings(platform.disk, settings.directory, settings).catch((error: unknown) =>
+              logger.warn({ error: String(error) }, 'could not save the settings of this broker for `graduate`'),
+            );
+          if (settings.directory !== undefined && bucket !== undefined)
+            background(rememberBucket(bucket, settings.directory, platform.disk), logger, 'save the location of the bucket', 'debug');
+          if (isContainer() && supervisor === undefined) {
+            const announce = asJson ? printNotice : (line: string) => print(`${line}\n`);
+            const { reportStatus } = await import('#image');
+            void reportStatus(nodePlatform(), broker.status, { id: settings.id, address: localAddressOf(settings) }, announce);
+          }
+          // Scripts send requests as soon as they see the "running" line, so wait until the broker is ready. Wait only 1.5 s, because the
+          // other brokers may start later.
+          let ready = init === undefined && (await broker.whenReady(readinessTimeoutMs));
+          const securing = certificates?.handleStart(broker, platform).then((admin) => {
+            if (admin !== undefined && supervisor === undefined) announceAdmin(admin, platform.log);
+          });
+          if (init !== undefined) {
+            const { applyInit } = await import('./apply-init.ts');
+            ready = await applyInit(broker, platform, { description: init, settings, securing }).catch((error: unknown) => {
+              if (run === starting) void broker.stop().finally(() => reject(error));
+              return false;
+            });
+            if (!ready) return;
+          }
+          if (ready) await securing;
+          // `up` prints one message when all of its brokers are ready.
+          if (supervisor !== undefined || isAnnounced) return;
+          isAnnounced = true;
+          const { id } = settings;
+          const { port } = broker;
+          const address = formatAddress({ host: findSpecificHost(settings.hosts) ?? 'localhost', port });
+          print(asJson ? `${JSON.stringify({ id, port, address, ready })}\n` : `Broker ${id} running on :${port}\n`);
+        },
+        (error: unknown) => reject(asCliError(error, settings)),
+      );
+    serve(starting);
+  });
+  return Promise.race([ending, unhandled.promise]).finally(() => {
+    process.off('unhandledRejection', onRejection);
+    releaseProcess();
+  });
+}
+
+/** @throws CliError if the bucket lacks records. Whoever deletes this disk next must know that */
+async function stopBroker(broker: Broker, { id, directory }: BrokerSettings, supervisor: SupervisorConnection | undefined): Promise<void> {
+  const { backup } = broker;
+  supervisor?.extendStop(backup.shutdownTimeoutMs);
+  await broker.stop();
+  if (backup.leftBehind === undefined) return;
+  const help = directory && `Keep ${directory}. The broker uploads them when it runs with a bucket that accepts them.`;
+  throw new CliError(`Broker ${id} has stopped, but ${backup.leftBehind}.`, exitCodes.failed, help === undefined ? {} : { help });
+}
+
+function createPlatform(
+  { directory, hosts, port, advertisedHost, advertisedPort = port, advertisesLocalAddress }: BrokerSettings,
+  log: Logger,
+  supervisor: SupervisorConnection | undefined,
+): Platform {
+  const platform = nodePlatform({ log });
+  const network = supervisor?.network;
+  return {
+    ...platform,
+    auditOutput: stderrAuditOutput(),
+    ...(directory === undefined && { disk: memoryDisk(), settingsDisk: platform.disk }),
+    ...(!advertisesLocalAddress &&
+      port !== 0 && {
+        network: connectToSelfDirectly(
+          platform.network,
+          { host: advertisedHost, port: advertisedPort },
+          { host: findSpecificHost(hosts) ?? 'localhost', port },
+        ),
+      }),
+    ...(network !== undefined && { network: advertisesLocalAddress ? network : connectOnLoopback(network, advertisedHost) }),
+  };
+}
+
+function startBroker(
+  platform: Platform,
+  settings: BrokerSettings,
+  { supervisor, certificates, init, bucket }: RunOptions & { supervisor: SupervisorConnection | undefined },
+  onFatal: (error: unknown) => void,
+): Promise<Broker> {
+  const { id: nodeId, properties, hosts } = settings;
+  return Broker.start({
+    platform,
+    certificates: certificates?.cluster,
+    bucket,
+    awaitsInit: init !== undefined,
+    config: {
+      nodeId,
+      port: settings.port,
+      hosts,
+      listenerName: settings.listenerName,
+      advertisedHost: settings.advertisedHost,
+      ...(settings.advertisedPort !== undefined && { advertisedPort: settings.advertisedPort }),
+      advertisesLocalAddress: settings.advertisesLocalAddress,
+      moreListeners: settings.moreListeners,
+      peers: settings.peers,
+      properties,
+      directory: settings.directory ?? memoryDirectory,
+    },
+    http: (backend) =>
+      createHttpListener({
+        backend,
+        clock: platform.clock,
+        log: platform.log.child({ part: 'http' }),
+        access: { ...httpAccessOf(settings, hostname(), isContainer()), defaultTicketSecret: () => certificates?.ticketSecret },
+        ...(supervisor !== undefined && { controls: supervisor, gate: () => supervisor.network.waitUntilReachable() }),
+      }),
+    onFatal,
+  });
+}
+
+function asFatalError(error: unknown, { id }: BrokerSettings): CliError {
+  if (error instanceof BucketError) return new CliError(`Cannot use the bucket: ${error.message}.`, exitCodes.usage, { cause: error });
+  const code = error instanceof ClusterMismatchError ? exitCodes.usage : exitCodes.failed;
+  return new CliError(`Broker ${id} stopped after a fatal error: ${errorMessage(error)}`, code, { cause: error });
+}
+
+/** Converts a startup error to a message that tells the user what to do. */
+function asCliError(error: unknown, { id, port, hosts, directory, sources }: BrokerSettings): unknown {
+  if (error instanceof ClusterMismatchError) return new CliError(error.message, exitCodes.usage, { cause: error });
+  if (error instanceof NetworkError && error.code === 'EADDRINUSE') {
+    return new CliError(
+      `--port=${port}: the port is already in use. Stop the other process, or choose another port for broker ${id}.`,
+      exitCodes.failed,
+      { cause: error },
+    );
+  }
+  if (error instanceof NetworkError && error.code === 'EACCES') {
+    return new CliError(`--port=${port}: ${portDenied}`, exitCodes.failed, {
+      cause: error,
+    });
+  }
+  if (error instanceof NetworkError) return explainHostError(error, hosts);
+  if (error instanceof LogDirectoryError) return new CliError(`--data=${directory}: ${error.message}`, exitCodes.usage, { cause: error });
+  if (error instanceof DiskError) return new CliError(`--data=${directory}: ${withDiskAdvice(error)}`, exitCodes.usage, { cause: error });
+  if (error instanceof KafkaError && error.errorName === 'INVALID_CONFIG') {
+    const name = error.message.split('=', 1)[0] ?? '';
+    return new CliError(`${sources.get(name) ?? '--config'}: ${error.message}`, exitCodes.usage, { cause: error });
+  }
+  return error;
+}
+
+function errorMessage(error: unknown): string {
+  return isError(error) ? error.message : String(error);
+}
+
+function isContainer(): boolean {
+  return process.env['KAFKA_LITE_CONTAINER'] === 'true';
+}
+
+/** Returns an address of the broker for programs in its container. Prefers a listener that needs no login. */
+function localAddressOf({ listenerName, port, hosts, moreListeners, properties }: BrokerSettings): string {
+  const listeners = [{ name: listenerName, port, hosts }, ...moreListeners];
+  const chosen = listeners.find(({ name }) => !hasSecureListener({ listenerName: name, hosts, properties })) ?? listeners[0]!;
+  return formatAddress({ host: findSpecificHost(chosen.hosts) ?? 'localhost', port: chosen.port });
+}

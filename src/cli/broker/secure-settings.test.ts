@@ -1,0 +1,105 @@
+import { beforeEach, expect, test } from 'vitest';
+import { localNames, secureCluster } from '#certificates';
+import { memoryDisk, nodePlatform, type Platform, silentLogger } from '#platform';
+import { createJoinToken, createKey, SecurityFiles } from '#security';
+import { isolatedHost } from '../host-environment.ts';
+import type { BrokerFlags } from './options.ts';
+import { loadBrokerSettings } from './secure-settings.ts';
+import { emptyEnvironment } from './settings.ts';
+
+let platform: Platform;
+
+beforeEach(() => {
+  platform = { ...nodePlatform({ log: silentLogger }), disk: memoryDisk() };
+});
+
+/** Prepares the start of broker 1, and returns its files. */
+async function start(flags: Partial<BrokerFlags>, environment = {}): Promise<SecurityFiles> {
+  const all = { id: '1', port: '9092', data: '/data', logLevel: 'info', ...flags };
+  await loadBrokerSettings(all, platform, emptyEnvironment, { ...isolatedHost, environment });
+  const files = new SecurityFiles({ ...platform, dataDirectory: all.data });
+  await files.write('address', 'localhost:9092');
+  return files;
+}
+
+async function replaceAuthority(files: SecurityFiles): Promise<string> {
+  await files.createAuthority();
+  await files.trust(files.authorities().slice(1));
+  return files.authorities()[0]!.id;
+}
+
+test.each([{}, { secure: true }])('a secure broker without ca.pem does not start with %o, and keeps the key of its CA', async (flags) => {
+  const files = await start({ secure: true });
+  const key = files.find('authorityKey');
+  files.remove('authority');
+
+  await expect(start(flags)).rejects.toThrow('/data/security/ca.pem is missing');
+
+  expect(files.find('authorityKey')).toBe(key);
+});
+
+test.each(['authority', 'authorityKey', 'keyStore'] as const)('the error for a corrupt %s names the file', async (file) => {
+  const files = await start({ secure: true });
+  await files.write(file, files.find(file)!.replace(/\n.*\n/, '\n'));
+
+  await expect(start({})).rejects.toThrow(`${files.path(file)} is not valid PEM`);
+});
+
+test('a broker that trusts the new CA, but has missed its certificate, uses a token of that CA and ignores an older one', async () => {
+  const files = await start({ secure: true });
+  await files.createAuthority();
+  const [older, newer] = files.authorities().map(({ id, key }) => {
+    const token = createJoinToken({ brokerId: 2, authority: { id, key: key! } }, { maxJoins: 1, now: 0, random: platform.random });
+    return { KAFKA_LITE_JOIN: `127.0.0.1:1#${token}` };
+  });
+
+  await start({}, older);
+
+  await expect(start({}, newer)).rejects.toThrow('Cannot join the cluster at 127.0.0.1:1');
+});
+
+test('a broker replaces a certificate that it has issued while its clock was ahead', async () => {
+  const files = await start({ secure: true });
+  const clock = { now: () => Date.now() + 400 * 86_400_000 };
+  await new SecurityFiles({ ...platform, clock, dataDirectory: '/data' }).renewCertificate(1, localNames);
+
+  await start({});
+
+  expect(files.chain()[0]!.validFromDate.getTime()).toBeLessThan(Date.now());
+});
+
+test('a broker that cannot use its data directory fails before it sends its token', async () => {
+  platform.disk.makeDirectory('/data');
+  platform.disk.lock('/data');
+  const KAFKA_LITE_JOIN = `127.0.0.1:1#${Buffer.alloc(45).toString('base64url')}`;
+
+  await expect(start({}, { KAFKA_LITE_JOIN })).rejects.toMatchObject({ cause: { code: 'ELOCKED' } });
+});
+
+test('a broker that has missed a rotation takes its new files from KAFKA_LITE_CA, but not those of another cluster', async () => {
+  const [ours, theirs] = ['/ours', '/theirs'].map((path) => SecurityFiles.inDirectory(path, platform)) as [SecurityFiles, SecurityFiles];
+  for (const shared of [ours, theirs]) await shared.createAuthority();
+  const files = await start({ secure: true }, { KAFKA_LITE_CA: '/ours' });
+  const oldId = files.issuerOf()!.id;
+  const newId = await replaceAuthority(ours);
+  const { privateKey, publicKey } = createKey();
+  await ours.install(privateKey, await ours.issue(newId, { brokerId: 1, hosts: localNames, publicKey }));
+  ours.remove('authorityKey');
+
+  for (const KAFKA_LITE_CA of ['/theirs', '/unmounted']) await start({}, { KAFKA_LITE_CA });
+  expect(files.issuerOf()!.id).toBe(oldId);
+  await start({}, { KAFKA_LITE_CA: '/ours' });
+
+  expect([files.issuerOf()!.id, files.authorities().length]).toEqual([newId, 1]);
+});
+
+test('`up` gives the new CA to a broker that was not running during a rotation', async () => {
+  const brokers = ['/first', '/data'];
+  const first = await secureCluster(brokers, true, platform, {});
+  await start({});
+  const newId = await replaceAuthority(first!);
+
+  await secureCluster(brokers, false, platform, {});
+
+  expect((await start({})).issuerOf()!.id).toBe(newId);
+});

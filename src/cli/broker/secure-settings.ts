@@ -1,0 +1,174 @@
+import {
+  BrokerCertificateFiles,
+  createSecurityFiles,
+  localNames,
+  needsToken,
+  openSecurityFiles,
+  prepareCertificate,
+  updateClientSettings,
+} from '#certificates';
+import type { EnvironmentSettings } from '#image';
+import { parseProperties } from '#notation';
+import { type Disk, formatAddress, type Platform, wildcardAddresses } from '#platform';
+import { explainInvalidName, SecurityFiles } from '#security';
+import { readMetaProperties } from '#storage';
+import { defaultDataDirectory } from '../data-directories.ts';
+import type { HostEnvironment } from '../host-environment.ts';
+import { acceptInvitation, chooseListeners, readInvitation } from './invitation.ts';
+import { type BrokerFlags, type BrokerSettings, readBrokerFlags } from './options.ts';
+import { reachableAddresses } from './own-address.ts';
+import { hasSecureListener, memoryError, readSecurityFlags, requireSecurityChoice, warnAboutOpenListeners } from './security-choice.ts';
+import { readSettings } from './settings.ts';
+
+export interface LoadedSettings {
+  readonly settings: BrokerSettings;
+  /** The certificates of this broker; undefined if it has never been started with `--secure` or `--join`. */
+  readonly certificates: BrokerCertificateFiles | undefined;
+}
+
+/**
+ * Reads the settings of `broker`. With `--secure` or `--join`, first creates certificates in the data directory. A broker that has such
+ * certificates always uses them, even if it is started without these flags.
+ * @throws CliError, UsageError
+ */
+export async function loadBrokerSettings(
+  flags: BrokerFlags,
+  platform: Platform,
+  environment: EnvironmentSettings,
+  host: HostEnvironment,
+): Promise<LoadedSettings> {
+  const choice = readSecurityFlags(flags, host.environment);
+  const found = findDataDirectory(flags, platform, environment);
+  let files = found === undefined ? undefined : openSecurityFiles(found, platform);
+  const hasJoined = files?.exists === true;
+  const invitation = await readInvitation(flags.join, { environment: host.environment, disk: platform.disk, hasJoined });
+  const read = (own: SecurityFiles, saved: ReadonlyMap<string, string> = parseProperties(own.find('settings') ?? '')) =>
+    readSecureFlags(
+      { ...flags, ...choice, data: own.dataDirectory, admitsBrokers: true },
+      new Map([...own.brokerSettings(), ...saved]),
+      platform,
+      environment,
+      host,
+    );
+  if (files !== undefined && hasJoined) {
+    if (invitation !== undefined && needsToken(files, invitation, platform)) {
+      const settings = read(files);
+      const hosts = certificateHosts(settings, host);
+      await acceptInvitation(invitation, { id: settings.id, directory: found, hosts, settings: new Map() }, platform);
+    }
+  } else if (invitation !== undefined) {
+    if (flags.memory) throw memoryError('--join');
+    const settings = new Map([['listeners', await chooseListeners(invitation, platform)]]);
+    // Read the flags first, so that invalid ones do not use up the token.
+    const assumed = new Map([
+      ...settings,
+      ['node.id', '1'],
+      ['super.users', ''],
+      ['controller.quorum.bootstrap.servers', formatAddress(invitation.broker)],
+    ]);
+    const planned = read(files ?? new SecurityFiles({ ...platform, dataDirectory: `${defaultDataDirectory}/new` }), assumed);
+    const id = readId(flags, platform, environment) === undefined ? storedId(found, platform.disk) : planned.id;
+    files = await acceptInvitation(invitation, { id, directory: found, hosts: certificateHosts(planned, host), settings }, platform);
+  } else if (choice.secure) {
+    const { directory, peers } = readBrokerFlags(flags, platform.disk, environment, host);
+    if (directory === undefined) throw memoryError('--secure');
+    files = await createSecurityFiles({ directory, hasPeers: peers.length > 0 }, platform, host.environment);
+  } else {
+    const settings = readBrokerFlags(flags, platform.disk, environment, host);
+    if (!environment.choosesOpenListeners) requireSecurityChoice(settings, choice, host.args);
+    const warnings = environment.choosesOpenListeners && !choice.insecure ? warnAboutOpenListeners(settings) : [];
+    return { settings: { ...settings, notes: [...settings.notes, ...warnings] }, certificates: undefined };
+  }
+  const settings = read(files);
+  const hosts = () => certificateHosts(settings, host);
+  await prepareCertificate(files, { id: settings.id, hosts: hosts() }, platform, host.environment);
+  await updateClientSettings(files);
+  return { settings, certificates: new BrokerCertificateFiles(files, settings, hosts, platform) };
+}
+
+function storedId(directory: string | undefined, disk: Disk): number | undefined {
+  return directory === undefined ? undefined : readMetaProperties(disk, directory)?.nodeId;
+}
+
+/** Merges the generated settings with those of the user. The user's settings override them, for example to use own certificates. */
+function readSecureFlags(
+  flags: BrokerFlags,
+  generated: Map<string, string>,
+  { disk }: Platform,
+  environment: EnvironmentSettings,
+  host: HostEnvironment,
+): BrokerSettings {
+  if (flags.insecure) {
+    generated.set('security.allow.plaintext', 'true');
+    generated.set('super.users', `${generated.get('super.users')};User:ANONYMOUS`);
+  }
+  const merged = { ...environment, settings: new Map([...generated, ...environment.settings]) };
+  const settings = readBrokerFlags(flags, disk, merged, host);
+  if (hasSecureListener(settings)) return settings;
+  // The user's listeners are all open, as in the settings of a container image. Use TLS and logins for all of them.
+  const map = [settings.listenerName, ...settings.moreListeners.map(({ name }) => name)].map((name) => `${name}:SASL_SSL`).join(',');
+  return readBrokerFlags({ ...flags, config: [...(flags.config ?? []), `listener.security.protocol.map=${map}`] }, disk, merged, host);
+}
+
+/** Returns the data directory of the broker; undefined if it is not known before the broker joins a cluster and gets an id. */
+function findDataDirectory(flags: BrokerFlags, platform: Platform, environment: EnvironmentSettings): string | undefined {
+  if (flags.memory) return undefined;
+  const { settings } = readSettings(platform.disk, { file: flags.properties, flags: flags.config ?? [], environment });
+  const configured = flags.data ?? settings.get('log.dirs') ?? settings.get('log.dir');
+  if (configured !== undefined) return configured.trim();
+  const id = readId(flags, platform, environment);
+  return id === undefined ? findStoppedBroker(platform) : `${defaultDataDirectory}/${id}`;
+}
+
+function readId(flags: BrokerFlags, { disk }: Platform, environment: EnvironmentSettings): string | undefined {
+  const { settings } = readSettings(disk, { file: flags.properties, flags: flags.config ?? [], environment });
+  return flags.id ?? settings.get('node.id') ?? settings.get('broker.id');
+}
+
+/** Finds the broker that has joined a cluster without `--id`, so that the same command starts it again. */
+function findStoppedBroker(platform: Platform): string | undefined {
+  const stopped = findSecureBrokers(platform).filter((files) => {
+    const hasJoined = parseProperties(files.find('settings') ?? '').has('node.id');
+    return hasJoined && !isLocked(files.dataDirectory, platform.disk);
+  });
+  return stopped.length === 1 ? stopped[0]!.dataDirectory : undefined;
+}
+
+function isLocked(directory: string, disk: Disk): boolean {
+  try {
+    disk.lock(directory).release();
+    return false;
+  } catch {
+    return true;
+  }
+}
+
+/** Finds the secure brokers in the default data directory. */
+export function findSecureBrokers(platform: Pick<Platform, 'disk' | 'clock'>): SecurityFiles[] {
+  const { disk } = platform;
+  if (disk.stat(defaultDataDirectory)?.kind !== 'directory') return [];
+  const directories = disk.list(defaultDataDirectory).map((name) => `${defaultDataDirectory}/${name}`);
+  return directories.map((dataDirectory) => new SecurityFiles({ ...platform, dataDirectory })).filter((files) => files.exists);
+}
+
+/**
+ * The names and addresses in the certificate of a broker: all advertised ones, those that it listens on, and localhost. A broker that
+ * listens on all addresses can be reached at each address of its machine.
+ */
+function certificateHosts(
+  { hosts, advertisedHost, moreListeners }: Pick<BrokerSettings, 'hosts' | 'advertisedHost' | 'moreListeners'>,
+  machine: HostEnvironment,
+): string[] {
+  const listenHosts = [...hosts, ...moreListeners.flatMap((listener) => listener.hosts)];
+  const all = [
+    ...localNames,
+    advertisedHost,
+    ...moreListeners.flatMap(({ advertised }) => (advertised === undefined ? [] : [advertised.host])),
+    ...listenHosts.filter((host) => !wildcardAddresses.includes(host)),
+    ...(listenHosts.some((host) => wildcardAddresses.includes(host)) ? [machine.hostName, ...reachableAddresses(machine)] : []),
+  ];
+  // An IPv6 address with a zone, such as fe80::1%eth0, is valid only on one machine.
+  return [...new Set(all.map((host) => host.toLowerCase()))].filter(
+    (host) => !host.includes('%') && explainInvalidName(host) === undefined,
+  );
+}

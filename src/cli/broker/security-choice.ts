@@ -1,0 +1,124 @@
+import { type Disk, isLoopback } from '#platform';
+import { secureMarkerFile } from '#storage/format/restore-marker.ts';
+import { CliError, UsageError } from '../cli-error.ts';
+import { exitCodes } from '../exit-codes.ts';
+import type { HostEnvironment } from '../host-environment.ts';
+import { quoteForShell } from '../quote-for-shell.ts';
+import type { BrokerSettings } from './options.ts';
+
+/**
+ * The security flags of `broker` and `up`. With both, a broker uses TLS, and also accepts connections without TLS and without a login. A
+ * running cluster changes to TLS that way.
+ */
+export interface SecurityFlags {
+  readonly secure?: boolean;
+  readonly insecure?: boolean;
+}
+
+/** The environment variables that replace the security flags in containers. */
+const variables = { secure: 'KAFKA_LITE_SECURE', insecure: 'KAFKA_LITE_INSECURE' } as const;
+
+/** Merges the security flags with their environment variables. A flag overrides both variables. @throws UsageError */
+export function readSecurityFlags(flags: SecurityFlags, environment: HostEnvironment['environment']): Required<SecurityFlags> {
+  const isFromEnvironment = flags.secure === undefined && flags.insecure === undefined;
+  const read = (name: keyof typeof variables) => flags[name] ?? (isFromEnvironment && readBoolean(variables[name], environment));
+  return { secure: read('secure'), insecure: read('insecure') };
+}
+
+function readBoolean(variable: string, environment: HostEnvironment['environment']): boolean {
+  const value = environment[variable]?.trim().toLowerCase() ?? '';
+  if (['true', '1', 'yes'].includes(value)) return true;
+  if (['', 'false', '0', 'no'].includes(value)) return false;
+  throw new UsageError(variable, value, 'must be true or false');
+}
+
+/** The parts of the broker settings that decide whether other machines can connect without TLS and a login. */
+type ListenerSettings = Pick<BrokerSettings, 'hosts'> & Partial<Pick<BrokerSettings, 'listenerName' | 'moreListeners' | 'properties'>>;
+
+/**
+ * Rejects listeners that are open to other machines, unless the user has chosen so with `--insecure`. A listener with TLS or SASL is a
+ * choice too: then the user has configured security, and may want an open listener for a trusted network.
+ * @throws CliError that contains the complete command line of both options
+ */
+export function requireSecurityChoice(settings: ListenerSettings, { insecure = false }: SecurityFlags, args: readonly string[]): void {
+  const open = [settings.hosts, ...(settings.moreListeners ?? []).map(({ hosts }) => hosts)].flat().filter((host) => !isLoopback(host));
+  if (open.length === 0 || insecure || hasSecureListener(settings)) return;
+  const command = ['kafka-lite-cluster', ...args].map((word) => quoteForShell(word)).join(' ');
+  throw new CliError(
+    `Listening on ${[...new Set(open)].join(' and ')} allows other machines to connect. Choose --secure or --insecure.`,
+    exitCodes.usage,
+    { help: explainChoice(command) },
+  );
+}
+
+/** Whether the brokers that a command starts check their clients, and whether the user has chosen that they do not. */
+export interface StartSecurity {
+  readonly isSecure: boolean;
+  readonly insecure: boolean;
+}
+
+/** Whether clients need TLS, a login or ACLs. A restore point stores the same fact. */
+export function isSecureBroker(settings: ListenerSettings): boolean {
+  return hasSecureListener(settings) || Boolean(settings.properties?.get('authorizer.class.name'));
+}
+
+/** Keeps the data of a secure cluster from being served without logins by accident. @throws CliError */
+export function requireSameSecurity(source: string, { isSecure, insecure }: StartSecurity): void {
+  if (isSecure || insecure) return;
+  throw new CliError(
+    `${source} is from a secure cluster, but everybody could read it here. Add --secure, or your own security settings.`,
+    exitCodes.usage,
+    {
+      help: `To serve it without logins, add --insecure. In a container, set ${variables.secure}=true or ${variables.insecure}=true.`,
+    },
+  );
+}
+
+/** Calls {@link requireSameSecurity} if a restore has written one of these data directories. */
+export function requireRestoredSecurity(disk: Disk, directories: readonly (string | undefined)[], security: StartSecurity): void {
+  const restored = directories.find((path) => path !== undefined && disk.stat(`${path}/${secureMarkerFile}`) !== undefined);
+  if (restored !== undefined) requireSameSecurity(`The data in ${restored}`, security);
+}
+
+function explainChoice(command: string): string {
+  return `
+  ${command} --secure
+      Clients need TLS and a password. The broker creates certificates and an admin user.
+
+  ${command} --insecure
+      Everyone who can reach the port can read, write and delete all data.
+
+In a container, set ${variables.secure}=true or ${variables.insecure}=true.`;
+}
+
+/** Warns about the listeners without TLS and logins that the user of the image has configured. */
+export function warnAboutOpenListeners(settings: BrokerSettings): string[] {
+  const listeners = [{ name: settings.listenerName, hosts: settings.hosts }, ...settings.moreListeners];
+  const open = listeners.filter(({ name, hosts }) => !isSecure(name, settings) && !hosts.every(isLoopback)).map(({ name }) => name);
+  if (open.length === 0) return [];
+  const rights = settings.properties.get('authorizer.class.name')
+    ? 'has the rights of User:ANONYMOUS'
+    : 'can read, write and delete all data';
+  return [`no login is needed on ${open.join(', ')}. Everyone who can reach these ports ${rights}.`];
+}
+
+/** Whether a listener uses TLS or SASL, according to its name or to `listener.security.protocol.map`. */
+export function hasSecureListener(settings: ListenerSettings): boolean {
+  const { listenerName = '', moreListeners = [] } = settings;
+  return [listenerName, ...moreListeners.map(({ name }) => name)].some((name) => isSecure(name, settings));
+}
+
+function isSecure(name: string, { properties }: ListenerSettings): boolean {
+  const map = new Map((properties?.get('listener.security.protocol.map') ?? '').split(',').map((entry) => splitEntry(entry)));
+  return /^(SSL|SASL_PLAINTEXT|SASL_SSL)$/i.test(map.get(name.toUpperCase()) ?? name);
+}
+
+function splitEntry(entry: string): [name: string, protocol: string] {
+  const [name = '', protocol = ''] = entry.split(':');
+  return [name.trim().toUpperCase(), protocol.trim()];
+}
+
+/** The error for --memory with a flag that needs certificates. */
+export function memoryError(flag: string): UsageError {
+  return new UsageError('--memory', 'true', `cannot be combined with ${flag}, because certificates are stored on disk`, 'Remove --memory');
+}

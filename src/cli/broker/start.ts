@@ -1,0 +1,45 @@
+import { nodePlatform } from '#platform';
+import { restartWithHeapLimit } from '#supervisor';
+import type { ExitCode } from '../exit-codes.ts';
+import { hostEnvironment } from '../host-environment.ts';
+import { checkBucket, checkBucketFlags, openBrokerBucket } from './bucket.ts';
+import { brokerStartOf } from './container.ts';
+import { loadInit } from './load-init.ts';
+import { type BrokerFlags, estimateClusterSize } from './options.ts';
+import { loadBrokerSettings } from './secure-settings.ts';
+import { isSecureBroker, readSecurityFlags, requireRestoredSecurity } from './security-choice.ts';
+import { emptyEnvironment, loadEnvironment } from './settings.ts';
+
+/** `broker`: reads the settings, restores a backup if asked to, and runs the broker until it is stopped. */
+export async function startBrokerCommand(flags: BrokerFlags & { json?: boolean }): Promise<ExitCode> {
+  await checkBucketFlags(flags);
+  const restore = flags.restoreIfEmpty ? await import('../backup/restore-if-empty.ts') : undefined;
+  restore?.checkRestoreIfEmpty(flags, flags.join !== undefined);
+  const host = hostEnvironment();
+  const platform = nodePlatform();
+  const plain = await loadEnvironment(host.environment, flags.config);
+  const { variables, lateRefusal, leave } =
+    flags.supervised || (plain === emptyEnvironment && flags.properties === undefined)
+      ? { variables: plain, lateRefusal: undefined, leave: undefined }
+      : await (await import('#image')).loadContainerSettings(brokerStartOf(flags, host, platform.disk), platform);
+  const size = () => estimateClusterSize(flags, platform.disk, variables, host);
+  const { init, environment } = await loadInit(flags.init, variables, { disk: platform.disk, environment: host.environment, size });
+  const { settings, certificates } = await loadBrokerSettings(flags, platform, environment, host);
+  if (!settings.isSupervised) restartWithHeapLimit(settings.properties);
+  restore?.checkRestoreIfEmpty(flags, settings.peers.length > 0);
+  const security = { isSecure: isSecureBroker(settings), ...readSecurityFlags(flags, host.environment) };
+  if (restore?.needsRestore(platform.disk, [settings.directory!]))
+    await restore.restoreIfEmpty(flags, { brokers: [settings], ...settings, security }, platform);
+  requireRestoredSecurity(platform.disk, [settings.directory], security);
+  const { runBroker } = await import('./run-broker.ts');
+  const opened = await openBrokerBucket(flags, settings.directory === undefined ? [] : [settings.directory], platform.disk);
+  let code: ExitCode;
+  try {
+    const bucket = await checkBucket(opened, platform, settings);
+    code = await runBroker(settings, { asJson: flags.json, certificates, init, lateRefusal, bucket });
+  } finally {
+    opened.bucket?.store.close();
+  }
+  await leave?.();
+  return code;
+}

@@ -1,0 +1,60 @@
+import { compatibilityLevels, compatibilityPolicies, ifFound, modes } from '#schemas';
+import { CliError } from '../cli-error.ts';
+import { type ExitCode, exitCodes } from '../exit-codes.ts';
+import { print, printJson, printNotice } from '../print.ts';
+import { readChoice, readOptionalSubject, type SubjectFlags } from './flags.ts';
+import { explainNotFound, withRegistry } from './with-registry.ts';
+
+export interface SchemaConfigFlags extends SubjectFlags {
+  compatibility?: string;
+  compatibilityPolicy?: string;
+  mode?: string;
+  unset?: boolean;
+}
+
+/** `schema config`: applies the changes of the flags, and prints the config and mode that are in effect. */
+export async function schemaConfig(argument: string | undefined, flags: SchemaConfigFlags): Promise<ExitCode> {
+  const subject = readOptionalSubject(argument, flags);
+  const level = flags.compatibility === undefined ? undefined : readChoice('--compatibility', flags.compatibility, compatibilityLevels);
+  const policy =
+    flags.compatibilityPolicy === undefined
+      ? undefined
+      : readChoice('--compatibility-policy', flags.compatibilityPolicy, compatibilityPolicies);
+  const newMode = flags.mode === undefined ? undefined : readChoice('--mode', flags.mode, modes);
+  if (flags.unset && (level ?? policy ?? newMode) !== undefined)
+    throw new CliError(
+      '--unset cannot be combined with --compatibility, --compatibility-policy or --mode. Remove one of them.',
+      exitCodes.usage,
+    );
+  const settings = await withRegistry(flags, async (registry) => {
+    // A subject may get its config before its first schema, so a misspelled name is only worth a warning.
+    if (subject !== undefined && !subject.endsWith(':'))
+      await registry
+        .listVersions(subject)
+        .catch((error) => explainNotFound(registry, subject, error))
+        .catch((error) => (error instanceof CliError ? printNotice(`warning: ${error.message}`) : Promise.reject(error)));
+    // A read-only scope rejects changes of its config.
+    const isFreezing = newMode?.startsWith('READONLY');
+    if (newMode !== undefined && !isFreezing) await registry.setMode(subject, newMode);
+    if ((level ?? policy) !== undefined) {
+      // A config without a level would mean BACKWARD, instead of the inherited level.
+      const compatibilityLevel = level ?? (await registry.getConfig(subject, { defaultToGlobal: true })).compatibilityLevel;
+      await registry.updateConfig(subject, { compatibilityLevel, compatibilityPolicy: policy });
+    }
+    if (newMode !== undefined && isFreezing) await registry.setMode(subject, newMode);
+    if (flags.unset) {
+      await (subject === undefined ? registry.setMode(subject, 'READWRITE') : ifFound(registry.deleteMode(subject)));
+      await ifFound(registry.deleteConfig(subject));
+    }
+    const options = { defaultToGlobal: true };
+    const [config, mode] = await Promise.all([registry.getConfig(subject, options), registry.getMode(subject, options)]);
+    const { compatibilityLevel: compatibility, ...others } = config;
+    return { compatibility, mode, ...others };
+  });
+  const lines = Object.entries(settings).flatMap(([name, value]) =>
+    value === undefined ? [] : `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}\n`,
+  );
+  if (flags.json) printJson({ subject: subject ?? null, ...settings });
+  else print(lines.join(''));
+  return exitCodes.ok;
+}

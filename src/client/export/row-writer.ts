@@ -1,0 +1,81 @@
+import { jsonOfPart } from '#notation';
+import type { StructCell } from './cells.ts';
+import { createEncoder, type ExportFormat, type RowEncoder } from './formats.ts';
+import { type ExportedRecord, type PartTypes, Table } from './table.ts';
+
+/** The schemas of the first records, up to this size, are part of the columns. */
+const sampleBytes = 4 * 1024 * 1024;
+/** Estimated memory of a row: for each of its columns and headers, and for each character of JSON that becomes objects. */
+const bytesPerCell = 32;
+const bytesPerHeader = 160;
+const bytesPerJsonCharacter = 4;
+
+export interface RowWriterOptions {
+  readonly format: ExportFormat;
+  readonly destination: { write(bytes: Buffer): Promise<void> };
+  findTypes(firstRecords: readonly ExportedRecord[]): Promise<PartTypes>;
+}
+
+/** Turns records into rows, and writes them in groups of bounded memory. Await each call before the next one. */
+export class RowWriter {
+  count = 0;
+  /** The number of rows with an error, and the first of them. */
+  errors = 0;
+  firstError: { readonly partition: number; readonly offset: bigint; readonly message: string } | undefined;
+  readonly #options: RowWriterOptions;
+  /** Undefined while the first records are collected. */
+  #output: { readonly table: Table; readonly encoder: RowEncoder } | undefined;
+  #firstRecords: ExportedRecord[] = [];
+  #rows: StructCell[] = [];
+  #bytes = 0;
+
+  constructor(options: RowWriterOptions) {
+    this.#options = options;
+  }
+
+  /** Returns a promise only if it writes. */
+  add(record: ExportedRecord): Promise<void> | undefined {
+    this.count++;
+    if (this.#output !== undefined) return this.#addRow(record);
+    this.#firstRecords.push(record);
+    this.#bytes += estimateBytes(record, 10);
+    return this.#bytes >= sampleBytes ? this.#start() : undefined;
+  }
+
+  /** Writes the remaining rows and the end of the file. */
+  async finish(): Promise<void> {
+    if (this.#output === undefined) await this.#start();
+    if (this.#rows.length > 0) await this.#writeRows();
+    await this.#options.destination.write(this.#output!.encoder.finish());
+  }
+
+  async #start(): Promise<void> {
+    const records = this.#firstRecords.splice(0);
+    const table = new Table(await this.#options.findTypes(records));
+    this.#output = { table, encoder: await createEncoder(this.#options.format, table.columns) };
+    this.#bytes = 0;
+    for (const record of records) await this.#addRow(record);
+  }
+
+  #addRow(record: ExportedRecord): Promise<void> | undefined {
+    const { table, encoder } = this.#output!;
+    const row = table.toRow(record);
+    const message = row['error'];
+    if (typeof message === 'string' && this.errors++ === 0)
+      this.firstError = { partition: record.partition, offset: record.record.offset, message };
+    this.#rows.push(row);
+    this.#bytes += estimateBytes(record, table.columns.size);
+    return this.#bytes >= encoder.groupBytes ? this.#writeRows() : undefined;
+  }
+
+  #writeRows(): Promise<void> {
+    this.#bytes = 0;
+    return this.#options.destination.write(this.#output!.encoder.encode(this.#rows.splice(0)));
+  }
+}
+
+function estimateBytes({ record, key, value }: ExportedRecord, columns: number): number {
+  let bytes = columns * bytesPerCell + (record.key?.length ?? 0) + (record.value?.length ?? 0);
+  for (const header of record.headers) bytes += bytesPerHeader + header.key.length + (header.value?.length ?? 0);
+  return bytes + bytesPerJsonCharacter * ((jsonOfPart(key)?.length ?? 0) + (jsonOfPart(value)?.length ?? 0));
+}

@@ -1,0 +1,182 @@
+import { decodeText, splitList } from '#notation';
+import { type Disk, InvalidInputError } from '#platform';
+import { type JaasConfig, parseJaasConfig, parseJaasFile } from '#security';
+import { beforeBitnamiCopy, findBitnamiFile } from './certificates.ts';
+import type { SetUp } from './set-up.ts';
+
+/** The login module of each SASL mechanism, below org.apache.kafka.common.security. */
+const loginModules: Readonly<Record<string, string>> = {
+  PLAIN: 'plain.PlainLoginModule',
+  'SCRAM-SHA-256': 'scram.ScramLoginModule',
+  'SCRAM-SHA-512': 'scram.ScramLoginModule',
+  OAUTHBEARER: 'oauthbearer.OAuthBearerLoginModule',
+};
+const moduleOf = (mechanism: string) => `org.apache.kafka.common.security.${loginModules[mechanism]}`;
+
+/** Finds the path of the JAAS file in KAFKA_OPTS. */
+export const jaasFilePattern = /-Djava\.security\.auth\.login\.config==?["']?(?:file:)?([^\s"']+)/;
+
+/** A listener with SASL. */
+interface SaslListener {
+  readonly name: string;
+  readonly mechanisms: readonly string[];
+  /** The name of a setting for this listener and one mechanism. */
+  settingName(mechanism: string, name: string): string;
+  /** The most specific name under which a setting has a value. */
+  find(mechanism: string, name: string): string | undefined;
+}
+
+export interface LoginOptions {
+  /** Whether users come from elsewhere, such as `--init` or `--secure`. */
+  readonly hasOtherUsers: boolean;
+  readonly allowsUnsignedTokens: boolean;
+}
+
+/**
+ * Fills in `sasl.jaas.config` from a JAAS file and from Bitnami's variables.
+ * @returns the passwords by user name that must be added to the cluster, because SCRAM does not read them from settings
+ */
+export function fillLogins(setUp: SetUp, { hasOtherUsers, allowsUnsignedTokens }: LoginOptions): Map<string, string> {
+  const listeners = saslListeners(setUp);
+  if (listeners.length === 0) return new Map();
+  const users = readBitnamiUsers(setUp);
+  fillFromJaasFile(setUp, listeners, users.size > 0);
+  const hasJaas = listeners.some((listener) => listener.mechanisms.some((mechanism) => listener.find(mechanism, 'sasl.jaas.config')));
+  if (setUp.isForBitnami && users.size === 0 && !hasJaas && !hasOtherUsers && setUp.get('process.roles') !== 'controller')
+    setUp.refuse(
+      "A listener requires logins, but there are no users. Bitnami's default password is public, so this image does not have it. Add:",
+      'KAFKA_CLIENT_USERS: user',
+      'KAFKA_CLIENT_PASSWORDS: ...',
+    );
+  for (const listener of listeners) {
+    fillBitnamiLogins(setUp, listener, users);
+    for (const mechanism of listener.mechanisms) {
+      checkVerifier(setUp, listener, mechanism, allowsUnsignedTokens);
+      const options = readJaasOptions(setUp, listener, mechanism);
+      const [name, password] = [options?.get('username'), options?.get('password')];
+      if (name && password && !users.has(name) && isStoredInZooKeeper(setUp, listener, mechanism)) users.set(name, password);
+    }
+  }
+  return listeners.some(({ mechanisms }) => mechanisms.some((mechanism) => mechanism.startsWith('SCRAM'))) ? users : new Map();
+}
+
+/** Returns the client settings for the section KafkaClient of the JAAS file in KAFKA_OPTS, if there is one. @throws UserError */
+export function readClientLogin(environment: NodeJS.ProcessEnv, disk: Disk): [name: string, value: string][] {
+  const path = jaasFilePattern.exec(environment['KAFKA_OPTS'] ?? '')?.[1];
+  if (path === undefined) return [];
+  try {
+    const options = parseJaasFile(decodeText(disk.readFile(path))).get('KafkaClient')?.[0]?.options ?? [];
+    return [...options].flatMap(([name, value]) => (name === 'username' || name === 'password' ? [[`sasl.${name}`, value]] : []));
+  } catch (error) {
+    throw new InvalidInputError(`KAFKA_OPTS: ${path}: ${(error as Error).message}`, { cause: error });
+  }
+}
+
+function saslListeners(setUp: SetUp): SaslListener[] {
+  const names = [...setUp.protocols()].filter(([, protocol]) => protocol.startsWith('SASL_')).map(([name]) => name);
+  return names.map((name) => {
+    const prefix = `listener.name.${name.toLowerCase()}.`;
+    const enabled = setUp.get(`${prefix}sasl.enabled.mechanisms`) ?? setUp.get('sasl.enabled.mechanisms');
+    const settingName = (mechanism: string, setting: string) => `${prefix}${mechanism.toLowerCase()}.${setting}`;
+    return {
+      name,
+      mechanisms: splitList(enabled ?? 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512').filter((mechanism) => mechanism in loginModules),
+      settingName,
+      find: (mechanism, setting) => [settingName(mechanism, setting), prefix + setting, setting].find((each) => setUp.get(each)),
+    };
+  });
+}
+
+/** As in Kafka, a listener uses its own section of the file, or else KafkaServer. `sasl.jaas.config` overrides both. */
+function fillFromJaasFile(setUp: SetUp, listeners: readonly SaslListener[], isOptional: boolean): void {
+  const named = jaasFilePattern.exec(setUp.variable('KAFKA_OPTS') ?? '')?.[1];
+  const path = named === undefined ? findBitnamiFile(setUp, 'kafka_jaas.conf') : beforeBitnamiCopy(setUp, named);
+  const isComplete = (listener: SaslListener) => listener.mechanisms.some((mechanism) => listener.find(mechanism, 'sasl.jaas.config'));
+  if (path === undefined) return;
+  const text = isOptional || listeners.every(isComplete) ? setUp.read(path) : setUp.readRequired(path, 'KAFKA_OPTS');
+  if (text === undefined) return;
+  let sections: ReadonlyMap<string, readonly JaasConfig[]>;
+  try {
+    sections = parseJaasFile(text);
+  } catch (error) {
+    setUp.refuse(`${path}: ${(error as Error).message}`);
+    return;
+  }
+  for (const listener of listeners) {
+    const entries = sections.get(`${listener.name.toLowerCase()}.KafkaServer`) ?? sections.get('KafkaServer') ?? [];
+    if (entries.length === 0 && !isOptional && !isComplete(listener))
+      setUp.refuse(`${path} has no section KafkaServer, so the listener ${listener.name} has no users. Add the section.`);
+    for (const mechanism of listener.mechanisms) {
+      if (listener.find(mechanism, 'sasl.jaas.config') !== undefined) continue;
+      // In Java, the login of the broker itself can come from the module of another mechanism.
+      const login = [...(entries[0]?.options ?? [])].filter(([name]) => name === 'username' || name === 'password');
+      const options = entries.find(({ module }) => module === moduleOf(mechanism))?.options ?? login;
+      if (entries.length > 0) setUp.fill(listener.settingName(mechanism, 'sasl.jaas.config'), formatJaas(mechanism, options), path);
+    }
+  }
+}
+
+function readBitnamiUsers(setUp: SetUp): Map<string, string> {
+  const split = (text: string | undefined) => text?.split(/[,;\s]+/).filter((part) => part !== '');
+  const passwords = split(setUp.secret('KAFKA_CLIENT_PASSWORDS') ?? setUp.secret('KAFKA_BROKER_PASSWORD')) ?? [];
+  const names = split(setUp.secret('KAFKA_CLIENT_USERS') ?? setUp.secret('KAFKA_BROKER_USER')) ?? (passwords.length > 0 ? ['user'] : []);
+  if (names.length !== passwords.length)
+    setUp.refuse(`KAFKA_CLIENT_PASSWORDS must have one password for each user in KAFKA_CLIENT_USERS (${names.join(', ')}).`);
+  return new Map(names.map((name, index) => [name, passwords[index] ?? '']));
+}
+
+function fillBitnamiLogins(setUp: SetUp, listener: SaslListener, clients: ReadonlyMap<string, string>): void {
+  const isController = splitList(setUp.get('controller.listener.names')).includes(listener.name);
+  const [prefix, defaultUser] = isController ? ['KAFKA_CONTROLLER', 'controller_user'] : ['KAFKA_INTER_BROKER', 'user'];
+  const interBroker = setUp.get('inter.broker.listener.name') ?? setUp.get('security.inter.broker.protocol') ?? 'INTERNAL';
+  const password = isController || listener.name === interBroker ? setUp.secret(`${prefix}_PASSWORD`) : undefined;
+  const username = setUp.secret(`${prefix}_USER`) ?? defaultUser;
+  const login = password === undefined ? [] : Object.entries({ username, password });
+  const users = isController ? [] : Array.from(clients, ([name, secret]) => [`user_${name}`, secret] as const);
+  for (const mechanism of listener.mechanisms) {
+    const options = [...login, ...(mechanism === 'PLAIN' ? users : [])];
+    if (options.length > 0 && mechanism !== 'OAUTHBEARER' && listener.find(mechanism, 'sasl.jaas.config') === undefined)
+      setUp.fill(listener.settingName(mechanism, 'sasl.jaas.config'), formatJaas(mechanism, options), 'KAFKA_CLIENT_USERS');
+  }
+}
+
+function readJaasOptions(setUp: SetUp, listener: SaslListener, mechanism: string): JaasConfig['options'] | undefined {
+  const setting = listener.find(mechanism, 'sasl.jaas.config');
+  try {
+    return setting === undefined ? undefined : parseJaasConfig(setUp.get(setting)!).options;
+  } catch (error) {
+    setUp.refuse(`${setUp.sourceOf(setting!)}: ${(error as Error).message}`);
+    return undefined;
+  }
+}
+
+/**
+ * Whether this is the SCRAM login of a broker with ZooKeeper. Such a broker works only after a script has written its user to ZooKeeper.
+ * Without the user, nobody could log in to create the others.
+ */
+function isStoredInZooKeeper(setUp: SetUp, listener: SaslListener, mechanism: string): boolean {
+  return (
+    setUp.zooKeeper !== undefined &&
+    mechanism.startsWith('SCRAM') &&
+    mechanism === setUp.get('sasl.mechanism.inter.broker.protocol') &&
+    listener.name === (setUp.get('inter.broker.listener.name') ?? setUp.get('security.inter.broker.protocol'))
+  );
+}
+
+/** Refuses logins that Java code would verify, and tokens that nothing verifies. */
+function checkVerifier(setUp: SetUp, listener: SaslListener, mechanism: string, allowsUnsignedTokens: boolean): void {
+  const handler = listener.find(mechanism, 'sasl.server.callback.handler.class');
+  if (handler !== undefined && !setUp.get(handler)!.startsWith('org.apache.kafka.'))
+    setUp.refuse(`${setUp.sourceOf(handler)}: Java classes cannot verify logins here. Remove it, and list the users in sasl.jaas.config.`);
+  if (mechanism !== 'OAUTHBEARER' || listener.find(mechanism, 'sasl.oauthbearer.jwks.endpoint.url') !== undefined) return;
+  if (handler !== undefined && allowsUnsignedTokens) return;
+  setUp.refuse(
+    `OAUTHBEARER would accept unsigned tokens, so every client could log in as every user. Remove it from ${setUp.sourceOf('sasl.enabled.mechanisms')}, or add the keys of your identity provider:`,
+    `${setUp.variableOf('sasl.oauthbearer.jwks.endpoint.url')}: https://...`,
+  );
+}
+
+function formatJaas(mechanism: string, options: Iterable<readonly [string, string]>): string {
+  const pairs = Array.from(options, ([name, value]) => ` ${name}="${value.replace(/["\\]/g, '\\$&')}"`);
+  return `${moduleOf(mechanism)} required${pairs.join('')};`;
+}

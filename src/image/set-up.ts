@@ -1,0 +1,138 @@
+import { decodeText, splitList } from '#notation';
+import { type Disk, DiskError, type Environment, InvalidInputError, type UserError } from '#platform';
+
+/** The user's own settings, from variables, files and flags. */
+export interface MergedSettings {
+  /** Setting values by Kafka's setting name. */
+  readonly settings: Map<string, string>;
+  /** The flag, file or environment variable of each setting, for error messages. */
+  readonly sources: ReadonlyMap<string, string>;
+}
+
+/** Something that a broker cannot honour, and the lines of the Compose file that solve it. */
+interface Problem {
+  readonly text: string;
+  readonly lines: readonly string[];
+}
+
+/**
+ * The variables, files and settings of one broker, while the conventions of other images complete them. A convention only fills in missing
+ * settings, so the user's own always win.
+ */
+export class SetUp {
+  readonly disk: Disk;
+  readonly notes: string[] = [];
+  /** The settings that conventions have filled in, with their sources. */
+  readonly filled = new Map<string, { readonly value: string; readonly source: string }>();
+  readonly #environment: Environment;
+  readonly #own: MergedSettings;
+  readonly #problems: Problem[] = [];
+
+  constructor(own: MergedSettings, environment: Environment, disk: Disk) {
+    this.#own = own;
+    this.#environment = environment;
+    this.disk = disk;
+  }
+
+  /** Whether the set-up was written for Bitnami's image. Other images ignore `KAFKA_CFG_`, so its use for minor settings proves nothing. */
+  get isForBitnami(): boolean {
+    const names = ['listeners', 'advertised.listeners', 'zookeeper.connect', 'process.roles'];
+    return names.some((name) => this.variable(`KAFKA_CFG_${toVariableSuffix(name)}`)) || 'ALLOW_PLAINTEXT_LISTENER' in this.#environment;
+  }
+
+  /** The value of `zookeeper.connect`, which is no setting of our brokers. */
+  get zooKeeper(): string | undefined {
+    return this.variable('KAFKA_ZOOKEEPER_CONNECT') ?? this.variable('KAFKA_CFG_ZOOKEEPER_CONNECT') ?? this.get('zookeeper.connect');
+  }
+
+  /** The value of a variable; undefined if it is missing or empty. */
+  variable(name: string): string | undefined {
+    return this.#environment[name]?.trim() || undefined;
+  }
+
+  /** The value of a variable, or the content of the file in the variable NAME_FILE. */
+  secret(name: string): string | undefined {
+    const path = this.variable(`${name}_FILE`);
+    return path === undefined ? this.variable(name) : this.readRequired(path, `${name}_FILE`)?.replace(/[\r\n]+$/, '');
+  }
+
+  /** The value of a setting; undefined if it is missing or empty. */
+  get(name: string): string | undefined {
+    return (this.#own.settings.get(name) ?? this.filled.get(name)?.value)?.trim() || undefined;
+  }
+
+  /** The user's own settings. */
+  get own(): ReadonlyMap<string, string> {
+    return this.#own.settings;
+  }
+
+  /** Sets a setting, unless it has a value. @param source the variable or file that error messages name */
+  fill(name: string, value: string | undefined, source: string): void {
+    if (value !== undefined && !this.#own.settings.has(name) && !this.filled.has(name)) this.filled.set(name, { value, source });
+  }
+
+  /** The variable, file or flag that a setting comes from. For a missing setting, the variable that would set it. */
+  sourceOf(name: string): string {
+    return this.#own.sources.get(name) ?? this.filled.get(name)?.source ?? this.variableOf(name);
+  }
+
+  /** The variable that sets a setting, for a line that the user can paste into a Compose file. */
+  variableOf(name: string): string {
+    const source = this.#own.sources.get(name);
+    return source?.startsWith('KAFKA_') ? source : `KAFKA_${this.isForBitnami ? 'CFG_' : ''}${toVariableSuffix(name)}`;
+  }
+
+  /** The security protocols of this node's listeners and of the controller listeners, by name. */
+  protocols(): Map<string, string> {
+    const pairs = splitList(this.get('listener.security.protocol.map')).map((entry) => entry.toUpperCase().split(/\s*:\s*/));
+    const map = new Map(pairs as [string, string][]);
+    const own = splitList(this.get('listeners')).map((entry) => entry.split(':')[0]!);
+    const interBroker = this.get('security.inter.broker.protocol') ?? 'PLAINTEXT';
+    const names = [...(own.length > 0 ? own : [interBroker]), ...splitList(this.get('controller.listener.names'))];
+    return new Map(names.map((name) => [name, map.get(name) ?? (/^(SASL_)?(SSL|PLAINTEXT)$/.test(name) ? name : interBroker)]));
+  }
+
+  /** The advertised address of the inter-broker listener. The host is empty if the settings do not name one. */
+  interBrokerAddress(): { host: string; port: string } {
+    const name = this.get('inter.broker.listener.name') ?? this.get('security.inter.broker.protocol') ?? 'PLAINTEXT';
+    const entries = splitList(this.get('advertised.listeners') ?? this.get('listeners'));
+    const [, host = '', port = '9092'] =
+      /:\/\/(.*):(\d+)$/.exec(entries.find((entry) => entry.startsWith(`${name}:`)) ?? entries[0] ?? '') ?? [];
+    return { host: host === '0.0.0.0' ? '' : host, port };
+  }
+
+  /** The text of a file; undefined if there is no such file, or it cannot be read. */
+  read(path: string): string | undefined {
+    try {
+      return decodeText(this.disk.readFile(path));
+    } catch (error) {
+      if (error instanceof DiskError) return undefined;
+      throw error;
+    }
+  }
+
+  /** Reads a file that `source` names, and refuses the set-up if that fails. */
+  readRequired(path: string, source: string): string | undefined {
+    const text = this.read(path);
+    if (text === undefined) this.refuse(`${source}: cannot read ${path}. Mount the file, and let this user read it.`);
+    return text;
+  }
+
+  /** Stops the broker from starting. {@link refusal} reports all problems together. */
+  refuse(text: string, ...lines: string[]): void {
+    if (!this.#problems.some((problem) => problem.text === text)) this.#problems.push({ text, lines });
+  }
+
+  /** One error that lists all problems; undefined if there are none. */
+  refusal(): UserError | undefined {
+    const [first, ...others] = this.#problems;
+    if (first === undefined) return undefined;
+    if (others.length === 0 && first.lines.length === 0) return new InvalidInputError(first.text);
+    const help = this.#problems.map(({ text, lines }) => `\n${[`- ${text}`, ...lines.map((line) => `      ${line}`)].join('\n')}`);
+    return new InvalidInputError('The broker cannot run with these settings. Change the following:', { help: help.join('\n') });
+  }
+}
+
+function toVariableSuffix(name: string): string {
+  return name.toUpperCase().replaceAll('_', '__').replaceAll('-', '___').replaceAll('.', '_');
+}

@@ -1,0 +1,124 @@
+import { brokerConfigs, checkConfig, listenerConfigDefinition } from '#metadata';
+import { decodeText, parseProperties, parsePropertyValue } from '#notation';
+import type { Disk, Environment, UserError } from '#platform';
+import { KafkaError } from '#protocol';
+import { beforeBitnamiCopy, bitnamiDirectories, fillCertificates } from './certificates.ts';
+import { fillDataDirectory, refuseDataOfKafka } from './data-directory.ts';
+import { fillListeners, fillNodeId, refuseCommands, warnAboutLocalAddress } from './defaults.ts';
+import { type EnvironmentSettings, readEnvironment } from './environment.ts';
+import { fillLogins, jaasFilePattern } from './logins.ts';
+import { type MergedSettings, SetUp } from './set-up.ts';
+import { readFormattedUsers } from './status.ts';
+import { checkZooKeeperBroker, type ZooKeeperBroker } from './zookeeper.ts';
+
+/** The directories in which other images look for a server.properties of the user. */
+const settingsDirectories = ['/mnt/shared/config', ...bitnamiDirectories.toReversed(), '/opt/kafka/config'];
+const bitnamiScripts = '/docker-entrypoint-initdb.d';
+
+/** Variables of other images that are not settings. The files of this folder read them. */
+const imageVariables =
+  /^KAFKA_(SSL_\w+_(FILENAME|CREDENTIALS)|TLS_\w+|(CERTIFICATE_PASSWORD|CLIENT_(USERS|PASSWORDS)|(BROKER|INTER_BROKER|CONTROLLER)_(USER|PASSWORD))(_FILE)?|\w+_COMMAND)$/;
+/** The settings that Kafka had before listeners. Only a container converts them. */
+const oldAddressVariables = /^KAFKA_(CFG_)?(ADVERTISED_(HOST_NAME|PORT)|PORT(_NUMBER)?)$/;
+
+/** The machine of a broker, and what the user has chosen besides its variables. */
+export interface BrokerStart {
+  readonly environment: Environment;
+  readonly hostName: string;
+  /** The data directory, if it overrides `log.dirs`. */
+  readonly directory: string | undefined;
+  readonly isInMemory: boolean;
+  readonly hasPropertiesFile: boolean;
+  readonly hasPeers: boolean;
+  readonly hasInitFile: boolean;
+  readonly joins: boolean;
+  readonly secure: boolean;
+  readonly insecure: boolean;
+  /** Adds the user's other settings, which override those of the variables. */
+  merge(variables: EnvironmentSettings): MergedSettings;
+}
+
+export interface ContainerSettings {
+  readonly variables: EnvironmentSettings;
+  /** Lists all lines that the user must change. If it is set, the broker must not start. */
+  readonly refusal: UserError | undefined;
+  readonly zooKeeper: ZooKeeperBroker | undefined;
+}
+
+/**
+ * Reads the environment of `broker` as the images of Apache Kafka, Confluent and Bitnami do. Variables that name files or users work
+ * everywhere. Default values and paths apply only in our image, which sets KAFKA_LITE_CONTAINER. Changes nothing on the disk.
+ */
+export function readContainerSettings(start: BrokerStart, disk: Disk): ContainerSettings {
+  const { environment, hostName, secure, insecure } = start;
+  const isContainer = environment['KAFKA_LITE_CONTAINER'] === 'true';
+  const own = readOwnSettings(environment, disk, isContainer && !start.hasPropertiesFile, isContainer);
+  const setUp = new SetUp(start.merge(own), environment, disk);
+  const joins = start.joins || setUp.variable('KAFKA_LITE_JOIN') !== undefined;
+
+  let hasChosenListeners = false;
+  if (isContainer) {
+    refuseCommands(setUp);
+    if (!joins) fillNodeId(setUp);
+    hasChosenListeners = fillListeners(setUp) || /^(yes|true|1)$/i.test(setUp.variable('ALLOW_PLAINTEXT_LISTENER') ?? '');
+    warnAboutLocalAddress(setUp);
+    fillDataDirectory(setUp);
+    if (!start.isInMemory) refuseDataOfKafka(setUp, start.directory ?? setUp.get('log.dirs') ?? setUp.get('log.dir')!);
+    if (disk.stat(bitnamiScripts) !== undefined) setUp.notes.push(`the scripts in ${bitnamiScripts} are not run. Use KAFKA_LITE_INIT.`);
+  }
+  fillCertificates(setUp);
+  const hasOtherUsers = secure || joins || start.hasInitFile || setUp.variable('KAFKA_LITE_INIT') !== undefined;
+  const users = fillLogins(setUp, { hasOtherUsers, allowsUnsignedTokens: !isContainer || insecure });
+  const knowsQuorum = joins || start.hasPeers || setUp.get('controller.quorum.voters') || setUp.get('controller.quorum.bootstrap.servers');
+  const zooKeeper = knowsQuorum ? undefined : checkZooKeeperBroker(setUp, hostName, isContainer);
+  refuseInvalidValues(setUp);
+
+  const filled = [...setUp.filled];
+  const variables = {
+    settings: new Map([...own.settings, ...filled.map(([name, { value }]) => [name, value] as const)]),
+    variables: new Map([...own.variables, ...filled.map(([name, { source }]) => [name, source] as const)]),
+    notes: [...own.notes, ...setUp.notes],
+    choosesOpenListeners: hasChosenListeners,
+    users: new Map([...users, ...(isContainer ? readFormattedUsers(disk) : [])]),
+  };
+  return { variables, refusal: setUp.refusal(), zooKeeper };
+}
+
+/** Reads the settings in variables, and those in a mounted server.properties. Variables override the file. */
+function readOwnSettings(environment: Environment, disk: Disk, readsFile: boolean, isContainer: boolean): EnvironmentSettings {
+  const isSetting = ([variable, value = '']: [string, string | undefined]) =>
+    !imageVariables.test(variable) &&
+    !(isContainer && oldAddressVariables.test(variable)) &&
+    !(variable === 'KAFKA_OPTS' && jaasFilePattern.test(value));
+  const { settings, variables, notes } = readEnvironment(Object.fromEntries(Object.entries(environment).filter(isSetting)));
+  const paths = readsFile ? settingsDirectories.map((directory) => `${directory}/server.properties`) : [];
+  const file = paths.find((path) => disk.stat(path) !== undefined);
+  const inFile = file === undefined ? new Map<string, string>() : parseProperties(decodeText(disk.readFile(file)));
+  const all = new Map(inFile);
+  // Other images copy the values into a properties file, so Compose files contain its escapes.
+  for (const [name, value] of settings) all.set(name, isContainer ? parsePropertyValue(value) : value);
+  // With -1, ZooKeeper generated the id.
+  if (all.get('broker.id')?.trim() === '-1') all.delete('broker.id');
+  // Apache Kafka ignores this setting, so files have it in a form that was never checked.
+  const registry = all.get('schema.registry.url');
+  if (registry !== undefined)
+    all.set(
+      'schema.registry.url',
+      registry.replace(/[^\s,]+/g, (url) => (url.includes('://') ? url : `http://${url}`)),
+    );
+  for (const [name, value] of all) if (name.endsWith('store.location')) all.set(name, beforeBitnamiCopy({ disk }, value));
+  return { settings: all, variables: new Map([...Array.from(inFile.keys(), (name) => [name, file!] as const), ...variables]), notes };
+}
+
+/** The broker would also reject these values, but only one at each start. */
+function refuseInvalidValues(setUp: SetUp): void {
+  for (const [name, value] of setUp.own) {
+    if (name === 'node.id' || (brokerConfigs.get(name) ?? listenerConfigDefinition(name)) === undefined) continue;
+    try {
+      checkConfig('broker', name, value);
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      setUp.refuse(`${setUp.sourceOf(name)}: ${error.message}`);
+    }
+  }
+}

@@ -1,0 +1,173 @@
+import {
+  type Cluster,
+  ExactCopy,
+  isRetriableFailure,
+  type KnownTopic,
+  type ReadBatch,
+  type ReadRange,
+  readMetadata,
+  resolveRanges,
+  TopicReader,
+} from '#client';
+import { pluralize } from '#notation';
+import { InFlight, SingleFlight, sleep, UserError } from '#platform';
+import { type Codec, errorSentence, KafkaError, type LogRecord, type RecordInput } from '#protocol';
+import { createTopics } from '#protocol/apis/create-topics.ts';
+import { CopiedGroups, type Side } from './copied-groups.ts';
+import { copyableSettings, timestampSettings } from './copied-settings.ts';
+
+/** Time between two transaction commits on the target cluster. */
+const commitIntervalMs = 2_000;
+const groupIntervalMs = 5_000;
+const pollIntervalMs = 50;
+
+export interface CopyOptions {
+  readonly source: Side;
+  readonly target: Side;
+  /** The target stores the progress under this name. */
+  readonly name: string;
+  readonly mayAppend: boolean;
+  readonly compression: Codec;
+  /** Whether to continue with new records. */
+  readonly follows: boolean;
+  /** The groups whose committed offsets to copy. */
+  readonly groups: readonly string[];
+  note(line: string): void;
+}
+
+export interface StartedCopy extends CopyOptions {
+  readonly copy: ExactCopy;
+  readonly ranges: readonly ReadRange[];
+  /** The number of offsets to copy; 0 if the copy follows new records. */
+  readonly total: number;
+}
+
+/** Fences other processes with the same name, and finds the records that earlier runs have not copied. @throws UserError, CopyRejected */
+export async function startCopy(options: CopyOptions): Promise<StartedCopy> {
+  const { source, target, name, mayAppend, compression } = options;
+  const id = `${source.topic.name} with id ${source.topic.id}`;
+  const copy = await ExactCopy.start({ cluster: target.cluster, name, target: target.topic, source: id, mayAppend, compression });
+  const ranges = await remainingRanges(options, copy);
+  return { ...options, copy, ranges, total: ranges.reduce((sum, { from, until }) => sum + Number((until ?? from) - from), 0) };
+}
+
+/** Finds the target topic, or creates it with the settings of the source topic. @throws UserError if the numbers of partitions differ */
+export async function findOrCreateTarget(
+  cluster: Cluster,
+  name: string,
+  { cluster: source, topic: from }: Side,
+  note: CopyOptions['note'],
+): Promise<KnownTopic> {
+  const partitions = from.partitions.length;
+  const existing = (await readMetadata(cluster, [name])).topics.get(name);
+  if (existing !== undefined) {
+    if (existing.partitions.length === partitions) return existing;
+    throw new UserError(
+      `${name} has ${pluralize(existing.partitions.length, 'partition')} in the target cluster, but the source topic has ${partitions}. Both topics must have the same number of partitions.`,
+    );
+  }
+  const copied = await copyableSettings(source, from);
+  const configs = [...copied, ...(await timestampSettings(cluster, name))];
+  const topics = [{ name, numPartitions: partitions, replicationFactor: -1, assignments: [], configs }];
+  const { topics: responses } = await cluster.send(
+    'controller',
+    createTopics,
+    { topics, timeoutMs: 20_000, validateOnly: false },
+    { timeoutMs: 30_000 },
+  );
+  const { errorCode, errorMessage } = responses[0]!;
+  if (errorCode !== 'NONE' && errorCode !== 'TOPIC_ALREADY_EXISTS')
+    throw new KafkaError(errorCode, `${name}: ${errorMessage || errorSentence(errorCode)}`);
+  const set = copied.map((config) => `${config.name}=${config.value}`).join(', ');
+  note(`Created ${name} with ${pluralize(partitions, 'partition')} in the target cluster${set && `, with the source's ${set}`}.`);
+  const deadline = cluster.clock.monotonic() + cluster.retryTimeoutMs;
+  for (;;) {
+    // The new topic may still be missing from the Metadata responses of some brokers.
+    const created = (await readMetadata(cluster, [name])).topics.get(name);
+    if (created?.partitions.every(({ leader }) => leader >= 0)) return created;
+    if (cluster.clock.monotonic() > deadline) {
+      if (created !== undefined) return created;
+      throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `the new topic ${name} has not appeared in the target cluster`);
+    }
+    await sleep(cluster.clock, pollIntervalMs);
+  }
+}
+
+/**
+ * Returns the offset ranges that are not copied yet. The ranges end at the current log end offset, or have no end if `follows` is true.
+ */
+async function remainingRanges({ source: { cluster: source, topic }, follows, note }: CopyOptions, copy: ExactCopy): Promise<ReadRange[]> {
+  const partitions = topic.partitions.map(({ partition }) => partition);
+  const allRanges = await resolveRanges(
+    source,
+    topic,
+    { partitions, from: { at: 'beginning' }, until: { at: 'end' }, isolation: 'read_committed' },
+    note,
+  );
+  return allRanges.map(({ partition, from, until }) => {
+    const position = copy.positions.get(partition) ?? 0n;
+    if (position > until!)
+      throw new UserError(
+        `${topic.name}-${partition} ends at offset ${until}, but offsets up to ${position} were already copied. The source has lost records.`,
+      );
+    if (position > 0n && position < from)
+      note(`${topic.name}-${partition} now starts at offset ${from}. Offsets from ${position} on were deleted before they were copied.`);
+    return { partition, from: position > from ? position : from, ...(follows ? {} : { until }) };
+  });
+}
+
+/**
+ * Copies each record exactly once, until the end of the ranges or until `stopped` resolves. Then commits.
+ * @returns the number of copied offsets, which `onProgress` also gets
+ */
+export async function copyRecords(started: StartedCopy, stopped: Promise<unknown>, onProgress: (offsets: number) => void): Promise<number> {
+  const { copy, ranges, note } = started;
+  const { cluster: source, topic: from } = started.source;
+  const groups = new CopiedGroups(started);
+  let copiedOffsets = 0;
+  /** The transaction commit in progress. No records are added until it has finished. */
+  const committing = new InFlight<void>();
+  const commit = () => committing.join(() => copy.commit().then(() => groups.rememberProgress(copy.positions)));
+  const groupCopies = new SingleFlight(() => groups.copy());
+  const positions = new Map(ranges.map(({ partition, from: begin }) => [partition, begin]));
+  const deliver = async (partition: number, { records, nextOffset }: ReadBatch): Promise<void> => {
+    while (committing.get() !== undefined) await committing.get();
+    if (nextOffset <= positions.get(partition)!)
+      throw new UserError(
+        `${from.name}-${partition} was truncated below offset ${positions.get(partition)}, which was already copied. The source has lost records.`,
+      );
+    for (const record of records) copy.add(partition, withoutOffset(record));
+    copy.advance(partition, nextOffset);
+    copiedOffsets += Number(nextOffset - positions.get(partition)!);
+    positions.set(partition, nextOffset);
+    onProgress(copiedOffsets);
+    await copy.producer.waitForSpace();
+  };
+  const reader = new TopicReader({ cluster: source, topic: from, ranges, isolation: 'read_committed', deliver, note });
+  let failed: (error: unknown) => void = () => {};
+  const failure = new Promise<never>((_, reject) => {
+    failed = reject;
+  });
+  const timer = source.clock.every(commitIntervalMs, () => void commit().catch(failed));
+  const groupTimer = source.clock.every(
+    groupIntervalMs,
+    () => void groupCopies.run().catch((error: unknown) => isRetriableFailure(error) || failed(error)),
+  );
+  try {
+    await Promise.race([reader.run(), stopped, failure]);
+    reader.stop();
+    if (committing.get() !== undefined) await committing.get();
+    await commit();
+    await groupCopies.run();
+  } finally {
+    reader.stop();
+    timer.cancel();
+    groupTimer.cancel();
+  }
+  return copiedOffsets;
+}
+
+/** Removes the source offset, because the target partition assigns a new offset. */
+function withoutOffset({ key, value, headers, timestamp }: LogRecord): RecordInput {
+  return { key, value, headers, timestamp };
+}

@@ -1,0 +1,75 @@
+import { brokerConfigs, type EndpointImage, encodeRecord, listenerConfigDefinition, metadataVersionOf } from '#metadata';
+import { parseProperties } from '#notation';
+import type { Address } from '#platform';
+import type { SecurityFiles } from '#security';
+import { cancelGoals } from './cancel-goals.ts';
+import { clientEndpoints, replicationSettings, withoutBrokers } from './kafka-properties.ts';
+import { readListenHosts, readOwnSecuritySettings, settingsFromKafka } from './saved-settings.ts';
+import { securityAfterAdopt } from './security-settings.ts';
+import type { StoppedBroker, StoppedCluster } from './stopped-cluster.ts';
+import { refuseTieredTopics } from './tiered-topics.ts';
+
+export interface AdoptedBroker extends Address {
+  readonly id: number;
+  readonly directory: string;
+  readonly isSecure: boolean;
+  /** The addresses to listen on, if the broker is reachable from other machines. */
+  readonly listenHosts: readonly string[];
+  /** Settings of Apache Kafka that differ from the defaults here. */
+  readonly settings: ReadonlyMap<string, string>;
+}
+
+/** Prepares the data of Apache Kafka for this program. Controllers use the client ports again, because brokers here need only one port. */
+export async function adoptFromKafka(cluster: StoppedCluster): Promise<AdoptedBroker[]> {
+  const { quorum, image, brokers, note } = cluster;
+  refuseTieredTopics(image);
+  const addresses = new Map(brokers.map((broker) => [broker.id, clientEndpoints(broker)[0]!]));
+  const goals = cancelGoals(image, 'kafka-lite-cluster');
+  for (const notice of goals.notices) note(notice);
+  const records = goals.records.map((record) => encodeRecord(record, metadataVersionOf(image)));
+  await quorum.change((id) => addresses.get(id)!, records);
+  for (const { security } of brokers) await security?.moveFor('kafka-lite-cluster');
+  const adopted = brokers.map((broker) => adoptedBroker(broker, cluster));
+  if (image.acls.size > 0 && adopted.some(({ isSecure, settings }) => !isSecure && !settings.has('authorizer.class.name')))
+    note('The cluster has ACLs. To enforce them, add authorizer.class.name and super.users to the commands below.');
+  return adopted;
+}
+
+function adoptedBroker(broker: StoppedBroker, cluster: StoppedCluster): AdoptedBroker {
+  const { disk, brokers, note } = cluster;
+  const { id, directory, security } = broker;
+  const [first, ...others] = clientEndpoints(broker) as [EndpointImage, ...EndpointImage[]];
+  const { host, port } = first;
+  for (const other of others) note(`The command below does not start the listener ${other.name} of broker ${id}.`);
+  const chosen = new Map(Object.entries(replicationSettings(brokers.length)));
+  const settings = settingsFromKafka(disk, directory);
+  for (const [name, value] of settings) if (chosen.get(name) === value) settings.delete(name);
+  const superUsers = withoutBrokers(settings.get('super.users') ?? '');
+  if (superUsers === (parseProperties(security?.find('settings') ?? '').get('super.users') ?? '')) settings.delete('super.users');
+  else settings.set('super.users', superUsers);
+  if (security !== undefined) settings.delete('authorizer.class.name');
+  if (security !== undefined) for (const [name, value] of adoptedSecurity(broker, security, first, cluster)) settings.set(name, value);
+  const hosts = readListenHosts(disk, directory, first.name);
+  const listenHosts = hosts.length === 0 || hosts.includes('0.0.0.0') ? ['0.0.0.0'] : hosts;
+  return { id, directory, host, port, isSecure: security !== undefined, listenHosts, settings };
+}
+
+/** Returns the user's security settings for the start command. Lists those that are removed, and the secrets, which it never prints. */
+function adoptedSecurity(
+  broker: StoppedBroker,
+  files: SecurityFiles,
+  listener: EndpointImage,
+  { disk, note }: StoppedCluster,
+): Map<string, string> {
+  const newName = files.brokerSettings().get('security.inter.broker.protocol')!;
+  const { settings, removed } = securityAfterAdopt(readOwnSecuritySettings(disk, broker), listener, newName);
+  for (const name of removed) note(`Removed the setting ${name} from broker ${broker.id}, because it has no such listener.`);
+  for (const name of [...settings.keys()]) {
+    const type = (brokerConfigs.get(name) ?? listenerConfigDefinition(name))?.type;
+    if (type !== undefined && type !== 'password') continue;
+    settings.delete(name);
+    const advice = type === undefined ? 'This program does not have it' : 'It is secret: add it with --properties=FILE';
+    note(`The command below lacks the setting ${name} of broker ${broker.id}. ${advice}.`);
+  }
+  return settings;
+}

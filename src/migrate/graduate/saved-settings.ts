@@ -1,0 +1,101 @@
+import { resolve } from 'node:path';
+import { brokerConfigs, isMissingInKafka, listenerConfigDefinition } from '#metadata';
+import { parseProperties } from '#notation';
+import { type Disk, readTextIfExists } from '#platform';
+import { formatProperties } from '#security';
+import { clientEndpoints, securitySettings } from './kafka-properties.ts';
+import { changedSettings, hiddenValue, isSecuritySetting, securityForKafka } from './security-settings.ts';
+import type { StoppedBroker } from './stopped-cluster.ts';
+
+/** The settings of the broker's last start. The values of secrets are not saved. */
+const savedFile = 'broker.properties';
+/** The settings for Apache Kafka that `graduate` writes. */
+export const kafkaFile = 'server.properties';
+
+/** Settings of the machine, the network and the bucket, which `graduate` and `adopt` choose, and security settings, which they convert. */
+const chosenSettings =
+  /^(advertised\.listeners|broker\.id|controller\.(listener\.names|quorum\.(auto\.join\.enable|bootstrap\.servers|voters))|early\.start\.listeners|inter\.broker\..*|listener.*|log\.dirs?|metadata\.log\.dir|node\.id|process\.roles|remote\.log\.storage\.system\.enable|sasl\..*|security\..*|ssl\..*)$/;
+
+interface StartedBroker {
+  readonly properties: ReadonlyMap<string, string>;
+  /** The name and the addresses of the inter-broker listener. */
+  readonly listenerName: string;
+  readonly hosts: readonly string[];
+  readonly moreListeners: readonly { readonly name: string; readonly hosts: readonly string[] }[];
+}
+
+/**
+ * Saves the settings of a broker in its data directory, so that `graduate` can pass them on. Otherwise Apache Kafka could delete records that
+ * this broker retains, because its default retention is shorter.
+ */
+export async function saveSettings(
+  disk: Disk,
+  directory: string,
+  { properties, listenerName, hosts, moreListeners }: StartedBroker,
+): Promise<void> {
+  const saved: Record<string, string> = {};
+  for (const [name, value] of properties) {
+    const type = (brokerConfigs.get(name) ?? listenerConfigDefinition(name))?.type;
+    if (type === undefined) continue;
+    if (isSecuritySetting(name))
+      saved[name] = type === 'password' ? hiddenValue : name.endsWith('.location') && value ? resolve(value) : value;
+    else if (type !== 'password' && !chosenSettings.test(name)) saved[name] = value;
+  }
+  for (const listener of [{ name: listenerName, hosts }, ...moreListeners]) saved[hostsSetting(listener.name)] = listener.hosts.join();
+  await disk.replace(`${directory}/${savedFile}`, Buffer.from(formatProperties(saved)), 'create-private');
+}
+
+/** Reads the addresses on which a listener accepted connections at the broker's last start. Empty if they are unknown. */
+export function readListenHosts(disk: Disk, directory: string, listener: string): string[] {
+  return readFile(disk, directory, savedFile).settings.get(hostsSetting(listener))?.split(',') ?? [];
+}
+
+function hostsSetting(listener: string): string {
+  return `listener.hosts.${listener.toLowerCase()}`;
+}
+
+/**
+ * Reads the security settings that the user has chosen: for the broker's last start, and in server.properties since then. A secret has the
+ * value {@link hiddenValue}, unless server.properties contains it.
+ */
+export function readOwnSecuritySettings(disk: Disk, broker: StoppedBroker): Map<string, string> {
+  const { directory, security } = broker;
+  const [saved, forKafka] = [readFile(disk, directory, savedFile), readFile(disk, directory, kafkaFile)];
+  const own = changedSettings(saved.settings, security?.brokerSettings() ?? new Map());
+  const endpoints = clientEndpoints(broker);
+  const written = new Map([
+    ...(security === undefined ? [] : securitySettings(security, endpoints)),
+    ...securityForKafka(own, endpoints).settings,
+  ]);
+  for (const [name, value] of changedSettings(forKafka.settings, written))
+    if (forKafka.modifiedMs >= saved.modifiedMs || (written.get(name) ?? own.get(name)) === hiddenValue) own.set(name, value);
+  return own;
+}
+
+/** Reads a properties file. A missing file is empty, and older than all others. */
+function readFile(disk: Disk, directory: string, name: string): { settings: ReadonlyMap<string, string>; modifiedMs: number } {
+  const path = `${directory}/${name}`;
+  const modifiedMs = disk.stat(path)?.modifiedMs ?? Number.NEGATIVE_INFINITY;
+  return { settings: parseProperties(readTextIfExists(disk, path) ?? ''), modifiedMs };
+}
+
+/**
+ * Reads the settings that Apache Kafka needs in addition to those that `graduate` chooses: the settings of the broker's last start, and
+ * settings that users have added to server.properties.
+ */
+export function settingsForKafka(disk: Disk, directory: string, metadataVersion: number): Map<string, string> {
+  const files = [savedFile, kafkaFile].map((name) => readFile(disk, directory, name)).sort((a, b) => a.modifiedMs - b.modifiedMs);
+  const merged = new Map(files.flatMap(({ settings }) => [...settings]));
+  return new Map([...merged].filter(([name]) => !chosenSettings.test(name) && !isMissingInKafka('broker', name, metadataVersion)));
+}
+
+/** Reads the settings from Apache Kafka's server.properties that also exist here, and differ from the defaults here. */
+export function settingsFromKafka(disk: Disk, directory: string): Map<string, string> {
+  const { settings } = readFile(disk, directory, kafkaFile);
+  return new Map(
+    [...settings].filter(([name, value]) => {
+      const definition = brokerConfigs.get(name);
+      return definition !== undefined && definition.default !== null && definition.default !== value && !chosenSettings.test(name);
+    }),
+  );
+}

@@ -1,0 +1,118 @@
+import {
+  configResourceCodes,
+  encodeRecord,
+  isControllerConfig,
+  isMissingInKafka,
+  kafkaReleaseOf,
+  managedByRegistry,
+  metadataVersionOf,
+  shareVersionFeature,
+  streamsVersionFeature,
+} from '#metadata';
+import { UserError } from '#platform';
+import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
+import { formatProperties } from '#security';
+import { cancelGoals } from './cancel-goals.ts';
+import { chooseAddresses } from './choose-addresses.ts';
+import { clientEndpoints, type KafkaBroker, kafkaProperties } from './kafka-properties.ts';
+import { kafkaFile, readListenHosts, readOwnSecuritySettings, settingsForKafka } from './saved-settings.ts';
+import { findTokenOnlySettings, hiddenValue, securityForKafka } from './security-settings.ts';
+import type { StoppedBroker, StoppedCluster } from './stopped-cluster.ts';
+import { applyTieredStarts, endTiering, findTieredPartitions, listTieredTopics, type TieredPartition } from './tiered-topics.ts';
+
+export interface PreparedData {
+  readonly brokers: readonly KafkaBroker[];
+  /** The first release of Apache Kafka that can read the data. */
+  readonly release: string;
+}
+
+/**
+ * Prepares the data for Apache Kafka. Changes nothing if tiered records must be downloaded first.
+ * @param firstPort the controller port of the first broker
+ */
+export async function prepareForKafka(
+  cluster: StoppedCluster,
+  firstPort: number | undefined,
+): Promise<PreparedData | { readonly tiered: readonly TieredPartition[] }> {
+  const { quorum, image, disk, brokers, note } = cluster;
+  const level = metadataVersionOf(image);
+  const release = kafkaReleaseOf(level);
+  const ownSecurity = brokers.map((broker) => convertSecurity(cluster, broker));
+  const planned = await chooseAddresses(cluster, firstPort);
+  const tiered = findTieredPartitions(cluster);
+  if (tiered.length > 0) return { tiered };
+  await applyTieredStarts(cluster);
+  const records = recordsForKafka(cluster, level).map((record) => encodeRecord(record, level));
+  await quorum.change((id) => planned.find((broker) => broker.id === id)!.controller, records);
+  for (const [index, broker] of planned.entries()) {
+    const { security, directory } = brokers[index]!;
+    await security?.moveFor('Apache Kafka');
+    const settings = settingsForKafka(disk, broker.directory, level);
+    const properties = kafkaProperties({
+      broker,
+      all: planned,
+      settings,
+      security,
+      ownSecurity: ownSecurity[index]!,
+      hostsOf: (listener) => readListenHosts(disk, directory, listener),
+      hasAcls: image.acls.size > 0,
+    });
+    await disk.replace(
+      kafkaFileOf(broker),
+      Buffer.from(`# Written by kafka-lite-cluster graduate\n${formatProperties(Object.fromEntries(properties))}`),
+      // The user may have added passwords.
+      security === undefined ? undefined : 'create-private',
+    );
+  }
+  if (image.acls.size > 0 && brokers.every(({ security }) => security === undefined))
+    note('Apache Kafka will not enforce the ACLs. Without logins, it cannot tell clients from brokers.');
+  return { brokers: planned, release };
+}
+
+/** Converts the user's security settings, and lists those that are removed. @throws UserError if Apache Kafka would need one that is lost */
+function convertSecurity({ disk, note }: StoppedCluster, broker: StoppedBroker): ReadonlyMap<string, string> {
+  const own = readOwnSecuritySettings(disk, broker);
+  const { settings, removed } = securityForKafka(own, clientEndpoints(broker));
+  const secrets = [...settings].filter(([, value]) => value === hiddenValue).map(([name]) => name);
+  if (secrets.length > 0)
+    throw new UserError(
+      `Broker ${broker.id} has secret settings, which are not saved. Add them to ${kafkaFileOf(broker)}, and run this command again: ${secrets.join(', ')}`,
+    );
+  const [tokensOnly] = findTokenOnlySettings(settings);
+  if (tokensOnly !== undefined)
+    throw new UserError(
+      `Broker ${broker.id} accepts only access tokens, but this command converts only logins with passwords. To allow them, add ${tokensOnly}=SCRAM-SHA-512 to ${kafkaFileOf(broker)}.`,
+    );
+  for (const name of removed)
+    note(`Removed the setting ${name} from broker ${broker.id}. Clients that depend on it cannot connect to Apache Kafka.`);
+  return settings;
+}
+
+/**
+ * Creates the records that Apache Kafka needs: cancels goals, ends tiering, removes unknown configs, and enables share groups and streams groups in clusters that have
+ * no feature levels for them.
+ */
+function recordsForKafka({ image, note }: StoppedCluster, level: number): MetadataRecord[] {
+  const goals = cancelGoals(image, 'Apache Kafka');
+  for (const notice of goals.notices) note(notice);
+  for (const topic of listTieredTopics(image)) note(`Turned off tiered storage for ${topic}. All of its records are now local.`);
+  const records = [...goals.records, ...endTiering(image)];
+  for (const resource of ['broker', 'topic', 'group'] as const)
+    for (const resourceName of image.configs.names(resource))
+      for (const name of image.configs.of(resource, resourceName).keys()) {
+        // The list of retired brokers stays for `adopt`. Apache Kafka accepts unknown configs of brokers.
+        if (isControllerConfig(name) || !isMissingInKafka(resource, name, level)) continue;
+        note(`Removed the setting ${name} from ${resource} ${resourceName || 'defaults'}, because Apache Kafka does not have it.`);
+        if (name === managedByRegistry)
+          note(`Apache Kafka has no schema registry. Start a Confluent-compatible one: it finds the schemas in ${resourceName}.`);
+        records.push({ name: 'ConfigRecord', value: { resourceType: configResourceCodes[resource], resourceName, name, value: null } });
+      }
+  for (const name of [shareVersionFeature, streamsVersionFeature])
+    if (!image.features.has(name)) records.push({ name: 'FeatureLevelRecord', value: { name, featureLevel: 1 } });
+  return records;
+}
+
+/** The server.properties of a broker. */
+export function kafkaFileOf({ directory }: Pick<KafkaBroker, 'directory'>): string {
+  return `${directory}/${kafkaFile}`;
+}

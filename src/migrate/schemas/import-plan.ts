@@ -1,0 +1,193 @@
+/** Compares two registries, and decides what `schema import` must write. It changes nothing. */
+import { isDeepStrictEqual } from 'node:util';
+import { nodePlatform, Semaphore, type Task, wait } from '#platform';
+import {
+  ifFound,
+  isSameContent,
+  listAllVersions,
+  type Mode,
+  parseSchema,
+  qualifySubject,
+  type RegistryConfig,
+  RegistryError,
+  resolveReferences,
+  type SchemaRegistry,
+  type SubjectVersion,
+  splitSubject,
+  subjectOfReference,
+  tidyContent,
+  versionKey,
+} from '#schemas';
+
+const maxParallelRequests = 8;
+/** Its config and mode are the defaults of all contexts. */
+const globalContext = ':.__GLOBAL:';
+
+/** A subject, a context such as `:.staging:`, or undefined for the registry. */
+export type Scope = string | undefined;
+
+interface Settings {
+  readonly config: RegistryConfig | undefined;
+  /** Undefined if the scope inherits its mode. */
+  readonly mode: Mode | undefined;
+}
+
+export interface RegistryContent {
+  readonly versions: readonly SubjectVersion[];
+  readonly settings: ReadonlyMap<Scope, Settings>;
+}
+
+export interface ImportPlan {
+  /** The versions that the target lacks. Each comes after those that it references. */
+  readonly missing: readonly SubjectVersion[];
+  /** The versions to soft-delete afterwards. Each comes before those that it references. */
+  readonly deletions: readonly SubjectVersion[];
+  /** Number of versions that the target already has. */
+  readonly existing: number;
+  readonly configs: ReadonlyMap<Scope, RegistryConfig>;
+  /** The modes of the source that the target lacks. */
+  readonly modes: ReadonlyMap<Scope, Mode>;
+  /** The scopes that need the mode IMPORT for the changes, each with the mode to restore. Undefined restores an inherited mode. */
+  readonly importScopes: ReadonlyMap<Scope, Mode | undefined>;
+  /** Scopes that are in the mode IMPORT already, for example because an earlier run was killed. They are among the `importScopes`. */
+  readonly leftInImport: readonly Scope[];
+  /** A sentence for each version that cannot keep its id or its number. */
+  readonly conflicts: readonly string[];
+}
+
+/** Called after each request for the settings of a scope. */
+type OnProgress = (done: number, total: number) => void;
+
+/** Reads everything that Confluent's API can list. That excludes the settings of subjects without versions. */
+export async function readContent(registry: SchemaRegistry, onProgress?: OnProgress): Promise<RegistryContent> {
+  const versions = await listAllVersions(registry, { deleted: true });
+  const contexts = (await registry.listContexts()).map((context) => qualifySubject(context, '') || undefined);
+  const scopes = new Set([undefined, globalContext, ...contexts, ...versions.flatMap(({ subject }) => [contextScopeOf(subject), subject])]);
+  return { versions, settings: await readSettings(registry, [...scopes], onProgress) };
+}
+
+async function readSettings(registry: SchemaRegistry, scopes: readonly Scope[], onProgress?: OnProgress): Promise<Map<Scope, Settings>> {
+  const requests = new Semaphore(maxParallelRequests);
+  const failure = new AbortController();
+  let done = 0;
+  const read = async (scope: Scope) => {
+    const settings = { config: await ifSupported(registry.getConfig(scope)), mode: await ifSupported(registry.getMode(scope)) };
+    onProgress?.(++done, scopes.length);
+    return [scope, settings] as const;
+  };
+  try {
+    return new Map(await Promise.all(scopes.map((scope) => requests.run(() => read(scope), failure.signal))));
+  } finally {
+    failure.abort();
+  }
+}
+
+/** Returns undefined for 404 and 422. For example, older registries reject the names of contexts. */
+function ifSupported<T>(request: Promise<T>): Promise<T | undefined> {
+  return ifFound(request).catch((error) => (error instanceof RegistryError && error.status === 422 ? undefined : Promise.reject(error)));
+}
+
+function contextScopeOf(subject: string): Scope {
+  return qualifySubject(splitSubject(subject).context, '') || undefined;
+}
+
+/** Each context has its own ids. */
+function idKey({ subject, id }: SubjectVersion): string {
+  return `${splitSubject(subject).context} ${id}`;
+}
+
+/** The keys of the versions that a version references directly. */
+export function referencedKeys({ subject: referrer, references = [] }: SubjectVersion): string[] {
+  return references.map(({ subject, version }) => versionKey({ subject: subjectOfReference(subject, referrer), version }));
+}
+
+/** @throws RegistryError of the target */
+export async function planImport(source: RegistryContent, target: SchemaRegistry, onProgress?: OnProgress): Promise<ImportPlan> {
+  const present = await listAllVersions(target, { deleted: true });
+  const settings = await readSettings(target, [...source.settings.keys()], onProgress);
+  const byVersion = new Map(present.map((version) => [versionKey(version), version]));
+  const byId = Map.groupBy(present, idKey);
+  const missing: SubjectVersion[] = [];
+  const deletions: SubjectVersion[] = [];
+  const conflicts: string[] = [];
+  for (const version of inReferenceOrder(source.versions)) {
+    const key = versionKey(version);
+    const own = byVersion.get(key);
+    const sameId = byId.get(idKey(version)) ?? [];
+    if (own !== undefined && own.id !== version.id) conflicts.push(`${key} has id ${version.id} in the source, but id ${own.id} here.`);
+    else if (sameId.length > 0 && !(await hasSameContent(target, own ?? sameId[0]!, version)))
+      conflicts.push(
+        `${key} has id ${version.id} in the source. Here, this id belongs to another schema: ${versionKey(own ?? sameId[0]!)}.`,
+      );
+    // A registry removes a soft-deleted version when the subject gets its schema again.
+    else if (own !== undefined || !version.deleted || !sameId.some(({ subject }) => subject === version.subject)) {
+      if (own === undefined) missing.push(version);
+      if (version.deleted && !own?.deleted) deletions.push(version);
+    }
+  }
+  const configs = new Map<Scope, RegistryConfig>();
+  const modes = new Map<Scope, Mode>();
+  for (const [scope, { config, mode }] of source.settings) {
+    const own = settings.get(scope)!;
+    const differs = ([name, value]: [string, unknown]) =>
+      value !== undefined && !isDeepStrictEqual(own.config?.[name as keyof RegistryConfig], value);
+    if (config !== undefined && Object.entries(config).some(differs)) configs.set(scope, config);
+    // The source as a whole is often read-only just for the move. Some registries report READWRITE for each subject.
+    const isCopied = scope !== undefined && scope !== globalContext && mode !== undefined && mode !== 'IMPORT';
+    if (isCopied && mode !== (own.mode ?? 'READWRITE')) modes.set(scope, mode);
+  }
+  const leftInImport = [...settings].filter(([, { mode }]) => mode === 'IMPORT').map(([scope]) => scope);
+  // The mode of a context keeps its clients from taking the ids. A subject needs the mode too, if it has its own.
+  const changed = [...missing, ...deletions].flatMap(({ subject }) =>
+    settings.get(subject)!.mode === undefined ? [contextScopeOf(subject)] : [contextScopeOf(subject), subject],
+  );
+  const isReadOnly = (scope: Scope) =>
+    (settings.get(scope)!.mode ?? settings.get(scope && contextScopeOf(scope))!.mode)?.startsWith('READONLY');
+  const restored = (scope: Scope) => {
+    const { mode } = settings.get(scope)!;
+    return mode === 'IMPORT' ? undefined : mode;
+  };
+  const scopes = [...changed, ...[...configs.keys()].filter(isReadOnly), ...leftInImport];
+  return {
+    missing,
+    deletions: deletions.reverse(),
+    existing: source.versions.length - missing.length - conflicts.length,
+    configs,
+    modes,
+    importScopes: new Map(scopes.map((scope) => [scope, restored(scope)])),
+    leftInImport,
+    conflicts,
+  };
+}
+
+/** Registries print the same schema in different ways. A look-up would not do, because it rejects references to soft-deleted versions. */
+async function hasSameContent(target: SchemaRegistry, own: SubjectVersion, other: SubjectVersion): Promise<boolean> {
+  if (!isSameContent(tidyContent(own), tidyContent({ ...other, schema: own.schema }))) return false;
+  function* normalize(version: SubjectVersion): Task<string> {
+    const findVersion = (subject: string, number: number) => wait(target.getVersion(subject, number, { deleted: true }));
+    const parsed = yield* parseSchema(yield* resolveReferences(version, own.subject, findVersion), { isRegistered: true });
+    return yield* parsed.canonicalText(true);
+  }
+  if (own.schema === other.schema) return true;
+  const { scheduler } = nodePlatform().clock;
+  const texts = await ifSupported(Promise.all([own, other].map(async (version) => scheduler.run(normalize(version)))));
+  return texts !== undefined && texts[0] === texts[1];
+}
+
+/** Puts each version after those that it references, and after the earlier versions of its subject. @param versions sorted */
+function inReferenceOrder(versions: readonly SubjectVersion[]): SubjectVersion[] {
+  const indexes = new Map(versions.map((version, index) => [versionKey(version), index]));
+  const visited = new Set<number>();
+  const ordered: SubjectVersion[] = [];
+  // A chain can be too long for recursion.
+  const stack = [...versions.keys()].reverse();
+  for (let index = stack.pop(); index !== undefined; index = stack.pop()) {
+    // The complement of an index means that the dependencies of this version are done.
+    if (index < 0) ordered.push(versions[~index]!);
+    if (index < 0 || visited.has(index)) continue;
+    visited.add(index);
+    stack.push(~index, ...referencedKeys(versions[index]!).flatMap((key) => indexes.get(key) ?? []));
+    if (versions[index - 1]?.subject === versions[index]!.subject) stack.push(index - 1);
+  }
+  return ordered;
+}

@@ -1,0 +1,4 @@
+/** Runs brokers as child processes for `up`: restarts them after crashes, limits their heap, and injects faults. */
+export { heapLimitEnvironment, restartWithHeapLimit } from './heap-limit.ts';
+export { type PlannedBroker, SupervisedBroker, superviseBrokers } from './supervised-broker.ts';
+export { SupervisorConnection } from './supervisor-connection.ts';

@@ -1,0 +1,242 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import type { BrokerFaults, ClusterControls } from '#http/cluster-controls.ts';
+import { Backoff, type Clock, type Timer } from '#platform';
+import type { MessageToBroker, MessageToSupervisor } from './messages.ts';
+import { ownCommand } from './own-command.ts';
+
+const restartDelays = { initialMs: 500, maxMs: 15_000 };
+/** A broker that crashes after running for at least 60 s is restarted with the minimum delay. */
+const stableAfterMs = 60_000;
+/** Maximum time for the clean shutdown of a broker. A broker that takes longer is killed. */
+const stopTimeoutMs = 10_000;
+/** Windows cannot pause processes. There, a paused broker only loses its network connection, which looks the same to clients. */
+const canPauseProcesses = process.platform !== 'win32';
+/** Delay before a broker is paused, so that it can first respond to the request that pauses it. */
+const pauseDelayMs = 100;
+
+/** The exit codes of a broker process: after an error, and with an invalid setting. */
+const exitCodes = { failed: 1, usage: 2 } as const;
+
+const stillStarting = 'still starting';
+
+/** A broker to be started by `up`. */
+export interface PlannedBroker {
+  id: number;
+  port: number;
+  /** The broker's data directory; undefined if all data is in memory. */
+  directory: string | undefined;
+  /** True if the broker has data from an earlier run, so that it already belongs to a cluster. */
+  hasData: boolean;
+  /** Additional environment variables of the broker process. */
+  environment?: Readonly<Record<string, string>>;
+  /** The arguments of the `broker` command. */
+  args: readonly string[];
+}
+
+export interface SupervisorEvents {
+  /** Receives a message for the user when a broker crashes, is ready again, or does not stop. */
+  note(line: string): void;
+  /** Called if the broker exits with an error that a restart cannot fix, such as an invalid setting. */
+  onPermanentFailure(broker: PlannedBroker): void;
+  /** Handles the broker's requests to list and change faults. */
+  readonly controls: ClusterControls;
+}
+
+/** Runs a broker as a child process and restarts it after a crash. */
+export class SupervisedBroker {
+  readonly plan: PlannedBroker;
+  /** True once the broker has joined its cluster, even if it is not ready yet. */
+  hasJoined = false;
+  /** True if the broker has started with the data of a retired broker, so that it does not get ready. */
+  isRetired = false;
+  /** True if the broker has reported an error when it was stopped, such as records that the bucket lacks. */
+  hasFailedToStop = false;
+  readonly #clock: Clock;
+  readonly #events: SupervisorEvents;
+  #child: ChildProcess | undefined;
+  #faults: BrokerFaults = { state: 'running', delayMs: 0, isIsolated: false };
+  #restart: Timer | undefined;
+  #killTimer: Timer | undefined;
+  #startedAt = 0;
+  readonly #backoff = new Backoff(restartDelays);
+  #problem: string | undefined = stillStarting;
+  #hasListened = false;
+  #hasBeenReady = false;
+  #isClosed = false;
+  #stopping: PromiseWithResolvers<void> | undefined;
+
+  constructor(plan: PlannedBroker, clock: Clock, events: SupervisorEvents) {
+    this.plan = plan;
+    this.#clock = clock;
+    this.#events = events;
+  }
+
+  get pid(): number | undefined {
+    return this.#child?.pid;
+  }
+
+  /** The reason why the broker cannot serve requests yet; undefined when it is ready. */
+  get problem(): string | undefined {
+    return this.#problem;
+  }
+
+  get faults(): BrokerFaults {
+    return this.#faults;
+  }
+
+  start(): void {
+    this.#startedAt = this.#clock.monotonic();
+    // The broker's stdout goes to our stderr, because our stdout has only the ready message.
+    const [command, ...args] = ownCommand();
+    const child = spawn(command, [...args, ...this.plan.args], {
+      stdio: ['ignore', 2, 2, 'ipc'],
+      env: { ...process.env, ...this.plan.environment },
+    });
+    this.#child = child;
+    child.on('message', (message: MessageToSupervisor) => void this.#handleMessage(message));
+    let hasExited = false;
+    const onExit = (code: number | null, signal: NodeJS.Signals | null) => {
+      if (hasExited) return;
+      hasExited = true;
+      this.#child = undefined;
+      this.#problem = stillStarting;
+      this.#handleExit(code, signal);
+    };
+    child.on('exit', onExit);
+    child.on('error', () => {
+      if (child.pid === undefined) onExit(exitCodes.failed, null);
+    });
+  }
+
+  /**
+   * Changes the faults of the broker, without waiting until they take effect. After a stop, the broker does not run until the state is
+   * `running` again.
+   */
+  change(changes: Partial<BrokerFaults>): void {
+    if (this.#isClosed) return;
+    const { state: previous } = this.#faults;
+    this.#faults = { ...this.#faults, ...changes };
+    const { state } = this.#faults;
+    this.#sendNetworkFaults();
+    if (state === previous) return;
+    if (state === 'stopped') void this.#stop();
+    else if (state === 'paused') this.#clock.after(pauseDelayMs, () => this.#pause());
+    else if (previous === 'paused') this.#continue();
+    // If the broker is still stopping, it is started when its process has exited.
+    else if (this.#stopping === undefined) this.start();
+  }
+
+  /** Shuts the broker down cleanly and permanently, or kills it after a timeout. Resolves when its process has exited. */
+  close(): Promise<void> {
+    this.#isClosed = true;
+    return this.#stop();
+  }
+
+  /** Kills the broker immediately and permanently. */
+  kill(): void {
+    this.#isClosed = true;
+    this.#restart?.cancel();
+    this.#child?.kill('SIGKILL');
+  }
+
+  #stop(): Promise<void> {
+    this.#restart?.cancel();
+    if (this.#child === undefined) return Promise.resolve();
+    if (this.#stopping !== undefined) return this.#stopping.promise;
+    this.#stopping = Promise.withResolvers();
+    this.#killAfter(stopTimeoutMs);
+    this.#send({ type: 'stop' });
+    // A paused process would not read the message.
+    this.#continue();
+    return this.#stopping.promise;
+  }
+
+  #killAfter(timeoutMs: number): void {
+    this.#killTimer?.cancel();
+    this.#killTimer = this.#clock.after(timeoutMs, () => {
+      this.#events.note(`Broker ${this.plan.id} did not stop within ${timeoutMs / 1000} s. Killing it.`);
+      this.#child?.kill('SIGKILL');
+    });
+  }
+
+  #pause(): void {
+    if (canPauseProcesses && this.#faults.state === 'paused') this.#child?.kill('SIGSTOP');
+  }
+
+  #continue(): void {
+    if (canPauseProcesses) this.#child?.kill('SIGCONT');
+  }
+
+  async #handleMessage(message: MessageToSupervisor): Promise<void> {
+    if (message.type === 'listening') {
+      this.#hasListened = true;
+      this.#sendNetworkFaults();
+      return;
+    }
+    if (message.type === 'hangup') return this.change({ state: 'stopped' });
+    if (message.type === 'stopping') return this.#stopping && this.#killAfter(stopTimeoutMs + message.delayMs);
+    if (message.type === 'readiness') {
+      this.#problem = message.problem;
+      this.isRetired = message.isRetired === true;
+      this.hasJoined ||= message.problem === undefined || message.hasJoined === true;
+      if (message.problem !== undefined) return;
+      if (this.#hasBeenReady) this.#events.note(`Broker ${this.plan.id} running on :${this.plan.port}`);
+      this.#hasBeenReady = true;
+      return;
+    }
+    const { request, change } = message;
+    const { controls } = this.#events;
+    if (change !== undefined) await controls.change(...change);
+    this.#send({ type: 'faults', request, brokers: [...(await controls.list())] });
+  }
+
+  /** A broker that has just started has no network faults. */
+  #sendNetworkFaults(): void {
+    const { state, delayMs, isIsolated } = this.#faults;
+    this.#send({ type: 'network', delayMs, isIsolated: isIsolated || (state === 'paused' && !canPauseProcesses) });
+  }
+
+  #send(message: MessageToBroker): void {
+    // Ignore errors, because the broker may be exiting.
+    if (this.#child?.connected) this.#child.send(message, () => {});
+  }
+
+  #handleExit(code: number | null, signal: NodeJS.Signals | null): void {
+    const stopping = this.#stopping;
+    this.#stopping = undefined;
+    this.#killTimer?.cancel();
+    this.hasFailedToStop = stopping !== undefined && code === exitCodes.failed;
+    stopping?.resolve();
+    if (this.#isClosed || this.#faults.state === 'stopped') return;
+    if (stopping !== undefined) {
+      this.start();
+      return;
+    }
+    // Do not restart a broker with invalid settings, or one that failed before it listened. In the second case, another process has
+    // probably taken the port.
+    if (code === exitCodes.usage || (code === exitCodes.failed && !this.#hasListened)) {
+      this.#events.onPermanentFailure(this.plan);
+      return;
+    }
+    this.#faults = { ...this.#faults, state: 'running' };
+    if (this.#clock.monotonic() - this.#startedAt > stableAfterMs) this.#backoff.reset();
+    const delayMs = this.#backoff.nextDelayMs();
+    const reason = signal === null ? `exit code ${code}` : signal;
+    this.#events.note(`Broker ${this.plan.id} crashed (${reason}). Restarting it in ${delayMs / 1000} s.`);
+    this.#restart = this.#clock.after(delayMs, () => this.start());
+  }
+}
+
+/** Creates the brokers of `up`. Users can stop, pause, slow down and isolate each broker over HTTP. */
+export function superviseBrokers(
+  plans: readonly PlannedBroker[],
+  clock: Clock,
+  events: Omit<SupervisorEvents, 'controls'>,
+): SupervisedBroker[] {
+  const controls: ClusterControls = {
+    list: async () => new Map(brokers.map(({ plan, faults }) => [plan.id, faults])),
+    change: async (id: number, changes: Partial<BrokerFaults>) => brokers.find(({ plan }) => plan.id === id)?.change(changes),
+  };
+  const brokers = plans.map((plan) => new SupervisedBroker(plan, clock, { ...events, controls }));
+  return brokers;
+}
