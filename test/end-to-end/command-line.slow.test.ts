@@ -1,14 +1,15 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { mainFile, Program } from '#cli/testing.ts';
 import { codeBlocksOf } from '../support/pages.ts';
 import { Cluster, runCommand, temporaryDirectory } from './cluster.ts';
 
-const page = readFileSync(join(import.meta.dirname, '..', '..', 'docs', 'operating', 'command-line.md'), 'utf8');
-const examplesSection = page.slice(page.indexOf('<!-- The examples from here on are run'));
-const examples = [...examplesSection.matchAll(/^```sh\n(.*?)^```$/gms)].map((match) => match[1]!);
+/** The shell examples that run as one script. An example with its own comment has its own test. */
+const examples = codeBlocksOf('docs/operating/command-line.md')
+  .filter(({ language, note }) => language === 'sh' && note === undefined)
+  .map(({ code }) => code);
 
 /** Returns the lines of the code block that this file must run, according to a comment on the documentation page. */
 function linesOf(page: string): string[] {

@@ -5,7 +5,7 @@ import { BrokersInProcess } from '../support/brokers-in-process.ts';
 import { codeBlocksOf } from '../support/pages.ts';
 import { eventually, runCommand } from './cluster.ts';
 
-/** A command in docs/operating/command-line.md with its input and output. */
+/** A command in docs/operating/command-line.md with its output. */
 interface Dialogue {
   readonly args: readonly string[];
   readonly response: string;
@@ -54,7 +54,7 @@ test('every dialogue in docs/operating/command-line.md has a test in this file',
   expect(dialogues.map(({ args }) => args.slice(0, 2).join(' '))).toEqual(['topic describe', 'group describe']);
 });
 
-test('`group describe` prints the documented output', { timeout: 60_000 }, async () => {
+test('group describe prints the documented output while the only member hangs', { timeout: 60_000 }, async () => {
   await post('/create-topic', { topic: 'test', partitions: 3 });
   await post('/produce', { topic: 'test', partition: 1, message: 'Hello World' });
 

@@ -8,7 +8,7 @@ import { codeBlocksOf } from '../support/pages.ts';
 import { runSuccessfully } from '../support/processes.ts';
 import { Cluster } from './cluster.ts';
 
-const [overview, reading, searching, groups, queueStart, worker, backoff, deadLetters, resend, administration, goals, typescript] =
+const [overview, reading, searching, groups, typescript, queueStart, worker, backoff, deadLetters, resend, administration, goals] =
   codeBlocksOf('docs/operating/http-api.md').filter(({ note }) => note === 'run by test/end-to-end/http-api.test.ts');
 
 let cluster: Cluster;
