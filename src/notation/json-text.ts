@@ -5,8 +5,8 @@
 import { allElements, type JsonStep } from './json-path.ts';
 import { endOfString, endOfValue, skipSpace } from './json-source.ts';
 
-/** A placeholder of the console's editor such as `{{n}}`, a bracket, a comma, a colon, the start of a string, or a number or literal. */
-const tokenStart = /\{\{\w+\}\}|[{}[\]:,"]|[^\s"{}[\]:,]+/g;
+/** A bracket, a comma, a colon, the start of a string, or a number or literal. */
+const tokenStart = /[{}[\]:,"]|[^\s"{}[\]:,]+/g;
 
 /**
  * Maximum depth of indentation. Deeper levels stay on one line. Otherwise, a value of 1 MB that contains only brackets would become many

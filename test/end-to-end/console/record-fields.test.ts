@@ -147,18 +147,18 @@ test.skipIf(!hasChromium)('a record with a schema is edited as JSON, and encoded
   await page.close();
 });
 
-test.skipIf(!hasChromium)('the editor points to a syntax error, and formats JSON with all digits and placeholders', async () => {
+test.skipIf(!hasChromium)('the editor points to a syntax error, and formats JSON with all digits', async () => {
   await client.createTopic({ name: 'typed', partitions: 1 });
   const page = await open('typed');
   await button(page, 'Send record').click();
   const value = page.getByRole('dialog').getByLabel('Value', { exact: true });
 
-  await value.fill('{"n":{{n}} "id":9007199254740993}');
+  await value.fill('{"n":12345 "id":9007199254740993}');
   await page.getByText('Line 1, column 12: expected a comma.').waitFor();
   await button(page, 'Go to the error').click();
   await page.keyboard.type(',"id"');
   await button(page, 'Format').click();
 
-  await expect.poll(() => value.inputValue()).toBe('{\n  "n": {{n}},\n  "id": 9007199254740993\n}');
+  await expect.poll(() => value.inputValue()).toBe('{\n  "n": 12345,\n  "id": 9007199254740993\n}');
   expect(browser.errors).toEqual([]);
 });

@@ -56,17 +56,17 @@ async function readRecords(topic: string): Promise<Pick<KafkaRecord, 'key' | 'va
     .sort((a, b) => (JSON.stringify(a.key) < JSON.stringify(b.key) ? -1 : 1));
 }
 
-test.skipIf(!hasChromium)('the form writes copies of a record with generated values, and reports invalid JSON first', async () => {
+test.skipIf(!hasChromium)('the form writes copies of a record, and reports invalid JSON first', async () => {
   await createTopic('copies');
   const page = await openRecords('copies');
   await page.getByRole('button', { name: 'Send record' }).click();
   const dialog = page.getByRole('dialog');
 
-  await dialog.getByLabel('Value', { exact: true }).fill('{"n": {{n}}, "id": "{{uuid}}"');
+  await dialog.getByLabel('Value', { exact: true }).fill('{"n": 1');
   await dialog.getByText('This is not JSON').waitFor();
   expect(await dialog.getByRole('button', { name: 'Send', exact: true }).isDisabled()).toBe(true);
-  await dialog.getByLabel('Value', { exact: true }).fill('{"n": {{n}}, "id": "{{uuid}}"}');
-  await dialog.getByLabel('Key', { exact: true }).fill('key-{{n}}');
+  await dialog.getByLabel('Value', { exact: true }).fill('{"n": 1}');
+  await dialog.getByLabel('Key', { exact: true }).fill('key');
   await dialog.getByRole('button', { name: 'Add header' }).click();
   await dialog.getByLabel('Name 1').fill('source');
   await dialog.getByLabel('Value 1', { exact: true }).fill('form');
@@ -78,10 +78,7 @@ test.skipIf(!hasChromium)('the form writes copies of a record with generated val
   await page.getByText('3 records.', { exact: true }).waitFor();
 
   const records = await readRecords('copies');
-  expect(records.map(({ key }) => key)).toEqual(['key-1', 'key-2', 'key-3']);
-  expect(records.map(({ value }) => JSON.parse(String(value)).n)).toEqual([1, 2, 3]);
-  expect(new Set(records.map(({ value }) => JSON.parse(String(value)).id)).size).toBe(3);
-  expect(records[0]!.headers).toEqual([['source', 'form']]);
+  expect(records).toEqual(Array(3).fill({ key: 'key', value: '{"n": 1}', headers: [['source', 'form']] }));
 });
 
 test.skipIf(!hasChromium)('after an error, the form writes only the records that are missing', async () => {
@@ -96,7 +93,7 @@ test.skipIf(!hasChromium)('after an error, the form writes only the records that
 
   await page.getByRole('button', { name: 'Send record' }).click();
   const dialog = page.getByRole('dialog');
-  await dialog.getByLabel('Value', { exact: true }).fill('{{n}}');
+  await dialog.getByLabel('Value', { exact: true }).fill('1');
   await dialog.getByLabel('Copies').fill('12000');
   await dialog.getByRole('button', { name: 'Send', exact: true }).click();
   await dialog.getByText('5,000 records written, but not record 5001: The disk is full.').waitFor();

@@ -2,7 +2,6 @@ import type { JSX } from 'preact';
 import { formatBytes } from '#notation';
 import { Field } from '../../../../components/field.tsx';
 import { changeFormat, type EditedBytes, type EditFormat } from './edited-bytes.ts';
-import { maskPlaceholders } from './placeholders.ts';
 import { TextEditor } from './text-editor.tsx';
 
 export interface BytesFieldProps {
@@ -17,8 +16,6 @@ export interface BytesFieldProps {
   readonly nullText?: string;
   /** Whether deleting the text makes the value null instead of empty. */
   readonly isNullIfEmpty?: boolean;
-  /** Whether JSON may contain placeholders such as `{{n}}`. */
-  readonly hasPlaceholders?: boolean;
   readonly hint?: string | undefined;
   readonly error?: string | undefined;
   onChange(value: EditedBytes): void;
@@ -58,7 +55,7 @@ export function BytesField(props: BytesFieldProps): JSX.Element {
             <TextEditor
               field={field}
               text={value.text}
-              json={value.format !== 'json' ? undefined : props.hasPlaceholders ? maskPlaceholders(value.text) : value.text}
+              isJson={value.format === 'json'}
               rows={rows}
               autofocus={autofocus}
               placeholder={value.format === 'null' ? nullText : undefined}

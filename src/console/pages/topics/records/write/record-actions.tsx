@@ -7,7 +7,6 @@ import type { ShownRecord } from '../shown-record.ts';
 
 const ResendDialog = lazy(() => import('./resend-dialog.tsx').then((module) => module.default));
 const SendDialog = lazy(() => import('./send-dialog.tsx').then((module) => module.default));
-const CommandDialog = lazy(() => import('./command-dialog.tsx').then((module) => module.default));
 
 export interface RecordActionsProps {
   /** Records of one topic. */
@@ -16,34 +15,27 @@ export interface RecordActionsProps {
   onSent(): void;
 }
 
-/** Buttons for what can be done with records. */
+/** Buttons that write records again. */
 export function RecordActions({ records, onSent }: RecordActionsProps): JSX.Element | null {
-  const [open, setOpen] = useState<'resend' | 'edit' | 'command'>();
+  const [open, setOpen] = useState<'resend' | 'edit'>();
   const mayWrite = useMayChange();
   const close = () => setOpen(undefined);
   const [first] = records;
-  if (first === undefined) return null;
+  if (first === undefined || !mayWrite) return null;
   return (
     <>
-      {mayWrite && (
-        <button type="button" onClick={() => setOpen('resend')}>
-          <Icon name="send" />
-          Resend
-        </button>
-      )}
-      {mayWrite && records.length === 1 && (
+      <button type="button" onClick={() => setOpen('resend')}>
+        <Icon name="send" />
+        Resend
+      </button>
+      {records.length === 1 && (
         <button type="button" onClick={() => setOpen('edit')}>
           <Icon name="edit" />
           Edit and resend
         </button>
       )}
-      <button type="button" onClick={() => setOpen('command')}>
-        <Icon name="command" />
-        Copy as command
-      </button>
       {open === 'resend' && <ResendDialog records={records} onSent={onSent} onClose={close} />}
       {open === 'edit' && <SendDialog topic={first.topic} original={first} onSent={onSent} onClose={close} />}
-      {open === 'command' && <CommandDialog records={records} onClose={close} />}
     </>
   );
 }

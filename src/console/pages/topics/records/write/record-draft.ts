@@ -2,7 +2,6 @@ import { indentJson } from '#notation';
 import type { ShownRecord } from '../shown-record.ts';
 import { type EditedBytes, editBytes, findError, toBytes } from './edited-bytes.ts';
 import type { NewRecord, ValueSchema } from './new-record.ts';
-import { fillPlaceholders, hasPlaceholders, maskPlaceholders } from './placeholders.ts';
 
 export const maxCopies = 100_000;
 
@@ -17,14 +16,12 @@ export interface RecordDraft {
   readonly partition: string;
   readonly timestamp: string;
   readonly copies: string;
-  /** Whether placeholders such as `{{n}}` are replaced. A record that is sent again may contain them as its own text. */
-  readonly fillsPlaceholders: boolean;
 }
 
 export function newDraft(topic: string): RecordDraft {
   const value: EditedBytes = { format: 'json', text: '' };
   const key: EditedBytes = { format: 'null', text: '' };
-  return { topic, key, value, headers: [], partition: '', timestamp: '', copies: '1', fillsPlaceholders: true };
+  return { topic, key, value, headers: [], partition: '', timestamp: '', copies: '1' };
 }
 
 /** The value of a record as JSON, and the schema that has decoded it. */
@@ -40,7 +37,6 @@ export function draftOf({ key, value, headers }: ShownRecord, topic: string, dec
     value: decoded === undefined ? editBytes(value) : { format: 'json', text: indentJson(decoded.json), bytes: value! },
     ...(decoded !== undefined && { valueSchema: decoded.schema }),
     headers: headers.map(([name, content]) => ({ name, value: editBytes(content) })),
-    fillsPlaceholders: false,
   };
 }
 
@@ -48,16 +44,15 @@ export function draftOf({ key, value, headers }: ShownRecord, topic: string, dec
 export type DraftErrors = Readonly<Partial<Record<string, string>>>;
 
 export function findErrors(draft: RecordDraft): DraftErrors {
-  const filled = fill(draft, maskPlaceholders);
   const errors: Record<string, string | undefined> = {
     topic: draft.topic === '' ? 'Enter the name of a topic.' : undefined,
-    key: findError(filled.key),
-    value: findError(filled.value),
+    key: findError(draft.key),
+    value: findError(draft.value),
     partition: findNumberError(draft.partition, Number.MAX_SAFE_INTEGER),
     timestamp: draft.timestamp !== '' && Number.isNaN(Date.parse(draft.timestamp)) ? 'This is not a time.' : undefined,
     copies: draft.copies === '' || draft.copies === '0' ? 'Enter at least 1.' : findNumberError(draft.copies, maxCopies),
   };
-  for (const [index, header] of filled.headers.entries()) errors[index] = findError(header.value);
+  for (const [index, header] of draft.headers.entries()) errors[index] = findError(header.value);
   return Object.fromEntries(Object.entries(errors).filter(([, error]) => error !== undefined));
 }
 
@@ -65,33 +60,18 @@ function findNumberError(text: string, max: number): string | undefined {
   return text === '' || (/^\d+$/.test(text) && Number(text) <= max) ? undefined : `Enter a whole number up to ${max}.`;
 }
 
-/** Creates the copies of a record one by one, so that many copies need little memory. */
+/** Repeats the record once for each copy. */
 export function* recordsOf(draft: RecordDraft): Generator<NewRecord, void, undefined> {
-  for (let n = 1; n <= Number(draft.copies); n++) {
-    const { topic, key, value, headers, partition, timestamp } = fill(draft, (text) => fillPlaceholders(text, n));
-    yield {
-      topic,
-      key: toBytes(key),
-      value: toBytes(value),
-      // A value that was not changed keeps its bytes.
-      valueSchema: value.format === 'json' && value.bytes === undefined ? draft.valueSchema : undefined,
-      headers: headers.map((header): [string, Uint8Array | null] => [header.name, toBytes(header.value)]),
-      partition: partition === '' ? undefined : Number(partition),
-      timestamp: timestamp === '' ? undefined : Date.parse(timestamp),
-    };
-  }
-}
-
-function fill(draft: RecordDraft, replace: (text: string) => string): RecordDraft {
-  if (!draft.fillsPlaceholders) return draft;
-  const fillBytes = (edited: EditedBytes): EditedBytes => {
-    if ((edited.format !== 'json' && edited.format !== 'text') || !hasPlaceholders(edited.text)) return edited;
-    return { format: edited.format, text: replace(edited.text) };
+  const { topic, key, value, headers, partition, timestamp } = draft;
+  const record: NewRecord = {
+    topic,
+    key: toBytes(key),
+    value: toBytes(value),
+    // A value that was not changed keeps its bytes.
+    valueSchema: value.format === 'json' && value.bytes === undefined ? draft.valueSchema : undefined,
+    headers: headers.map((header) => [header.name, toBytes(header.value)]),
+    partition: partition === '' ? undefined : Number(partition),
+    timestamp: timestamp === '' ? undefined : Date.parse(timestamp),
   };
-  return {
-    ...draft,
-    key: fillBytes(draft.key),
-    value: fillBytes(draft.value),
-    headers: draft.headers.map(({ name, value }) => ({ name, value: fillBytes(value) })),
-  };
+  for (let copy = 0; copy < Number(draft.copies); copy++) yield record;
 }

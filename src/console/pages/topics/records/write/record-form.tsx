@@ -1,18 +1,9 @@
 import './write.css';
 import type { JSX } from 'preact';
-import { Choice } from '../../../../components/choice.tsx';
 import { TextField } from '../../../../components/field.tsx';
 import { BytesField } from './bytes-field.tsx';
 import type { EditedBytes } from './edited-bytes.ts';
-import { placeholders } from './placeholders.ts';
 import { type DraftErrors, maxCopies, type RecordDraft } from './record-draft.ts';
-
-const placeholderHelp = Object.entries(placeholders).map(([name, meaning], index) => (
-  <span key={name}>
-    {index === 0 ? 'Replace ' : ', '}
-    <code>{`{{${name}}}`}</code> with {meaning}
-  </span>
-));
 
 const valueFormats = { json: 'JSON', text: 'Text', hex: 'Hex', file: 'File', null: 'Tombstone' };
 const keyFormats = { text: 'Text', hex: 'Hex', null: 'No key' };
@@ -37,7 +28,6 @@ export function RecordForm({ draft, errors, onChange }: RecordFormProps): JSX.El
         formats={valueFormats}
         rows={8}
         autofocus
-        hasPlaceholders={draft.fillsPlaceholders}
         nullText="null: deletes the key in a compacted topic"
         hint={draft.valueSchema && draft.value.format === 'json' ? `The server encodes it with schema ${draft.valueSchema.id}.` : undefined}
         error={valueError}
@@ -82,7 +72,6 @@ export function RecordForm({ draft, errors, onChange }: RecordFormProps): JSX.El
           onChange={(copies) => set({ copies })}
         />
       </div>
-      <Choice label={placeholderHelp} isChosen={draft.fillsPlaceholders} onChange={(fillsPlaceholders) => set({ fillsPlaceholders })} />
     </>
   );
 }

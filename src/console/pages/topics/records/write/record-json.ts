@@ -3,7 +3,7 @@ import { decodeText, encodeText, fromBase64, toBase64 } from '../../../../decode
 import type { ShownRecord } from '../shown-record.ts';
 import type { NewRecord } from './new-record.ts';
 
-export const recordJson = new RecordJson<Uint8Array>({
+const recordJson = new RecordJson<Uint8Array>({
   encodeText,
   decodeText,
   toBase64,
@@ -17,7 +17,7 @@ export const recordJson = new RecordJson<Uint8Array>({
 });
 
 /** Embeds a JSON value, so that tools such as jq can read it, unless that would lose its line breaks or the white space around it. */
-export function losslessFormatOf(value: Uint8Array | null): ValueFormat {
+function losslessFormatOf(value: Uint8Array | null): ValueFormat {
   return value !== null && /^\s|\s$|[\r\n]/.test(decodeText(value) ?? '') ? 'text' : 'json';
 }
 

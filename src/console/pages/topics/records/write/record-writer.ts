@@ -1,9 +1,8 @@
 import { KafkaHttpError } from '#http/client/index.ts';
 import { api } from '../../../../api.ts';
-import { decodeText, toBase64 } from '../../../../decode/bytes.ts';
+import { decodeText, toBase64, toHex } from '../../../../decode/bytes.ts';
 import { formatCountOf } from '../../../../format.ts';
 import { type NewRecord, sizeOf } from './new-record.ts';
-import { randomUuid } from './placeholders.ts';
 import { postRecords } from './post-records.ts';
 
 /** Maximum size of a request. With an Idempotency-Key, its records for a partition must fit into one batch. */
@@ -64,7 +63,7 @@ export class RecordWriter {
       records.push(next);
       this.#next = undefined;
     }
-    return { idempotencyKey: randomUuid(), records };
+    return { idempotencyKey: randomKey(), records };
   }
 
   async #send({ idempotencyKey, records }: Request, signal: AbortSignal | undefined): Promise<void> {
@@ -105,4 +104,9 @@ export class RecordWriter {
 function toJsonWithSchema({ topic: _, value, ...others }: NewRecord): string {
   const json = JSON.stringify(others, (_, each) => (each instanceof Uint8Array ? { base64: toBase64(each) } : each));
   return `{"value":${decodeText(value!)},${json.slice(1)}`;
+}
+
+/** Creates an idempotency key. Does not use `crypto.randomUUID`, which pages over plain HTTP from another machine lack. */
+function randomKey(): string {
+  return toHex(crypto.getRandomValues(new Uint8Array(16)), '');
 }

@@ -95,7 +95,7 @@ function usePart(topic: string, part: RecordPart, chosen: VersionName | undefine
             <TextEditor
               field={field}
               text={text}
-              json={data && text}
+              isJson={data !== undefined}
               rows={data === undefined ? 1 : Math.min(indentJson(data.json).split('\n').length + 1, 14)}
               placeholder={part === 'key' ? 'No key' : 'No value (tombstone)'}
               onChange={setText}

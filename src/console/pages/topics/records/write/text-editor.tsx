@@ -11,8 +11,7 @@ const context = 30;
 export interface TextEditorProps {
   readonly field: FieldAttributes;
   readonly text: string;
-  /** The text as JSON: itself, or a copy of the same length without placeholders. Undefined if the text is not meant to be JSON. */
-  readonly json: string | undefined;
+  readonly isJson: boolean;
   readonly rows: number;
   readonly autofocus?: boolean;
   readonly placeholder?: string | undefined;
@@ -20,9 +19,9 @@ export interface TextEditorProps {
 }
 
 /** A text area that can format JSON, and shows where its first syntax error is. The `Field` around it shows the message. */
-export function TextEditor({ field, text, json, onChange, ...attributes }: TextEditorProps): JSX.Element {
+export function TextEditor({ field, text, isJson, onChange, ...attributes }: TextEditorProps): JSX.Element {
   const area = useRef<HTMLTextAreaElement>(null);
-  const error = useMemo(() => (json === undefined ? undefined : findSyntaxError(json)), [json]);
+  const error = useMemo(() => (isJson ? findSyntaxError(text) : undefined), [isJson, text]);
   const { offset = 0, length = 0 } = error ?? {};
   const end = offset + Math.min(length, context);
   const goToError = () => {
@@ -41,7 +40,7 @@ export function TextEditor({ field, text, json, onChange, ...attributes }: TextE
         value={text}
         onInput={({ currentTarget }) => onChange(currentTarget.value)}
       />
-      {json !== undefined && (
+      {isJson && (
         <div>
           <button type="button" class="plain" disabled={error !== undefined} onClick={() => onChange(indentJson(text))}>
             Format
