@@ -2,14 +2,13 @@ import { isJsonStructure } from '#notation';
 import { api } from '../api.ts';
 import { decodeText, toBase64, toHex } from './bytes.ts';
 import { DecodeQueue } from './decode-queue.ts';
-import type { Decode, Decoded } from './decoded.ts';
-import type { RecordPart, UploadedSchema } from './uploaded-schema.ts';
+import type { Decode, Decoded, RecordPart } from './decoded.ts';
 
 /**
  * How keys or values are shown. `auto` uses the schema registry if the record names a schema, and otherwise shows UTF-8 as text and other
- * bytes as hexadecimal digits.
+ * bytes as hexadecimal digits. `protobuf` also decodes records without a schema, with field numbers as names.
  */
-export const decodeFormats = { auto: 'Automatic', json: 'JSON', text: 'Text', hex: 'Hex', avro: 'Avro', protobuf: 'Protobuf' } as const;
+export const decodeFormats = { auto: 'Automatic', json: 'JSON', text: 'Text', hex: 'Hex', protobuf: 'Protobuf' } as const;
 
 export type DecodeFormat = keyof typeof decodeFormats;
 
@@ -17,33 +16,26 @@ export interface DecodeOptions {
   readonly topic: string;
   readonly part: RecordPart;
   readonly format: DecodeFormat;
-  readonly uploaded: UploadedSchema | undefined;
   readonly hasRegistry: boolean;
 }
 
 /** A zero byte and the id of a schema. */
 const idPrefixLength = 5;
 
-export function createDecode({ topic, part, format, uploaded, hasRegistry }: DecodeOptions): Decode {
+export function createDecode({ topic, part, format, hasRegistry }: DecodeOptions): Decode {
   if (format === 'json' || format === 'text' || format === 'hex') return (bytes) => decodePlain(bytes, format);
-  const own = uploaded?.type.toLowerCase() === format ? uploaded : undefined;
-  const schema = own && { type: own.type, text: own.schema, ...(own.message !== undefined && { message: own.message }) };
-  const withSchema = new DecodeQueue(api, { topic, part, ...(schema !== undefined && { schema }) });
+  const withSchema = new DecodeQueue(api, { topic, part });
   const withoutSchema = new DecodeQueue(api, { topic, part, schema: { type: 'PROTOBUF' } });
-  const decodeLocally = (bytes: Uint8Array): Decoded => ({
-    ...decodePlain(bytes, 'auto'),
-    problem: format === 'avro' ? 'Avro needs a schema. Upload an .avsc file.' : undefined,
-  });
   return (bytes, header) => {
     const hasId = bytes.length >= idPrefixLength && bytes[0] === 0 && bytes.subarray(1, idPrefixLength).some((byte) => byte !== 0);
-    const hasSchema = own !== undefined || (hasRegistry && (hasId || header !== null));
-    if (!hasSchema && format !== 'protobuf') return decodeLocally(bytes);
+    const hasSchema = hasRegistry && (hasId || header !== null);
+    if (!hasSchema && format !== 'protobuf') return decodePlain(bytes, 'auto');
     return (hasSchema ? withSchema : withoutSchema)
       .decode({ base64: toBase64(bytes), ...(header !== null && { header: toBase64(header) }) })
       .then(
         ({ json, schemaId, error }) => {
           if (json !== undefined) return { text: json, schemaId };
-          if (error === undefined) return decodeLocally(bytes);
+          if (error === undefined) return decodePlain(bytes, 'auto');
           return { ...decodePlain(bytes, 'auto'), schemaId, [format === 'auto' && schemaId === undefined ? 'remark' : 'problem']: error };
         },
         (error: Error) => ({ ...decodePlain(bytes, 'auto'), problem: `Could not decode the data. ${error.message}` }),

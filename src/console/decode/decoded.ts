@@ -13,8 +13,10 @@ export interface Decoded {
 /** Returns a promise only if the server must decode the bytes. It never rejects. @param header the record header with the GUID of the schema */
 export type Decode = (bytes: Uint8Array, header: Uint8Array | null) => Decoded | Promise<Decoded>;
 
+export type RecordPart = 'key' | 'value';
+
 export interface PartDecoder {
-  readonly part: 'key' | 'value';
+  readonly part: RecordPart;
   /** Name of the record header that can contain the GUID of the schema. */
   readonly headerName: string;
   readonly decode: Decode;

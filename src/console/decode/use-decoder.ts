@@ -2,30 +2,25 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import { useParameter } from '../router.tsx';
 import { useFeature } from '../server.ts';
 import { createDecode, type DecodeFormat, decodeFormats } from './decode.ts';
-import type { PartDecoder } from './decoded.ts';
-import { type RecordPart, type UploadedSchema, useUploadedSchema } from './uploaded-schema.ts';
+import type { PartDecoder, RecordPart } from './decoded.ts';
 
-export { type DecodeFormat, decodeFormats } from './decode.ts';
 export type { Decoded } from './decoded.ts';
 
 export interface Decoder extends PartDecoder {
   readonly topic: string;
   readonly format: DecodeFormat;
   setFormat(format: DecodeFormat): void;
-  readonly uploaded: UploadedSchema | undefined;
 }
 
-/** Decodes the values or keys of a topic. The link to the page contains the format. The result changes with the format and the schema. */
+/** Decodes the values or keys of a topic. The link to the page contains the format. The result changes with the format. */
 export function useDecoder(topic: string, part: RecordPart = 'value'): Decoder {
   const hasRegistry = useFeature('schemas');
-  const uploaded = useUploadedSchema(topic, part);
-  const initial = uploaded === undefined ? 'auto' : (uploaded.type.toLowerCase() as DecodeFormat);
-  const [name, setFormat] = useParameter(part === 'key' ? 'keyFormat' : 'format', initial);
+  const [name, setFormat] = useParameter(part === 'key' ? 'keyFormat' : 'format', 'auto');
   const format = Object.hasOwn(decodeFormats, name) ? (name as DecodeFormat) : 'auto';
   return useMemo(() => {
-    const options = { topic, part, format, uploaded };
+    const options = { topic, part, format };
     return { ...options, setFormat, headerName: `__${part}_schema_id`, decode: createDecode({ ...options, hasRegistry }) };
-  }, [topic, part, format, setFormat, uploaded, hasRegistry]);
+  }, [topic, part, format, setFormat, hasRegistry]);
 }
 
 /** The value of a promise, or undefined until it has resolved. The component then renders again. */

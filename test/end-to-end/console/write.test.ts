@@ -250,7 +250,7 @@ test.skipIf(!hasChromium)('a value with a schema id is decoded with the schema o
   expect(await page.getByLabel('Value', { exact: true }).innerText()).toBe('{\n  "item": "<b>tea</b>",\n  "count": 2\n}');
 });
 
-test.skipIf(!hasChromium)('the browser remembers an uploaded .proto file for the values of a topic', async () => {
+test.skipIf(!hasChromium)('Protobuf without a schema is shown with field numbers as names', async () => {
   await createTopic('protobuf');
   await client.writeRecords({ topic: 'protobuf', partition: 0, records: [{ value: Uint8Array.of(0x0a, 3, 0x74, 0x65, 0x61, 0x10, 2) }] });
   const page = await openRecords('protobuf', '/0/0');
@@ -258,15 +258,7 @@ test.skipIf(!hasChromium)('the browser remembers an uploaded .proto file for the
 
   await page.getByLabel('Format of the value').selectOption('protobuf');
   await until(async () => (await value.innerText()).includes('"1": "tea"'), { forMs: 10_000 });
-  await page.getByRole('button', { name: 'Upload schema' }).click();
-  const buffer = Buffer.from('message Order { string item = 1; int32 count = 2; }');
-  await page.getByLabel('File').setInputFiles({ name: 'order.proto', mimeType: 'text/plain', buffer });
   expect(await findAccessibilityProblems(page)).toEqual([]);
-  await page.getByRole('button', { name: 'Save' }).click();
-  await until(async () => (await value.innerText()).includes('"item": "tea"'), { forMs: 10_000 });
-
-  await page.goto(cluster.url(1, '/console/topics/protobuf/records/0/0'));
-  await until(async () => (await value.innerText()).includes('"count": 2'), { forMs: 10_000 });
 });
 
 test.skipIf(!hasChromium)('no script has failed, and the Content-Security-Policy was never violated', () => {

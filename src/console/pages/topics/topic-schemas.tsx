@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useLoad } from '../../api.ts';
-import type { RecordPart } from '../../decode/uploaded-schema.ts';
+import type { RecordPart } from '../../decode/decoded.ts';
 import { registry } from '../../registry.ts';
 import { Link, pathOf } from '../../router.tsx';
 import { useFeature } from '../../server.ts';

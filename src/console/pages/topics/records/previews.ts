@@ -33,7 +33,7 @@ export function previewOf(record: KafkaRecord, decoder: Decoder): PendingPreview
   const content = record[decoder.part] as Bytes;
   const header = toBytes(record.headers.findLast(([name]) => name === decoder.headerName)?.[1] ?? null);
   // A schema needs all bytes.
-  const mayHaveSchema = header !== null || decoder.format === 'avro' || decoder.format === 'protobuf';
+  const mayHaveSchema = header !== null || decoder.format === 'protobuf';
   const isText = typeof content === 'string' && !content.startsWith('\0') && !mayHaveSchema;
   const bytes = toBytes(isText ? content.slice(0, checkedLength) : content);
   if (bytes === null) return undefined;

@@ -8,7 +8,7 @@ import { Icon } from '../../../components/icon.tsx';
 import { type FieldActions, JsonView, LongCode } from '../../../components/json/json-view.tsx';
 import { notify } from '../../../components/toasts.tsx';
 import { decodeText, toHex } from '../../../decode/bytes.ts';
-import { FormatSelect } from '../../../decode/format-select.tsx';
+import { type DecodeFormat, decodeFormats } from '../../../decode/decode.ts';
 import { type Decoder, useResolved } from '../../../decode/use-decoder.ts';
 import { formatTime } from '../../../format.ts';
 import { Link, navigate, useLocation } from '../../../router.tsx';
@@ -163,7 +163,17 @@ function Content({ title, record, decoder }: ContentProps): JSX.Element {
                 Filter by key
               </button>
             )}
-            <FormatSelect decoder={decoder} />
+            <select
+              aria-label={`Format of the ${part}`}
+              value={format}
+              onChange={({ currentTarget }) => decoder.setFormat(currentTarget.value as DecodeFormat)}
+            >
+              {Object.entries(decodeFormats).map(([name, title]) => (
+                <option key={name} value={name}>
+                  {title}
+                </option>
+              ))}
+            </select>
             <CopyButton
               label={`Copy ${title.toLowerCase()}`}
               text={() => (!isRaw && isJsonStructure(text) ? indentJson(readableJson(text)) : text)}

@@ -5,7 +5,7 @@ import { api, isNotFound, useLoad } from '../../../../api.ts';
 import { Dialog } from '../../../../components/dialog.tsx';
 import { Field, SelectField } from '../../../../components/field.tsx';
 import { notify } from '../../../../components/toasts.tsx';
-import type { RecordPart } from '../../../../decode/uploaded-schema.ts';
+import type { RecordPart } from '../../../../decode/decoded.ts';
 import type { VersionName } from '../../../../registry.ts';
 import { findSyntaxError } from './json-syntax.ts';
 import { postRecords } from './post-records.ts';
