@@ -173,7 +173,7 @@ export class BrokerAuthenticator {
     const { brokerId, credentials } = this.#options;
     const created = new Set(secretHashes.filter((hash) => credentials.receiverOf(hash) !== undefined));
     const confirmed: string[] = [];
-    for (const hash of created) if (receiver === undefined || (await this.#hasSent(hash, receiver))) confirmed.push(hash);
+    for (const hash of created) if (await this.#hasSent(hash, receiver)) confirmed.push(hash);
     return encodeBrokerMessage({ brokerId, confirmed });
   }
 
@@ -296,7 +296,7 @@ export class BrokerAuthenticator {
    * Asks a member of the cluster at its IP address. Kubernetes may publish its name only after it is ready, and it needs the others for that.
    * This grants nothing new: without `requiresKnownAddress`, the claim could have named the IP address itself.
    */
-  async #confirmsWithoutName({ address, listensOn = address, secret }: BrokerClaim, peer: Peer, remote: Address): Promise<boolean> {
+  async #confirmsWithoutName({ listensOn, secret }: BrokerClaim, peer: Peer, remote: Address): Promise<boolean> {
     // A new broker with a mistyped name must not join, because nobody could reach it.
     if (peer.id === 'anyone' || this.#options.requiresKnownAddress || this.#questions.pendingAddresses >= maxPendingAddresses) return false;
     const isSpecific = isIpAddress(listensOn.host) && !['0.0.0.0', '::'].includes(listensOn.host);

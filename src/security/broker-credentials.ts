@@ -40,7 +40,7 @@ export class BrokerCredentials implements SaslClient {
    * Sets the address at which other brokers can ask this broker about its claims. Call this before the first connection.
    * @param listensOn where they can ask while the advertised name does not resolve
    */
-  advertise(address: Address, listensOn?: Address): void {
+  advertise(address: Address, listensOn = address): void {
     this.#listensOn = listensOn;
     this.#advertised = address;
   }
@@ -82,7 +82,7 @@ export class BrokerCredentials implements SaslClient {
       this.#receivers.set(hashSecret(secret), broker);
     }
     const logins = Object.fromEntries(Array.from(this.logins, ([listener, { sasl }]) => [listener, sasl.mechanism]));
-    return encodeBrokerMessage({ brokerId, address: this.advertised, listensOn: this.#listensOn, secret, logins });
+    return encodeBrokerMessage({ brokerId, address: this.advertised, listensOn: this.#listensOn!, secret, logins });
   }
 
   /**

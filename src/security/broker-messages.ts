@@ -13,8 +13,8 @@ export interface BrokerName {
 export interface BrokerClaim extends BrokerName {
   /** Random secret of the connecting broker. It uses a different secret for each address. */
   readonly secret: string;
-  /** The host and port on which the connecting broker listens. The host may be a wildcard. Older brokers do not send it. */
-  readonly listensOn?: Address | undefined;
+  /** The host and port on which the connecting broker listens. The host may be a wildcard. */
+  readonly listensOn: Address;
   /** The SASL mechanism with which the connecting broker can log in, by listener name. */
   readonly logins: Readonly<Record<string, string>>;
 }
@@ -27,8 +27,8 @@ export interface LoginRequest {
 
 /** Asks the broker at an address which of these secrets it has sent to the receiver. Contains only their hashes. */
 export interface ClaimQuestion {
-  /** The broker that has received the secrets, and asks. Older brokers do not send it. */
-  readonly receiver: BrokerName | undefined;
+  /** The broker that has received the secrets, and asks. */
+  readonly receiver: BrokerName;
   readonly secretHashes: readonly string[];
 }
 
@@ -61,17 +61,18 @@ export function decodeBrokerMessage(bytes: Buffer): BrokerClaim | ClaimQuestion 
     brokerId,
     secret,
     address,
-    listensOn,
+    listensOn = address,
     logins = {},
   } = parseObject(bytes);
-  if (isTextArray(secretHashes) && (receiver === undefined || isBrokerName(receiver))) return { secretHashes, receiver };
+  if (isTextArray(secretHashes) && isBrokerName(receiver)) return { secretHashes, receiver };
   if (typeof joinToken === 'string' && typeof publicKey === 'string' && isTextArray(hosts)) {
     const ids = { brokerId: isBrokerId(brokerId) ? brokerId : undefined, clusterId: typeof clusterId === 'string' ? clusterId : undefined };
     return { joinToken, hosts, publicKey, ...ids };
   }
-  if (!isBrokerId(brokerId) || !isSecret(secret) || !isAddress(address) || !isTextRecord(logins)) throw invalidMessage();
-  const claim = { brokerId, secret, address: { host: address.host, port: address.port }, logins };
-  return isAddress(listensOn) ? { ...claim, listensOn: { host: listensOn.host, port: listensOn.port } } : claim;
+  if (!isBrokerId(brokerId) || !isSecret(secret) || !isAddress(address) || !isAddress(listensOn) || !isTextRecord(logins))
+    throw invalidMessage();
+  const copyOf = ({ host, port }: Address) => ({ host, port });
+  return { brokerId, secret, address: copyOf(address), listensOn: copyOf(listensOn), logins };
 }
 
 /** @throws KafkaError SASL_AUTHENTICATION_FAILED */

@@ -29,7 +29,7 @@ export function addressErrorOf(error: unknown): AddressError | undefined {
 
 /** Describes a response to ApiVersions with REBOOTSTRAP_REQUIRED. */
 export function wrongBrokerError({ id, address }: Peer, lookup: HostLookup | undefined, { responder }: ApiVersionsResponse): AddressError {
-  // Older brokers do not say who they are.
+  // The field `responder` is our extension, so a broker of Apache Kafka does not send it.
   const who =
     responder.nodeId < 0 ? 'another broker' : `broker ${responder.nodeId}${responder.isOtherCluster ? ' of another cluster' : ''}`;
   const resolved = resolvedAddresses(lookup);

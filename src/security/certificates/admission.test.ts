@@ -67,7 +67,7 @@ function connect(chain?: string, protocol = 'SASL_SSL'): ClientConnection {
 }
 
 async function claim(brokerId: number, connection: ClientConnection) {
-  const message = encodeBrokerMessage({ logins: { SASL_SSL: 'PLAIN' }, brokerId, address, secret: 'x'.repeat(43) });
+  const message = encodeBrokerMessage({ logins: { SASL_SSL: 'PLAIN' }, brokerId, address, listensOn: address, secret: 'x'.repeat(43) });
   await authenticator.authenticate(message, connection);
   return connection.principal;
 }

@@ -376,8 +376,7 @@ class Inspection {
     const isUnusable = (name: string) => {
       const suffix = [...derivedSuffixes, '.snapshot'].find((each) => name.endsWith(each));
       const offset = suffix === undefined ? undefined : offsetOfFileName(name, suffix);
-      // Earlier versions have noted offset gaps in files.
-      if (offset === undefined) return name.endsWith('.gap');
+      if (offset === undefined) return false;
       return suffix === '.snapshot' ? !snapshots.includes(offset) : !bases.has(offset);
     };
     const files = names.filter(isUnusable).map((name) => `${directory}/${name}`);
