@@ -1,6 +1,5 @@
 import { queueMicrotask, type Scheduler } from '#platform';
-import { LoginBudget } from './login-budget.ts';
-import { UnreadResponses } from './unread-responses.ts';
+import { EvictingAccount } from './evicting-account.ts';
 
 /** Requests up to this size are read even if the memory budget is used up, so that small requests always get through. */
 export const smallRequestBytes = 64 * 1024;
@@ -23,12 +22,15 @@ export class MemoryBudget {
   readonly decoded: MemoryAccount;
   /** Kafka responses, from reading the records until the client has received them. */
   readonly responses: MemoryAccount;
-  /** Closes connections if their responses take twice as much memory as `responses` allows. */
-  readonly unread: UnreadResponses;
+  /**
+   * Closes connections if their responses take twice as much memory as `responses` allows. A Fetch reserves its memory first, but the size
+   * of other responses is known only when they exist.
+   */
+  readonly unread: EvictingAccount;
   /** Bodies of HTTP requests and responses. */
   readonly http: MemoryAccount;
   /** Kafka requests and responses of connections that have not logged in. They count towards no account. */
-  readonly logins: LoginBudget;
+  readonly logins: EvictingAccount;
   /** Decompression and recompression, in addition to {@link limitBytes}. This work holds request memory, so it must not wait for that. */
   readonly decompression: MemoryAccount;
 
@@ -38,9 +40,9 @@ export class MemoryBudget {
     this.requests = new MemoryAccount(limitBytes / 2, scheduler);
     this.decoded = new MemoryAccount(limitBytes / 4, scheduler);
     this.responses = new MemoryAccount(limitBytes / 4, scheduler);
-    this.unread = new UnreadResponses(limitBytes / 2);
+    this.unread = new EvictingAccount('unread', limitBytes / 2);
     this.http = new MemoryAccount(limitBytes / 4, scheduler);
-    this.logins = new LoginBudget(limitBytes / 16);
+    this.logins = new EvictingAccount('logins', limitBytes / 16);
     this.decompression = new MemoryAccount(Math.max(limitBytes, minDecompressionBytes), scheduler);
   }
 }

@@ -3,19 +3,18 @@ import { type Address, type Clock, type Connection, freeMemory, type Logger, typ
 import type { ClientConnection, HttpSocket, RawResponse, ResponseOrPromise } from './client-connection.ts';
 import { type ConnectionState, ConnectionTimeouts } from './connection-timeouts.ts';
 import { DecodedMemory } from './decoded-memory.ts';
+import type { EvictingAccountName, MemoryHolder } from './evicting-account.ts';
 import { FrameError, FrameSplitter } from './frame-splitter.ts';
 import type { ServerLimits } from './limits.ts';
 import { type ListenerSecurity, usesSasl, usesTls } from './listener-security.ts';
 import type { ListenerTls } from './listener-tls.ts';
 import { certificateLogin, type LiveLogin } from './live-login.ts';
-import type { Stranger } from './login-budget.ts';
 import { type MemoryBudget, smallRequestBytes } from './memory-budget.ts';
 import { anonymous, brokerIdOf, type Principal } from './principal.ts';
 import { explainRefusedProtocol, httpsRequired, tlsRequired } from './refused-protocol.ts';
 import type { RequestCounts } from './request-counts.ts';
 import { type QueuedResponse, ResponseQueue } from './response-queue.ts';
 import { detectProtocol, type WireProtocol } from './sniff.ts';
-import type { Recipient } from './unread-responses.ts';
 
 /** Minimum size of a request header: API key, API version and correlation id. */
 const minRequestBytes = 8;
@@ -50,7 +49,7 @@ export interface ServerConnectionOwner {
  * the responses in the order of the requests. While this limit is reached, the server does not read from the connection, so that the client
  * gets backpressure.
  */
-export class ServerConnection implements ClientConnection, Stranger, Recipient {
+export class ServerConnection implements ClientConnection, MemoryHolder {
   readonly id: number;
   principal: Principal = anonymous;
   readonly remote: Address;
@@ -85,7 +84,7 @@ export class ServerConnection implements ClientConnection, Stranger, Recipient {
   #cancelReservation: (() => void) | undefined;
   /** Response bytes that the client has not received yet, as counted in the memory budget. */
   #unsentBytes = 0;
-  /** `#unsentBytes` and the responses that wait for an earlier one, as counted in `UnreadResponses`. */
+  /** `#unsentBytes` and the responses that wait for an earlier one, as counted in `MemoryBudget.unread`. */
   #unreadBytes = 0;
   /** Undefined until the first request with long lists. */
   #decoded: DecodedMemory | undefined;
@@ -211,20 +210,12 @@ export class ServerConnection implements ClientConnection, Stranger, Recipient {
     return this.#waitsForTurn;
   }
 
-  evict(heldBytes: number): void {
-    this.#owner.logClientError('login', this, `holds ${heldBytes} bytes before its login, and memory is scarce; closing the connection`);
+  evict(account: EvictingAccountName, heldBytes: number): void {
+    const isLogin = account === 'logins';
+    const reason = isLogin ? `holds ${heldBytes} bytes before its login` : `has not read ${heldBytes} bytes of responses`;
+    this.#owner.logClientError(isLogin ? 'login' : 'stalled', this, `${reason}, and memory is scarce; closing the connection`);
     this.#isEnding = true;
-    this.#splitter.clear();
-    this.destroy();
-  }
-
-  dropResponses(heldBytes: number): void {
-    this.#owner.logClientError(
-      'stalled',
-      this,
-      `has not read ${heldBytes} bytes of responses, and memory is scarce; closing the connection`,
-    );
-    this.#isEnding = true;
+    if (isLogin) this.#splitter.clear();
     this.destroy();
   }
 
