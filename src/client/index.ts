@@ -88,7 +88,6 @@ export {
   type ResetTarget,
 } from './groups/reset.ts';
 export { findTopicGroups } from './groups/topic-groups.ts';
-export { createLeaderLink } from './leader-link.ts';
 export {
   lookUpTopic,
   refreshLeaders,
@@ -106,9 +105,9 @@ export {
 } from './metadata.ts';
 export { partitionForRecordKey } from './partitioner.ts';
 export { CopyRejected, ExactCopy } from './producer/exact-copy.ts';
-export { PartitionWriter, type ProducerIdentity } from './producer/partition-writer.ts';
+export { createWriter, newIdentity, PartitionWriter, type ProducerIdentity } from './producer/partition-writer.ts';
 export { Partitioner } from './producer/partitioner.ts';
-export { newIdentity, Producer } from './producer/producer.ts';
+export { Producer } from './producer/producer.ts';
 export { estimateRecordSize } from './producer/record-size.ts';
 export { maxBatchBytes, maxBatchRecords, SharedWriter, type WriteSeries } from './producer/shared-writer.ts';
 export { readMetadata } from './read-metadata.ts';

@@ -1,10 +1,8 @@
 import {
   type Cluster,
-  createLeaderLink,
+  createWriter,
   type KnownTopic,
   lookUpTopic,
-  newIdentity,
-  PartitionWriter,
   partitionForRecordKey,
   recordJson,
   type SchemaAccess,
@@ -39,12 +37,7 @@ export class RecordProducer {
     this.#writer = new SharedWriter({
       clock,
       leaderMs: retryTimeoutMs,
-      newWriter: (topic, partition) =>
-        new PartitionWriter({
-          link: createLeaderLink(cluster, topic, partition),
-          retryTimeouts: { leaderMs: retryTimeoutMs, outcomeMs: retryTimeoutMs },
-          newIdentity: () => newIdentity(cluster),
-        }),
+      newWriter: (topic, partition) => createWriter(cluster, topic, partition),
     });
   }
 

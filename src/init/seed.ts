@@ -1,6 +1,6 @@
 import {
   type Cluster,
-  createLeaderLink,
+  createWriter,
   describeSettings,
   earliestTimestamp,
   estimateRecordSize,
@@ -9,8 +9,6 @@ import {
   latestTimestamp,
   lookUpTopic,
   maxBatchBytes,
-  newIdentity,
-  PartitionWriter,
   partitionForRecordKey,
   scanTopic,
 } from '#client';
@@ -91,11 +89,7 @@ async function writeFrom(
   offset: number,
   batchBytes: number,
 ): Promise<void> {
-  const writer = new PartitionWriter({
-    link: createLeaderLink(cluster, topic, partition),
-    retryTimeouts: { leaderMs: cluster.retryTimeoutMs, outcomeMs: cluster.retryTimeoutMs },
-    newIdentity: () => newIdentity(cluster),
-  });
+  const writer = createWriter(cluster, topic, partition);
   for (let start = offset, end = offset; start < records.length; start = end) {
     let bytes = estimateRecordSize(records[end++]!);
     while (end < records.length && (bytes += estimateRecordSize(records[end]!)) <= batchBytes) end++;

@@ -2,14 +2,13 @@ import {
   alterSettings,
   type Cluster,
   ClusterWithTimeouts,
-  createLeaderLink,
   createTopic,
+  createWriter,
   decodeBatches,
   findOffsetsOrThrow,
   isRetriableFailure,
   latestTimestamp,
   lookUpTopic,
-  PartitionWriter,
   readPartition,
   TopicDeletedError,
   UnknownOutcomeError,
@@ -113,9 +112,12 @@ export class SchemasTopicLog implements SchemaLog {
   }
 
   append(topicId: string, offset: bigint, records: readonly EncodedRecord[], writeId: string): Promise<void> {
-    const link = createLeaderLink(this.#cluster, { name: schemasTopic, id: topicId }, 0, { channel: `${schemasTopic}-append` });
     // The condition on the offset makes a producer id unnecessary.
-    const writer = new PartitionWriter({ link, retryTimeouts: { leaderMs: 0, outcomeMs: requestTimeoutMs } });
+    const writer = createWriter(this.#cluster, { name: schemasTopic, id: topicId }, 0, {
+      channel: `${schemasTopic}-append`,
+      retryTimeouts: { leaderMs: 0, outcomeMs: requestTimeoutMs },
+      newIdentity: 'never',
+    });
     const headers = [{ key: writeIdHeader, value: writeId }];
     return asRegistryErrors(async () => {
       await writer.write(

@@ -1,6 +1,5 @@
 import type { Cluster } from '#client';
-import { createLeaderLink } from '#client/leader-link.ts';
-import { PartitionWriter } from '#client/producer/partition-writer.ts';
+import { createWriter } from '#client/producer/partition-writer.ts';
 import { isRetriableFailure } from '#client/retry.ts';
 import type { DeadLetters, SharePartitionKey } from '#coordinators';
 import { type EffectiveConfigs, isInternalTopic, type MetadataImage, type TopicImage } from '#metadata';
@@ -114,8 +113,8 @@ export class DeadLetterTopics {
     while (count > 0 && !fits(count)) count >>= 1;
     const records = count > 0 ? toRecords(count) : [toRecord(letters[0]!, origin, undefined)];
     // Without a producer id, a retry after an unknown outcome can write a dead letter twice. The next leader of the source could do so, too.
-    const link = createLeaderLink(client(), topic, partition % topic.partitions.length);
-    const writer = new PartitionWriter({ link, retryTimeouts: { leaderMs: leaderTimeoutMs, outcomeMs: requestTimeoutMs } });
+    const retryTimeouts = { leaderMs: leaderTimeoutMs, outcomeMs: requestTimeoutMs };
+    const writer = createWriter(client(), topic, partition % topic.partitions.length, { retryTimeouts, newIdentity: 'never' });
     for (;;) {
       try {
         await writer.write(records);

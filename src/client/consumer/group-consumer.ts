@@ -75,7 +75,7 @@ export class GroupConsumer {
       cluster,
       settings: { ...consumerSettings, signal: this.#stopping.signal },
       handle: (outcomes) => this.#consume(outcomes),
-      failed: (error) => (error instanceof TopicDeletedError ? this.scheduleTopicCheck() : this.#fail(error)),
+      failed: (error) => (error instanceof TopicDeletedError ? this.#scheduleTopicCheck() : this.#fail(error)),
     });
   }
 
@@ -85,7 +85,7 @@ export class GroupConsumer {
    */
   run(): Promise<void> {
     const { clock } = this.#options.cluster;
-    this.#commitTimer = clock.every(commitIntervalMs, () => void this.commitProgress([...this.#positions.values()]));
+    this.#commitTimer = clock.every(commitIntervalMs, () => void this.#commitProgress([...this.#positions.values()]));
     return new Promise<void>((resolve, reject) => {
       this.#fail = (error) => {
         this.#readers.remove([...this.#positions.values()]);
@@ -109,7 +109,7 @@ export class GroupConsumer {
     const positions = [...this.#positions.values()];
     await Promise.all(positions.map((position) => position.stop()));
     await this.#heartbeatLoop.catch(ignoreError);
-    await this.commitWithRetry(positions);
+    await this.#commitWithRetry(positions);
     if (!this.#hasSentHeartbeat) return;
     const { cluster, groupId } = this.#options;
     const options = { timeoutMs: heartbeatTimeoutMs };
@@ -151,7 +151,7 @@ export class GroupConsumer {
     while (!this.#stopping.signal.aborted) {
       const now = clock.monotonic();
       if (now >= this.#membership.nextHeartbeatAt) await this.#heartbeat();
-      else await this.waitForHeartbeatTime(this.#membership.nextHeartbeatAt - now);
+      else await this.#waitForHeartbeatTime(this.#membership.nextHeartbeatAt - now);
     }
   }
 
@@ -202,7 +202,7 @@ export class GroupConsumer {
       this.#wakeUp?.();
     }
     if (toStart.length === 0 || this.#stopping.signal.aborted) return;
-    const positions = await this.findStartPositions(toStart);
+    const positions = await this.#findStartPositions(toStart);
     if (incarnation !== this.#incarnation || this.#stopping.signal.aborted) return;
     if (positions === undefined) return void (await sleep(this.#options.cluster.clock, backoffMs(backoffs.request)));
     for (const position of positions) this.#positions.set(keyOf(position), position);
@@ -216,7 +216,7 @@ export class GroupConsumer {
     const positions = partitions.flatMap((each) => this.#positions.get(keyOf(each)) ?? []);
     this.#readers.remove(positions);
     await Promise.all(positions.map((position) => position.stop()));
-    await this.commitWithRetry(positions);
+    await this.#commitWithRetry(positions);
     for (const position of positions) this.#positions.delete(keyOf(position));
     if (positions.length > 0)
       this.#options.note(`Group ${this.#options.groupId} revoked ${formatPartitions(positions)} from this consumer.`);
@@ -226,12 +226,12 @@ export class GroupConsumer {
    * Looks up the positions at which to start consuming newly assigned partitions: the committed offset, or else the log start offset.
    * @returns undefined if the topic or the offsets are not available yet
    */
-  async findStartPositions(partitions: readonly IdPartition[]): Promise<Position[] | undefined> {
+  async #findStartPositions(partitions: readonly IdPartition[]): Promise<Position[] | undefined> {
     const { cluster, groupId, topic } = this.#options;
     try {
       const { topics } = await readMetadata(cluster, [topic]);
       if (topics.get(topic)?.id !== partitions[0]!.topicId) {
-        this.scheduleTopicCheck();
+        this.#scheduleTopicCheck();
         return undefined;
       }
       const committed = new Map((await committedOffsets(cluster, groupId, true)).map((each) => [nameOf(each), each.offset]));
@@ -262,25 +262,25 @@ export class GroupConsumer {
    * Commits the offsets of records that were processed since the last commit. Commits run one after another, so an older offset never
    * replaces a newer one.
    */
-  commitProgress(positions: readonly Position[]): Promise<void> {
-    return this.#commits.run(() => this.sendCommit(positions.filter(({ hasUncommitted }) => hasUncommitted)));
+  #commitProgress(positions: readonly Position[]): Promise<void> {
+    return this.#commits.run(() => this.#sendCommit(positions.filter(({ hasUncommitted }) => hasUncommitted)));
   }
 
   /**
    * Commits the offsets of partitions that this member no longer consumes. If a commit fails because the member epoch is stale, a retry can
    * succeed after the next heartbeat has returned the new epoch.
    */
-  async commitWithRetry(positions: readonly Position[]): Promise<void> {
+  async #commitWithRetry(positions: readonly Position[]): Promise<void> {
     const { clock, retryTimeoutMs } = this.#options.cluster;
     const deadline = clock.monotonic() + retryTimeoutMs;
     while (this.#membership.epoch > 0) {
-      await this.commitProgress(positions);
+      await this.#commitProgress(positions);
       if (clock.monotonic() > deadline || !positions.some(({ hasUncommitted }) => hasUncommitted)) return;
       await sleep(clock, backoffMs(backoffs.request));
     }
   }
 
-  async sendCommit(uncommitted: readonly Position[]): Promise<void> {
+  async #sendCommit(uncommitted: readonly Position[]): Promise<void> {
     if (uncommitted.length === 0) return;
     const { cluster, groupId } = this.#options;
     const offsets = uncommitted.map(({ topic, partition, offset, leaderEpoch }) => ({ topic, partition, offset, leaderEpoch }));
@@ -296,7 +296,7 @@ export class GroupConsumer {
     }
   }
 
-  scheduleTopicCheck(): void {
+  #scheduleTopicCheck(): void {
     const { cluster, topic } = this.#options;
     this.#topicCheck ??= cluster.clock.after(topicMissingTimeoutMs, () => {
       this.#topicCheck = undefined;
@@ -309,7 +309,7 @@ export class GroupConsumer {
     });
   }
 
-  waitForHeartbeatTime(ms: number): Promise<void> {
+  #waitForHeartbeatTime(ms: number): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.#options.cluster.clock.after(ms, () => resolve());
       this.#wakeUp = () => {

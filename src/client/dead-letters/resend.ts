@@ -4,11 +4,9 @@ import { type ErrorName, KafkaError } from '#protocol';
 import type { Cluster } from '../cluster.ts';
 import { committedOffsets } from '../groups/offsets.ts';
 import { commitAsNonMember } from '../groups/reset.ts';
-import { createLeaderLink } from '../leader-link.ts';
 import { earliestTimestamp, findOffsetsOrThrow, latestTimestamp } from '../list-offsets.ts';
 import type { KnownTopic } from '../metadata.ts';
-import { PartitionWriter } from '../producer/partition-writer.ts';
-import { newIdentity } from '../producer/producer.ts';
+import { createWriter, type PartitionWriter } from '../producer/partition-writer.ts';
 import { estimateRecordSize } from '../producer/record-size.ts';
 import { OffsetSet, type Span } from './offset-set.ts';
 import { type Original, Originals, type Refusal, readSpan } from './originals.ts';
@@ -197,15 +195,8 @@ class Resend {
   }
 
   #writerOf({ topic, partition }: Original): PartitionWriter {
-    const cluster = this.#cluster;
     const name = `${topic.id}:${topic.name}:${partition}`;
-    const writer =
-      this.#writers.get(name) ??
-      new PartitionWriter({
-        link: createLeaderLink(cluster, topic, partition),
-        retryTimeouts: { leaderMs: cluster.retryTimeoutMs, outcomeMs: cluster.retryTimeoutMs },
-        newIdentity: () => newIdentity(cluster),
-      });
+    const writer = this.#writers.get(name) ?? createWriter(this.#cluster, topic, partition);
     this.#writers.set(name, writer);
     return writer;
   }

@@ -6,18 +6,24 @@ import {
   buildRecordBatch,
   type Codec,
   type ErrorName,
-  type KafkaError,
+  errorSentence,
+  KafkaError,
   type RecordInput,
 } from '#protocol';
+import { initProducerId } from '#protocol/apis/init-producer-id.ts';
+import type { Cluster } from '../cluster.ts';
 import {
   additionalResponseTimeoutMs,
   awaitLeaderResponse,
+  createLeaderLink,
   isLeaderKnown,
   type LeaderAndEpoch,
   type LeaderLink,
+  type ProduceSettings,
   waitBeforeRetry,
 } from '../leader-link.ts';
-import { isRetriableFailure } from '../retry.ts';
+import type { KnownTopic } from '../metadata.ts';
+import { isRetriableFailure, withRetry } from '../retry.ts';
 import { UnknownOutcomeError } from '../unknown-outcome.ts';
 import { outcomeOfFailure, outcomeOfResponse, type WriteOutcome } from './write-outcome.ts';
 
@@ -151,7 +157,7 @@ export class PartitionWriter {
       try {
         if (unknownError === undefined) authorize?.();
         seen = link.leader();
-        attempt = isLeaderKnown(seen) ? await this.sendOnce(seen, batch, outcomeDeadline) : { outcome: 'not written', error: seen };
+        attempt = isLeaderKnown(seen) ? await this.#sendOnce(seen, batch, outcomeDeadline) : { outcome: 'not written', error: seen };
       } catch (thrown) {
         if (unknownError !== undefined) throw new UnknownOutcomeError(unknownError, 'records');
         this.#identity = identity;
@@ -174,7 +180,7 @@ export class PartitionWriter {
     }
   }
 
-  async sendOnce(seen: LeaderAndEpoch, batch: Buffer, deadline: number): Promise<WriteOutcome> {
+  async #sendOnce(seen: LeaderAndEpoch, batch: Buffer, deadline: number): Promise<WriteOutcome> {
     const { link } = this.#options;
     const timeoutMs = Math.max(1, Math.ceil(deadline - this.#clock.monotonic()));
     try {
@@ -200,4 +206,39 @@ export class PartitionWriter {
     assert(identity === undefined, 'a transaction cannot continue after a write with an unknown outcome');
     return undefined;
   }
+}
+
+export interface WriterSettings extends ProduceSettings, Pick<PartitionWriterOptions, 'compression' | 'identity'> {
+  /** Default: `cluster.retryTimeoutMs` for both. */
+  readonly retryTimeouts?: WriteTimeouts;
+  /** Default: {@link newIdentity}. With `never`, the writer has only `identity`, or writes without a producer id. */
+  readonly newIdentity?: PartitionWriterOptions['newIdentity'] | 'never';
+}
+
+/** Creates the writer for a partition. By default, it is an idempotent producer with acks=all. */
+export function createWriter(
+  cluster: Cluster,
+  topic: Pick<KnownTopic, 'name' | 'id'>,
+  partition: number,
+  settings: WriterSettings = {},
+): PartitionWriter {
+  const { compression, identity, newIdentity: allocate = () => newIdentity(cluster) } = settings;
+  return new PartitionWriter({
+    link: createLeaderLink(cluster, topic, partition, settings),
+    retryTimeouts: settings.retryTimeouts ?? { leaderMs: cluster.retryTimeoutMs, outcomeMs: cluster.retryTimeoutMs },
+    compression,
+    isTransactional: settings.transactionalId !== undefined,
+    identity,
+    newIdentity: allocate === 'never' ? undefined : allocate,
+  });
+}
+
+/** Allocates a producer id for an idempotent producer without transactions. */
+export function newIdentity(cluster: Cluster, retryTimeoutMs = cluster.retryTimeoutMs): Promise<ProducerIdentity> {
+  return withRetry({ clock: cluster.clock, retryTimeoutMs }, 'read', async () => {
+    const request = { transactionalId: null, transactionTimeoutMs: 60_000 };
+    const { errorCode, producerId, producerEpoch } = await cluster.send('anyone', initProducerId, request);
+    if (errorCode !== 'NONE') throw new KafkaError(errorCode, `cannot get a producer id: ${errorSentence(errorCode)}`);
+    return { producerId, producerEpoch };
+  });
 }

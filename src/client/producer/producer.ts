@@ -1,11 +1,8 @@
-import { type Codec, errorSentence, KafkaError, type RecordInput } from '#protocol';
-import { initProducerId } from '#protocol/apis/init-producer-id.ts';
+import { type Codec, KafkaError, type RecordInput } from '#protocol';
 import type { Cluster } from '../cluster.ts';
-import { createLeaderLink } from '../leader-link.ts';
 import type { KnownTopic } from '../metadata.ts';
-import { withRetry } from '../retry.ts';
 import { PartitionSender } from './partition-sender.ts';
-import { PartitionWriter, type ProducerIdentity } from './partition-writer.ts';
+import { createWriter, type ProducerIdentity } from './partition-writer.ts';
 import { estimateRecordSize } from './record-size.ts';
 
 /** Default batch size: half of the default max.message.bytes, because the estimated size of a batch can be too low. */
@@ -42,17 +39,10 @@ export class Producer {
   constructor(options: ProducerOptions) {
     const { cluster, topic, acks = -1, compression = 'none', batchBytes = defaultBatchBytes, identity, transactionalId } = options;
     this.topic = topic;
-    const retryTimeouts = { leaderMs: cluster.retryTimeoutMs, outcomeMs: cluster.retryTimeoutMs };
     const canReplaceProducerId = identity !== undefined && transactionalId === undefined;
     this.#senders = topic.partitions.map(({ partition }) => {
-      const writer = new PartitionWriter({
-        link: createLeaderLink(cluster, topic, partition, { acks, transactionalId, channel: `produce-${partition}` }),
-        retryTimeouts,
-        compression,
-        isTransactional: transactionalId !== undefined,
-        identity,
-        newIdentity: canReplaceProducerId ? () => newIdentity(cluster) : undefined,
-      });
+      const settings = { acks, transactionalId, channel: `produce-${partition}`, compression, identity };
+      const writer = createWriter(cluster, topic, partition, canReplaceProducerId ? settings : { ...settings, newIdentity: 'never' });
       return new PartitionSender({
         clock: cluster.clock,
         writer,
@@ -113,14 +103,4 @@ export class Producer {
     this.#space?.resolve();
     this.#space = undefined;
   }
-}
-
-/** Allocates a producer id for an idempotent producer without transactions. */
-export function newIdentity(cluster: Cluster, retryTimeoutMs = cluster.retryTimeoutMs): Promise<ProducerIdentity> {
-  return withRetry({ clock: cluster.clock, retryTimeoutMs }, 'read', async () => {
-    const request = { transactionalId: null, transactionTimeoutMs: 60_000 };
-    const { errorCode, producerId, producerEpoch } = await cluster.send('anyone', initProducerId, request);
-    if (errorCode !== 'NONE') throw new KafkaError(errorCode, `cannot get a producer id: ${errorSentence(errorCode)}`);
-    return { producerId, producerEpoch };
-  });
 }

@@ -84,7 +84,7 @@ export class SharedWriter<Topic extends { readonly id: string }> {
   write(topic: Topic, partition: number, records: readonly RecordInput[], options: SharedWriteOptions = {}): Promise<bigint> {
     const { clock, leaderMs } = this.#options;
     return new Promise((resolve, reject) => {
-      const partitionWrites = this.writesTo(topic, partition);
+      const partitionWrites = this.#writesTo(topic, partition);
       const {
         bytes = records.reduce((sum, record) => sum + estimateRecordSize(record), 0),
         series = {},
@@ -101,21 +101,21 @@ export class SharedWriter<Topic extends { readonly id: string }> {
         resolve,
         reject,
       });
-      if (!partitionWrites.isBusy) void this.writeAllPending(partitionWrites);
+      if (!partitionWrites.isBusy) void this.#writeAllPending(partitionWrites);
     });
   }
 
-  writesTo(topic: Topic, partition: number): PartitionWrites {
+  #writesTo(topic: Topic, partition: number): PartitionWrites {
     const key = `${topic.id}:${partition}`;
     const known = this.#writesByPartition.get(key);
     if (known !== undefined) return known;
-    if (this.#writesByPartition.size >= maxCachedPartitions) this.evictIdlePartition();
+    if (this.#writesByPartition.size >= maxCachedPartitions) this.#evictIdlePartition();
     const partitionWrites = { writer: this.#options.newWriter(topic, partition), waiting: [], isBusy: false };
     this.#writesByPartition.set(key, partitionWrites);
     return partitionWrites;
   }
 
-  evictIdlePartition(): void {
+  #evictIdlePartition(): void {
     for (const [key, { isBusy }] of this.#writesByPartition) {
       if (isBusy) continue;
       this.#writesByPartition.delete(key);
@@ -123,7 +123,7 @@ export class SharedWriter<Topic extends { readonly id: string }> {
     }
   }
 
-  async writeAllPending(partitionWrites: PartitionWrites): Promise<void> {
+  async #writeAllPending(partitionWrites: PartitionWrites): Promise<void> {
     partitionWrites.isBusy = true;
     while (partitionWrites.waiting.length > 0) await this.#write(partitionWrites, takeBatch(partitionWrites.waiting));
     partitionWrites.isBusy = false;

@@ -1,10 +1,9 @@
 import {
-  createLeaderLink,
+  createWriter,
   estimateRecordSize,
   isRetriableFailure,
   type KnownTopic,
   newIdentity,
-  PartitionWriter,
   type ProducerIdentity,
   SharedWriter,
   UnknownOutcomeError,
@@ -77,11 +76,7 @@ export class MessageProducer {
     this.#retryTimeouts = retryTimeouts;
     this.keylessPartitions = new StickyPartitions(broker?.id ?? -1);
     const newWriter = (topic: KnownTopic, partition: number) =>
-      new PartitionWriter({
-        link: createLeaderLink(cluster, topic, partition),
-        retryTimeouts,
-        newIdentity: (until) => this.#allocateProducerId(until),
-      });
+      createWriter(cluster, topic, partition, { retryTimeouts, newIdentity: (until) => this.#allocateProducerId(until) });
     this.#writer = new SharedWriter({ clock, leaderMs: retryTimeouts.leaderMs, newWriter });
   }
 
@@ -127,8 +122,7 @@ export class MessageProducer {
     identity: RecordsIdentity,
     authorize: () => void,
   ): Promise<bigint> {
-    const link = createLeaderLink(this.#view.cluster, topic, partition);
-    const writer = new PartitionWriter({ link, retryTimeouts: this.#retryTimeouts });
+    const writer = createWriter(this.#view.cluster, topic, partition, { retryTimeouts: this.#retryTimeouts, newIdentity: 'never' });
     const { producerId, baseSequence: sequence } = identity;
     const waitUntil = this.#clock.monotonic() + this.#retryTimeouts.leaderMs;
     const written = await writer.writeWithProducerId(

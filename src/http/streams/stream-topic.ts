@@ -1,14 +1,13 @@
 import {
   alterSettings,
   type Cluster,
-  createLeaderLink,
+  createWriter,
   describeSettings,
   earliestTimestamp,
   type KnownPartition,
   type KnownTopic,
   latestTimestamp,
   lookUpTopic,
-  PartitionWriter,
   type ReadSettings,
   readPartition,
   storedBatchesOf,
@@ -135,7 +134,7 @@ export class StreamTopic {
    * @throws UnknownOutcomeError if the batch may be in the log; any other error if it is not
    */
   async append(records: readonly RecordInput[], retryTimeouts: RetryTimeouts): Promise<number> {
-    return Number(await new PartitionWriter({ link: createLeaderLink(this.cluster, this, 0), retryTimeouts }).write(records));
+    return Number(await createWriter(this.cluster, this, 0, { retryTimeouts, newIdentity: 'never' }).write(records));
   }
 
   /** Sends a request to the leader. Each retry looks up the leader again. */
