@@ -22,6 +22,12 @@ export function isRetriableFailure(error: unknown): error is NetworkError | Kafk
   return isRetriable(error.errorName) || error.errorName === 'BROKER_NOT_AVAILABLE';
 }
 
+/** For `catch`: gives an empty result after a temporary failure, and throws all other errors. */
+export function emptyIfRetriable(error: unknown): never[] {
+  if (isRetriableFailure(error)) return [];
+  throw error;
+}
+
 /**
  * Retries an idempotent request until it succeeds, for up to `cluster.retryTimeoutMs`.
  *

@@ -15,3 +15,8 @@ export function formatBrokerIds(ids: readonly number[]): string {
 export function ascending<Value extends string | number>(a: Value, b: Value): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
+
+/** Splits a list into parts of at most `size` elements. */
+export function chunksOf<Element>(list: readonly Element[], size: number): Element[][] {
+  return Array.from({ length: Math.ceil(list.length / size) }, (_, index) => list.slice(index * size, (index + 1) * size));
+}

@@ -1,3 +1,4 @@
+import { chunksOf } from '#notation';
 import { NetworkError } from '#platform';
 import { errorSentence, KafkaError } from '#protocol';
 import { type DescribeLogDirsResponse, describeLogDirs } from '#protocol/apis/describe-log-dirs.ts';
@@ -80,8 +81,7 @@ export async function visitLogDirectories(
       const wanted = topics.filter((topic) => partitionsToRequest(topic, broker).length > 0);
       try {
         // A response for thousands of topics would block the event loop.
-        for (let start = 0; start < wanted.length; start += topicsPerRequest) {
-          const batch = wanted.slice(start, start + topicsPerRequest);
+        for (const batch of chunksOf(wanted, topicsPerRequest)) {
           for (const directory of await describeLogDirectories(cluster, broker, batch, timeoutMs)) visit(broker, directory);
           await cluster.clock.scheduler.pause();
         }

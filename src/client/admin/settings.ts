@@ -1,4 +1,5 @@
 import { schemaConfigs } from '#metadata';
+import { chunksOf } from '#notation';
 import { KafkaError, type RequestInput } from '#protocol';
 import { type DescribeConfigsResponse, describeConfigs } from '#protocol/apis/describe-configs.ts';
 import { type IncrementalAlterConfigsResponse, incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
@@ -70,10 +71,8 @@ export async function readTopicSettings(
   configurationKeys: readonly string[],
 ): Promise<Map<string, ReadonlyMap<string, string | null>>> {
   const settings = new Map<string, ReadonlyMap<string, string | null>>();
-  for (let start = 0; start < topics.length; start += topicsPerRequest) {
-    const resources = topics
-      .slice(start, start + topicsPerRequest)
-      .map((resourceName) => ({ resourceType: settingsOwnerCodes.topic, resourceName, configurationKeys }));
+  for (const names of chunksOf(topics, topicsPerRequest)) {
+    const resources = names.map((resourceName) => ({ resourceType: settingsOwnerCodes.topic, resourceName, configurationKeys }));
     for (const { errorCode, resourceName, configs } of (await cluster.send('anyone', describeConfigs, { resources })).results)
       if (errorCode === 'NONE') settings.set(resourceName, new Map(configs.map(({ name, value }) => [name, value])));
   }

@@ -1,3 +1,4 @@
+import { chunksOf } from '#notation';
 import { IdMap } from '#platform';
 import { describeGroupHistory, type GroupHistory } from '#protocol/extensions/group-history.ts';
 import { readPartitionSizes } from '../admin/log-dirs.ts';
@@ -66,8 +67,8 @@ async function readHistories(cluster: Cluster, groups: readonly GroupToDiagnose[
     Array.from(
       Map.groupBy(groups, ({ coordinator }) => coordinator),
       async ([coordinator, all]) => {
-        for (let start = 0; start < all.length; start += groupsPerRequest) {
-          const groupIds = all.slice(start, start + groupsPerRequest).map(({ groupId }) => groupId);
+        for (const batch of chunksOf(all, groupsPerRequest)) {
+          const groupIds = batch.map(({ groupId }) => groupId);
           const response = await ifAvailable(() => cluster.send(coordinator, describeGroupHistory, { groupIds, maxSamples }));
           if (response === undefined) return;
           for (const history of response.groups) histories.set(history.groupId, history);

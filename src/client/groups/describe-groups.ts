@@ -59,38 +59,27 @@ export async function describeGroupsOf(
   coordinator: number,
   groups: readonly { readonly groupId: string; readonly type: string }[],
 ): Promise<DescribedGroup[]> {
-  const idsOf = (type: string) => groups.filter((group) => group.type === type).map(({ groupId }) => groupId);
-  const [classic, consumer, share, streams] = [idsOf('classic'), idsOf('consumer'), idsOf('share'), idsOf('streams')];
-  const [classicGroups, consumerGroups, shareGroups, streamsGroups] = await Promise.all([
-    classic.length === 0 ? [] : cluster.send(coordinator, describeGroups, { groups: classic }).then((response) => response.groups),
-    consumer.length === 0
-      ? []
-      : cluster
-          .send(coordinator, consumerGroupDescribe, { groupIds: consumer, includeAuthorizedOperations: false })
-          .then((response) => response.groups),
-    share.length === 0
-      ? []
-      : cluster
-          .send(coordinator, shareGroupDescribe, { groupIds: share, includeAuthorizedOperations: false })
-          .then((response) => response.groups),
-    streams.length === 0
-      ? []
-      : cluster
-          .send(coordinator, streamsGroupDescribe, { groupIds: streams, includeAuthorizedOperations: false })
-          .then((response) => response.groups),
+  const describe = async <Group extends { readonly groupId: string; readonly errorCode: ErrorName }>(
+    type: DescribedGroup['type'],
+    send: (groupIds: string[]) => Promise<{ readonly groups: readonly Group[] }>,
+    convert: (group: Group, coordinator: number) => DescribedGroup,
+  ) => {
+    const groupIds = groups.filter((group) => group.type === type).map(({ groupId }) => groupId);
+    const described = groupIds.length === 0 ? [] : (await send(groupIds)).groups;
+    const failed = described.find(({ errorCode }) => errorCode !== 'GROUP_ID_NOT_FOUND' && isRetriable(errorCode));
+    if (failed !== undefined)
+      throw new KafkaError(failed.errorCode, `cannot describe group ${failed.groupId}: ${errorSentence(failed.errorCode)}`);
+    const existing = described.filter(({ errorCode }) => errorCode === 'NONE');
+    return cluster.clock.scheduler.map(existing, (group) => convert(group, coordinator));
+  };
+  const requestOf = (groupIds: string[]) => ({ groupIds, includeAuthorizedOperations: false });
+  const byType = await Promise.all([
+    describe('classic', (ids) => cluster.send(coordinator, describeGroups, { groups: ids }), toClassicGroup),
+    describe('consumer', (ids) => cluster.send(coordinator, consumerGroupDescribe, requestOf(ids)), toConsumerGroup),
+    describe('share', (ids) => cluster.send(coordinator, shareGroupDescribe, requestOf(ids)), toShareGroup),
+    describe('streams', (ids) => cluster.send(coordinator, streamsGroupDescribe, requestOf(ids)), toStreamsGroup),
   ]);
-  const failed = [...classicGroups, ...consumerGroups, ...shareGroups, ...streamsGroups].find(
-    ({ errorCode }) => errorCode !== 'GROUP_ID_NOT_FOUND' && isRetriable(errorCode),
-  );
-  if (failed !== undefined)
-    throw new KafkaError(failed.errorCode, `cannot describe group ${failed.groupId}: ${errorSentence(failed.errorCode)}`);
-  const exists = ({ errorCode }: { errorCode: ErrorName }) => errorCode === 'NONE';
-  return [
-    ...(await cluster.clock.scheduler.map(classicGroups.filter(exists), (group) => toClassicGroup(group, coordinator))),
-    ...(await cluster.clock.scheduler.map(consumerGroups.filter(exists), (group) => toConsumerGroup(group, coordinator))),
-    ...(await cluster.clock.scheduler.map(shareGroups.filter(exists), (group) => toShareGroup(group, coordinator))),
-    ...(await cluster.clock.scheduler.map(streamsGroups.filter(exists), (group) => toStreamsGroup(group, coordinator))),
-  ];
+  return byType.flat();
 }
 
 /** Returns undefined if the group has another type, or if the cluster is too old for groups of this type. */
@@ -122,10 +111,9 @@ async function describeClassicGroup(cluster: Cluster, groupId: string): Promise<
   return toClassicGroup(described, coordinator);
 }
 
-function toConsumerGroup(
-  { groupId, groupState, assignorName, members }: ConsumerGroupDescribeResponse['groups'][number],
-  coordinator: number,
-): DescribedGroup {
+type AssignedGroup = (ConsumerGroupDescribeResponse | ShareGroupDescribeResponse)['groups'][number];
+
+function toConsumerGroup({ groupId, groupState, assignorName, members }: AssignedGroup, coordinator: number): DescribedGroup {
   return {
     groupId,
     type: 'consumer',
@@ -136,15 +124,8 @@ function toConsumerGroup(
   };
 }
 
-function toShareGroup({ members, ...group }: ShareGroupDescribeResponse['groups'][number], coordinator: number): DescribedGroup {
-  return {
-    groupId: group.groupId,
-    type: 'share',
-    state: group.groupState,
-    coordinator,
-    assignor: group.assignorName,
-    members: members.map((member) => toMember(member, partitionsIn(member.assignment))),
-  };
+function toShareGroup(group: AssignedGroup, coordinator: number): DescribedGroup {
+  return { ...toConsumerGroup(group, coordinator), type: 'share' };
 }
 
 function toStreamsGroup(

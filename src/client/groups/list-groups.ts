@@ -2,8 +2,9 @@ import { errorSentence, KafkaError } from '#protocol';
 import { listGroups } from '#protocol/apis/list-groups.ts';
 import { type Cluster, maxConcurrentBrokers } from '../cluster.ts';
 import { readMetadata } from '../read-metadata.ts';
-import { isRetriableFailure, withRetry } from '../retry.ts';
+import { withRetry, emptyIfRetriable } from '../retry.ts';
 import { describeGroupsOf } from './describe-groups.ts';
+import { chunksOf } from '#notation';
 
 /** A group without its members. */
 export interface GroupState {
@@ -28,7 +29,7 @@ export interface ListedGroup extends GroupState {
 export function listAllGroups(cluster: Cluster): Promise<ListedGroup[]> {
   return listFromAllBrokers(cluster, async (broker) => {
     const listed = await listGroupsOfBroker(cluster, broker);
-    const counts = await countMembers(cluster, broker, listed);
+    const counts = new Map(await countMembers(cluster, broker, listed));
     return listed.map((group) => ({ ...group, members: counts.get(group.groupId) ?? null }));
   });
 }
@@ -41,34 +42,27 @@ export function listGroupStates(cluster: Cluster): Promise<GroupState[]> {
 /** Like {@link listGroupStates}, but omits the groups of brokers that cannot list them at the moment, and does not retry. */
 export async function listReachableGroups(cluster: Cluster): Promise<GroupState[]> {
   const { brokers } = await readMetadata(cluster, []);
-  const groups = await cluster.clock.scheduler.map(
-    [...brokers.keys()],
-    (broker) =>
-      listGroupsOfBroker(cluster, broker).catch((error: unknown) => {
-        if (isRetriableFailure(error)) return [];
-        throw error;
-      }),
-    { parallel: maxConcurrentBrokers },
-  );
+  const list = (broker: number) => listGroupsOfBroker(cluster, broker).catch(emptyIfRetriable);
+  const groups = await cluster.clock.scheduler.map([...brokers.keys()], list, { parallel: maxConcurrentBrokers });
   return groups.flat();
 }
 
 /** Counts the members of some groups. Groups that were deleted, or have moved to another broker, are omitted. */
 export async function countGroupMembers(cluster: Cluster, groups: readonly GroupState[]): Promise<Map<string, number>> {
-  const byCoordinator = [...Map.groupBy(groups, ({ coordinator }) => coordinator)];
-  const counts = await cluster.clock.scheduler.map(
-    byCoordinator,
-    async ([broker, listed]) => {
-      try {
-        return [...(await countMembers(cluster, broker, listed))];
-      } catch (error) {
-        if (isRetriableFailure(error)) return [];
-        throw error;
-      }
-    },
-    { parallel: maxConcurrentBrokers },
-  );
-  return new Map(counts.flat());
+  const count = (coordinator: number, batch: GroupState[]) => countMembers(cluster, coordinator, batch).catch(emptyIfRetriable);
+  return new Map(await askCoordinators(cluster, groups, groups.length, count));
+}
+
+/** Calls `ask` for batches of groups with the same coordinator, several at a time, and joins the results. */
+export async function askCoordinators<Result>(
+  cluster: Cluster,
+  groups: readonly GroupState[],
+  groupsPerRequest: number,
+  ask: (coordinator: number, batch: GroupState[]) => Promise<readonly Result[]>,
+): Promise<Result[]> {
+  const batches = [...Map.groupBy(groups, ({ coordinator }) => coordinator).values()].flatMap((all) => chunksOf(all, groupsPerRequest));
+  const askOne = (batch: GroupState[]) => ask(batch[0]!.coordinator, batch);
+  return (await cluster.clock.scheduler.map(batches, askOne, { parallel: maxConcurrentBrokers })).flat();
 }
 
 async function listFromAllBrokers<Group extends GroupState>(
@@ -96,11 +90,6 @@ async function listGroupsOfBroker(cluster: Cluster, broker: number): Promise<Gro
 }
 
 /** Counts the members of groups. A group that was deleted in the meantime is omitted. */
-async function countMembers(
-  cluster: Cluster,
-  broker: number,
-  groups: readonly { readonly groupId: string; readonly type: string }[],
-): Promise<Map<string, number>> {
-  const described = await describeGroupsOf(cluster, broker, groups);
-  return new Map(described.map(({ groupId, members }) => [groupId, members.length]));
+async function countMembers(cluster: Cluster, broker: number, groups: readonly GroupState[]): Promise<[groupId: string, count: number][]> {
+  return (await describeGroupsOf(cluster, broker, groups)).map(({ groupId, members }) => [groupId, members.length]);
 }

@@ -1,14 +1,13 @@
-import { errorSentence, isRetriable, KafkaError } from '#protocol';
+import { type ErrorName, errorSentence, isRetriable, KafkaError } from '#protocol';
 import { type OffsetFetchResponse, offsetFetch } from '#protocol/apis/offset-fetch.ts';
 import type { Cluster } from '../cluster.ts';
 import type { TopicPartition } from '../metadata.ts';
-import { isRetriableFailure } from '../retry.ts';
+import { emptyIfRetriable } from '../retry.ts';
 import { startOffsetsOf } from '../share/share-offsets.ts';
-import type { GroupState } from './list-groups.ts';
+import { askCoordinators, type GroupState } from './list-groups.ts';
 import { readTopicNames } from './offsets.ts';
 
 const groupsPerRequest = 250;
-const maxConcurrentRequests = 8;
 
 /** Committed offset of a group in one partition; for share groups, the start offset. */
 export interface CommittedGroupOffset extends TopicPartition {
@@ -26,70 +25,22 @@ export async function committedOffsetsOfGroups(
   cluster: Cluster,
   groups: readonly GroupState[],
 ): Promise<ReadonlyMap<string, readonly CommittedGroupOffset[]>> {
-  const isShare = ({ type }: GroupState) => type === 'share';
-  const [shareOffsets, committed] = await Promise.all([
-    startOffsetsOfGroups(cluster, groups.filter(isShare)),
-    committedOffsetsOf(
-      cluster,
-      groups.filter((group) => !isShare(group)),
+  const { share = [], others = [] } = Object.groupBy(groups, ({ type }) => (type === 'share' ? 'share' : 'others'));
+  const idsOf = (batch: readonly GroupState[]) => batch.map(({ groupId }) => groupId);
+  const [started, found] = await Promise.all([
+    askCoordinators(cluster, share, share.length, (coordinator, batch) =>
+      startOffsetsOf(cluster, coordinator, idsOf(batch)).catch(emptyIfRetriable),
+    ),
+    askCoordinators(cluster, others, groupsPerRequest, (coordinator, batch) =>
+      fetchOffsets(cluster, coordinator, idsOf(batch)).catch(emptyIfRetriable),
     ),
   ]);
-  return new Map([...committed, ...shareOffsets]);
-}
-
-/** Fetches the start offsets of share groups, with one request for each coordinator. */
-async function startOffsetsOfGroups(
-  cluster: Cluster,
-  groups: readonly GroupState[],
-): Promise<(readonly [groupId: string, offsets: readonly CommittedGroupOffset[]])[]> {
-  const byCoordinator = [...Map.groupBy(groups, ({ coordinator }) => coordinator)];
-  const found = await cluster.clock.scheduler.map(
-    byCoordinator,
-    async ([coordinator, all]) => {
-      try {
-        return await startOffsetsOf(
-          cluster,
-          coordinator,
-          all.map(({ groupId }) => groupId),
-        );
-      } catch (error) {
-        if (isRetriableFailure(error)) return [];
-        throw error;
-      }
-    },
-    { parallel: maxConcurrentRequests },
-  );
-  return found.flat().map(({ groupId, offsets }) => [groupId, offsets.map((offset) => ({ groupId, ...offset }))]);
-}
-
-async function committedOffsetsOf(
-  cluster: Cluster,
-  groups: readonly GroupState[],
-): Promise<(readonly [groupId: string, offsets: readonly CommittedGroupOffset[]])[]> {
-  const batches = [...Map.groupBy(groups, ({ coordinator }) => coordinator)].flatMap(([coordinator, all]) =>
-    Array.from({ length: Math.ceil(all.length / groupsPerRequest) }, (_, index) => ({
-      coordinator,
-      groupIds: all.slice(index * groupsPerRequest, (index + 1) * groupsPerRequest).map(({ groupId }) => groupId),
-    })),
-  );
-  const responses = await cluster.clock.scheduler.map(
-    batches,
-    async ({ coordinator, groupIds }) => {
-      try {
-        return await fetchOffsets(cluster, coordinator, groupIds);
-      } catch (error) {
-        if (isRetriableFailure(error)) return [];
-        throw error;
-      }
-    },
-    { parallel: maxConcurrentRequests },
-  );
-  const found = responses.flat();
-  const names = await readTopicNames(
-    cluster,
-    found.flatMap(({ topics }) => topics),
-  );
-  return cluster.clock.scheduler.map(found, (group) => [group.groupId, offsetsIn(group, names)] as const);
+  const topics = found.flatMap((group) => group.topics);
+  const names = await readTopicNames(cluster, topics);
+  return new Map([
+    ...(await cluster.clock.scheduler.map(found, (group) => [group.groupId, offsetsIn(group, names)] as const)),
+    ...started.map(({ groupId, offsets }) => [groupId, offsets.map((offset) => ({ groupId, ...offset }))] as const),
+  ]);
 }
 
 /** @throws KafkaError with a retriable error, such as NOT_COORDINATOR; NetworkError */
@@ -98,10 +49,15 @@ async function fetchOffsets(cluster: Cluster, coordinator: number, groupIds: rea
     groups: groupIds.map((groupId) => ({ groupId, topics: null })),
     requireStable: false,
   });
+  throwIfRetriable(groups);
+  return groups.filter(({ errorCode }) => errorCode === 'NONE');
+}
+
+/** Checks a response with the offsets of several groups. */
+export function throwIfRetriable(groups: readonly { readonly groupId: string; readonly errorCode: ErrorName }[]): void {
   const failed = groups.find(({ errorCode }) => isRetriable(errorCode));
   if (failed !== undefined)
     throw new KafkaError(failed.errorCode, `cannot fetch the offsets of group ${failed.groupId}: ${errorSentence(failed.errorCode)}`);
-  return groups.filter(({ errorCode }) => errorCode === 'NONE');
 }
 
 /** @param names topic names by id, if the response contains only ids */

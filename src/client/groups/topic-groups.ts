@@ -1,11 +1,11 @@
-import { type ErrorName, errorSentence, isRetriable, KafkaError } from '#protocol';
 import { describeShareGroupOffsets } from '#protocol/apis/describe-share-group-offsets.ts';
 import { offsetFetch } from '#protocol/apis/offset-fetch.ts';
 import type { Cluster } from '../cluster.ts';
 import type { TopicPartition } from '../metadata.ts';
 import { withRetry } from '../retry.ts';
 import { describeGroupsOf } from './describe-groups.ts';
-import { type GroupState, listGroupStates } from './list-groups.ts';
+import { askCoordinators, type GroupState, listGroupStates } from './list-groups.ts';
+import { throwIfRetriable } from './offsets-of-groups.ts';
 
 /** A group that reads a topic. */
 export interface TopicGroup extends GroupState {
@@ -15,7 +15,6 @@ export interface TopicGroup extends GroupState {
   readonly offsets: readonly (TopicPartition & { readonly offset: bigint })[];
 }
 
-const maxConcurrentRequests = 8;
 const groupsPerRequest = 100;
 
 /**
@@ -27,35 +26,21 @@ export async function findTopicGroups(
   topic: { readonly name: string; readonly id: string; readonly partitions: number },
 ): Promise<TopicGroup[]> {
   return withRetry(cluster, 'read', async () => {
-    const byCoordinator = Map.groupBy(await listGroupStates(cluster), ({ coordinator }) => coordinator);
-    const batches = [...byCoordinator].flatMap(([coordinator, groups]) =>
-      Array.from({ length: Math.ceil(groups.length / groupsPerRequest) }, (_, index) => ({
-        coordinator,
-        groups: groups.slice(index * groupsPerRequest, (index + 1) * groupsPerRequest),
-      })),
-    );
-    const found = await cluster.clock.scheduler.map(
-      batches,
-      async ({ coordinator, groups }) => {
-        const [offsets, described] = await Promise.all([
-          readOffsets(cluster, coordinator, groups, topic),
-          describeGroupsOf(
-            cluster,
-            coordinator,
-            groups.filter(({ state }) => state !== 'Empty'),
-          ),
-        ]);
-        const members = new Map(described.map((group) => [group.groupId, group.members]));
-        return groups.flatMap((group): TopicGroup[] => {
-          const committed = offsets.get(group.groupId) ?? [];
-          const current = members.get(group.groupId) ?? [];
-          const isAssigned = current.some(({ partitions }) => partitions?.some((each) => each.topic === topic.name));
-          return committed.length > 0 || isAssigned ? [{ ...group, members: current.length, offsets: committed }] : [];
-        });
-      },
-      { parallel: maxConcurrentRequests },
-    );
-    return found.flat().sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
+    const found = await askCoordinators(cluster, await listGroupStates(cluster), groupsPerRequest, async (coordinator, groups) => {
+      const active = groups.filter(({ state }) => state !== 'Empty');
+      const [offsets, described] = await Promise.all([
+        readOffsets(cluster, coordinator, groups, topic),
+        describeGroupsOf(cluster, coordinator, active),
+      ]);
+      const members = new Map(described.map((group) => [group.groupId, group.members]));
+      return groups.flatMap((group): TopicGroup[] => {
+        const committed = offsets.get(group.groupId) ?? [];
+        const current = members.get(group.groupId) ?? [];
+        const isAssigned = current.some(({ partitions }) => partitions?.some((each) => each.topic === topic.name));
+        return committed.length > 0 || isAssigned ? [{ ...group, members: current.length, offsets: committed }] : [];
+      });
+    });
+    return found.sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
   });
 }
 
@@ -95,12 +80,6 @@ async function readStartOffsets(
       .filter(({ startOffset }) => startOffset >= 0n)
       .map(({ partitionIndex, startOffset }) => ({ topic: name, partition: partitionIndex, offset: startOffset })),
   ]);
-}
-
-function throwIfRetriable(groups: readonly { readonly groupId: string; readonly errorCode: ErrorName }[]): void {
-  const failed = groups.find(({ errorCode }) => isRetriable(errorCode));
-  if (failed !== undefined)
-    throw new KafkaError(failed.errorCode, `cannot fetch the offsets of group ${failed.groupId}: ${errorSentence(failed.errorCode)}`);
 }
 
 async function readCommittedOffsets(

@@ -7,6 +7,7 @@ import { coordinatorOf } from '../coordinator.ts';
 import type { TopicPartition } from '../metadata.ts';
 import { readMetadata } from '../read-metadata.ts';
 import { withRetry } from '../retry.ts';
+import { chunksOf } from '#notation';
 
 const idsPerRequest = 500;
 
@@ -77,8 +78,8 @@ export async function describeListedTransactions(
 ): Promise<DescribedTransaction[]> {
   const described = new Map<string, DescribedTransaction>();
   const describeAll = async ([coordinator, all]: [number, typeof listed]) => {
-    for (let start = 0; start < all.length; start += idsPerRequest) {
-      const transactionalIds = all.slice(start, start + idsPerRequest).map(({ transactionalId }) => transactionalId);
+    for (const batch of chunksOf(all, idsPerRequest)) {
+      const transactionalIds = batch.map(({ transactionalId }) => transactionalId);
       const { transactionStates } = await cluster.send(coordinator, describeTransactions, { transactionalIds });
       for (const { errorCode, transactionalId, ...each } of transactionStates) {
         if (errorCode === 'TRANSACTIONAL_ID_NOT_FOUND') continue;

@@ -1,3 +1,4 @@
+import { chunksOf } from '#notation';
 import { type AclOperation, aclOperationCodes, maxBytesOfKind, type Resource } from '#protocol';
 import { describeCluster } from '#protocol/apis/describe-cluster.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
@@ -125,8 +126,8 @@ export class SubjectRights {
     if (broker !== undefined) return caller.mayAsFilter;
     const names = [...new Set(resources.flatMap((resource) => (resource === 'cluster' ? [] : resource.topic)))];
     const ofTopics = new Map<string | null, number>();
-    for (let start = 0; start < names.length; start += maxTopicsOfRequest) {
-      const topics = names.slice(start, start + maxTopicsOfRequest).map((name) => ({ name }));
+    for (const batch of chunksOf(names, maxTopicsOfRequest)) {
+      const topics = batch.map((name) => ({ name }));
       const request = { topics, allowAutoTopicCreation: false, includeTopicAuthorizedOperations: true };
       for (const { name, topicAuthorizedOperations } of (await cluster.send('anyone', metadata, request)).topics)
         ofTopics.set(name, topicAuthorizedOperations);
