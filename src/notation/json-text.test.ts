@@ -8,6 +8,10 @@ test('indented JSON keeps the text of numbers and the order of keys', () => {
   );
 });
 
+test('indented JSON keeps the punctuation in strings', () => {
+  expect(indentJson('{"1":"a, \\"{: b"}')).toBe('{\n  "1": "a, \\"{: b"\n}');
+});
+
 test('deeply nested JSON is not much longer when it is indented', () => {
   const text = '['.repeat(500_000) + ']'.repeat(500_000);
 

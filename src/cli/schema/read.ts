@@ -1,3 +1,4 @@
+import { indentJson } from '#notation';
 import { listAllVersions, type SchemaContent, type SchemaId, type SchemaRegistry, type SubjectVersion } from '#schemas';
 import { CliError, UsageError } from '../cli-error.ts';
 import { formatTable } from '../common/table.ts';
@@ -71,18 +72,4 @@ function readId(text: string): SchemaId {
   if (/^\d{1,10}$/.test(text)) return Number(text);
   if (/^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(text)) return text.toLowerCase();
   throw new UsageError('--id', text, 'must be a number or a GUID');
-}
-
-/** Changes only the space between tokens, so that all digits and the order of keys stay. */
-export function indentJson(text: string): string {
-  let depth = 0;
-  const newLine = () => `\n${'  '.repeat(Math.max(0, Math.min(depth, 50)))}`;
-  return text.replaceAll(/"(?:[^"\\]|\\.)*"|\{\}|\[\]|[{}[\],:]|\s+/g, (token) => {
-    if (token === '{' || token === '[') depth++;
-    else if (token === '}' || token === ']') {
-      depth--;
-      return newLine() + token;
-    } else if (token !== ',') return token === ':' ? ': ' : token.trim();
-    return token + newLine();
-  });
 }
