@@ -158,13 +158,6 @@ export class Bucket {
     return this.#putIfAbsent(object, this.seal.seal(content, { object, position: 0 }));
   }
 
-  /** Reads the record batches of an extent. */
-  async readExtent(extent: Extent): Promise<Buffer> {
-    const [records] = await this.readExtents([extent]);
-    if (records instanceof DamagedBackupError) throw records;
-    return records!;
-  }
-
   /** Reads many extents with few requests. The caller limits their total size. @returns the batches or the damage of each */
   async readExtents(extents: readonly Extent[]): Promise<(Buffer | DamagedBackupError)[]> {
     const results = new Map<Extent, Buffer | DamagedBackupError>();

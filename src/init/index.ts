@@ -16,7 +16,7 @@ export {
 } from './description.ts';
 export { explainUnusedAccess, type ReadContext, readDescription, verifyDescription } from './read-description.ts';
 export { readInitFile } from './read-file.ts';
-export { initJsonSchema } from './schema.ts';
+export { initJsonSchema, suggestName } from './schema.ts';
 export {
   describeInvalidSchema,
   ImportError,

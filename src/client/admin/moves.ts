@@ -1,8 +1,6 @@
 import { isUnderReplicated } from '#metadata';
-import { NetworkError } from '#platform';
-import { KafkaError } from '#protocol';
 import { listPartitionReassignments } from '#protocol/apis/list-partition-reassignments.ts';
-import type { Cluster } from '../cluster.ts';
+import { type Cluster, ifAvailable } from '../cluster.ts';
 import { type KnownPartition, nameOf } from '../metadata.ts';
 
 /** A cluster without a controller delays a list by this time. */
@@ -28,7 +26,7 @@ export function hasReplicaOutsideIsr({ replicas, isr }: Pick<Replicas, 'replicas
  * @param isNeeded false saves the request
  */
 export async function readMoves(cluster: Cluster, isNeeded: boolean): Promise<Moves> {
-  const requested = isNeeded && !cluster.hasLiveMetadata ? await requestAddingReplicas(cluster) : undefined;
+  const requested = isNeeded && !cluster.hasLiveMetadata ? await ifAvailable(() => requestAddingReplicas(cluster)) : undefined;
   const addingReplicas = (topic: string, partition: number) =>
     requested?.get(nameOf({ topic, partition })) ?? cluster.metadata.topics.byName(topic)?.partitions[partition]?.addingReplicas ?? [];
   return {
@@ -38,17 +36,12 @@ export async function readMoves(cluster: Cluster, isNeeded: boolean): Promise<Mo
   };
 }
 
-async function requestAddingReplicas(cluster: Cluster): Promise<ReadonlyMap<string, readonly number[]> | undefined> {
-  try {
-    const limit = { timeoutMs: controllerTimeoutMs };
-    const { topics } = await cluster.send('controller', listPartitionReassignments, limit, limit);
-    return new Map(
-      topics.flatMap(({ name, partitions }) =>
-        partitions.map(({ partitionIndex, addingReplicas }) => [nameOf({ topic: name, partition: partitionIndex }), addingReplicas]),
-      ),
-    );
-  } catch (error) {
-    if (error instanceof KafkaError || error instanceof NetworkError) return undefined;
-    throw error;
-  }
+async function requestAddingReplicas(cluster: Cluster): Promise<ReadonlyMap<string, readonly number[]>> {
+  const limit = { timeoutMs: controllerTimeoutMs };
+  const { topics } = await cluster.send('controller', listPartitionReassignments, limit, limit);
+  return new Map(
+    topics.flatMap(({ name, partitions }) =>
+      partitions.map(({ partitionIndex, addingReplicas }) => [nameOf({ topic: name, partition: partitionIndex }), addingReplicas]),
+    ),
+  );
 }

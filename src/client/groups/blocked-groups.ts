@@ -4,6 +4,7 @@ import { nameOf } from '../metadata.ts';
 import { describeTransaction } from '../transactions/describe-transactions.ts';
 import { findOpenTransactions } from '../transactions/open-transactions.ts';
 import { transactionAsJson } from '../transactions/transaction-json.ts';
+import { compareTopicPartitions } from './offsets.ts';
 import { findTopicGroups } from './topic-groups.ts';
 
 /** Start offsets and groups are omitted if they are not available quickly. */
@@ -36,6 +37,5 @@ export async function inspectTransaction(slowCluster: Cluster, transactionalId: 
     const blocked = open && positions.get(nameOf(place))?.filter(({ offset }) => offset <= open.firstOffset);
     return { ...place, startOffset: open?.firstOffset ?? null, blockedGroups: blocked?.map(({ groupId }) => groupId) ?? [] };
   });
-  partitions.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
-  return { ...summary, partitions };
+  return { ...summary, partitions: partitions.sort(compareTopicPartitions) };
 }

@@ -1,6 +1,6 @@
 import type { OutgoingHttpHeaders } from 'node:http';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { findOffsets, type Isolation, latestTimestamp, partitionOf, readMetadata, startRecordThread } from '#client';
+import { findOffsets, type Isolation, latestTimestamp, partitionOf, readMetadata, startRecordThread, nameOf } from '#client';
 import { createRecordFilter, type FilterQuery } from '#client/filter/record-filter.ts';
 import { parsePosition, type ValueFormat } from '#notation';
 import { sleep } from '#platform';
@@ -11,7 +11,6 @@ import { pathPrefixOf } from '../request/reverse-proxy.ts';
 import { authorize, type RouteContext } from '../route/context.ts';
 import { createDecoder } from '../schemas/codecs.ts';
 import { CursorWriter, isCursor } from './cursor.ts';
-import { findEndOffsets } from './end-offsets.ts';
 import { gapAsJson } from './gap-json.ts';
 import type { EndOffsets } from './read-position.ts';
 import { type RecordPage, readPage } from './record-page.ts';
@@ -23,6 +22,7 @@ import { findStartPositions, type KnownPositions } from './start-positions.ts';
 import { eventStream, finalEventId, jsonLines, type StreamFormat } from './stream-format.ts';
 import { StreamOutput } from './stream-output.ts';
 import { parseWait } from './wait-parameter.ts';
+import { type SearchServices } from './scan-records.ts';
 
 const defaultPageRecords = 100;
 const defaultPageBytes = 1024 * 1024;
@@ -156,9 +156,7 @@ export async function findPositions(
     return topic;
   });
   const start = { from, offset: offset === undefined ? undefined : BigInt(offset), partitions: partition };
-  const { cluster, caller, tails, memory, closing } = context;
-  const isCancelled = () => closing.aborted || reply.raw.destroyed;
-  const positions = await findStartPositions({ cluster, caller, tails, memory, isolation, isCancelled }, known, start);
+  const positions = await findStartPositions(searchServicesOf(context, reply, isolation), known, start);
   const count = positions.reduce((sum, { partitions }) => sum + partitions.length, 0);
   if (count > maxPartitions)
     throw new HttpProblem(
@@ -220,10 +218,14 @@ async function findEnds(
   reply: FastifyReply,
 ): Promise<EndOffsets | undefined> {
   if (until === undefined && !progress) return undefined;
-  const { cluster, caller, tails, memory, closing } = context;
-  const isCancelled = () => closing.aborted || reply.raw.destroyed;
   const known = topics.map((topic) => topic.known);
-  return findEndOffsets({ cluster, caller, tails, memory, isolation, isCancelled }, known, until ?? 'latest', partition);
+  const end = { from: until ?? 'latest', parameter: 'until', offset: undefined, partitions: partition } as const;
+  const found = await findStartPositions(searchServicesOf(context, reply, isolation), known, end);
+  return new Map(found.flatMap(({ name, partitions }) => partitions.map((each) => [nameOf({ topic: name, ...each }), each.offset])));
+}
+
+function searchServicesOf({ cluster, caller, tails, memory, closing }: RouteContext, reply: FastifyReply, isolation?: Isolation): SearchServices {
+  return { cluster, caller, tails, memory, isolation, isCancelled: () => closing.aborted || reply.raw.destroyed };
 }
 
 function pageAsJson({ records, gaps, isAtEnd }: RecordPage, blocked: readonly BlockedPartition[], next: string): string {

@@ -1,7 +1,7 @@
 import { Ajv, type ErrorObject, type KeywordDefinition, type SchemaValidateFunction, type ValidateFunction } from 'ajv';
 import type { FastifyRequest } from 'fastify';
 import Type, { type TSchema } from 'typebox';
-import type { ErrorName } from '#protocol';
+import { type ErrorName, truncateText } from '#protocol';
 import { httpProblemOfErrorCode } from '../errors/problem.ts';
 import { type Api, v1Api } from './apis.ts';
 import { closeObjects, type JsonSchema, mapSchemas } from './json-schema.ts';
@@ -95,8 +95,8 @@ function describeInputError(error: ErrorObject, where: Where): string {
   // A query parameter that can be repeated is an array. The user has written only its name.
   const path = where === 'query' ? keys[0]! : keys.join('.');
   const prefix = { body: '', header: 'header ', path: 'parameter ', query: 'parameter ' }[where];
-  const nameOf = (key: string) => `${prefix}"${truncate(path === '' ? key : `${path}.${key}`)}"`;
-  const value = path === '' ? `the ${where}` : `${prefix}"${truncate(path)}"`;
+  const nameOf = (key: string) => `${prefix}"${truncateText(path === '' ? key : `${path}.${key}`, 60)}"`;
+  const value = path === '' ? `the ${where}` : `${prefix}"${truncateText(path, 60)}"`;
   const subject = propertyName === undefined ? value : `a key of ${value}`;
   if (isTooLong(error)) return toSentence(`${subject} is longer than ${(parentSchema as JsonSchema).maxLength} bytes`);
   if (where === 'query' && keyword === 'type' && Array.isArray(data)) return toSentence(`${subject} is given more than once`);
@@ -171,11 +171,7 @@ function describeAllowed({ anyOf, enum: values, const: value, type, pattern, min
 
 function quote(value: unknown): string {
   if (typeof value === 'object' && value !== null) return Array.isArray(value) ? 'an array' : 'an object';
-  return JSON.stringify(typeof value === 'string' ? truncate(value) : value) ?? 'undefined';
-}
-
-function truncate(text: string): string {
-  return text.length > 60 ? `${text.slice(0, 60)}...` : text;
+  return JSON.stringify(typeof value === 'string' ? truncateText(value, 60) : value) ?? 'undefined';
 }
 
 function toSentence(text: string): string {

@@ -1,4 +1,5 @@
 import type { IncomingHttpHeaders } from 'node:http';
+import { truncateText } from '#protocol';
 import { HttpProblem } from '../errors/problem.ts';
 import { forwardedHostsOf } from '../request/reverse-proxy.ts';
 import type { HttpAccess } from './access.ts';
@@ -138,7 +139,7 @@ function crossSiteError(site: string): HttpProblem {
   return new HttpProblem(
     403,
     'ORIGIN_NOT_ALLOWED',
-    `Cross-site requests from web pages are not allowed (Sec-Fetch-Site: ${truncate(site)}).`,
+    `Cross-site requests from web pages are not allowed (Sec-Fetch-Site: ${truncateText(site, 100)}).`,
   );
 }
 
@@ -149,9 +150,5 @@ function contentTypeError(type: string | undefined, bodies: BrowserBodies): Http
 }
 
 function quote(text: string): string {
-  return JSON.stringify(truncate(text));
-}
-
-function truncate(text: string): string {
-  return text.length > 100 ? `${text.slice(0, 100)}...` : text;
+  return JSON.stringify(truncateText(text, 100));
 }

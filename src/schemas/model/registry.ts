@@ -1,5 +1,5 @@
 /** A schema registry, with the names and shapes of Confluent's REST API. The built-in registry and the client of another one implement it. */
-import type { SchemaText, SchemaType } from './format.ts';
+import type { SchemaType } from './format.ts';
 import type { SchemaId } from './wire.ts';
 
 export const compatibilityLevels = [
@@ -179,9 +179,4 @@ export interface BuiltInRegistry extends SchemaRegistry {
   takeOver(): Promise<void>;
   /** Calls `listener` when a cache may be stale, because this broker has seen a deletion or a replaced topic. */
   onInvalidation(listener: () => void): void;
-}
-
-/** A registered schema with the text of its references. */
-export interface ResolvedSchema extends SchemaText {
-  readonly id: SchemaId;
 }
