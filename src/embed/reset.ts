@@ -1,15 +1,24 @@
 import { alterGoals, alterSettings } from '#client';
 import type { Description } from '#init';
 import { isManagedByRegistry, managedByRegistry, readGoals } from '#metadata';
+import { findCoordinator } from '#protocol/apis/find-coordinator.ts';
 import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
+import { listGroups } from '#protocol/apis/list-groups.ts';
+import { listTransactions } from '#protocol/apis/list-transactions.ts';
 import { applySetUp, untilSameMetadata } from './apply-set-up.ts';
-import { coordinatorNotReadyReason } from './coordinators.ts';
 import type { DirectCluster } from './direct-cluster.ts';
 import type { EmbeddedBroker } from './embedded-broker.ts';
 import { untilAllMarkersWritten } from './ending-transactions.ts';
 import { removeOtherAccess } from './security/restore-access.ts';
 import { replaceTopics } from './topics.ts';
 import { waitUntil } from './wait-until.ts';
+
+/**
+ * An arbitrary group id or transactional id for FindCoordinator requests. Such a request creates the coordinator's internal topic if
+ * necessary.
+ */
+const anyCoordinatorKey = 'anyone';
+const coordinatorTypes = [0, 1];
 
 const brokerResourceType = 4;
 const deleteOperation = 1;
@@ -98,4 +107,24 @@ async function removeDynamicConfigs(cluster: DirectCluster, brokers: readonly Em
     return [{ resourceType: brokerResourceType, resourceName, configs: entries }];
   });
   if (resources.length > 0) await cluster.send('controller', incrementalAlterConfigs, { resources, validateOnly: false });
+}
+
+/**
+ * Creates the internal topics of the coordinators if necessary, and checks that all coordinators are loaded.
+ * @returns why a coordinator is not ready, or undefined if all coordinators are ready
+ */
+async function coordinatorNotReadyReason(cluster: DirectCluster): Promise<string | undefined> {
+  const responses = await Promise.all(
+    coordinatorTypes.map((keyType) => cluster.send('anyone', findCoordinator, { keyType, coordinatorKeys: [anyCoordinatorKey] })),
+  );
+  const missing = responses.map(({ coordinators }) => coordinators[0]!).find(({ errorCode }) => errorCode !== 'NONE');
+  if (missing !== undefined) return missing.errorMessage ?? missing.errorCode;
+  // ListGroups and ListTransactions fail while a coordinator of the broker is still loading.
+  for (const { id } of cluster.reachableBrokers) {
+    const groups = await cluster.send(id, listGroups, { statesFilter: [], typesFilter: [] });
+    const transactions = await cluster.send(id, listTransactions, { stateFilters: [], producerIdFilters: [] });
+    const errorCode = groups.errorCode === 'NONE' ? transactions.errorCode : groups.errorCode;
+    if (errorCode !== 'NONE') return `broker ${id}: ${errorCode}`;
+  }
+  return undefined;
 }

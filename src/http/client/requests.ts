@@ -1,8 +1,9 @@
 import { type Address, Addresses } from './addresses.ts';
 import { KafkaHttpError, readError } from './error.ts';
-import { findRefusedOrigin } from './refused-origin.ts';
 import { toBase64, toJson } from './to-json.ts';
 import { wait } from './wait.ts';
+
+const probeTimeoutMs = 2_000;
 
 export interface ClientOptions {
   /** User and password, or an access token. If `token` is a function, it is called for each request, so that it can return a new token. */
@@ -151,4 +152,29 @@ function encodeSegment(name: string, value: unknown): string {
   // An empty segment, `.` or `..` would change the path, and lead to another route.
   if (text === '' || text === '.' || text === '..') throw new TypeError(`"${name}" must be a name, not "${text}"`);
   return encodeURIComponent(text);
+}
+
+/**
+ * Finds out whether a request has failed because the server does not allow the origin of this web page (CORS). A browser reports that like
+ * a lost connection. But every page may read the status of `HEAD /healthz`, which is 403 in this case. The error page of a proxy is
+ * not readable, so an outage behind a proxy remains an outage.
+ * @returns undefined outside a browser, and if the server is down or allows the origin
+ */
+async function findRefusedOrigin(
+  address: string,
+  send: typeof globalThis.fetch,
+  signal?: AbortSignal,
+): Promise<KafkaHttpError | undefined> {
+  const { origin } = globalThis as { origin?: unknown };
+  if (typeof origin !== 'string' || !URL.canParse(address) || new URL(address).origin === origin) return undefined;
+  const timeout = AbortSignal.timeout(probeTimeoutMs);
+  const init = { method: 'HEAD', signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]) };
+  const response = await send(`${address}/healthz`, init).catch(() => undefined);
+  if (response?.status !== 403) return undefined;
+  return new KafkaHttpError({
+    status: 403,
+    code: 'ORIGIN_NOT_ALLOWED',
+    detail: `${address} does not allow requests from pages of ${origin}.`,
+    hint: `Start the broker with --config http.allowed.origins=${origin}. If it already has this setting, its log names the reason.`,
+  });
 }

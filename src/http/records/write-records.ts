@@ -1,10 +1,11 @@
 import { isUtf8 } from 'node:buffer';
+import { createHash } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { KnownTopic } from '#client';
 import { asGivenText, findOffsets, latestTimestamp, type ParsedRecord, recordJson } from '#client';
 import { isJsonArray, RecordJsonError } from '#notation';
 import type { Scheduler, Task } from '#platform';
-import { anonymous } from '#transport';
+import { anonymous, type Principal } from '#transport';
 import { HttpProblem } from '../errors/problem.ts';
 import { jsonContentType, problemDetails } from '../errors/problem-format.ts';
 import { toJsonInteger } from '../json.ts';
@@ -13,12 +14,18 @@ import { isNdjson, mediaTypeOf } from '../request/media-type.ts';
 import type { RouteContext } from '../route/context.ts';
 import { authorize, findExistingTopic } from '../route/context.ts';
 import { type EncodingQuery, encodingParameters, RequestEncoder } from './encode-records.ts';
-import { identifyRequest } from './idempotency-key.ts';
-import { checkRawValue, rejectForm } from './raw-value.ts';
+import type { RecordsIdentity } from './message-producer.ts';
 import { RecordUpload } from './record-upload.ts';
 import { maxRecordsPerArray, RecordWrites } from './record-writes.ts';
 import { UploadResponse } from './upload-response.ts';
 import { hasSeveralObjects, locateProblem } from './write-problems.ts';
+
+const formType = 'application/x-www-form-urlencoded';
+
+/** First producer id for requests with an `Idempotency-Key`. Controllers assign producer ids from 0 upwards, so they never reach it. */
+const firstProducerId = 2n ** 62n;
+/** Limits the first sequence number to 30 bits. Sequence numbers have 31 bits, so those of all records in the request fit. */
+const sequenceMask = 2 ** 30 - 1;
 
 const bodyLimitHint =
   'This is the limit for an HTTP request. For more records, use NDJSON (Content-Type: application/x-ndjson), which has no size limit.';
@@ -241,4 +248,47 @@ function rejectForStreams({ headers }: FastifyRequest, query: WriteQuery): void 
   ].find((name) => name !== false);
   if (unsupported !== undefined)
     throw new HttpProblem(400, 'INVALID_REQUEST', `${unsupported} is not supported for a stream of records. Send a JSON array instead.`);
+}
+
+/**
+ * Derives the producer id of a request from its `Idempotency-Key`, and the first sequence number from its content.
+ *
+ * The leader of a partition accepts any first sequence number from an unknown producer id. It detects a repeated request as a duplicate. It
+ * rejects a different request with the same key, because the sequence number is not the next one. All replicas remember the producer id for
+ * producer.id.expiration.ms, so the HTTP server needs no state.
+ * @param content everything that determines the records
+ */
+function identifyRequest(key: string, topic: string, user: Principal, content: readonly (string | Buffer)[]): RecordsIdentity {
+  const id = hash([`${user.type}:${user.name}`, topic, key]).readBigUInt64BE();
+  return { producerId: firstProducerId + (id % firstProducerId), baseSequence: hash(content).readUInt32BE() & sequenceMask };
+}
+
+function hash(parts: readonly (string | Buffer)[]): Buffer {
+  const sum = createHash('sha256');
+  for (const part of parts) sum.update(`${Buffer.byteLength(part)}:`).update(part);
+  return sum.digest();
+}
+
+/** Rejects `curl -F`, whose body has more than the value. */
+function rejectForm(type: string): void {
+  if (type !== 'multipart/form-data') return;
+  const hint = 'Send the content of the file as the body. With curl, use --data-binary @FILE instead of -F, and set the Content-Type.';
+  throw new HttpProblem(415, 'UNSUPPORTED_MEDIA_TYPE', 'The Content-Type multipart/form-data is not supported.', { details: { hint } });
+}
+
+/**
+ * Checks a body that is the value of a record. Rejects JSON without a matching type, because the client probably meant to send records:
+ * `curl -d '{...}'` sends JSON with the type of a form, and `curl -T orders.ndjson` sends no type.
+ */
+function checkRawValue(type: string, body: Buffer): void {
+  if (type !== '' && type !== formType) return;
+  if (body.length === 0) {
+    const hint = 'To write an empty value, set the Content-Type to text/plain.';
+    throw new HttpProblem(400, 'INVALID_REQUEST', 'The body is empty.', { details: { hint } });
+  }
+  if (!/^\s*[[{]/.test(body.toString('latin1', 0, 100))) return;
+  if (type === formType)
+    throw new HttpProblem(415, 'UNSUPPORTED_MEDIA_TYPE', 'The body looks like JSON, but its Content-Type is that of a form.');
+  const hint = 'Set it to application/json, or to application/x-ndjson for one record per line.';
+  throw new HttpProblem(415, 'UNSUPPORTED_MEDIA_TYPE', 'The body looks like JSON, but the Content-Type is missing.', { details: { hint } });
 }

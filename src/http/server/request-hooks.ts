@@ -15,12 +15,13 @@ import { acceptTickets } from '../security/accept-tickets.ts';
 import { auditLogins, type HttpAudit } from '../security/audit-logins.ts';
 import { authenticateRequests, type HttpLogins } from '../security/authentication.ts';
 import { type CrossSiteGuard, checkContentType } from '../security/guard.ts';
-import { rejectChanges } from '../security/read-only.ts';
 import type { Tickets } from '../security/tickets.ts';
 import type { ClientQuota } from './client-quota.ts';
 import type { HttpLatencies } from './http-latencies.ts';
 import type { HttpLimits } from './http-limits.ts';
 import { checkEncoding } from './request-encoding.ts';
+
+const readMethods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
 
 /** A page that is refused often retries for as long as it is open. */
 const refusalLogIntervalMs = 24 * 60 * 60_000;
@@ -156,4 +157,22 @@ function preflightHeaders(headers: IncomingHttpHeaders, { cors }: Api): Record<s
     'access-control-max-age': '600',
     ...(headers['access-control-request-private-network'] === 'true' && { 'access-control-allow-private-network': 'true' }),
   };
+}
+
+/** Read-only mode (`http.read.only`): rejects requests that would change something, before their body is read. */
+function rejectChanges(application: FastifyInstance): void {
+  application.addHook('onRequest', (request, _reply, done) => {
+    done(mayChange(request) ? readOnlyError(`${request.method} ${request.url.split('?', 1)[0]}`) : undefined);
+  });
+}
+
+/** @param request method and path */
+function readOnlyError(request: string): HttpProblem {
+  return new HttpProblem(403, 'READ_ONLY', `This server is read-only, and does not allow ${request}.`);
+}
+
+function mayChange({ method, query, route }: FastifyRequest): boolean {
+  if (readMethods.has(method) || route === undefined || route.changesNothing) return false;
+  const isDryRun = route.query?.properties['dryRun'] !== undefined && (query as { dryRun?: unknown }).dryRun === 'true';
+  return !isDryRun;
 }

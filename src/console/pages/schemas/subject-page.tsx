@@ -5,16 +5,18 @@ import { ErrorNotice } from '../../components/error-notice.tsx';
 import { Icon } from '../../components/icon.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { Tabs } from '../../components/tabs.tsx';
-import { registry, schemaTypeNames } from '../../registry.ts';
+import { TopicField } from '../../components/topic-field.tsx';
+import { registry, schemaTypeNames, type VersionName } from '../../registry.ts';
 import { Link, navigate, pathOf, useParameter } from '../../router.tsx';
 import { useMayChange } from '../../server.ts';
+import { SchemaRecordDialog } from '../topics/records/write/schema-record-dialog.tsx';
 import { ChangesView } from './changes-view.tsx';
 import { CompatibilityLevel } from './compatibility-level.tsx';
 import { DeleteDialog } from './dialogs/delete-dialog.tsx';
-import { SendDialog } from './dialogs/send-dialog.tsx';
 import { SchemaEditor } from './editor/schema-editor.tsx';
 import { ReadOnlyNotice, useRegistryStatus } from './registry-status.tsx';
 import { SchemaView } from './schema-view.tsx';
+import { topicOfSubject } from './subject-topics.ts';
 import { TopicsView } from './topics-view.tsx';
 import { loadVersions, VersionSelect } from './versions.tsx';
 
@@ -127,5 +129,16 @@ export function SubjectPage({ subject, view }: { subject: string; view: string |
       )}
       {dialog === 'edit' && <SchemaEditor subject={subject} base={version} onSaved={reload} onClose={close} />}
     </>
+  );
+}
+
+/** Writes a record with a version of a subject, by default to the topic that the subject is named after. */
+function SendDialog({ version, onClose }: { version: VersionName; onClose(): void }): JSX.Element {
+  const named = topicOfSubject(version.subject);
+  const [topic, setTopic] = useState(named?.topic ?? '');
+  return (
+    <SchemaRecordDialog topic={topic} versions={{ [named?.part ?? 'value']: version }} onClose={onClose}>
+      <TopicField value={topic} onChange={setTopic} />
+    </SchemaRecordDialog>
   );
 }

@@ -6,7 +6,6 @@ import { TextField } from '../../../components/field.tsx';
 import { notify } from '../../../components/toasts.tsx';
 import { formatCountOf } from '../../../format.ts';
 import type { BrokerFaults, Cluster } from '../types.ts';
-import { losesController } from './lost-majority.ts';
 
 const failures = {
   stop: {
@@ -91,4 +90,18 @@ export function FaultDialog({ broker, cluster, faults, onChanged, onClose }: Fau
       )}
     </Dialog>
   );
+}
+
+/** Whether the metadata quorum loses its majority if this broker fails, too. */
+function losesController(
+  broker: number,
+  { brokers, quorum: { voters } }: { brokers: Pick<Cluster['brokers'][number], 'id' | 'fenced'>[]; quorum: { voters: { node: number }[] } },
+  faults: readonly BrokerFaults[],
+): boolean {
+  const isUp = (id: number) => {
+    const own = faults.find((each) => each.broker === id);
+    return own?.state === 'running' && !own.isolated && brokers.some((each) => each.id === id && !each.fenced);
+  };
+  const remaining = voters.filter(({ node }) => node !== broker && isUp(node)).length;
+  return remaining <= voters.length / 2;
 }

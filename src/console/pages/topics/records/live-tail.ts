@@ -1,9 +1,8 @@
-import type { StreamOptions } from '#http/client/index.ts';
+import type { KafkaRecord, StreamOptions } from '#http/client/index.ts';
 import { api } from '../../../api.ts';
 import { RecordBuffer } from './record-buffer.ts';
 import { type RecordQuery, toApiFilter } from './record-query.ts';
 import { inSlices } from './time-slices.ts';
-import { OpenTransactions } from './transactions/open-transactions.ts';
 
 /** Period for which the rate is calculated. */
 const rateMs = 2_000;
@@ -134,5 +133,27 @@ export class LiveTail {
     const ageMs = Date.now() - timestamp;
     this.#lowestAgeMs = Math.min(this.#lowestAgeMs, ageMs);
     this.delayMs = ageMs - this.#lowestAgeMs;
+  }
+}
+
+/** Updates the records of a live tail when their transaction ends. They share one `transaction`, so this keeps no records. */
+class OpenTransactions {
+  readonly #open = new Map<string, NonNullable<KafkaRecord['transaction']>>();
+
+  /** Call it with each record, in the order of its partition. Returns the record to show. */
+  track(record: KafkaRecord): KafkaRecord {
+    const { partition, transaction } = record;
+    if (!transaction) return record;
+    const id = `${partition} ${transaction.producerId}`;
+    const open = this.#open.get(id);
+    if (transaction.state === 'open') {
+      this.#open.set(id, open ?? transaction);
+      return { ...record, transaction: open ?? transaction };
+    }
+    if (open !== undefined && transaction.state.endsWith('Marker')) {
+      open.state = transaction.state === 'commitMarker' ? 'committed' : 'aborted';
+      this.#open.delete(id);
+    }
+    return record;
   }
 }

@@ -7,14 +7,13 @@ import { ErrorNotice } from '../../../components/error-notice.tsx';
 import { Icon } from '../../../components/icon.tsx';
 import { type FieldActions, JsonView, LongCode } from '../../../components/json/json-view.tsx';
 import { notify } from '../../../components/toasts.tsx';
-import { decodeText, toHex } from '../../../decode/bytes.ts';
+import { decodeText, toBase64, toHex } from '../../../decode/bytes.ts';
 import { type DecodeFormat, decodeFormats } from '../../../decode/decode.ts';
 import { type Decoder, useResolved } from '../../../decode/use-decoder.ts';
 import { formatTime } from '../../../format.ts';
-import { Link, navigate, useLocation } from '../../../router.tsx';
+import { Link, navigate, pathOf, useLocation } from '../../../router.tsx';
 import { FieldMenu } from './fields/field-menu.tsx';
 import { addFilter, toggleColumn, useColumns, useMatches } from './fields/use-fields.ts';
-import { HistoryLink } from './keys/history-link.tsx';
 import { findNext, findPrevious, readRecord } from './read-record.ts';
 import { pathOfList, pathOfRecord, type RecordAddress } from './record-address.ts';
 import { readQuery, showsUncommitted } from './record-query.ts';
@@ -208,4 +207,15 @@ function Headers({ headers }: Pick<ShownRecord, 'headers'>): JSX.Element {
       </dl>
     </section>
   );
+}
+
+/** Links to all records with the key of a record, in its partition. Keeps the formats of keys and values. */
+function HistoryLink({ record: { topic, partition, key, headers } }: { record: ShownRecord }): JSX.Element | null {
+  const formats = [...useLocation().query].filter(([name]) => name === 'format' || name === 'keyFormat');
+  if (!key?.length) return null;
+  const text = decodeText(key);
+  // The filter `key` would see the decoded JSON of a key with a schema.
+  const isPlain = text !== undefined && !/\p{Cc}/u.test(text) && !headers.some(([name]) => name === '__key_schema_id');
+  const query = new URLSearchParams([isPlain ? ['key', text] : ['keyBase64', toBase64(key)], ['partition', String(partition)], ...formats]);
+  return <Link to={`${pathOf('topics', topic, 'history')}?${query}`}>History of this key</Link>;
 }

@@ -9,9 +9,8 @@ import { TopicField } from '../../../../components/topic-field.tsx';
 import { formatCountOf } from '../../../../format.ts';
 import { SendBackDialog } from '../../../dead-letters/send-back-dialog.tsx';
 import type { ShownRecord } from '../shown-record.ts';
-import { sizeOf } from './new-record.ts';
+import { type NewRecord, sizeOf } from './new-record.ts';
 import { RecordWriter } from './record-writer.ts';
-import { planResend } from './resend-plan.ts';
 
 export interface ResendDialogProps {
   /** Records of one topic. */
@@ -87,4 +86,26 @@ export default function ResendDialog({ records, onSent, onClose }: ResendDialogP
       </div>
     </Dialog>
   );
+}
+
+interface ResendOptions {
+  readonly topic: string;
+  readonly keepsPartition: boolean;
+  readonly keepsTimestamp: boolean;
+  readonly keepsErrorHeaders: boolean;
+}
+
+/** Creates the copies of records for a topic that the user has chosen. */
+function planResend(records: readonly ShownRecord[], options: ResendOptions): NewRecord[] {
+  return records.map(({ key, value, headers, partition, timestamp }) => {
+    const origin = options.keepsErrorHeaders ? undefined : originOfDeadLetter(headers);
+    return {
+      topic: options.topic,
+      key,
+      value,
+      headers: headers.filter(([name]) => !origin?.isAdded(name)),
+      partition: options.keepsPartition ? partition : undefined,
+      timestamp: options.keepsTimestamp && Number(timestamp) >= 0 ? Number(timestamp) : undefined,
+    };
+  });
 }
